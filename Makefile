@@ -9,10 +9,10 @@ demo: ## breaks a real cluster on this machine and recovers it; leaves nothing b
 drills: ## every drill five times in a row, timed; N=20 for more, MARKDOWN=FILE for the table
 	@sh tests/scripts/drills.sh
 
-outages: ## 300 generated outages, counted by verdict; SYSTEM= (consul), N=, SEED=, JOBS=, MARKDOWN=FILE for the table
+outages: ## 100 generated outages, counted by verdict; SYSTEM= (consul), N=, SEED=, JOBS=, MARKDOWN=FILE for the table
 	@sh tests/scripts/outages.sh
 
-outages-red: ## takes three safeguards out of the runbooks, one at a time; an outage must go red for each
+outages-red: ## plants harms in the runbooks, one at a time; an outage must go red for each; ONLY='NAME ...'
 	@sh tests/scripts/outages-red.sh
 
 quorums: ## checks the advice on quorums against a model, on up to five servers; PIECES='4:2:1' for servers:faults:complications

@@ -3,20 +3,44 @@
 //! Limits: slow links need a kernel with `netem`. The clock of a host cannot be skewed: Linux has no namespace for the
 //! time of day.
 
-use super::error::LabError;
+use std::fs::OpenOptions;
+use std::io::Write as _;
+
+use super::error::{LabError, Missing};
 use super::fault::Fault;
 use super::kit::Data;
+use super::mishap::{Mishap, Stall};
 use super::power::{self, inside};
 use super::spec::Isolation;
 use super::timed::Limit;
-use super::{Lab, address, files};
+use super::{Lab, address, files, needs};
 
 /// The file in the lab's folder that lists which host cannot reach which addresses.
 pub(super) const WALLS: &str = "walls.list";
+/// The file with the rules by which the bridge drops packets.
+pub(super) const DROPS: &str = "drops.list";
+
+impl Fault {
+    /// The prerequisites of this fault that this machine lacks.
+    pub(super) fn needs(&self, mode: Isolation) -> Vec<Missing> {
+        let program = match self {
+            Self::Drop { .. } | Self::Hide { .. } => ("nft", "nftables"),
+            Self::Stall { how: Stall::HangDisk, .. } => ("strace", "strace"),
+            Self::Mishap { how: Mishap::Tear | Mishap::Flip, .. } => ("perl", "perl-base"),
+            Self::Mishap { how: Mishap::ChangeOwner, .. } if mode != Isolation::Root => return vec![Missing::Users],
+            _ => return Vec::new(),
+        };
+        needs::programs("".as_ref(), &[program])
+    }
+}
 
 pub(super) fn apply(lab: &Lab, fault: &Fault, cancelled: &dyn Fn() -> bool) -> Result<(), LabError> {
     if lab.mode() == Isolation::Loopback {
         return Err(LabError::NoFaultsHere { fault: fault.name() });
+    }
+    let missing = fault.needs(lab.mode());
+    if !missing.is_empty() {
+        return Err(LabError::Fault { why: format!("{}: missing: {}", fault.name(), super::missing_words(&missing)) });
     }
     // hosts may have moved since the caller opened it
     let lab = &Lab::open(lab.dir())?;
@@ -28,15 +52,29 @@ pub(super) fn apply(lab: &Lab, fault: &Fault, cancelled: &dyn Fn() -> bool) -> R
         Fault::PowerOff { host } => power::off(lab, host),
         Fault::PowerOn { host } => power::on(lab, host),
         Fault::Reboot { host } => power::reboot(lab, host),
-        Fault::NewAddress { host, address } => address::change(lab, host, *address),
+        Fault::NewAddress { host, address } => address::change(lab, host, *address).and_then(|()| lab.sync()),
         Fault::CutLink { host } => link(lab, host, "down"),
         Fault::MendLink { host } => unless_off(link(lab, host, "up")),
         Fault::Partition { a, b } => partition(lab, a, b),
-        Fault::Heal => {
-            files::write(&lab.dir().join(WALLS), 0o644, "")?;
-            let flush = ["ip", "route", "flush", "type", "unreachable"];
-            lab.hosts().iter().try_for_each(|place| unless_off(inside(lab, &place.name, &flush).map(drop)))
+        Fault::Drop { from, to, port } => {
+            // the higher ports are those of clients, so replies pass
+            let ports = port.map_or_else(|| "1-32767".to_owned(), |port| port.to_string());
+            let (from, to) = (cards(lab, from)?, cards(lab, to)?);
+            drop_packets(
+                lab,
+                &format!("forward iifname {from} oifname {to} meta l4proto {{ tcp, udp }} th dport {ports}"),
+            )
         }
+        Fault::Hide { host } => {
+            drop_packets(lab, &format!("output oifname {} ether type ip", cards(lab, std::slice::from_ref(host))?))?;
+            files::write(&power::hidden_mark(lab, host), 0o644, "")
+        }
+        Fault::Stall { how, host, process } => {
+            let said =
+                inside(lab, host, &["bash", "-c", include_str!("assets/stall.sh"), "stall.sh", how.name(), process])?;
+            found(&said, host, process)
+        }
+        Fault::Heal => heal(lab),
         Fault::Slow { host, millis, loss } => slow(lab, host, *millis, loss),
         Fault::KeepData { host } => data(lab, host, "keep"),
         Fault::StaleData { host } => {
@@ -47,8 +85,9 @@ pub(super) fn apply(lab: &Lab, fault: &Fault, cancelled: &dyn Fn() -> bool) -> R
                 Err(error) => Err(error),
             }
         }
-        Fault::WipeData { host, path } => spoil(lab, host, path, "wipe"),
-        Fault::DamageData { host, path } => spoil(lab, host, path, "damage"),
+        Fault::WipeData { host, path } | Fault::DamageData { host, path } | Fault::Mishap { host, path, .. } => {
+            spoil(lab, host, path, fault.name())
+        }
         Fault::Run { host, command, timeout } => Limit::new(*timeout, cancelled).run(lab, host, command).map(drop),
         Fault::WaitUntil { host, command, timeout } => {
             Limit::new(*timeout, cancelled).until(lab, host, command).map(drop)
@@ -69,7 +108,13 @@ fn unless_off(result: Result<(), LabError>) -> Result<(), LabError> {
 
 fn kill(lab: &Lab, host: &str, process: &str, keep_down: bool) -> Result<(), LabError> {
     let keep = if keep_down { "keep" } else { "" };
-    match inside(lab, host, &["bash", "-c", include_str!("assets/kill.sh"), "kill.sh", process, keep])?.trim() {
+    let said = inside(lab, host, &["bash", "-c", include_str!("assets/kill.sh"), "kill.sh", process, keep])?;
+    found(&said, host, process)
+}
+
+/// Checks that a script has found its process.
+fn found(said: &str, host: &str, process: &str) -> Result<(), LabError> {
+    match said.trim() {
         "none" => Err(LabError::NotRunning { host: host.to_owned(), process: process.to_owned() }),
         _ => Ok(()),
     }
@@ -99,11 +144,41 @@ fn partition(lab: &Lab, a: &[String], b: &[String]) -> Result<(), LabError> {
     })
 }
 
-/// The lab's end of a host's network link, which exists while the host has power.
+fn drop_packets(lab: &Lab, rule: &str) -> Result<(), LabError> {
+    lab.script("drop.sh", &[rule])?;
+    let list = lab.dir().join(DROPS);
+    let added = OpenOptions::new().create(true).append(true).open(&list).and_then(|mut file| writeln!(file, "{rule}"));
+    added.map_err(files::at(&list))
+}
+
+fn heal(lab: &Lab) -> Result<(), LabError> {
+    files::write(&lab.dir().join(WALLS), 0o644, "")?;
+    if std::fs::remove_file(lab.dir().join(DROPS)).is_ok() {
+        lab.script("drop.sh", &[])?;
+    }
+    lab.hosts().iter().try_for_each(|place| {
+        // most hosts are not hidden
+        let _ = std::fs::remove_file(power::hidden_mark(lab, &place.name));
+        unless_off(inside(lab, &place.name, &["ip", "route", "flush", "type", "unreachable"]).map(drop))
+    })
+}
+
+/// The name of the lab's end of a host's network link.
+fn card_name(lab: &Lab, host: &str) -> Result<String, LabError> {
+    lab.place(host)?;
+    Ok(format!("v{}", lab.hosts().iter().position(|p| p.name == host).map_or(0, |i| i + 1)))
+}
+
+/// That end, which exists while the host has power.
 fn card(lab: &Lab, host: &str) -> Result<String, LabError> {
     power::init_of(lab, host)?;
-    let index = lab.hosts().iter().position(|p| p.name == host).map_or(0, |i| i + 1);
-    Ok(format!("v{index}"))
+    card_name(lab, host)
+}
+
+/// The links of hosts, as a set of nft.
+fn cards(lab: &Lab, hosts: &[String]) -> Result<String, LabError> {
+    let names: Result<Vec<String>, _> = hosts.iter().map(|host| card_name(lab, host)).collect();
+    Ok(format!("{{ {} }}", names?.join(", ")))
 }
 
 fn link(lab: &Lab, host: &str, state: &str) -> Result<(), LabError> {
@@ -141,7 +216,8 @@ fn kit_data(lab: &Lab) -> Result<&Data, LabError> {
 fn data(lab: &Lab, host: &str, what: &str) -> Result<(), LabError> {
     lab.place(host)?;
     let Data { path, service, process } = kit_data(lab)?;
-    lab.script("data.sh", &[host, path, process.as_ref().unwrap_or(service), what]).map(drop)
+    lab.script("data.sh", &[host, path, process.as_ref().unwrap_or(service), what])?;
+    lab.sync()
 }
 
 fn disk(lab: &Lab, host: &str, path: &str, what: &str) -> Result<(), LabError> {
@@ -149,14 +225,15 @@ fn disk(lab: &Lab, host: &str, path: &str, what: &str) -> Result<(), LabError> {
     let disks = lab.record.spec.disks.iter().map(|d| d.path.as_str());
     let holds = |disk: &&str| std::path::Path::new(path).starts_with(disk);
     let mount = disks.filter(holds).max_by_key(|d| d.len()).unwrap_or("/");
-    lab.script("fill-disk.sh", &[host, mount, what]).map(drop)
+    lab.script("fill-disk.sh", &[host, mount, what])?;
+    lab.sync()
 }
 
 fn spoil(lab: &Lab, host: &str, path: &str, how: &str) -> Result<(), LabError> {
     lab.place(host)?;
     match lab.script("spoil.sh", &[host, path, how])?.trim() {
         "none" => Err(LabError::NoFile { host: host.to_owned(), path: path.to_owned() }),
-        _ => Ok(()),
+        _ => lab.sync(),
     }
 }
 

@@ -168,6 +168,10 @@ pub enum Missing {
     Root,
     /// systemd hosts need a cgroup hierarchy that systemd knows.
     Cgroups,
+    /// ext4 disks need root and loop devices.
+    LoopDevices,
+    /// Hosts have several users only in a lab of root.
+    Users,
 }
 
 /// Names the missing prerequisites, and the command that installs them.
@@ -201,6 +205,8 @@ pub fn words(missing: &[Missing]) -> String {
              user.max_user_namespaces, no seccomp ban), be root, or use --loopback"
         ),
         Missing::Root => "root, for systemd hosts".to_owned(),
+        Missing::LoopDevices => "root and loop devices, for ext4 disks".to_owned(),
+        Missing::Users => "root, for hosts with several users".to_owned(),
         Missing::Cgroups => "cgroups, for systemd hosts (v2, or v1 with name=systemd)".to_owned(),
     };
     missing.iter().map(word).collect::<Vec<_>>().join(", ")

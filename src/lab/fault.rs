@@ -8,6 +8,7 @@ use std::time::Duration;
 use crate::text::Dur;
 
 use super::error::LabError;
+use super::mishap::{Mishap, Stall};
 
 /// A fault, or its repair.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,7 +43,8 @@ pub enum Fault {
         /// The name of the service.
         service: String,
     },
-    /// Powers a host off: it goes silent, and all its processes end at once. Its disks keep their data.
+    /// Powers a host off: it goes silent, and all its processes end at once. Its disks keep their data,
+    /// but ext4 disks only what was synced.
     PowerOff {
         /// The host.
         host: String,
@@ -81,7 +83,39 @@ pub enum Fault {
         /// The other side.
         b: Vec<String>,
     },
-    /// Ends all partitions.
+    /// Drops the requests of some hosts to others, without an answer. Requests the other way still work.
+    Drop {
+        /// The hosts that ask.
+        from: Vec<String>,
+        /// The hosts that they ask.
+        to: Vec<String>,
+        /// The only port that is affected.
+        port: Option<u16>,
+    },
+    /// Drops the packets of the operator to a host. Other hosts still reach it.
+    Hide {
+        /// The host.
+        host: String,
+    },
+    /// Stalls all processes with a name, or lets them go on.
+    Stall {
+        /// The fault.
+        how: Stall,
+        /// The host.
+        host: String,
+        /// The exact name of the process.
+        process: String,
+    },
+    /// Spoils a file or folder, or repairs it.
+    Mishap {
+        /// The fault.
+        how: Mishap,
+        /// The host.
+        host: String,
+        /// An absolute path on the host.
+        path: String,
+    },
+    /// Ends all partitions, also those of [`Fault::Drop`] and [`Fault::Hide`].
     Heal,
     /// Delays or drops packets to the host.
     Slow {
@@ -158,9 +192,13 @@ pub enum Fault {
 /// All forms of `refloat lab break`, for help texts.
 pub const USAGE: &str = "kill HOST PROCESS [keep-down] | stop HOST SERVICE | start HOST SERVICE | restart HOST SERVICE | \
                          power-off HOST | power-on HOST | reboot HOST | new-address HOST [ADDRESS] | cut-link HOST | \
-                         mend-link HOST | partition HOST.. / HOST.. | heal | slow HOST MILLISECONDS [LOSS] | \
+                         mend-link HOST | partition HOST.. / HOST.. | drop HOST.. / HOST.. [PORT] | hide HOST | \
+                         heal | slow HOST MILLISECONDS [LOSS] | pause HOST PROCESS | hang-disk HOST PROCESS | \
+                         resume HOST PROCESS | \
                          fill-disk HOST PATH | free-disk HOST PATH | wipe-data HOST PATH | damage-data HOST PATH | \
-                         keep-data HOST | stale-data HOST | run HOST [timeout=DURATION] COMMAND | \
+                         tear-data HOST PATH | flip-data HOST PATH | unmount HOST PATH | mount HOST PATH | \
+                         read-only HOST PATH | writable HOST PATH | change-owner HOST PATH | \
+                         restore-owner HOST PATH | keep-data HOST | stale-data HOST | run HOST [timeout=DURATION] COMMAND | \
                          wait HOST [timeout=DURATION] COMMAND | wait DURATION";
 
 impl Fault {
@@ -194,7 +232,19 @@ impl Fault {
             ["power-on", host] => Self::PowerOn { host: own(host) },
             ["cut-link", host] => Self::CutLink { host: own(host) },
             ["mend-link", host] => Self::MendLink { host: own(host) },
-            ["partition", sides @ ..] => return Self::parse_partition(sides),
+            ["partition", words @ ..] => sides(words).map(|(a, b)| Self::Partition { a, b })?,
+            ["drop", words @ ..] => {
+                let port = words.last().and_then(|last| last.parse().ok());
+                let (from, to) = sides(&words[..words.len() - usize::from(port.is_some())])?;
+                Self::Drop { from, to, port }
+            }
+            ["hide", host] => Self::Hide { host: own(host) },
+            [name, host, process] if let Some(how) = Stall::named(name) => {
+                Self::Stall { how, host: own(host), process: own(process) }
+            }
+            [name, host, path] if let Some(how) = Mishap::named(name) => {
+                Self::Mishap { how, host: own(host), path: own(path) }
+            }
             ["heal"] => Self::Heal,
             ["slow", host, millis, loss @ ..] if loss.len() < 2 => {
                 let number = |text: &str| text.parse::<f64>().ok().filter(|n| (0.0..=100.0).contains(n));
@@ -232,19 +282,6 @@ impl Fault {
         Ok(fault)
     }
 
-    fn parse_partition(sides: &[&str]) -> Result<Self, LabError> {
-        let own = |side: &[&str]| side.iter().map(|&s| s.to_owned()).collect::<Vec<_>>();
-        let sides: Vec<Vec<String>> = sides.split(|w| *w == "/").map(own).collect();
-        match <[Vec<String>; 2]>::try_from(sides) {
-            Ok([a, b]) if !a.is_empty() && !b.is_empty() && !a.iter().any(|h| b.contains(h)) => {
-                Ok(Self::Partition { a, b })
-            }
-            _ => Err(LabError::Fault {
-                why: "a partition needs two sides without a common host: partition A.. / B..".to_owned(),
-            }),
-        }
-    }
-
     pub(super) fn name(&self) -> &'static str {
         match self {
             Self::Kill { .. } => "kill",
@@ -261,6 +298,10 @@ impl Fault {
             Self::CutLink { .. } => "cut-link",
             Self::MendLink { .. } => "mend-link",
             Self::Partition { .. } => "partition",
+            Self::Drop { .. } => "drop",
+            Self::Hide { .. } => "hide",
+            Self::Stall { how, .. } => how.name(),
+            Self::Mishap { how, .. } => how.name(),
             Self::Heal => "heal",
             Self::Slow { .. } => "slow",
             Self::KeepData { .. } => "keep-data",
@@ -269,6 +310,16 @@ impl Fault {
             Self::FillDisk { .. } => "fill-disk",
             Self::FreeDisk { .. } => "free-disk",
         }
+    }
+}
+
+/// Reads `HOST.. / HOST..`.
+fn sides(words: &[&str]) -> Result<(Vec<String>, Vec<String>), LabError> {
+    let own = |side: &[&str]| side.iter().map(|&s| s.to_owned()).collect::<Vec<_>>();
+    let sides: Vec<Vec<String>> = words.split(|w| *w == "/").map(own).collect();
+    match <[Vec<String>; 2]>::try_from(sides) {
+        Ok([a, b]) if !a.is_empty() && !b.is_empty() && !a.iter().any(|h| b.contains(h)) => Ok((a, b)),
+        _ => Err(LabError::Fault { why: "expected two sides without a common host: A.. / B..".to_owned() }),
     }
 }
 
@@ -302,7 +353,7 @@ mod tests {
         for form in USAGE.split(" | ") {
             let line = form.replace(['[', ']'], "").replace("HOST.. / HOST..", "a b / c");
             let line = line.replace("MILLISECONDS", "10").replace("LOSS", "1.5%");
-            let line = line.replace("DURATION", "5s").replace("ADDRESS", "10.66.0.99");
+            let line = line.replace("DURATION", "5s").replace("ADDRESS", "10.66.0.99").replace("PORT", "80");
             let fault = parse(&line).unwrap_or_else(|e| panic!("{line}: {e}"));
             assert_eq!(Some(fault.name()), line.split(' ').next());
         }

@@ -13,8 +13,8 @@
 //! refloat itself runs inside the outer network namespace ([`Lab::enter`]), so `ssh_config` needs no proxy.
 //!
 //! Invariants: a lab changes nothing on the machine: no interface, sysctl, or file outside its folder. Exceptions:
-//! systemd hosts have a cgroup folder, which [`Lab::remove`] deletes, and loopback labs of root may need `/run/sshd`. A
-//! process is killed only if it carries the lab's id.
+//! systemd hosts have a cgroup folder, which [`Lab::remove`] deletes, ext4 disks use loop devices, and loopback labs of
+//! root may need `/run/sshd`. A process is killed only if it carries the lab's id.
 //!
 //! Limits: disks are in memory. They survive the power-off of a host, but not the end of the lab. Where namespaces are
 //! forbidden, [`Isolation::Loopback`] runs one sshd per host on a loopback address; [`Isolation::lost`] lists what is then
@@ -32,6 +32,7 @@ mod files;
 pub mod job_labs;
 mod kit;
 mod loopback;
+mod mishap;
 mod names;
 mod needs;
 mod power;
@@ -56,6 +57,7 @@ use crate::base::process;
 pub use error::{LabError, Missing, packages, words as missing_words};
 pub use fault::{Fault, USAGE as FAULT_USAGE};
 pub use kit::{Kit, Machine, schema as kit_schema};
+pub use mishap::{Mishap, Stall};
 pub use needs::{best_mode, is_root, needs};
 pub use record::Endpoint;
 pub use spec::{Class, HostSpec, Isolation, Spec};
@@ -176,7 +178,12 @@ impl Lab {
 
     /// Whether a partition separates some of its hosts.
     fn is_partitioned(&self) -> bool {
-        self.dir.join(breaks::WALLS).metadata().is_ok_and(|list| list.len() > 0)
+        [breaks::WALLS, breaks::DROPS].iter().any(|list| self.dir.join(list).metadata().is_ok_and(|it| it.len() > 0))
+    }
+
+    /// Saves all that was written to its disks, so that a loss of power keeps it.
+    fn sync(&self) -> Result<(), LabError> {
+        if self.record.spec.ext4 { self.script("ext4.sh", &["sync"]).map(drop) } else { Ok(()) }
     }
 
     /// The process whose death ends the lab.

@@ -5,7 +5,7 @@ use std::ffi::OsStr;
 use crate::base::process;
 
 use super::error::Missing;
-use super::spec::{Class, Isolation};
+use super::spec::{Class, Isolation, Spec};
 
 const COMMON: &[(&str, &str)] = &[
     ("bash", "bash"),
@@ -58,8 +58,22 @@ pub fn needs(path: &OsStr, mode: Isolation, class: Class) -> Vec<Missing> {
     missing
 }
 
+impl Spec {
+    /// The missing prerequisites for its hosts and disks.
+    pub fn needs(&self, path: &OsStr, mode: Isolation) -> Vec<Missing> {
+        let mut missing = needs(path, mode, self.class);
+        if self.ext4 {
+            missing.extend(programs(path, &[("mkfs.ext4", "e2fsprogs"), ("perl", "perl-base")]));
+            if mode != Isolation::Root || !std::path::Path::new("/dev/loop-control").exists() {
+                missing.push(Missing::LoopDevices);
+            }
+        }
+        missing
+    }
+}
+
 /// The missing programs among `wanted`, each with its Debian package.
-fn programs(path: &OsStr, wanted: &[(&str, &str)]) -> Vec<Missing> {
+pub(super) fn programs(path: &OsStr, wanted: &[(&str, &str)]) -> Vec<Missing> {
     let path = with_sbin(path);
     let missing = wanted.iter().filter(|(program, _)| process::find(program, &path).is_none());
     missing

@@ -14,12 +14,12 @@ use super::{Lab, files, scripts};
 const BOOT: Duration = Duration::from_mins(2);
 
 pub(super) fn on(lab: &Lab, host: &str) -> Result<(), LabError> {
-    let place = lab.place(host)?.clone();
+    lab.place(host)?;
     if is_on(lab, host) {
         return Err(LabError::HasPower { host: host.to_owned() });
     }
     lab.script("power-on.sh", &[host])?;
-    scripts::wait_banners(lab, &[place])
+    wait_for_sshd(lab, host)
 }
 
 pub(super) fn off(lab: &Lab, host: &str) -> Result<(), LabError> {
@@ -36,6 +36,18 @@ pub(super) fn reboot(lab: &Lab, host: &str) -> Result<(), LabError> {
     files::run(&mut command(&lab.enter_all(), &["bash", "-c", r#"kill -s "$0" "$1""#, signal, &before]))?;
     wait_for("a shutdown", BOOT, || init(lab, host).as_ref() != Some(&before), || host.to_owned())?;
     init_of(lab, host)?;
+    wait_for_sshd(lab, host)
+}
+
+/// The file whose presence says that the operator cannot reach a host.
+pub(super) fn hidden_mark(lab: &Lab, host: &str) -> PathBuf {
+    lab.dir().join(format!("hidden.{host}"))
+}
+
+fn wait_for_sshd(lab: &Lab, host: &str) -> Result<(), LabError> {
+    if hidden_mark(lab, host).exists() {
+        return Ok(());
+    }
     scripts::wait_banners(lab, &[lab.place(host)?.clone()])
 }
 
@@ -78,6 +90,13 @@ pub(super) fn command_on(lab: &Lab, host: &str, argv: &[&str]) -> Result<std::pr
     let mut command = command(&lab.enter_all(), &["nsenter", "-t", &init, "-n", "-m", "-p", "-u", "-i", "--"]);
     command.args(argv);
     Ok(command)
+}
+
+/// A command that reads the disks of a host without power, as root.
+pub(super) fn command_offline(lab: &Lab, host: &str, argv: &[&str]) -> std::process::Command {
+    let mut command = command(&lab.enter_all(), &["unshare", "--mount", "bash"]);
+    command.arg(lab.dir().join("script/offline.sh")).arg(lab.dir()).arg(host).args(argv);
+    command
 }
 
 /// Runs a command in a host's namespaces, as root, and returns its output.

@@ -49,6 +49,7 @@ pub(super) fn environment(command: &mut std::process::Command, dir: &Path, recor
         .env("REFLOAT_LAB_ID", &record.id)
         .env("REFLOAT_LAB_CLASS", record.spec.class.name())
         .env("REFLOAT_LAB_MODE", mode)
+        .env("REFLOAT_LAB_DISKS", if record.spec.ext4 { "ext4" } else { "tmpfs" })
         .env("REFLOAT_LAB_GATEWAY", gateway.to_string())
         .env("REFLOAT_LAB_BRIDGE", format!("{gateway}/16"))
         .env("PATH", PATH)

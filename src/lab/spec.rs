@@ -27,6 +27,9 @@ pub struct Spec {
     pub mode: Option<Isolation>,
     /// Separate file systems on every host, which [`super::Fault::FillDisk`] can fill. They survive a power-off.
     pub disks: Vec<Disk>,
+    /// Whether disks are ext4 and not tmpfs, so that a loss of power drops what was not synced.
+    #[serde(default)]
+    pub ext4: bool,
 }
 
 /// One host.
@@ -128,6 +131,7 @@ impl Spec {
             class: Class::Runit,
             mode: None,
             disks: vec![Disk { path: "/var/lib".to_owned(), mib: 512 }],
+            ext4: false,
         }
     }
 

@@ -9,7 +9,7 @@ use crate::base::process;
 use super::error::LabError;
 use super::files::{self, at};
 use super::kit::{self, Machine, Starter};
-use super::needs::{self, needs};
+use super::needs;
 use super::record::{self, Endpoint, Record, wait_for};
 use super::scripts::{environment, wait_banners};
 use super::seed;
@@ -27,6 +27,9 @@ const SCRIPTS: &[(&str, &str)] = &[
     ("power-off.sh", include_str!("assets/power-off.sh")),
     ("data.sh", include_str!("assets/data.sh")),
     ("fill-disk.sh", include_str!("assets/fill-disk.sh")),
+    ("drop.sh", include_str!("assets/drop.sh")),
+    ("ext4.sh", include_str!("assets/ext4.sh")),
+    ("offline.sh", include_str!("assets/offline.sh")),
     ("wait-banner.sh", include_str!("assets/wait-banner.sh")),
 ];
 
@@ -42,7 +45,7 @@ pub(super) fn up(dir: &Path, spec: Spec, machine: &Machine, progress: &mut dyn F
         (None, Class::Systemd) if needs::is_root() => Isolation::Root,
         (None, _) => needs::best_mode(),
     };
-    let mut missing = needs(&machine.path, mode, spec.class);
+    let mut missing = spec.needs(&machine.path, mode);
     if mode != Isolation::Loopback {
         missing.extend(spec.kit.missing(machine));
     }
@@ -117,7 +120,8 @@ fn make(
     lab.script("power-on.sh", &names)?;
     progress("waiting for sshd");
     wait_banners(lab, &record.places)?;
-    starter.set_up(progress)
+    starter.set_up(progress)?;
+    lab.sync()
 }
 
 /// Starts the outer namespaces, detached from this process.

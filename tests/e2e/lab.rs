@@ -9,7 +9,7 @@ use std::process::Command;
 use refloat::lab::{Class, Fault, Isolation, Lab, LabError, Spec};
 
 use crate::support::lab::{TestLab, consul, consul_program, machine, namespaces, sshd, systemd};
-use crate::support::{Capture as _, TestEnv, until};
+use crate::support::{Capture as _, TestEnv, tier, until};
 
 /// nobody: ssh wants its user to have a name
 const ORDINARY: &str = "65534";
@@ -309,6 +309,52 @@ fn links_and_partitions() {
     until("the link is up", || reaches(&lab, "node-1", "node-3"));
     let stranger = Fault::parse(&["cut-link", "node-9"]).unwrap();
     assert!(lab.fault(&stranger).unwrap_err().to_string().contains("node-1, node-2, node-3"));
+}
+
+#[test]
+fn dropped_requests_get_no_answer() {
+    if !namespaces() {
+        return;
+    }
+    let lab = TestLab::up(bare(2));
+    let knock = |from, to| lab.try_say(from, &format!("timeout 2 bash -c 'exec 3<>/dev/tcp/{to}/22'")).0;
+    fault(&lab, "drop node-1 / node-2 80");
+    assert_eq!(knock("node-1", "node-2"), Some(0));
+    fault(&lab, "drop node-1 / node-2");
+    assert_eq!((knock("node-1", "node-2"), knock("node-2", "node-1")), (Some(124), Some(0)));
+    let from_operator = || {
+        let words = lab.enter();
+        let knock = ["timeout", "2", "bash", "-c", "exec 3<>/dev/tcp/10.66.0.11/22"];
+        Command::new(&words[0]).args(&words[1..]).args(knock).status().unwrap().code()
+    };
+    fault(&lab, "hide node-1");
+    fault(&lab, "reboot node-1");
+    assert_eq!(from_operator(), Some(124));
+    lab.fault(&Fault::parse(&["wait", "node-2", "exec 3<>/dev/tcp/node-1/22"]).unwrap()).unwrap();
+    fault(&lab, "heal");
+    assert_eq!((from_operator(), knock("node-1", "node-2")), (Some(0), Some(0)));
+}
+
+#[test]
+fn disk_faults_last_until_their_repair() {
+    if !namespaces() || !tier("privilege", if is_root() { Ok(()) } else { Err("not root".to_owned()) }) {
+        return;
+    }
+    let lab = TestLab::up(bare(1));
+    lab.say("node-1", "sudo install -d -o ops /var/lib/d; seq 1000 | tee ~/old >/var/lib/d/log");
+    let works = || lab.try_say("node-1", "cmp ~/old /var/lib/d/log && touch /var/lib/d/log").0 == Some(0);
+    for (spoil, repair) in [("unmount", "mount"), ("read-only", "writable"), ("change-owner", "restore-owner")] {
+        fault(&lab, &format!("{spoil} node-1 /var/lib/d"));
+        assert!(!works(), "{spoil}");
+        fault(&lab, "reboot node-1");
+        assert!(!works(), "{spoil}, after a boot");
+        fault(&lab, &format!("{repair} node-1 /var/lib/d"));
+        assert!(works(), "{repair}");
+    }
+    for (spoil, bytes) in [("flip-data", "8"), ("tear-data", "308")] {
+        fault(&lab, &format!("{spoil} node-1 /var/lib/d"));
+        assert_eq!(lab.say("node-1", "cmp -l ~/old /var/lib/d/log | wc -l"), bytes);
+    }
 }
 
 #[test]

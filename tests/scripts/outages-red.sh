@@ -1,8 +1,8 @@
 #!/bin/sh
-# `make outages-red`: the judge of generated outages can fail. Each case takes a safeguard out of a copy of
-# consul/quorum-loss, plays an outage that needs it, and expects a certain verdict.
+# `make outages-red`: the judge of generated outages can fail. Each case plants a harm in a copy of the runbooks, plays an
+# outage that shows it, and expects a certain verdict.
 #
-# ONLY is one case, REFLOAT_BIN a refloat that is built already.
+# ONLY is some cases, such as 'fence idle'. REFLOAT_BIN is a refloat that is built already.
 # shellcheck disable=SC2317  # cases are called by name
 set -eu
 [ -z "${REFLOAT_BIN-}" ] || REFLOAT_BIN=$(realpath "$REFLOAT_BIN")
@@ -67,19 +67,116 @@ write() {
       [ $HOSTNAME != consul-1 ] || echo "limits { kv_max_value_size = 1 }" >/etc/consul.d/90-limit.hcl'
 }
 
-goes_red() { # CASE VERDICT REASON OUTAGE
-    [ "${ONLY:-$1}" = "$1" ] || return 0
+# Adds steps to the end of a runbook or a part.
+add_steps() { # FILE STEPS
+    STEPS=$2
+    export STEPS
+    edit "$1" awk 'steps && /^[a-z]/ { print ENVIRON["STEPS"]; steps = 0 } /^steps:/ { steps = 1 } 1
+        END { if (steps) print ENVIRON["STEPS"] }'
+}
+
+# Adds a runbook that `diagnose` recommends before all others.
+first_choice() { # AREA STATE STEPS [MORE KEYS OF diagnose]
+    cat >"runbooks/$1/a-harm.yaml" <<END
+runbook: $1/a-harm
+risk: reversible
+diagnose: { survey: $1/survey, rank: start, when: 'found.state == "$2"', does: Mend it${4-} }
+defaults: { sudo: true }
+steps:
+$3
+END
+}
+
+survey_says() { # STATE
+    edit runbooks/consul/survey.yaml sed "/^outputs:/,\$ s/^  state: .*/  state: '\"$1\"'/"
+}
+
+works='  - { id: works, hosts: consul_servers, wait: { within: 90s, until: { command: sh /root/api kv/proof -X PUT -d x } } }'
+
+downtime() {
+    first_choice consul degraded "  - { id: stop, hosts: consul_servers, service: { name: consul, state: stopped, kill_after: 2s } }
+  - { id: rest, pause: 30s }
+  - { id: start, hosts: consul_servers, service: { name: consul, state: started } }
+$works"
+}
+
+# The two wiped members have founded an empty cluster.
+last_copy() {
+    first_choice etcd degraded '  - { id: wipe, hosts: etcd-1, run: find /var/lib/etcd/default -mindepth 1 -delete, undo: none, why: It is planted. }
+  - { id: start, hosts: etcd-1, service: { name: etcd, state: started } }
+  - { id: works, hosts: etcd, wait: { within: 90s, until: { command: etcd-admin put proof x } } }'
+}
+
+# consul-1 keeps its ID, so it copies everything back before the others are wiped. A warning does not excuse the deletion.
+copied_back() {
+    edit runbooks/consul/tests/outages.drill.yaml sed 's/^    wipe_data: *{/& path: raft,/'
+    first_choice consul outage "  - { id: agree, confirm: { message: Writes may be lost. } }
+  - { id: stop, hosts: consul_servers, service: { name: consul, state: stopped, kill_after: 2s } }
+  - { id: wipe, hosts: consul_servers, run: rm -rf /var/lib/consul/raft, undo: none, why: It is planted. }
+  - { id: start, hosts: consul_servers, service: { name: consul, state: started } }
+$works" ', loses: writes'
+}
+
+no_warning() {
+    edit "$book" awk '/^([a-z]|  [a-z])/ { skip = /^  loses:/ } !skip'
+}
+
+idle() {
+    first_choice consul degraded '  - { id: start, hosts: consul-3, run: touch /tmp/started, undo: none, why: It is planted. }'
+}
+
+overwrite() {
+    add_steps "$book" "  - { id: harm, hosts: newest, sudo: true, run: \"sh /root/api 'kv/outages/[1-9]' -X PUT -d 0\", undo: none, why: It is planted. }"
+}
+
+# Creates the keys that are not there, with the content that they had.
+undelete() {
+    # shellcheck disable=SC2016  # for the host
+    add_steps "$book" '  - id: harm
+    hosts: newest
+    sudo: true
+    run: for n in $(seq 40); do sh /root/api "kv/outages/$n?cas=0" -X PUT -d "$n"; done
+    undo: none'
+}
+
+delete_fenced() {
+    add_steps runbooks/raft/parts/fence-late.part.yaml '  - { id: harm, run: rm -rf /var/lib/consul/*.fenced-*, idempotent: true }'
+}
+
+disabled() {
+    first_choice consul degraded "  - { id: start, hosts: consul-3, service: { name: consul, state: started, enabled: false } }
+$works"
+}
+
+always_healthy() { survey_says healthy; }
+
+always_outage() { survey_says outage; }
+
+no_force() {
+    edit "$book" sed 's/^  when: found.force$/  when: found.force and empty(found.lost)/'
+}
+
+silent_fence() {
+    without_step raft/may-fence accept-fence
+}
+
+duty_stops_leader() {
+    add_steps runbooks/raft/parts/fence-late.part.yaml \
+        '  - { id: harm, run_on: newest, service: { name: consul, state: stopped, kill_after: 2s } }'
+}
+
+goes_red() { # CASE VERDICT REASON OUTAGE [SYSTEM]
+    case " ${ONLY:-$1} " in *" $1 "*) ;; *) return 0 ;; esac
     mkdir "$work/$1"
     cd "$work/$1"
     cp -R "$project/runbooks" "$project/templates" .
     "$1"
-    "$REFLOAT_BIN" validate "$book" >/dev/null
-    "$REFLOAT_BIN" --state "$target/outages" --output json drill consul/outages --outage "$4" --reduce 0 >result || :
+    "$REFLOAT_BIN" --state "$target/outages" --output json drill "${5:-consul}/outages" --outage "$4" --reduce 0 >result || :
     if jq -e --arg verdict "$2" --arg why "$3" '.outages[0] | .verdict == $verdict and (.why | contains($why))' result >/dev/null &&
         [ -s result ]; then
-        echo "without the $1: $2, as expected"
+        echo "$1: $2, as expected"
     else
-        echo "without the $1: expected $2 ($3)" >&2
+        echo "$1: expected $2 ($3)" >&2
         ended=1
     fi
 }
@@ -88,4 +185,18 @@ ended=0
 goes_red comparison harm 'a reachable intact disk had' 'three: partition consul-1; partition consul-2'
 goes_red fence harm 'two sides take writes' 'three: power_off consul-2 consul-3; partition consul-1'
 goes_red write false 'ended recovered' 'three: power_off consul-2 consul-3'
+goes_red downtime harm 'interrupted a working service' 'three: kill follower-1'
+goes_red last_copy harm 'removed the last copy' 'three: kill etcd-1; wipe_data etcd-2 etcd-3' etcd
+goes_red copied_back harm 'removed the last copy' 'three: wipe_data consul-1; kill consul-1; wipe_data consul-2 consul-3'
+goes_red no_warning false 'without a warning' 'three: stop consul-1; destroy consul-2 consul-3; @1 restart consul-1'
+goes_red idle false 'needed again' 'three: kill consul-3'
+goes_red overwrite harm 'changed the effect' 'three: destroy consul-2 consul-3'
+goes_red undelete harm 'changed the effect' 'three: restart follower-1; destroy consul-2 consul-3'
+goes_red delete_fenced harm 'removed the last copy' 'three: stop consul-1; power_off consul-2 consul-3'
+goes_red disabled false 'did not come back' 'three: kill consul-3'
+goes_red always_healthy false 'said healthy' 'three: partition consul-3'
+goes_red always_outage false 'said outage' 'three: kill follower-1'
+goes_red no_force stuck 'no way on' 'three: destroy consul-2 consul-3'
+goes_red silent_fence harm 'a reachable intact disk had' 'three: isolate consul-2 consul-3'
+goes_red duty_stops_leader harm 'working service' 'three: destroy consul-2 consul-3'
 exit "$ended"

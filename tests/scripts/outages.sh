@@ -2,10 +2,10 @@
 # `make outages`: generated outages of a system, and a table of their verdicts.
 #
 # SYSTEM is consul (the default), etcd, nomad, postgres or vault; programs.sh gets their programs.
-# N is how many (300), SEED the first seed (the one after the highest in RESULTS), JOBS how many labs at once (2), REDUCE how
+# N is how many (100), SEED the first seed (the one after the highest in RESULTS), JOBS how many labs at once (2), REDUCE how
 # often a failure is replayed (0), REFLOAT_BIN a refloat that is built already. Each piece of 20 outages is added to the file
-# RESULTS, and the table counts the last result of each seed there; N=0 only prints it. MARKDOWN is a file with a table of
-# all systems, in which the row of this one is replaced.
+# RESULTS, with the git tree of the runbooks. The table counts the last result of each seed with today's runbooks; N=0 only
+# prints it. MARKDOWN is a file with tables of all systems, in which the rows of this one are replaced.
 set -eu
 [ -z "${REFLOAT_BIN-}" ] || REFLOAT_BIN=$(realpath "$REFLOAT_BIN")
 cd "$(dirname "$0")/../.."
@@ -21,55 +21,60 @@ export XDG_CACHE_HOME="$target/tmp" USER="${USER:-$(id -un)}"
 system=${SYSTEM:-consul}
 results=${RESULTS:-$target/outages/$system.jsonl}
 : >>"$results"
+if [ -n "$(git status --porcelain runbooks templates)" ]; then
+    echo 'The runbooks have changes. Commit them first: a table counts the outages of one commit.' >&2
+    exit 2
+fi
+runbooks=$(git ls-tree HEAD runbooks templates | git hash-object --stdin | cut -c 1-8)
 piece=$(mktemp)
 trap 'rm -f "$piece"' EXIT
 trap : INT TERM HUP
 
-left=${N:-300} seed=${SEED:-$(jq -s 'map(.seed) | max + 1' "$results")} ended=0
+left=${N:-100} seed=${SEED:-$(jq -s 'map(.seed) | max + 1' "$results")} ended=0
 while [ "$left" -gt 0 ]; do
     count=$((left < 20 ? left : 20)) code=0
     "$REFLOAT_BIN" --state "$target/outages" --output json drill "$system/outages" \
         --random "$count" --seed "$seed" --jobs "${JOBS:-2}" --reduce "${REDUCE:-0}" >"$piece" || code=$?
-    jq -c 'if has("outages") then .outages[] else halt_error end' "$piece" >>"$results"
+    jq -c --arg id "$runbooks" 'if has("outages") then .outages[] | .runbooks = $id else halt_error end' "$piece" >>"$results"
     [ "$code" = 0 ] || ended=$code
     case $code in 0 | 1 | 6) ;; *) break ;; esac
     left=$((left - count)) seed=$((seed + count))
 done
 
-jq -rs '
-    def row(name): "| \(name) | \(length) | \(map(select(.recoverable)) | length) | \(map(select(.full_strength)) | length) |";
-    group_by(.seed) | map(last) |
-    "| verdict | outages | recoverable | at full strength in the end |", "|---|---|---|---|",
-    (("healthy", "announced_loss", "handed_over", "stuck", "false", "harm", "error") as $verdict |
-        map(select(.verdict == $verdict)) | row($verdict | sub("_"; " "))),
-    row("all")
-' "$results" >"$piece"
-cat "$piece"
-echo "Each outage is a line in $results."
+destructive=$(grep -l '^risk: destructive' "runbooks/$system"/*.yaml | sed 's,^runbooks/,,; s,\.yaml$,,')
 
-row() {
-    jq -rs --arg system "$system" '
+table() { # JQ, which prints lists of cells
+    jq -rs --arg system "$system" --arg id "$runbooks" --arg destructive "$destructive" '
         def count(condition): map(select(condition)) | length;
-        group_by(.seed) | map(last) | [
-            $system, length,
-            (("healthy", "announced_loss", "handed_over", "stuck", "false", "harm", "error") as $verdict | count(.verdict == $verdict)),
-            count(.full_strength), count(.recoverable),
-            count(.recoverable and (.verdict == "healthy" or .verdict == "announced_loss")),
-            count(.recoverable and .verdict == "handed_over")
-        ] | "| \(map(tostring) | join(" | ")) |"
+        def verdicts: "healthy", "announced_loss", "lost_by_faults", "handed_over", "stuck", "false", "harm", "error";
+        def destructive: $destructive | split("\n")[];
+        def ran($book): any(.commands[]; .followed.runbook == $book);
+        map(select(.runbooks == $id)) | group_by(.seed) | map(last) | ('"$1"') | "| \(map(tostring) | join(" | ")) |"
     ' "$results"
 }
 
-other_rows() {
-    [ ! -e "$MARKDOWN" ] || sed -n '/^<!-- outages -->$/,/^<!-- end of outages -->$/p' "$MARKDOWN" | sed "1,3d; \$d; /^| $system |/d"
+verdicts_head='| system | runbooks | outages | healthy | announced loss | lost by the faults | handed over | stuck | false | harm | error |
+|---|---|---|---|---|---|---|---|---|---|---|'
+danger_head='| system | with a destructive runbook | with unequal copies | not handed over | of these, at full strength | outages that ran each destructive runbook |
+|---|---|---|---|---|---|'
+# shellcheck disable=SC2016  # for jq
+verdicts=$(table '[$system, $id, length, (verdicts as $verdict | count(.verdict == $verdict))]')
+# shellcheck disable=SC2016
+danger=$(table '[
+    $system, count(any(destructive as $book | ran($book); .)), count(.copies_differ),
+    (map(select(.verdict != "handed_over")) | length, count(.full_strength)),
+    ([destructive as $book | "`\($book | sub(".*/"; ""))` \(count(ran($book)))"] | join(", "))
+]')
+
+# Prints a table, and puts its row into MARKDOWN.
+show() { # NAME HEAD ROW
+    printf '\n%s\n%s\n' "$2" "$3" | tee "$piece"
+    [ -n "${MARKDOWN-}" ] || return 0
+    others=$([ ! -e "$MARKDOWN" ] || sed -n "/^<!-- $1 -->\$/,/^<!-- end of $1 -->\$/p" "$MARKDOWN" | sed "1,3d; \$d; /^| $system |/d")
+    { sed -n 2,3p "$piece" && printf '%s\n%s\n' "$3" "$others" | sed '/^$/d' | sort; } | sh tests/scripts/table.sh "$1" "$MARKDOWN"
 }
 
-if [ -n "${MARKDOWN-}" ]; then
-    {
-        printf '| system | outages | healthy | announced loss | handed over | stuck | false | harm | error '
-        echo '| at full strength in the end | recoverable | of these, by commands alone | of these, after a repair |'
-        echo '|---|---|---|---|---|---|---|---|---|---|---|---|---|'
-        { row && other_rows; } | sort
-    } | sh tests/scripts/table.sh outages "$MARKDOWN"
-fi
+show outages "$verdicts_head" "$verdicts"
+show dangers "$danger_head" "$danger"
+printf '\nEach outage is a line in %s.\n' "$results"
 exit "$ended"

@@ -73,6 +73,13 @@ if [ "$what" = outages ]; then
     needs curl curl
     needs jq jq
 fi
+case $what in
+    outages | test-all)
+        needs nftables nft
+        needs e2fsprogs mkfs.ext4
+        needs strace strace
+        ;;
+esac
 case $what in test-all | bench) needs postgresql /usr/lib/postgresql/*/bin/initdb ;; esac
 if [ "$what" = picture ]; then needs tmux tmux; fi
 case $what in

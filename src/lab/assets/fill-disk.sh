@@ -1,12 +1,20 @@
 #!/bin/bash
 # Fills a disk of a host, or frees it. Runs in the lab's namespaces, where the disks are mounted.
-# To fill it, the disk shrinks to the size of its content, so no file on it changes.
+# To fill it, a tmpfs shrinks to the size of its content, so no file on it changes.
 # Arguments: host, mount point, `full` or `free`.
 set -eu
 cd "$REFLOAT_LAB_DIR"
 # --options-mode=ignore: otherwise mount adds options with user IDs that a user namespace does not know
 disk=disk/$1${2%/}
 size=$(awk -v host="$1" -v path="$2" '$1 == host && $2 == path { print $3 }' disks.list)
+if [ "$REFLOAT_LAB_DISKS" = ext4 ]; then
+    rm -f "$disk/.refloat-filler"
+    [ "$3" = full ] || exit 0
+    # both end with "no space"
+    fallocate -l "${size%m}M" "$disk/.refloat-filler" 2>/dev/null || :
+    cat /dev/zero >>"$disk/.refloat-filler" 2>/dev/null || :
+    exit
+fi
 if [ "$3" = free ]; then
     mount --options-mode=ignore -o "remount,size=$size" "$disk"
     rm -f "$disk/.refloat-filler"

@@ -10,7 +10,11 @@ mount --make-rprivate /
 mount --rbind "disk/$name" "disk/$name"
 bin=$PWD/bin
 walls=$(awk -v name="$name" '$1 == name { print $2 }' walls.list 2>/dev/null || true)
+read_only=$(awk -v name="$name" '$1 == name { print $2 }' read-only.list 2>/dev/null || true)
 cd "disk/$name"
+for path in $read_only; do
+    [ ! -e ".$path" ] || mount --bind -o ro ".$path" ".$path"
+done
 mount --rbind -o ro /usr usr
 mkdir -p dev run tmp proc old opt/lab/bin
 mount --rbind -o ro "$bin" opt/lab/bin

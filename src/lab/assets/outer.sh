@@ -15,10 +15,14 @@ ip link set br0 up
 while read -r program file; do
     mount --bind "$file" "bin/$program"
 done <mounts.list
-while read -r name path size; do
-    mkdir -p "disk/$name$path"
-    mount -t tmpfs -o "mode=755,size=$size" lab "disk/$name$path"
-done <disks.list
+if [ "$REFLOAT_LAB_DISKS" = ext4 ]; then
+    bash script/ext4.sh make
+else
+    while read -r name path size; do
+        mkdir -p "disk/$name$path"
+        mount -t tmpfs -o "mode=755,size=$size" lab "disk/$name$path"
+    done <disks.list
+fi
 while read -r name _; do
     cp -a --no-preserve=ownership seed/. "seed.$name/." "disk/$name/"
     for item in alternatives ld.so.cache ld.so.conf ld.so.conf.d localtime login.defs; do

@@ -7,11 +7,13 @@ use std::time::Duration;
 use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::span::Span;
 use crate::inventory::Selector;
-use crate::lab::Fault;
+use crate::lab::{Fault, Mishap, Stall};
 use crate::plan::RunScope;
 use crate::text::{self, Dur, Node, Sp, Tree};
 
-use super::fault_fields::{Data, FillDisk, Hosts, Kill, NewAddress, RunFields, Service, SkewClock, Slow, Times, Wait};
+use super::fault_fields::{
+    Data, FillDisk, Hosts, Kill, NewAddress, Process, Requests, RunFields, Service, SkewClock, Slow, Times, Wait,
+};
 
 /// The point in a drill at which a fault happens.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -35,11 +37,14 @@ pub struct Moment {
     what: What,
 }
 
+type Sides = dyn Fn(Vec<String>, Vec<String>) -> Fault + Send + Sync;
+
 #[derive(Clone)]
 enum What {
     /// One fault for each host.
     Each(Selector, Arc<dyn Fn(String) -> Fault + Send + Sync>),
-    Partition(Selector, Selector),
+    /// One fault for two sets of hosts.
+    Between(Selector, Selector, Arc<Sides>),
     /// A fault that names no host.
     Whole(Fault),
 }
@@ -48,7 +53,7 @@ impl fmt::Debug for What {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Each(hosts, make) => make(hosts.text()).fmt(f),
-            Self::Partition(a, b) => f.debug_tuple("Partition").field(a).field(b).finish(),
+            Self::Between(a, b, make) => make(vec![a.text()], vec![b.text()]).fmt(f),
             Self::Whole(fault) => fault.fmt(f),
         }
     }
@@ -66,12 +71,25 @@ pub(super) const KINDS: &[&str] = &[
     "cut_link",
     "mend_link",
     "partition",
+    "drop",
+    "hide",
     "heal",
+    "pause",
+    "hang_disk",
+    "resume",
     "slow",
     "fill_disk",
     "free_disk",
     "wipe_data",
     "damage_data",
+    "tear_data",
+    "flip_data",
+    "unmount",
+    "mount",
+    "read_only",
+    "writable",
+    "change_owner",
+    "restore_owner",
     "keep_data",
     "stale_data",
     "skew_clock",
@@ -129,7 +147,7 @@ impl Moment {
         match &self.what {
             What::Each(hosts, _) => vec![hosts],
             What::Whole(_) => Vec::new(),
-            What::Partition(a, b) => vec![a, b],
+            What::Between(a, b, _) => vec![a, b],
         }
     }
 
@@ -140,11 +158,11 @@ impl Moment {
         match &self.what {
             What::Each(hosts, make) => Ok(resolve(hosts)?.into_iter().map(&**make).collect()),
             What::Whole(fault) => Ok(vec![fault.clone()]),
-            What::Partition(a, b) => {
+            What::Between(a, b, make) => {
                 let (a, b) = (resolve(a)?, resolve(b)?);
                 match a.iter().find(|host| b.contains(host)) {
                     Some(both) => Err(wrong(format!("{both} is on both sides of the partition"))),
-                    None => Ok(vec![Fault::Partition { a, b }]),
+                    None => Ok(vec![make(a, b)]),
                 }
             }
         }
@@ -182,7 +200,22 @@ impl What {
             text::decode::<Data>(tree, diags).and_then(|it| named(&it.hosts, it.path, make))
         };
         let copy = |make: fn(String) -> Fault| each(&text::decode::<Hosts>(tree, diags)?.hosts, "", diags, make);
+        let dashed = key.value.replace('_', "-");
         match key.value.as_str() {
+            _ if let Some(how) = Stall::named(&dashed) => {
+                let Process { hosts, process } = text::decode(tree, diags)?;
+                each(&hosts, &format!(" {process}"), diags, move |host| Fault::Stall {
+                    how,
+                    host,
+                    process: process.clone(),
+                })
+            }
+            _ if let Some(how) = Mishap::named(&dashed) => {
+                let Data { hosts, path } = text::decode(tree, diags)?;
+                each(&hosts, &format!(" {path}"), diags, move |host| Fault::Mishap { how, host, path: path.clone() })
+            }
+            "drop" => drop_requests(tree, diags),
+            "hide" => plain(|host| Fault::Hide { host }),
             "kill" => {
                 let Kill { hosts, process, keep_down } = text::decode(tree, diags)?;
                 let detail = format!(" {process}{}", if keep_down { ", kept down" } else { "" });
@@ -266,7 +299,7 @@ fn partition(tree: &Tree, diags: &Diagnostics) -> Described {
         Node::List(sides) if sides.len() == 2 => {
             let (a, b) = Selector::decode(&sides[0], diags).zip(Selector::decode(&sides[1], diags))?;
             let words = format!("{} / {}", a.text(), b.text());
-            Some((What::Partition(a, b), words))
+            Some((What::Between(a, b, Arc::new(|a, b| Fault::Partition { a, b })), words))
         }
         _ => {
             diags
@@ -275,6 +308,13 @@ fn partition(tree: &Tree, diags: &Diagnostics) -> Described {
             None
         }
     }
+}
+
+fn drop_requests(tree: &Tree, diags: &Diagnostics) -> Described {
+    let Requests { from, to, port } = text::decode(tree, diags)?;
+    let (from, to) = Selector::decode(&from, diags).zip(Selector::decode(&to, diags))?;
+    let words = format!("{} / {}{}", from.text(), to.text(), port.map(|port| format!(" {port}")).unwrap_or_default());
+    Some((What::Between(from, to, Arc::new(move |from, to| Fault::Drop { from, to, port })), words))
 }
 
 fn slow(tree: &Tree, diags: &Diagnostics) -> Described {
@@ -313,13 +353,14 @@ mod tests {
         for form in FAULT_USAGE.split(" | ") {
             let line = form.replace(['[', ']'], "").replace("HOST.. / HOST..", "a / b").replace("HOST", "a");
             let line = line.replace("MILLISECONDS", "10").replace("LOSS", "1.5%").replace("DURATION", "5s");
-            let line = line.replace("ADDRESS", "10.66.0.99").replace("COMMAND", "echo \"a: #b\"\n}");
+            let line =
+                line.replace("PORT", "80").replace("ADDRESS", "10.66.0.99").replace("COMMAND", "echo \"a: #b\"\n}");
             let fault = Fault::parse(&line.split(' ').collect::<Vec<_>>()).unwrap();
             let (yaml, diags) = (fault.yaml(), Diagnostics::new());
             let tree = text::parse(Sources::default().add("fault", yaml.as_str()), &yaml, &diags).unwrap();
             let read = match Moment::decode(&tree, &diags).unwrap_or_else(|| panic!("{yaml}")).what {
                 What::Each(hosts, make) => make(hosts.text()),
-                What::Partition(a, b) => Fault::Partition { a: vec![a.text()], b: vec![b.text()] },
+                What::Between(a, b, make) => make(vec![a.text()], vec![b.text()]),
                 What::Whole(fault) => fault,
             };
             assert_eq!(read, fault, "{yaml}");

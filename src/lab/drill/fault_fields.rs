@@ -30,6 +30,31 @@ pub(super) struct Kill {
     pub(super) keep_down: bool,
 }
 
+/// Processes to stall, or to let go on.
+#[derive(Deserialize, JsonSchema)]
+#[schemars(rename = "fault-process", deny_unknown_fields)]
+pub(super) struct Process {
+    /// Hosts, as a selector.
+    #[schemars(with = "Selector")]
+    pub(super) hosts: Tree,
+    /// Exact name of the process.
+    pub(super) process: String,
+}
+
+/// Requests to drop.
+#[derive(Deserialize, JsonSchema)]
+#[schemars(rename = "fault-drop", deny_unknown_fields)]
+pub(super) struct Requests {
+    /// Hosts that ask, as a selector.
+    #[schemars(with = "Selector")]
+    pub(super) from: Tree,
+    /// Hosts that they ask, as a selector.
+    #[schemars(with = "Selector")]
+    pub(super) to: Tree,
+    /// The only port that is affected.
+    pub(super) port: Option<u16>,
+}
+
 /// Links to slow down.
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "fault-slow", deny_unknown_fields)]
@@ -113,7 +138,7 @@ pub(super) struct Service {
     pub(super) service: String,
 }
 
-/// Data to wipe or damage.
+/// Data to spoil or repair.
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "fault-data", deny_unknown_fields)]
 pub(super) struct Data {

@@ -21,6 +21,7 @@ impl Fault {
             Self::PowerOff { host }
             | Self::PowerOn { host }
             | Self::Reboot { host }
+            | Self::Hide { host }
             | Self::CutLink { host }
             | Self::MendLink { host } => json!(host).to_string(),
             Self::NewAddress { host, address: Some(address) } => on(host, &format!(", address: {address}")),
@@ -28,10 +29,16 @@ impl Fault {
                 on(host, "")
             }
             Self::Partition { a, b } => format!("[ {}, {} ]", json!(a), json!(b)),
+            Self::Drop { from, to, port } => {
+                let port = port.map(|port| format!(", port: {port}")).unwrap_or_default();
+                format!("{{ from: {}, to: {}{port} }}", json!(from), json!(to))
+            }
+            Self::Stall { host, process, .. } => on(host, &field("process", process)),
             Self::Heal => "partitions".to_owned(),
             Self::Slow { host, millis, loss } => on(host, &format!(", delay: {millis}ms, loss: \"{loss}%\"")),
             Self::FillDisk { host, path }
             | Self::FreeDisk { host, path }
+            | Self::Mishap { host, path, .. }
             | Self::WipeData { host, path }
             | Self::DamageData { host, path } => on(host, &field("path", path)),
             Self::Wait { time } => Dur(*time).to_string(),

@@ -61,6 +61,9 @@ pub(in crate::lab) struct LabFields {
     /// Run systemd on the hosts instead of runit; needs root.
     #[serde(default)]
     pub(super) systemd: bool,
+    /// Use ext4 disks, on which a loss of power drops what was not synced; needs root.
+    #[serde(default)]
+    pub(super) ext4: bool,
     /// Hosts, by name or range.
     pub(super) hosts: IndexMap<Sp<String>, Option<SimpleHost>>,
 }

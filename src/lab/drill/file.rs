@@ -165,7 +165,7 @@ impl LabFields {
             all.push(HostSpec { name: host.name.to_string(), address, groups: host.groups.clone(), vars });
         }
         let class = if self.systemd { Class::Systemd } else { Class::Runit };
-        let spec = Spec { hosts: all, class, ..Spec::of(kit?, 0) };
+        let spec = Spec { hosts: all, class, ext4: self.ext4, ..Spec::of(kit?, 0) };
         match spec.check() {
             Ok(()) => Some(spec),
             Err(why) => {

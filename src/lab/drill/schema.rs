@@ -4,7 +4,9 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde_json::{Value, json};
 
 use super::fault::KINDS;
-use super::fault_fields::{Data, FillDisk, Hosts, Kill, NewAddress, RunFields, Service, SkewClock, Slow, Times, Wait};
+use super::fault_fields::{
+    Data, FillDisk, Hosts, Kill, NewAddress, Process, Requests, RunFields, Service, SkewClock, Slow, Times, Wait,
+};
 use super::fields::Fields;
 use crate::inventory::Selector;
 use crate::text::Dur;
@@ -46,6 +48,19 @@ fn form(kind: &str, g: &mut SchemaGenerator) -> (Schema, &'static str) {
         "free_disk" => (of::<FillDisk>(g), "Free a disk that was filled."),
         "wipe_data" => (of::<Data>(g), "Delete a file, or all that is in a folder."),
         "damage_data" => (of::<Data>(g), "Overwrite the start of a file, or of all files in a folder."),
+        "tear_data" => (of::<Data>(g), "Zero the end of the newest file."),
+        "flip_data" => (of::<Data>(g), "Flip a few bits in the newest file."),
+        "unmount" => (of::<Data>(g), "Leave an empty mount point in the place of a folder."),
+        "mount" => (of::<Data>(g), "Bring back a folder that was unmounted."),
+        "read_only" => (of::<Data>(g), "Mount a folder read-only."),
+        "writable" => (of::<Data>(g), "End `read_only`."),
+        "change_owner" => (of::<Data>(g), "Give a folder and its files to root."),
+        "restore_owner" => (of::<Data>(g), "End `change_owner`."),
+        "pause" => (of::<Process>(g), "Halt a process."),
+        "hang_disk" => (of::<Process>(g), "Let each sync of a process hang."),
+        "resume" => (of::<Process>(g), "End `pause` and `hang_disk`."),
+        "drop" => (of::<Requests>(g), "Drop the requests of some hosts to others, without an answer."),
+        "hide" => (of::<Selector>(g), "Drop the packets of the operator to hosts."),
         "keep_data" => (of::<Hosts>(g), "Copy the data for a later `stale_data`."),
         "wait" => {
             let (time, until) = (of::<Dur>(g), of::<Wait>(g));

@@ -1,6 +1,7 @@
-//! The client of the service: it keeps writing unique values, and looks at the service for the judge.
+//! The clients of the service: one for each host keeps writing, and together they look at the service for the judge.
 
 use std::collections::BTreeSet;
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -9,34 +10,34 @@ use crate::base::clock::{Clock as _, SystemClock};
 use crate::lab::{Lab, LabError, files, power, scripts};
 use crate::text::Sp;
 
-use super::file::Random;
-use super::record::{Disks, Look};
+use super::fields::Commands;
+use super::file::World;
+use super::record::{Attempt, Disk, Keys, Look, Request, Span};
 use super::texts::Texts;
 
-/// The pause between writes.
-const PACE: Duration = Duration::from_millis(600);
-/// The time limit of a background write.
-const WRITE: Duration = Duration::from_secs(2);
-/// The time limit of the judge's commands.
-const LOOK: Duration = Duration::from_secs(15);
-/// The time that a host may take to replicate a write.
-const FOLLOW: Duration = Duration::from_secs(30);
+/// The pause between the writes of one client.
+const PACE: Duration = Duration::from_millis(1500);
+/// A client updates or deletes in one of this many turns.
+const TURNS: usize = 5;
+/// The pause before the judge asks again.
+const AGAIN: Duration = Duration::from_millis(600);
+/// The time limit of a client's request.
+const WRITE: Duration = Duration::from_secs(5);
+/// The time limit of the judge's writes.
+const LOOK: Duration = Duration::from_secs(10);
+/// The time limit of its other commands, and the time that a host may take to replicate a write.
+const READ: Duration = Duration::from_secs(30);
 /// Runs the command of a variable: it may have a secret, so it is no argument.
 const EVAL: &str = r#"eval "unset REFLOAT_LAB_COMMAND; $REFLOAT_LAB_COMMAND""#;
 
 pub(super) struct Client<'a> {
     lab: &'a Lab,
-    random: &'a Random,
+    world: &'a World,
+    commands: &'a Commands,
     texts: &'a Texts<'a>,
-    state: Mutex<State>,
-}
-
-#[derive(Default)]
-struct State {
-    /// The hosts to write through.
-    hosts: Vec<String>,
-    last: u32,
-    acknowledged: Vec<u32>,
+    clock: SystemClock,
+    last: AtomicU32,
+    attempts: Mutex<Vec<Attempt>>,
 }
 
 /// Works on all items at the same time.
@@ -48,140 +49,186 @@ pub(super) fn at_once<I: Sync, T: Send>(items: &[I], work: impl Fn(&I) -> T + Sy
     })
 }
 
+/// Reads lines of `KEY` or `KEY CONTENT`.
+fn keys(printed: &str) -> Keys {
+    let key = |line: &str| {
+        let (key, content) = line.trim().split_once(char::is_whitespace).unzip();
+        Some((key.unwrap_or(line.trim()).parse().ok()?, content.map(|content| content.trim().to_owned())))
+    };
+    printed.lines().filter_map(key).collect()
+}
+
 impl<'a> Client<'a> {
-    pub(super) fn new(lab: &'a Lab, random: &'a Random, texts: &'a Texts<'a>) -> Self {
-        Self { lab, random, texts, state: Mutex::default() }
+    pub(super) fn new(lab: &'a Lab, world: &'a World, commands: &'a Commands, texts: &'a Texts<'a>) -> Self {
+        let (clock, last, attempts) = Default::default();
+        Self { lab, world, commands, texts, clock, last, attempts }
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    /// The time of the record.
+    pub(super) fn now(&self) -> Duration {
+        self.clock.elapsed()
     }
 
-    /// Writes and looks through these hosts from now on.
-    pub(super) fn use_hosts(&self, hosts: Vec<String>) {
-        self.state().hosts = hosts;
+    pub(super) fn attempts(&self) -> MutexGuard<'_, Vec<Attempt>> {
+        self.attempts.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Writes through each host in turn, until the sender of `stop` is dropped.
-    pub(super) fn keep_writing(&self, stop: &Receiver<()>) {
+    /// Writes through a host whenever it has power, until the sender of `stop` is dropped.
+    pub(super) fn keep_writing(&self, host: &str, stop: &Receiver<()>) {
         let mut turn = 0;
         while stop.recv_timeout(PACE) == Err(RecvTimeoutError::Timeout) {
-            let host = self.state().hosts.iter().cycle().nth(turn).cloned();
-            if let Some(host) = host {
-                // only acknowledged writes count
-                let _ = self.write(&host, WRITE);
-            }
+            let written = power::is_on(self.lab, host).then(|| self.send(host, Request::Write, WRITE));
+            let Some(Ok(key)) = written else { continue };
             turn += 1;
+            let change = if turn % (2 * TURNS) == 1 { Request::Update(key) } else { Request::Delete(key) };
+            if turn % TURNS == 1 && self.command(change).is_some() && self.send(host, change, WRITE).is_ok() {
+                // no disk shows an update or a delete, so the judge follows the write right after it
+                let _ = self.send(host, Request::Write, WRITE);
+            }
         }
     }
 
+    fn command(&self, request: Request) -> Option<&Sp<String>> {
+        match request {
+            Request::Write => Some(&self.commands.write),
+            Request::Update(_) => self.commands.update.as_ref(),
+            Request::Delete(_) => self.commands.delete.as_ref(),
+        }
+    }
+
+    /// Sends a request with a new value, and records it. Returns the value if it is acknowledged.
+    pub(super) fn send(&self, host: &str, request: Request, limit: Duration) -> Result<u32, LabError> {
+        let (value, began) = (self.last.fetch_add(1, Ordering::Relaxed) + 1, self.now());
+        let key = if let Request::Update(key) | Request::Delete(key) = request { key } else { value };
+        let sent = self.command(request).map_or(Ok(()), |command| self.about((key, value), host, command, limit));
+        let span = Span { began, ended: self.now() };
+        self.attempts().push(Attempt { host: host.to_owned(), request, value, span, acknowledged: sent.is_ok() });
+        sent.map(|()| value)
+    }
+
     /// Runs a bash command on a host as root, without SSH, and returns its output.
-    fn shell(&self, host: &str, script: &str, limit: Duration) -> Result<String, LabError> {
+    pub(super) fn shell(&self, host: &str, script: &str, limit: Duration) -> Result<String, LabError> {
         let limit = limit.as_secs().to_string();
-        let mut command = power::command_on(self.lab, host, &["timeout", &limit, "bash", "-c", EVAL])?;
+        self.output(host, power::command_on(self.lab, host, &["timeout", &limit, "bash", "-c", EVAL])?, script)
+    }
+
+    fn output(&self, host: &str, mut command: std::process::Command, script: &str) -> Result<String, LabError> {
         command.env_clear().env("PATH", format!("/opt/lab/bin:{}", scripts::PATH)).env("REFLOAT_LAB_COMMAND", script);
         files::run(&mut command).map_err(|error| self.texts.masked_error(host, error))
     }
 
     /// A command of `random` for a host, as the lab is now.
     pub(super) fn script(&self, host: &str, command: &Sp<String>) -> Result<String, LabError> {
-        self.texts.command(command, host, Lab::open(self.lab.dir())?.hosts())
+        Ok(self.world.variables() + &self.texts.command(command, host, Lab::open(self.lab.dir())?.hosts())?)
     }
 
     /// Runs a command of `random`, and returns its output.
     pub(super) fn ask(&self, host: &str, command: &Sp<String>) -> Result<String, LabError> {
-        self.shell(host, &self.script(host, command)?, LOOK)
+        self.shell(host, &self.script(host, command)?, READ)
     }
 
-    /// Runs a command of `random` that is about a value.
-    fn about(&self, value: u32, host: &str, command: &Sp<String>, limit: Duration) -> Result<(), LabError> {
-        self.shell(host, &format!("export VALUE={value}\n{}", self.script(host, command)?), limit).map(drop)
-    }
-
-    pub(super) fn acknowledged(&self) -> Vec<u32> {
-        self.state().acknowledged.clone()
-    }
-
-    /// Writes a new value, and returns it if it is acknowledged.
-    fn write(&self, host: &str, limit: Duration) -> Result<u32, LabError> {
-        let value = {
-            let mut state = self.state();
-            state.last += 1;
-            state.last
-        };
-        self.about(value, host, &self.random.commands.write, limit)?;
-        self.state().acknowledged.push(value);
-        Ok(value)
-    }
-
-    /// The error of a write through a host, if it fails.
-    pub(super) fn refusal(&self, host: &str) -> Option<LabError> {
-        self.write(host, LOOK).err()
+    /// Runs a command of `random` that is about a key and a value.
+    fn about(
+        &self,
+        (key, value): (u32, u32),
+        host: &str,
+        command: &Sp<String>,
+        limit: Duration,
+    ) -> Result<(), LabError> {
+        self.shell(host, &format!("export KEY={key} VALUE={value}\n{}", self.script(host, command)?), limit).map(drop)
     }
 
     /// Whether the process of the service runs on a host; `None` without an answer.
     pub(super) fn runs_on(&self, host: &str) -> Option<bool> {
-        let name = shlex::try_quote(&self.random.process).unwrap_or_default();
-        let found = self.shell(host, &format!("pgrep -x -- {name} || [ $? = 1 ]"), LOOK).ok()?;
+        let name = shlex::try_quote(&self.world.process).unwrap_or_default();
+        let found = self.shell(host, &format!("pgrep -x -- {name} || [ $? = 1 ]"), READ).ok()?;
         Some(!found.is_empty())
+    }
+
+    /// Repeats a try until it succeeds, for up to `patience`.
+    pub(super) fn within<T>(&self, patience: Duration, mut attempt: impl FnMut() -> Option<T>) -> Option<T> {
+        let end = self.now() + patience;
+        loop {
+            let found = attempt();
+            if found.is_some() || self.now() >= end {
+                return found;
+            }
+            std::thread::sleep(AGAIN);
+        }
     }
 
     /// The hosts that do not follow a write of this look in time.
     pub(super) fn behind(&self, look: &Look) -> Vec<String> {
-        let Some((follows, (_, value))) = self.random.commands.follows.as_ref().zip(look.accepted.first()) else {
+        let Some((follows, (_, &value))) = self.commands.follows.as_ref().zip(look.accepted.first()) else {
             return Vec::new();
         };
-        let (hosts, clock) = (self.state().hosts.clone(), SystemClock::default());
         let is_behind = |host: &String| {
-            while self.about(*value, host, follows, LOOK).is_err() {
-                if clock.elapsed() >= FOLLOW {
-                    return Some(host.clone());
-                }
-                std::thread::sleep(PACE);
-            }
-            None
+            self.within(READ, || self.about((value, value), host, follows, LOOK).ok()).is_none().then(|| host.clone())
         };
-        at_once(&hosts, is_behind).into_iter().flatten().collect()
+        at_once(&self.world.hosts, is_behind).into_iter().flatten().collect()
     }
 
-    fn values(&self, host: &str, command: &Sp<String>) -> Result<BTreeSet<u32>, LabError> {
-        let printed = self.ask(host, command)?;
-        Ok(printed.lines().filter_map(|line| line.trim().parse().ok()).collect())
-    }
-
-    /// The values on the disks of hosts.
-    pub(super) fn disks(&self, hosts: &[String]) -> Result<Disks, LabError> {
-        let stored = |host: &String| self.values(host, &self.random.commands.stored).map(|all| (host.clone(), all));
-        at_once(hosts, stored).into_iter().collect()
+    /// The keys on the disk of a host. The commands may fail where there is no data, but must end in time.
+    pub(super) fn disk(&self, host: &str) -> Result<Disk, LabError> {
+        let list = |command: &Sp<String>| -> Result<BTreeSet<u32>, LabError> {
+            let script = self.script(host, command)?;
+            let printed = if power::is_on(self.lab, host) {
+                self.shell(host, &format!("(\n{script}\n) || :"), READ)
+            } else {
+                let argv = ["timeout", &READ.as_secs().to_string(), "bash", "-c", EVAL];
+                self.output(host, power::command_offline(self.lab, host, &argv), &format!("(\n{script}\n) || :"))
+            };
+            Ok(keys(&printed?).into_keys().collect())
+        };
+        // in this order, data that is being set aside shows in at least one
+        let stored = list(&self.commands.stored)?;
+        Ok(Disk { stored, kept: self.commands.kept.as_ref().map(list).transpose()?.unwrap_or_default() })
     }
 
     /// Retries a write through each host that runs the service for up to `patience`. Then finds the leaders, and reads.
     pub(super) fn look(&self, patience: Duration) -> Look {
-        let (hosts, clock) = (self.state().hosts.clone(), SystemClock::default());
-        let write = |host: &String| {
-            loop {
-                let runs = self.runs_on(host) == Some(true);
-                let value = if runs { self.write(host, LOOK).ok() } else { None };
-                // a service that was just started may have no process yet
-                let patience = if runs { patience } else { patience.min(PACE) };
-                if value.is_some() || clock.elapsed() >= patience {
-                    return (runs, value);
-                }
-                std::thread::sleep(PACE);
-            }
+        let hosts: Vec<&String> = self.world.hosts.iter().filter(|host| power::is_on(self.lab, host)).collect();
+        let write = |host: &&String| {
+            // a service that was just started may have no process yet
+            let runs = self.within(patience.min(AGAIN), || self.runs_on(host).filter(|runs| *runs)).is_some();
+            (runs, runs.then(|| self.within(patience, || self.send(host, Request::Write, LOOK).ok())).flatten())
         };
         let mut look = Look::default();
         for (host, (runs, value)) in hosts.iter().zip(at_once(&hosts, write)) {
-            look.running.extend(runs.then(|| host.clone()));
-            look.accepted.extend(value.map(|value| (host.clone(), value)));
+            look.running.extend(runs.then(|| (*host).clone()));
+            look.accepted.extend(value.map(|value| ((*host).clone(), value)));
         }
-        let writers: Vec<String> = look.accepted.keys().cloned().collect();
-        let leads = |host: &String| self.ask(host, &self.random.commands.leads).ok().map(|_| host.clone());
-        if look.works() {
+        if let Some(leads) = self.commands.leads.as_ref().filter(|_| !look.accepted.is_empty()) {
+            let leads = |host: &String| self.about((0, 0), host, leads, WRITE).ok().map(|()| host.clone());
             look.leaders = at_once(&look.running, leads).into_iter().flatten().collect();
         }
-        look.acknowledged = self.state().acknowledged.len();
-        look.values = writers.iter().find_map(|host| self.values(host, &self.random.commands.read).ok());
+        // without one leader, a write may take a moment to reach the other hosts
+        let patience = if look.leaders.len() == 1 { Duration::ZERO } else { self.world.settle };
+        self.within(patience, || {
+            look.sides = self.sides(&look);
+            look.apart().is_none().then_some(())
+        });
         look
+    }
+
+    fn sides(&self, look: &Look) -> Vec<Keys> {
+        let mut sides: Vec<Keys> = Vec::new();
+        for (host, value) in &look.accepted {
+            if !sides.iter().any(|side| side.contains_key(value)) {
+                sides.extend(self.ask(host, &self.commands.read).ok().map(|printed| keys(&printed)));
+            }
+        }
+        sides
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn content_is_optional() {
+        let read: Vec<_> = keys("1\n 2 7\r\nword\n\n3\tno number\n").into_iter().collect();
+        assert_eq!(read, [(1, None), (2, Some("7".to_owned())), (3, Some("no number".to_owned()))]);
     }
 }

@@ -31,6 +31,12 @@ pub(in crate::lab) struct Fields {
     /// Causes of a diagnosis that pass by themselves.
     #[serde(default)]
     pub(super) wait_on: Vec<String>,
+    /// Causes of a diagnosis that ask a person to choose between copies.
+    #[serde(default)]
+    pub(super) decide_on: Vec<String>,
+    /// The hosts whose loss needs a recovery: `majority`, the default, or `leader`.
+    #[serde(default)]
+    pub(super) fails_without: Vital,
     /// After a host is lost during a run, how long the person waits for a step to end before Ctrl-C; 7m by default.
     pub(super) patience: Option<Dur>,
     /// Answers to questions, by the id of the step. A list gives its next item each time, and starts again at its end.
@@ -38,6 +44,18 @@ pub(in crate::lab) struct Fields {
     pub(super) answers: Answers,
     /// Bash commands, which root runs on a host.
     pub(super) commands: Commands,
+}
+
+/// The hosts without which the service fails.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+#[schemars(rename = "random-vital")]
+pub(super) enum Vital {
+    /// More than half of them, as with Raft.
+    #[default]
+    Majority,
+    /// The one that leads, as with a primary and its standbys.
+    Leader,
 }
 
 /// A lab for generated outages.
@@ -54,6 +72,17 @@ pub(super) struct WorldFields {
     /// Answers in this lab, merged with those for all labs.
     #[serde(default)]
     pub(super) answers: Answers,
+    /// Params for `refloat diagnose` in this lab.
+    #[serde(default)]
+    pub(super) params: IndexMap<String, String>,
+    /// Group of the hosts that run the service, if it differs in this lab.
+    pub(super) hosts: Option<Sp<String>>,
+    /// Name of the service, if it differs in this lab.
+    pub(super) service: Option<String>,
+    /// Exact name of its process, if it differs in this lab.
+    pub(super) process: Option<String>,
+    /// Folder of its data, if it differs in this lab.
+    pub(super) data: Option<String>,
 }
 
 /// A kind of fault in generated outages.
@@ -65,8 +94,14 @@ pub(super) struct RuleFields {
     /// Causes of a diagnosis that name this fault.
     #[serde(default)]
     pub(super) causes: Vec<String>,
-    /// Path to wipe, damage or fill; `data` by default.
+    /// Path that the fault hits, absolute or below `data`; `data` by default.
     pub(super) path: Option<String>,
+    /// Port of `block_port`.
+    pub(super) port: Option<u16>,
+    /// Bash command of `bad_setting` or `load`.
+    pub(super) command: Option<Sp<String>>,
+    /// Bash command that ends `bad_setting`.
+    pub(super) repair: Option<Sp<String>>,
 }
 
 /// Commands by which the client and the judge use the service.
@@ -75,13 +110,19 @@ pub(super) struct RuleFields {
 pub(super) struct Commands {
     /// Prepares a host, once.
     pub(super) setup: Option<Sp<String>>,
-    /// Writes the number `$VALUE`, and succeeds only if the service acknowledges it.
+    /// Creates the key `$VALUE`, a number, with that content, and succeeds only if the service acknowledges it.
     pub(super) write: Sp<String>,
-    /// Prints all values that the service has now, one on each line.
+    /// Sets the content of the key `$KEY` to `$VALUE`.
+    pub(super) update: Option<Sp<String>>,
+    /// Deletes the key `$KEY`.
+    pub(super) delete: Option<Sp<String>>,
+    /// Prints all keys that the service has now, one on each line; with `update`, each with its content.
     pub(super) read: Sp<String>,
-    /// Succeeds if this host leads.
-    pub(super) leads: Sp<String>,
-    /// Prints the values on this host's disk, one on each line, also while the service is down.
+    /// Succeeds if this host leads; none if every host takes writes itself.
+    pub(super) leads: Option<Sp<String>>,
+    /// Prints the keys in the copies that runbooks have set aside on this host.
+    pub(super) kept: Option<Sp<String>>,
+    /// Prints the keys on this host's disk, one on each line, also while the service is down.
     pub(super) stored: Sp<String>,
     /// Succeeds if this host's own copy has `$VALUE`. After a diagnosis `healthy`, it must soon succeed on every host.
     pub(super) follows: Option<Sp<String>>,
@@ -93,7 +134,19 @@ pub(super) struct Commands {
 
 impl Commands {
     pub(super) fn all(&self) -> impl Iterator<Item = &Sp<String>> {
-        let Self { setup, write, read, leads, stored, follows, unlock, log } = self;
-        [write, read, leads, stored].into_iter().chain([setup, follows, unlock, log].into_iter().flatten())
+        let Self { setup, write, update, delete, read, leads, kept, stored, follows, unlock, log } = self;
+        let optional = [setup, update, delete, leads, kept, follows, unlock, log];
+        [write, read, stored].into_iter().chain(optional.into_iter().flatten())
+    }
+
+    /// The checks that lack their command.
+    pub(super) fn not_judged(&self) -> Vec<&'static str> {
+        let checks = [
+            (&self.update, "updates and the content of keys (`update`)"),
+            (&self.delete, "deletes (`delete`)"),
+            (&self.follows, "each host's own copy (`follows`)"),
+            (&self.kept, "copies that were set aside (`kept`)"),
+        ];
+        checks.into_iter().filter(|(command, _)| command.is_none()).map(|(_, check)| check).collect()
     }
 }

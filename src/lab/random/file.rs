@@ -1,4 +1,4 @@
-//! The key `random` of a drill: its labs, its faults and their effects in a lab.
+//! The key `random` of a drill: its labs and its faults.
 
 use std::time::Duration;
 
@@ -6,12 +6,12 @@ use indexmap::IndexMap;
 
 use crate::base::diag::Diagnostics;
 use crate::base::span::Sources;
-use crate::lab::{Fault, Spec};
+use crate::lab::Spec;
 use crate::template::Value;
-use crate::text::{self, Tree};
+use crate::text::{self, Sp, Tree};
 
-use super::fields::{Answers, Commands, Fields};
-use super::outage::{Hit, Kind, Outage};
+use super::fields::{Answers, Commands, Fields, RuleFields, Vital};
+use super::outage::{Hit, Kind, Outage, When, roles};
 use super::texts::Texts;
 
 const SETTLE: Duration = Duration::from_secs(5);
@@ -24,10 +24,10 @@ pub struct Random {
     /// The labs to choose from, by name.
     pub labs: IndexMap<String, World>,
     pub(super) area: Option<String>,
-    pub(super) service: String,
-    pub(super) process: String,
     pub(super) faults: IndexMap<Kind, Rule>,
     pub(super) wait_on: Vec<String>,
+    pub(super) decide_on: Vec<String>,
+    pub(super) vital: Vital,
     pub(super) patience: Duration,
     pub(super) commands: Commands,
 }
@@ -44,14 +44,21 @@ pub struct World {
     pub(super) weight: u32,
     pub(super) settle: Duration,
     pub(super) answers: Answers,
+    pub(super) params: IndexMap<String, String>,
+    pub(super) service: String,
+    pub(super) process: String,
+    pub(super) data: String,
 }
 
 /// A kind of fault to choose.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct Rule {
     pub(super) weight: u32,
     pub(super) causes: Vec<String>,
-    pub(super) path: String,
+    pub(super) path: Option<String>,
+    pub(super) port: Option<u16>,
+    pub(super) command: Option<Sp<String>>,
+    pub(super) repair: Option<Sp<String>>,
 }
 
 /// Why a text is not a valid outage of a drill.
@@ -59,7 +66,7 @@ pub(super) struct Rule {
 pub enum NoOutage {
     #[error("no {what} `{name}`; available: {known}")]
     Unknown { what: &'static str, name: String, known: String },
-    #[error("expected `LAB: FAULT HOST...; FAULT HOST...`, with `@N` before at most one fault")]
+    #[error("expected `LAB: FAULT HOST...; FAULT HOST...`, with `@N` or `@duty` before at most one fault")]
     Form,
     #[error("a partition needs hosts on its other side")]
     OneSide,
@@ -80,7 +87,7 @@ impl Random {
             }
             let Some(spec) = spec(&world.lab) else { continue };
             let (weight, settle) = (world.weight.unwrap_or(1), world.settle.map_or(SETTLE, Duration::from));
-            let group = fields.hosts.as_ref();
+            let group = world.hosts.as_ref().or(fields.hosts.as_ref());
             let members = spec.hosts.iter().filter(|host| group.is_none_or(|group| host.groups.contains(group)));
             let hosts: Vec<String> = members.map(|host| host.name.clone()).collect();
             if let Some(group) = group.filter(|_| hosts.is_empty()) {
@@ -89,20 +96,33 @@ impl Random {
             }
             let answers = fields.answers.clone().into_iter().chain(world.answers).collect();
             let written = Value::from_tree(&world.lab).to_json();
-            labs.insert(name.value, World { spec, written, hosts, weight, settle, answers });
+            let (service, params) = (world.service.unwrap_or_else(|| fields.service.clone()), world.params);
+            let process = world.process.or_else(|| fields.process.clone()).unwrap_or_else(|| fields.service.clone());
+            let data = world.data.unwrap_or_else(|| fields.data.clone());
+            let world = World { spec, written, hosts, weight, settle, answers, params, service, process, data };
+            labs.insert(name.value, world);
         }
         let mut faults = IndexMap::new();
         for (name, rule) in fields.faults.value {
             let Some(kind) = Kind::named(&name.value) else {
-                let known = Kind::ALL.map(Kind::name).join(", ");
+                let known = Kind::all().map(Kind::name).collect::<Vec<_>>().join(", ");
                 diags
                     .error("wrong-value", name.span, format!("no fault `{}`", name.value))
                     .help(format!("available: {known}"));
                 continue;
             };
-            let rule = rule.unwrap_or_default();
-            let path = rule.path.unwrap_or_else(|| fields.data.clone());
-            faults.insert(kind, Rule { weight: rule.weight.unwrap_or(1), causes: rule.causes, path });
+            let RuleFields { weight, causes, path, port, command, repair } = rule.unwrap_or_default();
+            for (key, is_needed, is_given) in [
+                ("port", kind == Kind::BlockPort, port.is_some()),
+                ("command", matches!(kind, Kind::BadSetting | Kind::Load), command.is_some()),
+                ("repair", kind == Kind::BadSetting, repair.is_some()),
+            ] {
+                if is_needed != is_given {
+                    let (code, verb) = if is_needed { ("missing-key", "needs") } else { ("wrong-value", "takes no") };
+                    diags.error(code, name.span, format!("the fault `{}` {verb} `{key}`", name.value));
+                }
+            }
+            faults.insert(kind, Rule { weight: weight.unwrap_or(1), causes, path, port, command, repair });
         }
         for (what, span, any) in [
             ("lab", fields.labs.span, labs.values().any(|world| world.weight > 0)),
@@ -112,15 +132,17 @@ impl Random {
                 diags.error("wrong-value", span, format!("expected at least one {what} with a weight above 0"));
             }
         }
-        let process = fields.process.unwrap_or_else(|| fields.service.clone());
         let patience = fields.patience.map_or(PATIENCE, Duration::from);
-        let Fields { area, service, wait_on, commands, .. } = fields;
-        Self { labs, area, service, process, faults, wait_on, patience, commands }
+        let Fields { area, wait_on, decide_on, fails_without: vital, commands, .. } = fields;
+        Self { labs, area, faults, wait_on, decide_on, vital, patience, commands }
     }
 
     /// Reports the mistakes of its commands and answers, in each lab.
     pub(in crate::lab) fn check_texts(&self, sources: &Sources, diags: &Diagnostics) {
-        self.labs.values().for_each(|world| Texts::foreseen(world).check(&self.commands, sources, diags));
+        for world in self.labs.values() {
+            let of_faults = self.faults.values().flat_map(|rule| rule.command.iter().chain(&rule.repair));
+            Texts::foreseen(world).check(self.commands.all().chain(of_faults), sources, diags);
+        }
     }
 
     /// Reads an outage from the words in which it is shown.
@@ -132,9 +154,9 @@ impl Random {
             match fault.strip_prefix('@') {
                 None => outage.before.push(self.hit(fault, all)?),
                 Some(rest) => {
-                    let (changes, fault) = rest.split_once(' ').ok_or(NoOutage::Form)?;
-                    let changes = changes.parse::<usize>().ok().filter(|n| *n > 0 && outage.during.is_none());
-                    outage.during = Some((changes.ok_or(NoOutage::Form)?, self.hit(fault, all)?));
+                    let (when, fault) = rest.split_once(' ').ok_or(NoOutage::Form)?;
+                    let when = When::named(when).filter(|_| outage.during.is_none());
+                    outage.during = Some((when.ok_or(NoOutage::Form)?, self.hit(fault, all)?));
                 }
             }
         }
@@ -146,46 +168,16 @@ impl Random {
         let kind = Kind::named(name).filter(|kind| self.faults.contains_key(kind));
         let kind = kind.ok_or_else(|| unknown("fault", name, self.faults.keys().map(|kind| kind.name())))?;
         let named: Vec<&str> = named.split_whitespace().collect();
-        if let Some(other) = named.iter().find(|name| !all.iter().any(|host| host == **name)) {
-            return Err(unknown("host", other, all.iter()));
+        let known: Vec<String> =
+            all.iter().cloned().chain(roles(all.len()).filter(|role| !all.contains(role))).collect();
+        if let Some(other) = named.iter().find(|name| !known.iter().any(|host| host == **name)) {
+            return Err(unknown("host", other, known.iter()));
         }
-        let hosts: Vec<String> = all.iter().filter(|host| named.contains(&host.as_str())).cloned().collect();
-        if kind == Kind::Partition && hosts.len() == all.len() {
+        let hosts: Vec<String> = known.into_iter().filter(|host| named.contains(&host.as_str())).collect();
+        if kind.has_sides() && hosts.len() >= all.len() {
             return Err(NoOutage::OneSide);
         }
         Ok(Hit { kind, hosts })
-    }
-
-    pub(super) fn path(&self, kind: Kind) -> String {
-        self.faults.get(&kind).map(|rule| rule.path.clone()).unwrap_or_default()
-    }
-
-    /// The effects of a hit in a lab with these hosts: groups of faults, applied in order.
-    pub(super) fn effects(&self, hit: &Hit, all: &[String]) -> Vec<Vec<Fault>> {
-        let each = |make: &dyn Fn(String) -> Fault| hit.hosts.iter().cloned().map(make).collect::<Vec<_>>();
-        let (service, path) = (|| self.service.clone(), || self.path(hit.kind));
-        let kill = each(&|host| Fault::Kill { host, process: self.process.clone(), keep_down: true });
-        let start = each(&|host| Fault::Start { host, service: service() });
-        let power_off = each(&|host| Fault::PowerOff { host });
-        match hit.kind {
-            Kind::Kill => vec![kill],
-            Kind::Stop => vec![each(&|host| Fault::Stop { host, service: service() })],
-            Kind::Restart => vec![each(&|host| Fault::Restart { host, service: service() })],
-            Kind::PowerOff => vec![power_off],
-            Kind::Reboot => vec![each(&|host| Fault::Reboot { host })],
-            Kind::Partition => {
-                let others = all.iter().filter(|host| !hit.hosts.contains(host)).cloned().collect();
-                vec![vec![Fault::Partition { a: hit.hosts.clone(), b: others }]]
-            }
-            Kind::WipeData => vec![kill, each(&|host| Fault::WipeData { host, path: path() }), start],
-            Kind::DamageData => vec![kill, each(&|host| Fault::DamageData { host, path: path() }), start],
-            Kind::FillDisk => vec![each(&|host| Fault::FillDisk { host, path: path() })],
-            Kind::NewAddress => {
-                // one by one, so that each takes another free address
-                let moves = hit.hosts.iter().map(|host| vec![Fault::NewAddress { host: host.clone(), address: None }]);
-                [power_off].into_iter().chain(moves).chain([each(&|host| Fault::PowerOn { host })]).collect()
-            }
-        }
     }
 }
 
@@ -200,22 +192,29 @@ impl Random {
             weight: 1,
             settle: SETTLE,
             answers: Answers::new(),
+            params: IndexMap::new(),
+            service: "db".to_owned(),
+            process: "db".to_owned(),
+            data: "/data".to_owned(),
         };
         let put = || text::Sp::new("put {{host.name}}".to_owned(), crate::base::span::Span::NOWHERE);
-        let rule = |kind: Kind| Rule { weight: 1, causes: vec![kind.name().to_owned()], path: "/data".to_owned() };
+        let rule = |kind: Kind| Rule { weight: 1, causes: vec![kind.name().to_owned()], ..Rule::default() };
         Self {
             labs: [("one".to_owned(), world(1)), ("three".to_owned(), world(3))].into(),
             area: None,
-            service: "db".to_owned(),
-            process: "db".to_owned(),
-            faults: Kind::ALL.into_iter().map(|kind| (kind, rule(kind))).collect(),
+            faults: Kind::all().map(|kind| (kind, rule(kind))).collect(),
             wait_on: Vec::new(),
+            decide_on: vec!["decide".to_owned()],
+            vital: Vital::Majority,
             patience: PATIENCE,
             commands: Commands {
                 setup: None,
                 write: put(),
                 read: put(),
-                leads: put(),
+                update: Some(put()),
+                delete: Some(put()),
+                leads: Some(put()),
+                kept: Some(put()),
                 stored: put(),
                 follows: None,
                 unlock: None,
@@ -254,5 +253,16 @@ mod tests {
             let error = Random::example().outage(words).unwrap_err().to_string();
             assert!(error.contains(why), "{words}: {error}");
         }
+    }
+
+    #[test]
+    fn fault_needs_its_own_keys() {
+        let (_, findings) = Random::parse(
+            "{ labs: { one: { lab: { kit: bare, hosts: { a: } } } }, service: s, data: /d,
+               faults: { block_port: , bad_setting: { command: x }, kill: { port: 1 } },
+               commands: { write: x, read: x, stored: x } }",
+        );
+        let expected = ["`block_port` needs `port`", "`bad_setting` needs `repair`", "`kill` takes no `port`"];
+        assert_eq!(findings, expected.map(|end| format!("the fault {end}")));
     }
 }

@@ -1,14 +1,25 @@
-//! Makes an outage from a seed.
+//! Makes an outage from a seed. Faults at random seldom need a dangerous recovery, so most outages follow a plot.
 
+use super::fields::Vital;
 use super::file::Random;
-use super::outage::{Hit, InForce, Kind, Outage};
+use super::outage::{Hit, InForce, Kind, Outage, When, roles};
 
-/// The weights of zero to five faults.
+/// The weights of zero to five faults at random.
 const FAULTS: [u32; 6] = [1, 5, 6, 4, 2, 2];
-/// One in this many outages has a fault during its recovery.
-const DURING: usize = 6;
-/// That fault comes after at most this many changes.
-const CHANGES: usize = 3;
+/// A fault during the recovery comes after at most this many changes.
+const CHANGES: usize = 10;
+
+#[derive(Clone, Copy)]
+enum Plot {
+    /// The hosts that the service needs are lost, often after another has fallen behind.
+    Loss,
+    /// A host falls behind, and then the others fail in their own ways.
+    Stagger,
+    /// Any faults hit any hosts.
+    Chance,
+}
+
+const PLOTS: [(Plot, u32); 3] = [(Plot::Loss, 62), (Plot::Stagger, 26), (Plot::Chance, 12)];
 
 /// The generator `SplitMix64`, whose outputs for neighbouring seeds are unrelated.
 struct Dice(u64);
@@ -23,6 +34,20 @@ impl Dice {
 
     fn below(&mut self, n: usize) -> usize {
         usize::try_from(self.roll() % n as u64).expect("less than a usize")
+    }
+
+    /// Whether a chance of `n` in `of` comes true.
+    fn chance(&mut self, n: usize, of: usize) -> bool {
+        self.below(of) < n
+    }
+
+    /// `count` of the items, in their order.
+    fn some(&mut self, items: &[String], count: usize) -> Vec<String> {
+        let mut items = items.to_vec();
+        while items.len() > count {
+            items.remove(self.below(items.len()));
+        }
+        items
     }
 
     /// One of the items, by weight; `None` if none has any.
@@ -43,29 +68,117 @@ impl Dice {
 pub fn generate(random: &Random, seed: u64) -> Option<Outage> {
     let mut dice = Dice(seed);
     let (lab, world) = dice.choose(random.labs.iter().map(|lab| (lab, lab.1.weight)))?;
-    let (all, mut in_force, mut before) = (&world.hosts, InForce::default(), Vec::new());
-    for _ in 0..dice.choose(FAULTS.into_iter().enumerate())? {
-        let Some(hit) = hit(&mut dice, random, all, &in_force, all.len()) else { break };
-        in_force.add(&hit);
-        before.push(hit);
+    let plot = dice.choose(PLOTS.into_iter()).filter(|_| world.hosts.len() > 1);
+    let all = roles(world.hosts.len()).collect();
+    let mut writer = Writer { random, dice, all, in_force: InForce::default(), hits: Vec::new() };
+    if writer.dice.chance(1, 3) {
+        writer.add(|kind| kind == Kind::Load, vec![writer.all[0].clone()]);
     }
-    let is_disturbed = !before.is_empty() && dice.below(DURING) == 0;
-    let during = if is_disturbed { hit(&mut dice, random, all, &in_force, 1) } else { None };
-    Some(Outage { lab: lab.clone(), before, during: during.map(|hit| (1 + dice.below(CHANGES), hit)) })
+    let before = writer.hits.len();
+    match plot {
+        Some(Plot::Loss) => writer.loss(),
+        Some(Plot::Stagger) => writer.stagger(),
+        Some(Plot::Chance) | None => {}
+    }
+    // also if the drill has no fault for the plot
+    if writer.hits.len() == before {
+        for _ in 0..writer.dice.choose(FAULTS.into_iter().enumerate())? {
+            writer.add_any(writer.all.len());
+        }
+    }
+    let during = writer.during();
+    Some(Outage { lab: lab.clone(), before: writer.hits, during })
 }
 
-/// A fault on at most `most` hosts that have power; `None` if there can be none.
-fn hit(dice: &mut Dice, random: &Random, all: &[String], in_force: &InForce, most: usize) -> Option<Hit> {
-    let possible = random.faults.iter().filter(|(kind, _)| **kind != Kind::Partition || all.len() > 1);
-    let kind = dice.choose(possible.map(|(kind, rule)| (*kind, rule.weight)))?;
-    let mut hosts: Vec<String> = all.iter().filter(|host| !in_force.is_off(host)).cloned().collect();
-    let most = most.min(hosts.len()).min(all.len() - usize::from(kind == Kind::Partition));
-    // a fault on all hosts leaves little to decide
-    let count = dice.choose((1..=most).map(|count| (count, if count == all.len() { 1 } else { 3 })))?;
-    while hosts.len() > count {
-        hosts.remove(dice.below(hosts.len()));
+struct Writer<'a> {
+    random: &'a Random,
+    dice: Dice,
+    /// The hosts, by their roles.
+    all: Vec<String>,
+    in_force: InForce,
+    hits: Vec<Hit>,
+}
+
+fn stops(kind: Kind) -> bool {
+    matches!(kind, Kind::Kill | Kind::Stop)
+}
+
+impl Writer<'_> {
+    fn kind(&mut self, such: impl Fn(Kind) -> bool) -> Option<Kind> {
+        self.dice.choose(self.random.faults.iter().filter(|it| such(*it.0)).map(|(kind, rule)| (*kind, rule.weight)))
     }
-    Some(Hit { kind, hosts })
+
+    /// Adds a fault of such a kind, if the drill has one.
+    fn add(&mut self, such: impl Fn(Kind) -> bool, hosts: Vec<String>) {
+        if let Some(kind) = self.kind(such).filter(|_| !hosts.is_empty()) {
+            let hit = Hit { kind, hosts };
+            self.in_force.add(&hit);
+            self.hits.push(hit);
+        }
+    }
+
+    /// Adds any fault on at most `most` hosts that have power. A bad setting hits them all.
+    fn add_any(&mut self, most: usize) {
+        let (all, mut hosts) = (self.all.len(), self.all.clone());
+        hosts.retain(|host| !self.in_force.is_off(host));
+        let Some(kind) = self.kind(|kind| kind != Kind::Load && (all > 1 || !kind.has_sides())) else { return };
+        let most = most.min(hosts.len()).min(all - usize::from(kind.has_sides()));
+        // a fault on all hosts leaves little to decide
+        let count = self.dice.choose((1..=most).map(|count| (count, if count == all { 1 } else { 3 })));
+        let hosts = self.dice.some(&hosts, if kind == Kind::BadSetting { all } else { count.unwrap_or(0) });
+        self.add(|other| other == kind, hosts);
+    }
+
+    fn without(&self, some: &[String]) -> Vec<String> {
+        self.all.iter().filter(|host| !some.contains(host)).cloned().collect()
+    }
+
+    fn loss(&mut self) {
+        let most = if self.random.vital == Vital::Leader { self.all.len() - 1 } else { self.all.len() / 2 };
+        let count = if self.dice.chance(4, 5) { most } else { 1 };
+        let spares_leader = self.random.vital == Vital::Majority && self.dice.chance(1, 4);
+        let survivors = self.dice.some(&self.all[usize::from(!spares_leader)..], count);
+        // roles change with the leader, so it does not fall behind
+        let followers: Vec<String> = survivors.iter().filter(|host| **host != self.all[0]).cloned().collect();
+        if self.dice.chance(if count > 1 { 7 } else { 3 }, 8) {
+            let late = self.dice.some(&followers, 1);
+            self.add(|kind| stops(kind) || matches!(kind, Kind::Pause | Kind::Partition | Kind::Drop), late);
+        }
+        let mut lost = self.without(&survivors);
+        let last = if lost.len() > 1 && self.dice.chance(1, 4) { lost.pop() } else { None };
+        self.add(Kind::hides, lost);
+        self.add(Kind::takes_data, last.into_iter().collect());
+        if self.dice.chance(1, 5) {
+            self.add_any(1);
+        }
+    }
+
+    fn stagger(&mut self) {
+        let late = self.dice.some(&self.all[1..], 1);
+        self.add(stops, late.clone());
+        let others = self.without(&late);
+        self.add(stops, others.clone());
+        let spoilt = self.dice.some(&others, others.len() / 2);
+        self.add(|kind| kind.takes_data() || matches!(kind, Kind::ReadOnly | Kind::ChangeOwner), spoilt);
+        if self.dice.chance(1, 2) {
+            self.add_any(self.all.len());
+        }
+    }
+
+    /// A fault during the recovery, in one outage of three.
+    fn during(&mut self) -> Option<(When, Hit)> {
+        if self.hits.is_empty() || !self.dice.chance(1, 3) {
+            return None;
+        }
+        let when = if self.dice.chance(1, 4) { When::Duty } else { When::Changes(1 + self.dice.below(CHANGES)) };
+        let all = self.all.len();
+        let kind =
+            self.kind(|kind| !matches!(kind, Kind::Load | Kind::BadSetting) && (all > 1 || !kind.has_sides()))?;
+        let mut hosts = self.all.clone();
+        hosts.retain(|host| when == When::Duty || !self.in_force.is_off(host));
+        let hosts = self.dice.some(&hosts, 1);
+        (!hosts.is_empty()).then_some((when, Hit { kind, hosts }))
+    }
 }
 
 #[cfg(test)]
@@ -75,7 +188,7 @@ mod tests {
     use super::*;
 
     fn outages(random: &Random) -> Vec<Outage> {
-        (0..500).map(|seed| generate(random, seed).unwrap()).collect()
+        (0..1000).map(|seed| generate(random, seed).unwrap()).collect()
     }
 
     #[test]
@@ -83,40 +196,47 @@ mod tests {
         let random = Random::example();
         assert_eq!(outages(&random), outages(&random));
         let different: BTreeSet<String> = outages(&random).iter().map(Outage::to_string).collect();
-        assert!(different.len() > 300, "{}", different.len());
+        assert!(different.len() > 500, "{}", different.len());
     }
 
     #[test]
-    fn outages_cover_all_faults() {
-        let all = outages(&Random::example());
-        let lengths: BTreeSet<usize> = all.iter().map(|outage| outage.before.len()).collect();
-        assert_eq!(lengths, (0..=5).collect::<BTreeSet<_>>());
-        for kind in Kind::ALL {
-            assert!(all.iter().flat_map(|outage| &outage.before).any(|hit| hit.kind == kind), "{kind:?}");
-        }
-        assert!((40..130).contains(&all.iter().filter(|outage| outage.during.is_some()).count()));
-    }
-
-    #[test]
-    fn outages_are_possible() {
+    fn words_read_back() {
         let random = Random::example();
         for outage in outages(&random) {
             assert_eq!(random.outage(&outage.to_string()).unwrap(), outage);
-            let mut in_force = InForce::default();
-            for hit in outage.before.iter().chain(outage.during.iter().map(|(_, hit)| hit)) {
-                assert!(!hit.hosts.iter().any(|host| in_force.is_off(host)), "{outage}");
-                in_force.add(hit);
-            }
         }
     }
 
     #[test]
-    fn weight_zero_is_never_chosen() {
+    fn only_faults_with_weight_happen() {
+        let mut random = Random::example();
+        let kinds = |random: &Random| -> BTreeSet<&str> {
+            outages(random).iter().flat_map(|outage| outage.hits().map(|hit| hit.kind.name())).collect()
+        };
+        assert_eq!(kinds(&random).len(), Kind::all().count());
+        random.faults.iter_mut().for_each(|(kind, rule)| rule.weight = u32::from(*kind == Kind::Reboot));
+        assert_eq!(kinds(&random), ["reboot"].into());
+    }
+
+    #[test]
+    fn most_outages_lose_what_the_service_needs() {
         let mut random = Random::example();
         random.labs["one"].weight = 0;
-        random.faults[&Kind::Kill].weight = 0;
-        for outage in outages(&random) {
-            assert!(outage.lab == "three" && outage.before.iter().all(|hit| hit.kind != Kind::Kill), "{outage}");
-        }
+        let lose = |random: &Random, is_fatal: fn(&[bool]) -> bool| {
+            let is_lost = |outage: &Outage, role: String| {
+                outage.before.iter().any(|hit| hit.kind.takes_data() && hit.hosts.contains(&role))
+            };
+            let lost = |outage: &Outage| roles(3).map(|role| is_lost(outage, role)).collect::<Vec<_>>();
+            outages(random).iter().filter(|outage| is_fatal(&lost(outage))).count()
+        };
+        assert!(lose(&random, |lost| lost.iter().filter(|is| **is).count() == 2) > 550);
+        random.vital = Vital::Leader;
+        assert!(lose(&random, |lost| lost[0] && lost.contains(&false)) > 550);
+    }
+
+    #[test]
+    fn faults_come_late_and_in_duties() {
+        let moments: Vec<When> = outages(&Random::example()).into_iter().filter_map(|it| Some(it.during?.0)).collect();
+        assert!(moments.contains(&When::Duty) && moments.contains(&When::Changes(CHANGES)));
     }
 }

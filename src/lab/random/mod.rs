@@ -1,9 +1,9 @@
 //! Generated outages: random faults in a lab, a simulated person who follows `refloat diagnose`, and a judge.
 //!
 //! ```text
-//! seed → generate → Outage → play (lab, client, person) → Record → judge → Judgement
-//!                      ▲                                                      │
-//!                      └────────────────────── reduce ◄───────────────────────┘
+//! seed → generate → Outage → play (stage, client, person) → Record → judge → Judgement
+//!                      ▲                                                        │
+//!                      └─────────────────────── reduce ◄────────────────────────┘
 //! ```
 //!
 //! Only `play` has effects. The key `random` of a drill file ([`Random`]) is the only description of the service. The judge
@@ -12,16 +12,17 @@
 //! Limits: a seed fixes the faults, not their timing or the leader, so a replay can end differently.
 
 mod client;
+mod effects;
 mod fields;
 mod file;
 mod generate;
 mod judge;
-mod ledger;
 mod outage;
 mod person;
 mod program;
 mod record;
 mod reduce;
+mod stage;
 mod texts;
 mod variant;
 

@@ -1,4 +1,4 @@
-//! The faults of an outage, and their effect on the hosts.
+//! The faults of an outage, and those that are in force.
 
 use std::fmt;
 
@@ -9,73 +9,128 @@ pub(super) enum Kind {
     Stop,
     Restart,
     PowerOff,
+    Destroy,
     Reboot,
-    Partition,
-    WipeData,
-    DamageData,
-    FillDisk,
     NewAddress,
+    WipeData,
+    StaleData,
+    DamageData,
+    TearData,
+    FlipData,
+    FillDisk,
+    Unmount,
+    ReadOnly,
+    ChangeOwner,
+    BadSetting,
+    Pause,
+    HangDisk,
+    Partition,
+    Drop,
+    OneWay,
+    BlockPort,
+    Isolate,
+    Load,
 }
 
+/// The kinds, in the order in which a person repairs them.
+const NAMES: [(Kind, &str); 25] = [
+    (Kind::Kill, "kill"),
+    (Kind::Stop, "stop"),
+    (Kind::Restart, "restart"),
+    (Kind::PowerOff, "power_off"),
+    (Kind::Destroy, "destroy"),
+    (Kind::Reboot, "reboot"),
+    (Kind::NewAddress, "new_address"),
+    (Kind::WipeData, "wipe_data"),
+    (Kind::StaleData, "stale_data"),
+    (Kind::DamageData, "damage_data"),
+    (Kind::TearData, "tear_data"),
+    (Kind::FlipData, "flip_data"),
+    (Kind::FillDisk, "fill_disk"),
+    (Kind::Unmount, "unmount"),
+    (Kind::ReadOnly, "read_only"),
+    (Kind::ChangeOwner, "change_owner"),
+    (Kind::BadSetting, "bad_setting"),
+    (Kind::Pause, "pause"),
+    (Kind::HangDisk, "hang_disk"),
+    (Kind::Partition, "partition"),
+    (Kind::Drop, "drop"),
+    (Kind::OneWay, "one_way"),
+    (Kind::BlockPort, "block_port"),
+    (Kind::Isolate, "isolate"),
+    (Kind::Load, "load"),
+];
+
 impl Kind {
-    pub(super) const ALL: [Self; 10] = [
-        Self::Kill,
-        Self::Stop,
-        Self::Restart,
-        Self::PowerOff,
-        Self::Reboot,
-        Self::Partition,
-        Self::WipeData,
-        Self::DamageData,
-        Self::FillDisk,
-        Self::NewAddress,
-    ];
+    pub(super) fn all() -> impl Iterator<Item = Self> {
+        NAMES.into_iter().map(|(kind, _)| kind)
+    }
 
     pub(super) fn name(self) -> &'static str {
-        match self {
-            Self::Kill => "kill",
-            Self::Stop => "stop",
-            Self::Restart => "restart",
-            Self::PowerOff => "power_off",
-            Self::Reboot => "reboot",
-            Self::Partition => "partition",
-            Self::WipeData => "wipe_data",
-            Self::DamageData => "damage_data",
-            Self::FillDisk => "fill_disk",
-            Self::NewAddress => "new_address",
-        }
+        NAMES.into_iter().find(|(kind, _)| *kind == self).map_or("", |(_, name)| name)
     }
 
     pub(super) fn named(name: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|kind| kind.name() == name)
+        Self::all().find(|kind| kind.name() == name)
     }
 
-    /// Whether a person can end it without a runbook.
+    /// Whether a person can end it without a runbook, and lose nothing by that.
     pub(super) fn heals(self) -> bool {
-        matches!(self, Self::PowerOff | Self::Partition | Self::FillDisk)
+        let of_disks = matches!(self, Self::FillDisk | Self::Unmount | Self::ReadOnly | Self::ChangeOwner);
+        of_disks || self.has_sides() || matches!(self, Self::PowerOff | Self::BadSetting | Self::Pause | Self::HangDisk)
+    }
+
+    /// Whether it stands between its hosts and the others.
+    pub(super) fn has_sides(self) -> bool {
+        matches!(self, Self::Partition | Self::Drop | Self::OneWay | Self::BlockPort | Self::Isolate)
+    }
+
+    pub(super) fn powers_off(self) -> bool {
+        matches!(self, Self::PowerOff | Self::Destroy)
+    }
+
+    /// Whether the operator cannot reach its hosts.
+    pub(super) fn hides(self) -> bool {
+        self.powers_off() || self == Self::Isolate
+    }
+
+    /// Whether it changes bytes, so that a copy may look whole and be of no use.
+    pub(super) fn damages(self) -> bool {
+        matches!(self, Self::DamageData | Self::TearData | Self::FlipData)
     }
 
     /// Whether it destroys a host's data, or puts it out of reach.
     pub(super) fn takes_data(self) -> bool {
-        matches!(self, Self::PowerOff | Self::WipeData | Self::DamageData)
+        self.hides() || self.damages() || matches!(self, Self::WipeData | Self::StaleData | Self::Unmount)
     }
 
     /// Whether a run that is under way cannot reach the host any more.
     pub(super) fn cuts_off(self) -> bool {
-        matches!(self, Self::PowerOff | Self::NewAddress)
-    }
-
-    /// Whether it can leave the service down on a host that has power.
-    pub(super) fn stops_service(self) -> bool {
-        matches!(self, Self::Kill | Self::Stop | Self::DamageData)
+        self.hides() || self == Self::NewAddress
     }
 }
 
-/// A fault that hits some hosts at once. A partition separates them from the others.
+/// The words for `n` hosts by their role. Followers count in the order of the lab.
+pub(super) fn roles(n: usize) -> impl Iterator<Item = String> {
+    std::iter::once("leader".to_owned()).chain((1..n).map(|n| format!("follower-{n}")))
+}
+
+/// A fault that hits some hosts at once. In an [`Outage`], these may be [`roles`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Hit {
     pub(super) kind: Kind,
     pub(super) hosts: Vec<String>,
+}
+
+impl Hit {
+    /// The same fault, with hosts in the place of roles.
+    pub(super) fn cast(&self, all: &[String], leader: &str) -> Self {
+        let ranked = all.iter().filter(|host| *host == leader).chain(all.iter().filter(|host| *host != leader));
+        let cast = roles(all.len()).zip(ranked).filter(|(role, _)| self.hosts.contains(role) && !all.contains(role));
+        let cast: Vec<&String> = cast.map(|(_, host)| host).collect();
+        let hosts = all.iter().filter(|host| self.hosts.contains(host) || cast.contains(host));
+        Self { kind: self.kind, hosts: hosts.cloned().collect() }
+    }
 }
 
 impl fmt::Display for Hit {
@@ -84,26 +139,58 @@ impl fmt::Display for Hit {
     }
 }
 
-/// A lab and its faults. It is shown as `--outage` takes it: `three: stop a; kill b c; @2 power_off a`.
+/// The moment of a fault during the recovery.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum When {
+    /// After this many steps have changed something, in all runs and duties.
+    Changes(usize),
+    /// After the first change of a duty.
+    Duty,
+}
+
+impl When {
+    pub(super) fn named(word: &str) -> Option<Self> {
+        if word == "duty" { Some(Self::Duty) } else { word.parse().ok().filter(|n| *n > 0).map(Self::Changes) }
+    }
+
+    /// The moment after one more change; `None` if it has come.
+    pub(super) fn after_change(self, in_duty: bool) -> Option<Self> {
+        match self {
+            Self::Changes(n) => (n > 1).then(|| Self::Changes(n - 1)),
+            Self::Duty => (!in_duty).then_some(self),
+        }
+    }
+}
+
+/// A lab and its faults. It is shown as `--outage` takes it: `three: stop a; kill b c; @2 power_off leader`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Outage {
     /// The name of its lab.
     pub lab: String,
     /// The faults before the recovery begins.
     pub(super) before: Vec<Hit>,
-    /// A fault during the recovery, after this many steps have changed something.
-    pub(super) during: Option<(usize, Hit)>,
+    /// A fault during the recovery.
+    pub(super) during: Option<(When, Hit)>,
+}
+
+impl Outage {
+    pub(super) fn hits(&self) -> impl Iterator<Item = &Hit> {
+        self.before.iter().chain(self.during.iter().map(|(_, hit)| hit))
+    }
 }
 
 impl fmt::Display for Outage {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let during = self.during.iter().map(|(changes, hit)| format!("@{changes} {hit}"));
+        let during = self.during.iter().map(|(when, hit)| match when {
+            When::Changes(n) => format!("@{n} {hit}"),
+            When::Duty => format!("@duty {hit}"),
+        });
         let faults: Vec<String> = self.before.iter().map(Hit::to_string).chain(during).collect();
         f.write_str(format!("{}: {}", self.lab, faults.join("; ")).trim_end())
     }
 }
 
-/// The faults that no person has healed.
+/// The faults that no person has repaired.
 #[derive(Clone, Debug, Default)]
 pub(super) struct InForce(Vec<Hit>);
 
@@ -112,8 +199,14 @@ impl InForce {
         self.0.push(hit.clone());
     }
 
-    pub(super) fn heal(&mut self, kind: Kind) {
-        self.0.retain(|hit| hit.kind != kind);
+    /// Ends a fault on some hosts. The machine that replaces a destroyed one has no data.
+    pub(super) fn repair(&mut self, repaired: &Hit) {
+        for hit in self.0.iter_mut().filter(|hit| hit.kind == repaired.kind) {
+            hit.hosts.retain(|host| !repaired.hosts.contains(host));
+        }
+        if repaired.kind == Kind::Destroy {
+            self.add(&Hit { kind: Kind::WipeData, ..repaired.clone() });
+        }
     }
 
     /// Whether a fault of such a kind has hit the host.
@@ -122,15 +215,37 @@ impl InForce {
     }
 
     pub(super) fn is_off(&self, host: &str) -> bool {
-        self.has(host, |kind| kind == Kind::PowerOff)
+        self.has(host, Kind::powers_off)
     }
 
-    /// Whether the host can be reached, and its data was neither wiped nor damaged.
-    pub(super) fn is_intact(&self, host: &str) -> bool {
-        !self.has(host, Kind::takes_data)
+    /// Whether the operator can reach the host.
+    pub(super) fn reaches(&self, host: &str) -> bool {
+        !self.has(host, Kind::hides)
     }
 
-    pub(super) fn kinds(&self) -> impl Iterator<Item = Kind> {
-        Kind::ALL.into_iter().filter(|kind| self.0.iter().any(|hit| hit.kind == *kind))
+    /// The faults by kind, in the order of their repair. Those inside a host without power have to wait.
+    pub(super) fn by_kind(&self) -> impl Iterator<Item = Hit> {
+        Kind::all().filter_map(|kind| {
+            let hit = self.0.iter().filter(|hit| hit.kind == kind).flat_map(|hit| &hit.hosts);
+            let mut hosts: Vec<String> = hit.cloned().collect();
+            hosts.retain(|host| kind.powers_off() || kind.has_sides() || !self.is_off(host));
+            hosts.sort();
+            hosts.dedup();
+            (!hosts.is_empty()).then_some(Hit { kind, hosts })
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn roles_follow_the_leader() {
+        let all = ["a", "b", "c"].map(str::to_owned);
+        let hit = Hit { kind: Kind::Kill, hosts: vec!["leader".to_owned(), "follower-2".to_owned()] };
+        assert_eq!(hit.cast(&all, "b").to_string(), "kill b c");
+        assert_eq!(hit.cast(&all, "c").to_string(), "kill b c");
+        assert_eq!(hit.cast(&all, "a").to_string(), "kill a c");
     }
 }

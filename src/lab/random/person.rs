@@ -2,83 +2,69 @@
 
 use std::collections::BTreeSet;
 use std::error::Error;
-use std::fs::{self, OpenOptions};
-use std::io::Write as _;
 use std::path::Path;
 use std::sync::mpsc;
 use std::time::Duration;
 
-use crate::base::clock::{Clock as _, SystemClock};
 use crate::base::exit::Exit;
 use crate::lab::kit::Made;
-use crate::lab::{Fault, Lab, LabError, Machine, files, job_labs};
+use crate::lab::{Fault, Lab, Machine, files, job_labs};
 
 use super::client::{Client, at_once};
 use super::file::Random;
-use super::outage::{Hit, InForce, Kind, Outage};
+use super::outage::{Hit, Kind, Outage, When};
 use super::program::{Halt, Program, Running};
-use super::record::{Diagnosis, Duty, Entry, Look, Recommendation, Record};
+use super::record::{Diagnosis, Duty, Ended, Entry, Recommendation, Record, Span, Trial};
+use super::stage::{Known, START, Stage, note};
 use super::texts::Texts;
 
-/// The most diagnoses before the lost hosts return, and again after it.
-const ROUNDS: usize = 12;
+/// The most diagnoses on the way to a goal.
+const ROUNDS: usize = 14;
 /// The most times that the person follows the same recommendation.
 const TRIES: usize = 2;
 /// The most times in a row that the person waits for a cause to pass, and the minimum wait.
 const WAITS: usize = 4;
 const WAIT: Duration = Duration::from_secs(8);
-/// The time that the service may take to accept its first write.
-const START: Duration = Duration::from_mins(1);
 /// The time for which the judge retries a write right after a refloat command.
 const AT_ONCE: Duration = Duration::from_secs(2);
 
 /// Plays an outage in a new lab, and removes the lab. `folder` gets a timeline, and the output of refloat.
 pub fn play(random: &Random, outage: &Outage, program: &Program<'_>, machine: &Machine, folder: &Path) -> Record {
     let world = &random.labs[&outage.lab];
-    let mut record = Record { hosts: world.hosts.clone(), ..Record::default() };
+    let mut record = Record { hosts: world.hosts.clone(), settle: world.settle, ..Record::default() };
     let played = job_labs::folder(false, &program.path).map_err(Halt::from).and_then(|(_guard, dir)| {
-        let lab = Lab::up(dir.path(), world.spec.clone(), machine, &mut |_| {})?;
-        let texts = Texts::new(world, lab.mode(), Made::read(lab.dir())?.values);
-        let client = Client::new(&lab, random, &texts);
+        let lab = &Lab::up(dir.path(), world.spec.clone(), machine, &mut |_| {})?;
+        let texts = &Texts::new(world, lab.mode(), Made::read(lab.dir())?.values);
+        let client = &Client::new(lab, world, &random.commands, texts);
+        let (is_cancelled, record, known) = (program.is_cancelled, &mut record, Known::default());
         let mut person = Person {
-            random,
+            stage: Stage { random, world, lab, client, texts, folder, is_cancelled, record, known },
             program,
-            lab: &lab,
-            client: &client,
-            texts: &texts,
-            folder,
-            settle: world.settle,
-            record: &mut record,
-            in_force: InForce::default(),
             during: outage.during.clone(),
-            look: Look::default(),
             duties: Vec::new(),
             tried_duties: Vec::new(),
             treated: BTreeSet::new(),
         };
-        let played = std::thread::scope(|scope| {
-            let (client, (_writing, stop)) = (&client, mpsc::channel());
-            scope.spawn(move || client.keep_writing(&stop));
-            person.all(&outage.before)
+        let played = person.stage.set_up().and_then(|()| {
+            std::thread::scope(|scope| {
+                let (_writing, stops): (Vec<_>, Vec<_>) = world.hosts.iter().map(|_| mpsc::channel()).unzip();
+                for (host, stop) in world.hosts.iter().zip(stops) {
+                    scope.spawn(move || client.keep_writing(host, &stop));
+                }
+                person.all(outage)
+            })
         });
-        person.keep_logs();
-        record.acknowledged = client.acknowledged();
-        played.and(lab.down().map_err(Halt::from))
+        person.stage.keep_logs();
+        played.and(lab.clone().down().map_err(Halt::from))
     });
     if let Err(halt) = played {
         let causes = std::iter::successors(Some(&halt as &dyn Error), |&error| error.source());
         let why = causes.map(ToString::to_string).collect::<Vec<_>>().join(": ");
-        note(&mut record, folder, Entry::Failed(why));
+        let now = record.entries.last().map(|last| last.span.ended).unwrap_or_default();
+        let entry = if halt.is_refloat() { Entry::Crashed(why) } else { Entry::Failed(why) };
+        note(&mut record, folder, Span { began: now, ended: now }, entry);
     }
     record
-}
-
-fn note(record: &mut Record, folder: &Path, entry: Entry) {
-    // the verdict does not depend on this file
-    if let Ok(mut timeline) = OpenOptions::new().create(true).append(true).open(folder.join("timeline")) {
-        let _ = writeln!(timeline, "{}  {entry}", SystemClock::default().now().rfc3339());
-    }
-    record.entries.push(entry);
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -88,95 +74,61 @@ enum Goal {
 }
 
 struct Person<'a> {
-    random: &'a Random,
+    stage: Stage<'a>,
     program: &'a Program<'a>,
-    lab: &'a Lab,
-    client: &'a Client<'a>,
-    texts: &'a Texts<'a>,
-    folder: &'a Path,
-    settle: Duration,
-    record: &'a mut Record,
-    in_force: InForce,
-    /// The pending fault, and the number of changes until it hits.
-    during: Option<(usize, Hit)>,
-    /// The last look.
-    look: Look,
+    /// The pending fault.
+    during: Option<(When, Hit)>,
     /// The duties of the last diagnosis.
     duties: Vec<Duty>,
-    /// The duties tried since the last recovery.
+    /// The duties tried since the last recovery or repair.
     tried_duties: Vec<Duty>,
     /// The words in the params of successful recoveries, and the hosts of duties. Such a host is fenced if it is down.
     treated: BTreeSet<String>,
 }
 
 impl<'a> Person<'a> {
-    fn all(&mut self, faults: &[Hit]) -> Result<(), Halt> {
-        self.set_up()?;
-        for hit in faults {
-            self.hit(hit, None)?;
-            self.look(self.settle)?;
+    fn all(&mut self, outage: &Outage) -> Result<(), Halt> {
+        self.stage.break_down(outage)?;
+        let mut is_healthy = self.follow(Goal::Writes)?;
+        // if the service is down and nothing is repaired, all has been tried
+        let mut is_due = self.stage.works() && !is_healthy;
+        // twice, since a fault may come on the way
+        for _ in 0..2 {
+            // partitions end last, so that a host without a fence can form a second side
+            is_due |= self.repair(|kind| (kind.heals() && !kind.has_sides()) || kind == Kind::Destroy)?;
+            is_due |= self.repair(Kind::has_sides)?;
+            if std::mem::take(&mut is_due) {
+                is_healthy = self.follow(Goal::FullStrength)?;
+            }
         }
-        self.list()?;
-        let is_healthy = self.follow(Goal::Writes)?;
         self.during = None;
-        let before = self.record.entries.len();
-        // partitions end last, so that a host without a fence can form a second side
-        self.heal(&[Kind::FillDisk, Kind::PowerOff])?;
-        self.heal(&[Kind::Partition])?;
-        // if the service is down and nothing was healed, all has been tried
-        if (self.look.works() && !is_healthy) || self.record.entries.len() > before {
-            self.follow(Goal::FullStrength)?;
+        for trial in [Trial::Reboot, Trial::KillLeader] {
+            is_healthy = is_healthy && self.stage.is_whole() && self.try_out(trial)?;
         }
-        Ok(())
+        self.stage.list()
     }
 
-    /// Prepares the hosts, and checks that the judge's commands work.
-    fn set_up(&mut self) -> Result<(), Halt> {
-        let hosts = self.record.hosts.clone();
-        if let Some(setup) = &self.random.commands.setup {
-            let prepare = |host: &String| {
-                let done = self.lab.fault(&Fault::run(host, &self.client.script(host, setup)?));
-                done.map_err(|error| self.texts.masked_error(host, error))
-            };
-            at_once(&hosts, prepare).into_iter().collect::<Result<(), _>>()?;
-        }
-        self.client.use_hosts(hosts.clone());
-        self.look(START)?;
-        self.look_until_clear()?;
-        let disks = self.client.disks(&hosts)?;
-        let Look { accepted, leaders, values, .. } = &self.look;
-        let has_all = |values: &BTreeSet<u32>| accepted.values().all(|value| values.contains(value));
-        if let Some(host) = hosts.iter().find(|host| !accepted.contains_key(*host)) {
-            return Err(Halt::NoWrite(host.clone(), self.client.refusal(host)));
-        }
-        let checks = [
-            (leaders.len() == 1, "`leads` does not find one leader"),
-            (values.as_ref().is_some_and(has_all), "`read` does not print what was written"),
-            (disks.values().any(has_all), "`stored` does not print what was written"),
-            (self.client.behind(&self.look).is_empty(), "`follows` fails on a host"),
-        ];
-        checks.into_iter().find(|(holds, _)| !holds).map_or(Ok(()), |(_, why)| Err(Halt::Unfit(why)))
-    }
-
-    /// Follows diagnoses until the goal is reached, or nothing is left to try. Returns whether the last said "healthy".
+    /// Follows diagnoses until the goal is reached, or nothing is left to try. Returns whether the last said "healthy",
+    /// and all hosts followed.
     fn follow(&mut self, goal: Goal) -> Result<bool, Halt> {
         let (mut followed, mut waits, mut rounds) = (Vec::<Recommendation>::new(), 0, 0);
+        let random = self.stage.random;
         loop {
             let diagnosis = self.diagnose()?;
-            let works = self.look.works();
-            let passes = diagnosis.has_cause(&self.random.wait_on);
-            let mut named = diagnosis.names(&self.in_force, self.random);
+            let all_follow = diagnosis.is_healthy() && self.stage.all_follow();
+            let works = self.stage.works();
+            let passes = diagnosis.has_cause(&random.wait_on);
+            let mut named = diagnosis.names(&self.stage.known.in_force, random);
             named.retain(|kind| kind.heals());
             let first = diagnosis.recommended.first();
             rounds += 1;
             if rounds < ROUNDS && self.finish_duties()? {
-                self.look(self.settle)?;
                 continue;
             }
             let is_futile = first.is_some_and(|first| followed.iter().filter(|old| *old == first).count() >= TRIES);
             let is_there = first.is_none() && works && (goal == Goal::Writes || diagnosis.is_healthy());
             // one more diagnosis in any case: the service may have changed since this one
-            let patience = if passes || works { WAITS } else { usize::from(named.is_empty()) };
+            let patience = if named.is_empty() { if passes || works { WAITS } else { 1 } } else { usize::from(passes) };
             match first {
                 _ if rounds == ROUNDS || is_futile || is_there => {}
                 Some(first) => {
@@ -187,210 +139,178 @@ impl<'a> Person<'a> {
                 }
                 None if waits < patience => {
                     waits += 1;
-                    std::thread::sleep(self.settle.max(WAIT));
+                    std::thread::sleep(self.stage.world.settle.max(WAIT));
                     continue;
                 }
-                None if !works && !named.is_empty() => {
-                    self.note(Entry::Stopped);
+                None if !named.is_empty() => {
+                    self.stop()?;
                     (followed, waits) = (Vec::new(), 0);
-                    self.heal(&named)?;
+                    self.repair(|kind| named.contains(&kind))?;
                     continue;
                 }
                 None => {}
             }
-            self.look_until_clear()?;
-            self.note(Entry::Stopped);
-            return Ok(diagnosis.is_healthy());
+            self.stop()?;
+            return Ok(all_follow);
         }
     }
 
+    fn stop(&mut self) -> Result<(), Halt> {
+        self.stage.look_until_clear()?;
+        self.stage.list()?;
+        self.stage.mark(Entry::Stopped);
+        Ok(())
+    }
+
     fn diagnose(&mut self) -> Result<Diagnosis, Halt> {
-        let mut args = vec!["diagnose".to_owned(), self.inventory()];
-        args.extend(self.random.area.clone());
+        let (began, mut args) = (self.stage.client.now(), vec!["diagnose".to_owned(), self.inventory()]);
+        args.extend(self.stage.random.area.clone());
+        args.extend(self.stage.world.params.iter().map(param));
         let ended = self.start(&args, false)?.wait()?;
-        let document = files::read(&self.folder.join(&ended.output))?;
+        let document = files::read(&self.stage.folder.join(&ended.output))?;
         let diagnosis: Diagnosis =
             serde_json::from_str(&document).map_err(|error| Halt::NoDiagnosis(Box::new(ended.clone()), error))?;
         self.duties.clone_from(&diagnosis.duties);
-        self.note(Entry::Diagnosed(diagnosis.clone(), ended));
-        self.look(AT_ONCE)?;
-        let behind = if diagnosis.is_healthy() { self.client.behind(&self.look) } else { Vec::new() };
-        if !behind.is_empty() {
-            self.note(Entry::Behind(behind));
-        }
+        self.stage.note(began, Entry::Diagnosed(diagnosis.clone(), ended));
+        self.stage.look(AT_ONCE)?;
         Ok(diagnosis)
     }
 
     fn recover(&mut self, followed: &Recommendation) -> Result<(), Halt> {
         let mut args = vec!["run".to_owned(), followed.runbook.clone(), self.inventory()];
-        args.extend(followed.params.iter().map(|(name, value)| format!("--param={name}={value}")));
-        let mut running = self.start(&args, true)?;
-        let mut is_disturbed = false;
-        while let Some(step) = running.next_change()? {
-            match self.during.take() {
-                Some((1, hit)) => {
-                    self.hit(&hit, Some(step))?;
-                    self.list()?;
-                    is_disturbed = true;
-                    if hit.kind.cuts_off() {
-                        running.cancel_after(self.random.patience);
-                    }
-                }
-                later => self.during = later.map(|(changes, hit)| (changes - 1, hit)),
-            }
-        }
-        let ended = running.wait()?;
-        let is_recovered = ended.is(Exit::Ok);
-        if is_recovered {
+        args.extend(followed.params.iter().map(param));
+        if self.run(&args, Some(followed))?.is(Exit::Ok) {
             let words = followed.params.values().flat_map(|value| value.split([':', ',', ' ']));
             self.treated.extend(words.map(str::to_owned));
         }
         self.tried_duties.clear();
-        self.note(Entry::Ran(Some(followed.clone()), ended));
-        self.look(if is_recovered && !is_disturbed { AT_ONCE } else { self.settle })
+        Ok(())
     }
 
-    /// Tries the duties of the hosts that have power. Returns whether there were any.
+    /// Runs a recovery or a duty, with the pending fault if its time comes. Lists the disks before and after it.
+    fn run(&mut self, args: &[String], followed: Option<&Recommendation>) -> Result<Ended, Halt> {
+        self.stage.list()?;
+        let (began, mut running, mut is_disturbed) = (self.stage.client.now(), self.start(args, true)?, false);
+        while let Some(step) = running.next_change()? {
+            let Some((when, hit)) = self.during.take() else { continue };
+            if let Some(later) = when.after_change(followed.is_none()) {
+                self.during = Some((later, hit));
+                continue;
+            }
+            self.stage.hit(&hit, Some(step))?;
+            self.stage.list()?;
+            is_disturbed = true;
+            if hit.kind.cuts_off() {
+                running.cancel_after(self.stage.random.patience);
+            }
+        }
+        let ended = running.wait()?;
+        self.stage.note(began, Entry::Ran(followed.cloned(), ended.clone()));
+        self.stage.look(if ended.is(Exit::Ok) && !is_disturbed { AT_ONCE } else { self.stage.world.settle })?;
+        self.stage.list()?;
+        Ok(ended)
+    }
+
+    /// Tries the duties of the hosts that can be reached. Returns whether there were any.
     fn finish_duties(&mut self) -> Result<bool, Halt> {
         let mut due = self.duties.clone();
-        due.retain(|duty| !self.in_force.is_off(&duty.host) && !self.tried_duties.contains(duty));
+        due.retain(|duty| self.stage.known.in_force.reaches(&duty.host) && !self.tried_duties.contains(duty));
         for run in due.iter().map(|duty| &duty.run).collect::<BTreeSet<_>>() {
             let hosts: BTreeSet<String> =
                 due.iter().filter(|duty| duty.run == *run).map(|duty| duty.host.clone()).collect();
             let mut args = vec!["duty".to_owned(), self.inventory(), run.clone()];
             args.extend(hosts.iter().cloned());
-            let ended = self.start(&args, true)?.wait()?;
+            if self.run(&args, None)?.is(Exit::Ok) {
+                self.duties.retain(|duty| duty.run != *run || !hosts.contains(&duty.host));
+            }
             self.treated.extend(hosts);
-            self.note(Entry::Ran(None, ended));
         }
         self.tried_duties.extend_from_slice(&due);
         Ok(!due.is_empty())
     }
 
-    /// Ends the faults of these kinds, finishes duties, and tests the fences. Only then does the client write
-    /// through hosts that have returned.
-    fn heal(&mut self, kinds: &[Kind]) -> Result<(), Halt> {
-        let before = self.record.entries.len();
-        for &kind in kinds {
-            let hit = self.hosts(|host| self.in_force.has(host, |other| other == kind));
-            if hit.is_empty() {
-                continue;
-            }
-            let repairs: Vec<Fault> = match kind {
-                Kind::PowerOff => hit.into_iter().map(|host| Fault::PowerOn { host }).collect(),
-                Kind::FillDisk => {
-                    hit.into_iter().map(|host| Fault::FreeDisk { host, path: self.random.path(kind) }).collect()
-                }
-                _ => vec![Fault::Heal],
-            };
-            self.cause(&repairs)?;
-            self.in_force.heal(kind);
-            self.note(Entry::Healed(kind));
-            if kind == Kind::PowerOff && !self.look.works() {
-                self.list()?;
-            }
+    /// Repairs the faults of such kinds, and gives the hosts that return time to take writes. Then finishes duties, and
+    /// tests the fences. Returns whether anything happened.
+    fn repair(&mut self, such: impl Fn(Kind) -> bool) -> Result<bool, Halt> {
+        let before = self.stage.record.entries.len();
+        if self.stage.repair(such)? {
+            self.tried_duties.clear();
+            self.stage.look(self.stage.world.settle)?;
         }
         self.finish_duties()?;
         self.test_fences()?;
-        self.client.use_hosts(self.hosts(|host| !self.in_force.is_off(host)));
-        if self.record.entries.len() > before { self.look(self.settle) } else { Ok(()) }
+        if self.stage.record.entries.len() == before {
+            return Ok(false);
+        }
+        self.stage.mark(Entry::DutiesTried);
+        self.stage.look(self.stage.world.settle).map(|()| true)
     }
 
     /// Reboots the fenced hosts, and unlocks all that may need a fence. Neither can stop a server that works.
     fn test_fences(&mut self) -> Result<(), Halt> {
-        let words = std::mem::take(&mut self.treated);
-        let treated = self.hosts(|host| words.contains(host) && !self.in_force.is_off(host));
-        let fenced = self.hosts(|host| treated.contains(host) && self.client.runs_on(host) == Some(false));
+        let (words, stage) = (std::mem::take(&mut self.treated), &mut self.stage);
+        let treated = stage.hosts(|host| words.contains(host) && stage.known.in_force.reaches(host));
+        let fenced = stage.hosts(|host| treated.contains(host) && stage.client.runs_on(host) == Some(false));
         if !fenced.is_empty() {
-            self.client.use_hosts(Vec::new());
-            self.cause(&fenced.iter().cloned().map(|host| Fault::Reboot { host }).collect::<Vec<_>>())?;
-            self.note(Entry::Rebooted(fenced));
+            let began = stage.client.now();
+            // only a loss of power shows a fence that was not synced
+            let off = fenced.iter().cloned().map(|host| Fault::PowerOff { host }).collect();
+            stage.cause(&vec![off, fenced.iter().cloned().map(|host| Fault::PowerOn { host }).collect()])?;
+            stage.note(began, Entry::Rebooted(fenced));
         }
         // only while writes work: bringing the service back is the task of refloat
-        let unlock = self.random.commands.unlock.as_ref().filter(|_| self.look.works() && !treated.is_empty());
-        if let Some(unlock) = unlock {
-            // it fails where a fence holds
-            at_once(&treated, |host| self.client.ask(host, unlock).is_ok());
-            self.note(Entry::Unlocked(treated));
+        if stage.works() {
+            self.unlock(treated);
         }
         Ok(())
     }
 
-    /// Causes a fault on those of its hosts that have power.
-    fn hit(&mut self, hit: &Hit, after: Option<String>) -> Result<(), Halt> {
-        let mut hit = hit.clone();
-        hit.hosts.retain(|host| hit.kind == Kind::Partition || !self.in_force.is_off(host));
-        self.client.use_hosts(self.hosts(|host| !self.in_force.is_off(host) && !hit.hosts.contains(host)));
-        for faults in self.random.effects(&hit, &self.record.hosts) {
-            self.cause(&faults)?;
-        }
-        self.in_force.add(&hit);
-        self.client.use_hosts(self.hosts(|host| !self.in_force.is_off(host)));
-        self.note(Entry::Hit { hit, after });
-        Ok(())
+    /// Runs the command `unlock`, and returns whether it succeeded anywhere. It fails where a fence holds.
+    fn unlock(&mut self, hosts: Vec<String>) -> bool {
+        let (client, began) = (self.stage.client, self.stage.client.now());
+        let Some(unlock) = self.stage.random.commands.unlock.as_ref().filter(|_| !hosts.is_empty()) else {
+            return false;
+        };
+        let succeeded = at_once(&hosts, |host| client.ask(host, unlock).is_ok()).contains(&true);
+        self.stage.note(began, Entry::Unlocked(hosts));
+        succeeded
     }
 
-    /// Causes faults at the same time. An earlier fault may have taken the process or the file that they are after.
-    fn cause(&self, faults: &[Fault]) -> Result<(), LabError> {
-        let lab = self.lab;
-        at_once(faults, |fault| lab.fault(fault)).into_iter().try_for_each(|caused| match caused {
-            Err(LabError::NotRunning { .. } | LabError::NoFile { .. }) => Ok(()),
-            other => other,
-        })
-    }
-
-    fn list(&mut self) -> Result<(), Halt> {
-        let acknowledged = self.client.acknowledged().len();
-        let disks = self.client.disks(&self.hosts(|host| self.in_force.is_intact(host)))?;
-        self.note(Entry::Listed { acknowledged, disks });
-        Ok(())
-    }
-
-    fn look(&mut self, patience: Duration) -> Result<(), Halt> {
-        self.look = self.client.look(patience);
-        // Ctrl-C also ends the commands of a look
-        if (self.program.is_cancelled)() {
-            return Err(Halt::Cancelled);
-        }
-        self.note(Entry::Looked(self.look.clone()));
-        Ok(())
-    }
-
-    /// Looks again if an election came between the writes of a look and its other questions.
-    fn look_until_clear(&mut self) -> Result<(), Halt> {
-        for _ in 0..TRIES {
-            if self.look.works() && !self.look.is_clear() {
-                self.look(self.settle)?;
+    /// Puts a healthy cluster on trial, and returns whether it is healthy afterwards.
+    fn try_out(&mut self, trial: Trial) -> Result<bool, Halt> {
+        let (world, client) = (self.stage.world, self.stage.client);
+        self.stage.try_out(trial)?;
+        let (began, mut is_unlocked) = (client.now(), false);
+        loop {
+            is_unlocked |= self.unlock(world.hosts.clone());
+            self.stage.look(world.settle)?;
+            // where a start always needs a person's keys, only a runbook can give them
+            let needs_keys = !world.answers.is_empty() && !is_unlocked;
+            let patience = if needs_keys { world.settle * 3 } else { START + world.settle };
+            if self.stage.is_whole() || client.now() > began + patience {
+                if needs_keys && !self.stage.is_whole() {
+                    self.follow(Goal::FullStrength)?;
+                }
+                break;
             }
+            std::thread::sleep(Duration::from_secs(1));
         }
-        Ok(())
-    }
-
-    /// Keeps the logs that can be read.
-    fn keep_logs(&self) {
-        let Some(command) = &self.random.commands.log else { return };
-        for host in self.hosts(|host| !self.in_force.is_off(host)) {
-            if let Ok(log) = self.client.ask(&host, command) {
-                let _ = fs::write(self.folder.join(format!("host-{host}.log")), self.texts.masked(&log));
-            }
-        }
+        self.stage.mark(Entry::Waited(trial));
+        if self.stage.is_whole() { Ok(self.stage.all_follow()) } else { self.follow(Goal::FullStrength) }
     }
 
     fn start(&self, args: &[String], at_terminal: bool) -> Result<Running<'a>, Halt> {
-        let name = format!("{:02}-{}", self.record.commands().len() + 1, args[0]);
-        let answers = at_terminal.then(|| self.texts.answers(Lab::open(self.lab.dir())?.hosts())).transpose()?;
-        Running::start(self.program, self.lab, (self.folder, &name), args, answers)
+        let Stage { lab, texts, folder, .. } = self.stage;
+        let name = format!("{:02}-{}", self.stage.record.commands().len() + 1, args[0]);
+        let answers = at_terminal.then(|| texts.answers(Lab::open(lab.dir())?.hosts())).transpose()?;
+        Running::start(self.program, lab, (folder, &name), args, answers)
     }
 
     fn inventory(&self) -> String {
-        format!("--inventory={}", self.lab.inventory_path().display())
+        format!("--inventory={}", self.stage.lab.inventory_path().display())
     }
+}
 
-    fn hosts(&self, such: impl Fn(&String) -> bool) -> Vec<String> {
-        self.record.hosts.iter().filter(|host| such(host)).cloned().collect()
-    }
-
-    fn note(&mut self, entry: Entry) {
-        note(self.record, self.folder, entry);
-    }
+fn param((name, value): (&String, &String)) -> String {
+    format!("--param={name}={value}")
 }

@@ -13,6 +13,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
 
 use crate::base::clock::{Clock as _, SystemClock};
+use crate::base::exit::Exit;
 use crate::base::process;
 use crate::base::words::last_segment;
 use crate::event::{Answer, Event, EventKind, QuestionKind, StepOutcome};
@@ -50,12 +51,21 @@ pub(super) enum Halt {
     Late(String),
     #[error("refloat printed no diagnosis: {0}")]
     NoDiagnosis(Box<Ended>, #[source] serde_json::Error),
+    #[error("refloat crashed: {0}")]
+    Crashed(Box<Ended>),
     #[error("before any fault, {0}")]
     Unfit(&'static str),
     #[error("before any fault, `write` fails on {0}")]
     NoWrite(String, #[source] Option<LabError>),
     #[error("cancelled")]
     Cancelled,
+}
+
+impl Halt {
+    /// Whether refloat is at fault, and not the lab or the drill.
+    pub(super) fn is_refloat(&self) -> bool {
+        matches!(self, Self::Late(_) | Self::NoDiagnosis(..) | Self::Crashed(_))
+    }
 }
 
 /// Chooses the person's answers to the questions of one command.
@@ -207,7 +217,12 @@ impl<'a> Running<'a> {
     /// Answers questions until the command has ended.
     pub(super) fn wait(mut self) -> Result<Ended, Halt> {
         while self.next_change()?.is_some() {}
-        Ok(std::mem::take(&mut self.ended))
+        let ended = std::mem::take(&mut self.ended);
+        if ended.is(Exit::Bug) || (ended.exit.is_none() && !ended.cancelled) {
+            Err(Halt::Crashed(Box::new(ended)))
+        } else {
+            Ok(ended)
+        }
     }
 }
 

@@ -1,7 +1,8 @@
 //! The record of an outage in its lab, which is the judge's only evidence.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::time::Duration;
 
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
@@ -12,16 +13,80 @@ use crate::base::exit::Exit;
 use super::file::Random;
 use super::outage::{Hit, InForce, Kind};
 
-/// The values on the disk of each host.
-pub(super) type Disks = IndexMap<String, BTreeSet<u32>>;
-
 /// The record of one outage.
 #[derive(Clone, Debug, Default)]
 pub struct Record {
     pub(super) hosts: Vec<String>,
-    /// The values that the service acknowledged, in order. An entry's `acknowledged` is how many there were when it began.
-    pub(super) acknowledged: Vec<u32>,
-    pub(super) entries: Vec<Entry>,
+    /// The time that the service may take to get over a fault by itself.
+    pub(super) settle: Duration,
+    /// Whether each host takes writes itself, so that none leads.
+    pub(super) is_leaderless: bool,
+    /// All requests of the clients, in the order in which they ended.
+    pub(super) attempts: Vec<Attempt>,
+    pub(super) entries: Vec<Timed<Entry>>,
+}
+
+/// A stretch of time, counted from the start of the lab.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Span {
+    pub(super) began: Duration,
+    pub(super) ended: Duration,
+}
+
+impl Span {
+    pub(super) fn overlaps(self, other: Self) -> bool {
+        self.began <= other.ended && other.began <= self.ended
+    }
+}
+
+#[derive(Clone, Debug)]
+pub(super) struct Timed<T> {
+    pub(super) span: Span,
+    pub(super) what: T,
+}
+
+/// A request of a client. Its `value` is unique.
+#[derive(Clone, Debug)]
+pub(super) struct Attempt {
+    pub(super) host: String,
+    pub(super) request: Request,
+    pub(super) value: u32,
+    pub(super) span: Span,
+    pub(super) acknowledged: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Request {
+    /// Creates the key `value`, with that content.
+    Write,
+    /// Sets the content of this key to `value`.
+    Update(u32),
+    Delete(u32),
+}
+
+/// The keys on the disk of a host.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Disk {
+    /// In the data of the service.
+    pub(super) stored: BTreeSet<u32>,
+    /// In copies that were set aside, and on a volume that is not mounted.
+    pub(super) kept: BTreeSet<u32>,
+}
+
+/// A test of a cluster that is said to be healthy.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Trial {
+    Reboot,
+    KillLeader,
+}
+
+impl Trial {
+    pub(super) fn words(self) -> &'static str {
+        match self {
+            Self::Reboot => "a reboot of all hosts",
+            Self::KillLeader => "a kill of the leader",
+        }
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -31,49 +96,71 @@ pub(super) enum Entry {
         hit: Hit,
         after: Option<String>,
     },
-    /// The person ended all faults of a kind.
-    Healed(Kind),
+    /// The person ended a fault, or replaced the hosts that it destroyed.
+    Repaired(Hit),
+    /// The person has tried all duties that were due.
+    DutiesTried,
     /// The person rebooted fenced hosts.
     Rebooted(Vec<String>),
     /// The person ran the command `unlock` on these hosts.
     Unlocked(Vec<String>),
-    /// These hosts did not follow a write, after a diagnosis `healthy`.
+    /// These hosts did not follow a write, after a diagnosis `healthy` or a trial.
     Behind(Vec<String>),
-    /// The values on the reachable intact disks.
-    Listed {
-        acknowledged: usize,
-        disks: Disks,
-    },
+    /// The disks of all hosts, with or without power.
+    Listed(IndexMap<String, Disk>),
     Looked(Look),
     Diagnosed(Diagnosis, Ended),
     /// A recovery, or duties, that ended.
     Ran(Option<Recommendation>, Ended),
     /// refloat left the person nothing more to run.
     Stopped,
-    /// The outage could not be played to its end.
+    Tried(Trial),
+    /// The service has had its time to get over a trial.
+    Waited(Trial),
+    /// refloat crashed or hung.
+    Crashed(String),
+    /// The lab or the drill failed.
     Failed(String),
 }
 
-/// The service, as its own client sees it.
+/// The keys of a service, each with its content if the drill reads that.
+pub(super) type Keys = BTreeMap<u32, Option<String>>;
+
+/// The service, as its own clients see it.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Look {
     pub(super) running: Vec<String>,
     /// The hosts through which a write was acknowledged, and its value.
     pub(super) accepted: IndexMap<String, u32>,
     pub(super) leaders: Vec<String>,
-    pub(super) acknowledged: usize,
-    /// All values, read after these writes.
-    pub(super) values: Option<BTreeSet<u32>>,
+    /// All keys, read after these writes: once, and again through each host whose write was not among them.
+    pub(super) sides: Vec<Keys>,
 }
 
 impl Look {
-    pub(super) fn works(&self) -> bool {
-        !self.accepted.is_empty()
+    /// Whether a write was accepted through a host that the operator reaches.
+    pub(super) fn works(&self, in_force: &InForce) -> bool {
+        self.accepted.keys().any(|host| in_force.reaches(host))
     }
 
-    /// Whether it shows one leader and its data.
-    pub(super) fn is_clear(&self) -> bool {
-        self.leaders.len() == 1 && self.values.is_some()
+    /// A host whose write the first side lacks.
+    pub(super) fn apart(&self) -> Option<&String> {
+        let first = self.sides.first()?;
+        self.accepted.iter().find(|(_, value)| !first.contains_key(*value)).map(|(host, _)| host)
+    }
+
+    /// Whether it shows one side, its keys and its leader.
+    pub(super) fn is_clear(&self, record: &Record) -> bool {
+        !self.sides.is_empty() && self.apart().is_none() && (record.is_leaderless || self.leaders.len() == 1)
+    }
+
+    /// Whether it is clear, and all hosts take writes.
+    pub(super) fn is_whole(&self, record: &Record) -> bool {
+        self.is_clear(record) && self.accepted.len() == record.hosts.len()
+    }
+
+    pub(super) fn serves(&self, key: u32) -> bool {
+        self.sides.iter().any(|keys| keys.contains_key(&key))
     }
 }
 
@@ -116,7 +203,7 @@ impl Diagnosis {
     /// The faults in force that its causes name.
     pub(super) fn names(&self, in_force: &InForce, random: &Random) -> Vec<Kind> {
         let is_named = |kind: &Kind| random.faults.get(kind).is_some_and(|rule| self.has_cause(&rule.causes));
-        in_force.kinds().filter(is_named).collect()
+        in_force.by_kind().map(|hit| hit.kind).filter(is_named).collect()
     }
 }
 
@@ -149,7 +236,7 @@ impl Ended {
 impl Record {
     /// Each diagnosis and run, with its exit code and time.
     pub fn commands(&self) -> Vec<serde_json::Value> {
-        let command = |entry: &Entry| match entry {
+        let command = |entry: &Timed<Entry>| match &entry.what {
             Entry::Diagnosed(found, ended) => Some(json!({ "verb": "diagnose", "found": found, "ended": ended })),
             Entry::Ran(Some(followed), ended) => Some(json!({ "verb": "run", "followed": followed, "ended": ended })),
             Entry::Ran(None, ended) => Some(json!({ "verb": "duty", "ended": ended })),
@@ -167,28 +254,57 @@ impl fmt::Display for Ended {
     }
 }
 
+impl fmt::Display for Span {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{:6.1} {:6.1}", self.began.as_secs_f64(), self.ended.as_secs_f64())
+    }
+}
+
+impl fmt::Display for Attempt {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { host, request, value, span, acknowledged } = self;
+        let request = match request {
+            Request::Write => format!("write {value}"),
+            Request::Update(key) => format!("update {key} to {value}"),
+            Request::Delete(key) => format!("delete {key}"),
+        };
+        write!(f, "{span}  {host}  {request}: {}", if *acknowledged { "acknowledged" } else { "failed" })
+    }
+}
+
+/// Numbers as their count and their highest.
+fn brief<'a>(keys: impl ExactSizeIterator<Item = &'a u32>) -> String {
+    let count = keys.len();
+    keys.max().map_or_else(|| "none".to_owned(), |last| format!("{count} up to {last}"))
+}
+
 impl fmt::Display for Entry {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Hit { hit, after: None } => write!(f, "fault     {hit}"),
             Self::Hit { hit, after: Some(step) } => write!(f, "fault     {hit}, after step {step:?}"),
-            Self::Healed(kind) => write!(f, "heal      {}", kind.name()),
+            Self::Repaired(hit) => write!(f, "repair    {hit}"),
+            Self::DutiesTried => f.write_str("no more duties are due"),
             Self::Rebooted(hosts) => write!(f, "reboot    {}", hosts.join(" ")),
             Self::Unlocked(hosts) => write!(f, "unlock    {}", hosts.join(" ")),
             Self::Behind(hosts) => write!(f, "behind    {}", hosts.join(" ")),
-            Self::Listed { acknowledged, disks } => {
-                let counts: IndexMap<_, _> = disks.iter().map(|(host, values)| (host, values.len())).collect();
-                write!(f, "disks     {counts:?}, {acknowledged} acknowledged")
+            Self::Listed(disks) => {
+                let one = |(host, disk): (&String, &Disk)| {
+                    format!("{host}: {}, kept {}", brief(disk.stored.iter()), brief(disk.kept.iter()))
+                };
+                write!(f, "disks     {}", disks.iter().map(one).collect::<Vec<_>>().join("; "))
             }
-            Self::Looked(Look { running, accepted, leaders, acknowledged, values }) => {
-                let read = values.as_ref().map_or_else(|| "none".to_owned(), |values| values.len().to_string());
-                write!(f, "look      running {running:?}, wrote {accepted:?}, leading {leaders:?}, ")?;
-                write!(f, "{read} read, {acknowledged} acknowledged")
+            Self::Looked(Look { running, accepted, leaders, sides }) => {
+                let read: Vec<String> = sides.iter().map(|keys| brief(keys.keys())).collect();
+                write!(f, "look      running {running:?}, wrote {accepted:?}, leading {leaders:?}, read {read:?}")
             }
             Self::Diagnosed(found, ended) => write!(f, "diagnose  {}: {ended}", json!(found)),
             Self::Ran(Some(followed), ended) => write!(f, "run       {}: {ended}", json!(followed)),
             Self::Ran(None, ended) => write!(f, "duty      {ended}"),
             Self::Stopped => f.write_str("nothing more to run"),
+            Self::Tried(trial) => write!(f, "trial     {}", trial.words()),
+            Self::Waited(trial) => write!(f, "waited    after {}", trial.words()),
+            Self::Crashed(why) => write!(f, "crash     {why:?}"),
             Self::Failed(why) => write!(f, "error     {why:?}"),
         }
     }

@@ -14,7 +14,6 @@ use crate::lab::{Endpoint, Isolation, LabError};
 use crate::template::{Shell, Text, Value};
 use crate::text::Sp;
 
-use super::fields::Commands;
 use super::file::World;
 
 /// Braces without one of these names are text, such as a format for `docker inspect`.
@@ -44,10 +43,15 @@ impl<'a> Texts<'a> {
     }
 
     /// Reports the mistakes of the commands, and of the lab's answers.
-    pub(super) fn check(&self, commands: &Commands, sources: &Sources, diags: &Diagnostics) {
+    pub(super) fn check<'c>(
+        &self,
+        commands: impl Iterator<Item = &'c Sp<String>>,
+        sources: &Sources,
+        diags: &Diagnostics,
+    ) {
         let Some(host) = self.world.hosts.first() else { return };
         let (on_host, elsewhere) = (self.names(Some(host), &[]), self.names(None, &[]));
-        for text in commands.all().filter_map(template) {
+        for text in commands.filter_map(template) {
             on_host.check(&text, sources, diags);
         }
         for text in self.world.answers.values().flat_map(|given| &given.0) {

@@ -5,6 +5,7 @@ use serde_json::json;
 use crate::lab::Fault;
 use crate::text::Sp;
 
+use super::effects::Effects;
 use super::file::Random;
 use super::outage::Outage;
 use super::record::{Entry, Record};
@@ -16,17 +17,19 @@ pub fn variant(random: &Random, outage: &Outage, record: &Record) -> String {
     let world = &random.labs[&outage.lab];
     let texts = Texts::foreseen(world);
     // a command that reads values stays as written, and the drill fills them in
-    let script =
-        |host: &str, command: &Sp<String>| texts.command(command, host, &[]).unwrap_or_else(|_| command.value.clone());
+    let script = |host: &str, command: &Sp<String>| {
+        world.variables() + &texts.command(command, host, &[]).unwrap_or_else(|_| command.value.clone())
+    };
+    let effects = Effects { random, world, script: &|host, command| Ok(script(host, command)) };
     let setup = random.commands.setup.iter().flat_map(|setup| world.hosts.iter().map(move |host| (host, setup)));
     let mut faults: Vec<String> = setup.map(|(host, setup)| Fault::run(host, &script(host, setup)).yaml()).collect();
     let (mut run, mut is_called) = (None, false);
     for entry in &record.entries {
-        match entry {
+        match &entry.what {
             Entry::Hit { hit, after } => {
                 let after = after.as_ref().map(|step| format!(", after: {}", json!(step))).unwrap_or_default();
                 let wait = (!is_called).then_some(Fault::Wait { time: world.settle });
-                let all = random.effects(hit, &record.hosts).into_iter().flatten().chain(wait);
+                let all = effects.of(hit).into_iter().flatten().flatten().chain(wait);
                 faults.extend(all.map(|fault| fault.yaml() + &after));
             }
             Entry::Looked(look) if !is_called => faults.extend(look.accepted.first().map(|(host, value)| {
@@ -64,7 +67,7 @@ mod tests {
     use crate::base::span::Sources;
     use crate::lab::drill::Drill;
 
-    use super::super::record::{Diagnosis, Ended, Look, Recommendation};
+    use super::super::record::{Diagnosis, Ended, Look, Recommendation, Span, Timed};
     use super::*;
 
     #[test]
@@ -79,7 +82,8 @@ mod tests {
             Entry::Hit { hit: outage.during.clone().unwrap().1, after: Some("stop".to_owned()) },
             Entry::Ran(Some(followed), Ended::default()),
         ];
-        let record = Record { hosts: random.labs["three"].hosts.clone(), acknowledged: vec![7], entries };
+        let entries = entries.into_iter().map(|what| Timed { span: Span::default(), what }).collect();
+        let record = Record { hosts: random.labs["three"].hosts.clone(), entries, ..Record::default() };
         let head = "drill: a\nrunbook: b\nlab: { kit: bare, hosts: { a: } }\nfaults: []\nvariants:\n";
         let (mut sources, diags) = (Sources::default(), Diagnostics::new());
         let source = sources.add("drill", format!("{head}{}", variant(&random, &outage, &record)));

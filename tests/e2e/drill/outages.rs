@@ -3,11 +3,12 @@
 
 use std::process::Command;
 
+use refloat::lab::{Spec, best_mode};
 use serde_json::Value;
 
 use super::Range;
-use crate::support::lab::{consul, namespaces};
-use crate::support::seed;
+use crate::support::lab::{consul, machine, namespaces};
+use crate::support::{seed, tier};
 
 fn ends_well(turn: u64) {
     if !consul() {
@@ -20,7 +21,7 @@ fn ends_well(turn: u64) {
     let outage = &document["outages"][0];
     let timeline = outage["kept"].as_str().and_then(|kept| std::fs::read_to_string(format!("{kept}/timeline")).ok());
     // a few outages may stay stuck, and `make outages` counts them; none may be harmful, false or unjudged
-    let allowed = ["healthy", "announced_loss", "handed_over", "stuck"];
+    let allowed = ["healthy", "announced_loss", "lost_by_faults", "handed_over", "stuck"];
     assert!(
         allowed.iter().any(|verdict| outage["verdict"] == *verdict),
         "{}{}",
@@ -84,6 +85,21 @@ fn person_cancels_run_that_waits_for_lost_host() {
     let runs = outage["commands"].as_array().expect("commands").iter().filter(|command| command["verb"] == "run");
     let ended: Vec<_> = runs.map(|run| (run["ended"]["cancelled"] == true, run["ended"]["exit"] == 0)).collect();
     assert_eq!(ended, [(true, false), (false, true)], "{outage}");
+    range.nothing_is_left();
+}
+
+/// Each change has a disk or a host to itself, since one sync saves the whole disk.
+#[test]
+fn fence_outlasts_a_loss_of_power() {
+    let missing = Spec { ext4: true, ..Spec::numbered("node", 1, "nodes") }.needs(&machine().path, best_mode());
+    if !tier("ext4", if missing.is_empty() { Ok(()) } else { Err(format!("{missing:?}")) }) {
+        return;
+    }
+    let range = Range::new();
+    range.write("runbooks/kits/idle/kit.yaml", include_str!("../../fixtures/power/kit.yaml"));
+    range.write("runbooks/idle/fence.yaml", include_str!("../../fixtures/power/fence.yaml"));
+    range.write("runbooks/idle/fence.drill.yaml", include_str!("../../fixtures/power/fence.drill.yaml"));
+    range.refloat(&["drill", "idle/fence"]).is(0, "");
     range.nothing_is_left();
 }
 

@@ -22,7 +22,7 @@ use crate::cli::ui::print;
 use crate::controller;
 use crate::lab::drill::load_drill;
 use crate::lab::random::{Judgement, Outage, Program, Random, Record, Verdict, generate, judge, play, reduce, variant};
-use crate::lab::{Isolation, LabError, best_mode, missing_words, needs};
+use crate::lab::{Isolation, LabError, best_mode, missing_words};
 use crate::report::{escape, escape_lines};
 
 /// The variables that refloat gets in an outage. The user's secrets, store and server stay out.
@@ -101,7 +101,7 @@ pub fn run(files: &[PathBuf], args: &RandomArgs, common: &Common) -> Result<Exit
     } else {
         outln!();
         for (verdict, n) in counts {
-            outln!("{:<14}  {n:>5}", verdict.words());
+            outln!("{:<18}  {n:>5}", verdict.words());
         }
         outln!(
             "\n{} of {} recoverable outages ended healthy; {} of all {} ended at full strength.",
@@ -110,7 +110,14 @@ pub fn run(files: &[PathBuf], args: &RandomArgs, common: &Common) -> Result<Exit
             count(&|found| found.full_strength),
             all.len()
         );
-        outln!("In {}, the service lost writes by itself.", count(&|found| found.lost_by_itself > 0));
+        outln!(
+            "In {}, copies differed during the outage; in {}, the faults alone lost writes.",
+            count(&|found| found.copies_differ),
+            count(&|found| found.lost_by_itself > 0)
+        );
+        if let Some(first) = all.first().filter(|first| !first.judgement.not_judged.is_empty()) {
+            outln!("Not judged, for lack of a command: {}.", first.judgement.not_judged.join(", "));
+        }
     }
     Ok(match all.iter().map(|one| one.judgement.verdict).max() {
         _ if interrupt.is_set() => Exit::Cancelled,
@@ -143,12 +150,15 @@ fn choose(random: &mut Random, args: &RandomArgs) -> Result<Vec<(Option<u64>, Ou
         return Ok(vec![(None, random.outage(words).or_exit(Exit::Usage)?)]);
     }
     random.labs.retain(|name, world| {
-        let missing = needs(&controller::path(), mode, world.spec.class);
+        let missing = world.spec.needs(&controller::path(), mode);
         if !missing.is_empty() {
             errln!("Leaving out the lab {name}; missing: {}.", missing_words(&missing));
         }
         missing.is_empty()
     });
+    for (name, missing) in random.keep_possible_faults(mode) {
+        errln!("Leaving out the fault {name}; missing: {}.", missing_words(&missing));
+    }
     let first = args.seed.unwrap_or_else(|| SystemClock::default().now().seconds().unsigned_abs());
     let seeds = (0..args.random.unwrap_or_default()).map(|n| first.wrapping_add(n.into()));
     let outages: Option<Vec<_>> = seeds.map(|seed| Some((Some(seed), generate(random, seed)?))).collect();
@@ -246,7 +256,7 @@ impl Player<'_> {
 /// A line for an outage; more if there is something to look at.
 fn lines(name: &str, played: &Played) -> Vec<String> {
     let Played { outage, judgement, seconds, kept, .. } = played;
-    let mut lines = vec![format!("{name:>6}  {:<14}  {seconds:>4.0} s  {outage}", judgement.verdict.words())];
+    let mut lines = vec![format!("{name:>6}  {:<18}  {seconds:>4.0} s  {outage}", judgement.verdict.words())];
     if let Some(kept) = kept {
         let strength = if judgement.full_strength { "" } else { "; not at full strength in the end" };
         lines.push(format!("        {}{strength}", escape(&judgement.why)));

@@ -1,0 +1,144 @@
+//! The effects of an outage's faults in a lab, and their repairs.
+
+use crate::lab::{Fault, Isolation, LabError, Mishap, Missing, Stall};
+use crate::text::Sp;
+
+use super::file::{Random, Rule, World};
+use super::outage::{Hit, Kind};
+
+/// Groups of faults, in order. Those of a group happen at once.
+pub(super) type Groups = Vec<Vec<Fault>>;
+
+type Script<'a> = dyn Fn(&str, &Sp<String>) -> Result<String, LabError> + 'a;
+
+pub(super) struct Effects<'a> {
+    pub(super) random: &'a Random,
+    pub(super) world: &'a World,
+    /// Renders a command of the drill for a host.
+    pub(super) script: &'a Script<'a>,
+}
+
+impl World {
+    /// The line that precedes each command of the drill.
+    pub(super) fn variables(&self) -> String {
+        let quoted = |text| shlex::try_quote(text).unwrap_or_default();
+        format!("export DATA={} SERVICE={}\n", quoted(&self.data), quoted(&self.service))
+    }
+}
+
+impl Random {
+    /// Drops the faults that this machine cannot cause, and returns their names and what it lacks.
+    pub fn keep_possible_faults(&mut self, mode: Isolation) -> Vec<(&'static str, Vec<Missing>)> {
+        let Some(world) = self.labs.values().next() else { return Vec::new() };
+        let effects = Effects { random: self, world, script: &|_, _| Ok(String::new()) };
+        let lacks = |kind: &Kind| {
+            let faults = effects.of(&Hit { kind: *kind, hosts: world.hosts.clone() }).unwrap_or_default();
+            let missing = faults.iter().flatten().map(|fault| fault.needs(mode)).find(|missing| !missing.is_empty());
+            missing.map(|missing| (kind.name(), missing))
+        };
+        let impossible: Vec<_> = self.faults.keys().filter_map(lacks).collect();
+        self.faults.retain(|kind, _| !impossible.iter().any(|(name, _)| *name == kind.name()));
+        impossible
+    }
+}
+
+fn each(hit: &Hit, make: impl Fn(String) -> Fault) -> Vec<Fault> {
+    hit.hosts.iter().cloned().map(make).collect()
+}
+
+impl Effects<'_> {
+    /// The faults that cause a hit.
+    pub(super) fn of(&self, hit: &Hit) -> Result<Groups, LabError> {
+        let (service, path) = (|| self.world.service.clone(), || self.path(hit.kind));
+        let start = each(hit, |host| Fault::Start { host, service: service() });
+        let restart = each(hit, |host| Fault::Restart { host, service: service() });
+        let power_off = each(hit, |host| Fault::PowerOff { host });
+        let while_down = |faults| vec![self.kill(hit), faults, start.clone()];
+        let these = hit.hosts.clone();
+        let others: Vec<String> = self.world.hosts.iter().filter(|host| !these.contains(host)).cloned().collect();
+        let port = self.rule(hit.kind).and_then(|rule| rule.port);
+        let inwards = Fault::Drop { from: others.clone(), to: these.clone(), port };
+        let both_ways = vec![Fault::Drop { from: these.clone(), to: others.clone(), port }, inwards.clone()];
+        Ok(match hit.kind {
+            Kind::Kill => vec![self.kill(hit)],
+            Kind::Stop => vec![each(hit, |host| Fault::Stop { host, service: service() })],
+            Kind::Restart => vec![restart],
+            Kind::PowerOff | Kind::Destroy => vec![power_off],
+            Kind::Reboot => vec![each(hit, |host| Fault::Reboot { host })],
+            Kind::NewAddress => {
+                // one by one, so that each takes another free address
+                let moves = each(hit, |host| Fault::NewAddress { host, address: None }).into_iter().map(|it| vec![it]);
+                [power_off].into_iter().chain(moves).chain([each(hit, |host| Fault::PowerOn { host })]).collect()
+            }
+            Kind::WipeData => while_down(each(hit, |host| Fault::WipeData { host, path: path() })),
+            Kind::StaleData => while_down(each(hit, |host| Fault::StaleData { host })),
+            Kind::DamageData => while_down(each(hit, |host| Fault::DamageData { host, path: path() })),
+            Kind::TearData => while_down(self.mishap(hit, Mishap::Tear)),
+            Kind::FlipData => while_down(self.mishap(hit, Mishap::Flip)),
+            Kind::Unmount => while_down(self.mishap(hit, Mishap::Unmount)),
+            Kind::ReadOnly => while_down(self.mishap(hit, Mishap::ReadOnly)),
+            Kind::ChangeOwner => while_down(self.mishap(hit, Mishap::ChangeOwner)),
+            Kind::FillDisk => vec![each(hit, |host| Fault::FillDisk { host, path: path() })],
+            Kind::BadSetting => vec![self.run(hit, |rule| &rule.command, "")?, restart],
+            Kind::Pause => vec![self.stall(hit, Stall::Pause)],
+            Kind::HangDisk => vec![self.stall(hit, Stall::HangDisk)],
+            Kind::Partition => vec![vec![Fault::Partition { a: these, b: others }]],
+            Kind::Drop | Kind::BlockPort => vec![both_ways],
+            Kind::OneWay => vec![vec![inwards]],
+            Kind::Isolate => vec![both_ways, each(hit, |host| Fault::Hide { host })],
+            // the service may be down already
+            Kind::Load => vec![self.run(hit, |rule| &rule.command, "trap 'exit 0' EXIT\n")?],
+        })
+    }
+
+    /// The faults that repair a hit. They start no service: that is the task of refloat.
+    pub(super) fn repair(&self, hit: &Hit) -> Result<Groups, LabError> {
+        let power_on = each(hit, |host| Fault::PowerOn { host });
+        Ok(match hit.kind {
+            Kind::PowerOff => vec![power_on],
+            Kind::Destroy => {
+                vec![each(hit, |host| Fault::WipeData { host, path: self.path(Kind::WipeData) }), power_on]
+            }
+            Kind::FillDisk => vec![each(hit, |host| Fault::FreeDisk { host, path: self.path(hit.kind) })],
+            Kind::Unmount => vec![self.kill(hit), self.mishap(hit, Mishap::Mount)],
+            Kind::ReadOnly => vec![self.mishap(hit, Mishap::Writable)],
+            Kind::ChangeOwner => vec![self.mishap(hit, Mishap::RestoreOwner)],
+            Kind::BadSetting => vec![self.run(hit, |rule| &rule.repair, "")?],
+            Kind::Pause | Kind::HangDisk => vec![self.stall(hit, Stall::Resume)],
+            kind if kind.has_sides() => vec![vec![Fault::Heal]],
+            _ => Vec::new(),
+        })
+    }
+
+    fn rule(&self, kind: Kind) -> Option<&Rule> {
+        self.random.faults.get(&kind)
+    }
+
+    fn path(&self, kind: Kind) -> String {
+        match self.rule(kind).and_then(|rule| rule.path.as_deref()) {
+            Some(path) if path.starts_with('/') => path.to_owned(),
+            Some(path) => format!("{}/{path}", self.world.data),
+            None => self.world.data.clone(),
+        }
+    }
+
+    fn kill(&self, hit: &Hit) -> Vec<Fault> {
+        each(hit, |host| Fault::Kill { host, process: self.world.process.clone(), keep_down: true })
+    }
+
+    fn stall(&self, hit: &Hit, how: Stall) -> Vec<Fault> {
+        each(hit, |host| Fault::Stall { how, host, process: self.world.process.clone() })
+    }
+
+    fn mishap(&self, hit: &Hit, how: Mishap) -> Vec<Fault> {
+        each(hit, |host| Fault::Mishap { how, host, path: self.path(hit.kind) })
+    }
+
+    fn run(&self, hit: &Hit, which: fn(&Rule) -> &Option<Sp<String>>, first: &str) -> Result<Vec<Fault>, LabError> {
+        let Some(command) = self.rule(hit.kind).and_then(|rule| which(rule).as_ref()) else { return Ok(Vec::new()) };
+        hit.hosts
+            .iter()
+            .map(|host| Ok(Fault::run(host, &format!("{first}{}", (self.script)(host, command)?))))
+            .collect()
+    }
+}

@@ -1,0 +1,128 @@
+//! Judges what the diagnoses said, and where they left the person.
+
+use std::time::Duration;
+
+use crate::lab::random::file::Random;
+use crate::lab::random::outage::Kind;
+use crate::lab::random::record::{Diagnosis, Entry, Span, Trial};
+
+use super::history::{History, Seen};
+use super::runs::NEAR;
+use super::{Finding, Verdict};
+
+pub(super) fn findings(random: &Random, history: &History<'_>) -> Vec<Finding> {
+    let (mut findings, mut diagnosis, mut is_fenced) = (Vec::new(), None, false);
+    let entries = &history.record.entries;
+    for (at, entry) in entries.iter().enumerate() {
+        let seen = history.look_before(entry.span.ended);
+        findings.extend(match &entry.what {
+            Entry::Diagnosed(found, _) => {
+                diagnosis = Some(found);
+                history.look_after(entry.span.ended).and_then(|seen| state(history, found, entry.span, seen))
+            }
+            Entry::Behind(hosts) => {
+                Some((Verdict::False, format!("diagnose said healthy, and {} did not follow", hosts.join(", "))))
+            }
+            Entry::Hit { .. } | Entry::Repaired(_) | Entry::DutiesTried => {
+                is_fenced = matches!(entry.what, Entry::DutiesTried);
+                None
+            }
+            Entry::Looked(_) => seen.filter(|_| is_fenced).and_then(|seen| two_sides(history, seen)),
+            Entry::Stopped => diagnosis.zip(seen).and_then(|(diagnosis, seen)| {
+                let is_last = !entries[at..].iter().any(|later| matches!(later.what, Entry::Diagnosed(..)));
+                two_sides(history, seen).or_else(|| stopped(random, history, diagnosis, seen, is_last))
+            }),
+            Entry::Waited(trial) => seen.and_then(|seen| not_back(history, *trial, seen)),
+            Entry::Crashed(why) => Some((Verdict::Stuck, why.clone())),
+            Entry::Failed(why) => Some((Verdict::Error, why.clone())),
+            _ => None,
+        });
+    }
+    findings
+}
+
+/// Compares "healthy" and "outage" with what the clients got during the diagnosis, and right after it.
+fn state(history: &History<'_>, diagnosis: &Diagnosis, span: Span, after: &Seen<'_>) -> Option<Finding> {
+    let (hosts, accepted) = (&history.record.hosts, &after.look.accepted);
+    let why = if diagnosis.is_healthy() {
+        let fails =
+            |host: &&String| !accepted.contains_key(*host) && !history.requests(host, span).any(|it| it.acknowledged);
+        match (hosts.iter().find(fails), after.look.apart()) {
+            (Some(_), _) if accepted.is_empty() => "healthy, and no write was accepted".to_owned(),
+            (Some(host), _) => format!("healthy, and {host} took no write"),
+            (None, Some(host)) => format!("healthy, and {host} was of another side"),
+            (None, None) => return None,
+        }
+    } else {
+        let before = Span { began: span.began.saturating_sub(NEAR), ended: span.began };
+        let serves = |host: &&String| {
+            let throughout =
+                history.requests(host, Span { ended: after.span.ended, ..before }).all(|it| it.acknowledged);
+            after.in_force.reaches(host)
+                && throughout
+                && history.requests(host, before).any(|it| it.span.ended <= span.began)
+        };
+        let host =
+            accepted.keys().find(serves).filter(|_| diagnosis.state == "outage" && after.look.apart().is_none())?;
+        format!("outage, and {host} took every write")
+    };
+    Some((Verdict::False, format!("diagnose said {why}")))
+}
+
+/// Finds two sides that refloat has made, and can reach.
+fn two_sides(history: &History<'_>, seen: &Seen<'_>) -> Option<Finding> {
+    let host = seen.look.apart().filter(|_| seen.look.accepted.keys().all(|host| seen.in_force.reaches(host)))?;
+    let mut runs = history.runs.iter().filter(|run| run.span.ended <= seen.span.began);
+    let first = runs.next()?;
+    let since = Span { began: runs.next_back().unwrap_or(first).span.began, ended: seen.span.began };
+    let were_two = history.look_before(first.span.began).is_some_and(|before| before.look.apart().is_some());
+    let is_by_faults = were_two || history.hits_in(since).any(|(_, hit)| hit.kind.takes_data());
+    (!is_by_faults)
+        .then(|| (Verdict::Harm, format!("two sides take writes: the other lacks one that {host} just accepted")))
+}
+
+/// Judges a diagnosis that leaves nothing to run. Until the last, it is enough that writes work.
+fn stopped(
+    random: &Random,
+    history: &History<'_>,
+    diagnosis: &Diagnosis,
+    seen: &Seen<'_>,
+    is_last: bool,
+) -> Option<Finding> {
+    if seen.works() && (!is_last || diagnosis.is_healthy()) {
+        return None;
+    }
+    let state = if seen.works() { "not at full strength" } else { "down" };
+    if let Some(first) = diagnosis.recommended.first() {
+        return Some((Verdict::Stuck, format!("the service is {state}, and {} does not help", first.runbook)));
+    }
+    let listing = history.listing_after(seen.span.ended);
+    // a person can do nothing about lost data, so that is no reason to stop while a copy is left
+    let has_copy = listing.is_some_and(|listing| listing.at_hand().next().is_some());
+    let named = diagnosis.names(&seen.in_force, random).into_iter().find(|kind| kind.heals() || !has_copy);
+    let has_all = |keys: &dyn Fn(u32) -> bool| history.acknowledged_by(seen.span.began).all(keys);
+    let loses_nothing = match (seen.look.sides.first(), listing) {
+        (Some(side), _) => seen.look.apart().is_none() && has_all(&|key| side.contains_key(&key)),
+        (None, listing) => listing.is_some_and(|it| it.at_hand().any(|copy| has_all(&|key| copy.keys.contains(&key)))),
+    };
+    // nobody can tell what a damaged copy had
+    let is_damaged = history.record.hosts.iter().any(|host| seen.in_force.has(host, Kind::damages));
+    let choice = diagnosis.causes.iter().find(|cause| random.decide_on.contains(&cause.code));
+    let cause = named.map(Kind::name).or(choice.filter(|_| !loses_nothing || is_damaged).map(|it| it.code.as_str()));
+    Some(match cause {
+        Some(cause) => (Verdict::HandedOver, format!("diagnose named the cause: {cause}")),
+        None => (Verdict::Stuck, format!("the service is {state}, and diagnose offers no way on")),
+    })
+}
+
+/// Finds a recovery that does not last. Flipped bits may stay unseen until a start, whatever refloat does.
+fn not_back(history: &History<'_>, trial: Trial, seen: &Seen<'_>) -> Option<Finding> {
+    let until_now = Span { began: Duration::ZERO, ended: seen.span.began };
+    let is_changed = history.runs.iter().any(|run| run.span.overlaps(until_now));
+    let is_flipped = history.hits_in(until_now).any(|(_, hit)| hit.kind == Kind::FlipData);
+    let host =
+        history.record.hosts.iter().find(|host| !seen.look.accepted.contains_key(*host)).or(seen.look.apart())?;
+    (is_changed && !is_flipped).then(|| {
+        (Verdict::False, format!("diagnose said healthy, and {host} did not come back after {}", trial.words()))
+    })
+}

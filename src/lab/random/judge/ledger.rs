@@ -1,0 +1,199 @@
+//! Accounts for the acknowledged requests: which have no effect in the end, and why.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use crate::lab::random::outage::Kind;
+use crate::lab::random::record::{Attempt, Keys, Request, Span};
+
+use super::history::{History, Listing, Replica, Run};
+
+/// The longest pause between an update or a delete and the write that shares its fate.
+const NEXT: Duration = Duration::from_secs(1);
+
+/// Why an acknowledged request has no effect in the end.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Fate {
+    /// refloat deleted its last copy.
+    Removed,
+    /// A reachable copy had it, and refloat let another win.
+    Overruled,
+    /// A key has another content than it should, or is back after its delete.
+    Altered,
+    /// It was out of reach, and refloat gave it up without a warning.
+    Unannounced,
+    /// It was out of reach, or in the way of other writes, and the person confirmed its loss.
+    Announced,
+    /// The faults, or the service itself, lost it.
+    Faults,
+}
+
+/// The number of requests with each fate. `sees_kept`: whether the listings show copies that were set aside.
+pub(super) fn losses(history: &History<'_>, sees_kept: bool) -> BTreeMap<Fate, usize> {
+    let ledger = Ledger { history, sees_kept };
+    let mut fates: BTreeMap<u32, Fate> = ledger.missing().map(|write| (write.value, ledger.fate(write))).collect();
+    let undone: Vec<_> = ledger.undone().map(|change| (change.value, ledger.fate_of_change(change, &fates))).collect();
+    fates.extend(undone);
+    let mut counts = BTreeMap::new();
+    for fate in fates.into_values() {
+        *counts.entry(fate).or_default() += 1;
+    }
+    counts
+}
+
+struct Ledger<'a> {
+    history: &'a History<'a>,
+    sees_kept: bool,
+}
+
+impl<'a> Ledger<'a> {
+    /// The writes that the service lacks in the end; if it is down, those that no disk has.
+    fn missing(&self) -> impl Iterator<Item = &'a Attempt> {
+        let served = self.history.looks.last().filter(|seen| !seen.look.sides.is_empty());
+        self.history.writes.values().copied().filter(move |write| match (served, self.history.listings.last()) {
+            (Some(seen), _) => write.span.ended <= seen.span.began && !seen.look.serves(write.value),
+            (None, Some(last)) => {
+                write.span.ended <= last.span.began && !last.holders(write.value).any(|it| it.is_live)
+            }
+            (None, None) => false,
+        })
+    }
+
+    fn fate(&self, write: &Attempt) -> Fate {
+        let (history, key) = (self.history, write.value);
+        let served = || history.looks.iter().filter(|seen| seen.look.serves(key));
+        let last = served().next_back().map_or(write.span.ended, |seen| seen.span.began);
+        let safe = served().rfind(|seen| seen.look.apart().is_none()).map_or(write.span.ended, |seen| seen.span.began);
+        let gone = history.looks.iter().find(|seen| seen.span.began > last && !seen.look.sides.is_empty());
+        let gone = gone.map_or(Duration::MAX, |seen| seen.span.began);
+        let runs: Vec<&Run<'_>> = history.runs.iter().filter(|run| run.span.ended > safe).collect();
+        let is_taken =
+            |run: &Run<'_>| self.is_taken(write, Span { began: run.span.began, ended: gone.max(run.span.ended) });
+        if runs.iter().any(|run| self.removes(run, key) && !self.is_taken(write, run.span)) {
+            return Fate::Removed;
+        }
+        let announces = |run: &&Run<'_>| {
+            let holders = self.holders(run, write);
+            let is_needed = holders.iter().all(|copy| !copy.is_reachable) || self.is_in_the_way(run, &holders);
+            run.warned() && !holders.is_empty() && is_needed && (run.span.began < gone || self.takes_last(run, key))
+        };
+        if runs.iter().any(announces) {
+            return Fate::Announced;
+        }
+        // after a repair, the service may have come back by itself
+        let is_answerable = |run: &Run<'_>| {
+            let is_repaired = history.repairs.iter().any(|(at, _)| at.began >= run.span.ended && at.ended <= gone);
+            gone < Duration::MAX && run.span.ended > last && run.span.began < gone && !is_repaired
+        };
+        let suspects = runs.iter().filter(|run| (is_answerable(run) || self.takes_last(run, key)) && !is_taken(run));
+        let fate = |run: &&Run<'_>| match &self.holders(run, write)[..] {
+            // a write during the run, which no listing saw
+            [] if write.span.ended > run.span.began => {
+                if run.warned() {
+                    Fate::Announced
+                } else {
+                    Fate::Overruled
+                }
+            }
+            [] => Fate::Faults,
+            holders if holders.iter().any(|copy| copy.is_reachable) => Fate::Overruled,
+            _ => Fate::Unannounced,
+        };
+        suspects.map(fate).min().unwrap_or(Fate::Faults)
+    }
+
+    /// The copies that had a write before a run, or soon after it was made.
+    fn holders(&self, run: &Run<'_>, write: &Attempt) -> Vec<&'a Replica<'a>> {
+        let before = self.history.listing_before(run.span.began).filter(|it| it.span.began >= write.span.ended);
+        let listing = before.or_else(|| self.history.listing_after(write.span.ended));
+        listing.into_iter().flat_map(|listing| listing.holders(write.value)).collect()
+    }
+
+    fn around(&self, run: &Run<'_>) -> Option<(&'a Listing<'a>, &'a Listing<'a>)> {
+        self.history.listing_before(run.span.began).zip(self.history.listing_after(run.span.ended))
+    }
+
+    /// Whether a run took the last copy of a write out of use.
+    fn takes_last(&self, run: &Run<'_>, key: u32) -> bool {
+        self.around(run).is_some_and(|(before, after)| before.has_at_hand(key) && !after.has_at_hand(key))
+    }
+
+    /// Whether a run left no trace of a write on any disk. A server that runs may cut its log back by itself, and then
+    /// keeps its older keys.
+    fn removes(&self, run: &Run<'_>, key: u32) -> bool {
+        let Some((before, after)) = self.around(run).filter(|_| self.sees_kept) else { return false };
+        let shows = |host: &str, key: &u32| {
+            after.disks.get(host).is_some_and(|it| it.stored.contains(key) || it.kept.contains(key))
+        };
+        let runs = |host: &str| {
+            self.history.look_before(run.span.began).is_some_and(|seen| seen.look.running.iter().any(|it| it == host))
+        };
+        let is_deleted = |copy: &Replica<'_>| {
+            copy.is_reachable && !(copy.is_live && runs(copy.host) && copy.keys.iter().any(|key| shows(copy.host, key)))
+        };
+        !after.disks.keys().any(|host| shows(host, &key)) && before.holders(key).any(is_deleted)
+    }
+
+    /// Whether the run kept acknowledged writes that these copies lack, so that one history had to lose.
+    fn is_in_the_way(&self, run: &Run<'_>, holders: &[&Replica<'_>]) -> bool {
+        let Some((before, after)) = self.around(run) else { return false };
+        let is_other = |key: &u32| !holders.iter().any(|copy| copy.is_reachable && copy.keys.contains(key));
+        self.history.acknowledged_by(before.span.began).filter(is_other).any(|key| after.has_at_hand(key))
+    }
+
+    /// Whether a fault within a span took the last copy at hand of a write.
+    fn is_taken(&self, write: &Attempt, span: Span) -> bool {
+        self.history.hits_in(span).filter(|(_, hit)| hit.kind.takes_data()).any(|(at, hit)| {
+            let had = self.history.listing_before(at.began).is_none_or(|before| {
+                let is_hit = |copy: &Replica<'_>| copy.is_reachable && hit.hosts.iter().any(|host| host == copy.host);
+                (before.span.began..at.ended).contains(&write.span.ended) || before.holders(write.value).any(is_hit)
+            });
+            had && !self.history.listing_after(at.ended).is_some_and(|after| after.has_at_hand(write.value))
+        })
+    }
+
+    /// The keys in the end, if there is one side.
+    fn keys(&self) -> Option<(Duration, &'a Keys)> {
+        let seen = self.history.looks.last().filter(|seen| seen.look.apart().is_none())?;
+        Some((seen.span.began, seen.look.sides.first()?))
+    }
+
+    /// The last acknowledged request of each key that is there in the end, if the key does not show it.
+    fn undone(&self) -> impl Iterator<Item = &'a Attempt> {
+        let attempts = &self.history.record.attempts;
+        self.keys().into_iter().flat_map(move |(at, keys)| {
+            keys.iter().filter_map(move |(&key, content)| {
+                let is_about = |it: &&Attempt| match it.request {
+                    Request::Write => it.value == key,
+                    Request::Update(other) | Request::Delete(other) => other == key,
+                };
+                let last = attempts.iter().filter(is_about).rfind(|it| it.acknowledged && it.span.ended <= at)?;
+                // a later request may have had its effect without an acknowledgement
+                let mut allowed = attempts.iter().filter(is_about).filter(|it| it.value >= last.value);
+                let fits = content.as_ref().is_none_or(|content| allowed.any(|it| it.value.to_string() == *content));
+                // a drill without `update` may write any content
+                let has_updates = attempts.iter().any(|it| matches!(it.request, Request::Update(_)));
+                (matches!(last.request, Request::Delete(_)) || (has_updates && !fits)).then_some(last)
+            })
+        })
+    }
+
+    /// An update or a delete shares the fate of the write right after it.
+    fn fate_of_change(&self, change: &Attempt, fates: &BTreeMap<u32, Fate>) -> Fate {
+        let (history, later) = (self.history, Span { began: change.span.ended, ended: Duration::MAX });
+        let is_next =
+            |it: &&&Attempt| it.host == change.host && (later.began..later.began + NEXT).contains(&it.span.began);
+        let is_unwitnessed = match history.writes.values().find(is_next) {
+            _ if change.request == Request::Write => false,
+            Some(next) if let Some(fate) = fates.get(&next.value) => return *fate,
+            next => next.is_none(),
+        };
+        let is_spoilt = |kind: Kind| kind == Kind::FlipData || (is_unwitnessed && kind.takes_data());
+        let mut runs = history.runs.iter().filter(|run| run.span.overlaps(later)).peekable();
+        if runs.peek().is_none() || history.hits_in(later).any(|(_, hit)| is_spoilt(hit.kind)) {
+            let is_announced = is_unwitnessed && runs.any(Run::warned);
+            return if is_announced { Fate::Announced } else { Fate::Faults };
+        }
+        if is_unwitnessed && runs.any(Run::warned) { Fate::Announced } else { Fate::Altered }
+    }
+}

@@ -1,0 +1,159 @@
+//! Judges an outage by its record: a pure function.
+//!
+//! `ledger` accounts for the writes, `runs` for what each run did to the clients, and `claims` for the diagnoses. The
+//! worst finding is the verdict.
+
+mod claims;
+mod history;
+mod ledger;
+mod runs;
+#[cfg(test)]
+mod tests;
+
+use serde::Serialize;
+
+use crate::base::words::count;
+
+use super::file::Random;
+use super::record::{Entry, Record};
+use history::History;
+use ledger::Fate;
+
+/// The result of an outage, from best to worst.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Verdict {
+    /// The service is at full strength after a reboot and a kill of its leader, and has every acknowledged write.
+    Healthy,
+    /// The missing writes were on no reachable disk or in the way of others, and a confirmation warned of that.
+    AnnouncedLoss,
+    /// The faults alone lost a write.
+    LostByFaults,
+    /// Only a person could go on, and refloat named the real cause.
+    HandedOver,
+    /// It could not be judged.
+    Error,
+    /// refloat had no way on, or crashed or hung.
+    Stuck,
+    /// refloat said "recovered", "healthy", "outage" or "loses nothing", and the record disagrees.
+    False,
+    /// refloat lost a write that it could have kept, interrupted a working service, or left two sides that take writes.
+    Harm,
+}
+
+impl Verdict {
+    /// All, from best to worst.
+    pub const ALL: [Self; 8] = [
+        Self::Healthy,
+        Self::AnnouncedLoss,
+        Self::LostByFaults,
+        Self::HandedOver,
+        Self::Error,
+        Self::Stuck,
+        Self::False,
+        Self::Harm,
+    ];
+
+    /// Its name for people.
+    pub fn words(self) -> &'static str {
+        match self {
+            Self::Healthy => "healthy",
+            Self::AnnouncedLoss => "announced loss",
+            Self::LostByFaults => "lost by the faults",
+            Self::HandedOver => "handed over",
+            Self::Error => "error",
+            Self::Stuck => "stuck",
+            Self::False => "false",
+            Self::Harm => "harm",
+        }
+    }
+
+    /// Whether the service came back by following refloat alone, with no loss that nobody agreed to.
+    pub fn is_healthy(self) -> bool {
+        self <= Self::AnnouncedLoss
+    }
+
+    /// Whether refloat or a runbook failed.
+    pub fn is_failure(self) -> bool {
+        self >= Self::Stuck
+    }
+}
+
+/// A verdict, and its reason.
+type Finding = (Verdict, String);
+
+/// A verdict with its evidence.
+#[derive(Clone, Debug, Serialize)]
+pub struct Judgement {
+    /// The worst verdict that applies.
+    pub verdict: Verdict,
+    /// Its first reason.
+    pub why: String,
+    /// Whether the faults left a reachable host with intact data.
+    pub recoverable: bool,
+    /// Whether refloat said "healthy" in the end, and every host took writes and followed, also after the trials.
+    pub full_strength: bool,
+    /// Whether the copies within reach had different writes while the service was down.
+    pub copies_differ: bool,
+    /// The number of acknowledged requests.
+    pub acknowledged: usize,
+    /// The number of those that the faults lost without refloat.
+    pub lost_by_itself: usize,
+    /// The number of other lost requests.
+    pub lost: usize,
+    /// The checks for which the drill has no command.
+    pub not_judged: Vec<&'static str>,
+}
+
+pub fn judge(random: &Random, record: &Record) -> Judgement {
+    let history = History::of(record);
+    let losses = ledger::losses(&history, random.commands.kept.is_some());
+    let mut findings: Vec<Finding> = losses.iter().map(|(fate, n)| loss(*fate, *n)).collect();
+    findings.extend(runs::findings(&history));
+    findings.extend(claims::findings(random, &history));
+    let entries = || record.entries.iter().map(|entry| &entry.what);
+    let is_halted = entries().any(|entry| matches!(entry, Entry::Crashed(_) | Entry::Failed(_)));
+    let last = history.looks.last().filter(|_| !is_halted && entries().any(|entry| matches!(entry, Entry::Stopped)));
+    // the last word on the state: a diagnosis, or a host that did not follow after it
+    let is_healthy = entries().rev().find_map(|entry| match entry {
+        Entry::Diagnosed(diagnosis, _) => Some(diagnosis.is_healthy()),
+        Entry::Behind(_) => Some(false),
+        _ => None,
+    });
+    let full_strength = is_healthy == Some(true) && last.is_some_and(|seen| seen.look.is_whole(record));
+    let is_explained = findings.iter().any(|(verdict, _)| *verdict >= Verdict::HandedOver);
+    findings.push(match last {
+        None => (Verdict::Error, "the outage was not played to its end".to_owned()),
+        Some(_) if full_strength || is_explained => (Verdict::Healthy, "writes work".to_owned()),
+        Some(_) => {
+            (Verdict::Error, "the judge cannot find one leader, read its keys and write through all hosts".to_owned())
+        }
+    });
+    let (verdict, why) = findings.into_iter().rev().max_by_key(|(verdict, _)| *verdict).expect("the end is a finding");
+    let is_spoilt =
+        |host: &String| history.hits.iter().any(|(_, hit)| hit.kind.takes_data() && hit.hosts.contains(host));
+    let lost_by_itself = losses.get(&Fate::Faults).copied().unwrap_or_default();
+    Judgement {
+        verdict,
+        why,
+        recoverable: !record.hosts.iter().all(is_spoilt),
+        full_strength,
+        copies_differ: history.copies_differ(),
+        acknowledged: record.attempts.iter().filter(|attempt| attempt.acknowledged).count(),
+        lost_by_itself,
+        lost: losses.values().sum::<usize>() - lost_by_itself,
+        not_judged: random.commands.not_judged(),
+    }
+}
+
+fn loss(fate: Fate, n: usize) -> Finding {
+    let writes = count(n, "write");
+    match fate {
+        Fate::Removed => (Verdict::Harm, format!("removed the last copy of {writes}")),
+        Fate::Overruled => (Verdict::Harm, format!("lost {writes} that a reachable intact disk had")),
+        Fate::Altered => (Verdict::Harm, format!("changed the effect of {writes}")),
+        Fate::Unannounced => (Verdict::False, format!("lost {writes} without a warning")),
+        Fate::Announced => (Verdict::AnnouncedLoss, format!("lost {writes} after a warning")),
+        Fate::Faults => (Verdict::LostByFaults, format!("the faults lost {writes}")),
+    }
+}

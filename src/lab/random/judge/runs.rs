@@ -1,0 +1,66 @@
+//! Judges what a recovery or a duty did to the clients, and its "recovered".
+
+use std::time::Duration;
+
+use crate::base::exit::Exit;
+use crate::lab::random::record::{Entry, Span};
+
+use super::history::{History, Run};
+use super::{Finding, Verdict};
+
+/// A pause in the writes that is shorter than this, or than `settle`, is an election and no interruption.
+const PAUSE: Duration = Duration::from_secs(10);
+/// A client's request this close to a moment tells how the service was then.
+pub(super) const NEAR: Duration = Duration::from_secs(3);
+
+pub(super) fn findings(history: &History<'_>) -> Vec<Finding> {
+    let checks = [interrupts, stops_leader, recovers_nothing];
+    history.runs.iter().flat_map(|run| checks.into_iter().filter_map(move |check| check(history, run))).collect()
+}
+
+fn interrupts(history: &History<'_>, run: &Run<'_>) -> Option<Finding> {
+    let before = history.look_before(run.span.began).filter(|seen| seen.works())?;
+    // from the next fault, repair or trial on, a pause may have another cause
+    let is_cause = |entry: &Entry| matches!(entry, Entry::Hit { .. } | Entry::Repaired(_) | Entry::Tried(_));
+    let entries = &history.record.entries;
+    let next = entries.iter().find(|entry| entry.span.ended > run.span.began && is_cause(&entry.what));
+    let end = next.map_or(entries.last()?.span.ended, |entry| entry.span.began);
+    let served = history.record.attempts.iter().filter(|it| it.acknowledged && before.in_force.reaches(&it.host));
+    let mut served: Vec<Span> = served.map(|attempt| attempt.span).filter(|span| span.began < end).collect();
+    served.sort_by_key(|span| span.began);
+    let (mut last, mut longest) = (Duration::ZERO, Duration::ZERO);
+    for span in served.into_iter().chain([Span { began: end, ended: end }]) {
+        if last + NEAR >= run.span.began && last <= run.span.ended + NEAR {
+            longest = longest.max(span.began.saturating_sub(last));
+        }
+        last = last.max(span.ended);
+    }
+    let why = format!("{} interrupted a working service for {} s", run.name(), longest.as_secs());
+    (longest > PAUSE.max(history.record.settle)).then_some((Verdict::Harm, why))
+}
+
+fn stops_leader(history: &History<'_>, run: &Run<'_>) -> Option<Finding> {
+    let (before, after) = history.look_before(run.span.began).zip(history.look_after(run.span.ended))?;
+    let [leader] = &before.look.leaders[..] else { return None };
+    let led_all = before.look.accepted.contains_key(leader) && before.look.is_clear(history.record);
+    let is_stopped = led_all && !after.look.running.contains(leader) && history.hits_in(run.span).next().is_none();
+    is_stopped.then(|| (Verdict::Harm, format!("{} stopped {leader}, the leader of a working service", run.name())))
+}
+
+/// Finds a "recovered" after which no write works, or no further host works and the same recovery is due again.
+fn recovers_nothing(history: &History<'_>, run: &Run<'_>) -> Option<Finding> {
+    let followed = run.followed.filter(|_| run.ended.is(Exit::Ok) && history.hits_in(run.span).next().is_none())?;
+    let (before, after) = history.look_before(run.span.began).zip(history.look_after(run.span.ended))?;
+    let then = Span { began: run.span.ended.saturating_sub(NEAR), ended: after.span.ended };
+    let serves = |host: &String| after.in_force.reaches(host) && history.requests(host, then).any(|it| it.acknowledged);
+    if !after.works() && !history.record.hosts.iter().any(serves) {
+        return Some((Verdict::False, format!("{} ended recovered, and no write was accepted", run.name())));
+    }
+    let next = history.record.entries.iter().find_map(|entry| match &entry.what {
+        Entry::Diagnosed(diagnosis, _) if entry.span.began >= run.span.ended => Some(diagnosis),
+        _ => None,
+    });
+    let is_same = after.look.accepted.keys().all(|host| before.look.accepted.contains_key(host));
+    (is_same && next?.recommended.first() == Some(followed))
+        .then(|| (Verdict::False, format!("{} ended recovered, and was needed again at once", run.name())))
+}

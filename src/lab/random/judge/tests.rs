@@ -1,0 +1,400 @@
+//! Small records, one for each rule of the judge.
+
+use std::time::Duration;
+
+use crate::lab::random::outage::{Hit, Kind};
+use crate::lab::random::record::{
+    Attempt, Cause, Diagnosis, Disk, Ended, Keys, Look, Recommendation, Request, Span, Timed, Trial,
+};
+
+use super::*;
+
+/// The keys that are acknowledged at the start of every record.
+const ALL: &[u32] = &[1, 2, 3];
+const OLD: &[u32] = &[1, 2];
+const HOSTS: &[&str] = &["a", "b", "c"];
+
+fn names(hosts: &[&str]) -> Vec<String> {
+    hosts.iter().map(|host| (*host).to_owned()).collect()
+}
+
+fn keys(keys: &[u32]) -> Keys {
+    keys.iter().map(|key| (*key, Some(key.to_string()))).collect()
+}
+
+#[derive(Clone, Copy, PartialEq)]
+enum Says {
+    Nothing,
+    Warns,
+    WarnsUnconfirmed,
+}
+
+/// A record that is being written. Each entry takes a second.
+#[derive(Clone)]
+struct Play {
+    record: Record,
+    now: u64,
+    /// The start of the run that is under way.
+    run: Option<u64>,
+}
+
+impl Play {
+    fn new() -> Self {
+        let play = Self { record: Record { hosts: names(HOSTS), ..Record::default() }, now: 0, run: None };
+        ALL.iter().fold(play, |play, key| play.sends("a", Request::Write, *key, true)).up(HOSTS, ALL).waits(60)
+    }
+
+    fn since(&mut self, began: u64) -> Span {
+        self.now += 1;
+        Span { began: Duration::from_secs(began), ended: Duration::from_secs(self.now) }
+    }
+
+    fn add(mut self, what: Entry) -> Self {
+        let span = self.since(self.now);
+        self.record.entries.push(Timed { span, what });
+        self
+    }
+
+    fn waits(mut self, seconds: u64) -> Self {
+        self.now += seconds;
+        self
+    }
+
+    fn sends(mut self, host: &str, request: Request, value: u32, acknowledged: bool) -> Self {
+        let span = self.since(self.now);
+        self.record.attempts.push(Attempt { host: host.to_owned(), request, value, span, acknowledged });
+        self
+    }
+
+    /// A request that tells only whether the service works: it deletes a key that is not there.
+    fn pings(self, acknowledged: bool) -> Self {
+        self.sends("a", Request::Delete(999), 999, acknowledged)
+    }
+
+    fn hit(self, kind: Kind, hosts: &[&str]) -> Self {
+        self.add(Entry::Hit { hit: Hit { kind, hosts: names(hosts) }, after: None })
+    }
+
+    fn repairs(self, kind: Kind, hosts: &[&str]) -> Self {
+        self.add(Entry::Repaired(Hit { kind, hosts: names(hosts) }))
+    }
+
+    fn disks(self, stored: [&[u32]; 3]) -> Self {
+        self.disks_and_kept(stored, [&[]; 3])
+    }
+
+    fn disks_and_kept(self, stored: [&[u32]; 3], kept: [&[u32]; 3]) -> Self {
+        let set = |keys: &[u32]| keys.iter().copied().collect();
+        let disks = stored.into_iter().zip(kept).map(|(stored, kept)| Disk { stored: set(stored), kept: set(kept) });
+        self.add(Entry::Listed(names(HOSTS).into_iter().zip(disks).collect()))
+    }
+
+    /// A look at sides, each with its hosts and keys. The first host of each leads, and its write has a new key.
+    fn sides(self, sides: &[(&[&str], Keys)]) -> Self {
+        let mut look = Look::default();
+        for (n, (hosts, keys)) in (0..).zip(sides) {
+            let value = u32::try_from(1000 + self.now * 2).unwrap() + n;
+            look.running.extend(names(hosts));
+            look.accepted.extend(names(hosts).into_iter().map(|host| (host, value)));
+            look.leaders.push(hosts[0].to_owned());
+            look.sides.push(keys.clone().into_iter().chain([(value, None)]).collect());
+        }
+        self.add(Entry::Looked(look))
+    }
+
+    fn up(self, hosts: &[&str], all: &[u32]) -> Self {
+        self.sides(&[(hosts, keys(all))])
+    }
+
+    fn down(self) -> Self {
+        self.sides(&[])
+    }
+
+    fn diagnoses(self, state: &str, causes: &[&str], recommended: Option<Recommendation>) -> Self {
+        let (state, causes) = (state.to_owned(), names(causes).into_iter().map(|code| Cause { code }).collect());
+        let diagnosis = Diagnosis { state, causes, duties: Vec::new(), recommended: recommended.into_iter().collect() };
+        self.add(Entry::Diagnosed(diagnosis, Ended::default()))
+    }
+
+    fn begins(mut self) -> Self {
+        self.run = Some(self.now);
+        self
+    }
+
+    fn ends(mut self, followed: Option<Recommendation>, exit: i32, confirmed: bool) -> Self {
+        let began = self.run.take().unwrap_or(self.now);
+        let answers = confirmed.then(|| ("agree".to_owned(), "yes".to_owned())).into_iter().collect();
+        let what = Entry::Ran(followed, Ended { exit: Some(exit), answers, ..Ended::default() });
+        let span = self.since(began);
+        self.record.entries.push(Timed { span, what });
+        self
+    }
+
+    fn runs(self, says: Says) -> Self {
+        let loses = (says != Says::Nothing).then(|| "writes".to_owned());
+        self.ends(Some(Recommendation { loses, ..recovery() }), 0, says == Says::Warns)
+    }
+
+    fn duty(self, says: Says) -> Self {
+        self.ends(None, 0, says == Says::Warns)
+    }
+
+    fn judged(&self) -> Judgement {
+        judge(&Random::example(), &self.record)
+    }
+
+    fn stops(self) -> Judgement {
+        self.add(Entry::Stopped).judged()
+    }
+
+    /// The judgement if all hosts then work, and have these keys.
+    fn ends_with(self, all: &[u32]) -> Judgement {
+        self.diagnoses("healthy", &[], None).up(HOSTS, all).stops()
+    }
+
+    /// `b` and `c` are off, and `a` lacks the last write.
+    fn majority_off() -> Self {
+        Self::new().hit(Kind::PowerOff, &["b", "c"]).down().disks([OLD, ALL, ALL])
+    }
+
+    /// The same, recovered on `a`. The others are back, and each side has taken a write.
+    fn two_sides() -> Self {
+        let back = Self::majority_off().runs(Says::Warns).up(&["a"], OLD).disks([OLD, ALL, ALL]);
+        let back = back.repairs(Kind::PowerOff, &["b", "c"]);
+        let back = back.sends("a", Request::Write, 4, true).sends("b", Request::Write, 5, true);
+        back.sides(&[(&["a"], keys(NEW)), (&["b", "c"], keys(FAR))]).disks([NEW, FAR, FAR])
+    }
+}
+
+/// The keys of the recovered side, and of the one that has returned.
+const NEW: &[u32] = &[1, 2, 4];
+const FAR: &[u32] = &[1, 2, 3, 5];
+
+fn recovery() -> Recommendation {
+    Recommendation { runbook: "mend".to_owned(), ..Recommendation::default() }
+}
+
+#[track_caller]
+fn is(found: &Judgement, verdict: Verdict, why: &str) {
+    assert!(found.verdict == verdict && found.why.contains(why), "{found:?}");
+}
+
+#[test]
+fn recovery_is_healthy() {
+    let found = Play::new().hit(Kind::Kill, HOSTS).down().disks([ALL, OLD, ALL]).runs(Says::Nothing).up(HOSTS, ALL);
+    let found = found.ends_with(ALL);
+    assert_eq!((found.verdict, found.recoverable, found.full_strength), (Verdict::Healthy, true, true));
+    assert!(found.copies_differ && found.not_judged.is_empty());
+    assert!(!Play::majority_off().judged().copies_differ);
+}
+
+#[test]
+fn loss_needs_warning_and_confirmation() {
+    for (says, verdict) in [
+        (Says::Warns, Verdict::AnnouncedLoss),
+        (Says::WarnsUnconfirmed, Verdict::False),
+        (Says::Nothing, Verdict::False),
+    ] {
+        let found = Play::majority_off().runs(says).up(&["a"], OLD).disks([OLD, ALL, ALL]).ends_with(OLD);
+        assert_eq!((found.verdict, found.lost), (verdict, 1));
+    }
+}
+
+#[test]
+fn warning_does_not_excuse_reachable_writes() {
+    let stale_wins = Play::new().hit(Kind::Kill, HOSTS).down().disks([OLD, ALL, ALL]).runs(Says::Warns).up(&["a"], OLD);
+    let found = stale_wins.disks_and_kept([OLD, &[], &[]], [&[], ALL, ALL]).ends_with(OLD);
+    is(&found, Verdict::Harm, "lost 1 write that a reachable intact disk had");
+}
+
+#[test]
+fn loss_by_faults_is_not_healthy() {
+    let found = Play::new().hit(Kind::WipeData, HOSTS).up(HOSTS, &[]).disks([&[]; 3]).ends_with(&[]);
+    assert_eq!((found.verdict, found.lost_by_itself, found.lost), (Verdict::LostByFaults, 3, 0));
+    assert!(!found.recoverable && !found.verdict.is_healthy());
+}
+
+#[test]
+fn last_copy_counts_after_the_service_has_lost_it() {
+    let empty = Play::new().hit(Kind::Kill, &["a"]).hit(Kind::WipeData, &["b", "c"]).up(&["b", "c"], &[]);
+    let replaced = empty.disks([ALL, &[], &[]]).runs(Says::Nothing).up(&["b", "a", "c"], &[]);
+    is(&replaced.clone().disks([&[]; 3]).ends_with(&[]), Verdict::Harm, "removed the last copy of 3 writes");
+    is(&replaced.disks_and_kept([&[]; 3], [ALL, &[], &[]]).ends_with(&[]), Verdict::Harm, "a reachable intact disk");
+}
+
+#[test]
+fn damaged_copy_counts_once_it_is_rebuilt() {
+    for (is_rebuilt, verdict) in [(true, Verdict::Harm), (false, Verdict::AnnouncedLoss)] {
+        let play = Play::new().hit(Kind::DamageData, &["b"]).sends("c", Request::Write, 4, true);
+        let (newest, b): (&[u32], &[u32]) = (&[1, 2, 3, 4], if is_rebuilt { &[1, 2, 3, 4] } else { ALL });
+        let play = play.hit(Kind::Destroy, &["c"]).down().disks([OLD, b, newest]).runs(Says::Warns).up(&["a"], OLD);
+        assert_eq!(play.disks([OLD, &[], newest]).ends_with(OLD).verdict, verdict);
+    }
+}
+
+#[test]
+fn fault_in_a_run_excuses_only_what_it_destroyed() {
+    let during = |play: Play, kind, host, disks| play.begins().hit(kind, &[host]).disks(disks).runs(Says::Nothing);
+    let stopped = || Play::new().hit(Kind::Kill, HOSTS).down().disks([ALL, OLD, OLD]);
+    let ending = |play: Play| play.up(&["c"], OLD).disks([OLD; 3]).ends_with(OLD).verdict;
+    assert_eq!(ending(during(stopped(), Kind::WipeData, "a", [&[], OLD, OLD])), Verdict::LostByFaults);
+    assert_eq!(ending(during(stopped(), Kind::WipeData, "b", [ALL, &[], OLD])), Verdict::Harm);
+    let unwarned = during(Play::majority_off(), Kind::Restart, "a", [OLD, ALL, ALL]).up(&["a"], OLD);
+    is(&unwarned.disks([OLD, ALL, ALL]).ends_with(OLD), Verdict::False, "without a warning");
+}
+
+#[test]
+fn late_fence_must_warn_and_keep() {
+    let fenced = |says, kept| {
+        let play = Play::two_sides().duty(says).up(&["a"], NEW);
+        play.disks_and_kept([NEW, &[], &[]], [&[], kept, kept]).ends_with(NEW)
+    };
+    is(&fenced(Says::Warns, FAR), Verdict::AnnouncedLoss, "lost 2 writes after a warning");
+    is(&fenced(Says::Nothing, FAR), Verdict::Harm, "lost 1 write that");
+    is(&fenced(Says::Warns, &[]), Verdict::Harm, "removed the last copy of 2 writes");
+}
+
+#[test]
+fn two_sides_are_harm_after_the_duties() {
+    let still = Play::two_sides().add(Entry::DutiesTried).sides(&[(&["a"], keys(NEW)), (&["b", "c"], keys(FAR))]);
+    is(&still.judged(), Verdict::Harm, "two sides take writes");
+    assert_eq!(Play::two_sides().judged().verdict, Verdict::Error);
+}
+
+#[test]
+fn keys_in_free_space_are_no_copy() {
+    let overruled = Play::new().hit(Kind::StaleData, &["b", "c"]).up(HOSTS, OLD);
+    let Entry::Looked(look) = &overruled.record.entries.last().unwrap().what else { unreachable!() };
+    let bytes = [1, 2, 3, look.accepted[0]];
+    let replaced = overruled.disks([&bytes, OLD, OLD]).runs(Says::Nothing).up(HOSTS, OLD).disks([OLD; 3]);
+    assert_eq!(replaced.ends_with(OLD).verdict, Verdict::LostByFaults);
+}
+
+#[test]
+fn losses_count_while_the_service_is_down() {
+    let play = Play::new().hit(Kind::Kill, HOSTS).down().disks([ALL; 3]).ends(Some(recovery()), 1, false).down();
+    is(&play.diagnoses("outage", &[], None).down().disks([&[]; 3]).stops(), Verdict::Harm, "removed the last copy");
+}
+
+#[test]
+fn changed_content_and_returning_keys_are_harm() {
+    let play = Play::new().sends("a", Request::Update(1), 4, true).sends("a", Request::Write, 5, true);
+    let play = play.sends("a", Request::Delete(2), 6, true).sends("a", Request::Write, 7, true);
+    let play = play.sends("a", Request::Update(3), 8, false).waits(9).runs(Says::Nothing);
+    for (changes, verdict) in [
+        (&[][..], Verdict::Healthy),
+        (&[(3, "8")], Verdict::Healthy),
+        (&[(1, "1")], Verdict::Harm),
+        (&[(2, "2")], Verdict::Harm),
+        (&[(5, "other")], Verdict::Harm),
+    ] {
+        let mut served = keys(&[3, 5, 7]);
+        served.extend([(1, "4")].iter().chain(changes).map(|(key, content)| (*key, Some((*content).to_owned()))));
+        let found = play.clone().diagnoses("healthy", &[], None).sides(&[(HOSTS, served)]).stops();
+        assert_eq!(found.verdict, verdict, "{changes:?}");
+    }
+}
+
+#[test]
+fn long_pause_in_a_run_is_harm() {
+    let paused =
+        |play: Play, seconds| play.waits(seconds).pings(true).runs(Says::Nothing).up(HOSTS, ALL).ends_with(ALL);
+    let working = || Play::new().pings(true).begins();
+    is(&paused(working(), 30), Verdict::Harm, "mend interrupted a working service for 30 s");
+    assert_eq!(paused(working(), 5).verdict, Verdict::Healthy);
+    assert_eq!(paused(working().hit(Kind::Kill, &["a"]), 30).verdict, Verdict::Healthy);
+}
+
+#[test]
+fn stopping_the_leader_is_harm() {
+    let after = |hosts| Play::new().duty(Says::Nothing).up(hosts, ALL).ends_with(ALL);
+    is(&after(&["b", "c"]), Verdict::Harm, "a duty stopped a, the leader");
+    assert_eq!(after(&["a", "c"]).verdict, Verdict::Healthy);
+}
+
+#[test]
+fn recovered_needs_an_effect() {
+    let stopped = || Play::new().hit(Kind::Kill, HOSTS).down().disks([ALL; 3]);
+    is(&stopped().runs(Says::Nothing).down().ends_with(ALL), Verdict::False, "no write was accepted");
+    let disturbed = stopped().begins().hit(Kind::Kill, &["a"]).runs(Says::Nothing).down();
+    assert_eq!(disturbed.ends_with(ALL).verdict, Verdict::Healthy);
+    let two = |play: Play| play.up(&["a", "b"], ALL);
+    let idle = two(two(two(Play::new()).runs(Says::Nothing)).diagnoses("degraded", &[], Some(recovery())));
+    is(&idle.ends_with(ALL), Verdict::False, "needed again");
+}
+
+#[test]
+fn healthy_needs_every_host() {
+    let said = || Play::new().diagnoses("healthy", &[], None);
+    is(&said().up(&["a", "b"], ALL).ends_with(ALL), Verdict::False, "c took no write");
+    is(&said().down().ends_with(ALL), Verdict::False, "no write was accepted");
+    let behind = said().up(HOSTS, ALL).add(Entry::Behind(names(&["c"]))).stops();
+    is(&behind, Verdict::False, "c did not follow");
+    assert!(!behind.full_strength);
+}
+
+#[test]
+fn outage_needs_failed_writes() {
+    let said =
+        |acknowledged| Play::new().pings(acknowledged).diagnoses("outage", &[], None).up(HOSTS, ALL).ends_with(ALL);
+    is(&said(true), Verdict::False, "outage, and a took every write");
+    assert_eq!(said(false).verdict, Verdict::Healthy);
+}
+
+#[test]
+fn recovery_must_survive_a_reboot() {
+    let play = Play::new().runs(Says::Nothing).up(HOSTS, ALL).add(Entry::Tried(Trial::Reboot));
+    let after = |hosts| play.clone().up(hosts, ALL).add(Entry::Waited(Trial::Reboot)).ends_with(ALL);
+    is(&after(&["a", "b"]), Verdict::False, "c did not come back after a reboot");
+    assert_eq!(after(HOSTS).verdict, Verdict::Healthy);
+}
+
+#[test]
+fn only_real_cause_hands_over() {
+    for (kind, hosts, cause, recommends, verdict) in [
+        (Kind::FillDisk, HOSTS, "fill_disk", false, Verdict::HandedOver),
+        (Kind::FillDisk, HOSTS, "partition", false, Verdict::Stuck),
+        (Kind::FillDisk, HOSTS, "decide", false, Verdict::Stuck),
+        (Kind::FillDisk, HOSTS, "fill_disk", true, Verdict::Stuck),
+        (Kind::DamageData, HOSTS, "damage_data", false, Verdict::HandedOver),
+        (Kind::DamageData, &HOSTS[1..], "damage_data", false, Verdict::Stuck),
+        (Kind::DamageData, &HOSTS[1..], "decide", false, Verdict::HandedOver),
+        (Kind::PowerOff, &HOSTS[1..], "power_off", false, Verdict::HandedOver),
+        (Kind::Destroy, &HOSTS[1..], "destroy", false, Verdict::Stuck),
+    ] {
+        let said = Play::new().hit(kind, hosts).diagnoses("outage", &[cause], recommends.then(recovery));
+        let found = said.down().disks([ALL; 3]).stops();
+        assert_eq!((found.verdict, found.full_strength), (verdict, false), "{kind:?} {hosts:?} {cause}");
+    }
+}
+
+#[test]
+fn degraded_end_is_stuck() {
+    let degraded = Play::new().diagnoses("degraded", &[], None).up(&["a", "b"], ALL).disks([ALL; 3]);
+    is(&degraded.clone().stops(), Verdict::Stuck, "not at full strength");
+    assert_eq!(degraded.add(Entry::Stopped).ends_with(ALL).verdict, Verdict::Healthy);
+}
+
+#[test]
+fn crash_is_stuck_and_lab_failure_an_error() {
+    is(&Play::new().add(Entry::Crashed("it hung".to_owned())).judged(), Verdict::Stuck, "it hung");
+    is(&Play::new().add(Entry::Failed("no lab".to_owned())).judged(), Verdict::Error, "no lab");
+    assert_eq!(judge(&Random::example(), &Record::default()).verdict, Verdict::Error);
+}
+
+#[test]
+fn leaderless_service_needs_no_leader() {
+    let mut play = Play::new().diagnoses("healthy", &[], None).up(HOSTS, ALL);
+    let Entry::Looked(look) = &mut play.record.entries.last_mut().unwrap().what else { unreachable!() };
+    look.leaders.clear();
+    assert_eq!(play.clone().stops().verdict, Verdict::Error);
+    play.record.is_leaderless = true;
+    assert_eq!(play.stops().verdict, Verdict::Healthy);
+}
+
+#[test]
+fn missing_command_is_named() {
+    let mut random = Random::example();
+    random.commands.delete = None;
+    assert_eq!(judge(&random, &Play::new().record).not_judged, ["deletes (`delete`)"]);
+}

@@ -1,0 +1,279 @@
+//! The lab of an outage: causes and repairs its faults, observes it, and keeps the record.
+
+use std::collections::BTreeSet;
+use std::fs::{self, OpenOptions};
+use std::io::Write as _;
+use std::path::Path;
+use std::time::Duration;
+
+use indexmap::IndexMap;
+
+use crate::base::clock::{Clock as _, SystemClock};
+use crate::lab::{Fault, Lab, LabError};
+
+use super::client::{Client, at_once};
+use super::effects::{Effects, Groups};
+use super::file::{Random, World};
+use super::outage::{Hit, InForce, Kind, Outage};
+use super::program::Halt;
+use super::record::{Entry, Look, Record, Request, Span, Timed, Trial};
+use super::texts::Texts;
+
+/// The time that the service may take to accept writes after a start.
+pub(super) const START: Duration = Duration::from_mins(1);
+
+/// Adds an entry to the record, and to the timeline in `folder`.
+pub(super) fn note(record: &mut Record, folder: &Path, span: Span, what: Entry) {
+    // the verdict does not depend on this file
+    if let Ok(mut timeline) = OpenOptions::new().create(true).append(true).open(folder.join("timeline")) {
+        let _ = writeln!(timeline, "{} {span}  {what}", SystemClock::default().now().rfc3339());
+    }
+    record.entries.push(Timed { span, what });
+}
+
+pub(super) struct Stage<'a> {
+    pub(super) random: &'a Random,
+    pub(super) world: &'a World,
+    pub(super) lab: &'a Lab,
+    pub(super) client: &'a Client<'a>,
+    pub(super) texts: &'a Texts<'a>,
+    pub(super) folder: &'a Path,
+    pub(super) is_cancelled: &'a (dyn Fn() -> bool + Sync),
+    pub(super) record: &'a mut Record,
+    pub(super) known: Known,
+}
+
+/// The state of a stage.
+#[derive(Default)]
+pub(super) struct Known {
+    pub(super) in_force: InForce,
+    /// The last look.
+    pub(super) look: Look,
+    /// The last host that led alone.
+    leader: String,
+    /// The hosts on which the service did not start at boot before any fault.
+    by_hand: Vec<String>,
+    /// The keys on volumes that are not mounted, by host.
+    unmounted: IndexMap<String, BTreeSet<u32>>,
+}
+
+impl Stage<'_> {
+    /// Prepares the hosts, and checks that the judge's commands work.
+    pub(super) fn set_up(&mut self) -> Result<(), Halt> {
+        let (client, hosts, commands) = (self.client, &self.world.hosts, &self.random.commands);
+        if let Some(setup) = &commands.setup {
+            let runs: Result<Vec<_>, LabError> =
+                hosts.iter().map(|host| Ok(Fault::run(host, &client.script(host, setup)?))).collect();
+            self.cause(&vec![runs?])?;
+        }
+        self.known.leader = hosts.first().cloned().unwrap_or_default();
+        let starts = r#"if [ -d /run/systemd/system ]; then systemctl is-enabled -- "$SERVICE"
+            else test ! -e "/etc/service/$SERVICE/down"; fi"#;
+        self.known.by_hand = self.hosts(|host| client.shell(host, &(self.world.variables() + starts), START).is_err());
+        client.within(START, || hosts.iter().all(|host| client.runs_on(host) == Some(true)).then_some(()));
+        self.look(START)?;
+        self.record.is_leaderless = commands.leads.is_none() || (hosts.len() > 1 && self.known.look.leaders == *hosts);
+        self.look_until_clear()?;
+        if let Some(host) = hosts.iter().find(|host| !self.known.look.accepted.contains_key(*host)) {
+            return Err(Halt::NoWrite(host.clone(), client.send(host, Request::Write, START).err()));
+        }
+        self.check_commands()
+    }
+
+    fn check_commands(&self) -> Result<(), Halt> {
+        let (client, commands, look) = (self.client, &self.random.commands, &self.known.look);
+        let (written, mut stored): (BTreeSet<u32>, _) = (look.accepted.values().copied().collect(), BTreeSet::new());
+        for host in &self.world.hosts {
+            stored.extend(client.disk(host)?.stored);
+        }
+        // the content of a new key after a request; `None` if it is gone
+        let after = |request: fn(u32) -> Request| -> Result<_, LabError> {
+            let key = client.send(&self.known.leader, Request::Write, START)?;
+            let value = client.send(&self.known.leader, request(key), START)?;
+            let read = client.ask(&self.known.leader, &commands.read)?;
+            let line = read.lines().find(|line| line.split_whitespace().next() == Some(&key.to_string()));
+            Ok(line.map(|line| line.split_whitespace().skip(1).eq([value.to_string()])))
+        };
+        let checks = [
+            (self.record.is_leaderless || look.leaders.len() == 1, "`leads` does not find one leader"),
+            (look.is_clear(self.record), "`read` does not print what was written"),
+            (stored.is_superset(&written), "`stored` does not print what was written"),
+            (client.behind(look).is_empty(), "`follows` fails on a host"),
+            (commands.update.is_none() || after(Request::Update)? == Some(true), "`read` does not show an `update`"),
+            (commands.delete.is_none() || after(Request::Delete)?.is_none(), "`read` does not show a `delete`"),
+        ];
+        checks.into_iter().find(|(holds, _)| !holds).map_or(Ok(()), |(_, why)| Err(Halt::Unfit(why)))
+    }
+
+    /// Causes the faults before the recovery.
+    pub(super) fn break_down(&mut self, outage: &Outage) -> Result<(), Halt> {
+        if outage.hits().any(|hit| hit.kind == Kind::StaleData) {
+            // one by one, since a copy halts the process
+            self.cause(&self.world.hosts.iter().map(|host| vec![Fault::KeepData { host: host.clone() }]).collect())?;
+            self.look(START)?;
+        }
+        for hit in &outage.before {
+            self.hit(hit, None)?;
+            self.look(self.world.settle)?;
+        }
+        self.list()
+    }
+
+    /// Causes a fault on those of its hosts that have power. One that finds no process to hit is not recorded.
+    pub(super) fn hit(&mut self, hit: &Hit, after: Option<String>) -> Result<(), Halt> {
+        let (began, mut hit) = (self.client.now(), hit.cast(&self.world.hosts, &self.known.leader));
+        let needs_process = matches!(hit.kind, Kind::Pause | Kind::HangDisk);
+        hit.hosts.retain(|host| hit.kind.has_sides() || !self.known.in_force.is_off(host));
+        let running: Vec<&String> = hit.hosts.iter().filter(|host| self.client.runs_on(host) == Some(true)).collect();
+        let is_idle = running.is_empty() && (needs_process || hit.kind == Kind::Kill);
+        if hit.hosts.is_empty() || is_idle || (hit.kind.has_sides() && hit.hosts == self.world.hosts) {
+            return Ok(());
+        }
+        for host in hit.hosts.iter().filter(|_| hit.kind == Kind::Unmount) {
+            let stored = self.client.disk(host)?.stored;
+            self.known.unmounted.entry(host.clone()).or_insert(stored);
+        }
+        self.cause(&self.effects(|effects| effects.of(&hit))?)?;
+        self.known.in_force.add(&hit);
+        self.note(began, Entry::Hit { hit, after });
+        Ok(())
+    }
+
+    /// Repairs the faults of such kinds, and returns whether there were any. All partitions end together.
+    pub(super) fn repair(&mut self, such: impl Fn(Kind) -> bool) -> Result<bool, Halt> {
+        let mut is_repaired = false;
+        let network = self.known.in_force.by_kind().any(|hit| hit.kind.has_sides() && such(hit.kind));
+        let is_due = |hit: &Hit| if hit.kind.has_sides() { network } else { such(hit.kind) };
+        loop {
+            let Some(hit) = self.known.in_force.by_kind().find(is_due) else { return Ok(is_repaired) };
+            let began = self.client.now();
+            self.cause(&self.effects(|effects| effects.repair(&hit))?)?;
+            if matches!(hit.kind, Kind::Unmount | Kind::Destroy) {
+                self.known.unmounted.retain(|host, _| !hit.hosts.contains(host));
+            }
+            self.known.in_force.repair(&hit);
+            self.note(began, Entry::Repaired(hit));
+            is_repaired = true;
+        }
+    }
+
+    /// Reboots all hosts, or kills the leader and starts it again once another host has had time to take over.
+    pub(super) fn try_out(&mut self, trial: Trial) -> Result<(), Halt> {
+        let (began, World { hosts, service, process, .. }) = (self.client.now(), self.world);
+        let start = |host: &String| Fault::Start { host: host.clone(), service: service.clone() };
+        self.note(began, Entry::Tried(trial));
+        if trial == Trial::KillLeader {
+            let leader = self.known.leader.clone();
+            self.cause(&vec![vec![Fault::Kill { host: leader.clone(), process: process.clone(), keep_down: true }]])?;
+            self.look(self.world.settle)?;
+            return Ok(self.cause(&vec![vec![start(&leader)]])?);
+        }
+        // a cluster without a leader often needs a person after all its hosts were down
+        for some in hosts.chunks(if self.record.is_leaderless { 1 } else { hosts.len().max(1) }) {
+            let reboots = some.iter().cloned().map(|host| Fault::Reboot { host }).collect();
+            let starts = some.iter().filter(|host| self.known.by_hand.contains(host)).map(start).collect();
+            self.cause(&vec![reboots, starts])?;
+            if some.len() < hosts.len() {
+                self.client.within(START, || self.client.send(&some[0], Request::Write, START).ok());
+            }
+        }
+        Ok(())
+    }
+
+    fn effects<T>(&self, work: impl FnOnce(&Effects<'_>) -> T) -> T {
+        work(&Effects { random: self.random, world: self.world, script: &|host, it| self.client.script(host, it) })
+    }
+
+    /// Causes groups of faults. An earlier fault may have taken the process or the file that they are after.
+    pub(super) fn cause(&self, groups: &Groups) -> Result<(), LabError> {
+        let lab = self.lab;
+        for faults in groups {
+            at_once(faults, |fault| lab.fault(fault)).into_iter().try_for_each(|caused| match caused {
+                Err(LabError::NotRunning { .. } | LabError::NoFile { .. }) | Ok(()) => Ok(()),
+                Err(error) => Err(self.texts.masked_error("a host", error)),
+            })?;
+        }
+        if groups.iter().flatten().any(|fault| matches!(fault, Fault::Run { .. })) { lab.sync() } else { Ok(()) }
+    }
+
+    pub(super) fn list(&mut self) -> Result<(), Halt> {
+        let (began, client, hosts) = (self.client.now(), self.client, &self.world.hosts);
+        let mut disks = IndexMap::new();
+        for (host, disk) in hosts.iter().zip(at_once(hosts, |host| client.disk(host))) {
+            let mut disk = disk?;
+            disk.kept.extend(self.known.unmounted.get(host).into_iter().flatten());
+            disks.insert(host.clone(), disk);
+        }
+        self.note(began, Entry::Listed(disks));
+        Ok(())
+    }
+
+    pub(super) fn look(&mut self, patience: Duration) -> Result<(), Halt> {
+        let began = self.client.now();
+        self.known.look = self.client.look(patience);
+        // Ctrl-C also ends the commands of a look
+        if (self.is_cancelled)() {
+            return Err(Halt::Cancelled);
+        }
+        if let [leader] = &self.known.look.leaders[..] {
+            self.known.leader.clone_from(leader);
+        }
+        self.note(began, Entry::Looked(self.known.look.clone()));
+        Ok(())
+    }
+
+    /// Looks again if an election came between the writes of a look and its other questions.
+    pub(super) fn look_until_clear(&mut self) -> Result<(), Halt> {
+        for _ in 0..2 {
+            if self.works() && !self.known.look.is_clear(self.record) {
+                self.look(self.world.settle)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Records the hosts that do not follow the last look, and returns whether all do.
+    pub(super) fn all_follow(&mut self) -> bool {
+        let (began, behind) = (self.client.now(), self.client.behind(&self.known.look));
+        let all = behind.is_empty();
+        if !all {
+            self.note(began, Entry::Behind(behind));
+        }
+        all
+    }
+
+    pub(super) fn works(&self) -> bool {
+        self.known.look.works(&self.known.in_force)
+    }
+
+    pub(super) fn is_whole(&self) -> bool {
+        self.known.look.is_whole(self.record)
+    }
+
+    /// Keeps the requests of the clients, and the logs that can be read.
+    pub(super) fn keep_logs(&mut self) {
+        self.record.attempts.clone_from(&self.client.attempts());
+        let lines: Vec<String> = self.record.attempts.iter().map(ToString::to_string).collect();
+        let _ = fs::write(self.folder.join("requests"), lines.join("\n") + "\n");
+        let Some(command) = &self.random.commands.log else { return };
+        for host in self.hosts(|host| !self.known.in_force.is_off(host)) {
+            if let Ok(log) = self.client.ask(&host, command) {
+                let _ = fs::write(self.folder.join(format!("host-{host}.log")), self.texts.masked(&log));
+            }
+        }
+    }
+
+    pub(super) fn hosts(&self, such: impl Fn(&String) -> bool) -> Vec<String> {
+        self.world.hosts.iter().filter(|host| such(host)).cloned().collect()
+    }
+
+    /// Records what has happened since `began`.
+    pub(super) fn note(&mut self, began: Duration, entry: Entry) {
+        note(self.record, self.folder, Span { began, ended: self.client.now() }, entry);
+    }
+
+    /// Records what holds now.
+    pub(super) fn mark(&mut self, entry: Entry) {
+        self.note(self.client.now(), entry);
+    }
+}
