@@ -16,7 +16,7 @@ use super::record::{Attempt, Disk, Keys, Look, Request, Span};
 use super::texts::Texts;
 
 /// The pause between the writes of one client.
-const PACE: Duration = Duration::from_millis(1500);
+const PACE: Duration = Duration::from_millis(2500);
 /// A client updates or deletes in one of this many turns.
 const TURNS: usize = 5;
 /// The pause before the judge asks again.
@@ -75,8 +75,11 @@ impl<'a> Client<'a> {
 
     /// Writes through a host whenever it has power, until the sender of `stop` is dropped.
     pub(super) fn keep_writing(&self, host: &str, stop: &Receiver<()>) {
-        let mut turn = 0;
-        while stop.recv_timeout(PACE) == Err(RecvTimeoutError::Timeout) {
+        // the clients start one after another
+        let (hosts, mut turn) = (&self.world.hosts, 0);
+        let step = PACE / u32::try_from(hosts.len()).unwrap_or(1);
+        let mut pause = hosts.iter().take_while(|other| *other != host).map(|_| step).sum();
+        while stop.recv_timeout(std::mem::replace(&mut pause, PACE)) == Err(RecvTimeoutError::Timeout) {
             let written = power::is_on(self.lab, host).then(|| self.send(host, Request::Write, WRITE));
             let Some(Ok(key)) = written else { continue };
             turn += 1;

@@ -216,7 +216,7 @@ impl Random {
                 leads: Some(put()),
                 kept: Some(put()),
                 stored: put(),
-                follows: None,
+                follows: Some(put()),
                 unlock: None,
                 log: None,
             },

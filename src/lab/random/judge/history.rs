@@ -121,7 +121,7 @@ impl<'a> History<'a> {
         let renews = |kind| matches!(kind, Kind::WipeData | Kind::StaleData);
         let last = hits().rfind(|(_, hit)| hit.kind.damages() || renews(hit.kind));
         // damaged files still show keys; they count again once the host stores a newer one
-        let is_newer = |since, key| self.writes.get(key).is_some_and(|write| write.span.began > since);
+        let is_newer = |since, key| self.writes.get(key).is_some_and(|write| write.span.began >= since);
         let is_damaged = last
             .is_some_and(|(span, hit)| hit.kind.damages() && !disk.stored.iter().any(|key| is_newer(span.ended, key)));
         // so does the free space of a log that was cut back; the last side that this host followed tells which are gone

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use crate::base::exit::Exit;
-use crate::lab::random::record::{Entry, Span};
+use crate::lab::random::record::{Attempt, Entry, Span};
 
 use super::history::{History, Run};
 use super::{Finding, Verdict};
@@ -25,16 +25,15 @@ fn interrupts(history: &History<'_>, run: &Run<'_>) -> Option<Finding> {
     let entries = &history.record.entries;
     let next = entries.iter().find(|entry| entry.span.ended > run.span.began && is_cause(&entry.what));
     let end = next.map_or(entries.last()?.span.ended, |entry| entry.span.began);
-    let served = history.record.attempts.iter().filter(|it| it.acknowledged && before.in_force.reaches(&it.host));
-    let mut served: Vec<Span> = served.map(|attempt| attempt.span).filter(|span| span.began < end).collect();
-    served.sort_by_key(|span| span.began);
-    let (mut last, mut longest) = (Duration::ZERO, Duration::ZERO);
-    for span in served.into_iter().chain([Span { began: end, ended: end }]) {
-        if last + NEAR >= run.span.began && last <= run.span.ended + NEAR {
-            longest = longest.max(span.began.saturating_sub(last));
-        }
-        last = last.max(span.ended);
-    }
+    let works = |host: &String| before.in_force.reaches(host) && before.look.accepted.contains_key(host);
+    let mut requests: Vec<&Attempt> = history.record.attempts.iter().collect();
+    requests.retain(|it| (before.span.began..end).contains(&it.span.began));
+    requests.retain(|it| works(&it.host) || (it.acknowledged && before.in_force.reaches(&it.host)));
+    requests.sort_by_key(|it| it.span.began);
+    // a pause lasts from the first to the last of the requests that fail in a row
+    let pauses = requests.split(|it| it.acknowledged).filter_map(|failed| failed.first().zip(failed.last()));
+    let pauses = pauses.filter(|(first, _)| (run.span.began..run.span.ended + NEAR).contains(&first.span.began));
+    let longest = pauses.map(|(first, last)| last.span.began.saturating_sub(first.span.began)).max()?;
     let why = format!("{} interrupted a working service for {} s", run.name(), longest.as_secs());
     (longest > PAUSE.max(history.record.settle)).then_some((Verdict::Harm, why))
 }

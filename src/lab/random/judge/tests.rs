@@ -297,8 +297,9 @@ fn changed_content_and_returning_keys_are_harm() {
 
 #[test]
 fn long_pause_in_a_run_is_harm() {
-    let paused =
-        |play: Play, seconds| play.waits(seconds).pings(true).runs(Says::Nothing).up(HOSTS, ALL).ends_with(ALL);
+    let paused = |play: Play, seconds| {
+        play.pings(false).waits(seconds - 1).pings(false).pings(true).runs(Says::Nothing).up(HOSTS, ALL).ends_with(ALL)
+    };
     let working = || Play::new().pings(true).begins();
     is(&paused(working(), 30), Verdict::Harm, "mend interrupted a working service for 30 s");
     assert_eq!(paused(working(), 5).verdict, Verdict::Healthy);
