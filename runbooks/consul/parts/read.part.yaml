@@ -32,9 +32,16 @@ steps:
       denied:
         volume: { path: "{{outputs.server.raft_dir}}", user: "{{outputs.server.user}}" }
         value: known(result.denied)
-      failure:
+      end:
         last_exit: { service: "{{outputs.server.service}}", log: "{{outputs.server.log}}" }
-        value: (known(result.reason) ?? "its last start failed") if known(result.failed) == true else null
+        value: known(result) if known(result.failed) == true else null
+      seconds_unchanged:       # also by chown and chmod
+        command: |
+          last=$(stat -c %Z {{outputs.server.config_dir}}/. {{outputs.server.config_dir}}/* \
+            {{outputs.server.data_dir}}/. 2>/dev/null | sort -n | tail -n 1)
+          [ -n "$last" ] && echo $(($(date +%s) - last))
+        value: int(result.value) if result.exit == 0 else null
+        optional: true
       seconds_off:
         command: seen=$(tr -cd 0-9 <{{outputs.server.data_dir}}/server_metadata.json) && echo $(($(date +%s) - seen))
         value: int(result.value) if result.exit == 0 else 0
@@ -62,25 +69,32 @@ steps:
       # Consul. It does not sync a new node-id.
       damage: >-
         {{"its Raft log is missing" if outputs.raft-disk.log?.state == "read" and empty(outputs.raft-disk.log?.store)
-        else outputs.raft-disk.log?.damage ?? (outputs.raft-disk.failure
-        if outputs.raft-disk.log?.state == "read" and (outputs.raft-disk.failure ?? "").contains("failed to decode req")
-        or (outputs.raft-disk.failure ?? "").contains("setup node ID") and outputs.server.node_id == "" else null)}}
+        else outputs.raft-disk.log?.damage ?? (outputs.raft-disk.end?.reason
+        if (outputs.raft-disk.end?.reason ?? "").contains("failed to decode request")
+        and outputs.raft-disk.log?.state == "read"
+        or (outputs.raft-disk.end?.reason ?? "").contains("setup node ID") and outputs.server.node_id == ""
+        else null)}}
       # A write-ahead log grows by 64 MiB at once.
       full: >-
         {{outputs.server.disk_full
         or ((outputs.server.free_bytes ?? size("64MiB")) < size("64MiB")
-        and (outputs.server.store == "wal" or (outputs.raft-disk.failure ?? "").contains("no space left")))}}
+        and (outputs.server.store == "wal" or (outputs.raft-disk.end?.reason ?? "").contains("no space left")))}}
       # Since 1.15, Consul does not start after too long a time without running.
       too_old: >-
         {{(outputs.raft-disk.seconds_off ?? 0) >= outputs.server.rejoin_seconds
-        and (not outputs.server.running or (outputs.raft-disk.failure ?? "").contains("server_rejoin_age_max"))}}
-      # A failure no longer counts if its reason is read anew here.
+        and (not outputs.server.running or (outputs.raft-disk.end?.reason ?? "").contains("server_rejoin_age_max"))}}
+      # A failure no longer counts if its reason is read anew here, or if somebody has changed its files since.
       failure: >-
-        {{null if (outputs.raft-disk.failure ?? "").matches("no space left|rejoin_age_max|peers.json|invalid database")
-        or ((outputs.raft-disk.failure ?? "").contains(concat(outputs.server.raft_dir, "/"))
-        and (outputs.raft-disk.failure ?? "").contains("permission denied"))
-        or (outputs.raft-disk.log?.state == "empty" and (outputs.raft-disk.failure ?? "").matches("(?i)raft|bolt"))
-        else outputs.raft-disk.failure}}
+        {{null if empty(outputs.raft-disk.end) or (outputs.raft-disk.end?.reason ?? "")
+        .matches("no space left|rejoin_age_max|peers.json|invalid database")
+        or ((outputs.raft-disk.end?.reason ?? "").contains(concat(outputs.server.data_dir, "/"))
+        and (outputs.raft-disk.end?.reason ?? "").contains("read-only file system"))
+        or (outputs.raft-disk.seconds_unchanged != null
+        and (outputs.raft-disk.seconds_unchanged ?? 0) + 2 < (outputs.raft-disk.end?.age_seconds ?? 0))
+        or ((outputs.raft-disk.end?.reason ?? "").contains(concat(outputs.server.raft_dir, "/"))
+        and (outputs.raft-disk.end?.reason ?? "").contains("permission denied"))
+        or (outputs.raft-disk.log?.state == "empty" and (outputs.raft-disk.end?.reason ?? "").matches("(?i)raft|bolt"))
+        else outputs.raft-disk.end?.reason ?? "its last start failed"}}
 
   - id: hindrance
     title: Find what keeps Consul from working; the first counts
@@ -100,7 +114,7 @@ steps:
         message: '{{outputs.server.expired ?? ""}}'
       - code: interrupted
         when: outputs.raft-stats.pending == true
-        message: '{{outputs.raft-disk.failure ?? "raft/peers.json waits to be read"}}'
+        message: '{{outputs.raft-disk.end?.reason ?? "raft/peers.json waits to be read"}}'
       - { code: too_old, when: outputs.signs.too_old, message: it has been off for longer than server_rejoin_age_max }
       - { code: crash, when: not empty(outputs.signs.failure), message: '{{outputs.signs.failure ?? ""}}' }
 

@@ -648,3 +648,21 @@ cases:
   - name: a wrong ID in the settings is no damaged data
     world: { consul-3: { <<: *stopped, facts: *no-id } }
     expect: { outputs: { useless: [], causes: { crash: "*consul-3*" } } }
+
+  - name: a setting was changed since it ended them
+    world:
+      consul_servers: { <<: *stopped, commands: { raft.sh: { stdout: "{}" }, "last=*": { stdout: "20" } } }
+      "consul-[1:3]": { facts: { last_exit consul: { failed: true, reason: Error parsing, age_seconds: 60 } } }
+    expect: { outputs: { to_start: [ consul-1, consul-2, consul-3 ], causes: { crash: "" } } }
+
+  - name: a setting was changed before it ended them
+    world:
+      consul_servers: { <<: *stopped, commands: { raft.sh: { stdout: "{}" }, "last=*": { stdout: "61" } } }
+      "consul-[1:3]": { facts: { last_exit consul: { failed: true, reason: Error parsing, age_seconds: 60 } } }
+    expect: { outputs: { to_start: [], causes: { crash: "*consul-1*" } } }
+
+  - name: the file system is writable again
+    world:
+      consul_servers: *stopped
+      "consul-[1:3]": { facts: { last_exit consul: { failed: true, reason: "open /var/lib/consul/raft/raft.db: read-only file system" } } }
+    expect: { outputs: { to_start: [ consul-1, consul-2, consul-3 ] } }
