@@ -27,7 +27,7 @@ steps:
   - id: server
     title: Read the settings of the servers
     hosts: servers
-    use: { runbook: nomad/server, params: { table: false, mixed: true } }
+    use: { runbook: nomad/server, params: { hosts: servers, table: false, mixed: true } }
 
   - id: reachable
     pick:
@@ -103,8 +103,8 @@ steps:
     gather:
       quiet_seconds:
         command: |
-          last=$(find -H {{outputs.server.data_dir}} {{words(outputs.server.config_files)}} -exec stat -c %Z {} + |
-            sort -n | tail -n 1)
+          last=$(find -H {{outputs.server.data_dir}} {{words(outputs.server.config_files)}} \
+            {{words(outputs.server.config_folders)}} -exec stat -c %Z {} + | sort -n | tail -n 1)
           echo $(($(date +%s) - ${last:-0}))
         parse: int
         timeout: 1m
@@ -126,6 +126,8 @@ steps:
         {{"" if outputs.ended.last?.failed != true
         or (outputs.since.quiet_seconds ?? 0) + 1 < (outputs.ended.last?.age_seconds ?? 0)
         or (outputs.ended.last?.reason ?? "").matches("no space left|read-only file system|peers[.]json")
+        or (outputs.server.has_data == true and (outputs.ended.last?.reason ?? "").split("mkdir ")[1:]
+        .any(made => concat(outputs.server.data_dir, "/").starts_with(concat(made.split(":")[0], "/"))))
         or (outputs.server.has_data == false and not outputs.server.running
         and (outputs.ended.last?.reason ?? "").matches("(?i)panic|fatal error|start raft")
         and not (outputs.ended.last?.reason ?? "").contains("permission denied"))
@@ -195,6 +197,8 @@ steps:
             {{union(outputs.reach.ports.silent, targets.up.filter(h => h.outputs.server.serf_address in union(
             outputs.reach.ports.silent, (outputs.reach.ports?.refused ?? []) if h.outputs.peer.answers else []))
             .map(h => h.outputs.server.rpc_address))}}
+      - id: history            # only its files tell where each term began
+        set: { terms: "{{outputs.server.raft_log?.terms ?? []}}" }
       - id: reading
         set:
           name: "{{host.name}}"
@@ -211,7 +215,8 @@ steps:
           leader: "{{outputs.peer.leader if host.name in targets.up else null}}"
           log: >-
             {{null if host.name in targets.silent or outputs.server.unmounted != null
-            else outputs.server.raft_log if outputs.faults.damage != null else outputs.see.raft}}
+            else outputs.server.raft_log if outputs.faults.damage != null
+            else null if outputs.see.raft == null else merge(outputs.see.raft, outputs.history)}}
           obstacle: "{{outputs.obstacle.first[0] if host.name in targets.up else null}}"
           why: >-
             {{concat("of region ", outputs.server.other_region) if outputs.server.other_region != null

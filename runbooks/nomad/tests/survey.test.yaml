@@ -464,3 +464,19 @@ cases:
     world:
       nomad_servers: { commands: { serves.sh *: { stdout: refused rpc error } } }
     expect: { outcome: ok, outputs: { state: outage, causes: { requests_fail: "*nomad-1*" } } }
+
+  - name: the file with the bad setting was deleted since the last start failed
+    world:
+      nomad-3:
+        commands: { raft.sh: { stdout: "{}" }, "last=*/etc/nomad.d*": { stdout: "5" }, last=*: { stdout: "61" } }
+        facts: { <<: *failed, settings *: { <<: *stopped, folders: [ /etc/nomad.d ] } }
+    expect: { outcome: ok, outputs: { to_start: [ nomad-3 ], causes: { crash: "" } } }
+
+  - name: the volume was mounted since the last start failed
+    world:
+      nomad-3:
+        commands: *quiet
+        facts:
+          settings *: *stopped
+          last_exit *: { failed: true, age_seconds: 60, reason: "mkdir /d: permission denied" }
+    expect: { outcome: ok, outputs: { to_start: [ nomad-3 ], causes: { crash: "" } } }
