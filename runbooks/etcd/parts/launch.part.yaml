@@ -77,7 +77,9 @@ steps:
                   state: running
                   leader: "{{outputs.current.cluster}}"
               lost: [ "{{host.name}}" ]
-              recovered_at: "{{outputs.choice.kept}}"
+              recovered_at: >- # empty members begin anew under the old ID, so a shorter log may have other writes
+                {{outputs.choice.kept if outputs.has.disk.mark in targets.best.map(h => h.outputs.see.disk.mark)
+                else ""}}
           - include: raft/may-fence
       - id: fence-service      # one that has joined the new cluster since is left alone
         when: &old outputs.has.disk?.cluster != outputs.current.cluster
@@ -92,8 +94,10 @@ steps:
           command: |
             for folder in "$DATA/member" ${WAL:+"$WAL"}; do
               [ ! -d "$folder" ] || mv "$folder" "$folder.fenced-$RUN"
+              [ ! -d "$folder.fenced-$RUN" ] || sync -f "$folder.fenced-$RUN"
             done
             [ ! -d "$DATA" ] || [ -f "$DATA/member" ] || (set -C && : >"$DATA/member")
+            [ ! -d "$DATA" ] || sync -f "$DATA"
         undo: none
 
   - id: tidy

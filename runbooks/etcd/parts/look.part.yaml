@@ -26,7 +26,7 @@ steps:
   - id: server
     title: Read the settings of the members
     hosts: servers
-    use: { runbook: etcd/server, params: { table: false } }
+    use: { runbook: etcd/server, params: { hosts: servers, table: false } }
 
   - id: reach
     pick:
@@ -53,27 +53,32 @@ steps:
     hosts: servers
     when: [ host.name in targets.seen, not outputs.see.live.answers, not outputs.see.live.barred ]
     gather:
-      reason:
+      failure:
         last_exit: { service: "{{outputs.server.service}}", log: "{{outputs.server.log}}" }
-        value: (result.reason ?? "it has ended with an error") if result.error == null and result.failed else null
+        value: result if result.error == null and result.failed else null
 
   - id: own
     hosts: servers
     run_on: controller         # also for those that cannot be reached
     steps:
+      - id: exit
+        set:
+          reason: >-
+            {{"" if empty(outputs.ended.failure) else outputs.ended.failure.reason ?? "it has ended with an error"}}
       - id: copy
         set:
           works: "{{outputs.see.live?.works == true}}"
           members: >-
             {{(outputs.see.disk?.members ?? []) if empty(outputs.see.live?.members) else outputs.see.live.members}}
           crash: >-            # the disk and the data show whether these causes are still there
-            {{"" if (outputs.ended.reason ?? "").matches("no space left|already been bootstrapped|not a directory")
-            else outputs.ended.reason ?? ""}}
+            {{"" if outputs.exit.reason.matches("no space left|already been bootstrapped|not a directory")
+            else outputs.exit.reason}}
           state: >-            # etcd reads more of its database than refloat. Data that never ran is not to blame
             {{"read" if outputs.see.live?.works == true
-            else "damaged" if outputs.see.disk?.started == true and (outputs.ended.reason ?? "").matches(concat(
+            else "damaged" if outputs.see.disk?.started == true and outputs.exit.reason.matches(concat(
             "crc mismatch|invalid database|checksum error|find database snapshot|freepages|invalid page|already freed|",
-            "file size too small|error: fault|tocommit")) else outputs.see.disk?.state ?? "unknown"}}
+            "file size too small|error: fault|tocommit|fault address|failed to unmarshal|assertion failed"))
+            else outputs.see.disk?.state ?? "unknown"}}
       - id: kin
         set:
           voters: '{{outputs.copy.members.filter(m => not m.learner).map(m => m.id).join("+")}}'
@@ -206,6 +211,12 @@ steps:
             entry: >-          # an early one, which tells two histories with one cluster ID apart
               {{outputs.see.disk.mark if host.name in targets.copies
               and targets.anchor.one.outputs.see.disk.mark_at == (outputs.see.disk.mark_at ?? -1) else null}}
+          cramped: >-          # a host that must join needs room for a WAL
+            {{host.name in targets.known
+            and outputs.server.free_bytes < size("150MiB" if outputs.copy.state in ["empty", "damaged"] else "1MiB")}}
+          successor: >-        # a member whose disk hangs does not learn of a new leader
+            {{targets.led.find(h => h.outputs.see.disk.cluster == outputs.see.disk.cluster)?.outputs.see.live.leader
+            if outputs.see.live?.serves == "hung" else null}}
           askers: "{{targets.led.filter(h => h.name != host.name).map(h => h.outputs.ports.seen)}}"
       - id: reading
         set:
@@ -217,13 +228,14 @@ steps:
           state: >-            # without a leader, a member that has just started answers only on its peer port
             {{"silent" if host.name in targets.silent else "running" if outputs.see.live?.answers == true
             else "hung" if host.name not in targets.known or (outputs.see.live.barred and empty(outputs.server.expired))
-            else "stopped" if not outputs.server.running or not empty(outputs.ended.reason)
+            else "stopped" if not outputs.server.running or not empty(outputs.exit.reason)
             or outputs.port.address in outputs.ports.seen.refused
             else "hung" if outputs.see.live.frozen and host.name in targets.copies else "running"}}
           id: "{{(outputs.see.disk.member if host.name in targets.copies else null) ?? outputs.listed.entry?.id}}"
           address: "{{outputs.port.address}}"
           leader: >-           # without a login it may not tell; then it has the leader of its fellow voters
-            {{outputs.see.live?.leader if not outputs.copy.works or not outputs.see.live.closed
+            {{outputs.history.successor if not empty(outputs.history.successor)
+            else outputs.see.live?.leader if not outputs.copy.works or not outputs.see.live.closed
             else targets.led.find(h => h.outputs.kin.voters == outputs.kin.voters and not h.outputs.see.live.closed)
             ?.outputs.see.live.leader ?? (null if outputs.listed.entry?.learner == true else "unnamed")}}
           log:
@@ -234,17 +246,19 @@ steps:
             terms: "{{outputs.see.disk?.terms}}"
             servers: "{{outputs.config.server ?? []}}"
           marks: "{{merge(outputs.history.marks, outputs.ports.hashes ?? outputs.history.marks)}}"
-          full: >-             # a host that must join needs room for a WAL
-            {{host.name in targets.known
-            and outputs.server.free_bytes < size("150MiB" if outputs.copy.state in ["empty", "damaged"] else "1MiB")}}
-          obstacle: >-
-            {{"not_managed" if host.name in targets.unmanaged and not (outputs.copy.works and outputs.server.kept)
+          full: "{{outputs.history.cramped and not outputs.copy.works}}"   # etcd writes on into the room of its WAL
+          obstacle: >-         # only a start tells whether an older error is mended
+            {{"not_mounted" if outputs.server.unmounted
+            else "not_managed" if host.name in targets.unmanaged and not (outputs.copy.works and outputs.server.kept)
             else null if host.name not in targets.known
             else "certificate" if outputs.see.live.barred or not empty(outputs.server.expired)
             else "file_access" if outputs.server.read_only
             or (host.name in targets.copies.minus(targets.led) and not empty(outputs.server.denied))
             else "damaged" if outputs.copy.works and empty(outputs.server.problem)
             and outputs.see.disk.state in ["empty", "damaged"]
+            else "disk_full" if outputs.history.cramped and outputs.copy.works
+            else "crash" if host.name in targets.copies and outputs.copy.crash != ""
+            and (outputs.ended.failure?.age_seconds ?? 20) < 20
             else "requests_fail" if outputs.copy.works and not empty(outputs.history.askers)
             and outputs.history.askers.all(seen => outputs.port.client in union(seen.silent, seen.refused)) else null}}
           why: >-
@@ -274,6 +288,10 @@ steps:
           or keys(outputs.history.marks).any(key => len(unique([outputs.history.marks[key],
           h.outputs.history.marks[key]].filter(mark => not empty(mark)))) > 1))
         at_least: 0
+      rivals:                  # all but those that a working cluster has left out, and that serve nobody
+        from: foreign
+        where: not outputs.quorum.leads or outputs.copy.works or not empty(outputs.listed.entry)
+        at_least: 0
       intact: { from: "copies:!foreign", where: outputs.reading.id == (outputs.listed.entry?.id ?? ""), at_least: 0 }
       broken: { from: "known:!intact:!foreign:!unread", at_least: 0 }
       doubtful:                # etcd does not start with its files, but they may have the last writes
@@ -285,7 +303,7 @@ steps:
       learners: { from: "intact:!holders", at_least: 0 }
       moved: { from: intact, where: outputs.lookup.leads_here == false, at_least: 0 }
       shut_out: { from: known, where: outputs.reading.obstacle == "file_access", at_least: 0 }
-      full: { from: known, where: outputs.reading.full, at_least: 0 }
+      full: { from: known, where: outputs.history.cramped, at_least: 0 }
       able: { from: "known:!shut_out:!full", where: host.name not in outputs.quorum.are.cut, at_least: 0 }
       returning:               # it needs a start, or the cluster needs its address
         from: able

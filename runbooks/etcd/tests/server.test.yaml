@@ -102,3 +102,8 @@ cases:
       etcd-3:
         commands: { tools.sh *: { exit: 1 } }
     expect: { outcome: refused, step: tools }
+
+  - name: its program has another name
+    world:
+      etcd: { facts: { settings etcd: { launch: { <<: *up, program: /opt/etcd-3.5 }, values: { name: one } } } }
+    expect: { outputs: { program: { etcd-1: /opt/etcd-3.5 } } }

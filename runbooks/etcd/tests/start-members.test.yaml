@@ -177,3 +177,19 @@ cases:
       etcd-3:
         commands: { "etcdctl get refloat/canary/etcd-3 -w fields*": { stdout: '"ModRevision" : 7' } }
     expect: { outcome: failed, step: together, message: different data }
+
+  - name: an old member that waits for its fence is no hindrance
+    inventory: { "etcd-[1:3]": null, "etcd-[1:4]": *member }
+    world:
+      etcd-4:
+        commands: { state.sh *: *idle }
+        facts:
+          etcd_log *:
+            cluster: c0
+            member: b4
+            term: 2
+            index: 9
+            members:
+              - { id: b1, name: etcd-1, urls: [ "http://10.0.0.1:2380" ], learner: false }
+              - { id: b4, name: etcd-4, urls: [ "http://10.0.0.4:2380" ], learner: false }
+    expect: { outcome: ok, changed: [ start ], unchanged: [ etcd-4 ] }

@@ -341,7 +341,11 @@ cases:
       etcd-3:
         commands: { state.sh *: *idle }
         facts: { settings etcd: *stopped, etcd_log *: *blank, volume *: { unmounted: /data } }
-    expect: { outputs: { state: degraded, replace: [], causes: { not_managed: "*/data is not mounted*" } } }
+    expect:
+      outputs:
+        state: degraded
+        replace: []
+        causes: { not_managed: "*/data is not mounted*", not_mounted: "*etcd-3*" }
 
   - name: the settings cannot be read
     mode: check
@@ -578,3 +582,72 @@ cases:
     world:
       etcd-2: { commands: { "*hashkv*": { stdout: hashed=no } } }
     expect: { outputs: { state: unknown, causes: { not_asked: "*etcd-2*", diverged: "" } } }
+
+  - name: an old member that waits for its fence keeps no other from starting
+    inventory: *four
+    mode: check
+    world:
+      etcd-3: { commands: { state.sh *: *idle }, facts: { settings etcd: *stopped } }
+      etcd-4: &unfenced
+        commands: { state.sh *: *idle }
+        facts:
+          etcd_log *:
+            cluster: c0
+            member: b4
+            term: 2
+            index: 9
+            members:
+              - { id: b1, name: etcd-1, urls: [ "http://10.0.0.1:2380" ], learner: false }
+              - { id: b4, name: etcd-4, urls: [ "http://10.0.0.4:2380" ], learner: false }
+    expect: { outputs: { returning: [ etcd-3 ], causes: { two_histories: "etcd-4 *" } } }
+
+  - name: nor from being replaced
+    inventory: *four
+    mode: check
+    world:
+      etcd-3: { commands: { state.sh *: *idle }, facts: { settings etcd: *stopped, etcd_log *: *blank } }
+      etcd-4: *unfenced
+    expect: { outputs: { replace: [ etcd-3 ] } }
+
+  - name: a former leader whose disk hangs is no second leader
+    mode: check
+    world:
+      etcd-3:
+        commands:
+          state.sh *:
+            stdout: >-
+              { "answers": true, "works": false, "leader": "a3", "denied": false, "barred": false, "closed": false,
+              "frozen": false, "serves": "hung", "why": "", "revision": 40, "db_size": 9, "alarms": [], "members": [] }
+    expect: { outputs: { state: degraded, causes: { two_leaders: "", requests_hang: "Requests to etcd-3 *" } } }
+
+  - name: full disks are no outage while the WAL has room
+    mode: check
+    world:
+      etcd: { facts: { volume *: { free_bytes: 0 } } }
+    expect: { outputs: { state: degraded, causes: { disk_full: "*etcd-1, etcd-2, etcd-3*" } } }
+
+  - name: members that keep ending with an error are not started
+    mode: check
+    world:
+      etcd:
+        commands: { state.sh *: *idle }
+        facts: { settings etcd: *stopped, last_exit etcd: &refuses { failed: true, reason: bad flag, age_seconds: 2 } }
+    expect: { outputs: { state: outage, returning: [], force: false, causes: { crash: "*etcd-1, etcd-2, etcd-3*" } } }
+
+  - name: an older error may be mended
+    mode: check
+    world:
+      etcd:
+        commands: { state.sh *: *idle }
+        facts: { settings etcd: *stopped, last_exit etcd: { <<: *refuses, age_seconds: 60 } }
+    expect: { outputs: { returning: [ etcd-1, etcd-2, etcd-3 ] } }
+
+  - name: a record of the database that etcd cannot decode is a damage
+    mode: check
+    world:
+      etcd-3:
+        commands: { state.sh *: *idle }
+        facts:
+          settings etcd: *stopped
+          last_exit etcd: { <<: *refuses, reason: failed to unmarshal mvccpb.KeyValue }
+    expect: { outputs: { returning: [], replace: [ etcd-3 ] } }
