@@ -122,6 +122,9 @@ steps:
             else outputs.seen.it?.unread
             ?? (outputs.known.disk?.error if outputs.seen.it?.system == null or outputs.seen.it?.running == true
             else null) ?? ""}}
+          broken: >-           # only a start shows this damage
+            {{outputs.known.exit?.failed == true and outputs.seen.it?.running != true
+            and (outputs.known.exit?.lines ?? []).any(line => line.contains("could not locate a valid checkpoint"))}}
           quoted: >-           # a standby that runs and does not stream has no exit, but an error
             {{(outputs.known.exit?.lines ?? []).filter(line => outputs.seen.it?.running == true
             and line.matches("FATAL: |forked off")
@@ -132,6 +135,7 @@ steps:
           # primary, standby, fenced, blank, damaged, absent or unknown
           role: >-
             {{"unknown" if outputs.doubt.unread != "" and outputs.seen.it?.running != true
+            else "damaged" if outputs.doubt.broken and outputs.seen.it?.system != null
             else outputs.seen.it?.role ?? "unknown"}}
           unread: "{{outputs.doubt.unread}}"                        # if it is stopped, its copy is unknown
           launch: '{{outputs.patroni-launch.launch ?? outputs.unit.launch ?? ""}}'   # LAUNCH for postgres.sh
@@ -185,6 +189,7 @@ steps:
           blocked: "{{outputs.seen.it?.blocked ?? false}}"           # a query holds its replay up
           replayed: "{{outputs.seen.it?.replayed ?? 0}}"
           overwritten: "{{outputs.seen.it?.overwritten ?? false}}"   # its WAL no longer has what it has replayed
+          needs_wal: "{{outputs.seen.it?.needs_wal ?? 0}}"           # its pages are this far, and its WAL is not
           too_low: "{{outputs.seen.it?.too_low ?? []}}"              # the primary's settings that pause it
           has_archive: "{{outputs.seen.it?.has_archive ?? false}}"
           has_host_list: "{{outputs.seen.it?.has_host_list ?? false}}"

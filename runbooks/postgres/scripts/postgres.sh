@@ -264,6 +264,14 @@ read_past_damage() {
   case $said in *'error in WAL record'*) last=$((reached - 1)) commit=$((reached - 1)) committed='' ;; esac
 }
 
+# Prints up to where a standby needs WAL before it can open or be promoted, if it lacks some of that.
+needs_wal() {
+  needed=$(number "$(control 'Minimum recovery ending location')")
+  [ "$needed" -gt "$last" ] || return 0
+  scan -t "$timeline" -s "$(lsn "$last")" -e "$(lsn "$needed")"
+  [ -z "$said" ] || echo "$needed"
+}
+
 # Whether a standby's WAL is no longer what it has replayed: no record begins where it has got to, or a later commit
 # stands before that. A primary that went back in time does this, since it streams each segment from its start.
 overwritten() {
@@ -498,7 +506,9 @@ read_copy() {
     return
   fi
   read_past_damage
-  [ "$role" != standby ] || [ -z "$reached" ] || flag overwritten overwritten
+  if [ "$role" = standby ]; then
+    if [ -n "$reached" ]; then flag overwritten overwritten; else plain needs_wal "$(needs_wal)"; fi
+  fi
   [ -n "$sound" ] || problem=$(unsound)
   text system "$(control 'Database system identifier')"
   plain timeline $timeline && plain last_record "$last" && plain last_commit "$commit" && plain oldest "$oldest"

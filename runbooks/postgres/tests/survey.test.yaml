@@ -833,7 +833,7 @@ cases:
 
   - name: a primary that went back in time has streamed over the WAL that a standby had replayed
     world:
-      db-3: &overwritten
+      db-3:
         commands:
           postgres.sh read:
             stdout: >-
@@ -843,8 +843,15 @@ cases:
     expect: { outcome: ok, outputs: { state: degraded, to_rebuild: null, causes: { two_histories: "db-3 *pg_dump*" } } }
 
   - name: that primary is gone as well
-    world: { db-1: { unreachable: true }, db-3: *overwritten }
-    expect: { outcome: ok, outputs: { promote: null, causes: { two_histories: "db-3 *pg_dump*" } } }
+    world:
+      db-1: { unreachable: true }
+      "db-[2:3]":
+        commands:
+          postgres.sh read:
+            stdout: >-
+              { "role": "standby", "unit": "pg", "data": "/srv/pg", "system": "7", "timeline": 1, "last_record": 900,
+              "standby_name": "s", "upstream": ["db-1"], "running": true, "answers": true, "overwritten": true }
+    expect: { outcome: ok, outputs: { promote: null, causes: { two_histories: "db-2, db-3 *pg_dump*" } } }
 
   - name: a standby streams, and has replayed more than the primary has written
     world:
@@ -884,3 +891,44 @@ cases:
               "last_commit": 780, "commit_mark": "41" }
       "db-[2:3]": { commands: { postgres.sh mark 780 1: { stdout: none } } }
     expect: { outcome: ok, outputs: { to_start: [], promote: null, causes: { two_histories: "db-1 has commits*" } } }
+
+  - name: a stopped server is not started on a read-only disk
+    world:
+      db-3:
+        facts: { volume *: { writable: false } }
+        commands:
+          postgres.sh read: &asleep
+            stdout: >-
+              { "role": "standby", "unit": "pg", "data": "/srv/pg", "system": "7", "timeline": 1, "last_record": 900,
+              "standby_name": "s", "upstream": ["db-1"] }
+    expect: { outcome: ok, outputs: { to_start: [], to_point: null, causes: { file_access: "*db-3*" } } }
+
+  - name: a server whose checkpoint is damaged gets a new copy, and no further start
+    world:
+      db-3:
+        facts: { last_exit pg: { failed: true, lines: [ "PANIC:  could not locate a valid checkpoint record" ] } }
+        commands: { postgres.sh read: *asleep }
+    expect: { outcome: ok, outputs: { to_start: [], to_rebuild: db-3 } }
+
+  - name: a standby that lacks WAL for its own pages is not promoted
+    world:
+      db-1: { unreachable: true }
+      db-2:
+        commands:
+          postgres.sh read: &torn
+            stdout: >-
+              { "role": "standby", "unit": "pg", "data": "/srv/pg", "system": "7", "timeline": 1, "last_record": 910,
+              "standby_name": "s", "upstream": ["db-1"], "needs_wal": 980 }
+      db-3: { commands: { postgres.sh read: *asleep } }
+    expect: { outcome: ok, outputs: { promote: db-3, discard: true } }
+
+  - name: it cannot follow a primary that was promoted before those pages
+    world:
+      db-1:
+        commands:
+          postgres.sh read:
+            stdout: >-
+              { "role": "primary", "unit": "pg", "data": "/srv/pg", "system": "7", "timeline": 2, "last_record": 990,
+              "running": true, "answers": true, "forks": [{"timeline": 1, "at": 950}] }
+      db-2: { commands: { postgres.sh read: *torn } }
+    expect: { outcome: ok, outputs: { to_start: [], to_rebuild: db-2 } }
