@@ -109,20 +109,12 @@ steps:
         parse: int
         timeout: 1m
 
-  - id: faults
-    title: What is wrong with its files and its last start?
+  - id: last-start
     hosts: up
     set:
-      request: '{{first((outputs.request.ended ?? "").split(" ")) ?? ""}}'
-      damage: "{{null if outputs.peer.answers else outputs.server.raft_log?.damage}}"
-      files: >-
-        {{concat(outputs.see.volume.broken_link, " is a link to nothing") if not empty(outputs.see.volume.broken_link)
-        else concat(outputs.server.data_dir, " is on a read-only file system") if outputs.see.volume.writable == false
-        else concat(outputs.server.user, " cannot read ", outputs.see.volume.denied)
-        if not empty(outputs.see.volume.denied) else ""}}
       # A failed start no longer counts once its files have changed, or what it names is gone. A full or read-only disk
       # and a peers.json that are still there are causes of their own.
-      crash: >-
+      error: >-
         {{"" if outputs.ended.last?.failed != true
         or (outputs.since.quiet_seconds ?? 0) + 1 < (outputs.ended.last?.age_seconds ?? 0)
         or (outputs.ended.last?.reason ?? "").matches("no space left|read-only file system|peers[.]json")
@@ -132,6 +124,22 @@ steps:
         and (outputs.ended.last?.reason ?? "").matches("(?i)panic|fatal error|start raft")
         and not (outputs.ended.last?.reason ?? "").contains("permission denied"))
         else outputs.ended.last?.reason ?? "its last start failed"}}
+
+  - id: faults
+    title: What is wrong with its files and its last start?
+    hosts: up
+    set:
+      request: '{{first((outputs.request.ended ?? "").split(" ")) ?? ""}}'
+      damage: >-               # raft.db has no checksums, so only Nomad finds a changed byte
+        {{null if outputs.peer.answers else outputs.server.raft_log?.damage ?? (outputs.last-start.error
+        if outputs.server.raft_log?.state == "read"
+        and outputs.last-start.error.matches("failed to decode request|failed to get log|panic: .*page") else null)}}
+      files: >-
+        {{concat(outputs.see.volume.broken_link, " is a link to nothing") if not empty(outputs.see.volume.broken_link)
+        else concat(outputs.server.data_dir, " is on a read-only file system") if outputs.see.volume.writable == false
+        else concat(outputs.server.user, " cannot read ", outputs.see.volume.denied)
+        if not empty(outputs.see.volume.denied) else ""}}
+      crash: "{{outputs.last-start.error}}"
 
   - id: obstacle
     title: What keeps it from working?
@@ -197,8 +205,11 @@ steps:
             {{union(outputs.reach.ports.silent, targets.up.filter(h => h.outputs.server.serf_address in union(
             outputs.reach.ports.silent, (outputs.reach.ports?.refused ?? []) if h.outputs.peer.answers else []))
             .map(h => h.outputs.server.rpc_address))}}
-      - id: history            # only its files tell where each term began
-        set: { terms: "{{outputs.server.raft_log?.terms ?? []}}" }
+      - id: history
+        when: host.name in targets.up
+        set:                   # only its files tell where each term began
+          terms: "{{outputs.server.raft_log?.terms ?? []}}"
+          state: '{{"damaged" if outputs.faults.damage != null else outputs.see.raft?.state}}'
       - id: reading
         set:
           name: "{{host.name}}"
@@ -215,7 +226,7 @@ steps:
           leader: "{{outputs.peer.leader if host.name in targets.up else null}}"
           log: >-
             {{null if host.name in targets.silent or outputs.server.unmounted != null
-            else outputs.server.raft_log if outputs.faults.damage != null
+            else merge(outputs.server.raft_log, outputs.history) if outputs.faults.damage != null
             else null if outputs.see.raft == null else merge(outputs.see.raft, outputs.history)}}
           obstacle: "{{outputs.obstacle.first[0] if host.name in targets.up else null}}"
           why: >-

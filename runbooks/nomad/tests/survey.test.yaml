@@ -480,3 +480,16 @@ cases:
           settings *: *stopped
           last_exit *: { failed: true, age_seconds: 60, reason: "mkdir /d: permission denied" }
     expect: { outcome: ok, outputs: { to_start: [ nomad-3 ], causes: { crash: "" } } }
+
+  - name: only Nomad finds the damage, and the leader has the data
+    world:
+      nomad-3: &spoiled
+        commands: *quiet
+        facts:
+          settings *: *stopped
+          last_exit *: { failed: true, age_seconds: 60, reason: "panic: failed to decode request: msgpack decode error" }
+    expect: { outcome: ok, outputs: { useless: [ nomad-3 ], to_start: [] } }
+
+  - name: only Nomad finds the damage, and no other copy is left
+    world: { "nomad-[1:2]": { unreachable: true }, nomad-3: *spoiled }
+    expect: { outcome: ok, outputs: { force: false, causes: { no_data: "*nomad/snapshot-restore*" } } }
