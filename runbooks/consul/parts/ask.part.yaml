@@ -10,7 +10,7 @@ steps:
     run_on: controller
     steps:
       - id: mended             # only the next start tells whether the reason of a crash is gone
-        set: { obstacle: '{{null if outputs.reading.obstacle == "crash" else outputs.reading.obstacle}}' }
+        set: { obstacle: '{{null if outputs.links.obstacle == "crash" else outputs.links.obstacle}}' }
 
   - id: before
     title: Compare the servers

@@ -25,6 +25,11 @@ steps:
           The address of {{join(targets.unplaced)}} cannot be read while Consul is stopped. Start it there, or set
           `consul_address` in the inventory.
       - code: requests_hang
+        when: not empty(targets.blocked)
+        message: >-
+          Consul has waited for its disk for 5 seconds on {{join(targets.blocked)}}. Check that disk. If the other
+          servers are a majority, stop Consul there.
+      - code: requests_hang
         when: not empty(outputs.quorum.causes.requests_hang)
         message: >-
           {{#if empty(targets.stuck)}}{{outputs.raft-causes.requests_hang}}{{else}}The Raft log of

@@ -1,7 +1,7 @@
 part: consul/read-links
 description: |
   Tries the Raft ports of the others from each server, and a consistent read through each that knows a leader. The step
-  `links` gives `ports` and `serves`, to be merged into `reading`.
+  `links` gives `ports`, `serves` and `obstacle`, to be merged into `reading`.
 needs: { parts: [ consul/read ] }
 
 steps:
@@ -58,8 +58,20 @@ steps:
         value: result.exit == 0
         timeout: 2m
 
+  - id: disk
+    title: Does Consul wait for its disk?
+    why: It then casts no vote, and without a leader nothing else shows that.
+    hosts: up
+    when: [ empty(outputs.server.outsider), outputs.server.pid != null ]
+    gather:
+      hangs:
+        command: { script: blocked.sh, args: [ "{{outputs.server.pid ?? 0}}", "{{outputs.server.raft_dir}}" ] }
+        parse: bool
+        optional: true
+
   - id: stalled
     pick:
+      blocked: { from: up, where: outputs.disk.hangs == true, at_least: 0 }
       stuck: { from: up, where: [ empty(outputs.server.outsider), outputs.lag.stuck == true ], at_least: 0 }
 
   - id: answers
@@ -76,6 +88,7 @@ steps:
             silent: "{{union(outputs.ports.near?.silent ?? [], outputs.ports.far?.silent ?? [])}}"
             refused: "{{union(outputs.ports.near?.refused ?? [], outputs.ports.far?.refused ?? [])}}"
             not_down: "{{union(outputs.ports.near?.not_down ?? [], outputs.ports.far?.not_down ?? [])}}"
+          obstacle: '{{outputs.reading.obstacle ?? ("requests_hang" if host.name in targets.blocked else null)}}'
           serves: >-
             {{null if empty(outputs.signs.leader) or known(outputs.request.status) == 403
             else "hung" if known(outputs.request.status) == null or host.name in targets.stuck

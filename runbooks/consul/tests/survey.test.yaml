@@ -666,3 +666,12 @@ cases:
       consul_servers: *stopped
       "consul-[1:3]": { facts: { last_exit consul: { failed: true, reason: "open /var/lib/consul/raft/raft.db: read-only file system" } } }
     expect: { outputs: { to_start: [ consul-1, consul-2, consul-3 ] } }
+
+  - name: a disk hangs, and keeps its server out of the election
+    world:
+      consul-1: { unreachable: true }
+      consul-2: *waits
+      consul-3:
+        commands: { raft.sh: { stdout: '{ "from": "api", "term": 2, "index": 18, "leader": "", "servers": [ { "voter": true, "id": "id-2", "address": "10.66.0.12:8300" }, { "voter": true, "id": "id-3", "address": "10.66.0.13:8300" }, { "voter": true, "id": "id-1", "address": "10.66.0.11:8300" } ] }' }, blocked.sh *: { stdout: "true" } }
+        facts: { settings consul agent: { values: { server: true, datacenter: dc1, data_dir: /var/lib/consul }, launch: { running: true, pid: 7 } } }
+    expect: { outputs: { state: outage, to_start: [], force: false, causes: { requests_hang: "*disk*consul-3*", election: "" } } }
