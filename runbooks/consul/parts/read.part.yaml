@@ -158,6 +158,7 @@ steps:
             index: "{{outputs.state.raft?.index ?? outputs.raft-disk.log?.index}}"
             from: "{{outputs.state.raft?.from}}"
             applied: "{{outputs.state.raft?.applied}}"
+            terms: "{{outputs.raft-disk.log?.terms}}"
             servers: "{{outputs.state.raft?.servers}}"
           obstacle: >-
             {{outputs.state.cause if outputs.state.cause not in [null, "", "damaged", "disk_full", "too_old"]

@@ -142,7 +142,8 @@ cases:
     expect: { outcome: failed, step: votes, undone: [ start ] }
 
   - name: a copy that the leader has outgrown is backed up, and the duty of an earlier run learns of the join
-    world:
+    answers: { accept-overruled: "yes" }
+    world: &outgrown
       "consul-[1:2]":
         commands:
           raft.sh:
@@ -164,6 +165,11 @@ cases:
       outcome: ok
       changed: [ backup ]
       files: { consul-3: { /var/lib/consul/refloat-joined: "{{run.id}}\n" } }
+
+  - name: that copy stays unless the operator agrees
+    answers: { accept-overruled: "no" }
+    world: *outgrown
+    expect: { outcome: refused, step: accept-overruled, changed: [] }
 
   - name: a log that cannot be read is moved aside if the cluster no longer counts its server
     answers: { accept-loss: "yes" }

@@ -50,7 +50,7 @@ cases:
     world:
       consul_servers: { services: { consul: stopped }, http: { "http://127.0.0.1:8500/v1/status/leader": *nobody }, after: { join: [ { http: { "http://127.0.0.1:8500/v1/status/leader": { json: "10.66.0.12:8300" } } } ] } }
       consul-2:
-        facts: { raft_log *: { term: 3, index: 12, servers: [ *two ] } }
+        facts: { raft_log *: { term: 3, index: 12, terms: [ { term: 2, index: 1 }, { term: 3, index: 10 } ], servers: [ *two ] } }
         after: { start: { http: { "http://127.0.0.1:8500/v1/status/leader": { json: "10.66.0.12:8300" } } } }
       "consul-1": { facts: &left { raft_log *: { term: 2, index: 9, servers: [ *two, *third ] } } }
       consul-3: { facts: *left, after: { join: [ { http: { "http://127.0.0.1:8500/v1/status/leader": { json: "10.66.0.12:8300" } } } ] } }
@@ -113,7 +113,7 @@ cases:
     world:
       consul_servers: *leaderless
       consul-1: { commands: { raft.sh: &none { stdout: '{ "from": "api", "term": 0, "index": 0, "servers": [] }' } } }
-      consul-2: { services: { consul: stopped }, facts: &newer { raft_log *: { term: 3, index: 12, servers: *three } } }
+      consul-2: { services: { consul: stopped }, facts: &newer { raft_log *: { term: 3, index: 12, terms: [ { term: 2, index: 1 }, { term: 3, index: 10 } ], servers: *three } } }
     expect: { outcome: ok, changed: [ hold-back, backup, start ], files: { consul-3: { "/var/lib/consul.before-{{run.id}}.tar.gz": backup } } }
 
   - name: a stopped server with newer data is not left out
@@ -201,5 +201,10 @@ cases:
     expect: { outcome: failed, step: votes }
 
   - name: a copy that the leader has removed and outgrown is backed up
-    world: { "consul-[1:2]": { facts: { raft_log *: { term: 5, index: 90, servers: [ *one, *two ] } } } }
+    world: { "consul-[1:2]": { facts: { raft_log *: { term: 5, index: 90, terms: [ { term: 2, index: 1 }, { term: 5, index: 10 } ], servers: [ *one, *two ] } } } }
     expect: { outcome: ok, changed: [ backup ] }
+
+  - name: the operator is asked if the leader's log no longer shows that it has that copy's entries
+    answers: { accept-overruled: "no" }
+    world: { "consul-[1:2]": { facts: { raft_log *: { term: 5, index: 90, terms: [ { term: 5, index: 80 } ], servers: [ *one, *two ] } } } }
+    expect: { outcome: refused, step: accept-overruled, changed: [] }

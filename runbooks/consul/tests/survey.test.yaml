@@ -499,7 +499,7 @@ cases:
   - name: a copy that the leader has outgrown may have writes of its own
     world:
       "consul-[1:2]":
-        commands:
+        commands: &later-term
           raft.sh:
             stdout: |
               { "from": "api", "term": 3, "index": 30, "leader": "10.66.0.11:8300", "servers": [
@@ -508,6 +508,18 @@ cases:
                 { "voter": true, "id": "id-3", "address": "10.66.0.13:8300" } ] }
       consul-3: *stopped
     expect: { outputs: { returning: [ consul-3 ], start_loses: "writes that only consul-3 may have, if the disks of the others went back in time" } }
+
+  - name: the leader's log has the last entry of that copy
+    world:
+      "consul-[1:2]": { commands: *later-term, facts: { raft_log *: { term: 3, index: 30, terms: [ { term: 2, index: 1 }, { term: 3, index: 19 } ] } } }
+      consul-3: *stopped
+    expect: { outputs: { returning: [ consul-3 ], start_loses: "" } }
+
+  - name: the leader's log has another entry in its place
+    world:
+      "consul-[1:2]": { commands: *later-term, facts: { raft_log *: { term: 3, index: 30, terms: [ { term: 2, index: 1 }, { term: 3, index: 12 } ] } } }
+      consul-3: *stopped
+    expect: { outputs: { returning: [ consul-3 ], start_loses: writes that only consul-3 may have } }
 
   - name: a copy of the leader's term has none
     world: { consul-3: *stopped }
