@@ -66,13 +66,14 @@ steps:
         ?? (concat(outputs.server.data_dir, " has no data, and may not be its data folder")
         if outputs.raft-disk.log?.state == "empty" and outputs.server.has_data == null else null)}}
       # Snapshots without a log are not all that the server had. raft.db has no checksums, so some damage shows only in
-      # Consul. It does not sync a new node-id.
+      # Consul. It does not sync a new node-id; with a leader, the simplest repair is a new copy.
       damage: >-
         {{"its Raft log is missing" if outputs.raft-disk.log?.state == "read" and empty(outputs.raft-disk.log?.store)
         else outputs.raft-disk.log?.damage ?? (outputs.raft-disk.end?.reason
         if (outputs.raft-disk.end?.reason ?? "").contains("failed to decode request")
         and outputs.raft-disk.log?.state == "read"
         or (outputs.raft-disk.end?.reason ?? "").contains("setup node ID") and outputs.server.node_id == ""
+        and targets.up.any(h => not empty(h.outputs.raft-stats.said?.leader))
         else null)}}
       # A write-ahead log grows by 64 MiB at once.
       full: >-

@@ -687,3 +687,16 @@ cases:
         commands: { raft.sh: { stdout: '{ "from": "api", "term": 2, "index": 18, "leader": "", "servers": [ { "voter": true, "id": "id-2", "address": "10.66.0.12:8300" }, { "voter": true, "id": "id-3", "address": "10.66.0.13:8300" }, { "voter": true, "id": "id-1", "address": "10.66.0.11:8300" } ] }' }, blocked.sh *: { stdout: "true" } }
         facts: { settings consul agent: { values: { server: true, datacenter: dc1, data_dir: /var/lib/consul }, launch: { running: true, pid: 7 } } }
     expect: { outputs: { state: outage, to_start: [], force: false, causes: { requests_hang: "*disk*consul-3*", election: "" } } }
+
+  - name: without a leader, an emptied ID is no reason to give up the log
+    world:
+      "consul-[1:2]": { unreachable: true }
+      consul-3: { <<: *stopped, files: { /var/lib/consul/node-id: "" }, facts: *no-id }
+    expect: { outputs: { damaged: [], causes: { crash: "*consul-3*", no_data: "" } } }
+
+  - name: a server cannot be fenced on a read-only file system
+    world:
+      consul-1: *waits
+      consul-2: { unreachable: true }
+      consul-3: { <<: *blank, facts: { raft_log *: {}, volume *: { writable: false } } }
+    expect: { outputs: { force: false, causes: { file_access: "*consul-3*" } } }
