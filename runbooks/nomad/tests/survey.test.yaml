@@ -493,3 +493,10 @@ cases:
   - name: only Nomad finds the damage, and no other copy is left
     world: { "nomad-[1:2]": { unreachable: true }, nomad-3: *spoiled }
     expect: { outcome: ok, outputs: { force: false, causes: { no_data: "*nomad/snapshot-restore*" } } }
+
+  - name: the disks of the others went back in time, and have outgrown a stopped copy
+    world:
+      "nomad-[1:2]":
+        facts: { raft_log *: { terms: [ { term: 1, index: 1 }, { term: 2, index: 10 } ] } }
+      nomad-3: { commands: *quiet, facts: { settings *: *stopped, raft_log *: { term: 1, index: 15, servers: *servers } } }
+    expect: { outcome: ok, outputs: { to_start: [ nomad-3 ], start_loses: "*nomad-3*" } }
