@@ -34,8 +34,8 @@ pub(super) fn fit(copy: &Reading, kept: &Reading) -> Fit {
     // the copy has committed an entry where the kept one has that of a later term
     let has_lost_commits =
         kept.log.terms.iter().chain([&ours]).any(|it| own.term < it.term && copy.log.applied >= Some(it.index));
-    // two logs with the same term at an index agree up to it, and otherwise they do not
-    let theirs = kept.log.terms.iter().filter(|it| it.index <= own.index).max_by_key(|it| it.index);
+    // two logs with the same term at an index agree up to it; below its first known entry, only that term proves it
+    let theirs = kept.log.terms.iter().rfind(|it| it.index <= own.index).or(kept.log.terms.first());
     let is_outgrown = theirs.is_some_and(|it| it.term != own.term);
     if differ(copy, kept) || was_forced || has_lost_commits || was_left_out && (own > ours || own.index > ours.index) {
         Fit::Forked

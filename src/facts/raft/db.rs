@@ -25,6 +25,10 @@ pub(super) async fn walk(bolt: &mut Bolt<'_>, path: &str, walk: &mut Walk) -> Re
             let key = key.try_into().map_err(|_| Fault::Damaged(format!("{path} has a key that is no index")))?;
             walk.take(path, u64::from_be_bytes(key), Entry::from_msgpack(&value))?;
         }
+        while walk.is_done()
+            && let Ok(Some((_, value))) = bolt.previous(&mut cursor).await
+            && walk.glance(Entry::from_msgpack(&value), value.len())
+        {}
     }
     walk.finish(path)?;
     bolt.check_freelist().await

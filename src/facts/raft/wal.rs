@@ -151,8 +151,14 @@ fn take(path: &str, segment: &Segment, bytes: &[u8], frames: &Frames, walk: &mut
     let live = segment.min_index..=if segment.is_sealed() { segment.max_index } else { u64::MAX };
     for (place, data) in frames.committed().iter().enumerate().rev() {
         let index = segment.base_index.saturating_add(place as u64);
-        if live.contains(&index) && !walk.is_done() {
-            walk.take(path, index, bytes.get(data.clone()).and_then(Entry::from_binary))?;
+        if !live.contains(&index) {
+            continue;
+        }
+        let entry = bytes.get(data.clone()).and_then(Entry::from_binary);
+        if !walk.is_done() {
+            walk.take(path, index, entry)?;
+        } else if !walk.glance(entry, data.len()) {
+            break;
         }
     }
     Ok(())

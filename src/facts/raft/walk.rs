@@ -6,6 +6,8 @@ use crate::facts::{Fault, Unread};
 
 /// The most terms whose first entries are kept.
 const MAX_TERMS: usize = 64;
+/// The most bytes of entries that are read below the snapshot, for their terms.
+const MAX_BELOW: usize = 1 << 20;
 
 /// The findings from the entries so far. They outlast a fault.
 #[derive(Debug, Default)]
@@ -19,6 +21,8 @@ pub(super) struct Walk {
     config: Option<Config>,
     /// The lowest entry that was seen of each term, from the last term on.
     terms: Vec<Point>,
+    /// The bytes that were read below the snapshot.
+    below: usize,
 }
 
 impl Walk {
@@ -39,10 +43,7 @@ impl Walk {
         }
         self.last.get_or_insert((entry.term, index));
         self.next = index;
-        self.terms.pop_if(|first| first.term == entry.term);
-        if self.terms.len() < MAX_TERMS {
-            self.terms.push(Point { term: entry.term, index });
-        }
+        self.note_term(entry.term, index);
         match entry.kind {
             Kind::Unknown(kind) => return Err(Unread(format!("{file} has an entry of the unknown type {kind}")).into()),
             Kind::Servers(servers) if self.config.is_none() => self.config = Some(Config { servers, since: index }),
@@ -50,6 +51,24 @@ impl Walk {
         }
         self.next = index - 1;
         Ok(())
+    }
+
+    /// Takes an entry of `size` bytes after the walk is done, and returns whether to go on. No server needs it, so it is
+    /// never a fault.
+    pub fn glance(&mut self, entry: Option<Entry>, size: usize) -> bool {
+        let follows =
+            |entry: &Entry| self.terms.last().is_some_and(|lowest| Some(entry.index) == lowest.index.checked_sub(1));
+        let Some(entry) = entry.filter(follows) else { return false };
+        self.note_term(entry.term, entry.index);
+        self.below += size;
+        self.below < MAX_BELOW
+    }
+
+    fn note_term(&mut self, term: u64, index: u64) {
+        self.terms.pop_if(|first| first.term == term);
+        if self.terms.len() < MAX_TERMS {
+            self.terms.push(Point { term, index });
+        }
     }
 
     /// Notes that the store at `path` has no further entry.
@@ -63,12 +82,17 @@ impl Walk {
         self.last
     }
 
-    /// The lowest known entry of each of the last terms, in order. That of a snapshot counts if the entries lead back to it.
+    /// The lowest known entry of each of the last terms, in order. That of a snapshot counts if the entries end at it.
     pub fn terms(&self, applied: Option<&Applied>) -> Vec<Point> {
-        let reached = applied.filter(|it| it.index > 0 && it.index >= self.next && self.terms.len() < MAX_TERMS);
-        let base = reached.map(|it| Point { term: it.term, index: it.index });
-        let above = self.terms.iter().rev().filter(|first| base.is_none_or(|base| first.term > base.term));
-        base.into_iter().chain(above.copied()).collect()
+        let base = applied.filter(|it| it.index > 0).map(|it| Point { term: it.term, index: it.index });
+        if base.is_some_and(|base| self.last.is_none_or(|(_, index)| index < base.index)) {
+            return base.into_iter().collect();
+        }
+        let base =
+            base.filter(|base| self.terms.last().is_some_and(|lowest| lowest.index.checked_sub(1) == Some(base.index)));
+        let mut terms: Vec<Point> = base.into_iter().chain(self.terms.iter().rev().copied()).collect();
+        terms.dedup_by_key(|first| first.term);
+        terms
     }
 
     /// The latest configuration, if the entries show it or lead back to `applied`.

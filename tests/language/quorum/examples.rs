@@ -96,7 +96,10 @@ fn start_warns_of_an_outgrown_copy() {
         let servers = [led("a", "a", "ok", &ours), led("b", "a", "ok", &ours), stopped("c", 2, index)];
         advice(&servers)["start"]["loses"].take()
     };
-    assert_eq!([loses(79), loses(80)], [json!([]), json!(["c"])]);
+    assert_eq!([loses(3), loses(79), loses(80)], [json!([]), json!([]), json!(["c"])]);
+    ours["terms"] = json!([{ "term": 3, "index": 80 }]);
+    let unproven = advice(&[led("a", "a", "ok", &ours), led("b", "a", "ok", &ours), stopped("c", 2, 79)]);
+    assert_eq!(unproven["start"]["loses"], json!(["c"]));
 }
 
 #[test]

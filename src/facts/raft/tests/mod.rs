@@ -101,7 +101,7 @@ fn agrees_with_real_servers() {
         );
         assert_eq!(log.applied, number("last_snapshot_index").or(log.index), "{name}");
         assert_eq!(log.terms.last().map(|first| first.term), log.term, "{name}");
-        assert_eq!(log.terms[0].index, log.applied.unwrap().max(1), "{name}");
+        assert!(log.terms[0].index <= log.applied.unwrap().max(1), "{name}");
         assert_eq!(log.store, Some(if name.contains("wal") { "wal" } else { "raft.db" }));
         assert_eq!((log.since, log.pending), (Some(1), Some(false)), "{name}");
         let [server] = &log.servers.unwrap()[..] else { panic!("{name}") };
@@ -113,9 +113,7 @@ fn agrees_with_real_servers() {
 #[test]
 fn whole_logs_need_no_state_file() {
     for name in ["vault", "vault-wal"] {
-        let (whole, above) = (log_with(&real(name), None), log(&real(name)));
-        assert!(whole.terms[0].index == 1 && above.terms[0].index > 1, "{name}");
-        assert_eq!(whole, RaftLog { applied: Some(0), terms: whole.terms.clone(), ..above });
+        assert_eq!(log_with(&real(name), None), RaftLog { applied: Some(0), ..log(&real(name)) });
         assert_eq!(log_with(&real(&format!("{name}-recovered")), None).state, Damaged);
     }
 }
