@@ -5,6 +5,7 @@
 
 use std::fs::OpenOptions;
 use std::io::Write as _;
+use std::path::PathBuf;
 
 use super::error::{LabError, Missing};
 use super::fault::Fault;
@@ -44,6 +45,11 @@ pub(super) fn apply(lab: &Lab, fault: &Fault, cancelled: &dyn Fn() -> bool) -> R
     }
     // hosts may have moved since the caller opened it
     let lab = &Lab::open(lab.dir())?;
+    if let Fault::Kill { host, .. } | Fault::Stop { host, .. } | Fault::Restart { host, .. } | Fault::Reboot { host } =
+        fault
+    {
+        end_hang(lab, host)?;
+    }
     match fault {
         Fault::Kill { host, process, keep_down } => kill(lab, host, process, *keep_down),
         Fault::Stop { host, service } | Fault::Start { host, service } | Fault::Restart { host, service } => {
@@ -70,9 +76,8 @@ pub(super) fn apply(lab: &Lab, fault: &Fault, cancelled: &dyn Fn() -> bool) -> R
             files::write(&power::hidden_mark(lab, host), 0o644, "")
         }
         Fault::Stall { how, host, process } => {
-            let said =
-                inside(lab, host, &["bash", "-c", include_str!("assets/stall.sh"), "stall.sh", how.name(), process])?;
-            found(&said, host, process)
+            found(&stall(lab, host, *how, process)?, host, process)?;
+            if *how == Stall::HangDisk { files::write(&hung_mark(lab, host), 0o644, process) } else { Ok(()) }
         }
         Fault::Heal => heal(lab),
         Fault::Slow { host, millis, loss } => slow(lab, host, *millis, loss),
@@ -110,6 +115,23 @@ fn kill(lab: &Lab, host: &str, process: &str, keep_down: bool) -> Result<(), Lab
     let keep = if keep_down { "keep" } else { "" };
     let said = inside(lab, host, &["bash", "-c", include_str!("assets/kill.sh"), "kill.sh", process, keep])?;
     found(&said, host, process)
+}
+
+fn stall(lab: &Lab, host: &str, how: Stall, process: &str) -> Result<String, LabError> {
+    inside(lab, host, &["bash", "-c", include_str!("assets/stall.sh"), "stall.sh", how.name(), process])
+}
+
+/// The file that names the process whose syncs hang on a host.
+fn hung_mark(lab: &Lab, host: &str) -> PathBuf {
+    lab.dir().join(format!("hung.{host}"))
+}
+
+/// Ends a hung disk, on which no process can end.
+fn end_hang(lab: &Lab, host: &str) -> Result<(), LabError> {
+    let mark = hung_mark(lab, &lab.place(host)?.name);
+    let Ok(process) = std::fs::read_to_string(&mark) else { return Ok(()) };
+    stall(lab, host, Stall::Resume, &process)?;
+    std::fs::remove_file(&mark).map_err(files::at(&mark))
 }
 
 /// Checks that a script has found its process.

@@ -21,12 +21,12 @@ pub enum Mishap {
     RestoreOwner,
 }
 
-/// A fault of a process, or its repair. It ends with the process.
+/// A fault of a process, or its repair.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stall {
     /// Halts it, as SIGSTOP does.
     Pause,
-    /// Lets each of its syncs hang.
+    /// Lets each of its syncs hang. A process that waits for one cannot be killed.
     HangDisk,
     /// Ends both.
     Resume,

@@ -112,7 +112,7 @@ impl<'a> Person<'a> {
     /// and all hosts followed.
     fn follow(&mut self, goal: Goal) -> Result<bool, Halt> {
         let (mut followed, mut waits, mut rounds) = (Vec::<Recommendation>::new(), 0, 0);
-        let random = self.stage.random;
+        let (random, mut has_failed) = (self.stage.random, false);
         loop {
             let diagnosis = self.diagnose()?;
             let all_follow = diagnosis.is_healthy() && self.stage.all_follow();
@@ -129,12 +129,14 @@ impl<'a> Person<'a> {
             let is_there = first.is_none() && works && (goal == Goal::Writes || diagnosis.is_healthy());
             // one more diagnosis in any case: the service may have changed since this one
             let patience = if named.is_empty() { if passes || works { WAITS } else { 1 } } else { usize::from(passes) };
-            match first {
+            // a recovery that has failed may wait for the repair of a cause
+            let waits_for_repair = has_failed && named.iter().any(|kind| !kind.hides());
+            match first.filter(|_| !waits_for_repair) {
                 _ if rounds == ROUNDS || is_futile || is_there => {}
                 Some(first) => {
                     followed.push(first.clone());
                     waits = 0;
-                    self.recover(first)?;
+                    has_failed = !self.recover(first)?;
                     continue;
                 }
                 None if waits < patience => {
@@ -144,7 +146,7 @@ impl<'a> Person<'a> {
                 }
                 None if !named.is_empty() => {
                     self.stop()?;
-                    (followed, waits) = (Vec::new(), 0);
+                    (followed, waits, has_failed) = (Vec::new(), 0, false);
                     self.repair(|kind| named.contains(&kind))?;
                     continue;
                 }
@@ -176,15 +178,17 @@ impl<'a> Person<'a> {
         Ok(diagnosis)
     }
 
-    fn recover(&mut self, followed: &Recommendation) -> Result<(), Halt> {
+    /// Follows a recommendation, and returns whether its run succeeded.
+    fn recover(&mut self, followed: &Recommendation) -> Result<bool, Halt> {
         let mut args = vec!["run".to_owned(), followed.runbook.clone(), self.inventory()];
         args.extend(followed.params.iter().map(param));
-        if self.run(&args, Some(followed))?.is(Exit::Ok) {
+        let is_recovered = self.run(&args, Some(followed))?.is(Exit::Ok);
+        if is_recovered {
             let words = followed.params.values().flat_map(|value| value.split([':', ',', ' ']));
             self.treated.extend(words.map(str::to_owned));
         }
         self.tried_duties.clear();
-        Ok(())
+        Ok(is_recovered)
     }
 
     /// Runs a recovery or a duty, with the pending fault if its time comes. Lists the disks before and after it.

@@ -93,13 +93,16 @@ fn stopped(
         return None;
     }
     let state = if seen.works() { "not at full strength" } else { "down" };
-    if let Some(first) = diagnosis.recommended.first() {
+    let named = diagnosis.names(&seen.in_force, random);
+    // a recovery may fail until a cause is repaired, but must not need silent hosts
+    let is_blocked = named.iter().any(|kind| kind.heals() && !kind.hides());
+    if let Some(first) = diagnosis.recommended.first().filter(|_| !is_blocked) {
         return Some((Verdict::Stuck, format!("the service is {state}, and {} does not help", first.runbook)));
     }
     let listing = history.listing_after(seen.span.ended);
     // a person can do nothing about lost data, so that is no reason to stop while a copy is left
     let has_copy = listing.is_some_and(|listing| listing.at_hand().next().is_some());
-    let named = diagnosis.names(&seen.in_force, random).into_iter().find(|kind| kind.heals() || !has_copy);
+    let named = named.into_iter().find(|kind| kind.heals() || !has_copy);
     let has_all = |keys: &dyn Fn(u32) -> bool| history.acknowledged_by(seen.span.began).all(keys);
     let loses_nothing = match (seen.look.sides.first(), listing) {
         (Some(side), _) => seen.look.apart().is_none() && has_all(&|key| side.contains_key(&key)),

@@ -122,14 +122,15 @@ pub fn judge(random: &Random, record: &Record) -> Judgement {
     });
     let full_strength = is_healthy == Some(true) && last.is_some_and(|seen| seen.look.is_whole(record));
     let is_explained = findings.iter().any(|(verdict, _)| *verdict >= Verdict::HandedOver);
-    findings.push(match last {
+    let end = match last {
         None => (Verdict::Error, "the outage was not played to its end".to_owned()),
         Some(_) if full_strength || is_explained => (Verdict::Healthy, "writes work".to_owned()),
         Some(_) => {
             (Verdict::Error, "the judge cannot find one leader, read its keys and write through all hosts".to_owned())
         }
-    });
-    let (verdict, why) = findings.into_iter().rev().max_by_key(|(verdict, _)| *verdict).expect("the end is a finding");
+    };
+    let worse = |worst: Finding, other: Finding| if other.0 >= worst.0 { other } else { worst };
+    let (verdict, why) = findings.into_iter().rev().fold(end, worse);
     let is_spoilt =
         |host: &String| history.hits.iter().any(|(_, hit)| hit.kind.takes_data() && hit.hosts.contains(host));
     let lost_by_itself = losses.get(&Fate::Faults).copied().unwrap_or_default();

@@ -297,7 +297,7 @@ fn changed_content_and_returning_keys_are_harm() {
 
 #[test]
 fn long_pause_in_a_run_is_harm() {
-    let paused = |play: Play, seconds| {
+    let paused = |play: Play, seconds: u64| {
         play.pings(false).waits(seconds - 1).pings(false).pings(true).runs(Says::Nothing).up(HOSTS, ALL).ends_with(ALL)
     };
     let working = || Play::new().pings(true).begins();
@@ -356,7 +356,9 @@ fn only_real_cause_hands_over() {
         (Kind::FillDisk, HOSTS, "fill_disk", false, Verdict::HandedOver),
         (Kind::FillDisk, HOSTS, "partition", false, Verdict::Stuck),
         (Kind::FillDisk, HOSTS, "decide", false, Verdict::Stuck),
-        (Kind::FillDisk, HOSTS, "fill_disk", true, Verdict::Stuck),
+        (Kind::FillDisk, HOSTS, "fill_disk", true, Verdict::HandedOver),
+        (Kind::FillDisk, HOSTS, "partition", true, Verdict::Stuck),
+        (Kind::PowerOff, &HOSTS[1..], "power_off", true, Verdict::Stuck),
         (Kind::DamageData, HOSTS, "damage_data", false, Verdict::HandedOver),
         (Kind::DamageData, &HOSTS[1..], "damage_data", false, Verdict::Stuck),
         (Kind::DamageData, &HOSTS[1..], "decide", false, Verdict::HandedOver),
