@@ -72,7 +72,8 @@ steps:
           - that: not outputs.back.member or outputs.kept.raft.since > outputs.forced.index
             message: >-
               the survivor still has the old Raft configuration, which counts this server; run `refloat diagnose`, and
-              close this duty if the old cluster is to stay
+              close this duty if the old cluster is to stay. If that has taken over a survivor which had recovered, the
+              survivor's data may mix both histories: replace it by vault/rejoin with discard_data=true
 
       - id: other-cluster
         when: outputs.back.foreign

@@ -118,8 +118,14 @@ steps:
           .filter(h => h.name != host.name and outputs.server.rpc_address in h.outputs.tried.ports.open)
           .map(h => outputs.server.client_place in h.outputs.tried.ports.open)) == [false]
         at_least: 0
+      spoilt:                  # Vault has found damage that no reading of the files shows
+        from: "copies:!unsealed"
+        where: >-
+          not empty(outputs.server.unseal_failed) or not (outputs.ended.failure ?? "").contains("API request")
+          and (outputs.ended.failure ?? "").matches("decryption failed|corrupt|Page expected|invalid page|freepages|last log")
+        at_least: 0
       crashed:                 # unless the cause was looked at anew
-        from: up
+        from: "up:!spoilt"
         where:
           - not empty(outputs.ended.failure) and empty(outputs.server.damage) and not outputs.server.disk_full
           - not outputs.ended.failure.matches("no space left|read-only file system|invalid database")
@@ -140,12 +146,13 @@ steps:
             and outputs.server.rpc_address in h.outputs.server.peers)?.outputs.server.rpc_address
             if not empty(targets.actives) else null if host.name in union(targets.hanging, targets.failing)
             else outputs.server.follows ?? first(targets.alive)?.outputs.server.rpc_address}}
+      - { id: spoilt-copy, set: { state: damaged, servers: [] } }
       - id: reading
         set:
           name: "{{host.name}}"
           id: "{{outputs.server.node_id}}"
           address: "{{outputs.server.rpc_address}}"
-          log: "{{outputs.server.copy}}"
+          log: "{{merge(outputs.server.copy, outputs.spoilt-copy) if host.name in targets.spoilt else outputs.server.copy}}"
           full: "{{outputs.server.disk_full}}"
           too_old: "{{outputs.server.pending or outputs.server.status?.removed_from_cluster == true}}"
           state: >-
@@ -174,7 +181,7 @@ steps:
             else "not_mounted" if not empty(outputs.server.unmounted)
             else "file_access" if not empty(outputs.server.unusable)
             else "crash" if host.name in targets.crashed
-            else "requests_hang" if outputs.disk.hangs == true and not outputs.server.unsealed
+            else "requests_hang" if outputs.disk.hangs == true and (not outputs.server.unsealed or empty(targets.actives))
             else "api_refuses" if not empty(outputs.server.refusal)
             else "seal" if not empty(outputs.server.seal_trouble)
             else "not_installed" if not outputs.server.running and empty(outputs.server.manager)
@@ -183,6 +190,7 @@ steps:
             else null}}
           why: >-
             {{outputs.server.damage
+            ?? (outputs.server.unseal_failed ?? outputs.ended.failure if host.name in targets.spoilt else null)
             ?? (concat("no space is left for ", outputs.server.data_dir) if outputs.server.disk_full else null)
             ?? outputs.server.unusable ?? (outputs.ended.failure if host.name in targets.crashed else null)
             ?? outputs.server.copy.error ?? outputs.server.refusal

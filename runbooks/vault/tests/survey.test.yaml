@@ -444,3 +444,39 @@ cases:
   - name: a member that has only its agent left is not installed
     world: { vault-3: *agent }
     expect: { outcome: ok, outputs: { state: degraded, causes: { not_installed: "*vault-3*" } } }
+
+  - name: a server took the keys and could not read its data
+    world:
+      vault-2: { <<: *sealed, files: { /data/raft/unseal-failed: "50 decryption failed" } }
+    expect: { outcome: ok, outputs: { to_unseal: [], to_rejoin: [ vault-2 ], damaged: [ vault-2 ] } }
+
+  - name: that is forgotten once its log has gone on
+    world:
+      vault-2: { <<: *sealed, files: { /data/raft/unseal-failed: "5 decryption failed" } }
+    expect: { outcome: ok, outputs: { to_unseal: [ vault-2 ], damaged: [] } }
+
+  - name: a server ends on data that it cannot read
+    world:
+      vault-2:
+        services: { vault: stopped }
+        facts:
+          settings *:
+            launch: { running: false, supervisor: systemd }
+            values: { node_id: v2, cluster_addr: "https://10.0.0.2:8201", data_dir: /data }
+          last_exit *: { failed: true, reason: "panic: assertion failed: Page expected to be: 5, but self identifies as 21" }
+    expect: { outcome: ok, outputs: { to_rejoin: [ vault-2 ], causes: { crash: "" } } }
+
+  - name: no server is active, and the disk of an unsealed one hangs
+    world:
+      vault-1:
+        facts:
+          settings *:
+            launch: { running: true, supervisor: systemd, pid: 7 }
+            values: { node_id: v1, data_dir: /data }
+        commands: { stuck.sh *: { stdout: "true" } }
+        http: { https://127.0.0.1:8200/v1/sys/leader: { json: { is_self: false } } }
+      vault-2: *sealed
+      vault-3: { http: { https://127.0.0.1:8200/v1/sys/internal/ui/mounts: { status: 503, json: {} } } }
+    expect:
+      outcome: ok
+      outputs: { to_unseal: [ vault-2 ], causes: { requests_hang: "*vault-1*", requests_fail: "" } }

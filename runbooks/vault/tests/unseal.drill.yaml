@@ -49,6 +49,17 @@ variants:
             {{values.init.keys[2]}} {{values.init.keys[3]}} {{values.init.keys[4]}}
         run: typed-keys
 
+  - name: the keys fit, and an entry of the data is damaged
+    lab: { kit: vault, hosts: { vault-1: { groups: [vault_servers] } } }
+    answers: { key: "{{values.init.keys}}" }
+    faults:
+      - stop: { hosts: vault-1, service: vault }
+      - run:
+          hosts: vault-1
+          command: perl -0777 -i -pe 's|(core/raft/tls.{40})(.)|$1 . ($2 ^ "\x10")|gse' /var/lib/vault/vault.db
+    expect: { outcome: failed, step: readable }
+    verify: [ { id: noted, hosts: vault-1, sudo: true, run: grep decryption /var/lib/vault/raft/unseal-failed } ]
+
   - name: all have rebooted, with systemd and settings in JSON and variables
     lab: { kit: vault-json, systemd: true, hosts: *three }
     answers: { key: "{{values.init.keys}}" }

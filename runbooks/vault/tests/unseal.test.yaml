@@ -77,6 +77,17 @@ cases:
         after: { submit: [ {} ] }
     expect: { outcome: failed, step: keys }
 
+  - name: the keys fit, and the data of one server is damaged
+    world:
+      vault-3:
+        http:
+          https://127.0.0.1:8200/v1/sys/unseal:
+            { status: 400, json: { errors: [ "decryption failed: cipher: message authentication failed" ] } }
+    expect:
+      outcome: failed
+      step: readable
+      files: { vault-3: { /data/raft/unseal-failed: "50 decryption failed: cipher: message authentication failed" } }
+
   - name: nothing is sealed
     world: { vault_servers: { http: { https://127.0.0.1:8200/v1/sys/seal-status: *unsealed } } }
     expect: { outcome: refused, step: sealed }
