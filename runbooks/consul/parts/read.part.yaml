@@ -161,8 +161,10 @@ steps:
             applied: "{{outputs.state.raft?.applied}}"
             terms: "{{outputs.raft-disk.log?.terms}}"
             servers: "{{outputs.state.raft?.servers}}"
+          # If only one server is up, the silent ones read its outputs.
           obstacle: >-
-            {{outputs.state.cause if outputs.state.cause not in [null, "", "damaged", "disk_full", "too_old"]
+            {{null if host.name not in targets.up
+            else outputs.state.cause if outputs.state.cause not in [null, "", "damaged", "disk_full", "too_old"]
             else "not_installed"
             if outputs.signs.answers == false and not (outputs.server.installed or outputs.server.running)
             else null}}
@@ -170,5 +172,5 @@ steps:
             {{outputs.server.outsider ?? outputs.state.why
             ?? (null if empty(outputs.signs.unread)
             else [outputs.signs.unread, outputs.server.unread].filter(why => why != null).join("; "))}}
-          full: "{{outputs.signs.full}}"
+          full: "{{host.name in targets.up and outputs.signs.full}}"
           too_old: "{{outputs.signs.too_old}}"

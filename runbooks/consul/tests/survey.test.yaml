@@ -686,7 +686,7 @@ cases:
       consul-3:
         commands: { raft.sh: { stdout: '{ "from": "api", "term": 2, "index": 18, "leader": "", "servers": [ { "voter": true, "id": "id-2", "address": "10.66.0.12:8300" }, { "voter": true, "id": "id-3", "address": "10.66.0.13:8300" }, { "voter": true, "id": "id-1", "address": "10.66.0.11:8300" } ] }' }, blocked.sh *: { stdout: "true" } }
         facts: { settings consul agent: { values: { server: true, datacenter: dc1, data_dir: /var/lib/consul }, launch: { running: true, pid: 7 } } }
-    expect: { outputs: { state: outage, to_start: [], force: false, causes: { requests_hang: "*disk*consul-3*", election: "" } } }
+    expect: { outputs: { state: outage, to_start: [], force: false, causes: { requests_hang: "*its disk for 5 seconds on consul-3.*", election: "" } } }
 
   - name: without a leader, an emptied ID is no reason to give up the log
     world:
@@ -700,3 +700,9 @@ cases:
       consul-2: { unreachable: true }
       consul-3: { <<: *blank, facts: { raft_log *: {}, volume *: { writable: false } } }
     expect: { outputs: { force: false, causes: { file_access: "*consul-3*" } } }
+
+  - name: silent servers do not get the faults of the only one that answers
+    world:
+      "consul-[1:2]": { unreachable: true }
+      consul-3: { <<: *stopped, facts: { raft_log *: *whole, volume *: { free_bytes: 0 } } }
+    expect: { outputs: { causes: { not_installed: "", disk_full: "*full on consul-3.*" } } }
