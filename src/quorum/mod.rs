@@ -69,7 +69,11 @@ pub enum BadReading {
 /// [`advise`] for values of the language, in which null and an empty text stand for a missing key.
 pub fn advise_json(mut cluster: Json) -> Result<Json, BadReading> {
     drop_blanks(&mut cluster);
-    let cluster: Cluster = serde_json::from_value(cluster)?;
+    let mut cluster: Cluster = serde_json::from_value(cluster)?;
+    // the output of a step that only one host ran reads the same on all hosts
+    for server in cluster.servers.iter_mut().filter(|server| server.state == State::Silent) {
+        (server.obstacle, server.full, server.ports) = (None, false, Ports::default());
+    }
     let count = |name: &String| cluster.servers.iter().filter(|server| server.name == *name).count();
     if let Some(server) = cluster.servers.iter().find(|server| count(&server.name) > 1) {
         return Err(BadReading::Twice(server.name.clone()));

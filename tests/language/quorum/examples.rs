@@ -89,6 +89,13 @@ fn a_chosen_start_makes_no_second_leader() {
 }
 
 #[test]
+fn silent_server_has_no_other_cause() {
+    let silent = json!({ "name": "b", "state": "silent", "obstacle": "crash", "full": true });
+    let causes = advice(&[stopped("a", 2, 9), silent, stopped("c", 2, 9)])["causes"].take();
+    assert_eq!([&causes["crash"], &causes["disk_full"]], [&json!([]); 2]);
+}
+
+#[test]
 fn start_warns_of_an_outgrown_copy() {
     let mut ours = log(3, 109, &["a", "b", "c"]);
     ours["terms"] = json!([{ "term": 2, "index": 4 }, { "term": 3, "index": 80 }]);
