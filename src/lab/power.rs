@@ -86,9 +86,24 @@ pub(super) fn command(enter: &[String], argv: &[&str]) -> std::process::Command 
 
 /// A command in a host's namespaces, as root.
 pub(super) fn command_on(lab: &Lab, host: &str, argv: &[&str]) -> Result<std::process::Command, LabError> {
+    enter(lab, host, &["--"], argv)
+}
+
+/// The same with a time limit. `timeout` takes the place of the waiting `nsenter`, which would stop for good when a
+/// shutdown stops its child, and so keep the host from ending.
+pub(super) fn command_within(
+    lab: &Lab,
+    host: &str,
+    limit: Duration,
+    argv: &[&str],
+) -> Result<std::process::Command, LabError> {
+    enter(lab, host, &["--no-fork", "--", "timeout", "-k", "5", &limit.as_secs().to_string()], argv)
+}
+
+fn enter(lab: &Lab, host: &str, how: &[&str], argv: &[&str]) -> Result<std::process::Command, LabError> {
     let init = init_of(lab, host)?;
-    let mut command = command(&lab.enter_all(), &["nsenter", "-t", &init, "-n", "-m", "-p", "-u", "-i", "--"]);
-    command.args(argv);
+    let mut command = command(&lab.enter_all(), &["nsenter", "-t", &init, "-n", "-m", "-p", "-u", "-i"]);
+    command.args(how).args(argv);
     Ok(command)
 }
 

@@ -111,8 +111,7 @@ impl<'a> Client<'a> {
 
     /// Runs a bash command on a host as root, without SSH, and returns its output.
     pub(super) fn shell(&self, host: &str, script: &str, limit: Duration) -> Result<String, LabError> {
-        let limit = limit.as_secs().to_string();
-        self.output(host, power::command_on(self.lab, host, &["timeout", &limit, "bash", "-c", EVAL])?, script)
+        self.output(host, power::command_within(self.lab, host, limit, &["bash", "-c", EVAL])?, script)
     }
 
     fn output(&self, host: &str, mut command: std::process::Command, script: &str) -> Result<String, LabError> {
