@@ -99,6 +99,7 @@ steps:
         hosts: awaited
         move: { from: "{{outputs.server.raft_dir}}", to: "{{outputs.server.raft_dir}}.replaced-{{run.id}}" }
         done_when: { path: "{{outputs.server.raft_dir}}", that: not result.exists }
+      - include: nomad/torn-files
       - id: start
         hosts: awaited
         service: { name: "{{outputs.server.service}}", state: started, enabled: true, wait: false }
@@ -162,6 +163,12 @@ steps:
     hosts: anchor
     undo: none
     run: { argv: [ rm, -f, *sent ], idempotent: true }
+
+  - id: durable
+    why: Nomad does not sync its new node ID.
+    hosts: awaited
+    undo: none
+    run: { argv: [ sync, -f, "{{outputs.server.data_dir}}" ], idempotent: true }
 
   - id: new-key
     title: Make a new root key

@@ -3,6 +3,8 @@ description: Enables and starts Nomad on the `awaited` servers, one at a time. N
 needs: { parts: [ nomad/look ], targets: [ awaited, anchor ] }
 
 steps:
+  - include: nomad/torn-files
+
   - id: one-by-one
     title: Start one server at a time
     why: Started together, empty servers or those of an earlier cluster could elect a leader of their own.
@@ -18,6 +20,10 @@ steps:
           until:
             http: &leader { api: nomad, path: "/v1/status/leader?stale" }
             message: Nomad does not answer; read its log
+      - id: durable
+        why: Nomad does not sync its new node ID.
+        undo: none
+        run: { argv: [ sync, -f, "{{outputs.server.data_dir}}" ], idempotent: true }
       - id: invite
         title: Let the others join it
         why: From Nomad 2.1 a join needs a token, and an empty server knows none.

@@ -95,6 +95,8 @@ steps:
           service: "{{outputs.server.service}}"
           log: '{{null if outputs.server.log.starts_with("journal:") else outputs.server.log}}'
         value: known(result)
+      no_id: { path: "{{outputs.server.data_dir}}/node-id", value: &torn result.size_bytes == 0, optional: true }
+      no_keys: { path: "{{outputs.server.data_dir}}/serf.keyring", value: *torn, optional: true }
 
   - id: since
     title: Have its settings or its data changed since?
@@ -112,12 +114,16 @@ steps:
   - id: last-start
     hosts: up
     set:
+      torn: >-                 # Nomad does not sync them, and does not start if they are empty
+        {{[["node-id", outputs.ended.no_id], ["serf.keyring", outputs.ended.no_keys]]
+        .filter(one => one[1] == true).map(one => one[0])}}
       # A failed start no longer counts once its files have changed, or what it names is gone. A full or read-only disk
       # and a peers.json that are still there are causes of their own.
       error: >-
         {{"" if outputs.ended.last?.failed != true
         or (outputs.since.quiet_seconds ?? 0) + 1 < (outputs.ended.last?.age_seconds ?? 0)
         or (outputs.ended.last?.reason ?? "").matches("no space left|read-only file system|peers[.]json")
+        or (outputs.server.has_data == false and true in [outputs.ended.no_id, outputs.ended.no_keys])
         or (outputs.server.has_data == true and (outputs.ended.last?.reason ?? "").split("mkdir ")[1:]
         .any(made => concat(outputs.server.data_dir, "/").starts_with(concat(made.split(":")[0], "/"))))
         or (outputs.server.has_data == false and not outputs.server.running

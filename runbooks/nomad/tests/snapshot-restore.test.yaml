@@ -14,6 +14,7 @@ world:
       serves.sh *: { stdout: ok }
       echo name ip*: { stdout: name ip }
       du -sk *: { stdout: "64" }
+      sync -f *: {}
       ls *.nks.json *: {}
       ls -d *: {}
       rm -f *: {}

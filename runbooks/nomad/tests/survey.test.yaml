@@ -500,3 +500,14 @@ cases:
         facts: { raft_log *: { terms: [ { term: 1, index: 1 }, { term: 2, index: 10 } ] } }
       nomad-3: { commands: *quiet, facts: { settings *: *stopped, raft_log *: { term: 1, index: 15, servers: *servers } } }
     expect: { outcome: ok, outputs: { to_start: [ nomad-3 ], start_loses: "*nomad-3*" } }
+
+  - name: a loss of power has left the node ID of a new server empty
+    world:
+      nomad-3:
+        files: { /d/node-id: "" }
+        commands: { <<: *quiet, cat /d/node-id *: { stdout: "" } }
+        facts:
+          settings *: *stopped
+          raft_log *: { index: 0 }
+          last_exit *: { failed: true, age_seconds: 60, reason: uuid string is wrong length }
+    expect: { outcome: ok, outputs: { returning: [ nomad-3 ], causes: { crash: "" } } }
