@@ -190,3 +190,12 @@ cases:
     answers: { accept-loss: "no" }
     world: *unreadable
     expect: { outcome: refused, step: accept-loss, changed: [] }
+
+  - name: its service starts it again and again with damaged data
+    params: { discard_data: true }
+    world:
+      consul-3:
+        services: { consul: running }
+        http: { "http://127.0.0.1:8500/v1/status/leader": null }
+        facts: { raft_log *: { damage: invalid database } }
+    expect: { outcome: ok, changed: [ put-aside ] }
