@@ -55,7 +55,9 @@ steps:
     gather:
       failure:
         last_exit: { service: "{{outputs.server.service}}", log: "{{outputs.server.log}}" }
-        value: result if result.error == null and result.failed else null
+        value: >-              # etcd logs a bad setting as a warning, and runit keeps no exit status
+          result if result.error == null
+          and (result.failed or (last(result.lines) ?? "").contains("failed to verify flags")) else null
 
   - id: own
     hosts: servers
@@ -64,7 +66,8 @@ steps:
       - id: exit
         set:
           reason: >-
-            {{"" if empty(outputs.ended.failure) else outputs.ended.failure.reason ?? "it has ended with an error"}}
+            {{"" if empty(outputs.ended.failure) else outputs.ended.failure.reason
+            ?? last(outputs.ended.failure.lines) ?? "it has ended with an error"}}
       - id: copy
         set:
           works: "{{outputs.see.live?.works == true}}"
