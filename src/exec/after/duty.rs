@@ -82,18 +82,20 @@ pub async fn serve_duties(setup: Setup, service: Service) -> Result<(Vec<(Duty, 
         () = cancel.reached(CancelLevel::Leave) => None,
         result = run.serve(&at, &service, &proof, &by) => Some(result),
     };
-    let result = if let Some(result) = result {
-        result
-    } else {
+    let ended = result.unwrap_or_else(|| {
         run.hosts.links.clear();
-        run.record([EventKind::RunClosed(Box::new(run.detached()))]).await.map(|()| run.unserved(duties))
-    };
-    let changed = run.has_changed_hosts();
-    let claims = log.with_state(|state| match state.closed() {
-        Some((_, closed)) if result.is_ok() => hosts::claims(state, closed.verdict, changed),
-        _ => Claims::Keep,
+        Ok((run.detached(), run.unserved(duties)))
     });
-    let result = run.locks().release(claims).await.and(result);
+    let changed = run.has_changed_hosts();
+    let claims = match &ended {
+        Err(_) => Claims::Keep,
+        Ok((closed, _)) => log.with_state(|state| hosts::claims(state, closed.verdict, changed)),
+    };
+    // release before the last event: it notes the hosts that stay locked
+    let result = match run.locks().release(claims).await.and(ended) {
+        Ok((closed, served)) => run.record([EventKind::RunClosed(Box::new(closed))]).await.map(|()| served),
+        Err(error) => Err(error),
+    };
     let in_doubt = log.with_state(|state| state.unproved().is_some());
     result.map(|served| (served, in_doubt)).map_err(|error| Broken { error, changed })
 }
@@ -161,7 +163,7 @@ impl Run {
         service: &Service,
         proof: &Proof<'_>,
         by: &str,
-    ) -> Result<Vec<(Duty, Served)>, JournalError> {
+    ) -> Result<(Closed, Vec<(Duty, Served)>), JournalError> {
         let denied = match self.preflight().become_users(at).await {
             Ok(denied) => denied,
             // cancelled; each duty checks for that below
@@ -209,8 +211,7 @@ impl Run {
             Some(closed) => closed,
             None => as_before(&self.log, service.before.clone(), SERVED),
         };
-        self.record([EventKind::RunClosed(Box::new(end(&self.log, stands, &all)))]).await?;
-        Ok(all)
+        Ok((end(&self.log, stands, &all), all))
     }
 
     /// Asks for confirmation and for sensitive values before the duties start.

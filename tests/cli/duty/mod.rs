@@ -59,6 +59,32 @@ fn what_a_host_is_owed_knows_what_the_steps_before_have_found() {
 }
 
 #[test]
+fn host_lost_after_its_duty_is_noted() {
+    let env = away_and_back(
+        "
+  - id: fence
+    hosts: b
+    reach: later
+    steps:
+      - { id: mark, run: 'true', undo: none, why: a test }
+      - id: lose
+        run_on: a
+        run: rm OUT/b-is-there; read -r pid <OUT/pid; pkill -KILL -P $pid; kill -KILL $pid || true
+        undo: none
+        why: a test
+",
+    );
+    let text = |name| fs::read_to_string(env.path(name)).expect("a file");
+    let with_pid = format!("echo $$ >{} && exec", env.path("out/pid").display());
+    fs::write(env.path("inventory.yaml"), text("inventory.yaml").replace("&& exec", &format!("&& {with_pid}")))
+        .expect("a file");
+    fs::write(env.path("book.yaml"), text("book.yaml").replacen("steps:", "lock: one\nsteps:", 1)).expect("a file");
+    whole(&env).is(0, "b/fence");
+    env.touch("b-is-there");
+    env.refloat(&["duty", "@1"]).is(0, "may still be locked");
+}
+
+#[test]
 fn duty_follows_moved_host() {
     let env = away_and_back(
         "\n  - { id: fence, hosts: b, reach: later, run: 'echo {{host.address}} >OUT/at', undo: none, why: a test }",
