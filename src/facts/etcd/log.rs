@@ -46,6 +46,8 @@ pub(super) struct Log {
     leap: Option<u64>,
     /// The index and the first bytes of the first entry with data.
     pub mark: Option<(u64, String)>,
+    /// The same for each of the last terms.
+    pub marks: Vec<(Point, String)>,
     changes: Vec<Change>,
     changes_size: usize,
     /// The checksum of the last record, and its end in its segment.
@@ -140,6 +142,11 @@ impl Log {
         if self.terms.last().is_none_or(|first| first.term != term) {
             self.terms.push(self.entry);
             self.terms.drain(..self.terms.len().saturating_sub(MAX_TERMS));
+        }
+        self.marks.truncate(self.marks.partition_point(|(at, _)| at.index < index));
+        if kind == NORMAL && !data.is_empty() && self.marks.last().is_none_or(|(at, _)| at.term != term) {
+            self.marks.push((self.entry, hex(data)));
+            self.marks.drain(..self.marks.len().saturating_sub(MAX_TERMS));
         }
         match kind {
             NORMAL if self.mark.is_none() && !data.is_empty() => self.mark = Some((index, hex(data))),

@@ -47,6 +47,9 @@ pub struct EtcdLog {
     pub mark: Option<String>,
     /// The index of that entry, if it is committed.
     pub mark_at: Option<u64>,
+    /// The first bytes of the first entry with data of each of the last terms, by `TERM@INDEX`. They differ if disks went
+    /// back in time, and a term was elected twice.
+    pub marks: std::collections::BTreeMap<String, String>,
     /// The latest configuration.
     pub members: Option<Vec<Member>>,
     /// Whether the database has data and is intact.
@@ -129,6 +132,7 @@ fn describe(folder: &Folder) -> EtcdLog {
         commit: known.then_some(log.commit),
         mark: log.mark.clone().map(|(_, mark)| mark),
         mark_at: log.mark.as_ref().map(|(index, _)| *index).filter(|index| *index <= log.commit),
+        marks: log.marks.iter().map(|(at, mark)| (format!("{}@{}", at.term, at.index), mark.clone())).collect(),
         members: members.filter(|_| known).or_else(|| error.is_none().then(Vec::new)),
         db: match &folder.db {
             Ok(db) => Some(db.used),

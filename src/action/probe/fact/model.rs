@@ -101,6 +101,7 @@ pub const FACTS: &[(&str, &[&str])] = &[
             "commit",
             "mark",
             "mark_at",
+            "marks",
             "members",
             "db",
             "auth",

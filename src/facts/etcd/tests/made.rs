@@ -64,6 +64,7 @@ fn a_new_leader_replaces_entries() {
     let log = writer.entry(0, b"n").put(1, 9).look();
     assert_eq!((last(&log), members(&log).len(), log.mark.as_deref()), ((3, 3), 1, Some("6e")));
     assert_eq!(log.terms.iter().map(|first| (first.term, first.index)).collect::<Vec<_>>(), [(1, 1), (3, 2)]);
+    assert_eq!(log.marks, [("3@2".to_owned(), "6e".to_owned())].into());
 }
 
 #[test]
