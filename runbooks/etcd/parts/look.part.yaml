@@ -248,7 +248,9 @@ steps:
             applied: "{{outputs.see.disk?.commit}}"
             terms: "{{outputs.see.disk?.terms}}"
             servers: "{{outputs.config.server ?? []}}"
-          marks: "{{merge(outputs.history.marks, outputs.ports.hashes ?? outputs.history.marks)}}"
+          marks: >-
+            {{merge(outputs.history.marks, outputs.ports.hashes ?? outputs.history.marks,
+            (outputs.see.disk?.marks if host.name in targets.copies else null) ?? outputs.history.marks)}}
           full: "{{outputs.history.cramped and not outputs.copy.works}}"   # etcd writes on into the room of its WAL
           obstacle: >-         # only a start tells whether an older error is mended
             {{"not_mounted" if outputs.server.unmounted

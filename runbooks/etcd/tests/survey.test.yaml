@@ -172,6 +172,17 @@ cases:
             { cluster: c1, member: a3, term: 2, index: 90, commit: 90, mark_at: 5, mark: m, members: *members }
     expect: { outputs: { returning: [], causes: { two_histories: "etcd-3 *" } } }
 
+  - name: a stopped member of a term that was elected twice is not started
+    mode: check
+    world:
+      etcd-1: { facts: { etcd_log *: { <<: *disk-1, marks: { 2@6: new } } } }
+      etcd-3:
+        commands: { state.sh *: *idle }
+        facts:
+          settings etcd: *stopped
+          etcd_log *: { <<: *disk-3, index: 12, commit: 12, marks: { 2@6: old } }
+    expect: { outputs: { returning: [], causes: { two_histories: "etcd-3 *" } } }
+
   - name: two histories under one ID are not healthy
     mode: check
     world:
@@ -553,7 +564,7 @@ cases:
     mode: check
     world:
       etcd: { commands: { state.sh *: *standby } }
-      etcd-3: { commands: { state.sh *: *idle }, facts: { settings etcd: *stopped, etcd_log *: *blank } }
+      etcd-3: &wiped { commands: { state.sh *: *idle }, facts: { settings etcd: *stopped, etcd_log *: *blank } }
       etcd-4: *learner
     expect: { outputs: { state: degraded, learners: [ etcd-4 ], replace: [] } }
 
@@ -605,7 +616,7 @@ cases:
     inventory: *four
     mode: check
     world:
-      etcd-3: { commands: { state.sh *: *idle }, facts: { settings etcd: *stopped, etcd_log *: *blank } }
+      etcd-3: *wiped
       etcd-4: *unfenced
     expect: { outputs: { replace: [ etcd-3 ] } }
 
@@ -631,7 +642,7 @@ cases:
     world:
       etcd:
         commands: { state.sh *: *idle }
-        facts: { settings etcd: *stopped, last_exit etcd: &refuses { failed: true, reason: bad flag, age_seconds: 2 } }
+        facts: { settings etcd: *stopped, last_exit etcd: { failed: true, reason: bad flag, age_seconds: 2 } }
     expect: { outputs: { state: outage, returning: [], force: false, causes: { crash: "*etcd-1, etcd-2, etcd-3*" } } }
 
   - name: an older error may be mended
@@ -639,7 +650,7 @@ cases:
     world:
       etcd:
         commands: { state.sh *: *idle }
-        facts: { settings etcd: *stopped, last_exit etcd: { <<: *refuses, age_seconds: 60 } }
+        facts: { settings etcd: *stopped, last_exit etcd: { failed: true, reason: bad flag, age_seconds: 60 } }
     expect: { outputs: { returning: [ etcd-1, etcd-2, etcd-3 ] } }
 
   - name: a record of the database that etcd cannot decode is a damage
@@ -649,7 +660,7 @@ cases:
         commands: { state.sh *: *idle }
         facts:
           settings etcd: *stopped
-          last_exit etcd: { <<: *refuses, reason: failed to unmarshal mvccpb.KeyValue }
+          last_exit etcd: { failed: true, age_seconds: 2, reason: failed to unmarshal mvccpb.KeyValue }
     expect: { outputs: { returning: [], replace: [ etcd-3 ] } }
 
   - name: etcd logs a bad setting only as a warning
