@@ -490,11 +490,11 @@ cases:
     world:
       "consul-[1:2]": { commands: { raft.sh: *recovered } }
       consul-3: { <<: *stopped, facts: *unknown }
-    expect: { outputs: { useless: [], unreadable: [ consul-3 ], causes: { unread: "*input/output error*failed-server-rejoin*discard_data=true*" } } }
+    expect: { outputs: { useless: [], one_by_one: [], returning: [], causes: { unread: "*input/output error*failed-server-rejoin*discard_data=true*" } } }
 
   - name: a member whose log cannot be read is started with it
     world: { consul-3: { <<: *stopped, facts: *unknown } }
-    expect: { outputs: { returning: [ consul-3 ], unreadable: [] } }
+    expect: { outputs: { returning: [ consul-3 ] } }
 
   - name: a copy that the leader has outgrown may have writes of its own
     world:
