@@ -2,7 +2,7 @@
 # `make outages-red`: the judge of generated outages can fail. Each case plants a harm in a copy of the runbooks, plays an
 # outage that shows it, and expects a certain verdict.
 #
-# ONLY is some cases, such as 'fence idle'. REFLOAT_BIN is a refloat that is built already.
+# ONLY is some cases, such as 'fence idle'. REFLOAT_BIN is a refloat that is built already. `last_copy` needs etcd.
 # shellcheck disable=SC2317  # cases are called by name
 set -eu
 [ -z "${REFLOAT_BIN-}" ] || REFLOAT_BIN=$(realpath "$REFLOAT_BIN")
