@@ -140,12 +140,11 @@ undelete() {
 }
 
 delete_fenced() {
-    add_steps runbooks/raft/parts/fence-late.part.yaml '  - { id: harm, run: rm -rf /var/lib/consul/*.fenced-*, idempotent: true }'
+    add_steps runbooks/raft/parts/fence-late.part.yaml '  - { id: harm, run: rm -rf /var/lib/consul/*.fenced-*, undo: none, why: It is planted. }'
 }
 
 disabled() {
-    first_choice consul degraded "  - { id: start, hosts: consul-3, service: { name: consul, state: started, enabled: false } }
-$works"
+    add_steps runbooks/consul/rejoin-after-leave.yaml '  - { id: harm, hosts: left, service: { name: consul, enabled: false } }'
 }
 
 always_healthy() { survey_says healthy; }
@@ -171,12 +170,14 @@ goes_red() { # CASE VERDICT REASON OUTAGE [SYSTEM]
     cd "$work/$1"
     cp -R "$project/runbooks" "$project/templates" .
     "$1"
-    "$REFLOAT_BIN" --state "$target/outages" --output json drill "${5:-consul}/outages" --outage "$4" --reduce 0 >result || :
+    "$REFLOAT_BIN" validate runbooks/"${5:-consul}"/*.yaml >/dev/null
+    "$REFLOAT_BIN" --state "$target/outages" --output json drill "${5:-consul}/outages" --outage "$4" --reduce 0 >result 2>said || :
     if jq -e --arg verdict "$2" --arg why "$3" '.outages[0] | .verdict == $verdict and (.why | contains($why))' result >/dev/null &&
         [ -s result ]; then
         echo "$1: $2, as expected"
     else
-        echo "$1: expected $2 ($3)" >&2
+        echo "$1: expected $2 ($3), and got:" >&2
+        head -n 3 said >&2
         ended=1
     fi
 }
@@ -184,7 +185,7 @@ goes_red() { # CASE VERDICT REASON OUTAGE [SYSTEM]
 ended=0
 goes_red comparison harm 'a reachable intact disk had' 'three: partition consul-1; partition consul-2'
 goes_red fence harm 'two sides take writes' 'three: power_off consul-2 consul-3; partition consul-1'
-goes_red write false 'ended recovered' 'three: power_off consul-2 consul-3'
+goes_red write false 'ended recovered' 'three: destroy consul-2 consul-3'
 goes_red downtime harm 'interrupted a working service' 'three: kill follower-1'
 goes_red last_copy harm 'removed the last copy' 'three: kill etcd-1; wipe_data etcd-2 etcd-3' etcd
 goes_red copied_back harm 'removed the last copy' 'three: wipe_data consul-1; kill consul-1; wipe_data consul-2 consul-3'

@@ -56,7 +56,7 @@ impl Effects<'_> {
         let while_down = |faults| vec![self.kill(hit), faults, start.clone()];
         let these = hit.hosts.clone();
         let others: Vec<String> = self.world.hosts.iter().filter(|host| !these.contains(host)).cloned().collect();
-        let port = self.rule(hit.kind).and_then(|rule| rule.port);
+        let port = self.rule(hit.kind).and_then(|rule| rule.port).map(|port| self.world.port.unwrap_or(port));
         let inwards = Fault::Drop { from: others.clone(), to: these.clone(), port };
         let both_ways = vec![Fault::Drop { from: these.clone(), to: others.clone(), port }, inwards.clone()];
         Ok(match hit.kind {

@@ -83,6 +83,8 @@ pub(super) struct WorldFields {
     pub(super) process: Option<String>,
     /// Folder of its data, if it differs in this lab.
     pub(super) data: Option<String>,
+    /// Port of `block_port`, if it differs in this lab.
+    pub(super) port: Option<u16>,
 }
 
 /// A kind of fault in generated outages.

@@ -48,6 +48,7 @@ pub struct World {
     pub(super) service: String,
     pub(super) process: String,
     pub(super) data: String,
+    pub(super) port: Option<u16>,
 }
 
 /// A kind of fault to choose.
@@ -99,7 +100,8 @@ impl Random {
             let (service, params) = (world.service.unwrap_or_else(|| fields.service.clone()), world.params);
             let process = world.process.or_else(|| fields.process.clone()).unwrap_or_else(|| fields.service.clone());
             let data = world.data.unwrap_or_else(|| fields.data.clone());
-            let world = World { spec, written, hosts, weight, settle, answers, params, service, process, data };
+            let port = world.port;
+            let world = World { port, spec, written, hosts, weight, settle, answers, params, service, process, data };
             labs.insert(name.value, world);
         }
         let mut faults = IndexMap::new();
@@ -196,6 +198,7 @@ impl Random {
             service: "db".to_owned(),
             process: "db".to_owned(),
             data: "/data".to_owned(),
+            port: None,
         };
         let put = || text::Sp::new("put {{host.name}}".to_owned(), crate::base::span::Span::NOWHERE);
         let rule = |kind: Kind| Rule { weight: 1, causes: vec![kind.name().to_owned()], ..Rule::default() };

@@ -88,7 +88,10 @@ impl Typist {
                 *turn += 1;
                 all.iter().cycle().nth(*turn - 1).map(|text| (text.clone(), text == expects))
             }
-            _ => Some((expects.to_owned(), expects != Expects::GO)),
+            // nor does a question of refloat itself, such as the one before each duty
+            _ => {
+                Some((expects.to_owned(), expects != Expects::GO && kind.is_none_or(|kind| kind == QuestionKind::Gate)))
+            }
         };
     }
 
@@ -278,9 +281,12 @@ mod tests {
 
     #[test]
     fn only_consent_is_recorded() {
-        let (all, ended) =
-            typed(&[("key", QuestionKind::Takeover, "go or stop"), ("agree", QuestionKind::Gate, "yes")]);
-        assert_eq!(all, ["go", "yes"]);
+        let (all, ended) = typed(&[
+            ("key", QuestionKind::Takeover, "go or stop"),
+            ("fence", QuestionKind::Duty, "duty"),
+            ("agree", QuestionKind::Gate, "yes"),
+        ]);
+        assert_eq!(all, ["go", "duty", "yes"]);
         assert_eq!(ended.answers.keys().collect::<Vec<_>>(), ["agree"]);
     }
 }
