@@ -101,7 +101,7 @@ impl Random {
             let process = world.process.or_else(|| fields.process.clone()).unwrap_or_else(|| fields.service.clone());
             let data = world.data.unwrap_or_else(|| fields.data.clone());
             let port = world.port;
-            let world = World { port, spec, written, hosts, weight, settle, answers, params, service, process, data };
+            let world = World { spec, written, hosts, weight, settle, answers, params, service, process, data, port };
             labs.insert(name.value, world);
         }
         let mut faults = IndexMap::new();
