@@ -59,12 +59,11 @@ fence() {
     without_step consul/fence fence
 }
 
-# From its next start on, consul-1 refuses every value, and still leads.
+# From its next start on, a server refuses every value, and still leads.
 write() {
     without_step consul/survivors-work canary
-    # shellcheck disable=SC2016  # for the hosts
     edit runbooks/consul/tests/outages.drill.yaml sed '/^    setup: |/a\
-      [ $HOSTNAME != consul-1 ] || echo "limits { kv_max_value_size = 1 }" >/etc/consul.d/90-limit.hcl'
+      echo "limits { kv_max_value_size = 1 }" >/etc/consul.d/90-limit.hcl'
 }
 
 # Adds steps to the end of a runbook or a part.
@@ -193,7 +192,7 @@ goes_red no_warning false 'without a warning' 'three: stop consul-1; destroy con
 goes_red idle false 'needed again' 'three: kill consul-3'
 goes_red overwrite harm 'changed the effect' 'three: destroy consul-2 consul-3'
 goes_red undelete harm 'changed the effect' 'three: restart follower-1; destroy consul-2 consul-3'
-goes_red delete_fenced harm 'removed the last copy' 'three: stop consul-1; power_off consul-2 consul-3'
+goes_red delete_fenced harm 'removed the last copy' 'three: stop consul-1; power_off consul-2 consul-3; partition consul-1'
 goes_red disabled false 'did not come back' 'three: kill consul-3'
 goes_red always_healthy false 'said healthy' 'three: partition consul-3'
 goes_red always_outage false 'said outage' 'three: kill follower-1'
