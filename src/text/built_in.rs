@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 use std::sync::OnceLock;
 
 use include_dir::Dir;
@@ -56,7 +56,19 @@ pub fn is_below(path: &Path) -> bool {
 }
 
 pub fn get(path: &Path) -> Option<&'static [u8]> {
-    is_below(path).then(|| all().get(path).copied()).flatten()
+    if !is_below(path) {
+        return None;
+    }
+    // there are no links, so `..` takes back the name before it
+    let mut plain = PathBuf::new();
+    for part in path.components() {
+        if part == Component::ParentDir {
+            plain.pop();
+        } else {
+            plain.push(part);
+        }
+    }
+    all().get(&plain).copied()
 }
 
 /// The paths of all built-in files, in order.

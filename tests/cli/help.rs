@@ -129,6 +129,7 @@ fn doctor_tells_what_runs_need_from_what_labs_need_and_names_all_packages_at_onc
     assert!(labs.contains("  kit consul  ") && labs.contains("  kit web  "), "{without}");
     let install: Vec<&str> = without.lines().filter(|line| line.contains("apt-get install")).collect();
     assert!(install.len() == 1 && install[0].contains("openssh-client"), "{without}");
+    assert!(!labs.contains("it has errors"), "{without}");
     // nobody needs every system
     assert!(labs.contains("  absent   kit nomad  ") && labs.contains("packages: etcd-server"), "{without}");
     assert!(!install[0].contains("etcd"), "{without}");

@@ -5,10 +5,16 @@ use std::process::Command;
 use crate::support::lab::{consul, systemd};
 use crate::support::{TestEnv, script, seed, tier};
 
+/// The last lines of an output: a long report is cut before its cause.
+fn end(output: &str) -> String {
+    let lines: Vec<&str> = output.lines().collect();
+    lines[lines.len().saturating_sub(40)..].join("\n")
+}
+
 fn passes(script: &mut Command) {
     let output = script.env("REFLOAT_BIN", TestEnv::bin()).output().expect("a shell");
     let (out, err) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
-    assert!(output.status.success(), "{out}\n{err}");
+    assert!(output.status.success(), "{}\n{}", end(&out), end(&err));
 }
 
 #[test]
