@@ -55,9 +55,7 @@ steps:
     gather:
       failure:
         last_exit: { service: "{{outputs.server.service}}", log: "{{outputs.server.log}}" }
-        value: >-              # etcd logs a bad setting as a warning, and runit keeps no exit status
-          result if result.error == null
-          and (result.failed or (last(result.lines) ?? "").contains("failed to verify flags")) else null
+        value: result if result.error == null and result.failed else null
 
   - id: own
     hosts: servers

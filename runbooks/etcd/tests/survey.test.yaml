@@ -662,11 +662,3 @@ cases:
           settings etcd: *stopped
           last_exit etcd: { failed: true, age_seconds: 2, reason: failed to unmarshal mvccpb.KeyValue }
     expect: { outputs: { returning: [], replace: [ etcd-3 ] } }
-
-  - name: etcd logs a bad setting only as a warning
-    mode: check
-    world:
-      etcd-3:
-        commands: { state.sh *: *idle }
-        facts: { settings etcd: *stopped, last_exit etcd: { failed: false, lines: [ warn failed to verify flags ] } }
-    expect: { outputs: { causes: { crash: "*etcd-3*" } } }

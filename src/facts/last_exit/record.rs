@@ -162,6 +162,8 @@ fn json(line: &str, zone: Millis) -> Option<(Form, Option<Millis>, String)> {
         number => seconds(&number.to_string()),
     });
     let message = field(&["msg", "@message", "message"]).and_then(Value::as_str).unwrap_or(line);
+    // etcd logs a bad setting as a warning, and exits
+    let form = if message == "failed to verify flags" { Form::Fatal } else { form };
     let message = match (field(&["error", "err"]).and_then(Value::as_str), field(&["code"])) {
         (Some(error), _) => format!("{message}: {error}"),
         (None, Some(code)) => format!("{message}: code={code}"),

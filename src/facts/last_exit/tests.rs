@@ -65,7 +65,9 @@ fn running_consul() -> String {
 #[test]
 fn failed_starts_have_their_reason() {
     let capnslog = "2026-12-28 05:58:10.556129 C | etcdmain: walpb: crc mismatch\n";
+    let flags = "{\"level\":\"warn\",\"msg\":\"failed to verify flags\",\"error\":\"--election-timeout[7ms]\"}\n";
     for (log, reason) in [
+        (flags, "failed to verify flags: --election-timeout"),
         (CONSUL_SNAPSHOT, "any existing snapshots\"; before that: agent.server.snapshot: failed to open state file"),
         (&ADDRESSES.repeat(2), "Multiple private IPv4"),
         (VAULT_MLOCK, "disable_mlock must be configured 'true' or 'false': Mlock prevents memory"),
