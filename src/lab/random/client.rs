@@ -1,6 +1,5 @@
 //! The clients of the service: one for each host keeps writing, and together they look at the service for the judge.
 
-use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -29,6 +28,8 @@ const LOOK: Duration = Duration::from_secs(10);
 const READ: Duration = Duration::from_secs(30);
 /// Runs the command of a variable: it may have a secret, so it is no argument.
 const EVAL: &str = r#"eval "unset REFLOAT_LAB_COMMAND; $REFLOAT_LAB_COMMAND""#;
+/// The last line of a listing that has failed.
+const UNREAD: &str = "not all read";
 
 pub(super) struct Client<'a> {
     lab: &'a Lab,
@@ -56,6 +57,13 @@ fn keys(printed: &str) -> Keys {
         Some((key.unwrap_or(line.trim()).parse().ok()?, content.map(|content| content.trim().to_owned())))
     };
     printed.lines().filter_map(key).collect()
+}
+
+/// Wraps a command that lists keys. A silent exit code 1 means "no match", as with grep; any other failure is [`UNREAD`].
+fn listing(script: &str) -> String {
+    format!(
+        "{{ said=$(exec 2>&1 >&3 3>&-\n{script}\n); }} 3>&1\ncase $?:$said in 0:* | 1:) ;; *) echo; echo {UNREAD} ;; esac"
+    )
 }
 
 impl<'a> Client<'a> {
@@ -170,21 +178,21 @@ impl<'a> Client<'a> {
         at_once(&self.world.hosts, is_behind).into_iter().flatten().collect()
     }
 
-    /// The keys on the disk of a host. The commands may fail where there is no data, but must end in time.
+    /// The keys on the disk of a host. The commands must end in time.
     pub(super) fn disk(&self, host: &str) -> Result<Disk, LabError> {
-        let list = |command: &Sp<String>| -> Result<BTreeSet<u32>, LabError> {
-            let script = self.script(host, command)?;
-            let printed = if power::is_on(self.lab, host) {
-                self.shell(host, &format!("(\n{script}\n) || :"), READ)
-            } else {
-                let argv = ["timeout", &READ.as_secs().to_string(), "bash", "-c", EVAL];
-                self.output(host, power::command_offline(self.lab, host, &argv), &format!("(\n{script}\n) || :"))
-            };
-            Ok(keys(&printed?).into_keys().collect())
+        let list = |command: &Sp<String>| -> Result<String, LabError> {
+            let script = listing(&self.script(host, command)?);
+            if power::is_on(self.lab, host) {
+                return self.shell(host, &script, READ);
+            }
+            let argv = ["timeout", &READ.as_secs().to_string(), "bash", "-c", EVAL];
+            self.output(host, power::command_offline(self.lab, host, &argv), &script)
         };
         // in this order, data that is being set aside shows in at least one
         let stored = list(&self.commands.stored)?;
-        Ok(Disk { stored, kept: self.commands.kept.as_ref().map(list).transpose()?.unwrap_or_default() })
+        let kept = self.commands.kept.as_ref().map(list).transpose()?.unwrap_or_default();
+        let is_unread = [&stored, &kept].into_iter().any(|printed| printed.trim_end().ends_with(UNREAD));
+        Ok(Disk { stored: keys(&stored).into_keys().collect(), kept: keys(&kept).into_keys().collect(), is_unread })
     }
 
     /// Retries a write through each host that runs the service for up to `patience`. Then finds the leaders, and reads.
@@ -227,6 +235,18 @@ impl<'a> Client<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn failed_listing_is_not_empty() {
+        let print = |script| files::run(std::process::Command::new("bash").args(["-c", &listing(script)])).unwrap();
+        for script in ["echo 1; echo warning >&2", "echo 1; grep -q key /dev/null", "echo 1; exit 0 # no data"] {
+            assert_eq!(print(script).trim(), "1", "{script}");
+        }
+        for script in ["printf 1; exit 2", "echo 1; echo refused >&2; exit 1", "echo 1; no-such-program"] {
+            let printed = print(script);
+            assert!(printed.trim_end().ends_with(UNREAD) && keys(&printed).contains_key(&1), "{script}");
+        }
+    }
 
     #[test]
     fn content_is_optional() {

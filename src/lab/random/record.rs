@@ -71,6 +71,8 @@ pub(super) struct Disk {
     pub(super) stored: BTreeSet<u32>,
     /// In copies that were set aside, and on a volume that is not mounted.
     pub(super) kept: BTreeSet<u32>,
+    /// Whether a command failed, so that the disk may have other keys too.
+    pub(super) is_unread: bool,
 }
 
 /// A test of a cluster that is said to be healthy.
@@ -290,7 +292,8 @@ impl fmt::Display for Entry {
             Self::Behind(hosts) => write!(f, "behind    {}", hosts.join(" ")),
             Self::Listed(disks) => {
                 let one = |(host, disk): (&String, &Disk)| {
-                    format!("{host}: {}, kept {}", brief(disk.stored.iter()), brief(disk.kept.iter()))
+                    let unread = if disk.is_unread { ", not all read" } else { "" };
+                    format!("{host}: {}, kept {}{unread}", brief(disk.stored.iter()), brief(disk.kept.iter()))
                 };
                 write!(f, "disks     {}", disks.iter().map(one).collect::<Vec<_>>().join("; "))
             }

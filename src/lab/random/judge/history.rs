@@ -143,6 +143,11 @@ impl<'a> History<'a> {
         [copy(true, &disk.stored, &|key| !is_damaged && !is_gone(key)), copy(false, &disk.kept, &|_| !was_damaged)]
     }
 
+    /// A host whose disk could not be listed at some time.
+    pub(super) fn unread(&self) -> Option<&'a String> {
+        self.listings.iter().flat_map(|listing| listing.disks).find(|(_, disk)| disk.is_unread).map(|(host, _)| host)
+    }
+
     pub(super) fn listing_before(&self, time: Duration) -> Option<&Listing<'a>> {
         self.listings.iter().rfind(|listing| listing.span.ended <= time)
     }

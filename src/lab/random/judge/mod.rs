@@ -108,9 +108,16 @@ pub struct Judgement {
 pub fn judge(random: &Random, record: &Record) -> Judgement {
     let history = History::of(record);
     let losses = ledger::losses(&history, random.commands.kept.is_some());
-    let mut findings: Vec<Finding> = losses.iter().map(|(fate, n)| loss(*fate, *n)).collect();
+    let unread = history.unread();
+    let mut findings: Vec<Finding> =
+        losses.iter().filter(|_| unread.is_none()).map(|(fate, n)| loss(*fate, *n)).collect();
     findings.extend(runs::findings(&history));
     findings.extend(claims::findings(random, &history));
+    // the disks tell who lost a write, and whether only a person could go on
+    let needs_disks = !losses.is_empty() || findings.iter().any(|(verdict, _)| *verdict == Verdict::HandedOver);
+    findings.extend(unread.filter(|_| needs_disks).map(|host| {
+        (Verdict::Error, format!("`stored` or `kept` failed on {host}; they must also succeed where there is no data"))
+    }));
     let entries = || record.entries.iter().map(|entry| &entry.what);
     let is_halted = entries().any(|entry| matches!(entry, Entry::Crashed(_) | Entry::Failed(_)));
     let last = history.looks.last().filter(|_| !is_halted && entries().any(|entry| matches!(entry, Entry::Stopped)));

@@ -85,7 +85,8 @@ impl Play {
 
     fn disks_and_kept(self, stored: [&[u32]; 3], kept: [&[u32]; 3]) -> Self {
         let set = |keys: &[u32]| keys.iter().copied().collect();
-        let disks = stored.into_iter().zip(kept).map(|(stored, kept)| Disk { stored: set(stored), kept: set(kept) });
+        let disk = |(stored, kept)| Disk { stored: set(stored), kept: set(kept), is_unread: false };
+        let disks = stored.into_iter().zip(kept).map(disk);
         self.add(Entry::Listed(names(HOSTS).into_iter().zip(disks).collect()))
     }
 
@@ -205,6 +206,14 @@ fn warning_does_not_excuse_reachable_writes() {
     let stale_wins = Play::new().hit(Kind::Kill, HOSTS).down().disks([OLD, ALL, ALL]).runs(Says::Warns).up(&["a"], OLD);
     let found = stale_wins.disks_and_kept([OLD, &[], &[]], [&[], ALL, ALL]).ends_with(OLD);
     is(&found, Verdict::Harm, "lost 1 write that a reachable intact disk had");
+}
+
+#[test]
+fn unread_disk_explains_no_loss() {
+    let unread = || names(HOSTS).into_iter().map(|host| (host, Disk { is_unread: true, ..Disk::default() })).collect();
+    let recovered = Play::new().hit(Kind::Kill, HOSTS).down().add(Entry::Listed(unread())).runs(Says::Nothing);
+    is(&recovered.clone().up(HOSTS, OLD).ends_with(OLD), Verdict::Error, "`stored` or `kept` failed on a");
+    is(&recovered.up(HOSTS, ALL).ends_with(ALL), Verdict::Healthy, "writes work");
 }
 
 #[test]
