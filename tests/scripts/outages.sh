@@ -4,8 +4,8 @@
 # SYSTEM is consul (the default), etcd, nomad, postgres or vault; programs.sh gets their programs.
 # N is how many (100), SEED the first seed (the one after the highest in RESULTS), JOBS how many labs at once (2), REDUCE how
 # often a failure is replayed (0), REFLOAT_BIN a refloat that is built already. Each piece of 20 outages is added to the file
-# RESULTS, with the git tree of the runbooks. The table counts the last result of each seed with today's runbooks; N=0 only
-# prints it. MARKDOWN is a file with tables of all systems, in which the rows of this one are replaced.
+# RESULTS, with a hash of the system's runbooks and kits. The table counts the last result of each seed with today's hash; N=0
+# only prints it. MARKDOWN is a file with tables of all systems, in which the rows of this one are replaced.
 set -eu
 [ -z "${REFLOAT_BIN-}" ] || REFLOAT_BIN=$(realpath "$REFLOAT_BIN")
 cd "$(dirname "$0")/../.."
@@ -25,7 +25,9 @@ if [ -n "$(git status --porcelain runbooks templates)" ]; then
     echo 'The runbooks have changes. Commit them first: a table counts the outages of one commit.' >&2
     exit 2
 fi
-runbooks=$(git ls-tree HEAD runbooks templates | git hash-object --stdin | cut -c 1-8)
+# the files that this system's outages read
+runbooks=$(git ls-tree -r HEAD runbooks templates | grep -E "[[:space:]][a-z]+/(raft/|$system/|kits/(bare|$system))" |
+    git hash-object --stdin | cut -c 1-8)
 piece=$(mktemp)
 trap 'rm -f "$piece"' EXIT
 trap : INT TERM HUP
