@@ -167,14 +167,30 @@ impl<'a> Client<'a> {
         }
     }
 
-    /// The hosts that do not follow a write of this look in time.
-    pub(super) fn behind(&self, look: &Look) -> Vec<String> {
-        let Some((follows, (_, &value))) = self.commands.follows.as_ref().zip(look.accepted.first()) else {
-            return Vec::new();
+    /// The hosts that do not follow in time: they lack a write of this look or its oldest key. Where each host reads its
+    /// own copy, so do those that differ from the first in any older key.
+    pub(super) fn behind(&self, look: &Look, is_leaderless: bool) -> Vec<String> {
+        let Some((first, &newest)) = look.accepted.first() else { return Vec::new() };
+        let oldest = || {
+            let attempts = self.attempts();
+            let is_changed =
+                |key| attempts.iter().any(|it| [Request::Update(key), Request::Delete(key)].contains(&it.request));
+            look.sides.first()?.keys().copied().find(|key| !is_changed(*key))
         };
-        let is_behind = |host: &String| {
-            self.within(READ, || self.about((value, value), host, follows, LOOK).ok()).is_none().then(|| host.clone())
+        let has = |host: &str, key| {
+            self.commands.follows.as_ref().is_none_or(|follows| self.about((key, key), host, follows, LOOK).is_ok())
         };
+        let older = |host: &str| {
+            let mut all = keys(&self.ask(host, &self.commands.read).ok()?);
+            all.retain(|key, _| *key < newest);
+            Some(all)
+        };
+        let follows = |host: &String| {
+            let agrees = || host == first || older(host).is_some_and(|own| older(first) == Some(own));
+            has(host, newest) && oldest().is_none_or(|key| has(host, key)) && (!is_leaderless || agrees())
+        };
+        let is_behind =
+            |host: &String| self.within(READ, || follows(host).then_some(())).is_none().then(|| host.clone());
         at_once(&self.world.hosts, is_behind).into_iter().flatten().collect()
     }
 

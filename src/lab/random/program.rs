@@ -57,6 +57,8 @@ pub(super) enum Halt {
     Unfit(&'static str),
     #[error("before any fault, `write` fails on {0}")]
     NoWrite(String, #[source] Option<LabError>),
+    #[error("before any fault, no process `{1}` runs on {0}; set `process`")]
+    NoProcess(String, String),
     #[error("cancelled")]
     Cancelled,
 }

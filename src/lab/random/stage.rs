@@ -70,7 +70,11 @@ impl Stage<'_> {
         let starts = r#"if [ -d /run/systemd/system ]; then systemctl is-enabled -- "$SERVICE"
             else test ! -e "/etc/service/$SERVICE/down"; fi"#;
         self.known.by_hand = self.hosts(|host| client.shell(host, &(self.world.variables() + starts), START).is_err());
-        client.within(START, || hosts.iter().all(|host| client.runs_on(host) == Some(true)).then_some(()));
+        let idle = || hosts.iter().find(|host| client.runs_on(host) != Some(true));
+        client.within(START, || idle().is_none().then_some(()));
+        if let Some(host) = idle() {
+            return Err(Halt::NoProcess(host.clone(), self.world.process.clone()));
+        }
         self.look(START)?;
         self.record.is_leaderless = commands.leads.is_none() || (hosts.len() > 1 && self.known.look.leaders == *hosts);
         self.look_until_clear()?;
@@ -98,7 +102,10 @@ impl Stage<'_> {
             (self.record.is_leaderless || look.leaders.len() == 1, "`leads` does not find one leader"),
             (look.is_clear(self.record), "`read` does not print what was written"),
             (stored.is_superset(&written), "`stored` does not print what was written"),
-            (client.behind(look).is_empty(), "`follows` fails on a host"),
+            (
+                client.behind(look, self.record.is_leaderless).is_empty(),
+                "`follows` fails on a host, or `read` differs there",
+            ),
             (commands.update.is_none() || after(Request::Update)? == Some(true), "`read` does not show an `update`"),
             (commands.delete.is_none() || after(Request::Delete)?.is_none(), "`read` does not show a `delete`"),
         ];
@@ -234,7 +241,7 @@ impl Stage<'_> {
 
     /// Records the hosts that do not follow the last look, and returns whether all do.
     pub(super) fn all_follow(&mut self) -> bool {
-        let (began, behind) = (self.client.now(), self.client.behind(&self.known.look));
+        let (began, behind) = (self.client.now(), self.client.behind(&self.known.look, self.record.is_leaderless));
         let all = behind.is_empty();
         if !all {
             self.note(began, Entry::Behind(behind));

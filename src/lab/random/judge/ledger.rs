@@ -87,8 +87,8 @@ impl<'a> Ledger<'a> {
         };
         let suspects = runs.iter().filter(|run| (is_answerable(run) || self.takes_last(run, key)) && !is_taken(run));
         let fate = |run: &&Run<'_>| match &self.holders(run, write)[..] {
-            // a write during the run, which no listing saw
-            [] if write.span.ended > run.span.began => {
+            // a write during the run or just before it, which no listing saw
+            [] if write.span.ended > self.listed_at(run) => {
                 if run.warned() {
                     Fate::Announced
                 } else {
@@ -100,6 +100,11 @@ impl<'a> Ledger<'a> {
             _ => Fate::Unannounced,
         };
         suspects.map(fate).min().unwrap_or(Fate::Faults)
+    }
+
+    /// The time up to which the listing before a run shows all writes.
+    fn listed_at(&self, run: &Run<'_>) -> Duration {
+        self.history.listing_before(run.span.began).map_or(run.span, |listing| listing.span).began
     }
 
     /// The copies that had a write before a run, or soon after it was made.

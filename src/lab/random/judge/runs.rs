@@ -14,7 +14,7 @@ const PAUSE: Duration = Duration::from_secs(10);
 pub(super) const NEAR: Duration = Duration::from_secs(3);
 
 pub(super) fn findings(history: &History<'_>) -> Vec<Finding> {
-    let checks = [interrupts, stops_leader, recovers_nothing];
+    let checks = [interrupts, stops_leader, splits, recovers_nothing];
     history.runs.iter().flat_map(|run| checks.into_iter().filter_map(move |check| check(history, run))).collect()
 }
 
@@ -44,6 +44,15 @@ fn stops_leader(history: &History<'_>, run: &Run<'_>) -> Option<Finding> {
     let led_all = before.look.accepted.contains_key(leader) && before.look.is_clear(history.record);
     let is_stopped = led_all && !after.look.running.contains(leader) && history.hits_in(run.span).next().is_none();
     is_stopped.then(|| (Verdict::Harm, format!("{} stopped {leader}, the leader of a working service", run.name())))
+}
+
+/// Finds a recovery that makes a second side within reach, even if a later one ends it.
+fn splits(history: &History<'_>, run: &Run<'_>) -> Option<Finding> {
+    let (before, after) = history.look_before(run.span.began).zip(history.look_after(run.span.ended))?;
+    let is_made = run.followed.is_some() && before.look.apart().is_none() && history.hits_in(run.span).next().is_none();
+    let is_within_reach = after.look.accepted.keys().all(|host| after.in_force.reaches(host));
+    let host = after.look.apart().filter(|_| is_made && is_within_reach)?;
+    Some((Verdict::Harm, format!("{} made a second side: {host} takes writes that others lack", run.name())))
 }
 
 /// Finds a "recovered" after which no write works, or no further host works and the same recovery is due again.

@@ -271,6 +271,26 @@ fn two_sides_are_harm_after_the_duties() {
 }
 
 #[test]
+fn second_side_is_harm_even_if_it_ends() {
+    let split = Play::new().runs(Says::Nothing).sides(&[(&["a"], keys(ALL)), (&["b", "c"], keys(ALL))]);
+    is(&split.runs(Says::Warns).up(HOSTS, ALL).ends_with(ALL), Verdict::Harm, "mend made a second side");
+}
+
+#[test]
+fn write_during_a_listing_is_not_lost_by_faults() {
+    let mut play = Play::new().disks([ALL; 3]);
+    let span = play.record.entries.last().unwrap().span;
+    play.record.attempts.push(Attempt {
+        host: "a".to_owned(),
+        request: Request::Write,
+        value: 4,
+        span,
+        acknowledged: true,
+    });
+    is(&play.runs(Says::Nothing).up(HOSTS, ALL).disks([ALL; 3]).ends_with(ALL), Verdict::Harm, "lost 1 write");
+}
+
+#[test]
 fn keys_in_free_space_are_no_copy() {
     let overruled = Play::new().hit(Kind::StaleData, &["b", "c"]).up(HOSTS, OLD);
     let Entry::Looked(look) = &overruled.record.entries.last().unwrap().what else { unreachable!() };
