@@ -42,6 +42,8 @@ until_runsv_says() { # SERVICE PATTERN
 services=
 if [ "${2:-}" = keep ]; then
     services=$(for pid in $pids; do service_of "$pid"; done | sort -u)
+    # a client of that name may run in a login
+    [ "$name" = sshd ] || services=$(grep -vxE 'sshd?(\.service)?' <<<"$services") || :
     # a process that crashes at its start may be gone by now
     if [ -z "$services" ] && ! ps -p "${pids//$'\n'/,}" >/dev/null; then
         echo none

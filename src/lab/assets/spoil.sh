@@ -41,7 +41,14 @@ fstab() { # LINE
 
 # shellcheck disable=SC2016  # for Perl
 case $3 in
-    wipe-data) if [ -d "$path" ]; then find "$path" -mindepth 1 -delete; else rm "$path"; fi ;;
+    wipe-data)
+        if [ -d "$path" ]; then
+            # a recovery may still make and remove files there
+            find "$path" -ignore_readdir_race -mindepth 1 \( ! -type d -o -empty \) -delete
+        else
+            rm "$path"
+        fi
+        ;;
     damage-data)
         find "$path" -type f -size +0 -printf '%s %p\0' | while read -r -d '' size file; do
             # on a full disk, this ends at the first hole of a sparse file
