@@ -34,12 +34,15 @@ steps:
                 { X-Vault-Token: "{{null}}", X-Forwarded-For: "{{targets.newest.one.outputs.server.forwarded_for}}" }
             value: result.status
             optional: true
-          unsealed:            # only then is the Raft port open
-            command:
-              script: reach.sh
-              args: [ "2", '{{targets.servers.map(h => h.outputs.server.rpc_address).join(" ")}}' ]
+          active:
+            http:
+              api: vault
+              path: /v1/sys/leader
+              headers: { X-Forwarded-For: "{{targets.newest.one.outputs.server.forwarded_for}}" }
+              ok_status: [ 200, 500, 503 ]
             parse: json
-            value: result.value.open
+            value: result.body?.leader_cluster_address ?? ""
+            optional: true
           raft:
             raft_log:
               path: "{{targets.newest.one.outputs.server.raft_dir}}"
@@ -51,10 +54,9 @@ steps:
           service: "{{outputs.returned.service}}"
           installed: "{{outputs.returned.running or not empty(outputs.returned.manager)}}"
           raft_dir: "{{outputs.returned.raft_dir}}"
-          led: >-              # or lost servers that have unsealed themselves keep the survivors from leading
-            {{outputs.kept.status == 200 or targets.lost.any(h => h.outputs.server.rpc_address in outputs.kept.unsealed)
-            and len(targets.survivors.filter(h => h.outputs.server.rpc_address in outputs.kept.unsealed))
-            >= majority(targets.survivors)}}
+          led: >-              # a survivor that the lost servers have taken over may never serve by itself again
+            {{outputs.kept.status == 200
+            and targets.lost.all(h => not outputs.kept.active.ends_with(concat("/", h.outputs.server.rpc_address)))}}
           member: >-
             {{(outputs.kept.raft?.servers ?? []).any(s => s.id == outputs.returned.node_id
             or s.address in [outputs.server.rpc_address, outputs.returned.rpc_address])}}

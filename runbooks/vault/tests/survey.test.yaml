@@ -157,7 +157,13 @@ cases:
       vault-2: { http: { https://127.0.0.1:8200/v1/sys/leader: { json: { is_self: true } } } }
     expect:
       outcome: ok
-      outputs: { state: outage, to_rejoin: [], force: false, causes: { two_leaders: "*two clusters*" } }
+      outputs: { state: degraded, to_rejoin: [], force: false, causes: { two_leaders: "*serves from vault-2*" } }
+
+  - name: it has unsealed itself, and both sides take writes
+    world:
+      vault-1: { facts: *recovered }
+      vault-2: { http: { https://127.0.0.1:8200/v1/sys/leader: { json: { is_self: true } } } }
+    expect: { outputs: { state: outage, force: false, causes: { two_leaders: "*vault-1, vault-2 can take writes*" } } }
 
   - name: a standby has a new address
     world:
