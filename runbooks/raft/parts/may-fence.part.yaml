@@ -11,8 +11,12 @@ steps:
       - that: outputs.now.fence.refused != "no_leader"
         message: >-
           the survivors have no leader, so this server may have the best copy of the data; recover the cluster first
+      - that: outputs.now.leader != host.name
+        message: it leads the survivors, so the old servers have taken over; see `refloat diagnose`, and close this duty
       - that: outputs.now.fence.refused != "needed"
-        message: without it the cluster would lose its quorum; repair or remove the unhealthy servers first
+        message: >-
+          without it the cluster would lose its quorum; repair or remove the unhealthy servers first. If the old servers
+          have taken over, see `refloat diagnose`, and close this duty
 
   - id: has-written
     when: not empty(outputs.now.fence.loses)
