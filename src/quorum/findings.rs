@@ -1,6 +1,6 @@
 //! Says what is wrong with a cluster: its state, the causes, and a line for each server.
 
-use super::advice::{Causes, Groups, Health, Row, Way};
+use super::advice::{Causes, Groups, Health, Refusal, Row, Way};
 use super::history::{Fit, differ};
 use super::reading::{Kind, Reading, Role, Serves, State};
 use super::starting::MildWays;
@@ -11,7 +11,7 @@ const OBSTACLES: [&str; 6] =
     ["not_mounted", "file_access", "certificate_expired", "crash", "not_installed", "interrupted"];
 
 impl<'a> View<'a> {
-    pub fn causes(&self, mild: &MildWays<'a>, restore: &Way) -> Causes {
+    pub fn causes(&self, mild: &MildWays<'a>, force: &Way, restore: &Way) -> Causes {
         let leaders = self.leaders();
         let is_led = !leaders.is_empty();
         let ahead = self.ahead();
@@ -36,6 +36,7 @@ impl<'a> View<'a> {
             ("newer_data", ahead(&|_| is_led)),
             ("two_histories", ahead(&|server| !is_led && self.fit(server) == Fit::Forked)),
             ("damaged", ahead(&|server| !is_led && server.kind() == Kind::Damaged)),
+            ("rolled_back", if force.refused == Some(Refusal::Obstacle) { self.rolled_back() } else { Vec::new() }),
             ("no_data", self.those(|server| is_bare && server.is_reachable())),
             (
                 "election",

@@ -2,7 +2,7 @@
 
 use super::advice::{Fence, Refusal, Way, warning};
 use super::history::{Fit, fit, is_alone};
-use super::reading::{Kind, Reading, Role, State, majority};
+use super::reading::{Kind, Position, Reading, Role, State, majority};
 use super::starting::MildWays;
 use super::view::{Servers, View, names};
 
@@ -89,11 +89,20 @@ impl<'a> View<'a> {
             (may_run || !self.strangers().is_empty(), Refusal::MayRun),
             (survivors.iter().any(|it| !it.is_read()), Refusal::NoData),
             (elect(true) || is_alone(best) || survivors.iter().any(|it| !it.is_able()), Refusal::Obstacle),
+            (!self.rolled_back().is_empty(), Refusal::Obstacle),
             (kept.iter().any(|it| is_damaged(it)), Refusal::Damaged),
             (elect(false) || survivors.iter().any(|it| survivors.iter().any(|to| it.misses(to))), Refusal::Partition),
             (older_may_win(survivors, best), Refusal::OlderMayWin),
         ];
         reasons.into_iter().find(|(holds, _)| *holds).map(|(_, refusal)| refusal)
+    }
+
+    /// The servers that had entries, when an earlier recovery read them, which no copy in use has now. That recovery may
+    /// have set such a copy aside.
+    pub fn rolled_back(&self) -> Servers<'a> {
+        let positions = self.those(|it| it.is_read() && !self.is_lost(it)).into_iter().filter_map(Reading::position);
+        let is_gone = |noted: Position| positions.clone().all(|now| now.term <= noted.term && now.index < noted.index);
+        self.those(|it| it.is_reachable() && !self.is_lost(it) && it.noted.is_some_and(is_gone))
     }
 
     /// A backup is the way on if every server that can be reached is shown to have no usable copy.

@@ -1,6 +1,6 @@
 //! Compares two copies: does one of them have every write of the other?
 
-use super::reading::{Kind, Reading, majority};
+use super::reading::{Kind, Position, Reading, majority};
 
 /// How a copy stands to the one that is kept, from harmless to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -31,9 +31,7 @@ pub(super) fn fit(copy: &Reading, kept: &Reading) -> Fit {
     // a forced quorum leaves the old majority unknown to the new cluster
     let was_left_out = has_majority_apart(copy, kept);
     let was_forced = copy.is_read() && (has_majority_apart(kept, copy) || is_alone(copy) && !is_alone(kept));
-    // the copy has committed an entry where the kept one has that of a later term
-    let has_lost_commits =
-        kept.log.terms.iter().chain([&ours]).any(|it| own.term < it.term && copy.log.applied >= Some(it.index));
+    let has_lost_commits = has_other_commits(copy, kept.log.terms.iter().chain([&ours]));
     // two logs with the same term at an index agree up to it; below its first known entry, only that term proves it
     let theirs = kept.log.terms.iter().rfind(|it| it.index <= own.index).or(kept.log.terms.first());
     let is_outgrown = theirs.is_some_and(|it| it.term != own.term);
@@ -48,6 +46,12 @@ pub(super) fn fit(copy: &Reading, kept: &Reading) -> Fit {
     } else {
         Fit::Stale
     }
+}
+
+/// Whether a copy has committed an entry where another log has one of these, of a later term.
+pub(super) fn has_other_commits<'a>(copy: &Reading, entries: impl IntoIterator<Item = &'a Position>) -> bool {
+    let Some(own) = copy.position() else { return false };
+    entries.into_iter().any(|it| own.term < it.term && copy.log.applied >= Some(it.index))
 }
 
 /// Whether their marks show different histories.

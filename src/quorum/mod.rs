@@ -24,7 +24,7 @@ pub fn advise(cluster: &Cluster) -> Advice {
     let ways = view.mild_ways();
     let force = view.force(&ways);
     let restore = view.restore();
-    let causes = view.causes(&ways, &restore);
+    let causes = view.causes(&ways, &force.way, &restore);
     let state = view.health(&causes);
     let advice = Advice {
         state,

@@ -52,6 +52,8 @@ pub struct Reading {
     pub leader: Option<String>,
     #[serde(default)]
     pub log: Log,
+    /// Its last entry when a recovery began that set copies aside.
+    pub noted: Option<Position>,
     /// Digests by name. Two copies with different digests under one name have different histories.
     #[serde(default)]
     pub marks: BTreeMap<String, serde_json::Value>,

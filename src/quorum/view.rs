@@ -1,6 +1,6 @@
 //! Finds the leader, the copy that counts, and the place of each server in the configuration of that copy.
 
-use super::history::{Fit, fit};
+use super::history::{Fit, fit, has_other_commits};
 use super::reading::{Cluster, Kind, Member, Reading, Role, Serves, State, majority};
 
 pub(super) type Servers<'a> = Vec<&'a Reading>;
@@ -25,6 +25,10 @@ impl<'a> View<'a> {
         let servers = cluster.servers.iter().filter(|server| server.role != Role::Outsider).collect();
         let mut view = Self { cluster, servers, led: Vec::new(), best: None, members: &[] };
         view.led = view.those(|server| !view.is_lost(server) && view.followed(server).is_some());
+        // the old majority can take over the survivor of a forced quorum, which then names their leader and stores nothing
+        if let Some(leader) = view.leader() {
+            view.led.retain(|server| !has_other_commits(server, &leader.log.terms));
+        }
         view.best = view.choose_best();
         view.members = view.best.map_or(&[], |best| &best.log.servers);
         view

@@ -22,6 +22,11 @@ steps:
         optional: true
         timeout: 1m
       pending: { path: "{{outputs.server.raft_dir}}/peers.json", value: result.exists, optional: true }
+      noted:                   # by raft/note-last-entry
+        read: "{{outputs.server.data_dir}}.last-entry.json"
+        parse: json
+        optional: true
+        value: known(result.value)
 
   - id: raft-disk
     title: Where it does not say, read its Raft log and why it ended
@@ -174,3 +179,4 @@ steps:
             else [outputs.signs.unread, outputs.server.unread].filter(why => why != null).join("; "))}}
           full: "{{host.name in targets.up and outputs.signs.full}}"
           too_old: "{{outputs.signs.too_old}}"
+          noted: "{{outputs.raft-stats.noted}}"

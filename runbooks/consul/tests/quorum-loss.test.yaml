@@ -773,3 +773,11 @@ cases:
             files: { "/var/lib/consul.before-{{run.id}}.tar.gz": null }
             http: { "http://127.0.0.1:8500/v1/status/leader": null }
     expect: { outcome: unknown, step: keep-backup }
+
+  - name: each survivor's last entry is noted
+    expect: { outcome: ok, changed: [ last-entry ] }
+
+  - name: a survivor has lost writes since an earlier recovery
+    world:
+      consul-1: { files: { /var/lib/consul.last-entry.json: '{ "term": 9, "index": 9000 }' } }
+    expect: { outcome: refused, step: keeps-newest, message: refloat diagnose, changed: [] }

@@ -213,6 +213,12 @@ cases:
         lost: [ consul-1, consul-2 ]
         hosts: [ { reachable: false, index: null }, { voter: true }, { index: 17 } ]
 
+  - name: a survivor has lost writes since an earlier recovery
+    world:
+      "consul-[1:2]": { unreachable: true }
+      consul-3: { <<: *waits, files: { /var/lib/consul.last-entry.json: '{ "term": 2, "index": 18 }' } }
+    expect: { outputs: { force: false, causes: { rolled_back: "consul-3 has lost writes*" } } }
+
   - name: a silent server that still runs is not given up
     world:
       "consul-[2:3]": { unreachable: true }

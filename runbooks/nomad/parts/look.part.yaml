@@ -53,6 +53,11 @@ steps:
       pending: { path: "{{outputs.server.raft_dir}}/peers.json", value: result.exists, optional: true }
       service: { service: "{{outputs.server.service}}", value: result.state, optional: true, timeout: 1m }
       data_kib: { command: "du -sk {{outputs.server.data_dir}}/ | cut -f1 | grep . || echo 0", parse: int, timeout: 1m }
+      noted:                   # by raft/note-last-entry
+        read: "{{outputs.server.data_dir}}.last-entry.json"
+        parse: json
+        optional: true
+        value: known(result.value)
 
   - id: ask
     title: Ask for the leader where Nomad refuses the token
@@ -239,6 +244,7 @@ steps:
             {{concat("of region ", outputs.server.other_region) if outputs.server.other_region != null
             else outputs.obstacle.first[1] if host.name in targets.up and not outputs.server.is_client else null}}
           full: "{{host.name in targets.up and outputs.see.volume.full == true}}"
+          noted: "{{outputs.see.noted}}"
           ports:
             not_down: "{{outputs.reach.ports.not_down if host.name in targets.up else null}}"
             refused: "{{outputs.reach.ports?.refused if host.name in targets.up else null}}"

@@ -74,7 +74,7 @@ cases:
       nomad-1: { after: &read { start: { files: { /d/raft/peers.json: null } } } }
     expect:
       outcome: ok
-      changed: [ fence-service, fence-data, backup, peers, start, canary ]
+      changed: [ fence-service, fence-data, last-entry, backup, peers, start, canary ]
       duties: [ nomad-3/fence ]
       files: { nomad-2: { /d/keystore/key: kept, /d/raft/raft.db: null }, nomad-1: { /d/keystore/key: kept } }
 
@@ -229,3 +229,8 @@ cases:
                 { "voter": true, "id": "id-1", "address": "10.0.0.1:4647" },
                 { "voter": true, "id": "id-3", "address": "10.0.0.3:4647" } ] }
     expect: { outcome: refused, step: roles, message: "servers=nomad-1:nomad-3", changed: [] }
+
+  - name: a survivor has lost writes since an earlier recovery
+    world:
+      nomad-1: { files: { /d.last-entry.json: '{ "term": 9, "index": 9000 }' } }
+    expect: { outcome: refused, step: keeps-newest, message: refloat diagnose, changed: [] }

@@ -106,6 +106,12 @@ steps:
         message: >-
           The data of {{join(outputs.quorum.causes.damaged)}} is damaged, and is the newest. Repair it, or give it up:
           {{outputs.about.force}} with discard_data=true.
+      - code: rolled_back
+        when: not empty(outputs.quorum.causes.rolled_back)
+        message: >-
+          {{join(outputs.quorum.causes.rolled_back)}} has lost writes since a recovery read its data. That run may have
+          kept them beside the data, there as *.before-RUN or elsewhere as *.fenced-RUN: put the newest copy back. To
+          give them up, delete *.last-entry.json beside the data folder.
       - code: unlisted
         when: not empty(outputs.quorum.causes.unlisted)
         message: >-

@@ -1,8 +1,8 @@
 # shellcheck shell=sh
-# What the running server on this host says of Raft, as one JSON object: the term and index of its last entry, its leader,
-# and the servers of its configuration. RAFT_STATS is a command that prints the Raft library's figures as `name = value`
-# lines, as `consul info` does also without a leader. Without one, or if it fails, the object is empty; the probe `raft_log`
-# then reads the server's files.
+# What the running server on this host says of Raft, as one JSON object: the term and index of its last entry, the index that
+# it has applied, its leader, and the servers of its configuration.
+# RAFT_STATS is a command that prints the Raft library's figures as `name = value` lines, as `consul info` does also without a
+# leader. Without one, or if it fails, the object is empty; the probe `raft_log` then reads the server's files.
 LC_ALL=C
 export LC_ALL
 info=
@@ -23,6 +23,7 @@ case $info in *last_log_index*)
     # after a recovery, the whole log is in the snapshot
     last = said["last_snapshot_index"] + 0 > said["last_log_index"] + 0 ? "last_snapshot" : "last_log"
     printf "{ \"from\": \"api\", \"term\": %.0f, \"index\": %.0f, ", said[last "_term"], said[last "_index"]
+    printf "\"applied\": %.0f, ", said["applied_index"]
     printf "\"leader\": \"%s\", \"servers\": [%s] }\n", said["leader_addr"], servers
   }'
   ;;

@@ -44,7 +44,7 @@ steps:
         at_least: 0
 
   - id: tried
-    title: Read whom each server reaches
+    title: Read whom each server reaches, and what a recovery has noted
     hosts: up
     gather:
       ports:
@@ -60,6 +60,11 @@ steps:
             - '{{targets.unsealed.map(h => h.outputs.server.client_place ?? "").join(" ")}}'
         parse: json
         timeout: 1m
+      noted:                   # by raft/note-last-entry
+        read: "{{outputs.server.data_dir}}.last-entry.json"
+        parse: json
+        optional: true
+        value: known(result.value)
 
   - id: ended
     title: Read why Vault has ended
@@ -154,6 +159,7 @@ steps:
           address: "{{outputs.server.rpc_address}}"
           log: "{{merge(outputs.server.copy, outputs.spoilt-copy) if host.name in targets.spoilt else outputs.server.copy}}"
           full: "{{outputs.server.disk_full}}"
+          noted: "{{outputs.tried.noted}}"
           too_old: "{{outputs.server.pending or outputs.server.status?.removed_from_cluster == true}}"
           state: >-
             {{"silent" if host.name in targets.silent else "running" if outputs.server.unsealed

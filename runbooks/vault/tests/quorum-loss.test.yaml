@@ -216,3 +216,11 @@ cases:
             launch: { running: true, supervisor: systemd }
             values: { node_id: v1, cluster_addr: "https://10.0.0.1:8201", data_dir: /data }
     expect: { outcome: refused, step: can-start, message: "a.hcl, line 3", unchanged: [ vault-1 ] }
+
+  - name: each survivor's last entry is noted
+    expect: { outcome: ok, changed: [ last-entry ] }
+
+  - name: a survivor has lost writes since an earlier recovery
+    world:
+      vault-1: { files: { /data.last-entry.json: '{ "term": 9, "index": 9000 }' } }
+    expect: { outcome: refused, step: keeps-newest, message: refloat diagnose, changed: [] }

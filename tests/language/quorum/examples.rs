@@ -141,3 +141,34 @@ fn bad_input_is_named() {
         assert!(error.contains(reason), "{error}");
     }
 }
+
+#[test]
+fn rolled_back_survivor_is_not_forced() {
+    let found = |term, index, lost: Json| {
+        let mut survivor = stopped("a", term, index);
+        survivor["noted"] = json!({ "term": 2, "index": 9 });
+        let servers = [survivor, json!({ "name": "b", "state": "silent" }), json!({ "name": "c", "state": "silent" })];
+        let advice = advise_json(json!({ "servers": servers, "lost": lost })).expect("advice");
+        json!([advice["force"]["hosts"], advice["causes"]["rolled_back"]])
+    };
+    for lost in [Json::Null, json!(["b", "c"])] {
+        assert_eq!(found(2, 8, lost.clone()), json!([[], ["a"]]));
+        assert_eq!(found(2, 9, lost.clone()), json!([["a"], []]));
+        assert_eq!(found(3, 5, lost), json!([["a"], []]));
+    }
+}
+
+#[test]
+fn overrun_survivor_has_newer_data() {
+    let (mut theirs, mut forced) = (log(5, 199, &["a", "b", "c"]), log(3, 35, &["a"]));
+    theirs["terms"] = json!([{ "term": 2, "index": 2 }, { "term": 4, "index": 19 }, { "term": 5, "index": 28 }]);
+    let mut found = |applied: u64| {
+        forced["applied"] = applied.into();
+        let advice =
+            advice(&[led("a", "c", "ok", &forced), led("b", "c", "ok", &theirs), led("c", "c", "ok", &theirs)]);
+        json!([advice["state"], advice["causes"]["newer_data"], advice["next"]])
+    };
+    assert_eq!(found(35), json!(["degraded", ["a"], null]));
+    // Raft replaces entries that were not committed
+    assert_eq!(found(18)[1], json!([]));
+}

@@ -57,6 +57,7 @@ fn blank(server: usize, state: State, role: Role, moved: Set) -> Reading {
         role,
         leader: None,
         log: quorum::Log::default(),
+        noted: None,
         marks: [].into(),
         obstacle: None,
         why: None,
