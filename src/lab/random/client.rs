@@ -254,7 +254,7 @@ mod tests {
 
     #[test]
     fn failed_listing_is_not_empty() {
-        let print = |script| files::run(std::process::Command::new("bash").args(["-c", &listing(script)])).unwrap();
+        let print = |script| files::run(crate::base::process::blocking("bash").args(["-c", &listing(script)])).unwrap();
         for script in ["echo 1; echo warning >&2", "echo 1; grep -q key /dev/null", "echo 1; exit 0 # no data"] {
             assert_eq!(print(script).trim(), "1", "{script}");
         }
