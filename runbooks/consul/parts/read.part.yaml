@@ -10,6 +10,16 @@ steps:
       up: { from: servers, reachable: true, at_least: 0 }
       silent: { from: servers, reachable: false, at_least: 0 }
 
+  - id: young
+    title: Does a server end after each start?
+    why: It may answer, and even vote, between two crashes.
+    hosts: up
+    when: (outputs.server.age_seconds ?? 0) < 10
+    gather:
+      loops:
+        last_exit: { service: "{{outputs.server.service}}", log: "{{outputs.server.log}}" }
+        value: known(result.failed) == true
+
   - id: raft-stats
     title: Ask Consul for its Raft state
     hosts: up
@@ -18,7 +28,7 @@ steps:
       said:                    # just after an outage it can take over 10 s
         command: { script: raft.sh }
         parse: json
-        value: result.value if result.exit == 0 else null
+        value: result.value if result.exit == 0 and outputs.young.loops != true else null
         optional: true
         timeout: 1m
       pending: { path: "{{outputs.server.raft_dir}}/peers.json", value: result.exists, optional: true }
@@ -55,7 +65,7 @@ steps:
   - id: status
     title: Ask for the leader where Consul refuses the tokens, or the host lacks its program
     hosts: up
-    when: outputs.server.running and outcomes.raft-disk != "skipped"
+    when: outputs.server.running and outcomes.raft-disk != "skipped" and outputs.young.loops != true
     on_failure: continue
     gather:
       leader: { http: { api: consul, path: /v1/status/leader }, parse: json, optional: true, timeout: 5s }

@@ -774,8 +774,17 @@ cases:
             http: { "http://127.0.0.1:8500/v1/status/leader": null }
     expect: { outcome: unknown, step: keep-backup }
 
-  - name: each survivor's last entry is noted
-    expect: { outcome: ok, changed: [ last-entry ] }
+  - name: each survivor's last entry is noted, also if the backup fails
+    world: { consul-1: { commands: { "umask 077*tar -C*": { exit: 2 } } } }
+    expect:
+      outcome: failed
+      files:
+        consul-1: { /var/lib/consul.last-entry.json: { json: { term: 2, index: 14 } } }
+        consul-2: { /var/lib/consul.last-entry.json: { json: { term: 2, index: 12 } } }
+
+  - name: a survivor answers between two crashes
+    world: { consul-2: { facts: { last_exit *: { failed: true, reason: "panic: a bad entry" } } } }
+    expect: { outcome: refused, changed: [] }
 
   - name: a survivor has lost writes since an earlier recovery
     world:

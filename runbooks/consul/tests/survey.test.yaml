@@ -712,3 +712,8 @@ cases:
       "consul-[1:2]": { unreachable: true }
       consul-3: { <<: *stopped, facts: { raft_log *: *whole, volume *: { free_bytes: 0 } } }
     expect: { outputs: { causes: { not_installed: "", disk_full: "*full on consul-3.*" } } }
+
+  - name: a server answers between two crashes
+    world:
+      consul-3: { facts: { last_exit *: { failed: true, reason: "panic: a bad entry" } } }
+    expect: { outputs: { state: degraded, causes: { crash: "*consul-3*" } } }

@@ -34,6 +34,18 @@ steps:
       up: { from: servers, reachable: true, at_least: 0 }
       silent: { from: servers, reachable: false, at_least: 0 }
 
+  - id: young
+    title: Does a server end after each start?
+    why: It may answer, and even vote, between two crashes.
+    hosts: up
+    when: (outputs.server.age_seconds ?? 0) < 10
+    gather:
+      loops:
+        last_exit:
+          service: "{{outputs.server.service}}"
+          log: &log '{{null if outputs.server.log.starts_with("journal:") else outputs.server.log}}'
+        value: known(result.failed) == true
+
   - id: see
     title: Read the Raft state of each server, and what keeps it from working
     hosts: up
@@ -43,7 +55,7 @@ steps:
         parse: json
         timeout: 2m
         value: >-
-          result.value if not empty(result.value)
+          result.value if not empty(result.value) and outputs.young.loops != true
           else null if outputs.server.has_data == null or outputs.server.raft_log?.pending == true
           or outputs.server.raft_log?.index == null
           else outputs.server.raft_log
@@ -63,7 +75,7 @@ steps:
     title: Ask for the leader where Nomad refuses the token
     why: A server that was restarted without a leader may know no token.
     hosts: up
-    when: [ outputs.server.running, outputs.see.raft?.from != "api" ]
+    when: [ outputs.server.running, outputs.see.raft?.from != "api", outputs.young.loops != true ]
     gather:
       leader:                  # not `http`, whose timeout would leave everything unknown
         command: timeout 15 "$PROGRAM" operator api -X GET '/v1/status/leader?stale' | grep '^"' || echo null
@@ -98,7 +110,7 @@ steps:
       last:
         last_exit:
           service: "{{outputs.server.service}}"
-          log: '{{null if outputs.server.log.starts_with("journal:") else outputs.server.log}}'
+          log: *log
         value: known(result)
       no_id: { path: "{{outputs.server.data_dir}}/node-id", value: &torn result.size_bytes == 0, optional: true }
       no_keys: { path: "{{outputs.server.data_dir}}/serf.keyring", value: *torn, optional: true }

@@ -511,3 +511,10 @@ cases:
           raft_log *: { index: 0 }
           last_exit *: { failed: true, age_seconds: 60, reason: uuid string is wrong length }
     expect: { outcome: ok, outputs: { returning: [ nomad-3 ], causes: { crash: "" } } }
+
+  - name: a server answers between two crashes
+    world:
+      nomad-3:
+        facts: { last_exit *: { failed: true, reason: "panic: a bad entry" } }
+        commands: { last=$(find *: { stdout: "60" } }
+    expect: { outputs: { state: degraded, causes: { crash: "*nomad-3*" } } }
