@@ -18,8 +18,9 @@ const SURVIVORS: [&str; 2] = ["consul-1", "consul-2"];
 const SERVERS: [&str; 4] = ["consul-1", "consul-2", "consul-3", "consul-4"];
 
 /// The steps that only read or compute.
-const READS: [&str; 13] = [
+const READS: [&str; 14] = [
     "server/",
+    "young ",
     "raft-stats ",
     "raft-disk ",
     "status ",
