@@ -39,6 +39,12 @@ until_runsv_says() { # SERVICE PATTERN
     exit 1
 }
 
+# Waits up to 20 seconds while systemd starts or stops a unit. A new start would join the old one, and fail with it.
+until_settled() { # UNIT
+    local end=$((SECONDS + 20))
+    while [[ $(systemctl show -P ActiveState -- "$1") == *activating && $SECONDS -lt $end ]]; do sleep 0.05; done
+}
+
 services=
 if [ "${2:-}" = keep ]; then
     services=$(for pid in $pids; do service_of "$pid"; done | sort -u)
@@ -69,8 +75,8 @@ for pid in $pids; do
     timeout 20 tail -s 0.02 --pid="$pid" -f /dev/null
 done
 for service in $services; do
-    # runsv notices the end a moment later
-    [ -d /run/systemd/system ] || until_runsv_says "$service" 'down:*'
+    # the service manager notices the end a moment later
+    if [ -d /run/systemd/system ]; then until_settled "$service"; else until_runsv_says "$service" 'down:*'; fi
 done
 if [ "${2:-}" = keep ] && pgrep -x "$name" >/dev/null; then
     echo "$name was started again, so it is not kept down" >&2
