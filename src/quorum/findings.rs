@@ -24,6 +24,7 @@ impl<'a> View<'a> {
         let is_electing = mild.start.hosts.is_empty() && !mild.electors.is_empty();
         let lacks_votes = leaders.len() == 1 && !self.commits() && mild.start.hosts.is_empty();
         let is_bare = !restore.warning.is_empty();
+        let against_force = |servers| if force.refused == Some(Refusal::Obstacle) { servers } else { Vec::new() };
         let found = [
             ("silent", self.those(|server| !server.is_reachable())),
             ("partition", self.cut()),
@@ -36,7 +37,8 @@ impl<'a> View<'a> {
             ("newer_data", ahead(&|_| is_led)),
             ("two_histories", ahead(&|server| !is_led && self.fit(server) == Fit::Forked)),
             ("damaged", ahead(&|server| !is_led && server.kind() == Kind::Damaged)),
-            ("rolled_back", if force.refused == Some(Refusal::Obstacle) { self.rolled_back() } else { Vec::new() }),
+            ("rolled_back", against_force(self.rolled_back())),
+            ("unread_note", against_force(self.with_unread_note())),
             ("no_data", self.those(|server| is_bare && server.is_reachable())),
             (
                 "election",

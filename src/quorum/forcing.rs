@@ -2,7 +2,7 @@
 
 use super::advice::{Fence, Refusal, Way, warning};
 use super::history::{Fit, fit, is_alone};
-use super::reading::{Kind, Position, Reading, Role, State, majority};
+use super::reading::{Kind, Note, Position, Reading, Role, State, majority};
 use super::starting::MildWays;
 use super::view::{Servers, View, names};
 
@@ -89,7 +89,7 @@ impl<'a> View<'a> {
             (may_run || !self.strangers().is_empty(), Refusal::MayRun),
             (survivors.iter().any(|it| !it.is_read()), Refusal::NoData),
             (elect(true) || is_alone(best) || survivors.iter().any(|it| !it.is_able()), Refusal::Obstacle),
-            (!self.rolled_back().is_empty(), Refusal::Obstacle),
+            (!self.rolled_back().is_empty() || !self.with_unread_note().is_empty(), Refusal::Obstacle),
             (kept.iter().any(|it| is_damaged(it)), Refusal::Damaged),
             (elect(false) || survivors.iter().any(|it| survivors.iter().any(|to| it.misses(to))), Refusal::Partition),
             (older_may_win(survivors, best), Refusal::OlderMayWin),
@@ -102,7 +102,15 @@ impl<'a> View<'a> {
     pub fn rolled_back(&self) -> Servers<'a> {
         let positions = self.those(|it| it.is_read() && !self.is_lost(it)).into_iter().filter_map(Reading::position);
         let is_gone = |noted: Position| positions.clone().all(|now| now.term <= noted.term && now.index < noted.index);
-        self.those(|it| it.is_reachable() && !self.is_lost(it) && it.noted.is_some_and(is_gone))
+        self.with_note(|note| matches!(note, Note::Entry(noted) if is_gone(noted)))
+    }
+
+    pub fn with_unread_note(&self) -> Servers<'a> {
+        self.with_note(|note| matches!(note, Note::Unread(_)))
+    }
+
+    fn with_note(&self, holds: impl Fn(Note) -> bool) -> Servers<'a> {
+        self.those(|it| it.is_reachable() && !self.is_lost(it) && it.noted.is_some_and(&holds))
     }
 
     /// A backup is the way on if every server that can be reached is shown to have no usable copy.
@@ -144,7 +152,7 @@ impl<'a> View<'a> {
     /// A fence needs a leader that commits now, and still has a majority without these hosts.
     fn refusal_to_fence(&self, hosts: &[&Reading]) -> Option<Refusal> {
         // a duty may read only some survivors, so only a full disk shows that the leader does not commit
-        if self.led.iter().any(|server| server.full) && !self.commits() {
+        if self.led.iter().any(|server| server.full) && (self.members.is_empty() || !self.commits()) {
             return Some(Refusal::NoLeader);
         }
         // without a configuration, the leader may be the only voter; otherwise the roles tell who votes

@@ -13,7 +13,7 @@ mod starting;
 mod view;
 
 pub use advice::{Advice, Fence, Groups, Health, Refusal, Row, Way};
-pub use reading::{Cluster, Kind, Log, Member, MovedVotes, Ports, Position, Reading, Role, Serves, State};
+pub use reading::{Cluster, Kind, Log, Member, MovedVotes, Note, Ports, Position, Reading, Role, Serves, State};
 
 use serde_json::Value as Json;
 use view::{View, names};

@@ -53,7 +53,7 @@ pub struct Reading {
     #[serde(default)]
     pub log: Log,
     /// Its last entry when a recovery began that set copies aside.
-    pub noted: Option<Position>,
+    pub noted: Option<Note>,
     /// Digests by name. Two copies with different digests under one name have different histories.
     #[serde(default)]
     pub marks: BTreeMap<String, serde_json::Value>,
@@ -136,6 +136,15 @@ pub enum Kind {
 pub struct Position {
     pub term: u64,
     pub index: u64,
+}
+
+/// The note that a recovery has left on a server.
+#[derive(Clone, Copy, Debug, Deserialize)]
+#[serde(untagged)]
+pub enum Note {
+    Entry(Position),
+    /// There is a note, and it tells no entry.
+    Unread(serde::de::IgnoredAny),
 }
 
 /// An entry of a Raft configuration.

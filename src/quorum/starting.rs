@@ -187,6 +187,12 @@ impl<'a> View<'a> {
         MildWays { start: Way::new(&sleepers, &[], &self.at_stake(None, &running)), ..MildWays::default() }
     }
 
+    /// Whether it names a leader that runs and does not answer. That one may lead a second cluster.
+    fn names_hung_leader(&self, server: &Reading) -> bool {
+        let Some(leader) = server.leader.as_deref().filter(|_| server.state == State::Running) else { return false };
+        self.servers.iter().any(|host| host.state == State::Hung && (host.is_at(leader) || host.has_id(leader)))
+    }
+
     fn with_leader(&self) -> MildWays<'a> {
         let Some(best) = self.best else { return MildWays::default() };
         if let Some(ways) = self.readdress() {
@@ -210,6 +216,7 @@ impl<'a> View<'a> {
             let is_unfit = server.kind() == Kind::Damaged
                 || server.is_read() && !server.runs() && (server.too_old || is_alone(server));
             match server.kind() {
+                _ if self.names_hung_leader(server) => {}
                 _ if is_unfit && elect_apart(&[&Reading { log: Log::default(), ..server.clone() }]) => {}
                 _ if is_unfit => replace.push(server),
                 _ if !server.runs() && elect_apart(&[server]) => {}

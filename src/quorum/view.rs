@@ -83,8 +83,9 @@ impl<'a> View<'a> {
         let chosen = |server: &&Reading| self.cluster.history.as_ref() == Some(&server.name) && server.is_read();
         let anchor = self.servers.iter().copied().find(chosen);
         let is_kin = |one: &Reading, other: &Reading| fit(one, other).max(fit(other, one)) != Fit::Forked;
-        // a leader has settled the choice of a history; a follower with a full disk may still have another
-        let has_leaders_log = |server: &Reading| self.led.contains(&server) && (!server.full || is_leader(server));
+        // a leader has settled the choice of a history; a follower with a full or hanging disk may still have another
+        let stores = |server: &Reading| !server.full && server.serves != Some(Serves::Hung);
+        let has_leaders_log = |server: &Reading| self.led.contains(&server) && (stores(server) || is_leader(server));
         let counts = |server: &Reading| {
             if self.led.is_empty() { anchor.is_none_or(|it| is_kin(server, it)) } else { has_leaders_log(server) }
         };

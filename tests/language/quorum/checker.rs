@@ -3,14 +3,14 @@
 use std::collections::{BTreeMap, HashSet};
 use std::fmt::Write;
 
-use refloat::quorum::{Advice, Cluster, Health, Position, Way, advise};
+use refloat::quorum::{Advice, Cluster, Health, Note, Position, Way, advise};
 
 use super::judge::{self, Verdict, require};
 use super::log::{Set, each, subsets, those};
 use super::person::mend;
-use super::readings::{names, set};
+use super::readings::{names, number, position, set};
 use super::runbooks::follow;
-use super::world::World;
+use super::world::{Detail, World};
 
 /// More steps than any recovery of five servers needs.
 const PATIENCE: usize = 24;
@@ -20,7 +20,7 @@ const ENOUGH: u64 = 100;
 
 #[derive(Default)]
 pub struct Checker {
-    /// Chooses one form of each guard for a cluster. Without it, all forms are checked.
+    /// Chooses one form of the readings and of each guard for a cluster. Without it, all forms are checked.
     turn: Option<u64>,
     clusters: u64,
     /// The number of states whose advice was checked.
@@ -53,21 +53,25 @@ impl Checker {
         if self.done.len() > 1_000_000 {
             self.done.clear();
         }
-        self.recover(world, &mut Vec::new());
-        for only in self.forms(&world, world.reachable() & !world.up) {
-            self.guard_start(&world, only);
-        }
-        for lost in self.forms(&world, world.all) {
-            self.guard_force(&world, lost);
+        for detail in self.forms(&world, [Detail::LastEntry, Detail::Terms, Detail::TermsAndCommits]) {
+            let world = World { detail, ..world };
+            self.recover(world, &mut Vec::new());
+            for only in self.forms(&world, subsets(world.reachable() & !world.up)) {
+                self.guard_start(&world, only);
+            }
+            for lost in self.forms(&world, subsets(world.all)) {
+                self.guard_force(&world, lost);
+            }
         }
     }
 
-    fn forms(&self, world: &World, servers: Set) -> Vec<Set> {
-        let all: Vec<_> = subsets(servers).collect();
-        let Some(turn) = self.turn.filter(|_| servers != 0) else { return all };
+    fn forms<T: Copy>(&self, world: &World, all: impl IntoIterator<Item = T>) -> Vec<T> {
+        let all: Vec<_> = all.into_iter().collect();
+        let Some(turn) = self.turn.filter(|_| !all.is_empty()) else { return all };
         // the choice must not depend on the thread that takes this cluster
         let traits = [world.up, world.silent, world.hung, world.far, world.hidden, world.damaged].map(u64::from);
         let numbers = traits.into_iter().chain(world.logs.iter().flatten().map(|log| log.index));
+        let numbers = numbers.chain([world.detail as u64]);
         let mixed = numbers.fold(turn, |mixed, it| (mixed ^ it).wrapping_mul(0x9e37_79b9_7f4a_7c15).rotate_left(29));
         vec![all[usize::try_from(mixed % all.len() as u64).expect("a small number")]]
     }
@@ -132,6 +136,7 @@ impl Checker {
             self.note(judge::outcome(world, end, name, way).and(leads), step, || format!("{}\n{end}", case()))
         });
         if name == "force" {
+            self.roll_back(world, advice);
             let pending = set(&advice.lost) & world.silent;
             let kept = each(set(&way.hosts)).map(|it| world.log(it).last()).max().expect("a survivor");
             for end in ends.iter().copied() {
@@ -139,6 +144,23 @@ impl Checker {
             }
         }
         ends
+    }
+
+    /// Breaks a forced quorum off after its fence, and takes the last write from the disk of each survivor.
+    fn roll_back(&mut self, before: &World, advice: &Advice) {
+        let (mut world, survivors) = (*before, set(&advice.survivors));
+        world.wipe(set(&advice.lost) & world.reachable());
+        world.stop(survivors);
+        each(survivors).for_each(|it| world.logs[it] = before.log(it).writes().nth(1));
+        let mut cluster = world.replicate().read();
+        for reading in cluster.servers.iter_mut().filter(|it| advice.survivors.contains(&it.name)) {
+            reading.noted = Some(Note::Entry(position(before.log(number(&reading.name)))));
+        }
+        let again = self.advise(&cluster);
+        let keeps_all = |kept| each(survivors).all(|it| world.log(kept).last() >= before.log(it).last());
+        let holds = again.force.hosts.is_empty() || each(set(&again.force.hosts)).any(keeps_all);
+        let case = || format!("{before}\n{world}{}", gist(&again));
+        self.note(require(holds, "a copy that went back is forced"), "second force", case);
     }
 
     /// Lets lost servers return in every order, after their side has taken a write if it can, and fences them.

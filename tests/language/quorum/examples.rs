@@ -74,9 +74,11 @@ fn the_only_writer_is_not_fenced() {
     let old = log(2, 4, &["a", "b", "c"]);
     let mut full = led("b", "a", "ok", &old);
     full["full"] = true.into();
-    let servers = [led("a", "a", "ok", &old), full, led("c", "c", "ok", &log(1, 1, &["c"]))];
-    let advice = advise_json(json!({ "servers": servers, "lost": ["b", "c"] })).expect("advice");
-    assert_eq!(advice["fence"]["refused"], "no_leader");
+    for ours in [old, Json::Null] {
+        let servers = [led("a", "a", "ok", &ours), full.clone(), led("c", "c", "ok", &log(1, 1, &["c"]))];
+        let advice = advise_json(json!({ "servers": servers, "lost": ["b", "c"] })).expect("advice");
+        assert_eq!(advice["fence"]["refused"], "no_leader");
+    }
 }
 
 #[test]
@@ -128,6 +130,16 @@ fn hanging_requests_are_an_outage() {
 }
 
 #[test]
+fn hanging_follower_does_not_speak_for_leader() {
+    let servers = [
+        led("a", "a", "ok", &Json::Null),
+        led("b", "a", "ok", &log(1, 2, &["a", "b"])),
+        led("c", "a", "hung", &log(2, 3, &["c"])),
+    ];
+    assert_eq!(advice(&servers)["newest"], "b");
+}
+
+#[test]
 fn bad_input_is_named() {
     let one = stopped("a", 1, 1);
     for (input, reason) in [
@@ -156,6 +168,24 @@ fn rolled_back_survivor_is_not_forced() {
         assert_eq!(found(2, 9, lost.clone()), json!([["a"], []]));
         assert_eq!(found(3, 5, lost), json!([["a"], []]));
     }
+}
+
+#[test]
+fn unread_note_is_not_none() {
+    for note in [json!("unread"), json!({}), json!({ "term": "x", "index": 3 })] {
+        let mut survivor = stopped("a", 2, 9);
+        survivor["noted"] = note;
+        let advice = advice(&[survivor, json!({ "name": "b", "state": "silent" })]);
+        assert_eq!([&advice["force"]["hosts"], &advice["causes"]["unread_note"]], [&json!([]), &json!(["a"])]);
+    }
+}
+
+#[test]
+fn follower_of_hung_leader_is_not_added() {
+    let old = log(1, 2, &["a", "b", "c"]);
+    let advice =
+        advice(&[led("a", "a", "ok", &log(2, 3, &["a"])), server("b", "hung", &old), led("c", "b", "hung", &old)]);
+    assert_eq!([&advice["next"], &advice["causes"]["no_answer"]], [&Json::Null, &json!(["b"])]);
 }
 
 #[test]

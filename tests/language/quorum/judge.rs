@@ -4,7 +4,7 @@ use refloat::quorum::{Advice, Health, Serves, Way};
 
 use super::log::{Log, Set, each, has, those};
 use super::readings::{OUTSIDER, set};
-use super::world::World;
+use super::world::{Detail, World};
 
 /// The rule that was broken.
 pub type Verdict = Result<(), &'static str>;
@@ -79,7 +79,14 @@ pub fn choice(world: &World, name: &str, way: &Way, given_up: Set) -> Verdict {
         "remove" => require(set(&way.hosts) & world.up & world.in_sight() == 0, "a running member is removed"),
         "force" => {
             let is_chosen = |it| world.history.is_none_or(|chosen| world.log(it).config == world.log(chosen).config);
-            let up = those(intact, is_chosen);
+            // Raft replaces entries in a log, and does not take back those that a server has applied
+            let is_fork = |one: Log, other: Log| !one.covers(other) && !other.covers(one);
+            let has_applied_others = |it| {
+                world.detail == Detail::TermsAndCommits
+                    && world.history.is_some()
+                    && each(set(&way.hosts) & intact).any(|kept| is_fork(world.log(it), world.log(kept)))
+            };
+            let up = those(intact, |it| is_chosen(it) && !has_applied_others(it));
             let mended = World { up, hung: 0, full: 0, stalled: 0, far: 0, leaders: [None; 5], ..*world };
             let keeps_all = |it| each(set(&way.hosts) & intact).all(|kept| world.log(it).covers(world.log(kept)));
             require(those(mended.must_win(), keeps_all) == 0, "a quorum is forced though a start would do")
@@ -108,7 +115,7 @@ pub fn outcome(before: &World, after: &World, name: &str, way: &Way) -> Verdict 
                 break;
             }
             let winner = each(lacking).next().or(after.leaders[server]).or(after.leader());
-            let kept = winner.map(|leader| as_read(before, after.log(leader)));
+            let kept = winner.and_then(|leader| as_read(before, after.log(leader)));
             announced(before, before.holding(write) & counted, kept, way)?;
         }
     }
@@ -116,16 +123,19 @@ pub fn outcome(before: &World, after: &World, name: &str, way: &Way) -> Verdict 
     require(overwritten & !set(&way.backup) == 0, "a damaged copy is dropped without a backup")
 }
 
-/// The last entry of a leader's log that was there when the advice was given.
-fn as_read(before: &World, log: Log) -> (u64, u64) {
-    log.writes().find(|write| before.holding(*write) != 0).map_or((0, 0), Log::last)
+/// The part of a leader's log that was there when the advice was given.
+fn as_read(before: &World, log: Log) -> Option<Log> {
+    log.writes().find(|write| before.holding(*write) != 0)
 }
 
 /// Checks that the advice has told of a lost write, which these servers had.
-fn announced(world: &World, holders: Set, kept: Option<(u64, u64)>, way: &Way) -> Verdict {
+fn announced(world: &World, holders: Set, kept: Option<Log>, way: &Way) -> Verdict {
     let reachable = holders & world.reachable();
     require(reachable == 0 || reachable & set(&way.backup) != 0, "a write is lost without a backup")?;
-    let (term, index) = kept.unwrap_or_default();
-    let outgrown = those(reachable, |it| world.log(it).term < term && world.log(it).index < index);
+    let (term, index) = kept.map(Log::last).unwrap_or_default();
+    let is_outgrown = |it| world.log(it).term < term && world.log(it).index < index;
+    // terms show every fork but one in the same term
+    let has_twin = |it| kept.is_some_and(|kept| kept.writes().any(|write| write.last() == world.log(it).last()));
+    let outgrown = those(reachable, |it| is_outgrown(it) && (world.detail == Detail::LastEntry || has_twin(it)));
     require(holders & set(&way.loses) | outgrown & set(&way.backup) != 0, "a write is lost without a word")
 }

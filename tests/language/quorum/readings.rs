@@ -1,9 +1,9 @@
 //! Reads a cluster as a survey would.
 
-use refloat::quorum::{self, Cluster, Kind, Member, MovedVotes, Ports, Reading, Role, Serves, State};
+use refloat::quorum::{self, Cluster, Kind, Member, MovedVotes, Ports, Position, Reading, Role, Serves, State};
 
 use super::log::{Config, Log, NAMES, Set, each, has};
-use super::world::{Dialling, World};
+use super::world::{Detail, Dialling, World};
 
 const ADDRESSES: [[&str; 7]; 2] =
     [["a:1", "b:1", "c:1", "d:1", "e:1", "x:1", "y:1"], ["a:2", "b:2", "c:2", "d:2", "e:2", "x:2", "y:2"]];
@@ -36,14 +36,21 @@ fn id(server: usize) -> String {
     NAMES[server].to_uppercase()
 }
 
-fn told(log: Log, kind: Kind) -> quorum::Log {
-    let applied = log.mark.map(|_| log.index);
+pub fn position(log: Log) -> Position {
+    Position { term: log.term, index: log.index }
+}
+
+fn told(log: Log, kind: Kind, detail: Detail) -> quorum::Log {
+    let applied = (log.mark.is_some() || detail == Detail::TermsAndCommits).then_some(log.index);
+    let begins_term = |it: &Log| detail != Detail::LastEntry && it.parent.is_none_or(|before| before.term != it.term);
+    let mut terms: Vec<_> = log.writes().filter(begins_term).map(position).collect();
+    terms.reverse();
     quorum::Log {
         state: Some(kind),
         term: Some(log.term),
         index: Some(log.index),
         applied,
-        terms: Vec::new(),
+        terms,
         servers: members(log.config),
     }
 }
@@ -117,7 +124,7 @@ impl World {
             None => reading.log.state = Some(Kind::Empty),
             Some(_) if is(self.torn) => reading.log.state = Some(Kind::Damaged),
             Some(log) => {
-                reading.log = told(log, if is(self.damaged) { Kind::Damaged } else { Kind::Read });
+                reading.log = told(log, if is(self.damaged) { Kind::Damaged } else { Kind::Read }, self.detail);
                 reading.marks.extend(log.mark.map(|mark| ("hash".to_owned(), mark.into())));
             }
         }

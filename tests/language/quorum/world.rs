@@ -13,6 +13,15 @@ pub enum Dialling {
     Always,
 }
 
+/// How much a reading tells of a log.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub enum Detail {
+    #[default]
+    LastEntry,
+    Terms,
+    TermsAndCommits,
+}
+
 #[derive(Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub struct World {
     pub all: Set,
@@ -45,6 +54,7 @@ pub struct World {
     /// Whether a server that answers tells its log, also if its disk cannot be read.
     pub can_ask: bool,
     pub dialling: Dialling,
+    pub detail: Detail,
     /// The choice of a person between two histories.
     pub history: Option<usize>,
 }
@@ -137,6 +147,7 @@ impl fmt::Display for World {
         if self.moved != 0 {
             writeln!(f, "  moved votes: {:?}", self.dialling)?;
         }
+        writeln!(f, "  readings: {:?}", self.detail)?;
         self.history.map_or(Ok(()), |it| writeln!(f, "  history: {}", NAMES[it]))
     }
 }
