@@ -33,10 +33,11 @@ steps:
         timeout: 1m
       pending: { path: "{{outputs.server.raft_dir}}/peers.json", value: result.exists, optional: true }
       noted:                   # by raft/note-last-entry
-        read: "{{outputs.server.data_dir}}.last-entry.json"
+        read: &note "{{outputs.server.data_dir}}.last-entry.json"
         parse: json
         optional: true
         value: known(result.value)
+      has_note: { path: *note, value: known(result.exists) != false, optional: true }
 
   - id: raft-disk
     title: Where it does not say, read its Raft log and why it ended
@@ -109,7 +110,8 @@ steps:
         and (outputs.raft-disk.seconds_unchanged ?? 0) + 2 < (outputs.raft-disk.end?.age_seconds ?? 0))
         or ((outputs.raft-disk.end?.reason ?? "").contains(concat(outputs.server.raft_dir, "/"))
         and (outputs.raft-disk.end?.reason ?? "").contains("permission denied"))
-        or (outputs.raft-disk.log?.state == "empty" and (outputs.raft-disk.end?.reason ?? "").matches("(?i)raft|bolt"))
+        or (outputs.raft-disk.log?.state == "empty" and (outputs.raft-disk.end?.reason ?? "")
+        .matches("(?i)raft|bolt" if outputs.server.running else "(?i)raft|bolt|panic|fatal error"))
         else outputs.raft-disk.end?.reason ?? "its last start failed"}}
 
   - id: hindrance
@@ -189,4 +191,4 @@ steps:
             else [outputs.signs.unread, outputs.server.unread].filter(why => why != null).join("; "))}}
           full: "{{host.name in targets.up and outputs.signs.full}}"
           too_old: "{{outputs.signs.too_old}}"
-          noted: "{{outputs.raft-stats.noted}}"
+          noted: '{{outputs.raft-stats.noted ?? ("unread" if outputs.raft-stats.has_note == true else null)}}'

@@ -81,6 +81,13 @@ cases:
         commands: { raft.sh: { stdout: "{}" } }
     expect: { outputs: { one_by_one: [ consul-3 ], returning: [], useless: [] } }
 
+  - name: a crash no longer counts once its data is set aside
+    world:
+      consul-3:
+        <<: *blank
+        facts: { raft_log *: {}, last_exit consul: { failed: true, reason: "panic: cannot free page 0 or 1: 0" } }
+    expect: { outputs: { one_by_one: [ consul-3 ], causes: { crash: "" } } }
+
   - name: damaged data is replaced
     world:
       consul-3: &damaged
@@ -218,6 +225,12 @@ cases:
       "consul-[1:2]": { unreachable: true }
       consul-3: { <<: *waits, files: { /var/lib/consul.last-entry.json: '{ "term": 2, "index": 18 }' } }
     expect: { outputs: { force: false, causes: { rolled_back: "consul-3 has lost writes*" } } }
+
+  - name: the note of an earlier recovery is torn
+    world:
+      "consul-[1:2]": { unreachable: true }
+      consul-3: { <<: *waits, files: { /var/lib/consul.last-entry.json: '{ "term": 2, "in' } }
+    expect: { outputs: { force: false, causes: { unread_note: "*of consul-3 cannot be read*" } } }
 
   - name: a silent server that still runs is not given up
     world:

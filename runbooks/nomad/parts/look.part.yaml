@@ -66,10 +66,11 @@ steps:
       service: { service: "{{outputs.server.service}}", value: result.state, optional: true, timeout: 1m }
       data_kib: { command: "du -sk {{outputs.server.data_dir}}/ | cut -f1 | grep . || echo 0", parse: int, timeout: 1m }
       noted:                   # by raft/note-last-entry
-        read: "{{outputs.server.data_dir}}.last-entry.json"
+        read: &note "{{outputs.server.data_dir}}.last-entry.json"
         parse: json
         optional: true
         value: known(result.value)
+      has_note: { path: *note, value: known(result.exists) != false, optional: true }
 
   - id: ask
     title: Ask for the leader where Nomad refuses the token
@@ -256,7 +257,7 @@ steps:
             {{concat("of region ", outputs.server.other_region) if outputs.server.other_region != null
             else outputs.obstacle.first[1] if host.name in targets.up and not outputs.server.is_client else null}}
           full: "{{host.name in targets.up and outputs.see.volume.full == true}}"
-          noted: "{{outputs.see.noted}}"
+          noted: '{{outputs.see.noted ?? ("unread" if outputs.see.has_note == true else null)}}'
           ports:
             not_down: "{{outputs.reach.ports.not_down if host.name in targets.up else null}}"
             refused: "{{outputs.reach.ports?.refused if host.name in targets.up else null}}"

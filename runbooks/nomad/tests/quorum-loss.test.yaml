@@ -234,3 +234,7 @@ cases:
     world:
       nomad-1: { files: { /d.last-entry.json: '{ "term": 9, "index": 9000 }' } }
     expect: { outcome: refused, step: keeps-newest, message: refloat diagnose, changed: [] }
+
+  - name: the note of an earlier recovery is empty
+    world: { nomad-1: { files: { /d.last-entry.json: "" } } }
+    expect: { outcome: refused, step: keeps-newest, message: refloat diagnose, changed: [] }

@@ -112,6 +112,12 @@ steps:
           {{join(outputs.quorum.causes.rolled_back)}} has lost writes since a recovery read its data. That run may have
           kept them beside the data, there as *.before-RUN or elsewhere as *.fenced-RUN: put the newest copy back. To
           give them up, delete *.last-entry.json beside the data folder.
+      - code: unread_note
+        when: not empty(outputs.quorum.causes.unread_note)
+        message: >-
+          The file *.last-entry.json beside the data folder of {{join(outputs.quorum.causes.unread_note)}} cannot be
+          read, so a disk that has gone back in time would not show. Repair the file. Or make sure that no copy in
+          *.before-RUN or *.fenced-RUN is newer than the data in use, and delete it.
       - code: unlisted
         when: not empty(outputs.quorum.causes.unlisted)
         message: >-

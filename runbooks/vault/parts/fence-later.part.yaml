@@ -56,6 +56,7 @@ steps:
           raft_dir: "{{outputs.returned.raft_dir}}"
           led: >-              # a survivor that the lost servers have taken over may never serve by itself again
             {{outputs.kept.status == 200
+            and (not empty(outputs.kept.active) or targets.newest.one.outputs.server.redacted)
             and targets.lost.all(h => not outputs.kept.active.ends_with(concat("/", h.outputs.server.rpc_address)))}}
           member: >-
             {{(outputs.kept.raft?.servers ?? []).any(s => s.id == outputs.returned.node_id

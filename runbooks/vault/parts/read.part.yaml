@@ -61,10 +61,11 @@ steps:
         parse: json
         timeout: 1m
       noted:                   # by raft/note-last-entry
-        read: "{{outputs.server.data_dir}}.last-entry.json"
+        read: &note "{{outputs.server.data_dir}}.last-entry.json"
         parse: json
         optional: true
         value: known(result.value)
+      has_note: { path: *note, value: known(result.exists) != false, optional: true }
 
   - id: ended
     title: Read why Vault has ended
@@ -159,7 +160,7 @@ steps:
           address: "{{outputs.server.rpc_address}}"
           log: "{{merge(outputs.server.copy, outputs.spoilt-copy) if host.name in targets.spoilt else outputs.server.copy}}"
           full: "{{outputs.server.disk_full}}"
-          noted: "{{outputs.tried.noted}}"
+          noted: '{{outputs.tried.noted ?? ("unread" if outputs.tried.has_note == true else null)}}'
           too_old: "{{outputs.server.pending or outputs.server.status?.removed_from_cluster == true}}"
           state: >-
             {{"silent" if host.name in targets.silent else "running" if outputs.server.unsealed

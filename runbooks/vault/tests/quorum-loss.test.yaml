@@ -224,3 +224,7 @@ cases:
     world:
       vault-1: { files: { /data.last-entry.json: '{ "term": 9, "index": 9000 }' } }
     expect: { outcome: refused, step: keeps-newest, message: refloat diagnose, changed: [] }
+
+  - name: the note of an earlier recovery has no entry
+    world: { vault-1: { files: { /data.last-entry.json: "{}" } } }
+    expect: { outcome: refused, step: keeps-newest, message: refloat diagnose, changed: [] }
