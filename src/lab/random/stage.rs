@@ -140,10 +140,28 @@ impl Stage<'_> {
             let stored = self.client.disk(host)?.stored;
             self.known.unmounted.entry(host.clone()).or_insert(stored);
         }
-        self.cause(&self.effects(|effects| effects.of(&hit))?)?;
+        let faults = self.effects(|effects| effects.of(&hit))?;
+        if after.is_some() {
+            self.enable_started(&faults)?;
+        }
+        self.cause(&faults)?;
         self.known.in_force.add(&hit);
         self.note(began, Entry::Hit { hit, after });
         Ok(())
+    }
+
+    /// Enables the service where these faults start it. That breaks a fence whole, as an old image of the host would.
+    fn enable_started(&self, faults: &Groups) -> Result<(), LabError> {
+        let enable = r#"if [ -d /run/systemd/system ]; then systemctl enable -- "$SERVICE"
+            else rm -f "/etc/service/$SERVICE/down"; fi"#;
+        let runs = faults.iter().flatten().filter_map(|fault| match fault {
+            Fault::Start { host, .. } | Fault::Restart { host, .. } if !self.known.by_hand.contains(host) => {
+                Some(Fault::run(host, &(self.world.variables() + enable)))
+            }
+            _ => None,
+        });
+        let runs: Vec<_> = runs.collect();
+        if runs.is_empty() { Ok(()) } else { self.cause(&vec![runs]) }
     }
 
     /// Repairs the faults of such kinds, and returns whether there were any. All partitions end together.
