@@ -100,10 +100,21 @@ impl<'a> View<'a> {
     /// How a copy stands to the one that counts.
     pub fn fit(&self, server: &Reading) -> Fit {
         match (self.best, server.kind()) {
-            (Some(best), _) => fit(server, best),
+            (Some(best), _) => match fit(server, best) {
+                Fit::Doubtful if self.led.is_empty() && self.has_wiped_voter(server) => Fit::Forked,
+                other => other,
+            },
             (None, Kind::Empty) => Fit::Covered,
             (None, _) => Fit::Unknown,
         }
+    }
+
+    /// Whether one of a copy's voters has started anew, and has followed a leader since. It may have elected that leader
+    /// without the writes that it had acknowledged.
+    fn has_wiped_voter(&self, copy: &Reading) -> bool {
+        let is_gone = |voter: &Member| !self.servers.iter().any(|host| host.has_id(&voter.id));
+        let is_anew = |host: &Reading, voter: &Member| host.is_read() && host.is_at(&voter.address) && !host.is(voter);
+        copy.voters().any(|voter| is_gone(voter) && self.servers.iter().any(|host| is_anew(host, voter)))
     }
 
     /// Its entry in the configuration: by its ID, or else by an address whose ID no other host has.

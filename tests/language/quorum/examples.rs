@@ -46,6 +46,23 @@ fn a_forced_copy_is_another_history() {
 }
 
 #[test]
+fn election_by_a_wiped_voter_is_another_history() {
+    let found = |id: &str, lost: Json| {
+        let mut wiped = server("a", "running", &log(8, 23, &["b", "c"]));
+        wiped["id"] = id.into();
+        let servers = [wiped, stopped("b", 2, 27), server("c", "running", &log(8, 27, &["b", "c"]))];
+        let advice = advise_json(json!({ "servers": servers, "lost": lost })).expect("advice");
+        json!([advice["next"], advice["causes"]["two_histories"]])
+    };
+    assert_eq!(found("new", Json::Null), json!([null, ["b"]]));
+    assert_eq!(
+        [found("new", json!(["a", "c"])), found("new", json!(["a", "b"]))],
+        [0; 2].map(|_| json!(["force", []]))
+    );
+    assert_eq!(found("a", Json::Null), json!(["start", []]));
+}
+
+#[test]
 fn another_datacenter_is_not_fenced() {
     let mut other = led("x", "x", "ok", &log(9, 99, &["x"]));
     other["role"] = "outsider".into();
