@@ -28,7 +28,7 @@ pub(super) struct Frames {
     /// The number of entries before the last closed batch, if its CRC is wrong.
     torn: Option<usize>,
     /// The end of the last batch with a right CRC.
-    sound: usize,
+    pub sound: usize,
 }
 
 impl Frames {

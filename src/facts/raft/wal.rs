@@ -13,6 +13,7 @@ use crate::facts::{Fault, Unread};
 pub(super) const META: &str = "wal-meta.db";
 const MAGIC: u64 = 0x58eb_6b0d;
 const CODEC: u64 = 1;
+const SECTOR: usize = 512;
 /// The bytes that are searched for further batches, after the frames have ended.
 const BEYOND: usize = 256 << 10;
 /// The most bytes of one segment, and of all. A segment has 64 MiB by default.
@@ -136,8 +137,10 @@ fn check(path: &str, segment: &Segment, bytes: &[u8], frames: &Frames) -> Result
     if frames.resume(bytes) {
         return damaged(&format!("is corrupt after {} entries", frames.committed().len()));
     }
-    // A segment gets its whole size when it is made.
-    let ends_early = frames.at + WORD > bytes.len() && (bytes.len() as u64) < segment.size_limit;
+    // A segment gets its whole size when it is made. One that was made on a full disk grows batch by batch instead, while a
+    // crash or a broken copy cuts a file at a sector.
+    let has_grown = frames.sound == bytes.len() && !bytes.len().is_multiple_of(SECTOR);
+    let ends_early = frames.at + WORD > bytes.len() && (bytes.len() as u64) < segment.size_limit && !has_grown;
     let end = segment.base_index.saturating_add(frames.committed().len() as u64);
     let lacks_entries = end < segment.min_index || (segment.is_sealed() && end <= segment.max_index);
     if lacks_entries || (ends_early && !segment.is_sealed()) {

@@ -270,6 +270,18 @@ fn only_the_last_batch_may_be_torn() {
 }
 
 #[test]
+fn segment_of_a_full_disk_grows_by_batches() {
+    let ends = (1..=99).map(|last| {
+        let mut file = segment(1..=last, 2);
+        file.truncate((file.iter().rposition(|byte| *byte != 0).unwrap() + 1).next_multiple_of(8));
+        (last, file.len() % 512 == 0, brief(&wal(1, vec![(1, None, file)])))
+    });
+    let (at_sector, others): (Vec<_>, Vec<_>) = ends.partition(|(_, at_sector, _)| *at_sector);
+    assert!(others.iter().all(|(last, _, found)| *found == (Read, Some(u64::from(*last)))), "{others:?}");
+    assert!(!at_sector.is_empty() && at_sector.iter().all(|(.., found)| found.0 == Damaged), "{at_sector:?}");
+}
+
+#[test]
 fn long_log_takes_few_requests() {
     let disk = db(&entries(1..=8000, 3000));
     let log = log(&disk);
@@ -356,6 +368,8 @@ proptest! {
         let change = |file: &mut Vec<u8>| if cut { file.truncate(at + 1) } else { file[at] ^= flip };
         let log = log(&edit(wal(1, vec![(1, None, segment(1..=30, 2))]), ".wal", change));
         let end = segment(1..=30, 2).iter().rposition(|byte| *byte != 0).unwrap().next_multiple_of(8);
+        // a file that ends with a whole batch may have grown so
+        prop_assume!(!cut || at + 1 >= end || !(end - at - 1).is_multiple_of(BATCH));
         let least = if (end - BATCH..end).contains(&at) { 29 } else { 30 };
         prop_assert!(matches!(log.state, Damaged | Unknown) || (least..=30).contains(&log.index.unwrap()), "{log:?}");
     }
