@@ -29,11 +29,11 @@ pub(super) fn servers(answers: &Answers, subject: &Subject) -> Vec<Launch> {
     {
         all.push(launch);
     }
-    let has_named = all.iter().any(is_named);
+    let with_disabled = subject.with_disabled || !all.iter().any(is_named);
     let mut services: Vec<Service<'_>> = names.iter().filter_map(|name| Service::ask(answers, name)).collect();
     services.sort_by_key(|service| !service.is_enabled());
     let mut unclear = None;
-    for service in services.iter().filter(|service| is_settled && (!has_named || service.is_enabled())) {
+    for service in services.iter().filter(|service| is_settled && (with_disabled || service.is_enabled())) {
         match (!has(&all, *service)).then(|| service.role(answers, subject)) {
             Some(Role::Starts(launch)) => all.push(launch),
             Some(Role::Unclear(launch)) if subject.is_program(service.name) => unclear = unclear.or(Some(launch)),

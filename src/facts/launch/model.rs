@@ -16,6 +16,8 @@ pub struct Subject {
     pub except: Vec<String>,
     /// Whether to leave processes out, and read how each service would start now.
     pub next_start: bool,
+    /// Whether disabled services count beside `service`. That one may be a client, and a fence disables the server.
+    pub with_disabled: bool,
 }
 
 /// The way in which one server is started.

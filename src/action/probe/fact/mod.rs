@@ -61,17 +61,16 @@ async fn read(fact: &Fact, subject: &str, host: &Reader<'_>, scope: &dyn Scope) 
                 programs: all(program, scope)?,
                 except: except.to_vec(),
                 next_start: *next_start,
+                with_disabled: false,
             };
             json(launch::find(host, &subject).await.first())
         }
         Fact::Settings(asked) => {
             let (service, programs) = (text(&asked.service)?, all(&asked.program, scope)?);
             let query = query(asked, all(&asked.default_files, scope)?);
-            let launches = launch::find(
-                host,
-                &Subject { service, programs, except: asked.except.to_vec(), next_start: asked.next_start },
-            )
-            .await;
+            let (except, with_disabled) = (asked.except.to_vec(), query.prefer.is_some());
+            let subject = Subject { service, programs, except, next_start: asked.next_start, with_disabled };
+            let launches = launch::find(host, &subject).await;
             json(settings::read(host, launches, &query).await)
         }
         Fact::Volume(VolumeFields { user, .. }) => json(volume::read(host, subject, text(user)?.as_deref()).await),

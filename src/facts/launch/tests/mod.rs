@@ -67,21 +67,17 @@ impl Recorded {
     }
 
     fn all(&self) -> Vec<Launch> {
-        let programs = ["vault server", "bao server", "etcd"].map(Into::into).into();
-        finish(find(
-            self,
-            &Subject {
-                service: Some("vault".into()),
-                programs,
-                except: vec!["gateway start".into()],
-                next_start: false,
-            },
-        ))
+        finish(find(self, &subject()))
     }
 
     fn best(&self) -> Launch {
         self.all().remove(0)
     }
+}
+
+fn subject() -> Subject {
+    let programs = ["vault server", "bao server", "etcd"].map(Into::into).into();
+    Subject { service: Some("vault".into()), programs, except: vec!["gateway start".into()], ..Subject::default() }
 }
 
 const PLACE: [(&str, &str); 4] =

@@ -3,8 +3,8 @@
 use proptest::prelude::*;
 use serde_json::json;
 
-use super::{Recorded, fails, is};
-use crate::facts::launch::{Launch, on_host, unit};
+use super::{Recorded, fails, is, subject};
+use crate::facts::launch::{Launch, Subject, find, on_host, unit};
 use crate::facts::testing::finish;
 
 const WRITTEN: &str = r#"[Service]
@@ -131,6 +131,14 @@ fn enabled_services_come_first() {
     let host = Recorded::new().runit("a", "exec etcd").with("service a", &[("down", "")]).runit("b", "exec bao server");
     let host = host.with("mentions vault", &[("lines", "/etc/sv/a/run:vault\n/etc/sv/b/run:vault\n")]);
     is(&host.best(), &json!({ "service": "b", "others": ["a"] }));
+}
+
+#[test]
+fn disabled_service_counts_on_request() {
+    let host = Recorded::new().runit("vault", "exec etcd").runit("a", "exec etcd").with("service a", &[("down", "")]);
+    let host = host.with("mentions vault", &[("lines", "/etc/sv/a/run:vault\n")]);
+    let others = |with_disabled| finish(find(&host, &Subject { with_disabled, ..subject() })).remove(0).others;
+    assert_eq!([others(false), others(true)], [vec![], vec!["a".to_owned()]]);
 }
 
 #[test]
