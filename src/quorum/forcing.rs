@@ -133,10 +133,14 @@ impl<'a> View<'a> {
         if ours.len() > 1 {
             ours.retain(|leader| !self.servers.iter().any(|host| host.name == *leader && self.is_lost(host)));
         }
+        // a server names the leader before it stores any of its entries, and may never get past its own
+        let term = |server: &Reading| server.position().map(|position| position.term);
+        let has_our_log = |server: &Reading| term(server).is_some() && term(server) == self.best.and_then(term);
         let has_written = |server: &'a Reading| match (self.followed(server), server.kind()) {
-            (Some(leader), _) => !ours.contains(&leader),
-            (None, Kind::Empty) => false,
-            (None, _) => match (server.position(), self.cluster.recovered_at) {
+            (Some(leader), _) if !ours.contains(&leader) => true,
+            (Some(_), _) if has_our_log(server) => false,
+            (_, Kind::Empty) => false,
+            _ => match (server.position(), self.cluster.recovered_at) {
                 (Some(own), Some(kept)) => own > kept || own.index > kept.index,
                 _ => true,
             },

@@ -79,7 +79,7 @@ goes_red marks-are-ignored history.rs 's/if differ(copy, kept) || /if /'
 goes_red no-backup-of-stale starting.rs 's/fit >= Fit::Stale/fit > Fit::Stale/'
 goes_red outsiders-are-servers view.rs 's/|server| server.role != Role::Outsider/|_| true/'
 goes_red observers-are-fenced forcing.rs 's/\(!survivors.contains(&server)\) && !self.is_observer(server)/\1/'
-goes_red fence-says-nothing forcing.rs 's/(Some(leader), _) => !ours.contains(&leader)/(Some(_), _) => false/'
+goes_red fence-says-nothing forcing.rs 's/!ours.contains(&leader) => true/!ours.contains(\&leader) => false/'
 goes_red terms-are-ignored history.rs 's/was_left_out || is_outgrown ||/was_left_out ||/'
 goes_red notes-are-ignored forcing.rs 's/!self.rolled_back().is_empty() || //'
 exit "$ended"

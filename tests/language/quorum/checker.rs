@@ -176,7 +176,13 @@ impl Checker {
         }
         for back in subsets(pending) {
             let returned = World { silent: world.silent & !back, up: world.up | back, far: 0, ..world };
-            for now in returned.wait() {
+            // they may name the leader of the survivors before they store any of its entries
+            let courted = |mut world: World| {
+                let leader = each(world.writers() & !pending).next()?;
+                each(back).for_each(|it| world.leaders[it] = Some(leader));
+                Some(world)
+            };
+            for now in returned.wait().into_iter().flat_map(|world| [Some(world), courted(world)]).flatten() {
                 let cluster = Cluster { lost: Some(names(pending)), recovered_at: Some(kept), ..now.read() };
                 let advice = self.advise(&cluster);
                 let mut fenced = now;

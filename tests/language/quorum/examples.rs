@@ -80,6 +80,16 @@ fn a_fence_tells_of_later_writes() {
 }
 
 #[test]
+fn follower_with_its_old_log_has_written() {
+    let loses = |term, index| {
+        let servers = [led("a", "a", "ok", &log(28, 68, &["a"])), led("b", "a", "ok", &log(term, index, &["a"]))];
+        let duty = json!({ "servers": servers, "lost": ["b"], "recovered_at": { "term": 2, "index": 22 } });
+        advise_json(duty).expect("advice")["fence"]["loses"].take()
+    };
+    assert_eq!([loses(2, 130), loses(2, 22), loses(28, 60)], [json!(["b"]), json!([]), json!([])]);
+}
+
+#[test]
 fn wiped_voters_may_have_had_writes() {
     let wiped = |name| server(name, "stopped", &json!({ "state": "empty" }));
     let force = &advice(&[wiped("a"), wiped("b"), stopped("c", 2, 9)])["force"];
