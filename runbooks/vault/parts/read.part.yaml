@@ -77,14 +77,22 @@ steps:
         value: (known(result.reason) ?? "its last start failed") if known(result.failed) == true else null
 
   - id: tls
-    title: Read its certificate, and the one that it serves
+    title: Read its certificate
     hosts: up
     when: not empty(outputs.server.certificate)
     gather:
       file:
         certificate: '{{outputs.server.certificate ?? ""}}'
         value: &expired result.not_after if known(result.expired) == true else null
-      served: { certificate: { port: "{{outputs.server.tls_place}}" }, value: *expired, timeout: 5s }
+
+  - id: served
+    title: Read the certificate that it serves
+    hosts: up
+    when:                      # a mistake in the settings may be a port that cannot be
+      - not empty(outputs.server.certificate)
+      - outputs.server.tls_place.matches(":[1-9][0-9]{0,4}$") and int(last(outputs.server.tls_place.split(":"))) < 65536
+    gather:
+      expired: { certificate: { port: "{{outputs.server.tls_place}}" }, value: *expired, timeout: 5s }
 
   - id: disk
     title: Does its disk hang?
@@ -177,7 +185,7 @@ steps:
             {{null if not outputs.server.unsealed
             else "hung" if targets.hanging.any(h => h.name == host.name or h.outputs.server.active)
             else "refused" if targets.failing.any(h => h.name == host.name or h.outputs.server.active)
-            or not empty(outputs.tls.served) or host.name in targets.walled else "ok"}}
+            or not empty(outputs.served.expired) or host.name in targets.walled else "ok"}}
           ports:
             silent: "{{outputs.tried.ports?.silent ?? []}}"
             refused: "{{outputs.tried.ports?.refused ?? []}}"
@@ -203,7 +211,7 @@ steps:
             ?? outputs.server.copy.error ?? outputs.server.refusal
             ?? (concat("its last start: ", outputs.ended.failure) if not empty(outputs.ended.failure)
             else concat(outputs.server.certificate, " expired on ", outputs.tls.file) if not empty(outputs.tls.file)
-            else concat("it serves a certificate that expired on ", outputs.tls.served) if not empty(outputs.tls.served)
+            else concat("it serves a certificate that expired on ", outputs.served.expired) if not empty(outputs.served.expired)
             else "its disk hangs" if outputs.disk.hangs == true
             else "the cluster has gone on without it" if host.name in targets.stale
             else "a peers.json waits to be read" if outputs.server.pending else null)}}

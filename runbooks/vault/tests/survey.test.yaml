@@ -267,6 +267,17 @@ cases:
           certificate 127.0.0.1:8200: { expired: true, not_after: "2020-01-01T00:00:00Z" }
     expect: { outcome: ok, outputs: { state: degraded, causes: { certificate_expired: "*vault-2*" } } }
 
+  - name: the settings name a port that cannot be
+    world:
+      vault-2:
+        facts:
+          settings *:
+            launch: { running: false, supervisor: systemd }
+            values: { node_id: v2, data_dir: /data, listeners: [ { address: "0.0.0.0:82000", tls_cert_file: /tls.pem } ] }
+          certificate *: { expired: false }
+          last_exit *: { failed: true, reason: "address 82000: invalid port" }
+    expect: { outcome: ok, outputs: { state: degraded, causes: { crash: "*vault-2*" } } }
+
   - name: the disk of the active server hangs
     world:
       vault-1:
