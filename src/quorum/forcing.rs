@@ -138,9 +138,9 @@ impl<'a> View<'a> {
         let has_our_log = |server: &Reading| term(server).is_some() && term(server) == self.best.and_then(term);
         let has_written = |server: &'a Reading| match (self.followed(server), server.kind()) {
             (Some(leader), _) if !ours.contains(&leader) => true,
-            (Some(_), _) if has_our_log(server) => false,
             (_, Kind::Empty) => false,
-            _ => match (server.position(), self.cluster.recovered_at) {
+            (Some(_), _) => !has_our_log(server),
+            (None, _) => match (server.position(), self.cluster.recovered_at) {
                 (Some(own), Some(kept)) => own > kept || own.index > kept.index,
                 _ => true,
             },

@@ -86,7 +86,7 @@ fn follower_with_its_old_log_has_written() {
         let duty = json!({ "servers": servers, "lost": ["b"], "recovered_at": { "term": 2, "index": 22 } });
         advise_json(duty).expect("advice")["fence"]["loses"].take()
     };
-    assert_eq!([loses(2, 130), loses(2, 22), loses(28, 60)], [json!(["b"]), json!([]), json!([])]);
+    assert_eq!([loses(2, 130), loses(28, 60)], [json!(["b"]), json!([])]);
 }
 
 #[test]

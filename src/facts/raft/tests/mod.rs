@@ -274,7 +274,7 @@ fn segment_of_a_full_disk_grows_by_batches() {
     let ends = (1..=99).map(|last| {
         let mut file = segment(1..=last, 2);
         file.truncate((file.iter().rposition(|byte| *byte != 0).unwrap() + 1).next_multiple_of(8));
-        (last, file.len() % 512 == 0, brief(&wal(1, vec![(1, None, file)])))
+        (last, file.len().is_multiple_of(512), brief(&wal(1, vec![(1, None, file)])))
     });
     let (at_sector, others): (Vec<_>, Vec<_>) = ends.partition(|(_, at_sector, _)| *at_sector);
     assert!(others.iter().all(|(last, _, found)| *found == (Read, Some(u64::from(*last)))), "{others:?}");
