@@ -162,7 +162,12 @@ fn a_dead_consul_server_is_fenced_when_it_comes_back() {
     lab.say("consul-1", "sudo -n sv up consul");
     until("all are well", || health(&lab) == [true; 3]);
     lab.say("consul-1", "consul operator autopilot set-config -cleanup-dead-servers=false");
+    // a duty does not fence the leader, so consul-2 misses a write and cannot win
+    fault(&lab, "kill consul-2 consul keep-down");
+    until("the others take a write", || writes("consul-1"));
     fault(&lab, "kill consul-3 consul keep-down");
+    lab.say("consul-2", "sudo -n sv up consul");
+    until("the survivor leads", || writes("consul-1"));
     until("it is missed", || health(&lab).iter().filter(|healthy| **healthy).count() == 2);
     is(&env.refloat(&["duty", run, "consul-2"]), 4, "the cluster would lose its quorum");
     assert!(writes("consul-1"));
