@@ -116,8 +116,8 @@ steps:
         when: not empty(outputs.quorum.causes.unread_note)
         message: >-
           The file *.last-entry.json beside the data folder of {{join(outputs.quorum.causes.unread_note)}} cannot be
-          read, so a disk that has gone back in time would not show. Repair the file. Or make sure that no copy in
-          *.before-RUN or *.fenced-RUN is newer than the data in use, and delete it.
+          read, so a disk that has gone back in time would not show. Repair that file. If you cannot, check that no copy
+          in *.before-RUN or *.fenced-RUN is newer than the data in use. Then delete only *.last-entry.json.
       - code: unlisted
         when: not empty(outputs.quorum.causes.unlisted)
         message: >-
