@@ -67,14 +67,33 @@ steps:
         value: known(result.value)
       has_note: { path: *note, value: known(result.exists) != false, optional: true }
 
-  - id: ended
+  - id: exit
     title: Read why Vault has ended
     hosts: up
     when: [ empty(outputs.server.status), empty(outputs.server.refusal), not empty(outputs.server.manager) ]
     gather:
-      failure:                 # if it is not known, a start tells
+      failed:                  # if it is not known, a start tells
         last_exit: { service: "{{outputs.server.service}}", log: "{{outputs.server.log}}" }
-        value: (known(result.reason) ?? "its last start failed") if known(result.failed) == true else null
+        value: known(result) if known(result.failed) == true else null
+
+  - id: since
+    title: Have its settings or its data changed since?
+    hosts: up
+    when: outputs.exit.failed?.age_seconds != null
+    gather:
+      changed:                 # also by chown and chmod
+        command: |
+          last=$(find -H {{outputs.server.data_dir}} {{words(outputs.server.settings_files)}} -exec stat -c %Z {} + |
+            sort -n | tail -n 1)
+          echo $(($(date +%s) - ${last:-0}))
+        parse: int
+        value: result.value + 1 < (outputs.exit.failed?.age_seconds ?? 0)
+        timeout: 1m
+
+  - id: ended
+    hosts: up
+    when: not empty(outputs.exit.failed)
+    set: { failure: '{{outputs.exit.failed?.reason ?? "its last start failed"}}' }
 
   - id: tls
     title: Read its certificate
@@ -138,10 +157,11 @@ steps:
           not empty(outputs.server.unseal_failed) or not (outputs.ended.failure ?? "").contains("API request")
           and (outputs.ended.failure ?? "").matches("decryption failed|corrupt|Page expected|invalid page|freepages|last log")
         at_least: 0
-      crashed:                 # unless the cause was looked at anew
+      crashed:                 # unless the cause was looked at anew, or may be mended
         from: "up:!spoilt"
         where:
           - not empty(outputs.ended.failure) and empty(outputs.server.damage) and not outputs.server.disk_full
+          - outputs.since.changed != true
           - not outputs.ended.failure.matches("no space left|read-only file system|invalid database")
           - outputs.server.has_data != false
             or not outputs.ended.failure.matches("initializing storage.*(bolt|wal|fsm)|panic")

@@ -222,6 +222,18 @@ cases:
           last_exit *: { failed: true, reason: disable_mlock must be configured }
     expect: { outcome: ok, outputs: { to_unseal: [], causes: { crash: "*vault-2*" } } }
 
+  - name: its files have changed since the last start failed
+    world:
+      vault-2:
+        facts: { settings *: *stopped, last_exit *: &denied { failed: true, reason: permission denied, age_seconds: 60 } }
+        commands: { last=*: { stdout: "5" } }
+    expect: { outcome: ok, outputs: { to_unseal: [ vault-2 ], causes: { crash: "" } } }
+
+  - name: nothing has changed since the last start failed
+    world:
+      vault-2: { facts: { settings *: *stopped, last_exit *: *denied }, commands: { last=*: { stdout: "61" } } }
+    expect: { outcome: ok, outputs: { to_unseal: [], causes: { crash: "*vault-2*" } } }
+
   - name: it failed on a disk that has room again
     world:
       vault-2:
