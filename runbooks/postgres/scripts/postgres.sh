@@ -712,10 +712,12 @@ round() {
   deadline=$(($(date +%s) + 45))
   until "$@"; do
     runs || fail "PostgreSQL does not run. \`refloat diagnose\` has its last error."
-    [ "$(date +%s)" -lt $deadline ] || return 1
+    [ "$(date +%s)" -lt $deadline ] || { must_answer && return 1; }
     sleep 1
   done
 }
+# A server in recovery rejects clients, which is an answer. One that gives none will not get further in another round.
+must_answer() { ready || [ $? != 2 ] || fail "PostgreSQL runs and does not answer. See \`refloat diagnose\`."; }
 started() { ready || [ "$(setting hot_standby)" = off ]; }
 promoted() { [ "$(sql -c 'select pg_is_in_recovery()' 2>/dev/null)" = f ]; }
 
@@ -775,7 +777,7 @@ do_commit() {
   echo true
 }
 
-do_checkpoint() { if sql -c checkpoint; then echo true; else [ $? = 124 ] && echo false; fi; }
+do_checkpoint() { if sql -c checkpoint; then echo true; else [ $? = 124 ] && must_answer && echo false; fi; }
 
 # Prints whether it worked. Argument: `true` to keep a copy of all data, since pg_rewind overwrites it.
 do_rewind() {
