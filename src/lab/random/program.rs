@@ -118,6 +118,8 @@ pub(super) struct Running<'a> {
     /// The time that the person waits for a step to end, and the start of that wait.
     patience: Option<Duration>,
     since: Duration,
+    /// Whether each step so far has left the hosts as they were.
+    is_reading: bool,
     ended: Ended,
 }
 
@@ -156,6 +158,7 @@ impl<'a> Running<'a> {
             due: Duration::ZERO,
             patience: None,
             since: Duration::ZERO,
+            is_reading: true,
             ended: Ended { output, ..Ended::default() },
         })
     }
@@ -189,6 +192,10 @@ impl<'a> Running<'a> {
                     Ok(EventKind::Answered { step, answer, .. }) => self.typist.answered(step, answer, &mut self.ended),
                     Ok(EventKind::StepClosed { step, outcome, .. }) => {
                         self.since = self.clock.elapsed();
+                        self.is_reading &= matches!(outcome, StepOutcome::Ok | StepOutcome::Skipped { .. });
+                        if self.is_reading {
+                            self.ended.only_read = self.since.saturating_sub(POLL);
+                        }
                         if outcome == StepOutcome::Changed {
                             return Ok(Some(step));
                         }

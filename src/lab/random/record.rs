@@ -215,6 +215,9 @@ pub(super) struct Ended {
     /// Its exit code; `None` after a signal.
     pub(super) exit: Option<i32>,
     pub(super) seconds: f64,
+    /// The time from its start in which it certainly changed nothing.
+    #[serde(skip)]
+    pub(super) only_read: Duration,
     /// Whether the person pressed Ctrl-C.
     pub(super) cancelled: bool,
     /// The person's confirmations, by step.

@@ -85,7 +85,8 @@ impl<'a> Ledger<'a> {
             let is_repaired = history.repairs.iter().any(|(at, _)| at.began >= run.span.ended && at.ended <= gone);
             gone < Duration::MAX && run.span.ended > last && run.span.began < gone && !is_repaired
         };
-        let suspects = runs.iter().filter(|run| (is_answerable(run) || self.takes_last(run, key)) && !is_taken(run));
+        let is_excused = |run: &Run<'_>| is_taken(run) || self.was_overrun(run, write);
+        let suspects = runs.iter().filter(|run| (is_answerable(run) || self.takes_last(run, key)) && !is_excused(run));
         let fate = |run: &&Run<'_>| match &self.holders(run, write)[..] {
             // a write during the run or just before it, which no listing saw
             [] if write.span.ended > self.listed_at(run) => {
@@ -144,6 +145,23 @@ impl<'a> Ledger<'a> {
         let Some((before, after)) = self.around(run) else { return false };
         let is_other = |key: &u32| !holders.iter().any(|copy| copy.is_reachable && copy.keys.contains(key));
         self.history.acknowledged_by(before.span.began).filter(is_other).any(|key| after.has_at_hand(key))
+    }
+
+    /// Whether one of two sides overran the other before a run changed anything. By then, each host that had the write
+    /// took a later one for the side that won, and its disk shows that one.
+    fn was_overrun(&self, run: &Run<'_>, write: &Attempt) -> bool {
+        let history = self.history;
+        let split = history.look_before(run.span.began).filter(|seen| seen.look.apart().is_some());
+        let (Some(split), Some((_, after)), Some((_, won))) = (split, self.around(run), self.keys()) else {
+            return false;
+        };
+        let (from, to) = (split.span.ended.max(write.span.ended), run.span.began + run.ended.only_read);
+        let has_changed_sides = |host: &str| {
+            let is_stored = |key| after.holders(key).any(|copy| copy.host == host);
+            let mut later = history.writes.values().filter(|it| it.span.began >= from && it.span.ended <= to);
+            later.any(|it| it.host == host && won.contains_key(&it.value) && is_stored(it.value))
+        };
+        has_changed_sides(&write.host) && self.holders(run, write).iter().all(|copy| has_changed_sides(copy.host))
     }
 
     /// Whether a fault within a span took the last copy at hand of a write.

@@ -36,11 +36,14 @@ struct Play {
     now: u64,
     /// The start of the run that is under way.
     run: Option<u64>,
+    /// The seconds in which that run has only read.
+    only_read: u64,
 }
 
 impl Play {
     fn new() -> Self {
-        let play = Self { record: Record { hosts: names(HOSTS), ..Record::default() }, now: 0, run: None };
+        let record = Record { hosts: names(HOSTS), ..Record::default() };
+        let play = Self { record, now: 0, run: None, only_read: 0 };
         ALL.iter().fold(play, |play, key| play.sends("a", Request::Write, *key, true)).up(HOSTS, ALL).waits(60)
     }
 
@@ -122,10 +125,16 @@ impl Play {
         self
     }
 
+    fn makes_first_change(mut self) -> Self {
+        self.only_read = self.now - self.run.unwrap();
+        self
+    }
+
     fn ends(mut self, followed: Option<Recommendation>, exit: i32, confirmed: bool) -> Self {
         let began = self.run.take().unwrap_or(self.now);
         let answers = confirmed.then(|| ("agree".to_owned(), "yes".to_owned())).into_iter().collect();
-        let what = Entry::Ran(followed, Ended { exit: Some(exit), answers, ..Ended::default() });
+        let only_read = Duration::from_secs(std::mem::take(&mut self.only_read));
+        let what = Entry::Ran(followed, Ended { exit: Some(exit), answers, only_read, ..Ended::default() });
         let span = self.since(began);
         self.record.entries.push(Timed { span, what });
         self
@@ -261,6 +270,22 @@ fn late_fence_must_warn_and_keep() {
     is(&fenced(Says::Warns, FAR), Verdict::AnnouncedLoss, "lost 2 writes after a warning");
     is(&fenced(Says::Nothing, FAR), Verdict::Harm, "lost 1 write that");
     is(&fenced(Says::Warns, &[]), Verdict::Harm, "removed the last copy of 2 writes");
+}
+
+#[test]
+fn side_that_was_overrun_is_no_harm_of_the_duty() {
+    const WON: &[u32] = &[1, 2, 4, 6, 7];
+    let switches = |play: Play| play.sends("b", Request::Write, 6, true).sends("c", Request::Write, 7, true);
+    let fenced = |play: Play, kept_by_c| {
+        let play = play.duty(Says::Nothing).up(&["a"], WON);
+        play.disks_and_kept([WON, &[], &[]], [&[], WON, kept_by_c]).ends_with(WON)
+    };
+    let before = switches(Play::two_sides().begins()).makes_first_change();
+    is(&fenced(before.clone(), WON), Verdict::LostByFaults, "the faults lost 1 write");
+    // `c` passed a write on, and still had its own log
+    is(&fenced(before, FAR), Verdict::Harm, "lost 1 write that");
+    let after = switches(Play::two_sides().begins().makes_first_change());
+    is(&fenced(after, WON), Verdict::Harm, "lost 1 write that");
 }
 
 #[test]
