@@ -136,17 +136,19 @@ steps:
                 - http: *health
                   from: newest
                   parse: json
-                  that: result.body.Servers.all(s => s.ID != outputs.back.id or not s.Healthy)
+                  that: &is-away result.body.Servers.all(s => s.ID != outputs.back.id or not s.Healthy)
                   within: 15s
-                - http: &raft { api: nomad, path: /v1/operator/raft/configuration }
+                - &has-no-vote
+                  http: &raft { api: nomad, path: /v1/operator/raft/configuration }
                   from: newest
                   parse: json
-                  that: result.body.Servers.all(s => s.ID != outputs.back.id or not s.Voter)
+                  that: &no-vote result.body.Servers.all(s => s.ID != outputs.back.id or not s.Voter)
             steps:
               - id: once-more
                 when: [ index > 0, outputs.back.installed ]
                 service: { name: "{{outputs.back.service}}", state: started, wait: false }
-              - id: fence-vote
+              - &remove
+                id: fence-vote
                 title: Take it out of Raft if it has rejoined
                 run_on: newest
                 timeout: 20s
@@ -163,5 +165,18 @@ steps:
               - id: halt
                 when: outputs.back.installed
                 service: { name: "{{outputs.back.service}}", state: stopped, kill_after: 2s }
+
+          - <<: *remove
+            id: vote-again
+            title: Take it out again if it has rejoined since an earlier try
+            why: A duty that is tried again does not repeat its changes.
+            done_when: [ { http: *health, parse: json, that: *is-away }, { http: *raft, parse: json, that: *no-vote } ]
+          - id: has-left
+            title: Is it without a vote?
+            require:
+              <<: *has-no-vote
+              message: >-
+                it votes again; run `nomad operator raft remove-peer -peer-id {{outputs.back.id}}`, stop Nomad there at
+                once, and try this duty again
 
           - include: raft/fence-late
