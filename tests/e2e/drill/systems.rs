@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::{Labs, Range};
 use crate::support::controller::project;
 use crate::support::lab::{machine, systemd};
-use crate::support::{TestEnv, seed, tier};
+use crate::support::{TestEnv, seed, tier, until};
 
 /// The folders whose drills other tests run: `project.rs` and `web.rs`.
 const DRILLED_ELSEWHERE: [&str; 2] = ["consul", "web"];
@@ -138,7 +138,7 @@ fn unseal_keys_are_not_shown_or_stored() {
     }
 }
 
-/// Two lost servers come back: nomad-3 starts by itself, and nomad-2 by `nomad/rejoin`.
+/// Two lost servers come back: nomad-3 starts by itself, twice, and nomad-2 by `nomad/rejoin`.
 #[test]
 fn nomad_duty_spares_rejoined_server() {
     if !has("nomad") {
@@ -156,9 +156,21 @@ fn nomad_duty_spares_rejoined_server() {
     let plan: Value = serde_json::from_str(&refloat(&format!("plan {rejoin} --output json"))).unwrap();
     refloat(&format!("run {rejoin} --confirm yes@{}", plan["plan"].as_str().expect("a digest")));
     lab("break power-on nomad-3");
+    let ask = "lab --dir ../tmp/lab ssh nomad-1 -- sudo nomad-api operator/raft/configuration?stale";
+    let servers = || -> Vec<Value> {
+        let raft: Value = serde_json::from_str(&range.ends(0, ask).out).unwrap();
+        raft["Servers"].as_array().expect("servers").iter().map(|one| json!([one["Node"], one["Voter"]])).collect()
+    };
+    let votes = || until("nomad-3 votes", || servers().contains(&json!(["nomad-3.global", true])));
+    votes();
+
+    // the first try takes it out of Raft, and cannot disable its service; the second finds it with a vote again
+    lab("ssh nomad-3 -- sudo ln -s /nowhere/down /etc/service/nomad/down");
+    range.ends(1, &format!("lab --dir ../tmp/lab run -- {} duty @2", TestEnv::bin()));
+    lab("ssh nomad-3 -- sudo rm /etc/service/nomad/down");
+    lab("ssh nomad-3 -- sudo sv up nomad");
+    votes();
     refloat("duty @2");
-    let raft: Value = serde_json::from_str(&lab("ssh nomad-1 -- sudo nomad-api operator/raft/configuration")).unwrap();
-    let servers = raft["Servers"].as_array().expect("servers").iter().map(|one| json!([one["Node"], one["Voter"]]));
-    assert_eq!(servers.collect::<Value>(), json!([["nomad-1.global", true], ["nomad-2.global", true]]));
+    assert_eq!(servers(), [json!(["nomad-1.global", true]), json!(["nomad-2.global", true])]);
     assert!(lab("ssh nomad-3 -- sudo ls /var/lib/nomad/server").contains("raft.fenced-"));
 }
