@@ -140,11 +140,18 @@ impl<'a> Ledger<'a> {
         !after.disks.keys().any(|host| shows(host, &key)) && before.holders(key).any(is_deleted)
     }
 
-    /// Whether the run kept acknowledged writes that these copies lack, so that one history had to lose.
+    /// Whether the run kept acknowledged writes that these copies lack, so that one history had to lose. Those that a
+    /// fault took during the run count as kept.
     fn is_in_the_way(&self, run: &Run<'_>, holders: &[&Replica<'_>]) -> bool {
         let Some((before, after)) = self.around(run) else { return false };
         let is_other = |key: &u32| !holders.iter().any(|copy| copy.is_reachable && copy.keys.contains(key));
-        self.history.acknowledged_by(before.span.began).filter(is_other).any(|key| after.has_at_hand(key))
+        let is_taken = |key| {
+            before.has_at_hand(key) && self.history.writes.get(&key).is_some_and(|write| self.is_taken(write, run.span))
+        };
+        self.history
+            .acknowledged_by(before.span.began)
+            .filter(is_other)
+            .any(|key| after.has_at_hand(key) || is_taken(key))
     }
 
     /// Whether one of two sides overran the other before a run changed anything. By then, each host that had the write

@@ -273,6 +273,19 @@ fn late_fence_must_warn_and_keep() {
 }
 
 #[test]
+fn fence_stays_announced_if_a_fault_takes_the_winner() {
+    let fenced = |play: Play, says| {
+        let listed = |play: Play| play.disks_and_kept([OLD, &[], &[]], [&[], FAR, FAR]);
+        listed(listed(play).duty(says).up(&["a"], OLD)).ends_with(OLD)
+    };
+    let hit = Play::two_sides().begins().hit(Kind::StaleData, &["a"]);
+    is(&fenced(hit.clone(), Says::Warns), Verdict::AnnouncedLoss, "lost 2 writes after a warning");
+    assert_eq!(fenced(hit, Says::Nothing).verdict, Verdict::Harm);
+    // without a fault, the duty itself has lost the winner's write
+    assert_eq!(fenced(Play::two_sides().begins(), Says::Warns).verdict, Verdict::Harm);
+}
+
+#[test]
 fn side_that_was_overrun_is_no_harm_of_the_duty() {
     const WON: &[u32] = &[1, 2, 4, 6, 7];
     let switches = |play: Play| play.sends("b", Request::Write, 6, true).sends("c", Request::Write, 7, true);
