@@ -164,7 +164,7 @@ pub enum Missing {
         /// The probe's error output.
         said: String,
     },
-    /// systemd hosts need root.
+    /// systemd hosts and containers need root.
     Root,
     /// systemd hosts need a cgroup hierarchy that systemd knows.
     Cgroups,
@@ -204,7 +204,7 @@ pub fn words(missing: &[Missing]) -> String {
             "namespaces, which are forbidden ({said}): allow them (kernel.unprivileged_userns_clone=1, \
              user.max_user_namespaces, no seccomp ban), be root, or use --loopback"
         ),
-        Missing::Root => "root, for systemd hosts".to_owned(),
+        Missing::Root => "root, for systemd hosts or containers".to_owned(),
         Missing::LoopDevices => "root and loop devices, for ext4 disks".to_owned(),
         Missing::Users => "root, for hosts with several users".to_owned(),
         Missing::Cgroups => "cgroups, for systemd hosts (v2, or v1 with name=systemd)".to_owned(),

@@ -13,7 +13,7 @@
 //! refloat itself runs inside the outer network namespace ([`Lab::enter`]), so `ssh_config` needs no proxy.
 //!
 //! Invariants: a lab changes nothing on the machine: no interface, sysctl, or file outside its folder. Exceptions:
-//! systemd hosts have a cgroup folder, which [`Lab::remove`] deletes, ext4 disks use loop devices, and loopback labs of
+//! hosts with systemd or containers have cgroup folders, which [`Lab::remove`] deletes, ext4 disks use loop devices, and loopback labs of
 //! root may need `/run/sshd`. A process is killed only if it carries the lab's id.
 //!
 //! Limits: disks are in memory. They survive the power-off of a host, but not the end of the lab. Where namespaces are
@@ -116,9 +116,7 @@ impl Lab {
         if record.mode == Isolation::Loopback {
             loopback::clean(&record)?;
         }
-        if record.spec.class == Class::Systemd {
-            up::remove_cgroups(&record.id)?;
-        }
+        up::remove_cgroups(&dir, &record.id)?;
         record::remove(&dir)
     }
 

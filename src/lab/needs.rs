@@ -62,6 +62,9 @@ impl Spec {
     /// The missing prerequisites for its hosts and disks.
     pub fn needs(&self, path: &OsStr, mode: Isolation) -> Vec<Missing> {
         let mut missing = needs(path, mode, self.class);
+        if self.kit.has_containers() && mode != Isolation::Root && self.class != Class::Systemd {
+            missing.push(Missing::Root);
+        }
         if self.ext4 {
             missing.extend(programs(path, &[("mkfs.ext4", "e2fsprogs"), ("perl", "perl-base")]));
             if mode != Isolation::Root || !std::path::Path::new("/dev/loop-control").exists() {

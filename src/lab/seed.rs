@@ -14,6 +14,9 @@ use super::spec::{Class, HostSpec, Isolation};
 
 const PATH: &str = "/opt/lab/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
+/// The file of a lab whose hosts run containers.
+pub(super) const CGROUPS: &str = "cgroups.list";
+
 /// Writes all seeds, and the lists for the scripts.
 pub(super) fn write_seeds(dir: &Path, record: &Record) -> Result<(), LabError> {
     let spec = &record.spec;
@@ -41,6 +44,10 @@ fn lists(dir: &Path, record: &Record) -> Result<(), LabError> {
         for disk in &record.spec.disks {
             let _ = writeln!(disks, "{} {} {}m", host.name, disk.path, disk.mib);
         }
+    }
+    if record.spec.kit.has_containers() {
+        // machine.sh lists the cgroups that it makes
+        write(&dir.join(CGROUPS), 0o644, "")?;
     }
     write(&dir.join("hosts.list"), 0o644, &hosts)?;
     write(&dir.join("disks.list"), 0o644, &disks)?;

@@ -151,9 +151,11 @@ fn has_failed(lab: &Lab) -> bool {
     pid.is_some_and(record::is_over) && !is_up(lab)
 }
 
-/// Removes the empty cgroup folders that systemd hosts leave.
-pub(super) fn remove_cgroups(id: &str) -> Result<(), LabError> {
-    for root in ["/sys/fs/cgroup", "/sys/fs/cgroup/systemd", "/sys/fs/cgroup/unified"] {
+/// Removes the empty cgroup folders that hosts with systemd or containers leave.
+pub(super) fn remove_cgroups(dir: &Path, id: &str) -> Result<(), LabError> {
+    let listed = fs::read_to_string(dir.join(seed::CGROUPS)).unwrap_or_default();
+    for root in ["/sys/fs/cgroup", "/sys/fs/cgroup/systemd", "/sys/fs/cgroup/unified"].into_iter().chain(listed.lines())
+    {
         let top = Path::new(root).join(id);
         let gone = || {
             remove_empty(&top);

@@ -2,7 +2,7 @@
 # Finds the Debian packages that the demo or the tests need and this machine has not. Root gets them installed; an
 # ordinary user is told the one line to type. What is there already is judged by the program, not by the package.
 #
-# Usage: packages.sh build|demo|outages|test|test-all|lint|picture|bench|install
+# Usage: packages.sh build|demo|outages|kubernetes|test|test-all|lint|picture|bench|install
 set -eu
 what=$1
 PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin
@@ -125,6 +125,16 @@ if [ "$what" = test-all ]; then
         # crun wants what the cgroups of many machines are not yet
         needs runc runc
     fi
+fi
+if [ "$what" = kubernetes ] || { [ "$what" = test-all ] && am_root; }; then
+    needs containerd containerd ctr
+    needs runc runc
+    needs containernetworking-plugins /usr/lib/cni/bridge
+    needs dnsmasq-base dnsmasq
+    needs busybox-static busybox
+    needs dumb-init dumb-init
+    needs netcat-openbsd nc.openbsd
+    needs jq jq
 fi
 
 if [ -n "$missing" ]; then

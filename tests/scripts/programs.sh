@@ -49,7 +49,7 @@ uutils() { # FOLDER PROGRAM...
 
 obtain() { # NAME
     case $1 in
-        kubernetes) conda kubernetes kube-apiserver kubernetes-server kubernetes-client ;;
+        kubernetes) conda kubernetes kubelet kubernetes-server kubernetes-node kubernetes-client ;;
         etcd-3.4) debian "$1" etcd bookworm etcd-server etcd-client ;;
         etcd-3.5) debian "$1" etcd trixie etcd-server etcd-client ;;
         nomad) conda nomad nomad nomad=1.11 ;;

@@ -9,6 +9,7 @@ read -r address < <(awk -v name="$name" '$1 == name { print $2 }' hosts.list)
 mount --make-rprivate /
 mount --rbind "disk/$name" "disk/$name"
 bin=$PWD/bin
+containers=$([ ! -e cgroups.list ] || echo yes)
 walls=$(awk -v name="$name" '$1 == name { print $2 }' walls.list 2>/dev/null || true)
 read_only=$(awk -v name="$name" '$1 == name { print $2 }' read-only.list 2>/dev/null || true)
 cd "disk/$name"
@@ -53,10 +54,15 @@ for path in proc/sys proc/sysrq-trigger; do
     mount --bind "$path" "$path"
     mount -o remount,bind,ro "$path"
 done
+if [ -n "$containers" ]; then
+    # these belong to the host's own network
+    mount --bind proc/sys/net proc/sys/net
+    mount -o remount,bind,rw proc/sys/net
+fi
 read -r boot <proc/sys/kernel/random/uuid
 echo "$boot" >dev/.boot_id
 mount --bind dev/.boot_id proc/sys/kernel/random/boot_id
-if [ "$REFLOAT_LAB_CLASS" = systemd ]; then
+if [ "$REFLOAT_LAB_CLASS" = systemd ] || [ -n "$containers" ]; then
     # mounted here and read-only: otherwise systemd would mount that of the machine, and write to it
     mount -t sysfs -o ro sysfs sys
     if [ -e /sys/fs/cgroup/cgroup.controllers ]; then
@@ -66,6 +72,12 @@ if [ "$REFLOAT_LAB_CLASS" = systemd ]; then
         mkdir sys/fs/cgroup/systemd sys/fs/cgroup/unified
         mount -t cgroup -o none,name=systemd cgroup sys/fs/cgroup/systemd
         mount -t cgroup2 cgroup2 sys/fs/cgroup/unified
+        for controller in ${containers:+$(awk -F : '$2 != "" && $2 !~ /^name=/ { print $2 }' proc/self/cgroup)}; do
+            mkdir "sys/fs/cgroup/$controller"
+            mount -t cgroup -o "$controller" cgroup "sys/fs/cgroup/$controller"
+            # `cpu,cpuacct` is also found by each name
+            for one in ${controller//,/ }; do [ -e "sys/fs/cgroup/$one" ] || ln -s "$controller" "sys/fs/cgroup/$one"; done
+        done
         mount -o remount,bind,ro sys/fs/cgroup
     fi
 fi
@@ -73,11 +85,15 @@ pivot_root . old
 cd /
 umount -l /old
 rmdir /old
+[ -z "$containers" ] || mount --make-rshared /
 echo booted >&4
 exec 3<&- 4>&-
 clean=(env -i PATH=/opt/lab/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin HOME=/root LANG=C.UTF-8 container=lab)
 # Drops the capabilities by which a real root could change the machine's clock, kernel and hardware.
-guard=(setpriv --bounding-set="-sys_time,-sys_module,-sys_rawio,-mknod")
+dropped=-sys_time,-sys_module,-sys_rawio
+# a container has this one by default
+[ -n "$containers" ] || dropped+=,-mknod
+guard=(setpriv --bounding-set="$dropped")
 case $REFLOAT_LAB_CLASS-$REFLOAT_LAB_MODE in
     systemd-root) exec "${clean[@]}" "${guard[@]}" /usr/lib/systemd/systemd --system --unit=lab.target --show-status=no --log-target=console ;;
     runit-root) exec "${clean[@]}" "${guard[@]}" /bin/bash /opt/lab/init ;;

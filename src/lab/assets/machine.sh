@@ -10,7 +10,18 @@ card=v$index
 # a fixed hardware address, as on real hosts: otherwise the other hosts would use the old one
 printf -v mac '02:00:00:01:%02x:%02x' $((index / 256)) $((index % 256))
 unshare=(unshare -n -m -p -u -i)
-[ "$REFLOAT_LAB_CLASS" != systemd ] || unshare+=(-C)
+
+# Prints the cgroups below which the host gets its own. Those of version 1 lie below this process, so that its limits hold.
+cgroups() {
+    if [ -e cgroups.list ] && [ ! -e /sys/fs/cgroup/cgroup.controllers ]; then
+        awk -F : '$2 != "" { sub(/^name=/, "", $2); print "/sys/fs/cgroup/" $2 $3 }' /proc/self/cgroup | tee -a cgroups.list
+        echo /sys/fs/cgroup/unified
+    elif [ -e cgroups.list ] || [ "$REFLOAT_LAB_CLASS" = systemd ]; then
+        printf '%s\n' /sys/fs/cgroup /sys/fs/cgroup/systemd /sys/fs/cgroup/unified
+    fi
+}
+mapfile -t roots < <(cgroups)
+[ ${#roots[@]} = 0 ] || unshare+=(-C)
 
 find_init() {
     init=
@@ -19,16 +30,18 @@ find_init() {
 
 boot() {
     (
-        if [ "$REFLOAT_LAB_CLASS" = systemd ]; then
-            # Enters its own cgroup before the namespace is created, so that it becomes the host's root.
-            for root in /sys/fs/cgroup /sys/fs/cgroup/systemd /sys/fs/cgroup/unified; do
-                [ -e "$root/cgroup.procs" ] || continue
-                # a cgroup whose controllers an earlier boot has handed down takes no process
-                find "$root/$REFLOAT_LAB_ID/$name" -depth -type d -delete 2>/dev/null || :
-                mkdir -p "$root/$REFLOAT_LAB_ID/$name"
-                echo "$BASHPID" >"$root/$REFLOAT_LAB_ID/$name/cgroup.procs"
+        # Enters its own cgroup before the namespace is created, so that it becomes the host's root.
+        for root in "${roots[@]}"; do
+            [ -e "$root/cgroup.procs" ] || continue
+            # a cgroup whose controllers an earlier boot has handed down takes no process
+            find "$root/$REFLOAT_LAB_ID/$name" -depth -type d -delete 2>/dev/null || :
+            mkdir -p "$root/$REFLOAT_LAB_ID/$name"
+            # a cpuset of version 1 begins empty
+            for file in {"$REFLOAT_LAB_ID","$REFLOAT_LAB_ID/$name"}/cpuset.{cpus,mems}; do
+                [ ! -e "$root/cpuset.cpu_exclusive" ] || cat "$root/${file##*/}" >"$root/$file"
             done
-        fi
+            echo "$BASHPID" >"$root/$REFLOAT_LAB_ID/$name/cgroup.procs"
+        done
         exec setsid "${unshare[@]}" --fork --kill-child=KILL bash script/host.sh "$name"
     ) <"$run/to-host" >"$run/from-host" &
     outer=$!

@@ -3,6 +3,8 @@
 # Arguments: `stop`, `start` or `restart`, and the service.
 set -eu
 verb=$1 service=$2
+# a kit's own script for a service that is a container or a pod
+[ ! -x "/etc/lab/$service" ] || exec "/etc/lab/$service" "$verb"
 if [ -d /run/systemd/system ]; then
     kept_down=/run/systemd/system/${service%.service}.service.d/refloat-keep-down.conf
     [ "$verb" != stop ] || exec systemctl stop -- "$service"

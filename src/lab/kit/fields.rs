@@ -26,6 +26,9 @@ pub(super) struct Fields {
     pub _extends: Option<String>,
     /// The only service manager that the kit supports.
     pub manager: Option<Class>,
+    /// Whether its hosts run containers. They then get cgroups and their own network settings, which needs root.
+    #[serde(default)]
+    pub containers: bool,
     /// Whether a machine is in order without its programs: `refloat doctor` names them, and does not fail.
     #[serde(default)]
     pub optional: bool,

@@ -127,6 +127,11 @@ impl Kit {
         self.fields.optional
     }
 
+    /// Whether its hosts run containers.
+    pub(in crate::lab) fn has_containers(&self) -> bool {
+        self.fields.containers
+    }
+
     /// The only service manager that it supports.
     pub(in crate::lab) fn manager(&self) -> Option<Class> {
         self.fields.manager

@@ -72,6 +72,8 @@ pub(super) struct WorldFields {
     /// Answers in this lab, merged with those for all labs.
     #[serde(default)]
     pub(super) answers: Answers,
+    /// Inventory for refloat in this lab, such as one of pods; by default that of the lab. Its hosts have the same names.
+    pub(super) inventory: Option<String>,
     /// Params for `refloat diagnose` in this lab.
     #[serde(default)]
     pub(super) params: IndexMap<String, String>,

@@ -45,6 +45,7 @@ pub struct World {
     pub(super) settle: Duration,
     pub(super) answers: Answers,
     pub(super) params: IndexMap<String, String>,
+    pub(super) inventory: Option<String>,
     pub(super) service: String,
     pub(super) process: String,
     pub(super) data: String,
@@ -100,8 +101,21 @@ impl Random {
             let (service, params) = (world.service.unwrap_or_else(|| fields.service.clone()), world.params);
             let process = world.process.or_else(|| fields.process.clone()).unwrap_or_else(|| fields.service.clone());
             let data = world.data.unwrap_or_else(|| fields.data.clone());
-            let port = world.port;
-            let world = World { spec, written, hosts, weight, settle, answers, params, service, process, data, port };
+            let (port, inventory) = (world.port, world.inventory);
+            let world = World {
+                spec,
+                written,
+                hosts,
+                weight,
+                settle,
+                answers,
+                params,
+                inventory,
+                service,
+                process,
+                data,
+                port,
+            };
             labs.insert(name.value, world);
         }
         let mut faults = IndexMap::new();
@@ -195,6 +209,7 @@ impl Random {
             settle: SETTLE,
             answers: Answers::new(),
             params: IndexMap::new(),
+            inventory: None,
             service: "db".to_owned(),
             process: "db".to_owned(),
             data: "/data".to_owned(),

@@ -311,7 +311,8 @@ impl<'a> Person<'a> {
     }
 
     fn inventory(&self) -> String {
-        format!("--inventory={}", self.stage.lab.inventory_path().display())
+        let own = || self.stage.lab.inventory_path().display().to_string();
+        format!("--inventory={}", self.stage.world.inventory.clone().unwrap_or_else(own))
     }
 }
 
