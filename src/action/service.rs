@@ -20,6 +20,7 @@ use super::{Action, ActionError, Applied, Cx, Description, Effect, Logs, Ready, 
 use manager::{State, Wanted};
 
 pub(super) mod manager;
+pub(super) mod pod;
 mod simulated;
 
 #[derive(Debug)]
@@ -36,7 +37,7 @@ pub struct Service {
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "service", deny_unknown_fields)]
 struct Fields {
-    /// Its name in the service manager.
+    /// Its name in the service manager, or `podman:NAME`, `docker:NAME`, `kubelet:FILE` or `pod:CONTAINER`.
     name: Text<Plain>,
     /// The state that it should be in.
     state: Option<Sp<Wanted>>,
@@ -176,7 +177,7 @@ const CHANGE: &str = include_str!("service/change.sh");
 
 /// Prints the state. Fails if `$3` asks for a mask and the manager has none.
 const LOOK: &str = r#"
-manager "$2"
+manager "$2" "$1"
 can_mask "${3-}"
 state "$1"
 "#;
@@ -186,7 +187,7 @@ const KILL: &str = include_str!("service/kill.sh");
 
 /// Precedes [`CHANGE`] for an undo, and makes the kept state the wanted one.
 const UNDO: &str = r#"
-if [ ! -e "$refloat_kept" ]; then manager "$2"; s=$(state "$1"); echo "$s"; echo "$s"; exit 0; fi
+if [ ! -e "$refloat_kept" ]; then manager "$2" "$1"; s=$(state "$1"); echo "$s"; echo "$s"; exit 0; fi
 read -r was_run was_enabled _ _ _ was_mask <"$refloat_kept"
 levels=$(sed 1d "$refloat_kept")
 refloat_kept=
@@ -204,7 +205,7 @@ impl Change {
 
     /// The change script, preceded by `first`.
     fn text(&self, first: &str) -> String {
-        manager::script(&format!("limit={}\n{first}{CHANGE}", self.limit()))
+        manager::script(&self.name, &format!("limit={}\n{first}{CHANGE}", self.limit()))
     }
 
     fn script(&self) -> Script {
@@ -237,12 +238,22 @@ impl Change {
     }
 
     /// Parses the states before and after the change.
-    fn states(&self, done: &Done) -> Result<(State, State), ActionError> {
-        let text = String::from_utf8_lossy(&done.stdout);
+    fn states(&self, done: Done) -> Result<(Done, State, State), ActionError> {
+        let text = String::from_utf8_lossy(&done.stdout).into_owned();
         let mut states = text.lines().filter_map(manager::parse);
         match (states.next(), states.next()) {
-            (Some(before), Some(after)) => Ok((before, after)),
+            (Some(before), Some(after)) => Ok((done, before, after)),
             _ => Err(ActionError::failed(format!("cannot read the state of {}: {}", self.name, clip(&text)))),
+        }
+    }
+
+    fn predict(&self, state: &State) -> Prediction {
+        if state.run == manager::RunStatus::Absent {
+            Prediction::Blocked(format!("{}: {state}", self.name), Missing::Other)
+        } else if self.is(state) {
+            Prediction::Holds(format!("{} is {state}", self.name))
+        } else {
+            Prediction::WouldChange(format!("{}, now {state}", self.summary()))
         }
     }
 
@@ -279,26 +290,25 @@ impl Ready for Change {
 
     fn check<'a>(&'a self, look: &'a dyn HostReader) -> BoxFuture<'a, Result<Prediction, ActionError>> {
         Box::pin(async move {
-            let mut script = Script::new("service-state", manager::script(LOOK), &[&self.name, &self.manager]);
+            if let Some(pod) = pod::of(look, &self.name) {
+                return self.check_pod(look, pod).await;
+            }
+            let mut script =
+                Script::new("service-state", manager::script(&self.name, LOOK), &[&self.name, &self.manager]);
             script.args.extend((self.masked == Some(true)).then(|| "masked".to_owned()));
             let answer = look.ask(&script.ask(&self.work)).await?;
             let line = String::from_utf8_lossy(&answer.stdout).into_owned();
-            Ok(match manager::parse(&line) {
-                Some(state) if state.run == manager::RunStatus::Absent => {
-                    Prediction::Blocked(format!("{}: {state}", self.name), Missing::Other)
-                }
-                Some(state) if self.is(&state) => Prediction::Holds(format!("{} is {state}", self.name)),
-                Some(state) => Prediction::WouldChange(format!("{}, now {state}", self.summary())),
-                None => return super::blocked(&answer),
-            })
+            manager::parse(&line).map_or_else(|| super::blocked(&answer), |state| Ok(self.predict(&state)))
         })
     }
 
     fn apply<'a>(&'a self, writer: &'a HostWriter<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
         Box::pin(async move {
             let work = Work { cursors: logs.sources, kept: vec![*writer.key()], ..self.script().work(&self.work) };
-            let done = super::succeed(writer.run(&work, logs.noted).await?, &work)?;
-            let (before, after) = self.states(&done)?;
+            let (done, before, after) = match pod::of(writer.look(), &self.name) {
+                Some(pod) => self.apply_to_pod((writer, pod), (&work, logs.noted)).await?,
+                None => self.states(super::succeed(writer.run(&work, logs.noted).await?, &work)?)?,
+            };
             let changed = !self.is(&before);
             let result = Value::map([
                 (
@@ -323,8 +333,10 @@ impl Ready for Change {
         Box::pin(async move {
             let script = Script { call: "service-undo", text: self.text(UNDO), ..self.script() };
             let work = Work { kept: applied.to_vec(), ..script.work(&self.work) };
-            let done = super::succeed(writer.run(&work, None).await?, &work)?;
-            let (before, after) = self.states(&done)?;
+            let (done, before, after) = match pod::of(writer.look(), &self.name) {
+                Some(pod) => self.undo_in_pod((writer, pod), &work).await?,
+                None => self.states(super::succeed(writer.run(&work, None).await?, &work)?)?,
+            };
             let changed = (before.run, before.enabled, &before.mask) != (after.run, after.enabled, &after.mask);
             let result = Value::map([("state".to_owned(), Value::str(after.word()))]);
             Ok(Applied { printed: done.into(), ..Applied::new(changed, result) })

@@ -13,6 +13,7 @@ use crate::controller::{self, program};
 use crate::inventory::MAX_NAMES;
 use crate::report::escape;
 use crate::text::yaml;
+use crate::transport::{PodStatus, Run, is_node_down};
 
 /// Which pods, and how to enter them.
 #[derive(Deserialize, Serialize)]
@@ -64,15 +65,28 @@ impl Pods {
             }
             Err(why) => return Err(why.during("cannot list the StatefulSets")),
         };
-        let hosts = self.hosts(&pods, &sets)?;
+        // both only add detail, and only some users may list them
+        let claims = get("persistentvolumeclaims", &["-n", namespace]).unwrap_or_default();
+        let waits = |pod: &&Json| is_stopped(pod, self.container.as_deref());
+        let nodes = pods.iter().find(waits).and_then(|_| kubectl(&cluster.options, &["get", "nodes"], timeout).ok());
+        let down = nodes.iter().filter_map(|list| list["items"].as_array()).flatten().filter(|node| is_node_down(node));
+        let down: Vec<&str> = down.map(name).collect();
+        let is_placed = |pod: &&Json| pod["spec"]["nodeName"].as_str().is_some_and(|node| !down.contains(&node));
+        let stopped: Vec<&str> = pods.iter().filter(waits).filter(is_placed).map(name).collect();
+        let hosts = self.hosts(&pods, &sets, &stopped)?;
+        let scale = scale_up(&sets, &claims);
         if hosts.is_empty() {
             let all = get("pods", &["--all-namespaces"]).unwrap_or_default();
             let others: BTreeSet<&str> = all.iter().filter_map(|pod| pod["metadata"]["namespace"].as_str()).collect();
             let others = Vec::from_iter(others).join(", ");
-            let hint = if others.is_empty() { others } else { format!(" (such pods are in: {others})") };
+            let hint = match &scale {
+                Some(scale) => format!(" (their claims are there: `kubectl -n {namespace} {scale}`)"),
+                None if others.is_empty() => others,
+                None => format!(" (such pods are in: {others})"),
+            };
             return Err(SourceError::NoPods { namespace: namespace.to_owned(), selector: selector.to_owned(), hint });
         }
-        Ok(yaml::block(&self.inventory(&cluster, &hosts), 0))
+        Ok(yaml::block(&self.inventory(&cluster, &hosts, scale.as_deref()), 0))
     }
 
     fn cluster(&self, timeout: Duration) -> Result<Cluster> {
@@ -94,10 +108,7 @@ impl Pods {
     }
 
     /// The listed pods, and those that their stateful sets lack: the API forgets pods that were lost with their nodes.
-    fn hosts(&self, pods: &[Json], sets: &[Json]) -> Result<Map<String, Json>> {
-        fn name(object: &Json) -> &str {
-            object["metadata"]["name"].as_str().unwrap_or_default()
-        }
+    fn hosts(&self, pods: &[Json], sets: &[Json], stopped: &[&str]) -> Result<Map<String, Json>> {
         fn set_of(pod: &str) -> Option<&str> {
             pod.rsplit_once('-').filter(|(_, ordinal)| ordinal.parse::<u16>().is_ok()).map(|(set, _)| set)
         }
@@ -118,12 +129,13 @@ impl Pods {
         let hosts = addresses.iter().map(|(pod, address)| {
             let template = set_of(pod).and_then(|set| specs.get(set)?["volumeClaimTemplates"].get(0));
             let claim = template.map(|template| format!("{}-{pod}", name(template))).unwrap_or_default();
-            (pod.clone(), json!({ "address": address.unwrap_or(pod), "vars": { "claim": claim } }))
+            let state = if stopped.contains(&pod.as_str()) { "stopped" } else { "listed" };
+            (pod.clone(), json!({ "address": address.unwrap_or(pod), "vars": { "claim": claim, "pod_state": state } }))
         });
         Ok(hosts.collect())
     }
 
-    fn inventory(&self, cluster: &Cluster, hosts: &Map<String, Json>) -> Json {
+    fn inventory(&self, cluster: &Cluster, hosts: &Map<String, Json>, scale: Option<&str>) -> Json {
         let (program, namespace) = (vec!["kubectl".to_owned()], option("-n", Some(&cluster.namespace)));
         let for_people = [program.clone(), option("--context", cluster.context.as_deref()), namespace.clone()].concat();
         let command = [
@@ -135,16 +147,40 @@ impl Pods {
             vec!["--".to_owned()],
             option("env", self.volume.as_ref().map(|volume| format!("HOME={volume}")).as_deref()),
         ];
+        let kubectl = shlex::try_join(for_people.iter().map(String::as_str)).unwrap_or_default();
+        let scale = scale.map(|scale| format!("{kubectl} {scale}")).unwrap_or_default();
         json!({
             "inventory": self.inventory.as_ref().unwrap_or(&cluster.namespace),
             "hosts": hosts,
             "groups": { self.group.as_deref().unwrap_or("pods"): {
                 "hosts": hosts.keys().collect::<Vec<_>>(),
-                "vars": { "kubectl": shlex::try_join(for_people.iter().map(String::as_str)).unwrap_or_default() },
+                "vars": { "kubectl": kubectl, "scale_up": scale },
                 "connect": { "via": "exec", "command": command.concat() },
             } },
         })
     }
+}
+
+fn name(object: &Json) -> &str {
+    object["metadata"]["name"].as_str().unwrap_or_default()
+}
+
+/// Whether the kubelet has reported the container, and it does not run.
+fn is_stopped(pod: &Json, container: Option<&str>) -> bool {
+    let status = PodStatus::of(pod.clone(), container);
+    status.is_ok_and(|status| !status.state().is_null() && status.run() != Run::Running)
+}
+
+/// The arguments of kubectl that bring back the pods of a StatefulSet whose claims have outlived a scaling down.
+fn scale_up(sets: &[Json], claims: &[Json]) -> Option<String> {
+    sets.iter().find_map(|set| {
+        let start = format!("{}-{}-", name(set["spec"]["volumeClaimTemplates"].get(0)?), name(set));
+        let kept = claims.iter().filter(|claim| claim["metadata"]["deletionTimestamp"].is_null());
+        let last: u64 = kept.filter_map(|claim| name(claim).strip_prefix(&start)?.parse().ok()).max()?;
+        let replicas = last.checked_sub(set["spec"]["ordinals"]["start"].as_u64().unwrap_or(0))?.saturating_add(1);
+        (replicas > set["spec"]["replicas"].as_u64()?)
+            .then(|| format!("scale statefulset {} --replicas={replicas}", name(set)))
+    })
 }
 
 /// An option with its value, or nothing.

@@ -1,6 +1,7 @@
 //! The host that facts are read from, and the ways in which a reading fails.
 
 use serde::Serialize;
+use serde_json::Value;
 
 use crate::base::BoxFuture;
 
@@ -9,6 +10,27 @@ pub trait Host: Sync {
     /// Runs POSIX shell text with `-e`, and returns its output. Fails on an exit code other than 0, on a timeout, and
     /// on more than 16 MiB. The output is never recorded, so it may hold secrets.
     fn run<'a>(&'a self, script: &'a str, args: &'a [&'a str]) -> BoxFuture<'a, Result<Vec<u8>, Unread>>;
+
+    /// The pod that this host is, as the API has it now; `None` for any other host.
+    fn pod(&self, _with_log: bool) -> BoxFuture<'_, Option<Result<Pod, Unread>>> {
+        Box::pin(async { None })
+    }
+}
+
+/// The container of a pod.
+#[derive(Clone, Debug)]
+pub struct Pod {
+    /// Its entry in the pod's `spec`.
+    pub spec: Value,
+    /// Its entry in the pod's `status`.
+    pub status: Value,
+    /// The latest state `terminated`, or null.
+    pub end: Value,
+    pub is_running: bool,
+    /// Its state, node and restarts, for people.
+    pub words: String,
+    /// The end of its latest log.
+    pub log: Result<String, Unread>,
 }
 
 /// The reason why something could not be read. It says nothing about the thing itself.

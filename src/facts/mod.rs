@@ -17,4 +17,4 @@ pub mod settings;
 mod testing;
 pub mod volume;
 
-pub use host::{Fault, Host, LogState, Unread};
+pub use host::{Fault, Host, LogState, Pod, Unread};

@@ -1,14 +1,14 @@
-//! Reads a container's log on the controller, with `podman logs`, `docker logs` or `kubectl logs`.
-//! The log command is derived from the command that enters the container.
+//! Reads the command that enters a container, and derives the one for its log: `podman logs`, `docker logs` or
+//! `kubectl logs`, on the controller.
 //!
 //! The engine's timestamp of the last line serves as the log position. It survives container restarts if the engine keeps
-//! earlier lines, which Kubernetes does not.
+//! earlier lines. Kubernetes keeps those of one earlier start.
 
 use super::LinkError;
 use super::host_reader::{Command, HostReader};
 
 /// Options with a value that carry over to the log command.
-const PLACE: &[&str] = &["-n", "--namespace", "-c", "--container", "--context", "--kubeconfig", "--cluster"];
+const PLACE: &[&str] = &["-n", "--namespace", "--context", "--kubeconfig", "--cluster"];
 
 /// Options of `exec` with a value that the log command drops.
 const ENTRY: &[&str] = &["-u", "--user", "-w", "--workdir", "-e", "--env", "--env-file", "--detach-keys"];
@@ -45,41 +45,78 @@ pub enum LogCommandError {
     NoContainer,
 }
 
-impl LogCommand {
-    /// Derives the log command from one that enters the container, such as `podman exec -i NAME`.
-    pub fn beside(enter: &[String]) -> Result<Self, LogCommandError> {
-        let program = |word: &String| word.rsplit('/').next().unwrap_or_default().to_owned();
-        let engine = |word: &String| matches!(&*program(word), "podman" | "docker" | "nerdctl" | "kubectl" | "oc");
-        let engine = enter.iter().find(|word| engine(word)).map(program).ok_or(LogCommandError::UnknownEngine)?;
+/// The parts of a command that enters a container, such as `podman exec -i NAME`.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Entry {
+    /// The words before `exec`.
+    pub engine: Vec<String>,
+    /// The options that choose the cluster and the namespace.
+    pub place: Vec<String>,
+    /// The container, or the pod.
+    pub name: String,
+    /// The container of a pod.
+    pub container: Option<String>,
+    /// The words after `--`.
+    inside: Vec<String>,
+}
+
+fn program(word: &str) -> &str {
+    word.rsplit('/').next().unwrap_or_default()
+}
+
+impl Entry {
+    pub fn parse(enter: &[String]) -> Result<Self, LogCommandError> {
+        if !enter.iter().any(|word| matches!(program(word), "podman" | "docker" | "nerdctl" | "kubectl" | "oc")) {
+            return Err(LogCommandError::UnknownEngine);
+        }
         let exec = enter.iter().position(|word| word == "exec").ok_or(LogCommandError::NoExec)?;
-        let mut words = enter[..exec].to_vec();
-        words.push("logs".to_owned());
+        let mut entry = Self { engine: enter[..exec].to_vec(), ..Self::default() };
         let mut rest = enter[exec + 1..].iter();
-        let mut name = None;
         while let Some(word) = rest.next() {
-            let option = word.split_once('=').map_or(word.as_str(), |(option, _)| option);
-            let behind = usize::from(option == word);
-            match word.as_str() {
+            let (option, value) =
+                word.split_once('=').map_or((word.as_str(), None), |(option, value)| (option, Some(value)));
+            let behind = usize::from(value.is_none());
+            match option {
                 "--" => break,
+                "-c" | "--container" => entry.container = value.map(str::to_owned).or_else(|| rest.next().cloned()),
                 _ if FLAGS.contains(&option) => {}
                 _ if PLACE.contains(&option) => {
-                    words.push(word.clone());
-                    words.extend(rest.by_ref().take(behind).cloned());
+                    entry.place.push(word.clone());
+                    entry.place.extend(rest.by_ref().take(behind).cloned());
                 }
                 _ if ENTRY.contains(&option) => drop(rest.by_ref().take(behind).count()),
                 _ if word.starts_with('-') => return Err(LogCommandError::UnknownOption(word.clone())),
-                _ if name.is_some() => return Err(LogCommandError::ExtraWord(word.clone())),
-                _ => name = Some(word.clone()),
+                _ if !entry.name.is_empty() => return Err(LogCommandError::ExtraWord(word.clone())),
+                _ => entry.name.clone_from(word),
             }
         }
+        entry.inside = rest.cloned().collect();
         // allow `env HOME=/data`, which puts refloat's files on a volume that outlives the container
-        let mut inside = rest.skip_while(|word| *word == "env" || word.contains('='));
-        if inside.next().is_some() {
+        if entry.inside.iter().any(|word| word != "env" && !word.contains('=')) {
             return Err(LogCommandError::ExtraCommand);
         }
-        let name = name.ok_or(LogCommandError::NoContainer)?;
-        let since = if matches!(&*engine, "kubectl" | "oc") { "--since-time" } else { "--since" };
-        Ok(Self { words, name, since: since.to_owned() })
+        if entry.name.is_empty() { Err(LogCommandError::NoContainer) } else { Ok(entry) }
+    }
+
+    pub fn is_pod(&self) -> bool {
+        self.engine.iter().any(|word| matches!(program(word), "kubectl" | "oc"))
+    }
+
+    /// The command that enters another container of the pod.
+    pub fn entering(&self, container: &str) -> Vec<String> {
+        let exec = ["exec", "-i", &self.name, "-c", container].map(str::to_owned);
+        [&self.engine[..], &exec, &self.place, &["--".to_owned()], &self.inside].concat()
+    }
+}
+
+impl LogCommand {
+    /// Derives the log command from one that enters the container.
+    pub fn beside(enter: &[String]) -> Result<Self, LogCommandError> {
+        let entry = Entry::parse(enter)?;
+        let since = if entry.is_pod() { "--since-time" } else { "--since" };
+        let container = entry.container.into_iter().flat_map(|name| ["-c".to_owned(), name]);
+        let words = entry.engine.into_iter().chain(["logs".to_owned()]).chain(entry.place).chain(container).collect();
+        Ok(Self { words, name: entry.name, since: since.to_owned() })
     }
 
     /// The arguments of the follower script: the mark, the `since` option (or empty), the container, and the command.
@@ -95,6 +132,10 @@ impl LogCommand {
         let answer = controller.ask(&Command { script, argv, ..Command::default() }).await?;
         let text = String::from_utf8_lossy(&answer.stdout);
         let last = text.lines().last().unwrap_or_default();
+        // the kubelet keeps no log of a container that has not started since its node or its pod did
+        if answer.exit != 0 && last.contains("is waiting to start") {
+            return Ok(String::new());
+        }
         if answer.exit != 0 {
             let reason = format!("the engine of container `{}` ended with {}: {}", self.name, answer.exit, last.trim());
             return Err(LinkError::NotStarted { reason });

@@ -139,6 +139,11 @@ pub trait HostReader: Send + Sync {
     /// Reports a fact that was read, by its probe and subject, for recorders.
     fn fact(&self, _name: &str, _result: &serde_json::Value) {}
 
+    /// The pod that this host is.
+    fn pod(&self) -> Option<&super::Pod> {
+        None
+    }
+
     /// Whether this is a simulated host, whose connections stay in this process and use no TLS.
     fn is_simulated(&self) -> bool {
         false

@@ -1,12 +1,14 @@
 //! Write access to a host. A writer needs a link and a permit, so work that was not journaled first does not compile.
 
+use std::time::Duration;
+
 use tokio::sync::oneshot;
 use tokio_util::sync::CancellationToken;
 
-use super::LinkError;
 use super::host_reader::{Command, HostReader};
 use super::link::{Bulk, Link};
 use super::work::{Done, Started, Work};
+use super::{LinkError, Pod, PodError};
 use crate::base::ids::UnitKey;
 use crate::base::permit::Permit;
 
@@ -105,6 +107,16 @@ impl<'a> HostWriter<'a> {
             None => self.link.claim(&self.permit, work, started).await,
             boot => self.link.claim(&self.permit, &Work { boot: boot.clone(), ..work.clone() }, started).await,
         }
+    }
+
+    /// Stops the container of the pod that this host is.
+    pub async fn stop_pod(&self, pod: &Pod, kill_after: Option<Duration>) -> Result<(), PodError> {
+        pod.stop(self.link, kill_after).await
+    }
+
+    /// Starts that container, unless it runs.
+    pub async fn start_pod(&self, pod: &Pod) -> Result<(), PodError> {
+        pod.start(self.link, |why| self.tell(why)).await
     }
 
     /// Opens a bulk channel, for data that is too large for the control channel.

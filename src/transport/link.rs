@@ -149,6 +149,11 @@ pub trait Link: HostReader {
     /// Records that an earlier link of this run may hold the lock, with this token or that of an earlier session.
     fn holds(&self, token: &str);
 
+    /// Connects anew, since another container of the pod is now the one to enter.
+    fn reenter(&self) -> BoxFuture<'_, Result<(), LinkError>> {
+        Box::pin(async { Ok(()) })
+    }
+
     /// Sets the listener for notices. Only a reconnecting link sends any.
     fn told(&self, _tell: Tell) {}
 

@@ -24,7 +24,7 @@ use super::link::{Bulk, Claims, Facts, Link, Notice, Record, Tail, Tell};
 use super::lock::{Locked, Ticket};
 use super::outage::{HostConnection, State};
 use super::work::{Done, Started, Work};
-use super::{HostAddr, LinkError, Transport, Via, ports};
+use super::{HostAddr, LinkError, Pod, Transport, Via, ports};
 use crate::base::BoxFuture;
 use crate::base::ids::UnitKey;
 use crate::base::permit::Permit;
@@ -59,8 +59,21 @@ impl Transport for Reconnecting {
             // hosts entered by a command never forward, so that needs no notice
             let forbids = AtomicBool::new(host.connect.via != Via::Ssh);
             let knocks = Knocks::new(host, &self.1);
-            let healed =
-                ReconnectingLink { name, facts, line, hurried, back, awaited, told, unlocked, ended, forbids, knocks };
+            let pod = if let Via::Exec { command } = &host.connect.via { Pod::entered_by(command) } else { None };
+            let healed = ReconnectingLink {
+                name,
+                facts,
+                line,
+                hurried,
+                back,
+                awaited,
+                told,
+                unlocked,
+                ended,
+                forbids,
+                knocks,
+                pod,
+            };
             Ok(Arc::new(healed) as Arc<dyn Link>)
         })
     }
@@ -83,6 +96,7 @@ struct ReconnectingLink {
     /// Whether `Notice::Forbidden` was sent, or is not needed.
     forbids: AtomicBool,
     knocks: Knocks,
+    pod: Option<Pod>,
 }
 
 impl ReconnectingLink {
@@ -238,6 +252,10 @@ impl HostReader for ReconnectingLink {
             Ok(dialed)
         })
     }
+
+    fn pod(&self) -> Option<&Pod> {
+        self.pod.as_ref()
+    }
 }
 
 impl Link for ReconnectingLink {
@@ -303,6 +321,15 @@ impl Link for ReconnectingLink {
 
     fn holds(&self, token: &str) {
         self.line.holds(token);
+    }
+
+    fn reenter(&self) -> BoxFuture<'_, Result<(), LinkError>> {
+        Box::pin(async move {
+            if let State::Up(link) = self.line.state() {
+                self.line.lost(&link, "its container has changed".to_owned());
+            }
+            self.link(Until::At(Instant::now() + RETURN)).await.map(drop)
+        })
     }
 
     fn told(&self, tell: Tell) {

@@ -91,6 +91,10 @@ impl HostReader for RecordingLink {
         self.record(Request::Fact(name, result));
     }
 
+    fn pod(&self) -> Option<&super::Pod> {
+        self.link.pod()
+    }
+
     fn is_simulated(&self) -> bool {
         self.link.is_simulated()
     }
@@ -103,6 +107,10 @@ impl Link for RecordingLink {
 
     fn facts(&self) -> &Facts {
         self.link.facts()
+    }
+
+    fn reenter(&self) -> BoxFuture<'_, Result<(), LinkError>> {
+        self.link.reenter()
     }
 
     fn look(&self) -> &dyn HostReader {

@@ -5,7 +5,7 @@ use std::sync::{Arc, OnceLock};
 use super::local::LocalTransport;
 use super::reconnecting::Reconnecting;
 use super::ssh::{Options, SshTransport};
-use super::{HostAddr, Link, LinkError, Transport, Via, trace};
+use super::{HostAddr, Link, LinkError, Pod, Transport, Via, trace};
 use crate::base::BoxFuture;
 
 /// All transports of a run.
@@ -42,10 +42,16 @@ impl Transport for Transports {
                 Ok(ssh) => ssh.connect(host),
                 Err(error) => Box::pin(std::future::ready(Err(error.clone()))),
             },
-            Via::Exec { command } => {
-                let through = LocalTransport::through(self.options.clone(), command);
-                Box::pin(async move { through.connect(host).await })
-            }
+            Via::Exec { command } => Box::pin(async move {
+                let open = |command: Vec<String>| {
+                    let through = LocalTransport::through(self.options.clone(), &command);
+                    async move { through.connect(host).await }
+                };
+                match Pod::entered_by(command) {
+                    Some(pod) => pod.enter(command, open).await,
+                    None => open(command.clone()).await,
+                }
+            }),
         };
         trace::connection(&host.name, connecting)
     }

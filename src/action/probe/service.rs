@@ -1,6 +1,7 @@
 //! The `service` probe: the state of a service, as its manager reports it.
 
-use crate::action::service::manager;
+use crate::action::service::manager::{self, Facts, State};
+use crate::action::service::pod;
 use crate::action::words::{clip, visible};
 use crate::template::{Plain, Text, Value};
 
@@ -12,7 +13,11 @@ pub(super) async fn ask(
     Asking { probe, look, login, scope }: Asking<'_>,
 ) -> Result<Found, ProbeError> {
     let name = name.render(scope).and_then(visible).and_then(super::valid::name)?;
-    let script = manager::script("manager \"$2\"\nstate \"$1\"\nfacts\n");
+    if let Some(pod) = pod::of(look, &name) {
+        let status = pod.status().await.map_err(|why| ProbeError::Unasked(format!("service {name}: {why}")))?;
+        return Ok(found(&name, pod::state(&status), Facts::default(), &Output::new(&[])));
+    }
+    let script = manager::script(&name, "manager \"$2\" \"$1\"\nstate \"$1\"\nfacts\n");
     let manager = login.service_manager.as_deref().unwrap_or_default();
     let answer = login.script(look, probe.timeout, ("service-state", &script), &[&name, manager]).await?;
     let unasked =
@@ -23,8 +28,12 @@ pub(super) async fn ask(
     let said = Output::new(&answer.stdout);
     let (state, facts) = said.text().split_once('\n').unwrap_or((said.text(), ""));
     let (state, facts) = (manager::parse(state).ok_or_else(|| unasked(&answer.stdout))?, manager::parse_facts(facts));
+    Ok(found(&name, state, facts, &said))
+}
+
+fn found(name: &str, state: State, facts: Facts, said: &Output) -> Found {
     let text = |text: Option<String>| text.map_or(Value::Null, Value::str);
-    Ok(Found {
+    Found {
         success: state.running(),
         seen: format!("{name} is {state}"),
         result: Value::map([
@@ -41,5 +50,5 @@ pub(super) async fn ask(
             ),
         ]),
         lack: None,
-    })
+    }
 }

@@ -22,6 +22,9 @@ const MANAGERS: &[Manager] = &[
     Manager { name: "openrc", functions: include_str!("openrc.sh"), words: ["started -", "stopped -"] },
 ];
 
+/// The supervisors of containers. The name of a service chooses one, whatever manager its host has.
+const SUPERVISORS: &[(&str, &str)] = &[("engine", include_str!("engine.sh")), ("kubelet", include_str!("kubelet.sh"))];
+
 /// Looks up a manager; defaults to the first.
 fn named(name: &str) -> &'static Manager {
     MANAGERS.iter().find(|manager| manager.name == name).unwrap_or(&MANAGERS[0])
@@ -45,11 +48,17 @@ pub(super) fn words(given: &str, running: bool) -> &'static str {
 /// The functions that all managers share, and those that select a manager.
 const FUNCTIONS: &str = include_str!("manager.sh");
 
-/// Prepends the manager functions to a script. The script calls `manager NAME` before it uses them.
-pub fn script(text: &str) -> String {
-    let names = MANAGERS.iter().map(|manager| manager.name).collect::<Vec<_>>().join(" ");
-    let each = MANAGERS.iter().map(|manager| format!("{}() {{\n{}}}\n", manager.name, manager.functions));
-    format!("{}managers='{names}'\n{FUNCTIONS}{text}", each.collect::<String>())
+/// Prepends the manager functions to a script. The script calls `manager MANAGER SERVICE` before it uses them.
+/// Only a service with a colon in its name gets the supervisors of containers, since a host reads each byte.
+pub fn script(service: &str, text: &str) -> String {
+    let managers: Vec<_> = MANAGERS.iter().map(|manager| (manager.name, manager.functions)).collect();
+    let supervisors = if service.contains(':') { SUPERVISORS } else { &[] };
+    let define = |list: &str, all: &[(&str, &str)]| {
+        let names = all.iter().map(|(name, _)| *name).collect::<Vec<_>>().join(" ");
+        all.iter()
+            .fold(format!("{list}='{names}'\n"), |text, (name, functions)| text + name + "() {\n" + functions + "}\n")
+    };
+    format!("{}{}{FUNCTIONS}{text}", define("managers", &managers), define("supervisors", supervisors))
 }
 
 /// The state of a service.

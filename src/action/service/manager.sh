@@ -24,8 +24,10 @@ common() {
   masks=        # whether it can mask a service; then it defines `set_mask WORD`, with `masked`, a word of `state`, or `-`
   clear_failure() { :; }             # makes the manager forget that the service `name` was killed
 }
-# manager [NAME]: the one that the inventory names, or the first that manages this machine
+# manager NAME SERVICE: the one of `supervisors` that `owns` the service, or else the one that the inventory names, or else
+# the first that manages this machine
 manager() {
+  for m in $supervisors; do common; "$m"; ! owns "$2" || { m=${2%%:*}; return 0; }; done
   for m in $managers; do
     common; "$m"
     if [ -n "${1:-}" ]; then [ "$1" != "$m" ] || return 0

@@ -5,7 +5,28 @@ name=$1 log=$2 kind=
 export LC_ALL=C
 [ "$3" = 0 ] || sleep "$3"
 
-if [ -d /run/systemd/system ]; then
+case $name in
+  podman:* | docker:*)
+    engine=${name%%:*} name=${name#*:}
+    "$engine" container inspect --format 'Running={{.State.Running}} NRestarts={{.RestartCount}} ExitCode={{.State.ExitCode}}
+OOMKilled={{.State.OOMKilled}} StartedAt={{json .State.StartedAt}} FinishedAt={{json .State.FinishedAt}}' "$name" |
+      tr -d '"' | tr ' ' '\n' | grep =
+    read -r up _ </proc/uptime
+    date "+kind=container%nuptime=$up%nnow=%s.%N%nzone=%z%n"
+    "$engine" logs --tail 1000 "$name" 2>&1 | tail -c 500000
+    exit
+    ;;
+  kubelet:*) # it keeps no status on the host
+    kind=init pod=${name#*:}
+    echo status=3
+    for f in /var/log/pods/*_"${pod%.*}"-*_*/*/*.log; do
+      # shellcheck disable=SC3013  # dash and BusyBox have -nt
+      if [ -f "$f" ] && { [ -z "$log" ] || [ "$f" -nt "$log" ]; }; then log=$f; fi
+    done
+    : "${log:=/var/log/pods/$pod.log}"
+    ;;
+esac
+if [ -z "$kind" ] && [ -d /run/systemd/system ]; then
   t=TimestampMonotonic
   unit=$(systemctl show -p Id,LoadState,ActiveState,SubState,Result,NRestarts,InvocationID,ExecMainCode,ExecMainStatus \
     -p "ExecMainStart$t,ExecMainExit$t,ActiveExit$t,InactiveEnter$t" -- "$name")

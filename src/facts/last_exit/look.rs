@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::record::{self, Record};
 use super::time::{self, Millis};
-use crate::facts::Unread;
+use crate::facts::{Pod, Unread};
 
 /// A host's answer about a service.
 pub(super) struct Look {
@@ -49,6 +49,29 @@ impl Look {
             (why, _) => Err(Unread(why.into())),
         };
         Ok(look)
+    }
+
+    /// Adds the state and the log of a pod's container, under the keys that an engine's container has.
+    pub fn add(&mut self, pod: &Pod) {
+        let start = if pod.is_running { &pod.status["state"]["running"] } else { &pod.end };
+        let text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
+        let fields = [
+            ("kind", "container".to_owned()),
+            ("Running", pod.is_running.to_string()),
+            ("NRestarts", text(&pod.status["restartCount"])),
+            ("ExitCode", text(&pod.end["exitCode"])),
+            ("OOMKilled", (pod.end["reason"] == "OOMKilled").to_string()),
+            ("StartedAt", text(&start["startedAt"])),
+            ("FinishedAt", text(&pod.end["finishedAt"])),
+        ];
+        self.fields.extend(fields.map(|(key, value)| (key.to_owned(), value)));
+        let written = self.time("FinishedAt").filter(|_| !pod.is_running);
+        self.log = pod.log.clone().map(|log| Log { records: record::parse(&log, 0), written, ..Log::default() });
+    }
+
+    /// The time under a key.
+    pub fn time(&self, key: &str) -> Option<Millis> {
+        time::stamp(self.field(key), 0).map(|(time, _)| time).filter(|time| *time > 0)
     }
 
     /// The value of a key; empty if there is none.

@@ -31,7 +31,9 @@ pub async fn read(host: &dyn Host, service: &str, log: Option<&str>) -> LastExit
 async fn watch(host: &dyn Host, service: &str, log: &str) -> Result<LastExit, Unread> {
     let (mut restarts, mut before) = (0, None);
     for round in 0..LOOKS {
-        let look = Look::parse(&host.run(COLLECT, &[service, log, if round == 0 { "0" } else { "1" }]).await?)?;
+        let mut look = Look::parse(&host.run(COLLECT, &[service, log, if round == 0 { "0" } else { "1" }]).await?)?;
+        let pod = if service.starts_with("pod:") { host.pod(true).await.transpose()? } else { None };
+        pod.iter().for_each(|pod| look.add(pod));
         let state = supervisor::state(&look)?;
         if let State::Started(since) | State::Pausing(since) = state {
             // the start that follows a pause belongs to the same restart
@@ -41,7 +43,8 @@ async fn watch(host: &dyn Host, service: &str, log: &str) -> Result<LastExit, Un
             restarts += usize::from(earlier.is_some_and(|(was, paused)| was != run && (pausing || !paused)));
         }
         if let Some(fact) = decide::decide(&look, &state, restarts) {
-            return Ok(fact);
+            let place = pod.map(|pod| format!(" ({})", pod.words)).unwrap_or_default();
+            return Ok(LastExit { reason: fact.reason.as_ref().map(|reason| format!("{reason}{place}")), ..fact });
         }
     }
     Err(Unread("it neither ends nor keeps running".into()))

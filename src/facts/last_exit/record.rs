@@ -47,8 +47,10 @@ fn pattern(text: &str) -> Regex {
 }
 
 static COLOUR: LazyLock<Regex> = LazyLock::new(|| pattern(r"\x1b\[[0-9;?]*[A-Za-z]"));
-static SVLOGD: LazyLock<Regex> =
-    LazyLock::new(|| pattern(r"^(?:@[0-9a-f]{24}|[0-9-]{10}[_T][0-9:]{8}\.[0-9]{5})(?: |$)"));
+/// The start that svlogd or a kubelet gives each line.
+static SVLOGD: LazyLock<Regex> = LazyLock::new(|| {
+    pattern(r"^(?:@[0-9a-f]{24}|[0-9-]{10}[_T][0-9:]{8}\.[0-9]{5}|[0-9-]{10}T[0-9:.Z+-]+ std(?:out|err) [FP])(?: |$)")
+});
 /// The level after a time: hclog, capnslog, PostgreSQL, and zap's console.
 static LEVEL: LazyLock<Regex> = LazyLock::new(|| {
     let words = "DEBUG[1-5]?|INFO|NOTICE|LOG|WARNING|ERROR|FATAL|PANIC|DETAIL|HINT|CONTEXT|STATEMENT";

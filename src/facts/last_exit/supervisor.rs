@@ -1,4 +1,4 @@
-//! The state of a service, from systemd's properties, runit's status file, or an init script's answer.
+//! The state of a service, from systemd's properties, runit's status file, an init script's answer, or a container's status.
 
 use super::look::Look;
 use super::time::{self, Millis};
@@ -45,6 +45,7 @@ pub(super) enum Cause {
 pub(super) fn state(look: &Look) -> Result<State, Unread> {
     match (look.field("kind"), look.field("status")) {
         ("systemd", _) => systemd(look),
+        ("container", _) => Ok(container(look)),
         ("runit", "") | ("init", "1" | "2" | "3" | "32") => Ok(State::Ended(End::default())),
         ("runit", bytes) => runit(bytes, look).ok_or_else(|| Unread("supervise/status is not that of runit".into())),
         ("init", "0") => Ok(State::Up),
@@ -71,6 +72,20 @@ fn runit(bytes: &str, look: &Look) -> Option<State> {
             State::Ended(End { at: is_end.then_some(since), ..End::default() })
         }
     })
+}
+
+fn container(look: &Look) -> State {
+    let (start, at, code) = (look.time("StartedAt"), look.time("FinishedAt"), look.field("ExitCode").parse().ok());
+    let cause = match (look.field("Running"), code) {
+        ("true", _) if look.field("NRestarts") == "0" => return State::Up,
+        ("true", _) => return State::Started(start.unwrap_or(look.now)),
+        _ if look.field("OOMKilled") == "true" => Cause::Limit("it ran out of memory, and was killed (OOMKilled)"),
+        (_, None) => Cause::NotKept,
+        // 128 and a signal: HUP, INT, KILL or TERM; 255: its node went down
+        (_, Some(0 | 129 | 130 | 137 | 143 | 255)) => Cause::Harmless,
+        (_, Some(_)) => Cause::Code(at.zip(start).map_or(0, |(end, start)| end - start)),
+    };
+    State::Ended(End { at, code, signal: None, cause })
 }
 
 fn systemd(look: &Look) -> Result<State, Unread> {

@@ -27,10 +27,29 @@ place() {
   output root stat -L -c %d:%i "$1/root/"
 }
 
+# Only engines that were used here: podman would create its folders.
+engines() {
+  [ ! -e /var/lib/containers/storage ] || ! command -v podman >/dev/null || echo podman
+  [ ! -S /var/run/docker.sock ] || ! command -v docker >/dev/null || echo docker
+}
+
+inspect() {
+  ids=$(timeout 20 "$1" ps -aq) || return
+  # shellcheck disable=SC2086 # one word each
+  [ -z "$ids" ] || timeout 20 "$1" container inspect $ids
+}
+
+containers() {
+  for engine in $(engines); do output "$engine" inspect "$engine"; done
+  [ ! -d /etc/kubernetes/manifests ] || [ -r /etc/kubernetes/manifests ] || part 'the kubelet!'
+  for at in /etc/kubernetes/manifests/* /etc/kubernetes/stopped-by-refloat/*; do [ ! -f "$at" ] || file "$at" "$at"; done
+}
+
 host() {
   output hostname uname -n
   output uptime cat /proc/uptime
   place /proc/$$
+  [ -z "$(engines)" ] && [ ! -d /etc/kubernetes/manifests ] || part engines
   part stat && printf '%s\n' /proc/[0-9]*/stat | xargs cat
   part exe && printf '%s\n' /proc/[0-9]*/exe | QUOTING_STYLE=literal xargs ls -ln
 }
@@ -125,6 +144,7 @@ while [ $# -ge 3 ]; do
     host) host ;;
     process) process "$2" ;;
     service) service "$2" ;;
+    containers) containers ;;
     mentions) mentions "$2" ;;
     program) program "$2" "$3" ;;
     variables) variables "$2" ;;

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::ask::Answers;
+use super::container;
 use super::model::{Launch, Subject, base};
 use super::process::Table;
 use super::service::{Role, Service};
@@ -40,6 +41,9 @@ pub(super) fn servers(answers: &Answers, subject: &Subject) -> Vec<Launch> {
             _ => {}
         }
     }
+    if is_settled && host.get("engines").is_some() {
+        add_containers(answers, subject, &table, &mut all);
+    }
     // a process without a service may be that of the stopped service, started by hand
     all.sort_by_key(|it| match (it.running == Some(true), is_named(it)) {
         (true, true) => 0,
@@ -70,6 +74,29 @@ pub(super) fn servers(answers: &Answers, subject: &Subject) -> Vec<Launch> {
         }
     }
     all
+}
+
+/// Gives the processes in containers their supervisors, and adds the containers that would start a server.
+/// A server that the host itself runs needs no look at them.
+fn add_containers(answers: &Answers, subject: &Subject, table: &Table<'_>, all: &mut Vec<Launch>) {
+    let is_contained = |launch: &Launch| launch.pid.is_some() && launch.container.is_some() && launch.service.is_none();
+    if !all.is_empty() && !all.iter().any(is_contained) {
+        return;
+    }
+    let (containers, error) = container::on_host(answers);
+    for container in containers {
+        let runs = |launch: &Launch| match (launch.pid, container.pid) {
+            (Some(pid), Some(top)) => table.descends(pid, top),
+            _ => container.service.starts_with("kubelet:") && container.starts(answers, subject),
+        };
+        match all.iter_mut().find(|launch| is_contained(launch) && runs(launch)) {
+            Some(launch) => container.adopt(answers, subject, launch),
+            None => all.extend(container.stopped(answers, subject)),
+        }
+    }
+    if all.is_empty() {
+        all.extend(error.map(|error| Launch { error: Some(error.0), ..Launch::default() }));
+    }
 }
 
 /// The other services that may start the program.

@@ -3,6 +3,7 @@
 mod ask;
 mod choose;
 mod command;
+mod container;
 mod expand;
 mod model;
 mod mounts;
@@ -20,14 +21,24 @@ use super::{Host, Unread};
 
 /// Finds the servers on a host, best match first. The list is never empty: without a match, `found` is false.
 pub async fn find(host: &dyn Host, subject: &Subject) -> Vec<Launch> {
-    let found = ask::settle(host, |answers| choose::servers(answers, subject)).await;
+    let pod = host.pod(false).await;
+    let found = ask::settle(host, |answers| {
+        let mut found = choose::servers(answers, subject);
+        match &pod {
+            Some(Ok(pod)) => found = container::in_pod(answers, subject, pod, found),
+            Some(Err(why)) => found.iter_mut().filter(|it| it.pid.is_none()).for_each(|it| it.fail(why.clone())),
+            None => {}
+        }
+        found
+    });
+    let found = found.await;
     found.unwrap_or_else(|error| vec![Launch { error: Some(error.0), ..Launch::default() }])
 }
 
 /// Turns absolute paths as the server sees them into paths at which the host finds the same files.
 pub async fn on_host(host: &dyn Host, launch: &Launch, paths: &[String]) -> Result<Vec<String>, Unread> {
     let Some(root) = &launch.root else {
-        return Ok(paths.iter().map(|path| mounts::bound(&launch.binds, path)).collect());
+        return paths.iter().map(|path| launch.stopped_path(path)).collect();
     };
     let all = |answers: &_| paths.iter().map(|path| mounts::on_host(answers, root, path)).collect::<Vec<_>>();
     ask::settle(host, all).await?.into_iter().collect()

@@ -30,7 +30,7 @@ pub struct Launch {
     pub running: Option<bool>,
     pub pid: Option<u32>,
     pub age_seconds: Option<u64>,
-    /// `systemd`, `runit`, `openrc`, `s6` or `init`; `None` if no service runs it.
+    /// `systemd`, `runit`, `openrc`, `s6`, `init`, `podman`, `docker`, `kubelet` or `kubernetes`; `None` if no service runs it.
     pub supervisor: Option<String>,
     pub service: Option<String>,
     /// systemd's `Type`.
@@ -60,7 +60,7 @@ pub struct Launch {
     /// Its environment, which may hold secrets.
     #[serde(skip)]
     pub env: IndexMap<String, String>,
-    /// The mounts that its stopped unit would get: each path as the server sees it, with the path on the host.
+    /// The mounts that its stopped unit or container would get: each path as the server sees it, with the path on the host.
     #[serde(skip)]
     pub binds: Vec<(String, String)>,
 }

@@ -1,7 +1,7 @@
 //! The host's paths of files that a server sees through mounts of its own.
 
 use super::ask::Answers;
-use super::model::absolute;
+use super::model::{Launch, absolute};
 use crate::facts::Unread;
 
 #[derive(Debug, PartialEq)]
@@ -28,10 +28,20 @@ pub(super) fn on_host(answers: &Answers, root: &str, path: &str) -> Result<Strin
     Ok(translated(&theirs, &ours, &real).unwrap_or_else(|| format!("{root}{real}")))
 }
 
-/// Applies the `BindPaths` of a unit.
-pub(super) fn bound(binds: &[(String, String)], path: &str) -> String {
+impl Launch {
+    /// The host's path of a file that a stopped server would see.
+    pub fn stopped_path(&self, path: &str) -> Result<String, Unread> {
+        let same = || (self.container.is_none() || self.running == Some(true)).then(|| path.into());
+        bound(&self.binds, path)
+            .or_else(same)
+            .ok_or_else(|| Unread(format!("{path} is in a container that does not run")))
+    }
+}
+
+/// Applies the `BindPaths` of a unit, or the mounts of a container. `None` if none holds the path.
+pub(super) fn bound(binds: &[(String, String)], path: &str) -> Option<String> {
     let moved = binds.iter().filter_map(|(inner, outer)| Some((inner.len(), moved(path, inner, outer)?)));
-    moved.max().map_or_else(|| path.into(), |(_, path)| path)
+    moved.max().map(|(_, path)| path)
 }
 
 fn translated(theirs: &[Mount], ours: &[Mount], path: &str) -> Option<String> {

@@ -135,6 +135,11 @@ impl<'a> Table<'a> {
             .or((self.differs(answer, "pidns") || self.differs(answer, "root")).then_some("other"))
     }
 
+    /// Whether a process is `top`, or below it.
+    pub fn descends(&self, pid: u32, top: u32) -> bool {
+        std::iter::successors(Some(pid), |pid| Some(self.all.get(pid)?.parent)).take(MAX_WRAPPERS).any(|pid| pid == top)
+    }
+
     /// A process, and the shells and the like above it that wait for it.
     fn chain(&self, pid: u32) -> Vec<u32> {
         let above = |pid: &u32| {

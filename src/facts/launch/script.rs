@@ -6,7 +6,7 @@ use std::rc::Rc;
 use super::ask::{Answer, Answers, denied};
 use super::command::{self, Change};
 use super::expand::{Scope, assignment, is_name};
-use super::model::{Launch, Subject, UNRESOLVED, absolute, is_shell};
+use super::model::{Launch, Subject, UNRESOLVED, absolute, base, is_shell};
 use super::syntax::{self, Block, Joint, Node};
 use crate::facts::Unread;
 
@@ -37,6 +37,10 @@ pub(super) struct Start<'a> {
     /// The server that it starts.
     pub server: Option<Launch>,
     pub signs: Signs,
+    /// Whether this is the command of a container.
+    pub in_container: bool,
+    /// Whether its paths lead to the same files on the host.
+    pub sees_files: bool,
     functions: BTreeMap<String, Rc<Block>>,
     /// Whether the current command is surely reached.
     sure: bool,
@@ -57,6 +61,8 @@ impl<'a> Start<'a> {
             state: Launch { user: Some("root".into()), folder: Some("/".into()), ..Launch::default() },
             server: None,
             signs: Signs::default(),
+            in_container: false,
+            sees_files: true,
             functions: BTreeMap::new(),
             sure: true,
             ended: false,
@@ -268,6 +274,10 @@ impl<'a> Start<'a> {
                     .values
                     .extend(args.iter().filter(|arg| is_name(arg)).map(|name| (name.clone(), UNRESOLVED.into())));
             }
+            // the copy goes with the container, so its source is read in its place
+            ("cp", [from, to]) if self.in_container && from.rsplit('.').next() == to.rsplit('.').next() => {
+                self.state.binds.push((self.path(to), self.path(from)));
+            }
             ("mount", _) if self.signs.unshared => {
                 self.fail("makes mounts of its own, so its paths are known only while it runs");
             }
@@ -308,7 +318,9 @@ impl<'a> Start<'a> {
             words = inner;
         }
         let Some((name, args)) = words.split_first().filter(|(name, _)| !name.contains(UNRESOLVED)) else { return };
-        if let Some(kind) = command::container(&words) {
+        if self.in_container && base(name).contains("entrypoint") {
+            self.entrypoint(args);
+        } else if let Some(kind) = command::container(&words) {
             self.signs.named_container = self.subject.names().any(|name| args.iter().any(|arg| arg.contains(name)));
             self.signs.other_use |= self.subject.excepts(args);
             if !self.subject.excepts(args) {
@@ -323,6 +335,14 @@ impl<'a> Start<'a> {
         }
     }
 
+    /// Passes over the entry point of an image. By custom it runs a program that its arguments name, and else the server.
+    fn entrypoint(&mut self, args: &[String]) {
+        let is_server = |name: &&str| self.subject.arguments(name, args).is_some_and(|rest| rest.len() < args.len());
+        let Some(name) = self.subject.names().find(is_server) else { return self.run(args.to_vec(), true) };
+        self.fail("has an entry point that may add settings, which show only while it runs");
+        self.program(name, args);
+    }
+
     fn shell(&mut self, args: &[String]) {
         let is_option = |at: &usize| args[*at].starts_with('-') || (*at > 0 && args[at - 1].ends_with('o'));
         let (options, params) = args.split_at((0..args.len()).take_while(is_option).count());
@@ -330,8 +350,11 @@ impl<'a> Start<'a> {
         if options.iter().any(|option| !option.starts_with("--") && option.contains('c')) {
             return self.script(&self.source.clone(), first, rest.to_vec());
         }
+        if self.in_container && base(first).contains("entrypoint") {
+            return self.entrypoint(rest);
+        }
         let path = self.path(first);
-        match self.answers.file(&path) {
+        match if self.sees_files { self.answers.file(&path) } else { Ok(None) } {
             Ok(text) => self.script(&path, text.unwrap_or_default(), params.to_vec()),
             Err(error) => self.state.fail(error),
         }
@@ -343,7 +366,7 @@ impl<'a> Start<'a> {
         let name = if name.contains('/') { self.path(name) } else { name.into() };
         let folders = if name.contains('/') { String::new() } else { folders.join(":") };
         let nothing = Answer::default();
-        let file = self.answers.ask("program", &name, &folders).unwrap_or(&nothing);
+        let file = self.sees_files.then(|| self.answers.ask("program", &name, &folders)).flatten().unwrap_or(&nothing);
         let path = file.line("path");
         let text = file.file("script", &name).ok().flatten();
         if let Some(text) =

@@ -87,6 +87,7 @@ async fn read_one(host: &dyn Host, launch: &Launch, query: &Query) -> (Settings,
     let mut problems: Vec<String> = launch.error.iter().cloned().collect();
     let mut sources = Sources::new(launch, query, &mut problems);
     let (places, defaults) = sources.places(query, &mut problems);
+    let places: Vec<String> = places.iter().filter_map(|place| launch.stopped_path(place).ok()).collect();
     let mut fetched = fetch::fetch(host, launch.root.as_deref(), &places, defaults).await;
     problems.append(&mut fetched.problems);
     let mut files = Vec::new();
@@ -108,7 +109,9 @@ async fn read_one(host: &dyn Host, launch: &Launch, query: &Query) -> (Settings,
 /// Turns all paths into those of the host. If that fails they are dropped, since they may lead to other files there.
 async fn move_to_host(host: &dyn Host, settings: &mut Settings, query: &Query) -> Result<(), Unread> {
     let slots = values::paths_in(&mut settings.values, query);
-    let (files, folders) = (std::mem::take(&mut settings.files), std::mem::take(&mut settings.folders));
+    // those of a stopped server were fetched by the host's paths
+    let take = |all: &mut Vec<String>| if settings.launch.root.is_some() { std::mem::take(all) } else { Vec::new() };
+    let (files, folders) = (take(&mut settings.files), take(&mut settings.folders));
     let mut paths = [files.as_slice(), &folders].concat();
     let mut set = Vec::new();
     for slot in slots {
@@ -121,8 +124,8 @@ async fn move_to_host(host: &dyn Host, settings: &mut Settings, query: &Query) -
         return Ok(());
     }
     let mut moved = launch::on_host(host, &settings.launch, &paths).await?.into_iter();
-    settings.files = moved.by_ref().take(files.len()).collect();
-    settings.folders = moved.by_ref().take(folders.len()).collect();
+    settings.files.extend(moved.by_ref().take(files.len()));
+    settings.folders.extend(moved.by_ref().take(folders.len()));
     for (slot, path) in set.into_iter().zip(moved) {
         *slot = path.into();
     }

@@ -42,9 +42,9 @@ impl<'a> Sources<'a> {
         sources
     }
 
-    /// Whether its paths mean anything on the host. Those of a stopped container do not.
+    /// Whether its paths mean anything on the host. Of a stopped container, only those in its mounts do.
     pub fn has_paths(&self) -> bool {
-        self.launch.container.is_none() || self.launch.running == Some(true)
+        self.launch.container.is_none() || self.launch.running == Some(true) || !self.launch.binds.is_empty()
     }
 
     /// The files and folders to read, and whether these are the default ones.
@@ -56,7 +56,9 @@ impl<'a> Sources<'a> {
         let mut places = Vec::new();
         for (source, path) in self.named.iter().copied().chain(defaults.map(|path| ("default_files", path.as_str()))) {
             match self.absolute(path) {
-                Some(path) => places.push(path),
+                Some(path) if self.launch.stopped_path(&path).is_ok() => places.push(path),
+                Some(_) if source == "default_files" => {}
+                Some(path) => problems.push(format!("{path} is in a container that does not run")),
                 None => problems.push(format!("the file of `{source}` {LATE}")),
             }
         }

@@ -93,8 +93,8 @@ fn whole(
         check.step(step);
     }
     runbook.settings.iter().for_each(|setting| check.setting(setting));
-    // a default may be what a step reads
-    for var in runbook.vars.values() {
+    // a default may be what a step reads; a drill has the vars of its runbook, and not those steps
+    for var in runbook.vars.values().filter(|_| !runbook.of_drill) {
         var.texts(&mut |text| check.texts.check(text, &check.known, &NameScope::host()));
     }
     if let Some(inventory) = inventory {

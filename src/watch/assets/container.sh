@@ -11,7 +11,13 @@ ok() { read -r t _ </proc/uptime; say "ok 0 0:0 ${t%.*}${t#*.}0"; }
 nap() { sleep 0.5 2>/dev/null || sleep 1; }
 if [ -n "$since" ]; then
   oldest=$("$@" --timestamps "$name" 2>&1 | head -n 1)
-  say "oldest ${oldest%% *}"
+  # the kubelet keeps the start before this one as a log of its own
+  earlier=
+  case $since in --since-time=*) earlier=$("$@" --timestamps --previous "$name" 2>/dev/null | head -n 1) ;; esac
+  case $earlier in
+    "$oldest" | [!0-9]* | '') say "oldest ${oldest%% *}" ;;
+    *) say "oldest ${earlier%% *}" && "$@" --timestamps --previous "$since" "$name" 2>&1 ;;
+  esac
 fi
 # what the container wrote to its standard error is its log as well
 "$@" --timestamps -f ${since:+"$since"} "$name" 2>&1 &

@@ -8,8 +8,8 @@ use tokio::time::Instant;
 use crate::action::login::{Login, Script};
 use crate::action::words::{clip, seconds};
 use crate::base::BoxFuture;
-use crate::facts::{Host, Unread};
-use crate::transport::{Command, HostReader, LinkError};
+use crate::facts::{Host, Pod, Unread};
+use crate::transport::{Command, HostReader, LinkError, Run};
 
 pub(super) struct Reader<'a> {
     pub look: &'a dyn HostReader,
@@ -36,6 +36,29 @@ impl<'a> Reader<'a> {
 }
 
 impl Host for Reader<'_> {
+    fn pod(&self, with_log: bool) -> BoxFuture<'_, Option<Result<Pod, Unread>>> {
+        Box::pin(async move {
+            let pod = self.look.pod()?;
+            let status = match pod.status().await {
+                Ok(status) => status,
+                Err(why) => return Some(Err(Unread(why.to_string()))),
+            };
+            let log = if with_log {
+                pod.log(&status).await.map_err(|why| Unread(why.to_string()))
+            } else {
+                Ok(String::new())
+            };
+            Some(Ok(Pod {
+                spec: status.spec().clone(),
+                status: status.state().clone(),
+                end: status.end().clone(),
+                is_running: matches!(status.run(), Run::Running | Run::Stopping),
+                words: status.to_string(),
+                log,
+            }))
+        })
+    }
+
     fn run<'a>(&'a self, script: &'a str, args: &'a [&'a str]) -> BoxFuture<'a, Result<Vec<u8>, Unread>> {
         Box::pin(async move {
             let late = || Unread(format!("no answer within {}", seconds(self.timeout)));

@@ -168,3 +168,23 @@ proptest! {
         odd(&format!("ExecStart={text}")).file("/etc/a b.env", &text).best();
     }
 }
+
+const INSPECTED: &str = r#"[{ "Name": "/secrets", "Path": "docker-entrypoint.sh", "Args": ["vault", "server", "-config=/c"],
+  "State": { "Pid": 0 }, "Config": { "User": "100:1000" }, "GraphDriver": { "Data": { "LowerDir": "/top:/base" } },
+  "Mounts": [{ "Destination": "/c", "Source": "/srv/c" }] }, { "Name": "/web", "Path": "nginx" }]"#;
+
+#[test]
+fn stopped_container_is_read_from_its_engine() {
+    let host = Recorded::new().with("host", &[("engines", "")]).with("containers", &[("docker", INSPECTED)]);
+    let launch = host.with("program /base/bin/vault", &[("path", "/base/bin/vault\n")]).best();
+    let wanted = json!({ "service": "docker:secrets", "running": false, "user": "100", "program": "/base/bin/vault" });
+    is(&launch, &wanted);
+    assert_eq!(launch.stopped_path("/c/a.hcl").unwrap(), "/srv/c/a.hcl");
+    assert!(launch.stopped_path("/data").is_err(), "the host's folder of that name is another one");
+}
+
+#[test]
+fn engine_without_answer_is_not_an_empty_host() {
+    let host = Recorded::new().with("host", &[("engines", "")]).with("containers", &[("docker", ""), ("docker!", "")]);
+    is(&host.best(), &json!({ "found": null, "error": "cannot read the containers of docker" }));
+}
