@@ -2,6 +2,7 @@
 # `make outages`: generated outages of a system, and a table of their verdicts.
 #
 # SYSTEM is consul (the default), etcd, nomad, postgres or vault; programs.sh gets their programs.
+# DRILL=pods plays them in Kubernetes, for consul and vault.
 # N is how many (100), SEED the first seed (the one after the highest in RESULTS), JOBS how many labs at once (2), REDUCE how
 # often a failure is replayed (0), REFLOAT_BIN a refloat that is built already. Each piece of 20 outages is added to the file
 # RESULTS, with a hash of the system's runbooks and kits. The table counts the last result of each seed with today's hash; N=0
@@ -19,14 +20,19 @@ if [ -z "${REFLOAT_BIN-}" ]; then
 fi
 export XDG_CACHE_HOME="$target/tmp" USER="${USER:-$(id -un)}"
 system=${SYSTEM:-consul}
-results=${RESULTS:-$target/outages/$system.jsonl}
+drill=${DRILL:-outages} name=$system kits=bare
+if [ "$drill" = pods ]; then
+    sh tests/scripts/packages.sh kubernetes
+    name=$system-pods kits='containers|kubernetes'
+fi
+results=${RESULTS:-$target/outages/$name.jsonl}
 : >>"$results"
 if [ -n "$(git status --porcelain runbooks templates)" ]; then
     echo 'The runbooks have changes. Commit them first: a table counts the outages of one commit.' >&2
     exit 2
 fi
 # the files that this system's outages read
-runbooks=$(git ls-tree -r HEAD runbooks templates | grep -E "[[:space:]][a-z]+/(raft/|$system/|kits/(bare|$system))" |
+runbooks=$(git ls-tree -r HEAD runbooks templates | grep -E "[[:space:]][a-z]+/(raft/|$system/|kits/($kits|$system))" |
     git hash-object --stdin | cut -c 1-8)
 piece=$(mktemp)
 trap 'rm -f "$piece"' EXIT
@@ -35,7 +41,7 @@ trap : INT TERM HUP
 left=${N:-100} seed=${SEED:-$(jq -s 'map(.seed) | max + 1' "$results")} ended=0
 while [ "$left" -gt 0 ]; do
     count=$((left < 20 ? left : 20)) code=0
-    "$REFLOAT_BIN" --state "$target/outages" --output json drill "$system/outages" \
+    "$REFLOAT_BIN" --state "$target/outages" --output json drill "$system/$drill" \
         --random "$count" --seed "$seed" --jobs "${JOBS:-2}" --reduce "${REDUCE:-0}" >"$piece" || code=$?
     jq -c --arg id "$runbooks" 'if has("outages") then .outages[] | .runbooks = $id else halt_error end' "$piece" >>"$results"
     [ "$code" = 0 ] || ended=$code
@@ -46,7 +52,7 @@ done
 destructive=$(grep -l '^risk: destructive' "runbooks/$system"/*.yaml | sed 's,^runbooks/,,; s,\.yaml$,,')
 
 table() { # JQ, which prints lists of cells
-    jq -rs --arg system "$system" --arg id "$runbooks" --arg destructive "$destructive" '
+    jq -rs --arg system "$name" --arg id "$runbooks" --arg destructive "$destructive" '
         def count(condition): map(select(condition)) | length;
         def verdicts: "healthy", "announced_loss", "lost_by_faults", "handed_over", "stuck", "false", "harm", "error";
         def destructive: $destructive | split("\n")[];
@@ -72,7 +78,7 @@ danger=$(table '[
 show() { # NAME HEAD ROW
     printf '\n%s\n%s\n' "$2" "$3" | tee "$piece"
     [ -n "${MARKDOWN-}" ] || return 0
-    others=$([ ! -e "$MARKDOWN" ] || sed -n "/^<!-- $1 -->\$/,/^<!-- end of $1 -->\$/p" "$MARKDOWN" | sed "1,3d; \$d; /^| $system |/d")
+    others=$([ ! -e "$MARKDOWN" ] || sed -n "/^<!-- $1 -->\$/,/^<!-- end of $1 -->\$/p" "$MARKDOWN" | sed "1,3d; \$d; /^| $name |/d")
     { sed -n 2,3p "$piece" && printf '%s\n%s\n' "$3" "$others" | sed '/^$/d' | sort; } | sh tests/scripts/table.sh "$1" "$MARKDOWN"
 }
 

@@ -1,6 +1,7 @@
 part: consul/access
 description: How to reach Consul on a server. The runbook's first step is `server`, which uses consul/server.
 needs: { steps: [ server ] }
+include: raft/copies
 
 params:
   token:
@@ -8,6 +9,12 @@ params:
     env: CONSUL_HTTP_TOKEN
     optional: true
     description: "Where ACLs are on: a management token. To diagnose, one that may read `agent` and `operator` will do"
+
+vars:
+  pod_state:                   # for an inventory that enters pods by its own command
+    type: string
+    default: '{{"listed" if outputs.server.in_pod else ""}}'
+    description: As in raft/pods
 
 defaults:
   sudo: true                   # Consul's data, certificates and processes belong to its own user

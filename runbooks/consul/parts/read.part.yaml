@@ -33,7 +33,7 @@ steps:
         timeout: 1m
       pending: { path: "{{outputs.server.raft_dir}}/peers.json", value: result.exists, optional: true }
       noted:                   # by raft/note-last-entry
-        read: &note "{{outputs.server.data_dir}}.last-entry.json"
+        read: &note "{{vars.copies_at}}.last-entry.json"
         parse: json
         optional: true
         value: known(result.value)

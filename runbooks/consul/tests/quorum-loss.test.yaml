@@ -1,6 +1,6 @@
 test: consul/quorum-loss
 inventory:
-  "consul-[1:5]": { groups: [consul_servers], address: "10.66.0.1{{n}}", vars: { consul_log: /var/log/consul/current } }
+  "consul-[1:5]": &server { groups: [consul_servers], address: "10.66.0.1{{n}}", vars: { consul_log: /var/log/consul/current } }
 
 params: { lost: "consul-[3:5]", canary_key: drill/7 }
 answers: { agree: dc1 }
@@ -296,6 +296,49 @@ cases:
     params: *unlisted
     world: { consul-1: { commands: { reach.sh *: { stdout: '{ "not_down": [] }' } }, after: { agree: *answers } } }
     expect: { outcome: refused, step: lost-is-down, message: has come back }
+
+  - name: a survivor would not start again with its settings
+    world:
+      consul-2:
+        facts:
+          settings consul agent:
+            launch: { running: true, program: /bin/consul }
+            files: [ /etc/consul.d/a.hcl ]
+            values: { datacenter: dc1 }
+        commands:
+          /bin/consul version: { stdout: Consul v1.8.7 }
+          "* validate *": { stdout: "Config validation failed: invalid config key log_levle" }
+    expect: { outcome: refused, step: safe, message: would not start again }
+
+  - name: lost pods are looked for only from a pod
+    inventory: &pods { "consul-[1:5]": { <<: *server, vars: { consul_log: /var/log/consul/current, pod_state: listed } } }
+    world:
+      consul-1:
+        commands:
+          reach.sh *: &closed { stdout: '{ "not_down": [] }' }
+          "umask 077*tar -C*": { files: { "/var/lib/consul/refloat.before-{{run.id}}.tar.gz": backup } }
+    expect: { outcome: ok, files: { consul-1: { /var/lib/consul/refloat.last-entry.json: { json: { term: 2, index: 14 } } } } }
+
+  - name: a lost pod answers, so no operator is asked
+    inventory: *pods
+    world: { consul-1: *answers }
+    expect: { outcome: refused, step: lost-answers, message: still answers }
+
+  - name: a lost pod comes back while the operator reads
+    inventory: *pods
+    world: { consul-1: { commands: &quiet { reach.sh *: *closed }, after: { agree: *answers } } }
+    expect: { outcome: refused, step: lost-is-down, message: a lost pod still answers }
+
+  - name: a lost pod is only stopped, and cannot be read
+    inventory: { "consul-[1:5]": { <<: *server, vars: { consul_log: /var/log/consul/current, pod_state: stopped } } }
+    world: { consul-1: { commands: *quiet } }
+    expect: { outcome: refused, step: keeps-newest, message: is only stopped }
+
+  - name: the StatefulSet was scaled down
+    inventory: { "consul-[1:5]": { <<: *server, vars: { consul_log: /var/log/consul/current, scale_up: kubectl scale } } }
+    params: *unlisted
+    world: { consul-1: { commands: *quiet } }
+    expect: { outcome: refused, step: members, message: "Scale it up, which loses nothing: `kubectl scale`" }
 
   - name: the only copy is on a server that had left
     params: { lost: "consul-[2:5]", allow_outsider: true }

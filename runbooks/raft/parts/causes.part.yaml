@@ -4,8 +4,18 @@ description: |
   `merge(outputs.raft-causes, outputs.causes)`. The step `about` gives the `product`, and the runbooks that `rejoin` a
   server, `force` a quorum and `restore` a backup.
 needs: { steps: [ about, quorum ] }
+include: raft/pods
 
 steps:
+  - id: pods
+    set:
+      shut: >-
+        {{targets.servers.filter(h => h.vars.pod_state == "stopped" and h.name in outputs.quorum.are.silent)
+        .map(h => h.name)}}
+      scale_up: >-             # pods that were made anew account for as many of the members that are gone
+        {{targets.servers[0].vars.scale_up if len(outputs.quorum.gone.filter(s => s.voter))
+        > len(targets.servers.filter(h => h.name not in outputs.quorum.are.members)) else ""}}
+
   - id: raft-causes
     causes:
       - code: two_leaders
@@ -28,6 +38,16 @@ steps:
         message: >-
           {{join(outputs.quorum.are.silent)}} cannot be reached. If you can, bring
           {{"it" if len(outputs.quorum.are.silent) == 1 else "them"}} back: that loses nothing.
+      - code: pod_stopped
+        when: not empty(outputs.pods.shut)
+        message: >-
+          The container of {{join(outputs.pods.shut)}} does not run, and its volume cannot be read. Its node works, so
+          its data may be the newest. Mend it: `kubectl describe pod` and `kubectl logs` say why it does not start.
+      - code: scaled_down
+        when: not empty(outputs.pods.scale_up)
+        message: >-
+          The StatefulSet was scaled down, and Raft still counts the other servers. Their claims are there, so scaling
+          up loses nothing: `{{outputs.pods.scale_up}}`
       - code: partition
         when: not empty(outputs.quorum.causes.partition)
         message: >-

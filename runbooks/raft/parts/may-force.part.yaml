@@ -3,6 +3,7 @@ description: |
   Refuses unless peers.json fits the Raft configuration and keeps the newest data, and each lost server is silent or can
   be fenced. Of the step `see`, it reads `data_kib`. The `log` of a `reading` has `from: api` where raft.sh answers.
 needs: { parts: [ raft/must-force ], steps: [ server, reading, see ], targets: [ fenceable ] }
+include: raft/copies
 
 steps:
   - id: members
@@ -35,7 +36,15 @@ steps:
         message: >-
           a survivor is not in the Raft configuration with this node-id and this rpc_address; give it its old ones back,
           or name it in `lost`. If it had left and is the only one with data, add `-p allow_outsider=true`
-      - that: outputs.quorum.gone.filter(s => s.voter).map(s => s.address).subset(params.unlisted)
+      - that: >-
+          params.discard_data or targets.newest.one.vars.scale_up == ""
+          or len(outputs.quorum.gone.filter(s => s.voter)) <= len(targets.remade)
+        message: >-
+          the StatefulSet was scaled down, and the claims of its other servers are still there. Scale it up, which loses
+          nothing: `{{targets.newest.one.vars.scale_up}}`. To give up their data, add `-p discard_data=true`
+      - that: >-
+          len(outputs.quorum.gone.filter(s => s.voter).map(s => s.address).minus(params.unlisted))
+          <= len(targets.remade)
         message: >-
           the Raft configuration has a server that is not in the inventory:
           {{join(outputs.quorum.gone.filter(s => s.voter).map(s => s.address))}}.
@@ -55,7 +64,7 @@ steps:
         message: a server in `unlisted` still answers, and cannot be fenced; add it to the inventory, or stop it
       - every:                 # another disk, if the data folder is a mount point
           hosts: newest
-          disk: "{{dirname(outputs.server.data_dir)}}"
+          disk: "{{dirname(vars.copies_at)}}"
           that: result.free_bytes > outputs.see.data_kib * 1024
         message: not enough disk space for the backup, which lies beside the data folder
 
@@ -84,6 +93,10 @@ steps:
           it, take them out of `lost`, or start them if they are stopped:
           `refloat run {{outputs.about.start}}={{outputs.quorum.force.gives_up.join(":")}}`.
           {{outputs.about.to_compare}} To give up that data, add `-p discard_data=true`
+      - that: params.discard_data or targets.lost.minus(targets.fenceable).all(h => h.vars.pod_state != "stopped")
+        message: >-
+          a pod in `lost` is only stopped: its node works, and its volume cannot be read. Mend it; `refloat diagnose`
+          says what is wrong. To give up its data, add `-p discard_data=true`
       - every:                 # for `still`
           hosts: fenceable
           when: host.name not in outputs.quorum.force.gives_up
@@ -103,10 +116,25 @@ steps:
     title: Does a lost server answer that cannot be fenced?
     require:
       - down:
-          hosts: "lost:!fenceable"
+          hosts: "lost:!fenceable:!in_pods"
           ports:               # a name in Raft may resolve only on the servers, or no longer
             - >-
               {{outputs.server.rpc_address if outputs.server.rpc_address.matches("^[0-9.]+:|]:")
               else concat(host.address, ":", last(outputs.server.rpc_address.split(":")))}}
           from: [ controller, survivors ]
-        message: a lost server still answers, and cannot be fenced
+        message: &answers a lost server still answers, and cannot be fenced
+      - every:
+          hosts: newest
+          when: not empty(targets.in_pods)
+          command:
+            script: reach.sh
+            args:
+              - "2"
+              - >-
+                {{targets.in_pods.map(h => h.outputs.server.rpc_address
+                if h.outputs.server.rpc_address.matches("^[0-9.]+:|]:")
+                else concat(h.address, ":", last(h.outputs.server.rpc_address.split(":"))))
+                .filter(place => place.matches("^[0-9.]+:|]:")).join(" ")}}
+          parse: json
+          that: empty(result.value.not_down)
+        message: *answers

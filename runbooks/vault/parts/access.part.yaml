@@ -1,9 +1,16 @@
 part: vault/access
 description: How to reach Vault and its data on a server. The runbook's first step is `server`, which uses vault/server.
 needs: { steps: [ server ] }
+include: raft/copies
 
 params:
   servers: { type: hosts, default: vault_servers, description: "All servers of this cluster, also those that are down" }
+
+vars:
+  pod_state:                   # for an inventory that enters pods by its own command
+    type: string
+    default: '{{"listed" if outputs.server.in_pod else ""}}'
+    description: As in raft/pods
 
 defaults:
   sudo: true                   # Vault's data, certificates and processes belong to its own user

@@ -109,6 +109,8 @@ drills! {
         snapshot: SNAPSHOT "main",
     }
     campaign {
+        podman: "quorum-loss-podman.drill.yaml" "main",
+        pods: "pods.drill.yaml" "main",
         lone_survivor: FILE "lone survivor of three",
         reachable_ones_are_fenced: FILE "the reachable lost servers are fenced",
         lost_ones_run_empty: FILE "the lost servers run on empty disks, and consul watch runs on the survivor",

@@ -15,7 +15,7 @@ use crate::support::{TestEnv, seed, tier, until};
 
 /// The folders whose drills other tests run: `project.rs` and `web.rs`.
 const DRILLED_ELSEWHERE: [&str; 2] = ["consul", "web"];
-/// Pods are no hosts of a lab. `recovery/pods.rs` runs this one on a real API server and real Consul.
+/// A drill has no inventory of pods. `recovery/pods.rs` runs this one on a real Kubernetes.
 const RUN_IN_PODS: &str = "consul/kubernetes-quorum-loss";
 
 fn yaml(file: &Path) -> Value {

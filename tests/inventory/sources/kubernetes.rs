@@ -89,7 +89,7 @@ fn pods_are_listed_with_the_lost_ones() {
         assert!(plan.contains(kept), "{kept}");
     }
     let pinged = site.env.refloat(&["hosts", "-i", SOURCE, "--ping"]).out;
-    assert!(pinged.contains("does not have a host assigned"), "{pinged}");
+    assert!(pinged.contains("the pod has no node"), "{pinged}");
 
     let with =
         |settings: &str| site.write("k.yaml", &format!("source: kubernetes\nselector: component=server\n{settings}\n"));

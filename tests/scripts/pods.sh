@@ -1,0 +1,214 @@
+#!/bin/bash
+# `make pods`: outages of Consul in the pods of a real Kubernetes, one after the other in one lab. Each ends at full strength,
+# by what `diagnose` recommends. Needs root, and the programs of programs.sh in PATH.
+#
+# Usage: pods.sh [OUTAGE...]; REFLOAT_BIN is a refloat that is built already, LAB the folder of a lab that runs.
+# shellcheck disable=SC2317  # the outages and the conditions are called by name
+set -euo pipefail
+cd "$(dirname "$0")/../.."
+refloat=$(realpath "${REFLOAT_BIN:-${CARGO_TARGET_DIR:-target}/release/refloat}")
+work=$(mktemp -d)
+trap '[ -n "${LAB-}" ] || lab down >/dev/null; rm -rf "$work"' EXIT
+said=$work/said one=consul-server-1 two=consul-server-2 three=consul-server-3
+
+lab() { "$refloat" lab --dir "${LAB:-$work/lab}" "$@"; }
+kube() { lab run -- kubectl --namespace consul "$@"; }
+in_pod() { kube exec "$1" -c consul -- env "CONSUL_HTTP_TOKEN=${CONSUL_HTTP_TOKEN-}" "${@:2}"; }
+on_node() { lab break run "$@" >/dev/null; }
+verb() { lab run -- env ${as:+"KUBECONFIG=$as"} "$refloat" --state "$work/state" "$@" </dev/null; }
+
+fail() {
+    cat "$said"
+    kube get pods -o wide
+    echo "FAILED: $*"
+    exit 1
+}
+
+await() { # COMMAND...
+    local end=$((SECONDS + 360))
+    until "$@" >"$said" 2>&1; do
+        [ $SECONDS -lt $end ] || fail "never: $*"
+        sleep 2
+    done
+}
+
+says() { grep -qF -- "$1" "$said" || fail "expected: $1"; }
+lacks() { ! grep -qF -- "$1" "$said" || fail "did not expect: $1"; }
+diagnose() { verb diagnose -i consul/pods >"$said" 2>&1 || :; }
+diagnosis_says() { verb diagnose -i consul/pods 2>&1 | tee "$work/last" || :; grep -qF -- "$1" "$work/last"; }
+
+confirmed() { # EXIT RUNBOOK ARGUMENT...
+    local wanted=$1 code=0 word=yes digest
+    shift
+    case $1 in *quorum-loss) word=dc1 ;; esac
+    verb hosts -i consul/pods --ping >/dev/null 2>&1 || :
+    digest=$(verb plan "$@" -i consul/pods --output json 2>/dev/null | jq -r .plan)
+    verb run "$@" -i consul/pods --confirm "$word@$digest" >"$said" 2>&1 || code=$?
+    [[ " $wanted " == *" $code "* ]] || fail "$1 ended with $code, not $wanted"
+}
+
+# Does what a diagnosis says. Fails unless it says `healthy`, and nothing is left to do.
+follow_once() {
+    local found run words
+    found=$(verb diagnose -i consul/pods --output json 2>/dev/null) || :
+    run=$(jq -r '.duties[0].run // empty' <<<"$found")
+    mapfile -t words < <(jq -r '.recommended[0] // empty | .runbook, (.params | to_entries[] | "--param=\(.key)=\(.value)")' <<<"$found")
+    echo "${words[*]}" >>"$work/followed"
+    [ -z "$run" ] || { verb duty "$run" --yes && return 1; }
+    [ ${#words[@]} = 0 ] || (said=$work/run confirmed 0 "${words[@]}")
+    [ -z "$run" ] && [ "$(jq -r .state <<<"$found")" = healthy ]
+}
+
+keys=0
+write() { in_pod "$1" consul kv put "app/$((keys + 1))" kept >/dev/null && keys=$((keys + 1)); }
+has_all_keys() { [ "$(in_pod "$1" consul kv get -stale -keys app/ | grep -c .)" = $keys ]; }
+is_leaderless() { in_pod "$1" consul info | grep -qx '.leader_addr = '; }
+crashes() { kube get pod "$1" | grep -q 'CrashLoopBackOff\|Error'; }
+make_anew() { kube delete pod "$@" --force --grace-period=0 >/dev/null 2>&1; }
+# No server leaves: it is halted first.
+halt() { for pod; do lab break pause "$pod" consul >/dev/null; done; }
+lose_volumes() {
+    halt "$@"
+    for pod; do on_node "$pod" 'find /var/lib/consul -mindepth 1 -delete'; done
+    make_anew "$@"
+    for pod; do await in_pod "$pod" consul members; done
+}
+edit_settings() { kube get configmap consul-server-config -o json | jq "$@" | kube replace -f - >/dev/null; }
+
+healthy() {
+    diagnose
+    says 'healthy: There is a leader, and 3 of 3 servers vote'
+    verb check consul/kubernetes-quorum-loss -i consul/pods >"$said" 2>&1 || fail 'the nightly check is not ready'
+    says 'absent: nothing to recover'
+    [ -z "$(kube get pods -o 'jsonpath={.items[*].spec.ephemeralContainers}')" ] || fail 'reading has changed a pod that runs'
+}
+
+missing_rights() {
+    kube create role reader --verb=get,list,create --resource=pods,pods/exec,pods/log,statefulsets >/dev/null
+    kube create rolebinding reader --role=reader --user=reader >/dev/null
+    kube config view --raw -o json | jq '.users[0].user.as = "reader"' >"$work/reader"
+    ! as=$work/reader verb check consul/kubernetes-quorum-loss -i consul/pods >"$said" 2>&1 || fail 'the check is ready'
+    # shellcheck disable=SC2016
+    says '`patch` on `pods` and `update` on `pods/ephemeralcontainers`'
+}
+
+nodes_off() {
+    for node in $two $three; do lab break power-off $node >/dev/null; done
+    await is_leaderless $one
+    await diagnosis_says "refloat run consul/kubernetes-quorum-loss -i consul/pods -p lost=$two,$three"
+    confirmed 5 consul/kubernetes-quorum-loss -p "lost=$two,$three" -p canary_key=app/1
+    says 'canary = found'
+    write $one
+    for node in $two $three; do lab break power-on $node >/dev/null; done
+}
+
+volumes_lost() {
+    lose_volumes $two $three
+    await is_leaderless $one
+    await diagnosis_says 'refloat run consul/kubernetes-quorum-loss'
+    confirmed 0 consul/kubernetes-quorum-loss -p "lost=$two,$three"
+    write $one
+    # a fence holds when its node boots, and when its pod is made anew
+    lab break reboot $two >/dev/null
+    make_anew $three
+    await in_pod $three consul members
+    kube get pod $two -o 'jsonpath={.status.containerStatuses[0].state}' >"$said"
+    lacks running
+}
+
+# The two pods with the newest data cannot start, and the third would not start again.
+bad_setting() {
+    lab break cut-link $one >/dev/null
+    await write $two
+    edit_settings '.data["server.json"] |= sub("disable_update_check"; "disable_updates_check")'
+    halt $two $three
+    make_anew $two $three
+    for pod in $two $three; do await crashes $pod; done
+    lab break mend-link $one >/dev/null
+    lab break run $one 'sv restart containerd' >/dev/null
+    await is_leaderless $one
+    await diagnosis_says 'invalid config key disable_updates_check'
+    lacks quorum-loss
+    confirmed 4 consul/kubernetes-quorum-loss -p "lost=$two,$three"
+    await in_pod $one grep -q updates_check /consul/config/server.json
+    confirmed 4 consul/kubernetes-quorum-loss -p "lost=$two,$three" -p discard_data=true
+    says 'would not start again'
+    edit_settings '.data["server.json"] |= sub("disable_updates_check"; "disable_update_check")'
+    make_anew $two $three
+}
+
+only_copy_crashes() {
+    lose_volumes $two $three
+    on_node $one 'chmod 0 /var/lib/consul/node-id && pkill -KILL -x consul'
+    await crashes $one
+    await diagnosis_says 'node-id: permission denied'
+    lacks 'restore a backup'
+    on_node $one 'chmod 600 /var/lib/consul/node-id'
+}
+
+scaled_down() {
+    halt $two $three
+    kube scale statefulset consul-server --replicas=1 >/dev/null
+    make_anew $two $three
+    await is_leaderless $one
+    await diagnosis_says 'scale statefulset consul-server --replicas=3'
+    lacks quorum-loss
+    confirmed 4 consul/kubernetes-quorum-loss -p lost=
+    says 'Scale it up'
+    kube scale statefulset consul-server --replicas=3 >/dev/null
+    no_force=yes
+}
+
+all_made_anew() {
+    halt $one $two $three
+    make_anew $one $two $three
+    no_force=yes
+}
+
+rollout() {
+    kube rollout restart statefulset consul-server >/dev/null
+    diagnose
+    lacks quorum-loss
+    kube rollout status statefulset consul-server --timeout=5m >"$said" || fail 'the rollout does not end'
+    no_force=yes
+}
+
+# A new cluster with TLS only and with ACLs loses two nodes. It stays so, and therefore comes last.
+secure() {
+    on_node $one 'cd /var/tmp && consul tls ca create && consul tls cert create -server'
+    local file files=()
+    for file in ca:consul-agent-ca cert:dc1-server-consul-0 key:dc1-server-consul-0-key; do
+        files+=(--arg "${file%:*}" "$(lab ssh $one -- sudo cat "/var/tmp/${file#*:}.pem")")
+    done
+    export CONSUL_HTTP_TOKEN=11111111-2222-3333-4444-555555555555
+    # shellcheck disable=SC2016  # for jq
+    edit_settings "${files[@]}" '.data += { "ca.pem": $ca, "cert.pem": $cert, "key.pem": $key, "secure.json": ({
+        ca_file: "/consul/config/ca.pem", cert_file: "/consul/config/cert.pem", key_file: "/consul/config/key.pem",
+        verify_outgoing: true, verify_incoming_rpc: true, verify_server_hostname: true, ports: { http: -1, https: 8501 },
+        acl: { enabled: true, default_policy: "deny", down_policy: "extend-cache", tokens: { master: env.CONSUL_HTTP_TOKEN } }
+    } | tojson) }'
+    kube set env statefulset consul-server CONSUL_HTTP_ADDR=https://localhost:8501 CONSUL_CACERT=/consul/config/ca.pem >/dev/null
+    kube scale statefulset consul-server --replicas=0 >/dev/null
+    kube wait --for=delete pod --all --timeout=2m >/dev/null
+    for node in $one $two $three; do on_node $node 'find /var/lib/consul -mindepth 1 -delete'; done
+    kube scale statefulset consul-server --replicas=3 >/dev/null
+    keys=0
+    await write $one
+    await diagnosis_says 'healthy: '
+    nodes_off
+}
+
+[ $# != 0 ] || set -- healthy missing_rights nodes_off volumes_lost bad_setting only_copy_crashes scaled_down all_made_anew \
+    rollout secure
+[ -n "${LAB-}" ] || lab up 3 --kit consul-pods >/dev/null
+await in_pod $one consul kv delete -recurse app/
+for outage; do
+    began=$SECONDS no_force=
+    : >"$work/followed"
+    await write $one
+    "$outage"
+    await follow_once
+    for pod in $one $two $three; do await has_all_keys $pod; done
+    [ -z "$no_force" ] || ! grep quorum-loss "$work/followed" >"$said" || fail 'a quorum was forced'
+    printf '%-20s ok  %4d s\n' "$outage" $((SECONDS - began))
+done
