@@ -13,12 +13,12 @@ said=$work/said one=consul-server-1 two=consul-server-2 three=consul-server-3
 
 lab() { "$refloat" lab --dir "${LAB:-$work/lab}" "$@"; }
 kube() { lab run -- kubectl --namespace consul "$@"; }
-in_pod() { kube exec "$1" -c consul -- env "CONSUL_HTTP_TOKEN=${CONSUL_HTTP_TOKEN-}" "${@:2}"; }
+in_pod() { kube exec "$1" -c consul -- timeout 30 env "CONSUL_HTTP_TOKEN=${CONSUL_HTTP_TOKEN-}" "${@:2}"; }
 on_node() { lab break run "$@" >/dev/null; }
 verb() { lab run -- env ${as:+"KUBECONFIG=$as"} "$refloat" --state "$work/state" "$@" </dev/null; }
 
 fail() {
-    cat "$said"
+    tail -n 40 "$said"
     kube get pods -o wide
     echo "FAILED: $*"
     exit 1
@@ -96,7 +96,7 @@ nodes_off() {
     for node in $two $three; do lab break power-off $node >/dev/null; done
     await is_leaderless $one
     await diagnosis_says "refloat run consul/kubernetes-quorum-loss -i consul/pods -p lost=$two,$three"
-    confirmed 5 consul/kubernetes-quorum-loss -p "lost=$two,$three" -p canary_key=app/1
+    confirmed 0 consul/kubernetes-quorum-loss -p "lost=$two,$three" -p canary_key=app/1
     says 'canary = found'
     write $one
     for node in $two $three; do lab break power-on $node >/dev/null; done

@@ -123,13 +123,11 @@ steps:
           - &remove
             id: fence-vote
             title: Take a lost server that has rejoined out of Raft
-            why: >-
-              Stopping a voter could cost the survivors their quorum. Consul also gives a vote to a server that has just
-              stopped.
+            why: Stopping a voter could cost the survivors their quorum.
             timeout: 40s
             retry: { attempts: 3, delay: 1s }   # it may join just after it was removed
             run_on: newest
-            env:
+            env: &lost
               <<: *survivor
               NODE: >-
                 {{outputs.returned.found.values.node_name
@@ -145,6 +143,27 @@ steps:
                 peers=$(consul operator raft list-peers)
                 echo "$peers" | awk '$1 == ENVIRON["NODE"] || $3 == ENVIRON["ADDRESS"] { exit 1 }'
               timeout: 30s
+          - id: leave
+            title: Stop it while it has no vote
+            why: Consul can add it again, and give it a vote just after it has stopped. Then it has to run once more.
+            when: outputs.back.installed
+            repeat:
+              at_most: 4
+              delay: 100ms
+              until: { that: outputs.forget.value == true, message: it has got a vote again after each removal }
+            steps:
+              - id: once-more
+                when: index > 0
+                service: { name: "{{outputs.back.service}}", state: started, wait: false }
+              - { <<: *remove, id: vote-again, when: index > 0, retry: { attempts: 10, delay: 1s } }
+              - id: halt
+                service: { name: "{{outputs.back.service}}", state: stopped, enabled: false, kill_after: 2s }
+              - id: forget
+                title: Keep the leader from adding it again
+                run_on: newest
+                env: *lost
+                run: { script: forget.sh, idempotent: true }
+                parse: bool
           - include: raft/fence-late
           - <<: *remove
             id: late-vote

@@ -117,7 +117,7 @@ fn specified(spec: &Value, env: Vec<(String, String)>) -> Container {
 
 /// The server of the pod that is the host: its process, or else how its container would start it.
 pub(super) fn in_pod(answers: &Answers, subject: &Subject, pod: &Pod, mut found: Vec<Launch>) -> Vec<Launch> {
-    let own = answers.ask("process", "self", "");
+    let own = answers.ask("process", "self/.", "");
     let env =
         own.and_then(|own| own.get("environ")).unwrap_or_default().split('\0').filter_map(|pair| pair.split_once('='));
     let container = Container {

@@ -15,6 +15,8 @@ const KITS: &str = "quorum-loss-kits.drill.yaml";
 const HEALTHY: &str = "healthy.drill.yaml";
 const OUTAGES: &str = "outages.drill.yaml";
 const PROOF: &str = "proof.drill.yaml";
+const PODMAN: &str = "quorum-loss-podman.drill.yaml";
+const PODS: &str = "pods.drill.yaml";
 const REJOIN: &str = "failed-server-rejoin.drill.yaml";
 const REMOVE: &str = "failed-server-remove.drill.yaml";
 const OFFLINE: &str = "failed-server-remove-offline.drill.yaml";
@@ -109,8 +111,8 @@ drills! {
         snapshot: SNAPSHOT "main",
     }
     campaign {
-        podman: "quorum-loss-podman.drill.yaml" "main",
-        pods: "pods.drill.yaml" "main",
+        podman: PODMAN "main",
+        pods: PODS "main",
         lone_survivor: FILE "lone survivor of three",
         reachable_ones_are_fenced: FILE "the reachable lost servers are fenced",
         lost_ones_run_empty: FILE "the lost servers run on empty disks, and consul watch runs on the survivor",
