@@ -171,7 +171,7 @@ fn is_stopped(pod: &Json, container: Option<&str>) -> bool {
     status.is_ok_and(|status| !status.state().is_null() && status.run() != Run::Running)
 }
 
-/// The arguments of kubectl that bring back the pods of a StatefulSet whose claims have outlived a scaling down.
+/// The arguments of kubectl that bring back the pods of a stateful set whose claims have outlived a scaling down.
 fn scale_up(sets: &[Json], claims: &[Json]) -> Option<String> {
     sets.iter().find_map(|set| {
         let start = format!("{}-{}-", name(set["spec"]["volumeClaimTemplates"].get(0)?), name(set));

@@ -21,6 +21,7 @@ mod channel;
 mod connections;
 mod container;
 mod control;
+mod entry;
 pub mod error;
 mod frame;
 pub mod host_reader;
@@ -55,7 +56,8 @@ mod ssh_log;
 mod trace;
 pub mod work;
 
-pub use container::{LogCommand, LogCommandError};
+pub use container::LogCommand;
+pub use entry::LogCommandError;
 pub use error::LinkError;
 pub use host_reader::{Answer, Command, Dialed, HostReader, Port};
 pub use host_writer::HostWriter;

@@ -33,7 +33,9 @@ async fn watch(host: &dyn Host, service: &str, log: &str) -> Result<LastExit, Un
     for round in 0..LOOKS {
         let mut look = Look::parse(&host.run(COLLECT, &[service, log, if round == 0 { "0" } else { "1" }]).await?)?;
         let pod = if service.starts_with("pod:") { host.pod(true).await.transpose()? } else { None };
-        pod.iter().for_each(|pod| look.add(pod));
+        if let Some(pod) = &pod {
+            look.add(pod);
+        }
         let state = supervisor::state(&look)?;
         if let State::Started(since) | State::Pausing(since) = state {
             // the start that follows a pause belongs to the same restart

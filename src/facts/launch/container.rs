@@ -5,7 +5,7 @@ use serde_json::Value;
 use super::ask::Answers;
 use super::model::{Launch, Subject, UNRESOLVED, base};
 use super::mounts;
-use super::script::Start;
+use super::script::{Place, Start};
 use crate::facts::{Pod, Unread};
 use crate::text;
 
@@ -180,9 +180,7 @@ impl Container {
         start.state.folder = Some(if self.folder.is_empty() { "/".into() } else { self.folder.clone() });
         start.state.user =
             self.user.split(':').next().filter(|user| !user.is_empty()).map(Into::into).or(start.state.user);
-        start.in_container = true;
-        // the scripts of a container on the host are not where its command says
-        start.sees_files = self.supervisor == "kubernetes";
+        start.place = if self.supervisor == "kubernetes" { Place::Pod } else { Place::Container };
         start.run(self.command.clone(), true);
         let mut launch = Launch { found: Some(true), ..start.server? };
         self.claim(&mut launch);

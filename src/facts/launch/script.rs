@@ -25,6 +25,16 @@ pub(super) struct Signs {
     unshared: bool,
 }
 
+/// Where a command runs.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Place {
+    Host,
+    /// In the pod that is the host.
+    Pod,
+    /// In a container on the host, whose programs and scripts are not at their paths there.
+    Container,
+}
+
 /// A start in progress.
 pub(super) struct Start<'a> {
     answers: &'a Answers,
@@ -37,10 +47,7 @@ pub(super) struct Start<'a> {
     /// The server that it starts.
     pub server: Option<Launch>,
     pub signs: Signs,
-    /// Whether this is the command of a container.
-    pub in_container: bool,
-    /// Whether its paths lead to the same files on the host.
-    pub sees_files: bool,
+    pub place: Place,
     functions: BTreeMap<String, Rc<Block>>,
     /// Whether the current command is surely reached.
     sure: bool,
@@ -61,8 +68,7 @@ impl<'a> Start<'a> {
             state: Launch { user: Some("root".into()), folder: Some("/".into()), ..Launch::default() },
             server: None,
             signs: Signs::default(),
-            in_container: false,
-            sees_files: true,
+            place: Place::Host,
             functions: BTreeMap::new(),
             sure: true,
             ended: false,
@@ -275,7 +281,7 @@ impl<'a> Start<'a> {
                     .extend(args.iter().filter(|arg| is_name(arg)).map(|name| (name.clone(), UNRESOLVED.into())));
             }
             // the copy goes with the container, so its source is read in its place
-            ("cp", [from, to]) if self.in_container && from.rsplit('.').next() == to.rsplit('.').next() => {
+            ("cp", [from, to]) if self.place != Place::Host && from.rsplit('.').next() == to.rsplit('.').next() => {
                 self.state.binds.push((self.path(to), self.path(from)));
             }
             ("mount", _) if self.signs.unshared => {
@@ -318,7 +324,7 @@ impl<'a> Start<'a> {
             words = inner;
         }
         let Some((name, args)) = words.split_first().filter(|(name, _)| !name.contains(UNRESOLVED)) else { return };
-        if self.in_container && base(name).contains("entrypoint") {
+        if self.place != Place::Host && base(name).contains("entrypoint") {
             self.entrypoint(args);
         } else if let Some(kind) = command::container(&words) {
             self.signs.named_container = self.subject.names().any(|name| args.iter().any(|arg| arg.contains(name)));
@@ -350,11 +356,11 @@ impl<'a> Start<'a> {
         if options.iter().any(|option| !option.starts_with("--") && option.contains('c')) {
             return self.script(&self.source.clone(), first, rest.to_vec());
         }
-        if self.in_container && base(first).contains("entrypoint") {
+        if self.place != Place::Host && base(first).contains("entrypoint") {
             return self.entrypoint(rest);
         }
         let path = self.path(first);
-        match if self.sees_files { self.answers.file(&path) } else { Ok(None) } {
+        match if self.place == Place::Container { Ok(None) } else { self.answers.file(&path) } {
             Ok(text) => self.script(&path, text.unwrap_or_default(), params.to_vec()),
             Err(error) => self.state.fail(error),
         }
@@ -366,7 +372,10 @@ impl<'a> Start<'a> {
         let name = if name.contains('/') { self.path(name) } else { name.into() };
         let folders = if name.contains('/') { String::new() } else { folders.join(":") };
         let nothing = Answer::default();
-        let file = self.sees_files.then(|| self.answers.ask("program", &name, &folders)).flatten().unwrap_or(&nothing);
+        let file = (self.place != Place::Container)
+            .then(|| self.answers.ask("program", &name, &folders))
+            .flatten()
+            .unwrap_or(&nothing);
         let path = file.line("path");
         let text = file.file("script", &name).ok().flatten();
         if let Some(text) =

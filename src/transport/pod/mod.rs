@@ -14,7 +14,7 @@ use tokio::io::AsyncWriteExt as _;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::LinkError;
-use super::container::Entry;
+use super::entry::Entry;
 use crate::base::process;
 
 pub use status::{PodStatus, Run};

@@ -112,7 +112,10 @@ pub const KILLED: &[(&str, &str)] = &[
     ("without lost-answers", "a lost server answers, and nobody can log in to fence it, so no operator is asked"),
     ("lost-answers before keeps-newest", "newer data is named before a lost server that answers"),
     ("lost-answers: not require 1", "two survivors recover together"),
-    ("lost-answers: without require 1", "a lost server answers, and nobody can log in to fence it, so no operator is asked"),
+    (
+        "lost-answers: without require 1",
+        "a lost server answers, and nobody can log in to fence it, so no operator is asked",
+    ),
     ("lost-answers: not require 2", "lost pods are looked for only from a pod"),
     ("lost-answers: without require 2", "a lost pod answers, so no operator is asked"),
     ("without agree", "the operator does not agree, and no lost server is touched"),
