@@ -52,7 +52,9 @@ impl<'a> Lines<'a> {
     fn new(text: &'a [u8], end: &'a str, section: Option<&'a str>) -> Self {
         let (mut all, mut within, mut at, mut inside) = (Vec::new(), Vec::new(), 0, section.is_none());
         for (n, whole) in text.split_inclusive(|byte| *byte == b'\n').enumerate() {
-            let line = whole.strip_suffix(b"\r\n").or(whole.strip_suffix(b"\n")).unwrap_or(whole);
+            let line = whole.strip_suffix(b"\n").unwrap_or(whole);
+            // also on a last line without its end, which a line after it would complete
+            let line = line.strip_suffix(b"\r").unwrap_or(line);
             if let Some((section, heading)) = section.and_then(|section| Some((section, HEADING.captures(line)?))) {
                 inside = heading[1] == *section.as_bytes();
             }

@@ -17,6 +17,11 @@ fn edited(file: impl AsRef<[u8]>, change: &Change) -> Result<Vec<u8>, Refusal> {
     Ok(once.bytes)
 }
 
+#[test]
+fn last_line_may_end_in_carriage_return() {
+    assert_eq!(edited("b = 1\na\r", &set("a", "2")).unwrap(), b"b = 1\na = 2\r");
+}
+
 /// Checks all rows, and reports each that differs.
 fn all<'a>(rows: impl IntoIterator<Item = (&'a str, Change, &'a str)>) {
     let differs = |(before, change, after): (&str, Change, &str)| {
