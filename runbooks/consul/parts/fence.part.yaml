@@ -169,4 +169,4 @@ steps:
             id: late-vote
             title: Take it out of Raft if it joined just before it stopped
 
-  - include: raft/lost-is-down
+  - include: raft/fence-holds

@@ -27,6 +27,9 @@ const KEEP: &str = r#"[ -e "$refloat_kept" ] || echo "$1" >"$refloat_kept"; cat 
 /// Prints the kept state, if there is one.
 const KEPT: &str = r#"[ ! -e "$refloat_kept" ] || cat "$refloat_kept""#;
 
+/// The longest pause that the kubelet makes before a start. It does not count against the step's timeout.
+const BACK_OFF: Duration = Duration::from_mins(5);
+
 /// The pod of a host, if this service is its container.
 pub(in crate::action) fn of<'a>(look: &'a dyn HostReader, service: &str) -> Option<&'a Pod> {
     look.pod().filter(|_| service.starts_with(PREFIX))
@@ -122,7 +125,7 @@ impl Change {
             }
             Ok::<_, PodError>(state(&pod.status().await?))
         };
-        let limit = Duration::from_secs(self.limit());
+        let limit = Duration::from_secs(self.limit()) + if starts { BACK_OFF } else { Duration::ZERO };
         let ended = tokio::select! {
             ended = tokio::time::timeout(limit, orders) => ended,
             () = writer.interrupted() => return Err(self.failed("cancelled; Kubernetes still carries out the order")),
@@ -130,7 +133,7 @@ impl Change {
         writer.tell(None);
         let Ok(ended) = ended else {
             let now = pod.status().await.map_or_else(|why| why.to_string(), |status| status.to_string());
-            return Err(self.failed(format!("not {} within {}; it is: {now}", self.words(), seconds(limit))));
+            return Err(self.failed(format!("no change within {}; it is: {now}", seconds(limit))));
         };
         ended.map_err(|why| self.failed(why))
     }

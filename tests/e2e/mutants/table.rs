@@ -131,8 +131,7 @@ pub const KILLED: &[(&str, &str)] = &[
     ("fence-data: not done_when 1", "a lost server that answers is fenced now, the others when they come back"),
     ("fence before fence-now", "a lost server cannot be stopped"),
     ("without lost-is-down", "invalid: unknown-step"),
-    ("without lost-pods", "invalid: unknown-hosts, unknown-name"),
-    ("lost-is-down before lost-pods", "invalid: unknown-hosts, unknown-name"),
+    ("lost-is-down before fence", "a lost server that was fenced answers still"),
     ("lost-is-down: not require 1", "two survivors recover together"),
     ("lost-is-down: without require 1", "a lost server that was fenced answers still"),
     ("lost-is-down: not require 2", "lost pods are looked for only from a pod"),
@@ -209,6 +208,5 @@ pub const EQUIVALENT: &[(&str, &str)] = &[
     ("reachable before readings", "neither reads the other, and `reachable` asks no host"),
     ("about before peer", "`about` has only constants"),
     ("lost-quorum before quorum", "`quorum` only computes, and neither reads the other"),
-    ("lost-pods before fence", "`lost-pods` only picks, and neither reads the other"),
     ("choose before minority", "`choose` only picks, and neither reads the other"),
 ];

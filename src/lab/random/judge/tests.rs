@@ -279,7 +279,7 @@ fn fence_stays_announced_if_a_fault_takes_the_winner() {
         listed(listed(play).duty(says).up(&["a"], OLD)).ends_with(OLD)
     };
     let hit = Play::two_sides().begins().hit(Kind::StaleData, &["a"]);
-    is(&fenced(hit.clone(), Says::Warns), Verdict::AnnouncedLoss, "lost 2 writes after a warning");
+    is(&fenced(hit.clone(), Says::Warns), Verdict::LostByFaults, "the faults lost 1 write");
     assert_eq!(fenced(hit, Says::Nothing).verdict, Verdict::Harm);
     // without a fault, the duty itself has lost the winner's write
     assert_eq!(fenced(Play::two_sides().begins(), Says::Warns).verdict, Verdict::Harm);
