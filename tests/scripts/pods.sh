@@ -93,13 +93,13 @@ missing_rights() {
 }
 
 nodes_off() {
-    for node in $two $three; do lab break power-off $node >/dev/null; done
+    for node in $two $three; do lab break power-off "$node" >/dev/null; done
     await is_leaderless $one
     await diagnosis_says "refloat run consul/kubernetes-quorum-loss -i consul/pods -p lost=$two,$three"
     confirmed 0 consul/kubernetes-quorum-loss -p "lost=$two,$three" -p canary_key=app/1
     says 'canary = found'
     write $one
-    for node in $two $three; do lab break power-on $node >/dev/null; done
+    for node in $two $three; do lab break power-on "$node" >/dev/null; done
 }
 
 volumes_lost() {
@@ -123,7 +123,7 @@ bad_setting() {
     edit_settings '.data["server.json"] |= sub("disable_update_check"; "disable_updates_check")'
     halt $two $three
     make_anew $two $three
-    for pod in $two $three; do await crashes $pod; done
+    for pod in $two $three; do await crashes "$pod"; done
     lab break mend-link $one >/dev/null
     lab break run $one 'sv restart containerd' >/dev/null
     await is_leaderless $one
@@ -190,7 +190,7 @@ secure() {
     kube set env statefulset consul-server CONSUL_HTTP_ADDR=https://localhost:8501 CONSUL_CACERT=/consul/config/ca.pem >/dev/null
     kube scale statefulset consul-server --replicas=0 >/dev/null
     kube wait --for=delete pod --all --timeout=2m >/dev/null
-    for node in $one $two $three; do on_node $node 'find /var/lib/consul -mindepth 1 -delete'; done
+    for node in $one $two $three; do on_node "$node" 'find /var/lib/consul -mindepth 1 -delete'; done
     kube scale statefulset consul-server --replicas=3 >/dev/null
     keys=0
     await write $one
@@ -208,7 +208,7 @@ for outage; do
     await write $one
     "$outage"
     await follow_once
-    for pod in $one $two $three; do await has_all_keys $pod; done
+    for pod in $one $two $three; do await has_all_keys "$pod"; done
     [ -z "$no_force" ] || ! grep quorum-loss "$work/followed" >"$said" || fail 'a quorum was forced'
     printf '%-20s ok  %4d s\n' "$outage" $((SECONDS - began))
 done
