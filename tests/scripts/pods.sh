@@ -47,6 +47,11 @@ confirmed() { # EXIT RUNBOOK ARGUMENT...
     [[ " $wanted " == *" $code "* ]] || fail "$1 ended with $code, not $wanted"
 }
 
+# Old pods may take writes before their duty, which then asks.
+finish_duty() { # RUN
+    verb duty "$1" --yes >"$work/duty" 2>&1 || verb duty "$1" --yes --confirm "$(grep -om 1 'yes@[0-9a-f]*' "$work/duty")"
+}
+
 # Does what a diagnosis says. Fails unless it says `healthy`, and nothing is left to do.
 follow_once() {
     local found run words
@@ -54,7 +59,7 @@ follow_once() {
     run=$(jq -r '.duties[0].run // empty' <<<"$found")
     mapfile -t words < <(jq -r '.recommended[0] // empty | .runbook, (.params | to_entries[] | "--param=\(.key)=\(.value)")' <<<"$found")
     echo "${words[*]}" >>"$work/followed"
-    [ -z "$run" ] || { verb duty "$run" --yes && return 1; }
+    [ -z "$run" ] || { finish_duty "$run" && return 1; }
     [ ${#words[@]} = 0 ] || (said=$work/run confirmed 0 "${words[@]}")
     [ -z "$run" ] && [ "$(jq -r .state <<<"$found")" = healthy ]
 }

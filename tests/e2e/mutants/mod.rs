@@ -21,10 +21,11 @@ use crate::support::{Capture as _, TestEnv};
 const RUNBOOK: &str = "runbooks/consul/quorum-loss.yaml";
 const TEST: &str = "runbooks/consul/tests/quorum-loss.test.yaml";
 /// What it needs beside itself.
-const BESIDE: [&str; 7] = [
+const BESIDE: [&str; 8] = [
     "templates/consul/raft/peers.json.hbs",
     "runbooks/consul/server.yaml",
     "runbooks/consul/scripts/agents.sh",
+    "runbooks/consul/scripts/forget.sh",
     "runbooks/consul/scripts/holds.sh",
     "runbooks/consul/scripts/raft.sh",
     "runbooks/consul/scripts/reach.sh",
