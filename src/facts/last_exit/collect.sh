@@ -10,7 +10,7 @@ case $name in
     engine=${name%%:*} name=${name#*:}
     "$engine" container inspect --format 'Running={{.State.Running}} NRestarts={{.RestartCount}} ExitCode={{.State.ExitCode}}
 OOMKilled={{.State.OOMKilled}} StartedAt={{json .State.StartedAt}} FinishedAt={{json .State.FinishedAt}}' "$name" |
-      tr -d '"' | tr ' ' '\n' | grep =
+      tr -d '"' | tr ' ' '\n' | grep '='
     read -r up _ </proc/uptime
     date "+kind=container%nuptime=$up%nnow=%s.%N%nzone=%z%n"
     "$engine" logs --tail 1000 "$name" 2>&1 | tail -c 500000

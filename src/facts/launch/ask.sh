@@ -49,7 +49,7 @@ host() {
   output hostname uname -n
   output uptime cat /proc/uptime
   place /proc/$$
-  [ -z "$(engines)" ] && [ ! -d /etc/kubernetes/manifests ] || part engines
+  if [ -n "$(engines)" ] || [ -d /etc/kubernetes/manifests ]; then part engines; fi
   part stat && printf '%s\n' /proc/[0-9]*/stat | xargs cat
   part exe && printf '%s\n' /proc/[0-9]*/exe | QUOTING_STYLE=literal xargs ls -ln
 }

@@ -26,7 +26,7 @@ pub const KILLED: &[(&str, &str)] = &[
     ("without readings", "invalid: unknown-name"),
     ("readings before state", "invalid: later-step"),
     ("without reading", "invalid: nothing-here, unknown-name"),
-    ("without reachable", "invalid: unknown-hosts"),
+    ("without reachable", "invalid: unknown-hosts, unknown-name"),
     ("without agent", "invalid: unknown-name"),
     ("agent before reachable", "invalid: unknown-hosts"),
     ("without see", "invalid: unknown-name"),
