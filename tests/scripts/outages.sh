@@ -33,7 +33,7 @@ if [ -n "$(git status --porcelain runbooks templates)" ]; then
 fi
 # the files that this system's outages read
 runbooks=$(git ls-tree -r HEAD runbooks templates | grep -E "[[:space:]][a-z]+/(raft/|$system/|kits/($kits|$system))" |
-    git hash-object --stdin | cut -c 1-8)
+    grep -v '\.test\.yaml$' | git hash-object --stdin | cut -c 1-8)
 piece=$(mktemp)
 trap 'rm -f "$piece"' EXIT
 trap : INT TERM HUP
