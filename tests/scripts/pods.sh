@@ -97,6 +97,19 @@ missing_rights() {
     says '`patch` on `pods` and `update` on `pods/ephemeralcontainers`'
 }
 
+stop_undone() {
+    cat >"$work/stop.yaml" <<END
+runbook: test/stop
+risk: reversible
+steps: [ { id: stop, hosts: $three, service: { name: "pod:consul", state: stopped } } ]
+END
+    verb run "$work/stop.yaml" -i consul/pods --yes >"$said" 2>&1 || fail 'the container is not stopped'
+    ! in_pod $three true 2>/dev/null || fail 'the container still runs'
+    verb undo @1 --yes >"$said" 2>&1 || fail 'the stop is not undone'
+    in_pod $three true || fail 'the container does not run'
+    no_force=yes
+}
+
 nodes_off() {
     for node in $two $three; do lab break power-off "$node" >/dev/null; done
     await is_leaderless $one
@@ -203,8 +216,8 @@ secure() {
     nodes_off
 }
 
-[ $# != 0 ] || set -- healthy missing_rights nodes_off volumes_lost bad_setting only_copy_crashes scaled_down all_made_anew \
-    rollout secure
+[ $# != 0 ] || set -- healthy missing_rights stop_undone nodes_off volumes_lost bad_setting only_copy_crashes scaled_down \
+    all_made_anew rollout secure
 [ -n "${LAB-}" ] || lab up 3 --kit consul-pods >/dev/null
 await in_pod $one consul kv delete -recurse app/
 for outage; do

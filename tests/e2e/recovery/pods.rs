@@ -19,7 +19,8 @@ fn for_kit(kit: &str, name: &str) -> Option<TestEnv> {
 #[test]
 fn pods_recover_from_lost_volumes() {
     let Some(env) = for_kit("consul-pods", "kubernetes") else { return };
-    let said = env.program("bash", &["tests/scripts/pods.sh", "healthy", "missing_rights", "volumes_lost"]).capture();
+    let script = ["tests/scripts/pods.sh", "healthy", "missing_rights", "stop_undone", "volumes_lost"];
+    let said = env.program("bash", &script).capture();
     assert_eq!(said.code, Some(0), "{}\n{}", said.out, said.err);
 }
 

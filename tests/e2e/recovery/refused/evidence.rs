@@ -28,7 +28,7 @@ pub(super) fn inventories(outage: &mut Outage<'_>) {
     outage.lost = "lost=consul-3:other-4";
     outage.inventory = outage.env.write("address.yaml", &address);
     let text = "the Raft configuration has a server that is not in the inventory";
-    outage.refused_by("another address than the cluster's", "members", "subset(params.unlisted)", text);
+    outage.refused_by("another address than the cluster's", "members", "minus(params.unlisted)", text);
     outage.lost = "lost=consul-[3:4]";
     outage.inventory = lab_inventory;
 }
