@@ -1,4 +1,4 @@
-.PHONY: help demo drills outages outages-red pods quorums quorums-red worlds test test-slow test-all lint install-test release-test reworded fuzz campaign kills controllers bench rebuilds picture screenshots build static deb image
+.PHONY: help demo drills outages outages-red pods containers quorums quorums-red worlds test test-slow test-all lint install-test release-test reworded fuzz campaign kills controllers bench rebuilds picture screenshots build static deb image
 
 help: ## shows this list
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' Makefile
@@ -15,9 +15,13 @@ outages: ## 100 generated outages, counted by verdict; SYSTEM= (consul), DRILL=p
 outages-red: ## plants harms in the runbooks, one at a time; an outage must go red for each; ONLY='NAME ...'
 	@sh tests/scripts/outages-red.sh
 
-pods: build ## ten outages of Consul in the pods of a real Kubernetes; needs root; ONLY='NAME ...'
+pods: build ## eleven outages of Consul in the pods of a real Kubernetes; needs root; ONLY='NAME ...'
 	@sh tests/scripts/packages.sh kubernetes
 	@bash tests/scripts/pods.sh $(ONLY)
+
+containers: build ## seven outages of Vault in pods, Consul under podman and kubeadm's etcd; needs root; ONLY='NAME ...'
+	@sh tests/scripts/packages.sh kubernetes
+	@sh tests/scripts/containers.sh
 
 quorums: ## checks the advice on quorums against a model, on up to five servers; PIECES='4:2:1' for servers:faults:complications
 	@sh tests/scripts/quorums.sh

@@ -151,7 +151,7 @@ always_healthy() { survey_says healthy; }
 always_outage() { survey_says outage; }
 
 no_force() {
-    edit "$book" sed 's/^  when: found.force$/  when: found.force and empty(found.lost)/'
+    edit "$book" sed 's/^  when: \[ found.force,/& empty(found.lost),/'
 }
 
 silent_fence() {

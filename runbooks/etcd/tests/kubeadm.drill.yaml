@@ -4,7 +4,7 @@ runbook: etcd/quorum-loss-restore
 answers: { agree: main }
 expect: { outcome: ok, changed: [ restart-client ], duties: [ etcd-3/fence ], outputs: { members: [ etcd-1 ] } }
 params: { lost: etcd-2 }
-lab: { kit: etcd-kubeadm, hosts: { "etcd-[1:3]": { groups: [etcd, nodes] } } }
+lab: &three { kit: etcd-kubeadm, hosts: { "etcd-[1:3]": { groups: [etcd, nodes] } } }
 
 setup:
   - { id: data, hosts: etcd-1, sudo: true, run: etcd-admin put drill/old kept }
@@ -24,3 +24,41 @@ verify:
     hosts: etcd-2
     sudo: true
     require: { service: "kubelet:etcd.yaml", that: result.state == "stopped" and result.enabled == false }
+
+random:
+  area: etcd
+  labs:
+    three: { weight: 1, settle: 20s, lab: *three }
+
+  service: etcd
+  data: /var/lib/etcd
+  faults:
+    restart: { weight: 1 }
+    power_off: { weight: 3, causes: [ silent ] }
+    wipe_data: { weight: 2, causes: [ no_data ] }
+    bad_setting:               # the certificates of server and peer have expired
+      weight: 1
+      causes: [ certificate ]
+      command: |
+        cd /etc/kubernetes/pki/etcd
+        for file in server.crt peer.crt; do
+          cp $file $file.good && openssl x509 -in $file.good -CA ca.crt -CAkey ca.key -days 0 -out $file || exit
+        done
+      repair: cd /etc/kubernetes/pki/etcd && for file in server.crt peer.crt; do mv $file.good $file; done
+  wait_on: [ election, catching_up ]
+  decide_on: [ two_histories, two_leaders, newer_data, diverged ]
+
+  commands:
+    write: etcd-admin put "outages/$VALUE/" "$VALUE"
+    update: etcd-admin put "outages/$KEY/" "$VALUE"
+    delete: etcd-admin del "outages/$KEY/"
+    read: set -o pipefail; etcd-admin get --prefix outages/ | paste - - | tr -d '\t' | awk -F / '{ print $2, $3 }'
+    leads: etcd-admin endpoint status | awk -F ', ' '$5 == "true" { leads = 1 } END { exit !leads }'
+    follows: etcd-admin get --consistency=s "outages/$VALUE/" | grep -q outages
+    stored: |
+      cd "$DATA" || exit 0
+      head -qc 4M member/snap/*db member/wal/*.wal 2>/dev/null | tr -d '\0' | grep -aoE 'outages/[0-9]+/' | cut -d/ -f2
+    kept: |
+      cd "$DATA" || exit 0
+      head -qc 4M member.*/snap/*db member.*/wal/*.wal 2>/dev/null | tr -d '\0' | grep -aoE 'outages/[0-9]+/' | cut -d/ -f2
+    log: cat /var/log/pods/kube-system_etcd-*/etcd/*.log | tail -n 1000

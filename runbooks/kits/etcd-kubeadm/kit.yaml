@@ -26,6 +26,13 @@ values:
 files:
   /etc/kubernetes/pki/etcd/ca.crt: { content: "{{values.ca}}\n" }
   /etc/kubernetes/pki/etcd/ca.key: { content: "{{values.ca_key}}\n", mode: "0600" }
+  /etc/lab/etcd:               # the faults of its service
+    mode: "0755"
+    content: |
+      #!/bin/sh
+      [ "$1" = start ] || { sv -w 20 down kubelet; pkill -x etcd; pidwait -x etcd; }
+      [ "$1" = stop ] || sv up kubelet
+      exit 0
   /etc/kubernetes/kubeadm.yaml: { template: kubeadm.yaml.hbs }
   /etc/kubernetes/manifests/kube-apiserver.yaml:   # it only stands for one
     content: |
