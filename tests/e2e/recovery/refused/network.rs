@@ -93,10 +93,8 @@ pub(super) fn the_operators_network_is_dead(outage: &Outage<'_>) {
     let asked = ran.events("asked").next().expect("a question")["message"].as_str().unwrap().to_owned();
     assert!(asked.contains("Not proved dead, only silent: consul-3, consul-4."), "{asked}");
     let judged: Vec<_> = ran.events("guard_judged").filter(|j| j["verdict"] == "unknown").collect();
-    assert!(
-        judged.iter().all(|j| j["guard"].as_str().is_some_and(|guard| guard.starts_with("down lost: "))),
-        "{judged:#?}"
-    );
+    let is_down = |guard: &str| guard.starts_with("down lost:!in_pods: ");
+    assert!(judged.iter().all(|j| j["guard"].as_str().is_some_and(is_down)), "{judged:#?}");
     for host in &SERVERS[2..] {
         fault(lab, &format!("power-on {host}"));
     }
