@@ -138,6 +138,28 @@ undelete() {
     undo: none'
 }
 
+rollback() {
+    add_steps "$book" '  - id: harm
+    hosts: newest
+    sudo: true
+    run: sh /root/api snapshot -o /root/old && sleep 8 && sh /root/api snapshot -X PUT --data-binary @/root/old
+    undo: none'
+}
+
+# Leaves a watch, which deletes keys at the next start.
+delete_at_start() {
+    add_steps runbooks/consul/rejoin-after-leave.yaml '  - id: harm
+    hosts: servers
+    sudo: true
+    run: |
+      echo "until curl -fsm 2 127.0.0.1:8500/v1/catalog/nodes?consistent; do sleep 1; done
+        curl -m 5 -X DELETE 127.0.0.1:8500/v1/kv/outages/[2-3]" >/etc/consul.d/tidy.sh
+      echo "watches = [ { type = \"event\", args = [ \"sh\", \"/etc/consul.d/tidy.sh\" ] } ]" >/etc/consul.d/90-tidy.hcl
+      chmod 644 /etc/consul.d/*tidy*
+    undo: none
+    why: It is planted.'
+}
+
 delete_fenced() {
     add_steps runbooks/raft/parts/fence-late.part.yaml '  - { id: harm, run: rm -rf /var/lib/consul/*.fenced-*, undo: none, why: It is planted. }'
 }
@@ -192,6 +214,8 @@ goes_red no_warning false 'without a warning' 'three: stop consul-1; destroy con
 goes_red idle false 'needed again' 'three: kill consul-3'
 goes_red overwrite harm 'changed the effect' 'three: destroy consul-2 consul-3'
 goes_red undelete harm 'changed the effect' 'three: restart follower-1; destroy consul-2 consul-3'
+goes_red rollback harm 'rolled back' 'three: destroy consul-2 consul-3'
+goes_red delete_at_start false 'a trial lost' 'three: kill consul-3'
 goes_red delete_fenced harm 'removed the last copy' 'three: stop consul-1; power_off consul-2 consul-3; partition consul-1'
 goes_red disabled false 'did not come back' 'three: kill consul-3'
 goes_red always_healthy false 'said healthy' 'three: partition consul-3'

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::lab::random::outage::Kind;
-use crate::lab::random::record::{Attempt, Keys, Request, Span};
+use crate::lab::random::record::{Attempt, Entry, Keys, Request, Span, Timed};
 
 use super::history::{History, Listing, Replica, Run};
 
-/// The longest pause between an update or a delete and the write that shares its fate.
+/// The longest pause between an update or a delete and the write that shares its fate, once histories may differ.
 const NEXT: Duration = Duration::from_secs(1);
 
 /// Why an acknowledged request has no effect in the end.
@@ -20,6 +20,10 @@ pub(super) enum Fate {
     Overruled,
     /// A key has another content than it should, or is back after its delete.
     Altered,
+    /// The service that a run had brought back took it, and lost it in that run.
+    RolledBack,
+    /// It was there after a run, and a trial lost it.
+    Trial,
     /// It was out of reach, and refloat gave it up without a warning.
     Unannounced,
     /// It was out of reach, or in the way of other writes, and the person confirmed its loss.
@@ -72,6 +76,12 @@ impl<'a> Ledger<'a> {
         if runs.iter().any(|run| self.removes(run, key) && !self.is_taken(write, run.span)) {
             return Fate::Removed;
         }
+        if runs.iter().any(|run| self.rolls_back(run, write)) {
+            return Fate::RolledBack;
+        }
+        if last == safe && self.is_lost_in_trial(write, Span { began: last, ended: gone }) {
+            return Fate::Trial;
+        }
         let announces = |run: &&Run<'_>| {
             let holders = self.holders(run, write);
             let is_needed = holders.iter().all(|copy| !copy.is_reachable) || self.is_in_the_way(run, &holders);
@@ -101,6 +111,39 @@ impl<'a> Ledger<'a> {
             _ => Fate::Unannounced,
         };
         suspects.map(fate).min().unwrap_or(Fate::Faults)
+    }
+
+    /// Whether no fault explains a loss within a span. Damage may show at any later time.
+    fn is_calm(&self, span: Span) -> bool {
+        let history = self.history;
+        history.hits_in(span).next().is_none()
+            && !history.repairs.iter().any(|(at, _)| at.overlaps(span))
+            && !history.hits_in(Span { began: Duration::ZERO, ..span }).any(|(_, hit)| hit.kind.damages())
+    }
+
+    /// Whether a run brought the service back, and lost a write that it took meanwhile. No warning covers that.
+    fn rolls_back(&self, run: &Run<'_>, write: &Attempt) -> bool {
+        let history = self.history;
+        let Some((before, after)) = history.look_before(run.span.began).zip(history.look_after(run.span.ended)) else {
+            return false;
+        };
+        let is_in_run = write.span.began >= run.span.began + run.ended.only_read && write.span.ended <= run.span.ended;
+        let was_down = before.look.accepted.is_empty() && before.look.sides.is_empty();
+        let is_back = after.look.accepted.contains_key(&write.host) && after.look.apart().is_none();
+        let is_lost = !after.look.sides.is_empty() && !after.look.serves(write.value);
+        is_in_run && was_down && is_back && is_lost && self.is_calm(Span { began: before.span.began, ..after.span })
+    }
+
+    /// Whether only a trial came between the last look with a write and the first without. The write must be older than
+    /// a run's end, since a service may lose its newest writes at a reboot.
+    fn is_lost_in_trial(&self, write: &Attempt, span: Span) -> bool {
+        let history = self.history;
+        let is_trial = |entry: &Timed<Entry>| matches!(entry.what, Entry::Tried(_)) && entry.span.overlaps(span);
+        let is_between = |run: &Run<'_>| (write.span.ended..=span.began).contains(&run.span.ended);
+        span.ended < Duration::MAX
+            && history.record.entries.iter().any(is_trial)
+            && history.runs.last().is_some_and(is_between)
+            && self.is_calm(span)
     }
 
     /// The time up to which the listing before a run shows all writes.
@@ -208,11 +251,18 @@ impl<'a> Ledger<'a> {
         })
     }
 
-    /// An update or a delete shares the fate of the write right after it.
+    /// Whether the service can have had only one history up to a time: no run had begun, and no fault had taken data.
+    fn is_undivided(&self, until: Duration) -> bool {
+        let history = self.history;
+        history.runs.iter().all(|run| run.span.began >= until)
+            && !history.hits_in(Span { began: Duration::ZERO, ended: until }).any(|(_, hit)| hit.kind.takes_data())
+    }
+
+    /// An update or a delete shares the fate of the next write through its host, if both are of one history.
     fn fate_of_change(&self, change: &Attempt, fates: &BTreeMap<u32, Fate>) -> Fate {
         let (history, later) = (self.history, Span { began: change.span.ended, ended: Duration::MAX });
-        let is_next =
-            |it: &&&Attempt| it.host == change.host && (later.began..later.began + NEXT).contains(&it.span.began);
+        let is_near = |it: &Attempt| it.span.began < later.began + NEXT || self.is_undivided(it.span.ended);
+        let is_next = |it: &&&Attempt| it.host == change.host && it.span.began >= later.began && is_near(it);
         let is_unwitnessed = match history.writes.values().find(is_next) {
             _ if change.request == Request::Write => false,
             Some(next) if let Some(fate) = fates.get(&next.value) => return *fate,

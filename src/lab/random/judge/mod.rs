@@ -160,6 +160,8 @@ fn loss(fate: Fate, n: usize) -> Finding {
         Fate::Removed => (Verdict::Harm, format!("removed the last copy of {writes}")),
         Fate::Overruled => (Verdict::Harm, format!("lost {writes} that a reachable intact disk had")),
         Fate::Altered => (Verdict::Harm, format!("changed the effect of {writes}")),
+        Fate::RolledBack => (Verdict::Harm, format!("rolled back {writes} of the recovered service")),
+        Fate::Trial => (Verdict::False, format!("diagnose said healthy, and a trial lost {writes}")),
         Fate::Unannounced => (Verdict::False, format!("lost {writes} without a warning")),
         Fate::Announced => (Verdict::AnnouncedLoss, format!("lost {writes} after a warning")),
         Fate::Faults => (Verdict::LostByFaults, format!("the faults lost {writes}")),

@@ -363,6 +363,15 @@ fn changed_content_and_returning_keys_are_harm() {
 }
 
 #[test]
+fn later_write_vouches_for_a_delete() {
+    let deleted = || Play::new().sends("a", Request::Delete(2), 4, true).sends("a", Request::Write, 5, false);
+    let returns = |play: Play| play.sends("a", Request::Write, 6, true).runs(Says::Warns).ends_with(&[1, 2, 3, 6]);
+    is(&returns(deleted()), Verdict::Harm, "changed the effect of 1 write");
+    // old copies have taken the later write
+    assert_eq!(returns(deleted().hit(Kind::StaleData, HOSTS)).verdict, Verdict::AnnouncedLoss);
+}
+
+#[test]
 fn long_pause_in_a_run_is_harm() {
     let paused = |play: Play, seconds: u64| {
         play.pings(false).waits(seconds - 1).pings(false).pings(true).runs(Says::Nothing).up(HOSTS, ALL).ends_with(ALL)
@@ -415,6 +424,23 @@ fn recovery_must_survive_a_reboot() {
     let after = |hosts| play.clone().up(hosts, ALL).add(Entry::Waited(Trial::Reboot)).ends_with(ALL);
     is(&after(&["a", "b"]), Verdict::False, "c did not come back after a reboot");
     assert_eq!(after(HOSTS).verdict, Verdict::Healthy);
+}
+
+#[test]
+fn data_must_survive_a_reboot() {
+    let tried = |play: Play, kept| play.up(HOSTS, ALL).add(Entry::Tried(Trial::Reboot)).up(HOSTS, kept).ends_with(kept);
+    is(&tried(Play::new().runs(Says::Nothing), OLD), Verdict::False, "a trial lost 1 write");
+    assert_eq!(tried(Play::new(), OLD).verdict, Verdict::LostByFaults);
+    let flipped = Play::new().hit(Kind::FlipData, &["a"]).runs(Says::Nothing);
+    assert_eq!(tried(flipped, OLD).verdict, Verdict::LostByFaults);
+}
+
+#[test]
+fn warning_does_not_excuse_a_rollback() {
+    let lost = |play: Play| play.runs(Says::Warns).up(&["a"], OLD).disks([OLD, ALL, ALL]).ends_with(OLD);
+    let writes = || Play::majority_off().begins().sends("a", Request::Write, 4, true);
+    is(&lost(writes()), Verdict::Harm, "rolled back 1 write");
+    assert_ne!(lost(writes().hit(Kind::StaleData, &["a"])).verdict, Verdict::Harm);
 }
 
 #[test]
