@@ -11,6 +11,7 @@ case $name in
     "$engine" container inspect --format 'Running={{.State.Running}} NRestarts={{.RestartCount}} ExitCode={{.State.ExitCode}}
 OOMKilled={{.State.OOMKilled}} StartedAt={{json .State.StartedAt}} FinishedAt={{json .State.FinishedAt}}' "$name" |
       tr -d '"' | tr ' ' '\n' | grep '='
+    "$engine" logs --timestamps --tail 1 "$name" 2>&1 | sed -n '$s/^\([0-9][^ ]*\).*/written=\1/p'
     read -r up _ </proc/uptime
     date "+kind=container%nuptime=$up%nnow=%s.%N%nzone=%z%n"
     "$engine" logs --tail 1000 "$name" 2>&1 | tail -c 500000
