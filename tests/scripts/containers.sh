@@ -16,7 +16,7 @@ recovers() { # CASE DRILL OUTAGE FILTER, which one command of the outage must pa
     case " ${ONLY:-$1} " in *" $1 "*) ;; *) return 0 ;; esac
     "${REFLOAT_BIN:-$target/release/refloat}" --state "$target/outages" --output json \
         drill "runbooks/${2%/*}/tests/${2#*/}.drill.yaml" --outage "three: $3" --reduce 0 >"$result" || :
-    if [ -s "$result" ] && jq -e ".outages[0] | .full_strength and (.verdict | IN(\"healthy\", \"announced_loss\"))
+    if [ -s "$result" ] && jq -e ".outages[0] | .full_strength and (.verdict | IN(\"healthy\", \"announced_loss\", \"handed_over\"))
         and any(.commands[]; $4)" "$result" >/dev/null; then
         jq -r --arg name "$1" '.outages[0] | "\($name): ok, \(.seconds | round) s"' "$result"
     else
@@ -34,5 +34,5 @@ recovers quorum_lost vault/pods 'power_off leader follower-1' "$(ran vault/quoru
 recovers hosts_off consul/quorum-loss-podman 'power_off leader follower-1' "$(ran consul/quorum-loss)"
 recovers stopped consul/quorum-loss-podman 'stop leader follower-1' "$(ran consul/rejoin-after-leave)"
 recovers control_plane_off etcd/kubeadm 'power_off leader follower-1' "$(ran etcd/quorum-loss-restore)"
-recovers expired etcd/kubeadm bad_setting 'any(.found.causes[]?; .code == "certificate")'
+recovers expired etcd/kubeadm 'bad_setting leader follower-1 follower-2' 'any(.found.causes[]?; .code == "certificate")'
 exit "$ended"

@@ -41,8 +41,10 @@ random:
       causes: [ certificate ]
       command: |
         cd /etc/kubernetes/pki/etcd
-        for file in server.crt peer.crt; do
-          cp $file $file.good && openssl x509 -in $file.good -CA ca.crt -CAkey ca.key -days 0 -out $file || exit
+        for name in server peer; do
+          cp $name.crt $name.crt.good
+          openssl x509 -in $name.crt.good -x509toreq -copy_extensions copy -key $name.key |
+            openssl x509 -req -copy_extensions copy -CA ca.crt -CAkey ca.key -days 0 -out $name.crt || exit
         done
       repair: cd /etc/kubernetes/pki/etcd && for file in server.crt peer.crt; do mv $file.good $file; done
   wait_on: [ election, catching_up ]
