@@ -1,4 +1,4 @@
-test: consul/kubernetes-quorum-loss   # consul/quorum-loss has the other cases; here, each param must reach it
+test: consul/kubernetes-quorum-loss   # consul/quorum-loss has the other cases
 inventory:
   "consul-server-[0:2]":
     groups: [ consul_servers ]
