@@ -103,7 +103,8 @@ pub(super) fn command_within(
 fn enter(lab: &Lab, host: &str, how: &[&str], argv: &[&str]) -> Result<std::process::Command, LabError> {
     let init = init_of(lab, host)?;
     let mut command = command(&lab.enter_all(), &["nsenter", "-t", &init, "-n", "-m", "-p", "-u", "-i"]);
-    command.args(how).args(argv);
+    // a host has its own /tmp, and none of this machine's other folders for temporary files
+    command.args(how).args(argv).env_remove("TMPDIR");
     Ok(command)
 }
 
