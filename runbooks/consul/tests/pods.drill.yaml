@@ -41,10 +41,10 @@ random:
       jq -r 'arrays[] | "\(.Key[8:]) \(.Value // "" | @base64d)"' <<<"$all"
     follows: sh /root/api "kv/outages/$VALUE?stale" >/dev/null
     leads: sh /root/api agent/self | grep -q '"state":"Leader"'
-    stored: grep -rsahoE 'outages/[0-9]+' "$DATA/raft" | cut -d/ -f2 || true
+    stored: grep -rsahoE 'Key.outages/[0-9]+' "$DATA/raft" | cut -d/ -f2 || true
     kept: |
       {
-        grep -rsahoE 'outages/[0-9]+' "$DATA"/raft.* || true
-        for backup in "$DATA"/refloat.before-*.tar.gz; do gzip -dc "$backup" 2>/dev/null | grep -aoE 'outages/[0-9]+' || true; done
+        grep -rsahoE 'Key.outages/[0-9]+' "$DATA"/raft.* || true
+        for backup in "$DATA"/refloat.before-*.tar.gz; do gzip -dc "$backup" 2>/dev/null | grep -aoE 'Key.outages/[0-9]+' || true; done
       } | cut -d/ -f2
     log: cat /var/log/pods/consul_*/consul/*.log | tail -n 1000

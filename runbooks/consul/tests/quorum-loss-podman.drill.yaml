@@ -42,10 +42,10 @@ random:
       jq -r 'arrays[][8:]' <<<"$all"
     follows: curl -fsS "127.0.0.1:8500/v1/kv/outages/$VALUE?stale" >/dev/null
     leads: curl -fsS 127.0.0.1:8500/v1/agent/self | grep -q '"state":"Leader"'
-    stored: grep -rsahoE 'outages/[0-9]+' "$DATA/raft" | cut -d/ -f2 || true
+    stored: grep -rsahoE 'Key.outages/[0-9]+' "$DATA/raft" | cut -d/ -f2 || true
     kept: |
       {
-        grep -rsahoE 'outages/[0-9]+' "$DATA"/raft.* || true
-        for backup in "$DATA".before-*.tar.gz; do gzip -dc "$backup" 2>/dev/null | grep -aoE 'outages/[0-9]+' || true; done
+        grep -rsahoE 'Key.outages/[0-9]+' "$DATA"/raft.* || true
+        for backup in "$DATA".before-*.tar.gz; do gzip -dc "$backup" 2>/dev/null | grep -aoE 'Key.outages/[0-9]+' || true; done
       } | cut -d/ -f2
     log: podman logs --tail 1000 consul 2>&1
