@@ -156,8 +156,8 @@ steps:
       - code: catching_up
         when: not empty(outputs.quorum.causes.catching_up)
         message: >-
-          {{join(outputs.quorum.causes.catching_up)}} follows the leader, and has no vote at its address yet. If this
-          lasts, read its log.
+          The leader has not yet given a vote to {{join(outputs.quorum.causes.catching_up)}} at the current address. If
+          this lasts, read the logs.
       - code: election
         when: not empty(outputs.quorum.causes.election)
         message: Enough servers run to elect a leader, so an election may be under way. If this lasts, read their logs.
