@@ -32,6 +32,8 @@ struct Fields {
     history: Option<Tree>,
     /// The `term` and `index` of the copy that a recovery kept, for its duties.
     recovered_at: Option<Tree>,
+    /// The `checksums` of that copy.
+    recovered_checksums: Option<Tree>,
 }
 
 #[derive(Debug)]

@@ -131,6 +131,8 @@ pub struct Fence {
     pub hosts: Vec<String>,
     /// Those that have, or may have, entries beyond the copy that the recovery kept.
     pub loses: Vec<String>,
+    /// Of these, the ones with an entry that the kept copy has with another content.
+    pub differ: Vec<String>,
     pub warning: String,
     pub refused: Option<Refusal>,
 }

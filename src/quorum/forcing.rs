@@ -1,7 +1,7 @@
 //! The ways that give up servers: a forced quorum with its fence, and a restored backup.
 
 use super::advice::{Fence, Refusal, Way, warning};
-use super::history::{Fit, fit, is_alone};
+use super::history::{Fit, fit, have_spoilt_entry, is_alone};
 use super::reading::{Kind, Note, Position, Reading, Role, State, majority};
 use super::starting::MildWays;
 use super::view::{Servers, View, names};
@@ -145,12 +145,14 @@ impl<'a> View<'a> {
                 _ => true,
             },
         };
-        let loses = names(&self.those(|server| hosts.contains(&server) && has_written(server)));
+        let differs = |server: &Reading| have_spoilt_entry(&server.checksums, &self.cluster.recovered_checksums);
+        let differ = names(&self.those(|server| hosts.contains(&server) && differs(server)));
+        let loses = names(&self.those(|server| hosts.contains(&server) && (has_written(server) || differs(server))));
         let refused = match ours[..] {
             [leader] => self.side_of(leader).refusal_to_fence(&hosts),
             _ => Some(Refusal::NoLeader),
         };
-        Fence { hosts: names(&hosts), warning: warning(&loses), loses, refused }
+        Fence { hosts: names(&hosts), warning: warning(&loses), loses, differ, refused }
     }
 
     /// A fence needs a leader that commits now, and still has a majority without these hosts.

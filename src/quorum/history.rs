@@ -1,6 +1,6 @@
 //! Compares two copies: does one of them have every write of the other?
 
-use super::reading::{Kind, Position, Reading, majority};
+use super::reading::{Checksums, Kind, Position, Reading, majority};
 
 /// How a copy stands to the one that is kept, from harmless to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -57,6 +57,17 @@ pub(super) fn has_other_commits<'a>(copy: &Reading, entries: impl IntoIterator<I
 /// Whether their marks show different histories.
 pub(super) fn differ(one: &Reading, other: &Reading) -> bool {
     one.marks.iter().any(|(name, mark)| other.marks.get(name).is_some_and(|theirs| theirs != mark))
+}
+
+/// Whether two logs have different commands at one term and index. Raft never writes that, so a disk has spoilt one.
+pub(super) fn have_spoilt_entry(one: &[Checksums], other: &[Checksums]) -> bool {
+    let from = |own: &Checksums, index: u64| usize::try_from(index.saturating_sub(own.index)).unwrap_or(usize::MAX);
+    one.iter().any(|own| {
+        other.iter().filter(|theirs| theirs.term == own.term).any(|theirs| {
+            let shared = own.crc.iter().skip(from(own, theirs.index));
+            shared.zip(theirs.crc.iter().skip(from(theirs, own.index))).any(|(own, theirs)| own != theirs)
+        })
+    })
 }
 
 /// Whether a majority of a copy's voters is missing from the configuration of another.

@@ -22,6 +22,8 @@ pub struct Cluster {
     pub history: Option<String>,
     /// The last entry of the copy that a recovery kept.
     pub recovered_at: Option<Position>,
+    /// The checksums of that copy.
+    pub recovered_checksums: Vec<Checksums>,
 }
 
 /// Whether a server takes part in elections from a new address.
@@ -52,6 +54,9 @@ pub struct Reading {
     pub leader: Option<String>,
     #[serde(default)]
     pub log: Log,
+    /// The checksums of its last entries, for a duty.
+    #[serde(default)]
+    pub checksums: Vec<Checksums>,
     /// Its last entry when a recovery began that set copies aside.
     pub noted: Option<Note>,
     /// Digests by name. Two copies with different digests under one name have different histories.
@@ -136,6 +141,14 @@ pub enum Kind {
 pub struct Position {
     pub term: u64,
     pub index: u64,
+}
+
+/// The checksums of the entries of one term, from `index` on.
+#[derive(Clone, Debug, Deserialize)]
+pub struct Checksums {
+    pub term: u64,
+    pub index: u64,
+    pub crc: Vec<u32>,
 }
 
 /// The note that a recovery has left on a server.

@@ -7,6 +7,17 @@ needs: { parts: [ consul/no-quorum ], steps: [ about ], targets: [ newest ] }
 steps:
   - include: raft/fence-now
 
+  - id: kept-entries
+    title: Note the checksums of the entries that are kept
+    why: A server that comes back may have the only sound copy of one.
+    hosts: newest
+    when: len(targets.lost) > len(targets.fenceable)
+    gather:
+      checksums:
+        raft_log: { path: "{{outputs.server.raft_dir}}", checksums: true }
+        value: known(result.checksums)
+        optional: true
+
   - id: fence
     title: Fence the other lost servers when they come back
     why: They have old data. Once they are fenced, consul/failed-server-rejoin adds them again.
@@ -41,7 +52,7 @@ steps:
         title: Read its Raft state
         gather:
           said: &stats { command: { script: raft.sh }, parse: json, timeout: 1m }
-          log: { raft_log: "{{outputs.back.raft_dir}}", value: known(result) }
+          log: { raft_log: { path: "{{outputs.back.raft_dir}}", checksums: true }, value: known(result) }
           id: { read: "{{dirname(outputs.back.raft_dir)}}/node-id", optional: true }
           joined: { read: "{{dirname(outputs.back.raft_dir)}}/refloat-joined", optional: true }
       - id: cluster
@@ -70,6 +81,7 @@ steps:
         quorum:
           lost: [ "{{host.name}}" ]
           recovered_at: "{{targets.newest.one.outputs.see.raft}}"
+          recovered_checksums: "{{targets.newest.one.outputs.kept-entries.checksums}}"
           servers:
             - name: "{{targets.newest.one.name}}"
               state: '{{"stopped" if empty(outputs.cluster.said) else "running"}}'
@@ -89,6 +101,7 @@ steps:
               address: "{{outputs.server.rpc_address}}"
               leader: "{{outputs.copy.said?.leader}}"
               log: "{{outputs.copy.log if empty(outputs.copy.said) else outputs.copy.said}}"
+              checksums: "{{outputs.copy.log?.checksums}}"
       - id: old
         title: Fence it, unless a later run has made it a member
         when: >-               # IDs sort by time

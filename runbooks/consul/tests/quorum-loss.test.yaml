@@ -675,6 +675,10 @@ cases:
       unchanged: [ consul-1, consul-2 ]
       files: { consul-3: { /var/lib/consul/raft/raft.db: x } }
 
+  - name: the newest survivor dies while a lost server is fenced
+    world: { consul-3: { unreachable: false }, consul-1: { after: { fence-data: { unreachable: true } } } }
+    expect: { outcome: failed, step: kept-entries }
+
   - name: a lost server runs on without its service
     world: { consul-3: { unreachable: false, after: { fence-service: { commands: { agents.sh: *runs } } } } }
     expect: { outcome: failed, step: fence-service, message: Consul still runs }

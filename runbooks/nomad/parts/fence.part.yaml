@@ -5,6 +5,17 @@ description: |
 needs: { steps: [ server, see, about ], targets: [ lost, fenceable, newest ] }
 
 steps:
+  - id: kept-entries
+    title: Note the checksums of the entries that are kept
+    why: A server that comes back may have the only sound copy of one.
+    hosts: newest
+    when: len(targets.lost) > len(targets.fenceable)
+    gather:
+      checksums:
+        raft_log: { path: "{{outputs.server.raft_dir}}", checksums: true }
+        value: known(result.checksums)
+        optional: true
+
   - id: fence
     title: Fence the other lost servers when they come back
     why: They have old data. Once they are fenced, nomad/rejoin adds them again.
@@ -46,7 +57,10 @@ steps:
             read: "{{outputs.has.folder ?? outputs.server.data_dir}}/node-id"
             value: lower(trim(result.value))
             optional: true
-          log: { raft_log: "{{outputs.has.folder ?? outputs.server.data_dir}}/raft", value: known(result), timeout: 2m }
+          log:
+            raft_log: { path: "{{outputs.has.folder ?? outputs.server.data_dir}}/raft", checksums: true }
+            value: known(result)
+            timeout: 2m
 
       - id: back
         set:
@@ -120,11 +134,13 @@ steps:
                 {{"running" if outputs.seen.all.any(s => s.ID == outputs.back.id and s.Healthy) else "stopped"}}
               leader: *leader
               log: "{{outputs.joined.log}}"
+              checksums: "{{outputs.joined.log?.checksums}}"
           - id: now
             quorum:
               servers: "{{union(outputs.others-now.reading ?? [], [outputs.itself-now])}}"
               lost: [ "{{host.name}}" ]
               recovered_at: "{{targets.newest.one.outputs.see.raft}}"
+              recovered_checksums: "{{targets.newest.one.outputs.kept-entries.checksums}}"
           - include: raft/may-fence
 
           - id: leave

@@ -5,6 +5,20 @@ description: |
 needs: { steps: [ server, about, forced ], targets: [ fenceable, newest ] }
 
 steps:
+  - id: kept-entries
+    title: Note the checksums of the entries that are kept
+    why: A server that comes back may have the only sound copy of one.
+    hosts: newest
+    when: len(targets.lost) > len(targets.fenceable)
+    gather:
+      checksums:
+        raft_log:
+          path: "{{outputs.server.raft_dir}}"
+          state_file: "{{outputs.server.data_dir}}/vault.db"
+          checksums: true
+        value: known(result.checksums)
+        optional: true
+
   - id: fence
     title: Fence the other lost servers when they come back
     why: They have old data, and must not be unsealed. Once they are fenced, vault/rejoin adds them again.
@@ -85,10 +99,23 @@ steps:
       - id: outsider           # one that has joined since, empty, stays
         when: not outputs.back.member and not outputs.back.foreign
         steps:
+          - id: its-entries
+            title: Read the checksums of its entries
+            gather:
+              checksums:
+                raft_log:
+                  path: "{{outputs.back.raft_dir}}"
+                  state_file: &late "{{outputs.returned.data_dir}}/vault.db"
+                  checksums: true
+                value: known(result.checksums)
+                optional: true
           - id: now
             quorum:            # the survivor stands for its leader
               servers:
-                - { name: "{{host.name}}", state: stopped, log: "{{outputs.returned.copy}}" }
+                - name: "{{host.name}}"
+                  state: stopped
+                  log: "{{outputs.returned.copy}}"
+                  checksums: "{{outputs.its-entries.checksums}}"
                 - name: "{{targets.newest.one.name}}"
                   state: running
                   id: "{{targets.newest.one.outputs.server.node_id}}"
@@ -96,11 +123,12 @@ steps:
                   log: "{{outputs.kept.raft}}"
               lost: [ "{{host.name}}" ]
               recovered_at: { term: "{{outputs.forced.term}}", index: "{{outputs.forced.index}}" }
+              recovered_checksums: "{{targets.newest.one.outputs.kept-entries.checksums}}"
           - include: raft/may-fence
           - include: raft/fence-late
           - id: late-state
             move:
-              from: &late "{{outputs.returned.data_dir}}/vault.db"
+              from: *late
               to: "{{outputs.returned.data_dir}}/vault.db.fenced-{{run.id}}"
             done_when: { path: *late, that: not result.exists }
           - id: late-gone

@@ -4,6 +4,7 @@ use rmpv::ValueRef;
 use rmpv::decode::read_value_ref_with_max_depth;
 use serde::Serialize;
 
+use super::frames::CRC;
 use crate::facts::protobuf::varint;
 
 /// The most bytes of a configuration, or of another record about the log.
@@ -38,6 +39,8 @@ pub(super) struct Entry {
     pub index: u64,
     pub term: u64,
     pub kind: Kind,
+    /// The CRC-32C of its command; 0 without one. Servers that bootstrap together log different configurations.
+    pub checksum: u32,
 }
 
 #[derive(Debug)]
@@ -66,6 +69,7 @@ impl Entry {
     }
 
     fn new(index: u64, term: u64, kind: u64, data: &[u8]) -> Option<Self> {
+        let checksum = if kind == 0 { CRC.checksum(data) } else { 0 };
         let kind = match kind {
             0 | 1 | 4 => Kind::Plain,
             // Raft protocol 2 logs addresses without IDs.
@@ -73,7 +77,7 @@ impl Entry {
             5 => Kind::Servers(servers(data)?),
             _ => Kind::Unknown(kind),
         };
-        (index > 0).then_some(Self { index, term, kind })
+        (index > 0).then_some(Self { index, term, kind, checksum })
     }
 }
 

@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use super::entry::{Applied, Server};
 use super::snapshots::Base;
-use super::walk::Walk;
+use super::walk::{Checksums, Walk};
 use crate::facts::etcd::Point;
 use crate::facts::{Fault, LogState};
 
@@ -23,6 +23,8 @@ pub struct RaftLog {
     pub index: Option<u64>,
     /// The first entry that was read of each of the last terms; empty unless the state is read.
     pub terms: Vec<Point>,
+    /// The checksums of the last entries that were read.
+    pub checksums: Vec<Checksums>,
     /// The latest configuration; empty if the log has none, as under Raft protocol 2.
     pub servers: Option<Vec<Server>>,
     /// The index of that configuration.
@@ -58,6 +60,7 @@ impl RaftLog {
             term: last.map(|last| last.0),
             index: last.map(|last| last.1),
             terms: if state == LogState::Read { walk.terms(base.sound.as_ref()) } else { Vec::new() },
+            checksums: walk.checksums(),
             since: config.as_ref().map(|config| config.since),
             servers: config.map(|config| config.servers),
             applied: newest.or(base.sound.as_ref().filter(|_| state == LogState::Read)).map(|it| it.index),

@@ -1,5 +1,7 @@
 //! The walk from the last entry back to a snapshot. A server reads the same entries when it starts.
 
+use serde::Serialize;
+
 use super::entry::{Applied, Config, Entry, Kind};
 use crate::facts::etcd::Point;
 use crate::facts::{Fault, Unread};
@@ -8,6 +10,16 @@ use crate::facts::{Fault, Unread};
 const MAX_TERMS: usize = 64;
 /// The most bytes of entries that are read below the snapshot, for their terms.
 const MAX_BELOW: usize = 1 << 20;
+/// The most entries whose checksums are kept.
+const MAX_CHECKSUMS: usize = 2048;
+
+/// The checksums of the entries of one term, from `index` on.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct Checksums {
+    pub term: u64,
+    pub index: u64,
+    pub crc: Vec<u32>,
+}
 
 /// The findings from the entries so far. They outlast a fault.
 #[derive(Debug, Default)]
@@ -21,6 +33,8 @@ pub(super) struct Walk {
     config: Option<Config>,
     /// The lowest entry that was seen of each term, from the last term on.
     terms: Vec<Point>,
+    /// The position and checksum of the last entries, from the last one on.
+    checksums: Vec<(Point, u32)>,
     /// The bytes that were read below the snapshot.
     below: usize,
 }
@@ -43,7 +57,7 @@ impl Walk {
         }
         self.last.get_or_insert((entry.term, index));
         self.next = index;
-        self.note_term(entry.term, index);
+        self.note(&entry);
         match entry.kind {
             Kind::Unknown(kind) => return Err(Unread(format!("{file} has an entry of the unknown type {kind}")).into()),
             Kind::Servers(servers) if self.config.is_none() => self.config = Some(Config { servers, since: index }),
@@ -59,12 +73,15 @@ impl Walk {
         let follows =
             |entry: &Entry| self.terms.last().is_some_and(|lowest| Some(entry.index) == lowest.index.checked_sub(1));
         let Some(entry) = entry.filter(follows) else { return false };
-        self.note_term(entry.term, entry.index);
+        self.note(&entry);
         self.below += size;
         self.below < MAX_BELOW
     }
 
-    fn note_term(&mut self, term: u64, index: u64) {
+    fn note(&mut self, &Entry { term, index, checksum, .. }: &Entry) {
+        if self.checksums.len() < MAX_CHECKSUMS {
+            self.checksums.push((Point { term, index }, checksum));
+        }
         self.terms.pop_if(|first| first.term == term);
         if self.terms.len() < MAX_TERMS {
             self.terms.push(Point { term, index });
@@ -93,6 +110,15 @@ impl Walk {
         let mut terms: Vec<Point> = base.into_iter().chain(self.terms.iter().rev().copied()).collect();
         terms.dedup_by_key(|first| first.term);
         terms
+    }
+
+    /// The checksums of the last entries, in order.
+    pub fn checksums(&self) -> Vec<Checksums> {
+        let of_term = |entries: &[(Point, u32)]| {
+            let Point { term, index } = entries.last()?.0;
+            Some(Checksums { term, index, crc: entries.iter().rev().map(|entry| entry.1).collect() })
+        };
+        self.checksums.chunk_by(|one, other| one.0.term == other.0.term).rev().filter_map(of_term).collect()
     }
 
     /// The latest configuration, if the entries show it or lead back to `applied`.

@@ -222,6 +222,36 @@ fn a_consul_server_that_joins_as_it_is_stopped_leaves_raft() {
     assert_eq!(peers(), Some(1));
 }
 
+/// `raft.db` has no checksums, so a changed byte in the kept copy shows only beside a sound one.
+#[test]
+fn fence_asks_before_it_takes_the_sound_entry() {
+    if !consul() {
+        return;
+    }
+    let lab = TestLab::up(Spec::built_in("consul", 3));
+    let env = Controller::at(&lab);
+    lab.say("consul-1", "consul kv put demo/spoilt x");
+    for host in ["consul-1", "consul-3"] {
+        until("it has the key", || lab.try_say(host, "consul kv get -stale demo/spoilt").0 == Some(0));
+    }
+    let spoil = r#"open F, "+<", shift; $_ = do { local $/; <F> }; s,demo/spoilt,demo/spoild,g; seek F, 0, 0; print F"#;
+    fault(&lab, "kill consul-1 consul keep-down");
+    lab.say("consul-1", &format!("sudo -n perl -e '{spoil}' /var/lib/consul/raft/raft.db && sudo -n sv up consul"));
+    until("it takes writes", || lab.try_say("consul-1", "consul kv put demo/later x").0 == Some(0));
+    // the survivor has all entries of the one that comes back
+    fault(&lab, "kill consul-3 consul keep-down");
+    until("the others take writes", || lab.try_say("consul-1", "consul kv put demo/later y").0 == Some(0));
+    let run = recovered_on_one(&lab, &env);
+    assert_eq!(lab.try_say("consul-1", "consul kv get demo/spoilt").0, Some(1));
+
+    fault(&lab, "partition consul-1 / consul-3");
+    fault(&lab, "power-on consul-3");
+    let asked = env.refloat(&["duty", &run, "consul-3"]);
+    is(&asked, 4, "A disk has spoilt one of the two");
+    assert_eq!(owed(&env), ["consul-2/fence", "consul-3/fence"]);
+    lab.say("consul-3", "sudo -n grep -q demo/spoilt /var/lib/consul/raft/raft.db");
+}
+
 /// Two of three servers are lost, and the first one is recovered. Returns the run.
 fn recovered_on_one(lab: &TestLab, env: &Controller<'_>) -> String {
     lab.say("consul-1", "consul kv put demo/old 'from before'");

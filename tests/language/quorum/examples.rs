@@ -90,6 +90,26 @@ fn follower_with_its_old_log_has_written() {
 }
 
 #[test]
+fn fence_tells_of_a_spoilt_entry() {
+    let fence = |term, index, crc: &[u32]| {
+        let mut returned = stopped("b", 2, 8);
+        returned["checksums"] = json!([{ "term": term, "index": index, "crc": crc }]);
+        let duty = json!({
+            "servers": [led("a", "a", "ok", &log(4, 20, &["a"])), returned],
+            "lost": ["b"],
+            "recovered_at": { "term": 3, "index": 9 },
+            "recovered_checksums": [{ "term": 2, "index": 5, "crc": [5, 6, 7] }, { "term": 3, "index": 8, "crc": [0, 9] }],
+        });
+        let fence = advise_json(duty).expect("advice")["fence"].take();
+        assert_eq!(fence["loses"], fence["differ"]);
+        fence["differ"] == json!(["b"])
+    };
+    assert!(fence(2, 4, &[4, 5, 66, 7]) && fence(2, 7, &[77, 8]));
+    // entry 8 of term 2 was never committed
+    assert!(!fence(2, 4, &[4, 5, 6, 7, 8]) && !fence(2, 6, &[6]) && !fence(2, 1, &[1]) && !fence(2, u64::MAX, &[1]));
+}
+
+#[test]
 fn wiped_voters_may_have_had_writes() {
     let wiped = |name| server(name, "stopped", &json!({ "state": "empty" }));
     let force = &advice(&[wiped("a"), wiped("b"), stopped("c", 2, 9)])["force"];

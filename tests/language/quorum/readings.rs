@@ -64,6 +64,7 @@ fn blank(server: usize, state: State, role: Role, moved: Set) -> Reading {
         role,
         leader: None,
         log: quorum::Log::default(),
+        checksums: Vec::new(),
         noted: None,
         marks: [].into(),
         obstacle: None,

@@ -80,10 +80,13 @@ async fn read(fact: &Fact, subject: &str, host: &Reader<'_>, scope: &dyn Scope) 
             json(served(host, &address, text(server_name)?.as_deref()).await?)
         }
         Fact::LastExit(LastExitFields { log, .. }) => json(last_exit::read(host, subject, text(log)?.as_deref()).await),
-        Fact::RaftLog(RaftLogFields { state_file, .. }) => {
+        Fact::RaftLog(RaftLogFields { state_file, checksums, .. }) => {
             let state_file = path(state_file)?;
-            let log = json(raft::read(&Files(host), subject, state_file.as_deref()).await);
-            on_volume(fact, log, volume::unmounted(host, &[subject]).await)
+            let mut log = raft::read(&Files(host), subject, state_file.as_deref()).await;
+            if !checksums {
+                log.checksums.clear();
+            }
+            on_volume(fact, json(log), volume::unmounted(host, &[subject]).await)
         }
         Fact::EtcdLog(EtcdLogFields { wal, .. }) => {
             let wal = path(wal)?;

@@ -79,6 +79,7 @@ pub const FACTS: &[(&str, &[&str])] = &[
             "term",
             "index",
             "terms",
+            "checksums",
             "servers",
             "since",
             "applied",
@@ -251,6 +252,9 @@ pub struct RaftLogFields {
     pub(super) path: Text<Plain>,
     /// The file that takes the place of snapshots, such as `vault.db`.
     pub(super) state_file: Option<Text<Plain>>,
+    /// Whether to list the checksums of the last entries.
+    #[serde(default)]
+    pub(super) checksums: bool,
 }
 
 /// The data of an etcd member.
@@ -353,7 +357,7 @@ impl Fact {
             }
             Self::LastExit(LastExitFields { service: first, log: second })
             | Self::Volume(VolumeFields { path: first, user: second })
-            | Self::RaftLog(RaftLogFields { path: first, state_file: second })
+            | Self::RaftLog(RaftLogFields { path: first, state_file: second, .. })
             | Self::EtcdLog(EtcdLogFields { path: first, wal: second }) => [first].into_iter().chain(second).collect(),
         }
     }

@@ -119,6 +119,23 @@ fn whole_logs_need_no_state_file() {
 }
 
 #[test]
+fn checksums_show_a_changed_command() {
+    let sums = |id, data: &[u8]| {
+        let pairs = vec![entry(1, 5, &config(id)), entry(2, 0, data), entry(3, 0, b"last")];
+        let [sums] = log(&db(&pairs)).checksums.try_into().unwrap();
+        assert_eq!((sums.term, sums.index), (2, 1));
+        sums.crc
+    };
+    let (sound, spoilt) = (sums("one", b"Key"), sums("other", b"Kuy"));
+    assert_eq!(sound.iter().zip(&spoilt).map(|(one, other)| one == other).collect::<Vec<_>>(), [true, false, true]);
+    for name in ["consul", "nomad", "vault", "vault-wal"] {
+        let log = log(&real(name));
+        let last = log.checksums.last().unwrap();
+        assert_eq!((Some(last.term), Some(last.index + last.crc.len() as u64 - 1)), (log.term, log.index), "{name}");
+    }
+}
+
+#[test]
 fn no_entry_is_empty() {
     let no_bytes = with(Memory::default(), DB, "");
     for disk in [Memory::default(), no_bytes, db(&Vec::new()), real("vault-new"), real("vault-wal-new")] {
