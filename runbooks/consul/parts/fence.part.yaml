@@ -66,7 +66,9 @@ steps:
           CONSUL_CLIENT_CERT: "{{targets.newest.one.outputs.server.cert}}"
           CONSUL_CLIENT_KEY: "{{targets.newest.one.outputs.server.key}}"
           CONSUL_TLS_SERVER_NAME: "{{targets.newest.one.outputs.server.tls_server_name}}"
-        gather: { said: *stats }
+        gather:
+          said: *stats
+          log: { raft_log: "{{targets.newest.one.outputs.server.raft_dir}}", value: known(result), optional: true }
       - id: others
         title: Which of its members answer?
         run_on: newest
@@ -118,6 +120,16 @@ steps:
                 that: empty(known(result.unmounted))
                 message: >-
                   the volume with its old data is not mounted; stop Consul there, mount it, and try this duty again
+          - id: went-on
+            title: Has the cluster gone on without it?
+            when: [ empty(outputs.now.fence.refused), outputs.now.leader != host.name ]
+            require:
+              that: >-
+                not (outputs.cluster.log?.servers ?? []).any(s => s.id == outputs.copy.id)
+                or (outputs.cluster.log?.since ?? 0) > (targets.newest.one.outputs.see.raft?.index ?? 0)
+              message: >-
+                the cluster still has its old Raft configuration, so the recovery did not take place or was overrun;
+                see `refloat diagnose`, and close this duty
           - include: raft/may-fence
           - id: stays-healthy
             title: Do the healthy voters that stay outnumber the unhealthy ones?

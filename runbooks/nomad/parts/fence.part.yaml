@@ -141,6 +141,21 @@ steps:
               lost: [ "{{host.name}}" ]
               recovered_at: "{{targets.newest.one.outputs.see.raft}}"
               recovered_checksums: "{{targets.newest.one.outputs.kept-entries.checksums}}"
+          - id: configuration
+            title: Read the survivor's Raft configuration
+            run_on: newest
+            gather:
+              log: { raft_log: "{{targets.newest.one.outputs.server.raft_dir}}", value: known(result), optional: true }
+          - id: went-on
+            title: Has the cluster gone on without it?
+            when: [ empty(outputs.now.fence.refused), outputs.now.leader != host.name ]
+            require:
+              that: >-
+                not (outputs.configuration.log?.servers ?? []).any(s => s.id == outputs.back.id)
+                or (outputs.configuration.log?.since ?? 0) > (targets.newest.one.outputs.see.raft?.index ?? 0)
+              message: >-
+                the cluster still has its old Raft configuration, so the recovery did not take place or was overrun;
+                see `refloat diagnose`, and close this duty
           - include: raft/may-fence
 
           - id: leave

@@ -252,8 +252,33 @@ fn fence_asks_before_it_takes_the_sound_entry() {
     lab.say("consul-3", "sudo -n grep -q demo/spoilt /var/lib/consul/raft/raft.db");
 }
 
+#[test]
+fn failed_recovery_fences_no_voter() {
+    if !consul() {
+        return;
+    }
+    let lab = TestLab::up(Spec::built_in("consul", 3));
+    let env = Controller::at(&lab);
+    // a mount point cannot be replaced, so the run fails before it writes peers.json
+    let note = "/var/lib/consul.last-entry.json";
+    lab.say("consul-1", &format!(r#"echo '{{"term":1,"index":1}}' | sudo -n tee {note}"#));
+    lab.say("consul-1", &format!("sudo -n mount --bind {note} {note}"));
+    let run = recovery_on_one(&lab, &env, 1);
+    for host in ["consul-2", "consul-3"] {
+        fault(&lab, &format!("power-on {host}"));
+    }
+    until("it knows a leader", || lab.try_say("consul-1", "consul kv put demo/new x").0 == Some(0));
+    until("all are well", || health(&lab) == [true; 3]);
+    is(&env.refloat(&["duty", &run]), 4, "the recovery did not take place");
+    assert_eq!(voters(&lab).len(), 3);
+}
+
 /// Two of three servers are lost, and the first one is recovered. Returns the run.
 fn recovered_on_one(lab: &TestLab, env: &Controller<'_>) -> String {
+    recovery_on_one(lab, env, 0)
+}
+
+fn recovery_on_one(lab: &TestLab, env: &Controller<'_>, exit: i32) -> String {
     lab.say("consul-1", "consul kv put demo/old 'from before'");
     for dead in ["consul-2", "consul-3"] {
         fault(lab, &format!("power-off {dead}"));
@@ -263,7 +288,7 @@ fn recovered_on_one(lab: &TestLab, env: &Controller<'_>) -> String {
     let subject = [&runbook, "-i", &inventory, "-p", "lost=consul-[2:3]", "-p", "canary_key=demo/old"];
     let confirm = format!("dc1@{}", &env.plan(&subject)[..12]);
     let ran = env.run(&[&subject[..], &["--confirm", &confirm]].concat());
-    assert_eq!(ran.said.code, Some(0), "{}\n{}", ran.said.out, ran.said.err);
+    assert_eq!(ran.said.code, Some(exit), "{}\n{}", ran.said.out, ran.said.err);
     ran.report["run"].as_str().unwrap().to_owned()
 }
 
