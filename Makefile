@@ -15,7 +15,7 @@ outages: ## 100 generated outages, counted by verdict; SYSTEM= (consul), DRILL=p
 outages-red: ## plants harms in the runbooks, one at a time; an outage must go red for each; ONLY='NAME ...'
 	@sh tests/scripts/outages-red.sh
 
-pods: build ## eleven outages of Consul in the pods of a real Kubernetes; needs root; ONLY='NAME ...'
+pods: build ## twelve outages of Consul in the pods of a real Kubernetes; needs root; ONLY='NAME ...'
 	@sh tests/scripts/packages.sh kubernetes
 	@bash tests/scripts/pods.sh $(ONLY)
 

@@ -66,13 +66,19 @@ impl Pods {
             Err(why) => return Err(why.during("cannot list the StatefulSets")),
         };
         // both only add detail, and only some users may list them
-        let claims = get("persistentvolumeclaims", &["-n", namespace]).unwrap_or_default();
-        let waits = |pod: &&Json| is_stopped(pod, self.container.as_deref());
+        let claims = get("persistentvolumeclaims", &["-n", namespace]).unwrap_or_else(|why| {
+            if sets.iter().any(|set| set["spec"]["volumeClaimTemplates"].get(0).is_some()) {
+                tell(&format!(
+                    "warning: the claims cannot be listed, so pods that were scaled away look lost: {}",
+                    escape(&why.to_string())
+                ));
+            }
+            Vec::new()
+        });
+        let waits = |pod: &&Json| node_of(pod).is_none() || is_stopped(pod, self.container.as_deref());
         let nodes = pods.iter().find(waits).and_then(|_| kubectl(&cluster.options, &["get", "nodes"], timeout).ok());
-        let down = nodes.iter().filter_map(|list| list["items"].as_array()).flatten().filter(|node| is_node_down(node));
-        let down: Vec<&str> = down.map(name).collect();
-        let is_placed = |pod: &&Json| pod["spec"]["nodeName"].as_str().is_some_and(|node| !down.contains(&node));
-        let stopped: Vec<&str> = pods.iter().filter(waits).filter(is_placed).map(name).collect();
+        let nodes = nodes.as_ref().and_then(|list| list["items"].as_array()).map_or(&[][..], Vec::as_slice);
+        let stopped: Vec<&str> = pods.iter().filter(waits).filter(|pod| has_live_node(pod, nodes)).map(name).collect();
         let hosts = self.hosts(&pods, &sets, &stopped)?;
         let scale = scale_up(&sets, &claims);
         if hosts.is_empty() {
@@ -163,6 +169,18 @@ impl Pods {
 
 fn name(object: &Json) -> &str {
     object["metadata"]["name"].as_str().unwrap_or_default()
+}
+
+fn node_of(pod: &Json) -> Option<&str> {
+    pod["spec"]["nodeName"].as_str()
+}
+
+/// Whether a pod's volume may be on a node that works. A pod without a node may wait for one that is cordoned.
+fn has_live_node(pod: &Json, nodes: &[Json]) -> bool {
+    match node_of(pod) {
+        Some(own) => !nodes.iter().any(|node| name(node) == own && is_node_down(node)),
+        None => !nodes.iter().any(is_node_down) && nodes.iter().any(|node| node["spec"]["unschedulable"] == true),
+    }
 }
 
 /// Whether the kubelet has reported the container, and it does not run.

@@ -95,6 +95,7 @@ missing_rights() {
     ! as=$work/reader verb check consul/kubernetes-quorum-loss -i consul/pods >"$said" 2>&1 || fail 'the check is ready'
     # shellcheck disable=SC2016
     says '`patch` on `pods` and `update` on `pods/ephemeralcontainers`'
+    says 'the claims cannot be listed'
 }
 
 stop_undone() {
@@ -177,6 +178,17 @@ scaled_down() {
     no_force=yes
 }
 
+cordoned() {
+    kube cordon $two $three >/dev/null
+    halt $two $three
+    make_anew $two $three
+    await is_leaderless $one
+    await diagnosis_says 'kubectl describe pod'
+    lacks quorum-loss
+    kube uncordon $two $three >/dev/null
+    no_force=yes
+}
+
 all_made_anew() {
     halt $one $two $three
     make_anew $one $two $three
@@ -217,7 +229,7 @@ secure() {
 }
 
 [ $# != 0 ] || set -- healthy missing_rights stop_undone nodes_off volumes_lost bad_setting only_copy_crashes scaled_down \
-    all_made_anew rollout secure
+    cordoned all_made_anew rollout secure
 [ -n "${LAB-}" ] || lab up 3 --kit consul-pods >/dev/null
 await in_pod $one consul kv delete -recurse app/
 for outage; do
