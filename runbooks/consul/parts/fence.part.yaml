@@ -12,6 +12,7 @@ steps:
     why: A server that comes back may have the only sound copy of one.
     hosts: newest
     when: len(targets.lost) > len(targets.fenceable)
+    on_failure: continue       # the duty then compares positions alone
     gather:
       checksums:
         raft_log: { path: "{{outputs.server.raft_dir}}", checksums: true }
@@ -83,7 +84,7 @@ steps:
         quorum:
           lost: [ "{{host.name}}" ]
           recovered_at: "{{targets.newest.one.outputs.see.raft}}"
-          recovered_checksums: "{{targets.newest.one.outputs.kept-entries.checksums}}"
+          recovered_checksums: "{{known(targets.newest.one.outputs.kept-entries.checksums)}}"
           servers:
             - name: "{{targets.newest.one.name}}"
               state: '{{"stopped" if empty(outputs.cluster.said) else "running"}}'

@@ -10,6 +10,7 @@ steps:
     why: A server that comes back may have the only sound copy of one.
     hosts: newest
     when: len(targets.lost) > len(targets.fenceable)
+    on_failure: continue       # the duty then compares positions alone
     gather:
       checksums:
         raft_log: { path: "{{outputs.server.raft_dir}}", checksums: true }
@@ -140,7 +141,7 @@ steps:
               servers: "{{union(outputs.others-now.reading ?? [], [outputs.itself-now])}}"
               lost: [ "{{host.name}}" ]
               recovered_at: "{{targets.newest.one.outputs.see.raft}}"
-              recovered_checksums: "{{targets.newest.one.outputs.kept-entries.checksums}}"
+              recovered_checksums: "{{known(targets.newest.one.outputs.kept-entries.checksums)}}"
           - id: configuration
             title: Read the survivor's Raft configuration
             run_on: newest

@@ -18,7 +18,7 @@ const SURVIVORS: [&str; 2] = ["consul-1", "consul-2"];
 const SERVERS: [&str; 4] = ["consul-1", "consul-2", "consul-3", "consul-4"];
 
 /// The steps that only read or compute.
-const READS: [&str; 14] = [
+const READS: [&str; 15] = [
     "server/",
     "young ",
     "raft-stats ",
@@ -33,6 +33,7 @@ const READS: [&str; 14] = [
     "peer ",
     "about ",
     "quorum ",
+    "kept-entries ",
 ];
 
 fn has_only_read(name: &str, ran: &Ran) {
