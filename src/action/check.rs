@@ -34,6 +34,10 @@ pub struct Makes {
     pub below: bool,
     /// The resources it may create, if `reach` does not imply them.
     pub brings: MayCreate,
+    /// A path that is gone afterwards, with all below it.
+    pub removes: Option<String>,
+    /// A path that must exist before.
+    pub needs: Option<String>,
 }
 
 /// Resources that an action may create.
@@ -71,6 +75,8 @@ pub enum Missing<'a> {
     Room,
     /// The file that the action reads, which may be on another host.
     Source,
+    /// A change to another file, which overrules the action's own.
+    Elsewhere,
     /// Another prerequisite at the action's path, such as a folder or a permission.
     Other,
 }
@@ -94,6 +100,19 @@ impl Makes {
     /// With `follow`, widens the reach to any path, since link targets are unknown here.
     pub fn through_links(self, follow: bool) -> Self {
         if follow { Self { reach: Affects::AnyPath, ..self } } else { self }
+    }
+
+    pub fn removing(self, path: &str) -> Self {
+        Self { removes: Some(normal(path)), ..self }
+    }
+
+    pub fn needing(self, path: &str) -> Self {
+        Self { needs: Some(normal(path)), ..self }
+    }
+
+    /// Whether this action removes a path, itself or with a folder above it.
+    pub fn takes_away(&self, path: &str) -> bool {
+        self.removes.as_ref().is_some_and(|gone| overlap(gone, path) && gone.len() <= path.len())
     }
 
     /// Marks the paths as receiving whole folders.
@@ -136,7 +155,7 @@ impl Makes {
             },
             // users, groups and sudo rules are in /etc
             (Affects::Paths(paths), Missing::User) => paths.iter().any(|path| overlap(path, "/etc")),
-            (Affects::AnyPath, _) | (_, Missing::Other | Missing::Room) => true,
+            (Affects::AnyPath, _) | (_, Missing::Other | Missing::Elsewhere | Missing::Room) => true,
             (Affects::Paths(paths), Missing::Program(name)) => {
                 self.below || paths.iter().any(|path| path.rsplit('/').next() == Some(name))
             }
@@ -194,7 +213,7 @@ const ALIASES: [(&str, &str); 6] = [
 ];
 
 /// Normalizes a path lexically, and resolves [`ALIASES`].
-fn normal(path: &str) -> String {
+pub fn normal(path: &str) -> String {
     let mut parts: Vec<&str> = Vec::new();
     for part in path.split('/') {
         match part {

@@ -1,33 +1,35 @@
 //! `edit`: changes one line or one key of a file, and no other byte. The controller reads the file and computes the new
 //! content in [`bytes::edit`]. It is then written like a `file`, but only if the file has not changed since the read.
 
-use std::borrow::Cow;
-
 use schemars::{JsonSchema, json_schema};
 use serde::Deserialize;
 
 use crate::action::words::{absolute, clip, invalid};
-use crate::base::BoxFuture;
 use crate::base::diag::Diagnostics;
 use crate::base::digest::Digest;
-use crate::base::ids::UnitKey;
 use crate::base::sync::Mutex;
-use crate::template::{AnyText, Data, EvalError, Plain, Regex, Text, Value};
+use crate::template::{AnyText, Data, EvalError, Plain, Regex, Shell, Text, Value};
 use crate::text::{self, Node, OneOrMany, Sp, Tree, schema};
-use crate::transport::{HostReader, HostWriter, MAX_STDIN};
 
-use super::check::{Makes, Missing, Prediction};
-use super::file::{Staged, Target};
+use super::check::Makes;
+use super::file::Target;
 use super::leaf::{Decode, Entry};
-use super::{Action, ActionError, Applied, Cx, Description, Effect, Holes, Logs, Ready, written};
-use model::{Change, KeyPath, NewValue, Syntax};
+use super::masking::masked;
+use super::{Action, Cx, Description, Effect, Holes, Ready, written};
+use model::{Assignment, Change, Dialect, KeyPath, NewText, NewValue, Syntax};
 
 mod bytes;
+mod dialect;
 mod document;
+mod editing;
 mod lines;
 mod model;
+mod overrides;
+mod setting;
+mod shell;
 #[cfg(test)]
 mod tests;
+mod toml;
 
 /// One line or key to change in a file.
 #[derive(Deserialize, JsonSchema)]
@@ -39,16 +41,21 @@ struct Fields {
     line: Option<Text<Plain>>,
     /// A regular expression for the line to replace or delete.
     matches: Option<Text<Regex>>,
-    /// The key to set; in JSON and YAML with dots, or as a list of keys.
+    /// The key to set; in JSON, YAML and TOML with dots, or as a list of keys.
     #[schemars(with = "Option<OneOrMany<String>>")]
     key: Option<Tree>,
     /// The value of `key`.
     #[schemars(with = "Option<serde_json::Value>")]
     value: Option<Tree>,
-    /// The `[section]` of an INI file.
+    /// The `[section]` of an INI file, or a block of OpenSSH such as `Match User backup`.
     section: Option<Text<Plain>>,
-    /// The format of the file, for `key`; by default, its extension decides.
+    /// The format of the file, for `key`; by default, its name and its lines decide.
     format: Option<Format>,
+    /// A command that must accept the new file before it is put in place; `%s` is its path.
+    validate: Option<Text<Shell>>,
+    /// Whether the diff of a private file shows values.
+    #[serde(default)]
+    show_values: bool,
     /// `absent` deletes the line or key.
     #[serde(default)]
     state: State,
@@ -65,8 +72,26 @@ struct Fields {
 #[serde(rename_all = "lowercase")]
 #[schemars(rename = "edit-format")]
 enum Format {
-    /// Lines such as `key = value`, `KEY=value` and `key value`.
+    /// Lines such as `key = value`, in any of the formats below.
     Lines,
+    /// Lines whose value is all that follows the separator: no quotes, escapes or comments.
+    Plain,
+    /// Variables of a shell, or an `EnvironmentFile` of systemd.
+    Shell,
+    /// `sshd_config` and `ssh_config`.
+    Ssh,
+    /// Units and settings of systemd.
+    Systemd,
+    /// `postgresql.conf`.
+    Postgresql,
+    /// Option files of MySQL and MariaDB.
+    Mysql,
+    /// `php.ini`.
+    Php,
+    /// Properties of Java.
+    Properties,
+    /// TOML.
+    Toml,
     /// JSON.
     Json,
     /// YAML.
@@ -87,6 +112,8 @@ pub struct Edit {
     path: Text<Plain>,
     what: What,
     section: Option<Text<Plain>>,
+    validate: Option<Text<Shell>>,
+    show_values: bool,
     backup: bool,
     follow: bool,
 }
@@ -125,8 +152,14 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
-    let Fields { path, line, matches, key, value, section, format, state, backup, follow } = text::decode(tree, diags)?;
+    let Fields { path, line, matches, key, value, section, format, validate, show_values, state, backup, follow } =
+        text::decode(tree, diags)?;
     absolute([&path], diags);
+    if let Some(Sp { span, .. }) = validate.as_ref().map(Text::source).filter(|command| !command.contains("%s")) {
+        diags
+            .error("wrong-value", *span, "`validate` does not read the new file")
+            .help("write `%s` for its path, as in `sshd -t -f %s`");
+    }
     // null is a value too
     let (value, absent) = (value.as_ref().or(tree.get("value")), state == State::Absent);
     let refuse = |keys: &[&str], why: &str| {
@@ -172,7 +205,7 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
         }
         What::Line { line, matches, absent }
     };
-    Some(Box::new(Edit { path, what, section, backup, follow }))
+    Some(Box::new(Edit { path, what, section, validate, show_values, backup, follow }))
 }
 
 /// The syntax of a document; `None` for a line-based file.
@@ -182,6 +215,39 @@ fn syntax(format: Option<Format>, path: &str) -> Option<Syntax> {
         (Some(Format::Yaml), _) | (None, Some("yaml" | "yml")) => Some(Syntax::Yaml),
         _ => None,
     }
+}
+
+fn dialect(format: Option<Format>, path: &str) -> Dialect {
+    match format {
+        Some(Format::Plain) => Dialect::Plain,
+        Some(Format::Shell) => Dialect::Shell,
+        Some(Format::Ssh) => Dialect::Ssh,
+        Some(Format::Systemd) => Dialect::Systemd,
+        Some(Format::Postgresql) => Dialect::Postgresql,
+        Some(Format::Mysql) => Dialect::Mysql,
+        Some(Format::Php) => Dialect::Php,
+        Some(Format::Properties) => Dialect::Properties,
+        None | Some(Format::Lines | Format::Json | Format::Yaml | Format::Toml) => Dialect::of_path(path),
+    }
+}
+
+/// The text of a value without what is inserted into it; `None` if nothing is.
+fn own_text(value: &Data) -> Option<String> {
+    let Data::Text(text) = value else { return None };
+    let mut own = text.source().value.clone();
+    for range in text.insertions().into_iter().rev() {
+        own.replace_range(range, "");
+    }
+    (!text.is_literal()).then_some(own)
+}
+
+/// Renders the command that checks the new file, whose path it gets as its argument.
+fn checker(command: &Text<Shell>, cx: &Cx<'_>) -> Result<String, EvalError> {
+    let text = cx.render(command)?;
+    if text.matches("%s").count() > command.source().matches("%s").count() {
+        return Err(invalid("a value in `validate` has `%s`, which stands for the new file"));
+    }
+    Ok(["'%s'", "\"%s\"", "%s"].iter().fold(text, |text, mark| text.replace(mark, "\"$1\"")))
 }
 
 /// Rejects line breaks and NUL.
@@ -213,48 +279,52 @@ impl Edit {
                 let whole = line.as_deref().unwrap_or_default();
                 let pattern = matches.as_ref().map(|pattern| cx.render(pattern)).transpose()?;
                 let find = pattern.clone().unwrap_or_else(|| format!("^{}$", regex::escape(whole)));
-                let find = regex::Regex::new(&find).map_err(|error| invalid(crate::template::regex_words(&error)))?;
-                let shown = if secret { "with a secret".to_owned() } else { format!("`{}`", bytes::masked(whole)) };
+                let find = crate::template::pattern(&find).map_err(|why| invalid(why.to_string()))?;
+                let shown = if secret { "with a secret".to_owned() } else { format!("`{}`", masked(whole)) };
                 let words = match (absent, pattern) {
                     (false, _) => format!("set the line {shown}"),
                     (true, None) => format!("delete the line {shown}"),
                     (true, Some(pattern)) => format!("delete the line that matches `{pattern}`"),
                 };
-                Ok((Change::Line { section, line: line.filter(|_| !absent), find }, words, secret))
+                let (dialect, line) = (Dialect::of_path(path), line.filter(|_| !absent));
+                Ok((Change::Line { dialect, section, line, find }, words, secret))
             }
             What::Key { key, listed, value, number, format } => {
                 let parts = key.iter().map(|part| cx.render(part)).collect::<Result<Vec<_>, _>>()?;
                 let key = name("key", parts.join("."), &[])?;
                 let evaluate =
                     |data: &Data| if cx.holes == Holes::No { data.known(cx.scope) } else { data.value(cx.scope) };
+                let own = value.as_ref().and_then(own_text);
                 let value = value.as_ref().map(evaluate).transpose()?;
                 let secret = value.as_ref().is_some_and(Value::holds_secret);
                 let json = |value: Value| serde_json::from_str(&value.json_text()?).map_err(invalid);
-                let value = value.map(json).transpose()?.map(|json| NewValue { json, written: number.clone() });
-                let text = value.as_ref().map(|NewValue { json, written }| {
-                    written.clone().or(json.as_str().map(str::to_owned)).unwrap_or_else(|| json.to_string())
-                });
-                let looks_secret = |line: String| bytes::masked(&line) != line;
+                let new = |json| NewValue { json, written: number.clone(), is_computed: own.is_some() };
+                let value = value.map(json).transpose()?.map(new);
+                let text = value.as_ref().map(NewValue::text);
+                let looks_secret = |line: String| masked(&line) != line;
                 let words = match &text {
                     None => format!("delete {key}"),
                     Some(text) if secret || looks_secret(format!("{key}: {text}")) => format!("set {key} to a secret"),
                     Some(text) => format!("set {key} to `{text}`"),
                 };
+                let parts = if *listed { parts } else { key.split('.').map(str::to_owned).collect() };
+                let keys = KeyPath { parts, dotted: !listed };
+                let is_toml = format.map_or(path.rsplit('.').next() == Some("toml"), |format| format == Format::Toml);
                 let change = match (syntax(*format, path), value) {
                     (Some(_), _) if section.is_some() => return Err(invalid(format!("`{path}` has no sections"))),
-                    (Some(syntax), value) => {
-                        let parts = if *listed { parts } else { key.split('.').map(str::to_owned).collect() };
-                        Change::Entry { syntax, key: KeyPath { parts, dotted: !listed }, value }
-                    }
+                    (Some(syntax), value) => Change::Entry { syntax, key: keys, value },
+                    (None, value) if is_toml => Change::Toml { section, key: keys, value },
                     (None, Some(NewValue { json, .. })) if json.is_null() || json.is_array() || json.is_object() => {
                         return Err(invalid(format!(
-                            "the value of `{key}` must be a string, a number or a boolean; if `{path}` is JSON or \
-                             YAML, add `format`"
+                            "the value of `{key}` must be a string, a number or a boolean; if `{path}` is JSON, \
+                             YAML or TOML, add `format`"
                         )));
                     }
                     (None, _) => {
                         let value = text.map(|text| one_line("value", text)).transpose()?;
-                        Change::Setting { section, key: name("key", key, &['='])?, value }
+                        let new = |text: String| NewText { own: own.unwrap_or(text.clone()), text, is_secret: secret };
+                        let (dialect, key) = (dialect(*format, path), name("key", key, &['='])?);
+                        Change::Setting(Assignment { dialect, section, key, value: value.map(new) })
                     }
                 };
                 Ok((change, words, secret))
@@ -282,6 +352,7 @@ impl Action for Edit {
 
     fn texts<'a>(&'a self, visit: &mut dyn FnMut(&'a dyn AnyText)) {
         std::iter::once(&self.path).chain(&self.section).for_each(|text| visit(text));
+        self.validate.iter().for_each(|command| visit(command));
         match &self.what {
             What::Line { line, matches, .. } => {
                 if let Some(line) = line {
@@ -325,6 +396,8 @@ impl Action for Edit {
         };
         let section = self.section.as_ref().map(|name| format!("the section {} of ", written(name)));
         let backup = if self.backup { ", a backup is kept beside it" } else { "" };
+        let checked = self.validate.as_ref().map(|command| format!(", if {} accepts it", written(command)));
+        let what = what + &checked.unwrap_or_default();
         Description::new(format!("in {}the file {}, {what}{backup}", section.unwrap_or_default(), written(&self.path)))
     }
 
@@ -333,153 +406,29 @@ impl Action for Edit {
         let (change, words, secret) = self.change(&path, cx)?;
         let (section, subject) = match &change {
             Change::Line { section, .. } => (section, "a line".to_owned()),
-            Change::Setting { section, key, .. } => (section, key.clone()),
+            Change::Setting(Assignment { section, key, .. }) => (section, key.clone()),
+            Change::Toml { section, key, .. } => (section, key.parts.join(".")),
             Change::Entry { key, .. } => (&None, key.parts.join(".")),
         };
         let place = section.as_ref().map_or_else(|| path.clone(), |section| format!("{path} [{section}]"));
         let digest = Digest::of(match &change {
             Change::Line { line, find, .. } => serde_json::json!([line, find.as_str()]).to_string(),
-            Change::Setting { value, .. } => serde_json::json!([value]).to_string(),
+            Change::Setting(wanted) => serde_json::json!([wanted.value.as_ref().map(|it| &it.text)]).to_string(),
+            Change::Toml { value, .. } => serde_json::json!([value.as_ref().map(NewValue::text)]).to_string(),
             Change::Entry { value, .. } => serde_json::json!([value.as_ref().map(|it| &it.json)]).to_string(),
         });
         let thing = if matches!(change, Change::Line { .. }) { &words } else { &subject };
-        Ok(Box::new(Editing {
+        let checker = self.validate.as_ref().map(|command| checker(command, cx)).transpose()?;
+        Ok(Box::new(editing::Editing {
             summary: format!("{place}: {}", clip(&words)),
-            makes: Makes::paths(&format!("{place}: {thing}"), [&*path]).through_links(self.follow),
-            body: vec![place, subject, digest.to_string()],
-            file: Target::existing(&path, self.backup, self.follow, cx),
+            makes: Makes::paths(&format!("{place}: {thing}"), [&*path]).through_links(self.follow).needing(&path),
+            body: [place, subject, digest.to_string()].into_iter().chain(checker.clone()).collect(),
+            file: Target::existing(&path, self.backup, self.follow, checker, cx),
+            show_values: self.show_values,
             staged: Mutex::default(),
             path,
             change,
             secret,
         }))
-    }
-}
-
-/// A rendered edit.
-#[derive(Debug)]
-struct Editing {
-    path: String,
-    change: Change,
-    secret: bool,
-    summary: String,
-    makes: Makes,
-    /// The inputs of the change, for its digest.
-    body: Vec<String>,
-    /// The file, without its content, which is unknown until it is read.
-    file: Target,
-    /// The file with the content that this process staged.
-    staged: Mutex<Option<Target>>,
-}
-
-impl Editing {
-    /// Reads the file. Returns the edited file and the diff, or the obstacle.
-    async fn decide(&self, look: &dyn HostReader) -> Result<Result<(Target, String), Prediction>, ActionError> {
-        let answer = self.file.read(look).await?;
-        if answer.exit != 0 {
-            return super::blocked(&answer).map(Err);
-        }
-        let refused = |why: String| Ok(Err(Prediction::Blocked(format!("{}: {why}", self.path), Missing::Other)));
-        match bytes::edit(&answer.stdout, &self.change) {
-            Err(why) => refused(why.to_string()),
-            Ok(edited) if edited.bytes.len() > MAX_STDIN => refused(format!("it would exceed {} MiB", MAX_STDIN >> 20)),
-            Ok(bytes::Edited { bytes, diff }) => {
-                // the old value is a secret too, and the redactor does not know it
-                let diff =
-                    if self.secret && !diff.is_empty() { "contains a secret: not shown\n".to_owned() } else { diff };
-                Ok(Ok((self.file.edited(&answer.stdout, bytes, &diff), diff)))
-            }
-        }
-    }
-}
-
-impl Staged for Editing {
-    fn target(&self) -> Cow<'_, Target> {
-        self.staged.lock().clone().map_or(Cow::Borrowed(&self.file), Cow::Owned)
-    }
-
-    async fn stage_as(&self, part: &'static str, writer: &HostWriter<'_>) -> Result<(), ActionError> {
-        match self.decide(writer.look()).await? {
-            Ok((file, _)) => {
-                file.stage_as(part, writer).await?;
-                *self.staged.lock() = Some(file);
-                Ok(())
-            }
-            Err(
-                Prediction::Blocked(why, _)
-                | Prediction::Holds(why)
-                | Prediction::WouldChange(why)
-                | Prediction::WouldRun(why),
-            ) => Err(ActionError::failed(why)),
-        }
-    }
-}
-
-impl Ready for Editing {
-    fn summary(&self) -> String {
-        self.summary.clone()
-    }
-
-    fn sends(&self) -> Vec<String> {
-        self.file.sends()
-    }
-
-    fn makes(&self) -> Makes {
-        self.makes.clone()
-    }
-
-    fn body(&self) -> String {
-        self.file.body_with(&self.body)
-    }
-
-    fn check<'a>(&'a self, look: &'a dyn HostReader) -> BoxFuture<'a, Result<Prediction, ActionError>> {
-        Box::pin(async move {
-            Ok(match self.decide(look).await? {
-                Err(blocked) => blocked,
-                Ok((_, diff)) if diff.is_empty() => Prediction::Holds(self.summary()),
-                Ok((file, diff)) => match file.check(look).await? {
-                    blocked @ Prediction::Blocked(..) => blocked,
-                    _ => Prediction::WouldChange(format!("{}\n{diff}", self.summary)),
-                },
-            })
-        })
-    }
-
-    fn two_phase(&self) -> bool {
-        true
-    }
-
-    fn stage<'a>(&'a self, writer: &'a HostWriter<'a>) -> BoxFuture<'a, Result<(), ActionError>> {
-        Box::pin(self.stage_as("stage", writer))
-    }
-
-    fn unstage<'a>(&'a self, writer: &'a HostWriter<'a>) -> BoxFuture<'a, Result<(), ActionError>> {
-        self.file.unstage(writer)
-    }
-
-    fn apply<'a>(&'a self, writer: &'a HostWriter<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
-        Box::pin(async move {
-            let done = super::file::commit(self, writer, logs).await?;
-            let diff = done.stdout.strip_prefix(b"changed\n");
-            let mut applied = Applied::new(diff.is_some(), Value::map([("path", Value::str(&*self.path))]));
-            applied.printed.diff = diff.map(|diff| (self.path.clone(), diff.to_vec()));
-            Ok(applied)
-        })
-    }
-
-    fn undoes(&self) -> Option<String> {
-        self.file.undoes()
-    }
-
-    fn undo<'a>(
-        &'a self,
-        writer: &'a HostWriter<'a>,
-        applied: &'a [UnitKey],
-    ) -> BoxFuture<'a, Result<Applied, ActionError>> {
-        self.file.undo(writer, applied)
-    }
-
-    fn undo_by_hand(&self, _outputs: &serde_json::Value, kept: &str) -> Option<String> {
-        Some(format!("if {kept}/was exists, restore {} from it", self.path))
     }
 }

@@ -25,12 +25,13 @@ use super::copy::{self, CopyFile};
 use super::describe::{also, owned};
 use super::leaf::{Decode, Entry};
 use super::permissions::{ATTRIBUTES, FUNCTIONS, WRITABLE};
-use super::staging::{BACKUP, COMMON, PLACE, SETTLE};
-use super::{Action, ActionError, Applied, Cx, Description, Effect, Holes, Logs, Ready, Script, written};
+use super::staging::{BACKUP, COMMON, PLACE, SETTLE, links_note};
+use super::{Action, ActionError, Applied, Cx, Description, Effect, Holes, Logs, Ready, Script, masking, written};
 
 mod simulated;
 
 #[derive(Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "they are keys of the step, each on its own")]
 pub struct File {
     path: Text<Plain>,
     content: Content,
@@ -41,11 +42,13 @@ pub struct File {
     validate: Option<Validate>,
     identical: bool,
     follow: bool,
+    show_values: bool,
 }
 
 /// A file to write or delete.
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "file", deny_unknown_fields)]
+#[expect(clippy::struct_excessive_bools, reason = "they are keys of the step, each on its own")]
 struct Fields {
     /// Its absolute path.
     path: Text<Plain>,
@@ -78,6 +81,9 @@ struct Fields {
     /// Whether to write through a symbolic link and into a folder that others can write.
     #[serde(default)]
     follow: bool,
+    /// Whether the diff of a private file shows values.
+    #[serde(default)]
+    show_values: bool,
 }
 
 pub(super) const ENTRY: Entry = Entry {
@@ -131,6 +137,7 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
         validate: fields.validate,
         identical: fields.identical,
         follow: fields.follow,
+        show_values: fields.show_values,
     }))
 }
 
@@ -233,6 +240,8 @@ impl Action for File {
             backup: backup_path(&path, self.backup, cx),
             follow: if self.follow { "follow" } else { "" },
             identical: self.identical,
+            show_values: self.show_values,
+            checker: None,
             edit_of: None,
             in_place: Arc::default(),
             work: cx.login.work(cx.timeout),
@@ -262,6 +271,9 @@ pub(super) struct Target {
     backup: String,
     follow: &'static str,
     identical: bool,
+    show_values: bool,
+    /// The command that must accept the staged copy.
+    checker: Option<String>,
     /// For an edit: the digest of the old content, and the diff.
     edit_of: Option<(Digest, String)>,
     /// Whether the last staging found the file already correct.
@@ -283,6 +295,11 @@ set -- $(LC_ALL=C stat -c '%u %g %a' -- "$@")
 [ "$3" = 600 ] || chmod 600 -- "$staged" 2>/dev/null || :
 LC_ALL=C cat >"$staged"
 holds "$staged" "$digest" || { echo "the staged copy differs from what was sent; the disk may be full" >&2; exit 7; }
+"#;
+
+/// Runs the author's command on the staged copy.
+const CHECK: &str = r#"
+said=$(sh -ec "$checker" validate "$staged" 2>&1 </dev/null) || { echo "\`validate\` rejects the new $path: ${said:-exit $?}" >&2; exit 19; }
 "#;
 
 /// `keep` atomically saves the old state in a folder, then makes the backup. The folder is empty if there was no file.
@@ -312,11 +329,13 @@ keep
 if [ -n "${9-}" ]; then
   if [ ! -f "$path" ] || ! holds "$path" "$9"; then
     rm -rf -- "$refloat_kept" "$staged"
+    if [ -f "$path" ] && holds "$path" "$digest"; then echo same; exit 0; fi
     echo "$path has changed since it was read, so it was not edited; run the step again" >&2; exit 14
   fi
   echo "$digest" >"$refloat_kept/written"
 fi
 new=; [ -e "$path" ] || new=1
+linked
 mv -f -- "$staged" "$path"
 [ -z "$new" ] || policy_label "$path"
 LC_ALL=C sync -- "$dir" 2>/dev/null || sync
@@ -324,13 +343,29 @@ echo changed
 [ -z "${9-}" ] || cat
 "#;
 
-/// Prints a file of at most `$9` bytes.
+/// Prints a file of at most `$9` bytes, and its mode on stderr.
 const READ: &str = r#"
 [ -e "$path" ] || { echo "$path does not exist; create it with a file step" >&2; exit 15; }
 [ -f "$path" ] || { echo "$path is not a regular file" >&2; exit 6; }
 [ -r "$path" ] || { echo "$path cannot be read by $(id -un); add sudo: true" >&2; exit 10; }
 [ "$(stat -c %s -- "$path")" -le "$9" ] || { echo "$path is larger than $9 bytes, the limit for an edit" >&2; exit 16; }
+echo "mode ${found##* }" >&2
 cat -- "$path"
+"#;
+
+/// Prints the path and the content of each file that matches one of the patterns, each followed by a NUL.
+const READ_OTHERS: &str = r#"
+unreadable() { echo "$1 may set the key too, and cannot be read by $(id -un); add sudo: true" >&2; exit 10; }
+IFS=
+for pattern; do
+  folder=${pattern%/*}
+  [ ! -d "$folder" ] || { [ -r "$folder" ] && [ -x "$folder" ]; } || unreadable "$pattern"
+  for file in $pattern; do
+    [ -f "$file" ] || continue
+    [ -r "$file" ] || unreadable "$file"
+    printf '%s\000' "$file"; tr -d '\000' <"$file"; printf '\000'
+  done
+done
 "#;
 
 const REMOVE: &str = r#"
@@ -383,6 +418,7 @@ if [ -z "$digest" ]; then if [ -e "$path" ]; then room; echo remove; else echo s
 elif same; then echo same
 elif [ -e "$path" ]; then
   room
+  linked
   echo "replace $(stat -c 'mode %a, owner %U, group %G, %s bytes' -- "$path")"
   [ "$(stat -c %s -- "$path")" -gt 65536 ] || cat -- "$path" 2>/dev/null || :
 else room; echo create; fi
@@ -436,10 +472,13 @@ impl Staged for Target {
 
     async fn stage_as(&self, part: &'static str, writer: &HostWriter<'_>) -> Result<(), ActionError> {
         let staged = super::staged_path(&self.path, writer);
-        let command = Command {
-            stdin: self.content.clone().unwrap_or_default(),
-            ..self.script(("file-stage", &format!("{STAGE}{SETTLE}")), &staged).ask(&self.work)
+        let text = match self.checker {
+            Some(_) => format!("checker=$9{STAGE}{SETTLE}{CHECK}"),
+            None => format!("{STAGE}{SETTLE}"),
         };
+        let mut script = self.script(("file-stage", &text), &staged);
+        script.args.extend(self.checker.clone());
+        let command = Command { stdin: self.content.clone().unwrap_or_default(), ..script.ask(&self.work) };
         let work = Work { command, part, scratch: vec![staged], ..Work::default() };
         let done = super::succeed(writer.run(&work, None).await?, &work)?;
         // an edit always commits, since the commit holds its record
@@ -450,7 +489,7 @@ impl Staged for Target {
 
 impl Target {
     /// An existing file whose new content is not known yet.
-    pub(super) fn existing(path: &str, backup: bool, follow: bool, cx: &Cx<'_>) -> Self {
+    pub(super) fn existing(path: &str, backup: bool, follow: bool, checker: Option<String>, cx: &Cx<'_>) -> Self {
         Self {
             path: path.to_owned(),
             content: Some(Vec::new()),
@@ -462,6 +501,8 @@ impl Target {
             backup: backup_path(path, backup, cx),
             follow: if follow { "follow" } else { "" },
             identical: false,
+            show_values: false,
+            checker,
             edit_of: Some((Digest::of(""), String::new())),
             in_place: Arc::default(),
             // the rest of the file may hold passwords that the redactor does not know
@@ -473,6 +514,19 @@ impl Target {
     pub(super) async fn read(&self, look: &dyn HostReader) -> Result<Answer, LinkError> {
         let mut script = self.script(("file-read", READ), "");
         script.args.push(MAX_STDIN.to_string());
+        look.ask(&script.ask(&self.work)).await
+    }
+
+    /// Reads the files that match these patterns. See [`READ_OTHERS`].
+    pub(super) async fn read_others(&self, look: &dyn HostReader, patterns: &[String]) -> Result<Answer, LinkError> {
+        let patterns: Vec<&str> = patterns.iter().map(String::as_str).collect();
+        look.ask(&Script::new("file-read-others", READ_OTHERS, &patterns).ask(&self.work)).await
+    }
+
+    /// Compares the file with the host's. The answer fails if it cannot be written. See [`COMPARE`].
+    pub(super) async fn compare(&self, look: &dyn HostReader) -> Result<Answer, LinkError> {
+        let mut script = self.script(("file-compare", COMPARE), "");
+        script.args.push(self.content.as_ref().map_or(0, |content| content.len() / 1024 + 4).to_string());
         look.ask(&script.ask(&self.work)).await
     }
 
@@ -506,7 +560,7 @@ impl Target {
     }
 
     /// The diff of the content, or the reason why it is not shown.
-    fn difference(&self, before: &[u8], seen: bool) -> String {
+    fn difference(&self, before: &[u8], old_mode: &str, seen: bool) -> String {
         let Some(content) = &self.content else { return String::new() };
         if self.secret {
             return "contains a secret: not shown".to_owned();
@@ -515,7 +569,10 @@ impl Target {
             return "too large to show, or unreadable".to_owned();
         }
         match (std::str::from_utf8(before), std::str::from_utf8(content)) {
-            (Ok(before), Ok(content)) if !before.contains('\0') && !content.contains('\0') => diff(before, content),
+            (Ok(before), Ok(content)) if !before.contains('\0') && !content.contains('\0') => {
+                let is_private = !self.show_values && masking::is_private(&self.path, &[old_mode, &self.mode]);
+                masking::diff(&diff(before, content), is_private, None)
+            }
             _ => "a binary file: not shown".to_owned(),
         }
     }
@@ -547,7 +604,15 @@ impl Ready for Target {
     }
 
     fn makes(&self) -> Makes {
-        Makes::paths(&self.path, [&*self.path]).through_links(self.follow == "follow")
+        let makes = Makes::paths(&self.path, [&*self.path]).through_links(self.follow == "follow");
+        match self.content {
+            Some(_) => makes.needing(self.path.rsplit_once('/').map_or("/", |(folder, _)| folder)),
+            None => makes.removing(&self.path),
+        }
+    }
+
+    fn writes(&self) -> Option<String> {
+        Some(self.path.clone())
     }
 
     fn body(&self) -> String {
@@ -560,9 +625,7 @@ impl Ready for Target {
 
     fn check<'a>(&'a self, look: &'a dyn HostReader) -> BoxFuture<'a, Result<Prediction, ActionError>> {
         Box::pin(async move {
-            let mut script = self.script(("file-compare", COMPARE), "");
-            script.args.push(self.content.as_ref().map_or(0, |content| content.len() / 1024 + 4).to_string());
-            let answer = look.ask(&script.ask(&self.work)).await?;
+            let answer = self.compare(look).await?;
             if answer.exit != 0 {
                 return super::blocked(&answer);
             }
@@ -576,9 +639,11 @@ impl Ready for Target {
                 (verb, was) => {
                     let before = before.strip_prefix(b"\n").unwrap_or_default();
                     let seen = was.is_empty() || was.ends_with(&format!(" {} bytes", before.len()));
+                    let mode = was.strip_prefix("mode ").and_then(|rest| rest.split(',').next()).unwrap_or_default();
+                    let links = links_note(&self.path, &answer.stderr).unwrap_or_default();
                     let was = if was.is_empty() { String::new() } else { format!(", now {was}") };
-                    let difference = self.difference(before, seen);
-                    Prediction::WouldChange(format!("{verb} {}{was}\n{difference}", self.summary()))
+                    let difference = self.difference(before, mode, seen);
+                    Prediction::WouldChange(format!("{verb} {}{was}\n{difference}{links}", self.summary()))
                 }
             })
         })
@@ -610,7 +675,9 @@ impl Ready for Target {
                 ("path", Value::str(&*self.path)),
                 ("sha256", self.digest.map_or(Value::Null, |digest| Value::str(digest.to_string()))),
             ]);
-            Ok(Applied::new(changed, result))
+            let mut applied = Applied::new(changed, result);
+            applied.printed.note = links_note(&self.path, &done.stderr);
+            Ok(applied)
         })
     }
 

@@ -225,6 +225,14 @@ pub trait Ready: Debug + Send + Sync {
     fn makes(&self) -> check::Makes {
         check::Makes::default()
     }
+    /// The path that it replaces as a whole, if any.
+    fn writes(&self) -> Option<String> {
+        None
+    }
+    /// The service that it starts or stops, if any.
+    fn service(&self) -> Option<super::ServiceChange> {
+        None
+    }
     /// Whether it is staged on all hosts before it is applied on any.
     fn two_phase(&self) -> bool {
         false

@@ -183,6 +183,10 @@ impl Ready for Symlink {
         Makes::paths(&self.path, [&*self.path]).with_what_is_below().through_links(self.follow)
     }
 
+    fn writes(&self) -> Option<String> {
+        Some(self.path.clone())
+    }
+
     fn body(&self) -> String {
         super::body(&self.work, &self.script("go", "").args)
     }

@@ -16,6 +16,7 @@ pub mod fleet;
 pub mod guard;
 mod leaf;
 mod login;
+mod masking;
 mod output;
 mod permissions;
 pub mod probe;
@@ -70,6 +71,7 @@ pub use leaf::{Action, Cx, Effect, Holes, Logs, Ready};
 pub use login::{Login, Script};
 pub use output::Output;
 pub use script_file::{MAX_SCRIPT_FILE, ScriptFile, Shebang, Source, typed};
+pub use service::started::{ServiceChange, StartedService};
 pub use words::{absolute, clip, invalid, is_relative, known, seconds};
 
 use ended::{blocked, stopped, succeed};

@@ -178,7 +178,14 @@ impl Ready for Rename {
     }
 
     fn makes(&self) -> Makes {
-        Makes::paths(&self.from, [&*self.from, &*self.to]).with_what_is_below().through_links(self.follow)
+        Makes::paths(&self.from, [&*self.from, &*self.to])
+            .with_what_is_below()
+            .through_links(self.follow)
+            .removing(&self.from)
+    }
+
+    fn writes(&self) -> Option<String> {
+        Some(self.to.clone())
     }
 
     fn body(&self) -> String {

@@ -171,7 +171,8 @@ impl Ready for Restart {
     fn apply<'a>(&'a self, writer: &'a HostWriter<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
         Box::pin(async move {
             let now = boot(writer.look()).await.map_err(|error| LinkError::NotStarted { reason: error.to_string() })?;
-            let work = Work { cursors: logs.sources, ..Script::new("reboot", SCRIPT, &[&now]).work(&self.work) };
+            let work = Script::new("reboot", SCRIPT, &[&now]).work(&self.work);
+            let work = Work { cursors: logs.sources, ends_connection: true, ..work };
             // a second run under the same key returns the boot of the first
             match writer.run(&work, logs.noted).await {
                 Ok(done) => {

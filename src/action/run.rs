@@ -297,7 +297,7 @@ impl Ready for Invocation {
 
     fn apply<'a>(&'a self, writer: &'a HostWriter<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
         Box::pin(async move {
-            let mut work = Work { cursors: logs.sources, ..self.work.clone() };
+            let mut work = Work { cursors: logs.sources, ends_connection: self.ends_connection, ..self.work.clone() };
             work.command.shell = self.shebang.clone().or(work.command.shell);
             work.command.cwd = work.command.cwd.or(self.folder.clone());
             work.command.prelude = errexit::prelude(&work.script);

@@ -16,12 +16,14 @@ use crate::transport::{Done, HostReader, HostWriter, Work};
 
 use super::check::{Makes, Missing, Prediction};
 use super::leaf::{Decode, Entry};
-use super::{Action, ActionError, Applied, Cx, Description, Effect, Logs, Ready, Script, written};
+use super::{Action, ActionError, Applied, Cx, Description, Effect, Login, Logs, Ready, Script, written};
 use manager::{State, Wanted};
+use started::{ServiceChange, StartedService};
 
 pub(super) mod manager;
 pub(super) mod pod;
 mod simulated;
+pub(super) mod started;
 
 #[derive(Debug)]
 pub struct Service {
@@ -154,14 +156,15 @@ impl Action for Service {
             enabled: self.enabled,
             masked: self.masked,
             manager: cx.login.service_manager.clone().unwrap_or_default(),
+            login: cx.login.clone(),
             work: cx.login.work(cx.timeout),
         }))
     }
 }
 
 /// A rendered change of a service.
-#[derive(Debug)]
-struct Change {
+#[derive(Clone, Debug)]
+pub(super) struct Change {
     name: String,
     state: Option<Wanted>,
     wait: bool,
@@ -169,6 +172,7 @@ struct Change {
     enabled: Option<bool>,
     masked: Option<bool>,
     manager: String,
+    login: Login,
     work: Work,
 }
 
@@ -282,6 +286,12 @@ impl Ready for Change {
 
     fn makes(&self) -> Makes {
         Makes::service(&self.name, self.state != Some(Wanted::Stopped))
+    }
+
+    fn service(&self) -> Option<ServiceChange> {
+        let running = Self { state: Some(Wanted::Started), wait: false, enabled: None, masked: None, ..self.clone() };
+        let started = (self.state? != Wanted::Stopped).then(|| StartedService(running));
+        Some(ServiceChange { name: self.name.clone(), started })
     }
 
     fn body(&self) -> String {

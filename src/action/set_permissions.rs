@@ -160,7 +160,7 @@ impl Ready for Wanted {
     }
 
     fn makes(&self) -> Makes {
-        Makes::paths(&format!("{}: permissions", self.path), [&*self.path])
+        Makes::paths(&format!("{}: permissions", self.path), [&*self.path]).needing(&self.path)
     }
 
     fn body(&self) -> String {

@@ -11,13 +11,13 @@ fi
 "#;
 
 /// Checks and functions for the scripts that read or write the file. A symbolic link, or a folder that others can
-/// write, would let another user redirect the write. `found` has a line with the folder's owner, group and mode, and
-/// another for the file if it exists. Programs start faster with `LC_ALL=C`.
+/// write, would let another user redirect the write. `found` has a line with the folder's links, owner, group and mode,
+/// and another for the file if it exists. Programs start faster with `LC_ALL=C`.
 pub const COMMON: &str = r#"
 case $path in /?*/*[!/]) dir=${path%/*};; *) dir=$(dirname -- "$path");; esac
 [ -d "$dir" ] || { echo "$dir is not a folder" >&2; exit 3; }
 found=; [ ! -f "$path" ] || found=$path
-found=$(LC_ALL=C stat -c '%u %g %a' -- "$dir" ${found:+"$found"}) || :
+found=$(LC_ALL=C stat -c '%h %u %g %a' -- "$dir" ${found:+"$found"}) || :
 if [ "$follow" != follow ]; then
   [ ! -L "$path" ] || { echo "$path is a symbolic link; add follow: true to write through it" >&2; exit 4; }
   case ${found%%[!0-9 ]*} in
@@ -29,9 +29,17 @@ sum() { s=$(sha256sum <"$1"); echo "${s%% *}"; }
 holds() { s=$(LC_ALL=C sha256sum <"$1") && [ "${s%% *}" = "$2" ]; }
 same() {
   case $found in *[!0-9\ ]*) ;; *) return 1;; esac
-  holds "$path" "$digest" && belongs ${found#*[!0-9 ]}
+  holds "$path" "$digest" && belongs ${found#*[!0-9 ]* }
 }
+linked() { case $found in *[!0-9\ ]1\ *) ;; *[!0-9\ ]*) echo "has hard links" >&2;; esac; }
 "#;
+
+/// The note about a file that is replaced, if `linked` has said on `stderr` that it has other names.
+pub fn links_note(path: &str, stderr: &[u8]) -> Option<String> {
+    let is_linked = stderr.split(|byte| *byte == b'\n').any(|line| line == b"has hard links");
+    is_linked
+        .then(|| format!("the other hard links of {path} keep the old content, and an undo does not join them again"))
+}
 
 /// `back_up` atomically copies the file to its backup. The first backup of a run stays, since it has the content from
 /// before the run. It is not a hard link, which would change along with the file's other links.

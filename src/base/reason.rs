@@ -118,6 +118,8 @@ pub enum Code {
     Undone,
     /// The process left before the end of the run.
     Detached,
+    /// A check supposes params that do not fit a system in trouble.
+    NotRehearsed,
     /// A dry run found nothing in the way.
     Ready,
     /// The run came to its end.

@@ -5,6 +5,7 @@
 use std::collections::HashSet;
 use std::fmt;
 use std::io;
+use std::ops::Range;
 use std::path::PathBuf;
 use std::sync::{Arc, LazyLock, PoisonError, RwLock};
 
@@ -165,7 +166,7 @@ impl Redactor {
 
     /// Sets the public text. Secrets that occur in it must be learned first.
     pub fn is_open(&self, text: &[u8]) {
-        let open = self.redact_bytes(text);
+        let open = self.without_known(text);
         self.change(|known| known.open = open);
     }
 
@@ -173,13 +174,14 @@ impl Redactor {
         change(&mut self.0.write().unwrap_or_else(PoisonError::into_inner));
     }
 
-    /// The text without the secrets.
+    /// The text without the secrets, and without the passwords of URLs.
     pub fn redact(&self, text: impl Into<String>) -> Redacted {
         let mut text = text.into();
-        let Some(finder) = self.finder() else { return Redacted(text) };
-        let found = finder.find(text.as_bytes());
         // back to front, so that earlier ranges stay valid
-        for range in found.into_iter().rev() {
+        for range in self.finder().map(|finder| finder.find(text.as_bytes())).unwrap_or_default().into_iter().rev() {
+            text.replace_range(range, MASK);
+        }
+        for range in url_passwords(text.as_bytes()).into_iter().rev() {
             text.replace_range(range, MASK);
         }
         if text.contains(CUT) {
@@ -238,14 +240,13 @@ impl Redactor {
     /// The bytes without the secrets, for output that need not be text. A whole output is handed over at once, so that
     /// no secret lies across two pieces.
     pub fn redact_bytes(&self, bytes: &[u8]) -> Vec<u8> {
-        let (mut out, mut from) = (Vec::with_capacity(bytes.len()), 0);
-        for range in self.finder().map(|finder| finder.find(bytes)).unwrap_or_default() {
-            out.extend_from_slice(&bytes[from..range.start]);
-            out.extend_from_slice(MASK.as_bytes());
-            from = range.end;
-        }
-        out.extend_from_slice(&bytes[from..]);
-        out
+        let bytes = self.without_known(bytes);
+        masked(&bytes, url_passwords(&bytes))
+    }
+
+    /// The bytes without the secrets that it has learned, for what must work again later, such as a plan.
+    pub fn without_known(&self, bytes: &[u8]) -> Vec<u8> {
+        masked(bytes, self.finder().map(|finder| finder.find(bytes)).unwrap_or_default())
     }
 
     /// Whether a line contains a fragment of a secret. For lines that are read without their context.
@@ -279,6 +280,40 @@ impl Redactor {
         known.finder = Some(Arc::clone(&finder));
         Some(finder)
     }
+}
+
+fn masked(bytes: &[u8], ranges: Vec<Range<usize>>) -> Vec<u8> {
+    let (mut out, mut from) = (Vec::with_capacity(bytes.len()), 0);
+    for range in ranges {
+        out.extend_from_slice(&bytes[from..range.start]);
+        out.extend_from_slice(MASK.as_bytes());
+        from = range.end;
+    }
+    out.extend_from_slice(&bytes[from..]);
+    out
+}
+
+/// The passwords in `scheme://user:password@host` and `scheme://host?password=…`, also where the text was cut inside one.
+/// Variables, placeholders and the tags of images are none.
+fn url_passwords(text: &[u8]) -> Vec<Range<usize>> {
+    static URL: LazyLock<regex::bytes::Regex> = LazyLock::new(|| {
+        let login = r#":\\?/\\?/[^\s/:"\[]*:([^\s/"]+)@(sha256:)?|://[^\s/:@"\[]*:(\d*[A-Za-z][^\s/"@]*)(?u:…)"#;
+        let query = r#"[?&](?i:password|passwd|pwd)=([^\s&"']+)"#;
+        regex::bytes::Regex::new(&format!("(?-u){login}|{query}")).expect("a valid pattern")
+    });
+    // most texts have no URL, and need not wait for the pattern
+    if !contains(text, b"://") && !contains(text, br":\/\/") {
+        return Vec::new();
+    }
+    let password = |url: regex::bytes::Captures<'_>| {
+        let found = [1, 3, 4].into_iter().find_map(|n| url.get(n)).filter(|_| url.get(2).is_none())?;
+        let is_open = ["{{", "$", "<", "⟨", MASK].iter().any(|start| found.as_bytes().starts_with(start.as_bytes()));
+        let is_port = found.as_bytes().split(|byte| !byte.is_ascii_digit()).next().is_some_and(|digits| {
+            !digits.is_empty() && matches!(found.as_bytes().get(digits.len()), Some(b'?' | b',' | b'\''))
+        });
+        (!is_open && !is_port).then(|| found.range())
+    };
+    URL.captures_iter(text).filter_map(password).collect()
 }
 
 /// Masks prefixes of secrets that end at a truncation mark.
@@ -347,6 +382,26 @@ mod tests {
             assert_eq!(redactor.redact_bytes(text.as_bytes()), masked.as_bytes());
         }
         assert_eq!(redactor.redact_bytes(b"\xff\0"), b"\xff\0");
+    }
+
+    #[test]
+    fn passwords_of_urls_are_masked_unasked() {
+        for (text, masked) in [
+            (
+                "at postgres://shop:h@z#el@db:5432/a and redis://:pw@b",
+                "at postgres://shop:[secret]@db:5432/a and redis://:[secret]@b",
+            ),
+            ("jdbc:mysql://db/a?user=b&password=c1&d=e", "jdbc:mysql://db/a?user=b&password=[secret]&d=e"),
+            (r"pg://me@corp:pw@h https:\/\/u:pw@h\/", r"pg://me@corp:[secret]@h https:\/\/u:[secret]@h\/"),
+            ("cannot reach amqp://shop:haze…", "cannot reach amqp://shop:[secret]…"),
+        ] {
+            assert_eq!(Redactor::default().redact(text).as_str(), masked);
+            assert_eq!(Redactor::default().redact_bytes(text.as_bytes()), masked.as_bytes());
+            assert_eq!(Redactor::default().without_known(text.as_bytes()), text.as_bytes());
+        }
+        let open =
+            "ssh://git@a:22 http://a:80?to=b@c docker://web:1@sha256:ab pg://a:$PW@b http://[::1]:80,a@b http://a:85…";
+        assert_eq!(Redactor::default().redact(open).as_str(), open);
     }
 
     #[test]

@@ -10,6 +10,7 @@ pub fn unmet(expected: &str, found: &str) -> String {
 
 /// Strips the found part from a reason, and closes a bracket that this leaves open.
 pub fn lasting(reason: &str) -> String {
+    let reason = reason.split_once(" (found ").map_or(reason, |(message, _)| message);
     let Some((expected, _)) = reason.split_once(FOUND) else { return reason.to_owned() };
     let is_open = expected.matches('(').count() > expected.matches(')').count();
     format!("{expected}{}", if is_open { ")" } else { "" })
@@ -25,6 +26,7 @@ mod tests {
         assert_eq!(told, "expected version alpha, found beta: it says (so)");
         assert_eq!(lasting(&told), "expected version alpha");
         assert_eq!(lasting(&format!("wrong (old) version ({told})")), "wrong (old) version (expected version alpha)");
+        assert_eq!(lasting("too few voters (found 1 on a)"), "too few voters");
         assert_eq!(lasting("no room in /srv"), "no room in /srv");
     }
 }

@@ -68,6 +68,8 @@ pub fn without_hours(duration: Duration) -> String {
     let millis = duration.as_millis();
     if millis.is_multiple_of(60_000) && millis > 0 {
         format!("{}m", millis / 60_000)
+    } else if millis > 120_000 {
+        format!("{}m{}s", millis / 60_000, millis % 60_000 / 1000)
     } else if millis.is_multiple_of(1000) {
         format!("{}s", millis / 1000)
     } else if millis < 1000 {

@@ -35,6 +35,15 @@ impl EvalError {
         }
     }
 
+    /// Whether values of the wrong types meet, which no wait mends. Null may stand for what is not there yet.
+    pub fn is_of_types(&self) -> bool {
+        match &*self.kind {
+            EvalErrorKind::Compare { mismatch, .. } => ![mismatch.left, mismatch.right].contains(&"null"),
+            EvalErrorKind::Argument { found, .. } => *found != "null",
+            _ => false,
+        }
+    }
+
     /// The step before which the value cannot be known.
     pub fn waits_for(&self) -> Option<&Arc<str>> {
         self.gap()?.step()

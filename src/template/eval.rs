@@ -2,11 +2,13 @@
 
 use std::ops::Range;
 
+use indexmap::IndexMap;
+
 use super::ast::{Block, BlockKind, Call, Ex, ExKind, Local, Node, Origin, PathBase, PathEx};
 use super::context::{Escape, apply};
 use super::error::{EvalError, EvalErrorKind as Kind};
 use super::helpers::fields::or_null;
-use super::helpers::{Cx, Evaluation, Fault, Lazy, Unknown, is_empty};
+use super::helpers::{Cx, Evaluation, Fault, Lazy, SLICE, Unknown, is_empty};
 use super::limits::{MAX_RENDERED, MAX_WORK};
 use super::rendered::{Hole, Rendered};
 use super::scope::{Base, Read, ReadError, Scope};
@@ -211,6 +213,9 @@ impl<'a> Evaluator<'a> {
                 for (i, arg) in call.args.iter().enumerate() {
                     args.push(self.eval(arg, helper.takes_null(i))?);
                 }
+                if matches!(helper.name, SLICE | "first" | "last") {
+                    may_pick(&call.args[0], &args[0])?;
+                }
                 if self.loops > 0 {
                     let is_shallow = helper.unknown == Unknown::Shallow;
                     let weight =
@@ -278,6 +283,7 @@ impl<'a> Evaluator<'a> {
     fn index(&mut self, call: &Call, range: &Range<usize>, is_maybe: bool, lenient: bool) -> Evaluated {
         let walk = Walk { scope: self.scope, range, lenient: lenient || is_maybe };
         let of = self.eval(&call.args[0], walk.lenient)?;
+        may_pick(&call.args[0], &of)?;
         let mut keys = Vec::new();
         for position in 1..call.args.len() {
             keys.push(match self.eval(&call.args[position], false)? {
@@ -372,6 +378,15 @@ impl<'a> Evaluator<'a> {
     }
 }
 
+/// Refuses to pick by position from a `sort` that has put `r10` before `r9`. Elsewhere any fixed order will do.
+fn may_pick(from: &Ex, list: &Value) -> Result<(), EvalError> {
+    let is_sorted = matches!(&from.kind, ExKind::Call(call) if call.helper.name == "sort" && call.args.len() == 1);
+    let pairs = list.as_list().filter(|_| is_sorted).unwrap_or_default().windows(2);
+    let mismatch = pairs.filter(|pair| pair[0].as_str().is_some()).find_map(|pair| pair[0].compare(&pair[1]).err());
+    mismatch
+        .map_or(Ok(()), |mismatch| Err(EvalError::new(from.range.clone(), Kind::Compare { helper: "sort", mismatch })))
+}
+
 /// The function's name as written: its sign, for an operator.
 fn name_of(call: &Call) -> &'static str {
     if call.is_operator { sign_of(call.helper.name) } else { call.helper.name }
@@ -381,6 +396,12 @@ fn name_of(call: &Call) -> &'static str {
 fn item_at(list: &[Value], index: i128) -> Option<&Value> {
     let far = usize::try_from(index.unsigned_abs()).ok()?;
     list.get(if index < 0 { list.len().checked_sub(far)? } else { far })
+}
+
+/// Reads a name such as `servers[0]` as a list and a position. The prefix form has no other meaning for it.
+fn indexed<'m>(map: &'m IndexMap<String, Value>, name: &str) -> Option<&'m Value> {
+    let (list, index) = name.strip_suffix(']')?.split_once('[')?;
+    item_at(map.get(list)?.as_list()?, index.parse().ok()?)
 }
 
 /// Follows a path through values.
@@ -414,7 +435,7 @@ impl Walk<'_> {
                     return self.rest(read, &segments[i..], &walked);
                 }
                 Value::Map(map) => {
-                    let Some(value) = map.get(*segment) else {
+                    let Some(value) = map.get(*segment).or_else(|| indexed(map, segment)) else {
                         let path = format!("{walked}.{segment}");
                         let known = map.keys().cloned().collect();
                         return Err(self.error(Kind::Key(ReadError::Missing { path, known })));

@@ -35,6 +35,24 @@ pub struct Finding {
     name: String,
 }
 
+impl Finding {
+    /// The actual value, if it means something without its name.
+    pub fn value(&self) -> Option<&str> {
+        let is_bare = ["none", "true", "false"].contains(&self.found.as_str());
+        (!is_bare && !self.has_several()).then_some(&self.found)
+    }
+
+    /// Whether several values decide.
+    pub fn has_several(&self) -> bool {
+        self.found.contains(" and ") && !self.found.ends_with(" more")
+    }
+
+    /// Whether it quotes an expression.
+    pub fn has_source(&self) -> bool {
+        self.expected.contains('`')
+    }
+}
+
 fn shown(value: &Value) -> String {
     let one = |value: &Value| value.to_text().unwrap_or_else(|| value.to_json().to_string());
     let text = match value {

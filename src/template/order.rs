@@ -1,6 +1,9 @@
 //! Equality and ordering of values. Comparing different types is an error, never silently unequal.
 
 use std::cmp::Ordering;
+use std::sync::LazyLock;
+
+use regex::Regex;
 
 use super::value::Value;
 use super::version::Version;
@@ -24,7 +27,8 @@ fn cure(left: &str, right: &str) -> &'static str {
         ("a string", "a whole number") | ("a whole number", "a string") => "; write `int(…)` around the string",
         ("a string", "a number") | ("a number", "a string") => "; write `float(…)` around the string",
         ("a number in a string", _) => {
-            ", since \"10\" sorts before \"9\"; write `int(…)`, `float(…)` or `version(…)` around both"
+            ", since \"10\" sorts before \"9\"; write `int(…)`, `float(…)`, `size(…)` or `version(…)` around each, or \
+             choose with `sort(LIST, \"natural\")` or `sort(LIST, \"text\")`"
         }
         _ => "",
     }
@@ -66,16 +70,50 @@ impl Value {
     }
 }
 
-/// Whether two strings are numbers or versions, and have another order as such. Addresses have more dots.
+/// Whether a string is a number or a version. Addresses have more dots.
+pub(super) fn looks_like_number(text: &str) -> bool {
+    let digits = text.trim().trim_start_matches(['-', 'v']);
+    !digits.is_empty() && digits.bytes().all(|b| b.is_ascii_digit() || b == b'.') && digits.matches('.').count() < 3
+}
+
+/// Whether the order of two strings as text is not that of the numbers, versions or amounts in them.
 fn is_misleading(a: &str, b: &str) -> bool {
-    let is_number = |text: &str| {
-        let digits = text.trim().trim_start_matches(['-', 'v']);
-        digits.bytes().all(|b| b.is_ascii_digit() || b == b'.') && digits.matches('.').count() < 3
-    };
-    let as_numbers = || a.trim().parse::<f64>().ok()?.partial_cmp(&b.trim().parse().ok()?);
-    let as_versions = || Some(Version::parse(a)?.cmp(&Version::parse(b)?));
+    static AMOUNT: LazyLock<Regex> = LazyLock::new(|| pattern(r"^\s*\d+(?:\.\d+)? ?(?i:(ms|[smhd]|[kmgt]i?b?|b))\s*$"));
+    static ADDRESS: LazyLock<Regex> = LazyLock::new(|| pattern(r"\d+\.\d+\.\d+\.\d"));
     let differs = |order: Option<Ordering>| order.is_some_and(|order| order.is_ne() && order != a.cmp(b));
-    is_number(a) && is_number(b) && (differs(as_numbers()) || differs(as_versions()))
+    if looks_like_number(a) && looks_like_number(b) {
+        let as_numbers = || a.trim().parse::<f64>().ok()?.partial_cmp(&b.trim().parse().ok()?);
+        let as_versions = || Some(Version::parse(a)?.cmp(&Version::parse(b)?));
+        return differs(as_numbers()) || differs(as_versions());
+    }
+    let unit = |text: &str| AMOUNT.captures(text).map(|amount| amount[1].to_owned());
+    if unit(a).zip(unit(b)).is_some_and(|(a, b)| a != b) {
+        return true;
+    }
+    // IDs have one length, and their digits are no numbers
+    let first = runs(a).zip(runs(b)).find(|(a, b)| a != b).filter(|_| a.len() != b.len() && !ADDRESS.is_match(a));
+    differs(first.and_then(|(a, b)| Some(number(a)?.cmp(&number(b)?))))
+}
+
+fn pattern(text: &str) -> Regex {
+    Regex::new(text).expect("the patterns of this file are valid")
+}
+
+/// Splits a string into runs of digits and runs of other bytes.
+fn runs(text: &str) -> impl Iterator<Item = &[u8]> {
+    text.as_bytes().chunk_by(|a, b| a.is_ascii_digit() == b.is_ascii_digit())
+}
+
+/// Gives a run of digits, of any length, the order of its number.
+fn number(run: &[u8]) -> Option<(usize, &[u8])> {
+    let digits = &run[run.iter().take_while(|byte| **byte == b'0').count()..];
+    run[0].is_ascii_digit().then_some((digits.len(), digits))
+}
+
+/// Orders strings by their letters, and by the numbers between them: `r9` is less than `r10`.
+pub(super) fn natural(a: &str, b: &str) -> Ordering {
+    let key = |run| number(run).ok_or(run);
+    runs(a).map(key).cmp(runs(b).map(key)).then(a.cmp(b))
 }
 
 fn comparable(a: &Value, b: &Value) -> bool {
@@ -133,6 +171,19 @@ mod tests {
         assert_eq!(Value::from(1).equals(&Value::Float(1.0)), Ok(Some(true)));
         assert_eq!(Value::from(1).compare(&Value::Float(1.5)), Ok(Some(Ordering::Less)));
         assert_eq!(Value::from(-1).compare(&Value::Float(-1.5)), Ok(Some(Ordering::Greater)));
+    }
+
+    #[test]
+    fn numbers_inside_strings_have_no_order_as_text() {
+        let compare = |pair: &str| pair.split_once(' ').map(|(a, b)| Value::from(a).compare(&b.into())).unwrap();
+        for pair in ["r-8 r-11", "100% 90%", "9G 10G", "900ms 2s", "0/9000000 0/10000000", "1.9.0-rc1 1.10.0"] {
+            assert_eq!(compare(pair), Err(TypeMismatch::DIGITS), "{pair}");
+        }
+        for pair in
+            ["r-08 r-11", "r-1 r-10", "01k10a 01k9ab", "10.0.0.10 10.0.0.9", "2026-09-30 2026-10-01T00:00", "a b"]
+        {
+            assert_eq!(compare(pair), Ok(Some(Ordering::Less)), "{pair}");
+        }
     }
 
     #[test]

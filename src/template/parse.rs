@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use super::ast::{Call, Ex, ExKind, PathBase, PathEx};
 use super::grammar::{self, KEYWORDS, Refusal};
-use super::helpers::{self, Helper, LIST, plain_regex_error};
+use super::helpers::{self, Helper, LIST};
 use super::paths::{Frame, Meaning};
 use super::problem::Problem;
 use super::reference::{RefBase, Reference};
@@ -76,7 +76,7 @@ impl<'a> Parser<'a> {
             this.problems.is_empty().then(|| this.prefix(&tokens, whole, lenient))?
         });
         let chosen = match reading {
-            _ if prefix.problems.is_empty() => prefix,
+            _ if prefix.problems.iter().all(|problem| problem.code == "whole-division") => prefix,
             reading if self.is_handlebars => self.as_handlebars(prefix, reading, &tokens),
             Ok(term) => self.attempt(|this| this.term(&term, lenient)),
             Err(refusal) => self.corrected(prefix, *refusal, &tokens, lenient),
@@ -144,6 +144,7 @@ impl<'a> Parser<'a> {
         self.arity(helper, &args, at)?;
         self.compared(helper, &args, first);
         self.literal_path(helper, &args);
+        self.problems.extend(super::division::warning(helper.name, &args));
         let regex = self.literal_regex(helper, &args);
         Some(Ex { kind: ExKind::Call(Call { helper, args, regex, is_operator }), range })
     }
@@ -217,11 +218,13 @@ impl<'a> Parser<'a> {
     /// Literal patterns are compiled.
     fn literal_regex(&mut self, helper: &Helper, args: &[Ex]) -> Option<regex::Regex> {
         let ExKind::Literal(Value::Str(pattern)) = &args.get(1)?.kind else { return None };
-        if helper.name != "matches" {
+        // the evaluation refuses an empty one
+        if helper.name != "matches" || pattern.is_empty() {
             return None;
         }
-        let regex = regex::Regex::new(pattern);
-        regex.map_err(|e| self.fail(Problem::error("bad-regex", args[1].range.clone(), plain_regex_error(&e)))).ok()
+        helpers::pattern(pattern)
+            .map_err(|why| self.fail(Problem::error("bad-regex", args[1].range.clone(), why.to_string())))
+            .ok()
     }
 
     /// A path with `more` segments behind it: what it starts from is resolved, and it is noted.

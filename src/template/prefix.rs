@@ -97,7 +97,7 @@ impl Parser<'_> {
             written.split_once('[').is_some_and(|(name, _)| !name.is_empty() && !name.ends_with(['.', '/']));
         if has_index {
             self.problems.push(
-                Problem::warning("index-in-name", range.clone(), "in the prefix form, `[…]` is a part of the name")
+                Problem::warning("index-in-name", range.clone(), "in the prefix form, `[…]` may be a part of the name")
                     .help("write `list.0` or `map.[key]`"),
             );
         }

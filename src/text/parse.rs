@@ -258,6 +258,13 @@ impl Placer<'_> {
                 let whole = self.text[at.range()].trim().parse().map(Scalar::Int);
                 self.literal(whole.unwrap_or(Scalar::Float(v)), at)
             }
+            // the library names a number that is too large, such as the commit 722e512
+            Raw::Str(v)
+                if v.trim_start_matches(['-', '+']) == ".inf"
+                    && self.text[at.range()].trim().parse::<f64>().is_ok() =>
+            {
+                Tree::new(Node::Str(self.text[at.range()].trim().to_owned()), self.trimmed(at))
+            }
             Raw::Str(v) => Tree::new(Node::Str(v), self.trimmed(at)),
             Raw::List(items) => {
                 let items: Vec<Tree> = items.into_iter().map(|item| self.tree(item)).collect();

@@ -18,6 +18,8 @@ pub enum ScalarError {
     NoUnit(String),
     #[error("expected a duration such as `30s`, `5m` or `1h30m`, found `{0}`")]
     Duration(String),
+    #[error("expected a time such as `12h`, `30d`, `8w`, `18mo` or `5y`, found `{0}`")]
+    Age(String),
     #[error("expected a size such as `512`, `10MiB` or `1G`, found `{0}`")]
     Size(String),
     #[error("expected a file mode such as \"0640\", found `{0}`")]
@@ -79,6 +81,35 @@ impl fmt::Display for Dur {
             }
         }
         Ok(())
+    }
+}
+
+/// A time for which something is kept: a [`Dur`], or whole weeks (`8w`), months (`18mo`) or years (`5y`).
+///
+/// Months and years are never shorter than on the calendar.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Age {
+    pub length: Dur,
+    /// Whether it was written like `60m`, which people take for months.
+    pub is_minutes: bool,
+}
+
+impl FromStr for Age {
+    type Err = ScalarError;
+
+    fn from_str(text: &str) -> Result<Self, ScalarError> {
+        let (number, unit) = text.split_at(text.bytes().take_while(u8::is_ascii_digit).count());
+        let months = |months: u64| (months / 12 * 1_461).div_ceil(4) + months % 12 * 31;
+        let days = match (number.parse::<u16>().map(u64::from), unit) {
+            (Ok(number), "w") => number * 7,
+            (Ok(number), "mo") => months(number),
+            (Ok(number), "y") => months(number * 12),
+            _ => {
+                let length = text.parse().map_err(|_| ScalarError::Age(text.to_owned()))?;
+                return Ok(Self { length, is_minutes: unit == "m" });
+            }
+        };
+        Ok(Self { length: Dur(Duration::from_hours(days * 24)), is_minutes: false })
     }
 }
 
@@ -220,6 +251,7 @@ macro_rules! word {
 }
 
 word!(Dur, "a duration such as `30s`");
+word!(Age, "a time such as `30d`");
 word!(Size, "a size such as `10MiB`");
 word!(Amount, "a number or a percentage such as \"25%\"");
 word!(FileMode, "a file mode such as \"0640\"");
@@ -295,6 +327,18 @@ mod tests {
             ["", "s", "5x", "1m1h", "1s1s", "-5s", "1.5h", "5 s", "99999999999999999999s", "999999999999999999d", "5µs"]
         {
             assert_eq!(millis(bad), Err(ScalarError::Duration(bad.into())), "{bad}");
+        }
+    }
+
+    #[test]
+    fn ages_take_months_and_years() {
+        let days = |text: &str| text.parse::<Age>().map(|age| (age.length.0.as_secs() / 86_400, age.is_minutes));
+        for (text, expected) in [("30d", 30), ("2w", 14), ("1mo", 31), ("18mo", 552), ("1y", 366), ("5y", 1_827)] {
+            assert_eq!(days(text), Ok((expected, false)), "{text}");
+        }
+        assert_eq!((days("120m"), days("1h30m")), (Ok((0, true)), Ok((0, false))));
+        for bad in ["5", "y", "5Y", "1y6mo", "1.5y"] {
+            assert_eq!(days(bad), Err(ScalarError::Age(bad.into())));
         }
     }
 

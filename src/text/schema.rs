@@ -6,7 +6,7 @@ use schemars::generate::SchemaSettings;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde_json::Value;
 
-use super::scalar::{Amount, Dur, FileMode};
+use super::scalar::{Age, Amount, Dur, FileMode};
 use super::shape::OneOrMany;
 use super::tree::{Sp, Tree};
 
@@ -133,6 +133,7 @@ pub(crate) use inline_schemas;
 
 inline_schemas! {
     Tree, "value" => {};
+    Age, "age" => { "type": "string", "pattern": "^(0|[0-9]+(w|mo|y)|([0-9]+(d|h|ms|m|s))+)$", "examples": ["30d", "18mo", "5y"] };
     Dur, "duration" => { "type": "string", "pattern": "^(0|([0-9]+(d|h|ms|m|s))+)$", "examples": ["30s", "5m", "1h30m"] };
     FileMode, "mode" => { "type": "string", "pattern": "^[0-7]{3,5}$", "examples": ["0640"] };
     Amount, "amount" => { "anyOf": [

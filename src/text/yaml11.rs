@@ -150,6 +150,7 @@ impl Reader<'_, '_> {
             (None, ScalarStyle::Plain) | (Some("int" | "bool"), _) => plain(text),
             _ => None,
         };
+        let scalar = scalar.filter(|scalar| !matches!(scalar, Scalar::Float(number) if number.is_infinite()));
         scalar.map_or_else(|| Node::Str(text.to_owned()), |scalar| Node::Literal(Literal::new(scalar, text)))
     }
 

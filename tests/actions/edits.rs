@@ -44,6 +44,24 @@ fn edits_are_shown_made_once_and_undone() {
 }
 
 #[test]
+fn shared_records_have_no_old_secrets() {
+    let bench = Bench::new();
+    bench.env.write("out/token", "hunter22\n");
+    let steps = "  - { id: it, hosts: a, file: { path: OUT/token, content: x, mode: '0600' } }\n";
+    bench.env.write("out/book.yaml", &format!(
+        "runbook: a/b\nrisk: reversible\nparams: {{ dsn: {{ type: string, default: 'pg://u:hazel33@h' }} }}\nsteps:\n{}",
+        steps.replace("OUT", &bench.out("").to_string_lossy()).replace("hosts: a", "hosts: controller")
+    ));
+    bench.env.refloat(&["run", "out/book.yaml"]).is(0, "done");
+    for shown in ["report --format markdown", "report --format html", "show out/book.yaml --output json"] {
+        let shown = bench.env.refloat(&shown.split(' ').collect::<Vec<_>>()).out;
+        assert!(shown.contains("pg://u:") && !shown.contains("hazel33"), "{shown}");
+    }
+    crate::support::history::unpacked(&bench.env.path("state"));
+    assert_eq!(bench.env.program("grep", &["-rl", "hunter22", "state"]).capture().code, Some(1));
+}
+
+#[test]
 fn what_cannot_be_edited_is_refused_before_the_first_change() {
     let bench = Bench::new();
     fs::write(bench.out("twice"), "a=1\nb=2\na=3\n").expect("a file");
@@ -108,6 +126,87 @@ fn a_run_that_is_killed_during_an_edit_resumes_with_its_diff_and_undo() {
     assert_eq!(env.report()["shown"][0]["text"], "@@ line 1\n-a=1\n+a=2");
     env.ends(0, &format!("undo {} --yes", env.id()));
     assert_eq!(env.read("out/web.conf"), "a=1\n");
+}
+
+#[test]
+fn a_private_file_shows_no_values_unasked() {
+    let bench = Bench::new();
+    bench.env.write("out/web.conf", "dsn = walnut\nport = 1\n");
+    bench.env.chmod("out/web.conf", 0o640);
+    let step = |action: &str| format!("  - {{ id: it, hosts: a, {action} }} }}\n");
+    for action in
+        ["file: { path: OUT/web.conf, content: \"port = 2\\n\"", "edit: { path: OUT/web.conf, key: dsn, state: absent"]
+    {
+        bench.check(&step(&format!("{action}, show_values: true"))).is(0, "-dsn = walnut");
+        let checked = bench.check(&step(action));
+        checked.is(0, "-dsn = [secret]");
+        assert!(!checked.all().contains("walnut"), "{checked:?}");
+    }
+}
+
+#[test]
+fn the_password_of_a_url_is_shown_nowhere() {
+    let bench = Bench::new();
+    bench.env.write("out/web.env", "DATABASE_URL=postgres://shop:hazel@db/shop\n");
+    let steps = "  - { id: see, hosts: a, show: true, gather: { it: { read: OUT/web.env } } }
+  - { id: say, hosts: a, show: true, run: cat OUT/web.env, undo: none, why: It only reads. }
+  - { id: it, hosts: a, edit: { path: OUT/web.env, key: DATABASE_URL, state: absent } }\n";
+    let said = bench.check(steps).all() + &bench.run(steps).shown + &bench.env.refloat(&["report"]).all();
+    assert!(said.contains("shop:[secret]@db") && !said.contains("hazel"), "{said}");
+    crate::support::history::unpacked(&bench.env.path("state"));
+    assert_eq!(bench.env.program("grep", &["-rl", "hazel", "state"]).capture().code, Some(1));
+}
+
+#[test]
+fn an_included_file_that_counts_more_refuses_the_edit() {
+    let bench = Bench::new();
+    let drop_ins = bench.out("sshd_config.d");
+    bench.env.write("out/sshd_config", &format!("Include {}/*.conf\nUsePAM yes\n", drop_ins.display()));
+    bench.env.write("out/sshd_config.d/50-cloud.conf", "# cloud\npasswordauthentication yes\n");
+    let step = |id: &str, file: &str| {
+        format!("  - {{ id: {id}, hosts: a, edit: {{ path: OUT/{file}, key: PasswordAuthentication, value: no }} }}\n")
+    };
+    bench.run(&step("main", "sshd_config")).failed("50-cloud.conf sets `PasswordAuthentication` too");
+    bench
+        .run(&(step("cloud", "sshd_config.d/50-cloud.conf") + &step("main", "sshd_config")))
+        .well(&["changed", "changed"]);
+}
+
+#[test]
+fn the_programs_own_check_comes_before_the_change() {
+    let bench = Bench::new();
+    bench.env.write("out/a b/web.conf", "a=1\n");
+    let check = "grep -q a=2 %s || { echo bad a >&2; exit 1; }";
+    let step = |value| {
+        format!(
+            "  - {{ id: it, hosts: a, edit: {{ path: OUT/a b/web.conf, key: a, value: {value}, validate: '{check}' }} }}\n"
+        )
+    };
+    bench.run(&step(3)).failed("bad a");
+    assert_eq!(
+        (bench.env.read("out/a b/web.conf").as_str(), fs::read_dir(bench.out("a b")).expect("a folder").count()),
+        ("a=1\n", 1)
+    );
+    bench.run(&step(2)).well(&["changed"]);
+}
+
+#[test]
+fn hard_links_and_holes_are_named() {
+    let bench = Bench::new();
+    bench.env.write("out/keep", "");
+    fs::File::create(bench.out("sparse")).and_then(|file| file.set_len(4 << 20)).expect("a file");
+    for action in
+        ["edit: { path: OUT/a, line: b }", "file: { path: OUT/a, content: c }", "copy: { from: OUT/sparse, to: OUT/a }"]
+    {
+        let (step, _) = (format!("  - {{ id: it, hosts: a, {action} }}\n"), fs::remove_file(bench.out("a")));
+        fs::hard_link(bench.out("keep"), bench.out("a")).expect("a link");
+        let notes = bench.run(&step).notes().concat();
+        assert!(
+            notes.contains("other hard links") && notes.contains("has holes") == action.contains("sparse"),
+            "{notes}"
+        );
+    }
+    assert!(!bench.run("  - { id: it, hosts: a, file: { path: OUT/a, content: d } }\n").shown.contains("hard links"));
 }
 
 #[test]

@@ -17,9 +17,9 @@ fn looks(log: &str) -> Vec<&'static str> {
     looks.map(|(_, counts)| if counts.starts_with("0 full, 1 short") { "short" } else { "full" }).collect()
 }
 
-/// The answers of a test stand for those of a person.
+/// The answer of a test stands for that of a person, during which the ports are watched.
 #[test]
-fn question_and_age_end_sharing() {
+fn age_ends_sharing() {
     let env = TestEnv::with_runbook("").with_var("REFLOAT_LOG", "debug");
     let more = "  - { id: waits, wait: { within: 5s, until: *down } }
   - { id: third, require: *down }
@@ -33,7 +33,7 @@ world: { web: { unreachable: true }, controller: { commands: { 'true': {} } } }
 cases: [ { name: it is gone, expect: { outcome: ok } } ]\n";
     env.write("runbooks/web/gone.test.yaml", test);
     let said = env.ends(0, "test");
-    assert_eq!(looks(&said.err), ["full", "short", "full", "full", "short", "full"], "{}", said.err);
+    assert_eq!(looks(&said.err), ["full", "short", "short", "full", "short", "full"], "{}", said.err);
 }
 
 #[test]

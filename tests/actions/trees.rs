@@ -53,6 +53,30 @@ fn a_deleted_tree_comes_back_until_a_later_run_frees_it() {
 }
 
 #[test]
+fn a_failed_run_keeps_its_tree_until_it_is_discarded() {
+    let bench = bench();
+    let before = listing(&bench, "out");
+    let fails = format!("{DELETE}  - {{ id: fails, hosts: a, run: 'false', undo: none, why: It fails. }}\n");
+    let later = "  - { id: later, hosts: a, run: uname, undo: none, why: It only reads. }\n";
+    let ran = bench.run(&fails);
+    assert!(ran.shown.contains("/out/tree in a:") && ran.shown.contains("--discard"), "{}", ran.shown);
+    bench.run(later).well(&["changed"]);
+    assert!(bench.env.refloat(&["doctor"]).out.contains("/out/tree in a:"));
+    bench.undo(&ran).is(0, "undone");
+    assert_eq!(listing(&bench, "out"), before);
+
+    let ran = bench.run(&fails);
+    let discard = ["undo", ran.report["run"].as_str().expect("an id"), "--discard"];
+    bench.env.refloat(&["runs", "--dismiss", discard[1]]);
+    bench.env.refloat(&["runs", "--prune", "--until", "0s"]).is(0, "has set a folder aside");
+    bench.env.refloat(&discard).is(0, "deleted what was kept for an undo on a");
+    until("the space is freed", || names(&bench) == 1);
+    assert!(!bench.env.refloat(&["doctor"]).out.contains("kept for an undo"));
+    bench.env.refloat(&discard).is(0, "keeps nothing");
+    bench.undo(&ran).is(4, "no longer has the backup");
+}
+
+#[test]
 fn a_permanent_deletion_frees_the_space_at_once() {
     let bench = bench();
     bench.run(&DELETE.replace("true", "true, permanent: true")).well(&["changed"]);

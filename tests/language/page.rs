@@ -133,6 +133,23 @@ fn a_command_that_stands_alone_in_backticks_is_a_step() {
 }
 
 #[test]
+fn a_pre_block_is_a_step() {
+    let item = |indent: &str| {
+        format!(
+            "1. Stop it.\n\n{indent}<pre class=\"terminal\">\n{indent}$ web stop &amp;&amp; sync\n{indent}</pre>\n\n"
+        )
+    };
+    for indent in ["", "  ", "   "] {
+        assert_eq!(counts(&item(indent).repeat(5)), (5, 5), "{indent:?}");
+    }
+    let yaml = draft("wiki/page", "#\u{a0}Title\n\n<pre><code>web stop &amp;&amp; sync</code></pre>", None)
+        .expect("a runbook")
+        .yaml;
+    assert!(yaml.contains("title: Title\n") && yaml.contains("web stop && sync"), "{yaml}");
+    assert_eq!(counts("```\nwsrep_on=ON\n```"), (1, 0), "a setting is no command");
+}
+
+#[test]
 fn each_item_of_a_long_numbered_list_is_a_step() {
     assert_eq!(counts("Before.\n\n1. Stop\n2. Copy\n   - this\n   - that\n3. Start\n4. Look\n\nAfter.\n"), (6, 0));
     assert_eq!(counts("1. Stop\n2. Copy\n3. Start\n"), (1, 0));

@@ -2,6 +2,7 @@
 
 use std::collections::HashMap;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use tokio::sync::OnceCell;
@@ -122,6 +123,7 @@ pub(super) struct Sender {
     pub path: String,
     pub command: Command,
     pub sums: Arc<Sums>,
+    pub has_holes: AtomicBool,
     pub patience: Patience,
 }
 
@@ -204,8 +206,15 @@ impl Sender {
         self.heard(in_time(look.ask(&command).await.map_err(Fault::Source)?, &self.source.host)?)
     }
 
+    /// The note about a source that takes less room than its copy will.
+    pub fn holes_note(&self) -> Option<String> {
+        let note = || format!("{} has holes or is compressed, and its copy may take its full size", self.path);
+        self.has_holes.load(Ordering::Relaxed).then(note)
+    }
+
     pub async fn look(&self, look: &dyn HostReader) -> Result<Original, Fault> {
         let answer = self.ask(look, stat(&self.path), 0).await?;
+        self.has_holes.store(answer.stderr.ends_with(b"holes\n"), Ordering::Relaxed);
         Original::parse(&answer).ok_or_else(|| garbled(&answer))
     }
 

@@ -11,7 +11,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
 
 use crate::action::check::{Depth, Makes, Prediction};
-use crate::action::staging::{BACKUP, PLACE, SETTLE};
+use crate::action::staging::{BACKUP, PLACE, SETTLE, links_note};
 use crate::action::transfer::Source;
 use crate::action::{ActionError, Applied, Logs, Printed, Ready, Script, body, put_back, succeed};
 use crate::base::ids::UnitKey;
@@ -328,6 +328,10 @@ impl Ready for Job {
         Makes::paths(&path, [&*path]).through_links(self.receiver.follow)
     }
 
+    fn writes(&self) -> Option<String> {
+        Some(self.receiver.whole_path())
+    }
+
     fn source(&self) -> Option<&Source> {
         Some(&self.sender.source)
     }
@@ -384,11 +388,15 @@ impl Ready for Job {
                 *self.staged.lock() = staged;
                 done = self.commit(writer, part, Logs::default()).await;
             }
-            let said = String::from_utf8_lossy(&done?.stdout).into_owned();
+            let done = done?;
+            let said = String::from_utf8_lossy(&done.stdout);
             let (verb, size) = said.trim().split_once(' ').unwrap_or_default();
             let size = size.parse().map_or(Value::Null, Value::Int);
             let result = Value::map([("path", Value::str(&*self.receiver.path)), ("size_bytes", size)]);
-            Ok(Applied::new(verb == "changed", result))
+            let mut applied = Applied::new(verb == "changed", result);
+            let notes = [links_note(&self.receiver.path, &done.stderr), self.sender.holes_note().filter(|_| applied.changed)];
+            applied.printed.note = notes.into_iter().flatten().reduce(|a, b| format!("{a}; {b}"));
+            Ok(applied)
         })
     }
 

@@ -244,6 +244,7 @@ impl Action for CopyFile {
             // the step's `cwd` and `env` apply only to the receiver
             command: Command { user: route.source_user.clone(), cwd: from_folder, ..Command::default() },
             sums: self.sums(),
+            has_holes: false.into(),
             patience,
         };
         let receiver = Receiver {

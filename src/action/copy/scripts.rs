@@ -13,7 +13,8 @@ checksum() {
 fastest() { if command -v cksum >/dev/null; then echo crc; else echo sha256; fi; }
 "#;
 
-/// Prints the host's fastest checksum algorithm, then the file's size, mode, inode and timestamps.
+/// Prints the host's fastest checksum algorithm, then the file's size, mode, inode and timestamps. Says on stderr if the
+/// file takes less than half of its size.
 pub(super) const SOURCE: &str = r#"
 no() { echo "$1" >&2; exit 1; }
 near=$1
@@ -24,6 +25,7 @@ if [ "$near" != "$1" ] && { [ ! -d "$near" ] || [ -x "$near" ]; }; then no "$1 d
 [ -f "$1" ] || no "$1 is not a regular file"
 stamp=$(stat -Lc '%s %a %i %y %z' -- "$1")
 echo "$(fastest) $stamp"
+if [ "${stamp%% *}" -gt 1048576 ] && [ "$(($(stat -Lc '%b * %B' -- "$1") * 2))" -lt "${stamp%% *}" ]; then echo holes >&2; fi
 "#;
 
 pub(super) const SUM: &str = r#"
@@ -154,6 +156,7 @@ if [ -n "$keeps" ] && [ ! -d "$refloat_kept" ]; then
 fi
 back_up
 new=; [ -e "$path" ] || new=1
+linked
 mv -f -- "$staged" "$path"
 [ -z "$new" ] || policy_label "$path"
 sync -- "$dir" 2>/dev/null || sync

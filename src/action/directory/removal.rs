@@ -81,7 +81,7 @@ impl Ready for Removal {
     }
 
     fn makes(&self) -> Makes {
-        Makes::paths(&self.path, [&*self.path])
+        Makes::paths(&self.path, [&*self.path]).removing(&self.path)
     }
 
     fn body(&self) -> String {
@@ -105,11 +105,13 @@ impl Ready for Removal {
             let work = self.script("go", &aside).work(&self.work);
             let work = Work { cursors: logs.sources, kept: vec![*writer.key()], ..work };
             let changed = !succeed(writer.run(&work, logs.noted).await?, &work)?.stdout.starts_with(b"same");
-            let mut applied = Applied::new(changed, Value::map([("path", Value::str(&*self.path))]));
-            applied.printed.note = (changed && !self.permanent).then(|| {
+            let is_aside = changed && !self.permanent;
+            let places = [("path", &self.path)].into_iter().chain(is_aside.then_some(("aside", &aside)));
+            let mut applied = Applied::new(changed, Value::map(places.map(|(name, path)| (name, Value::str(&**path)))));
+            applied.printed.note = is_aside.then(|| {
                 format!(
-                    "{} is set aside in {aside} for an undo. Its space is freed when a later run has changed this host \
-                     as the same user, or when you delete that folder",
+                    "{} is set aside in {aside} for an undo. If this run ends well, the next one that changes this host \
+                     as the same user frees its space",
                     self.path
                 )
             });

@@ -1,15 +1,10 @@
 //! Applies a change to the bytes of a file, preserving its encoding, and computes the diff.
 
 use std::fmt::Write as _;
-use std::sync::LazyLock;
 
-use regex::Regex;
-
-use crate::base::secret::MASK;
-use crate::inventory::looks_secret;
-
-use super::model::{Change, Refusal};
-use super::{document, lines};
+use super::lines::{self, Lines};
+use super::model::{Assignment, Change, Dialect, Refusal};
+use super::{document, setting, toml};
 
 const UTF8: &[u8] = b"\xef\xbb\xbf";
 const UTF16_LE: &[u8] = b"\xff\xfe";
@@ -21,6 +16,8 @@ pub struct Edited {
     /// The first changed line's number, then the removed and added lines; empty if nothing changes. It has no context
     /// lines, since they may hold passwords.
     pub diff: String,
+    /// The setting, with the format that the file turned out to have.
+    pub assigned: Option<Assignment>,
 }
 
 pub fn edit(file: &[u8], change: &Change) -> Result<Edited, Refusal> {
@@ -32,16 +29,31 @@ pub fn edit(file: &[u8], change: &Change) -> Result<Edited, Refusal> {
         Some(at) if before[..at].ends_with(b"\r") => "\r\n",
         _ => "\n",
     };
+    let mut assigned = None;
     let after = match change {
-        Change::Line { section, line, find } => lines::line(&before, end, section.as_deref(), line.as_deref(), find),
-        Change::Setting { section, key, value } => {
-            lines::setting(&before, end, section.as_deref(), key, value.as_deref())
+        Change::Line { dialect, section, line, find } => {
+            let dialect = dialect.or_of_text(&before);
+            // without a section, every line counts
+            let all =
+                Lines::new(&before, end, section.as_ref().map_or(Dialect::Unknown, |_| dialect), section.as_deref())?;
+            let after = lines::line(&all, line.as_deref(), find)?;
+            if let (Dialect::Ssh, None, Some(line)) = (dialect, section, line)
+                && after == all.append(line.as_bytes())
+            {
+                lines::stays_outside(&Lines::new(&before, end, dialect, None)?, line)?;
+            }
+            Ok(after)
+        }
+        Change::Setting(wanted) => {
+            let wanted = Assignment { dialect: wanted.dialect.or_of_text(&before), ..wanted.clone() };
+            setting::assign(&before, end, assigned.insert(wanted))
         }
         Change::Entry { syntax, key, value } => document::entry(&before, end, *syntax, key, value.as_ref()),
+        Change::Toml { section, key, value } => toml::entry(&before, end, section.as_deref(), key, value.as_ref()),
     }?;
     let diff = if before == after { String::new() } else { diff(&before, &after, change) };
     let after = if only_returns { swapped(&after, b'\n', b'\r') } else { after };
-    Ok(Edited { bytes: [mark, &encode(mark, after)].concat(), diff })
+    Ok(Edited { bytes: [mark, &encode(mark, after)].concat(), diff, assigned })
 }
 
 fn swapped(text: &[u8], from: u8, to: u8) -> Vec<u8> {
@@ -78,7 +90,7 @@ fn diff(before: &[u8], after: &[u8], change: &Change) -> String {
     let mut diff = format!("@@ line {}\n", head + 1);
     for (sign, file, lines) in [('-', before, &old), ('+', after, &new)] {
         let mut show = |line: &str| {
-            let _ = writeln!(diff, "{sign}{}", masked(line));
+            let _ = writeln!(diff, "{sign}{line}");
         };
         if let Change::Entry { syntax, key, .. } = change {
             if let Some(value) = document::value(file, *syntax, key) {
@@ -89,15 +101,4 @@ fn diff(before: &[u8], after: &[u8], change: &Change) -> String {
         }
     }
     diff
-}
-
-/// Masks the rest of a line after the first name that suggests a secret.
-pub fn masked(line: &str) -> String {
-    static NAME: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r#"([\w.\-]+)["'\]]*(?:\s*[=:>]+\s*|\s+)"#).expect("a valid pattern"));
-    let secret = NAME.captures_iter(line).find(|name| name[1].split('.').any(looks_secret));
-    match secret.and_then(|name| name.get(0)).filter(|name| name.end() < line.len()) {
-        Some(name) => format!("{}{MASK}", &line[..name.end()]),
-        None => line.to_owned(),
-    }
 }

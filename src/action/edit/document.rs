@@ -7,6 +7,7 @@ use serde::Serialize as _;
 use serde_json::Value as Json;
 use serde_json::ser::{PrettyFormatter, Serializer};
 
+use super::dialect::is_scalar;
 use super::model::{KeyPath, NewValue, Refusal, Syntax};
 use crate::base::diag::{Diagnostics, Severity};
 use crate::base::span::SourceId;
@@ -35,6 +36,7 @@ pub fn entry(
             document.delete(parent, key)
         }
         (Some(new), None, Some(step)) => {
+            let new = &document.typed_like(step.value, new);
             let written = step.value.value.text().filter(|_| matches!(step.value.value, Node::Literal(_)));
             let respelled = written.zip(new.written.as_deref()).is_some_and(|(old, new)| old != new);
             if data(step.value) == new.json && !respelled {
@@ -43,10 +45,11 @@ pub fn entry(
             found.place(&mut wanted, 0).into_iter().for_each(|place| place.clone_from(&new.json));
             document.replace(step, new)
         }
+        (Some(_), Some(_), _) if key.dotted && key.has_index() => return Err(Refusal::Index(key.parts.join("."))),
         (Some(new), Some((first, rest)), last) => {
             let nested = |keys: &[String]| {
                 let json = keys.iter().rfold(new.json.clone(), |inner, key| Json::from_iter([(key.clone(), inner)]));
-                NewValue { json, written: new.written.clone().filter(|_| keys.is_empty()) }
+                NewValue { json, written: new.written.clone().filter(|_| keys.is_empty()), is_computed: false }
             };
             found.place(&mut wanted, 0).into_iter().for_each(|place| place[first] = nested(rest).json);
             match last {
@@ -177,6 +180,28 @@ struct Document<'a> {
 }
 
 impl Document<'_> {
+    /// Gives a new value the type of the old one, if its text can have that type. A string in the runbook stays a string.
+    fn typed_like(&self, old: &Tree, new: &NewValue) -> NewValue {
+        let (text, written) = (new.text(), &self.text[old.span.range()]);
+        let is_word = |text: &str| ["yes", "no", "on", "off"].contains(&text.to_ascii_lowercase().as_str());
+        let is_flag = |text: &str| text.starts_with(char::is_alphabetic);
+        let is_padded = |text: &str| text.len() > 1 && text.starts_with('0') && !text.starts_with("0.");
+        let is_alike =
+            |old: &str| is_scalar(old.as_bytes()) && is_scalar(text.as_bytes()) && is_flag(old) == is_flag(&text);
+        match &new.json {
+            Json::String(_) if is_alike(written) && (new.is_computed || is_word(&text)) => {
+                let typed = parse(&text, self.syntax).ok().filter(|_| is_padded(written) || !is_padded(&text));
+                typed.map_or_else(|| new.clone(), |tree| NewValue { json: data(&tree), written: Some(text), ..*new })
+            }
+            Json::Number(_) | Json::Bool(_)
+                if written.starts_with(['"', '\'']) && old.value.text().is_some_and(is_alike) =>
+            {
+                NewValue { json: text.into(), written: None, ..*new }
+            }
+            _ => new.clone(),
+        }
+    }
+
     fn line_start(&self, at: usize) -> usize {
         self.text[..at].rfind('\n').map_or(0, |end| end + 1)
     }
@@ -279,7 +304,7 @@ impl Document<'_> {
 
     /// Adds an entry after the last one of a map.
     fn insert(&self, map: &Tree, name: &str, new: &NewValue) -> Splice {
-        let key = |like: &str| self.inline(&NewValue { json: name.into(), written: None }, like);
+        let key = |like: &str| self.inline(&NewValue { json: name.into(), written: None, is_computed: false }, like);
         let last = map.entries().iter().max_by_key(|(key, _)| key.span.start);
         match (last, self.is_flow(map)) {
             (Some((last, value)), true) => {

@@ -6,11 +6,66 @@ use serde_json::Value as Json;
 #[derive(Debug)]
 pub enum Change {
     /// A whole line, found by a pattern or else by its text.
-    Line { section: Option<String>, line: Option<String>, find: regex::Regex },
-    /// A line such as `key = value`.
-    Setting { section: Option<String>, key: String, value: Option<String> },
+    Line {
+        dialect: Dialect,
+        section: Option<String>,
+        line: Option<String>,
+        find: regex::Regex,
+    },
+    Setting(Assignment),
     /// A key of a JSON or YAML document.
-    Entry { syntax: Syntax, key: KeyPath, value: Option<NewValue> },
+    Entry {
+        syntax: Syntax,
+        key: KeyPath,
+        value: Option<NewValue>,
+    },
+    Toml {
+        section: Option<String>,
+        key: KeyPath,
+        value: Option<NewValue>,
+    },
+}
+
+/// A line such as `key = value`.
+#[derive(Clone, Debug)]
+pub struct Assignment {
+    pub dialect: Dialect,
+    pub section: Option<String>,
+    pub key: String,
+    pub value: Option<NewText>,
+}
+
+/// The format of a line-based file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Dialect {
+    /// Any of the others, or one that refloat has never met. Only what all of them read alike is written.
+    Unknown,
+    /// The value is the rest of the line.
+    Plain,
+    /// Like `Plain`, with escapes.
+    Properties,
+    Shell,
+    Ssh,
+    Systemd,
+    Postgresql,
+    Mysql,
+    Php,
+}
+
+/// A value for a line.
+#[derive(Clone, Debug)]
+pub struct NewText {
+    pub text: String,
+    /// The runbook's own part of it, without what is inserted.
+    pub own: String,
+    pub is_secret: bool,
+}
+
+impl NewText {
+    /// Whether an inserted value has brought one of these signs, which must then stay text.
+    pub fn inserts(&self, signs: &str) -> bool {
+        signs.chars().any(|sign| self.text.matches(sign).count() > self.own.matches(sign).count())
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -27,12 +82,32 @@ pub struct KeyPath {
     pub dotted: bool,
 }
 
+impl KeyPath {
+    /// Whether a part ends like `a[0]`.
+    pub fn has_index(&self) -> bool {
+        let index = |part: &String| Some(part.strip_suffix(']')?.rsplit_once('[')?.1.parse::<usize>().is_ok());
+        self.parts.iter().any(|part| index(part) == Some(true))
+    }
+}
+
 #[derive(Clone, Debug)]
 pub struct NewValue {
     pub json: Json,
     /// A number as the author wrote it: `1.10` is not `1.1`.
     pub written: Option<String>,
+    /// Whether it comes from `{{…}}`, so that its author may not have chosen its type.
+    pub is_computed: bool,
 }
+
+impl NewValue {
+    pub fn text(&self) -> String {
+        let text = self.written.as_deref().or(self.json.as_str());
+        text.map_or_else(|| self.json.to_string(), str::to_owned)
+    }
+}
+
+const FORMATS: &str = "add `format`: shell, ssh, systemd, postgresql, mysql, php, properties, toml, or plain to write the \
+    value as it is";
 
 /// The reason for refusing an edit. The message follows the file's path.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
@@ -43,12 +118,34 @@ pub enum Refusal {
     Several(Vec<usize>),
     #[error("the value in line {0} continues on the next line; write the file with `file`")]
     Continued(usize),
-    #[error("the new value would not be read back as it is; put quotes into the value, or write the whole `line`")]
+    #[error("its program would not read the new value as it is; write the whole `line`")]
     Unquotable,
+    #[error("the value has quotes around it; pass it without them, since `edit` adds those that the file needs")]
+    Quoted,
+    #[error("its format is unknown, and formats read this value in different ways; {FORMATS}")]
+    UnknownFormat,
     #[error(
-        "a shell would expand the `$` or backtick in the new value; put single quotes into the value, or write the whole `line`"
+        "line {0} spells the key in another way; write `key` as that line does, or if its format is unknown, {FORMATS}"
     )]
-    Expanded,
+    Spelling(usize),
+    #[error("line {0} sets several keys; use `line` and `matches`, or if it does not, add `format: plain`")]
+    Shared(usize),
+    #[error("it has several sections; add `section`")]
+    WhichSection,
+    #[error("it ends with a block, which a new key might belong in; use `line`, or add `format: plain`")]
+    InBlock,
+    #[error("it ends with `{0}`, which a new line would join; use `key` and `value`, or add `section: {0}`")]
+    InMatch(String),
+    #[error("a shell would not reach a new line at its end; use `line` and `matches`")]
+    Unreached,
+    #[error("its format has no sections; remove `section`")]
+    NoSections,
+    #[error("the sections of OpenSSH are its blocks; write for example `section: Match User backup`")]
+    NoBlock,
+    #[error("line {line} of {path} sets `{key}` too, and counts more; edit that line")]
+    Overruled { key: String, path: String, line: usize },
+    #[error("it has no key `{0}`; write a position with a dot, as in `a.0`, or a new key in a list: `key: [ 'a[0]' ]`")]
+    Index(String),
     #[error("it cannot be read as {syntax}: {why}")]
     Invalid { syntax: &'static str, why: String },
     #[error("`{key}` is {kind}, so it has no `{wanted}`")]

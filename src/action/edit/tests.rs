@@ -3,10 +3,12 @@
 use proptest::prelude::*;
 use serde_json::{Value as Json, json};
 
+use crate::action::masking;
 use crate::base::secret::MASK;
 
 use super::bytes::edit;
-use super::model::{Change, KeyPath, NewValue, Refusal, Syntax};
+use super::model::{Assignment, Change, Dialect, KeyPath, NewText, NewValue, Refusal, Syntax};
+use super::overrides::{self, Rivals};
 
 /// Applies the change, and asserts that applying it again changes nothing.
 fn edited(file: impl AsRef<[u8]>, change: &Change) -> Result<Vec<u8>, Refusal> {
@@ -33,24 +35,51 @@ fn all<'a>(rows: impl IntoIterator<Item = (&'a str, Change, &'a str)>) {
 }
 
 fn line(pattern: &str, line: Option<&str>) -> Change {
-    Change::Line { section: None, line: line.map(str::to_owned), find: regex::Regex::new(pattern).expect("a pattern") }
+    let find = regex::Regex::new(pattern).expect("a pattern");
+    Change::Line { dialect: Dialect::Unknown, section: None, line: line.map(str::to_owned), find }
+}
+
+/// `key` may begin with a section and a `/`. A value that begins with `<` is inserted, and the others are the author's.
+fn assignment(dialect: Dialect, key: &str, value: Option<&str>) -> Assignment {
+    let (section, key) = key.split_once('/').map_or((None, key), |(section, key)| (Some(section.to_owned()), key));
+    let value = value.map(|value| {
+        let (text, own) = value.strip_prefix('<').map_or((value, value), |text| (text, ""));
+        NewText { text: text.to_owned(), own: own.to_owned(), is_secret: false }
+    });
+    Assignment { dialect, section, key: key.to_owned(), value }
+}
+
+fn set_as(dialect: Dialect, key: &str, value: &str) -> Change {
+    Change::Setting(assignment(dialect, key, Some(value)))
 }
 
 fn set(key: &str, value: &str) -> Change {
-    Change::Setting { section: None, key: key.to_owned(), value: Some(value.to_owned()) }
+    set_as(Dialect::Unknown, key, value)
 }
 
 fn unset(key: &str) -> Change {
-    Change::Setting { section: None, key: key.to_owned(), value: None }
+    Change::Setting(assignment(Dialect::Unknown, key, None))
 }
 
 fn set_in(section: &str, key: &str, value: &str) -> Change {
-    Change::Setting { section: Some(section.to_owned()), key: key.to_owned(), value: Some(value.to_owned()) }
+    set(&format!("{section}/{key}"), value)
 }
 
+fn toml(key: &str, value: Option<Json>) -> Change {
+    let (section, key) = key.split_once('/').map_or((None, key), |(section, key)| (Some(section.to_owned()), key));
+    let Change::Entry { key, value, .. } = entry(Syntax::Json, key, value) else { unreachable!("an entry") };
+    Change::Toml { section, key, value }
+}
+
+/// A string that begins with `<` is inserted.
 fn entry(syntax: Syntax, key: &str, value: Option<Json>) -> Change {
     let key = KeyPath { parts: key.split('.').map(str::to_owned).collect(), dotted: true };
-    Change::Entry { syntax, key, value: value.map(|json| NewValue { json, written: None }) }
+    let new = |json: Json| {
+        let inserted = json.as_str().and_then(|text| text.strip_prefix('<')).map(Json::from);
+        let written = json.is_i64().then(|| json.to_string());
+        NewValue { is_computed: inserted.is_some(), json: inserted.unwrap_or(json), written }
+    };
+    Change::Entry { syntax, key, value: value.map(new) }
 }
 
 #[test]
@@ -123,7 +152,7 @@ fn a_value_does_not_become_syntax() {
         ("A='1'\n", set("A", "it's"), "A=\"it's\"\n"),
     ]);
     for (file, value) in [("a = 1\n", "x # y"), ("a = 1\n", " x"), ("a = 'x'\n", "it's"), ("a = 1\n", "x\\")] {
-        assert_eq!(edited(file, &set("a", value)), Err(Refusal::Unquotable), "{value}");
+        assert_eq!(edited(file, &set("a", value)), Err(Refusal::UnknownFormat), "{value}");
     }
     for file in ["a = 1 \\\n  2\n", "a=\"1\n2\"\n", "a = [\n1]\n", "a = \"\"\"\nx\"\"\"\n"] {
         assert_eq!(edited(file, &set("a", "1")), Err(Refusal::Continued(1)), "{file}");
@@ -213,7 +242,7 @@ fn the_diff_masks_what_looks_like_a_secret() {
         ("db:\n  password: |\n    hunter1\n", entry(Syntax::Yaml, "db", None)),
         ("secrets:\n  db: hunter1\n", entry(Syntax::Yaml, "secrets.db", Some(json!("hunter2")))),
     ] {
-        let diff = edit(file.as_bytes(), &change).expect("text").diff;
+        let diff = masking::diff(&edit(file.as_bytes(), &change).expect("text").diff, false, None);
         assert!(diff.contains(MASK) && !diff.contains("hunter"), "{diff}");
     }
 }
@@ -221,8 +250,8 @@ fn the_diff_masks_what_looks_like_a_secret() {
 #[test]
 fn a_value_that_a_shell_would_expand_stays_text_or_is_refused() {
     for file in ["a=\"old\"\n", "a=old\n", "b=1\n"] {
-        for value in ["$(x)", "`x`", "'a'$(x)'b'"] {
-            assert_eq!(edited(file, &set("a", value)), Err(Refusal::Expanded), "{file} {value}");
+        for value in ["$(x)", "`x`", "<a$b"] {
+            assert_eq!(edited(file, &set("a", value)), Err(Refusal::UnknownFormat), "{file} {value}");
         }
     }
     all([
@@ -251,6 +280,165 @@ fn a_missing_setting_goes_before_the_first_block() {
         ("Host a\n  B no\nHost b\n", set("C", "no"), "C no\nHost a\n  B no\nHost b\n"),
         ("host = a\n", set("c", "1"), "host = a\nc = 1\n"),
     ]);
+}
+
+#[test]
+fn the_format_is_told_by_name_or_by_lines() {
+    for (path, text, dialect) in [
+        ("/etc/ssh/sshd_config.d/a.conf", "", Dialect::Ssh),
+        ("/a", "#PermitRootLogin yes\n", Dialect::Ssh),
+        ("/etc/postgresql/15/main/conf.d/a.conf", "", Dialect::Postgresql),
+        ("/a", "#listen_addresses = 'localhost'\n", Dialect::Postgresql),
+        ("/root/.my.cnf", "", Dialect::Mysql),
+        ("/a.cnf", "[galera]\n", Dialect::Mysql),
+        ("/etc/ssl/openssl.cnf", "[req]\n", Dialect::Unknown),
+        ("/etc/systemd/system/a.service.d/b.conf", "", Dialect::Systemd),
+        ("/etc/default/web", "", Dialect::Shell),
+        ("/etc/php/8.2/cli/php.ini", "", Dialect::Php),
+        ("/etc/ldap.conf", "host a\n", Dialect::Unknown),
+    ] {
+        assert_eq!(Dialect::of_path(path).or_of_text(text.as_bytes()), dialect, "{path} {text}");
+    }
+}
+
+#[test]
+fn each_format_has_its_quotes() {
+    use Dialect::{Mysql, Php, Plain, Postgresql, Properties, Ssh, Systemd};
+    all([
+        ("a = 1\n", set_as(Postgresql, "b", "*"), "a = 1\nb = '*'\n"),
+        ("a = 1\n", set_as(Postgresql, "a", "'*'"), "a = '*'\n"),
+        ("a = 1 # why\n", set_as(Postgresql, "A", "<it's \\"), "a = 'it''s \\\\' # why\n"),
+        ("a = 1\n", set_as(Postgresql, "a", "8GB"), "a = 8GB\n"),
+        ("[c]\na = x#y\n", set_as(Mysql, "c/a", "<ab#\"d"), "[c]\na = \"ab#\\\"d\"\n"),
+        ("a = 1\n", set_as(Php, "a", "2;/srv"), "a = \"2;/srv\"\n"),
+        ("a = 1\n", set_as(Php, "a", "E_ALL & ~E_NOTICE"), "a = E_ALL & ~E_NOTICE\n"),
+        ("a = 1\n", set_as(Php, "a", "<a&${b}"), "a = 'a&${b}'\n"),
+        ("Banner /a\n", set_as(Ssh, "Banner", "/a b"), "Banner \"/a b\"\n"),
+        ("AllowUsers a\n", set_as(Ssh, "AllowUsers", "<a b"), "AllowUsers a b\n"),
+        ("[S]\nA=x # y\n", set_as(Systemd, "S/A", "%i \"#\""), "[S]\nA=%i \"#\"\n"),
+        ("a = \"x\" # y\n", set_as(Plain, "a", "<#$;"), "a = #$;\n"),
+        ("a=1\n", set_as(Properties, "a", "<c:\\d e"), "a=c:\\\\d e\n"),
+        ("a = #fff\n", set("a", "red"), "a = red\n"),
+    ]);
+    for (file, change, why) in [
+        ("a = 1\n", set_as(Postgresql, "a", "<'*'"), Refusal::Quoted),
+        ("A=1\n", set_as(Systemd, "A", "<%i"), Refusal::Unquotable),
+        ("a = 1\n", set("a", "x#y"), Refusal::UnknownFormat),
+        ("a = 1\n", set("a", "x;y"), Refusal::UnknownFormat),
+        ("a=1\n", set("a", "x y"), Refusal::UnknownFormat),
+        ("a = \"x\"\n", set("b", "y"), Refusal::UnknownFormat),
+    ] {
+        assert_eq!(edited(file, &change), Err(why), "{change:?}");
+    }
+}
+
+#[test]
+fn a_key_is_set_where_its_program_reads_it() {
+    let blocks = "UsePAM yes\nmatch user a\n  Banner /a\n";
+    all([
+        (blocks, set("Banner", "/b"), "UsePAM yes\nBanner /b\nmatch user a\n  Banner /a\n"),
+        (blocks, set("Match User a/banner", "none"), "UsePAM yes\nmatch user a\n  Banner none\n"),
+        ("UsePAM yes\n", set("Match User a/Banner", "none"), "UsePAM yes\n\nMatch User a\n    Banner none\n"),
+        ("usepam yes\n", set("UsePAM", "no"), "usepam no\n"),
+        ("[mysqld]\nloose_read_only = 1\n", unset("mysqld/read-only"), "[mysqld]\n"),
+        ("[x]\na = 1\n", set("b", "2"), "[x]\na = 1\nb = 2\n"),
+        ("a = 1\n\n[x]\n[y]\n", set("b", "2"), "a = 1\nb = 2\n\n[x]\n[y]\n"),
+        ("A=\"x B=2\"\n", set("A", "1"), "A=\"1\"\n"),
+    ]);
+    for (file, change, why) in [
+        ("[x]\na = 1\n[y]\n", set("b", "2"), Refusal::WhichSection),
+        ("main\n  a 1\n", set("b", "2"), Refusal::InBlock),
+        ("read_only = 1\n", unset("read-only"), Refusal::Spelling(1)),
+        ("[mysqld]\nskip-networking\n", set("mysqld/networking", "1"), Refusal::Spelling(2)),
+        ("A=1 B=2\n", set("A", "3"), Refusal::Shared(1)),
+        ("A=1 B=2\n", unset("B"), Refusal::Shared(1)),
+        ("wal_level = a\n", set("x/b", "1"), Refusal::NoSections),
+    ] {
+        assert_eq!(edited(file, &change), Err(why), "{file}");
+    }
+}
+
+#[test]
+fn later_and_included_lines_may_count_more() {
+    let rivals = |dialect, key, path, text: &str| {
+        overrides::of_edited(path, text.as_bytes(), &assignment(dialect, key, Some("1")))
+    };
+    let files = |all: &[&str]| Rivals { line: None, files: all.iter().map(ToString::to_string).collect() };
+    assert_eq!(rivals(Dialect::Ssh, "A", "/a", "Include d/* /e\nA 1\nInclude /f\n"), files(&["/etc/ssh/d/*", "/e"]));
+    let included =
+        rivals(Dialect::Postgresql, "a", "/p/postgresql.conf", "include 'x'\na = 1\ninclude_dir = 'd' # e\n");
+    assert_eq!(included, files(&["/p/d/*.conf", "/p/postgresql.auto.conf"]));
+    let later =
+        rivals(Dialect::Mysql, "mysqld/a", "/m", "[mysqld]\na=1\n[client]\na=2\n[galera]\na=2\n!includedir /d/\n");
+    assert_eq!(later, Rivals { line: Some(6), ..files(&["/d/*.cnf"]) });
+    assert_eq!(rivals(Dialect::Mysql, "mysqld/a", "/m", "[mysqld]\na=1\n[mariadb-10.11]\na=2\n").line, Some(4));
+    let aliased = "ChallengeResponseAuthentication 2\nKbdInteractiveAuthentication 1\n";
+    assert_eq!(rivals(Dialect::Ssh, "KbdInteractiveAuthentication", "/a", aliased).line, Some(1));
+    assert_eq!(rivals(Dialect::Systemd, "User", "/a.service", "User=1\n"), files(&["/a.service.d/*.conf"]));
+    let drop_in = |edited, key| {
+        let wanted = assignment(Dialect::Systemd, key, Some("1"));
+        overrides::of_included(edited, "/a.service.d/5.conf", b"User=2\nAfter=2\n", &wanted).line
+    };
+    assert_eq!([drop_in("/a.service", "User"), drop_in("/a.service", "After")], [Some(1), None]);
+    assert_eq!(drop_in("/a.service.d/9.conf", "User"), None);
+}
+
+#[test]
+fn a_line_goes_only_where_it_is_read() {
+    let shell = || set_as(Dialect::Shell, "B", "3");
+    all([
+        ("A=\"x\nB=2\ny\"\n", shell(), "A=\"x\nB=2\ny\"\nB=3\n"),
+        ("cat <<'E' # it's\nB=2\nE\nB=1\n", shell(), "cat <<'E' # it's\nB=2\nE\nB=3\n"),
+        ("a=1\n", set_as(Dialect::Properties, "a", "é"), "a=\\u00e9\n"),
+        ("a = 1\n", set_as(Dialect::Php, "a", "<none"), "a = \"none\"\n"),
+        ("Match User b\n", line("^$", Some("  X11Forwarding no")), "Match User b\n  X11Forwarding no\n"),
+    ]);
+    for (file, change, why) in [
+        ("A=1\nexit 0\n", shell(), Refusal::Unreached),
+        ("A=1 \\\n", shell(), Refusal::Unreached),
+        ("Match User b\n", line("^$", Some("X11Forwarding no")), Refusal::InMatch("Match User b".to_owned())),
+        ("[Service]\n", set_as(Dialect::Systemd, "Service/Environment", "B=two words"), Refusal::Unquotable),
+        ("http {\n  gzip on;\n}\n", set("sendfile", "on"), Refusal::InBlock),
+        ("port 1\n", set("requirepass", "two words"), Refusal::UnknownFormat),
+        ("a = 1\n", set("a", "'x':"), Refusal::UnknownFormat),
+    ] {
+        assert_eq!(edited(file, &change), Err(why), "{file}");
+    }
+}
+
+#[test]
+fn a_value_keeps_the_type_of_the_old_one() {
+    let set = |value| entry(Syntax::Yaml, "a", Some(value));
+    all([
+        ("a: true\n", set(json!("<false")), "a: false\n"),
+        ("a: yes\n", set(json!("no")), "a: no\n"),
+        ("a: 4\n", set(json!("<8")), "a: 8\n"),
+        ("a: 4\n", set(json!("8")), "a: \"8\"\n"),
+        ("a: 4\n", set(json!("<007")), "a: \"007\"\n"),
+        ("a: 0644\n", set(json!("<0600")), "a: 0600\n"),
+        ("a: \"1.9\"\n", set(json!(2)), "a: \"2\"\n"),
+        ("a: auto\n", set(json!(2)), "a: 2\n"),
+        ("{\"a\": true}", entry(Syntax::Json, "a", Some(json!("<false"))), "{\"a\": false}"),
+    ]);
+    assert_eq!(
+        edited("a: [ 1 ]\n", &entry(Syntax::Yaml, "a[0]", Some(json!(2)))),
+        Err(Refusal::Index("a[0]".to_owned()))
+    );
+}
+
+#[test]
+fn toml_is_edited_in_place() {
+    let file = "# top\r\n[a]\r\n# why\r\nb = 1 # one\r\nc = 'x'";
+    all([
+        (file, toml("a.b", Some(json!("x y"))), "# top\r\n[a]\r\n# why\r\nb = \"x y\" # one\r\nc = 'x'"),
+        (file, toml("a/b", Some(json!("<2"))), "# top\r\n[a]\r\n# why\r\nb = 2 # one\r\nc = 'x'"),
+        (file, toml("c", Some(json!("x"))), file),
+        (file, toml("b", None), "# top\r\n[a]\r\n# why\r\nc = 'x'"),
+        ("a = 1\n", toml("b.c", Some(json!([1, "d"]))), "a = 1\n\n[b]\nc = [1, \"d\"]\n"),
+        ("a = 1\n", toml("b", Some(json!("'quoted'"))), "a = 1\nb = 'quoted'\n"),
+        ("[[a]]\nb = 1\n[[a]]\nb = 2\n", toml("a.1.b", Some(json!(3))), "[[a]]\nb = 1\n[[a]]\nb = 3\n"),
+    ]);
+    assert_eq!(edited("[a]\n[b]\n", &toml("c", Some(json!(1)))), Err(Refusal::WhichSection));
 }
 
 proptest! {

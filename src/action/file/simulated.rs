@@ -6,6 +6,7 @@ use crate::transport::Answer;
 pub(super) const CALLS: Simulated = &[
     ("file-compare", |call, host| at_place(call, host, compare)),
     ("file-read", |call, host| at_place(call, host, read)),
+    ("file-read-others", read_others),
     ("file-stage", |call, host| at_place(call, host, stage)),
     ("file-unstage", |call, host| {
         host.staged.remove(call.arg(1));
@@ -59,11 +60,27 @@ fn place(call: &Call<'_>, host: &Machine) -> Result<PathState, Answer> {
 }
 
 fn read(_: &Call<'_>, host: &mut Machine, PathState { path, now, .. }: &PathState) -> Answer {
-    if let Some(content) = now.as_ref().and_then(Item::content) {
-        return good(content);
+    if let Some((item, content)) = now.as_ref().and_then(|item| Some((item, item.content()?))) {
+        return Answer {
+            stderr: format!("mode {}\n", item.mode.trim_start_matches('0')).into_bytes(),
+            ..good(content)
+        };
     }
     host.unknown.insert(format!("file {path}"));
     bad(15, format_args!("{path} does not exist; create it with a file step"))
+}
+
+fn read_others(call: &Call<'_>, host: &mut Machine) -> Answer {
+    let mut all = Vec::new();
+    for pattern in &call.args {
+        let Ok(glob) = globset::Glob::new(pattern).map(|glob| glob.compile_matcher()) else { continue };
+        for (path, item) in host.files.entries(pattern.rsplit_once('/').map_or("/", |(folder, _)| folder)) {
+            if let Some(content) = item.content().filter(|_| glob.is_match(&path)) {
+                all.extend([path.as_bytes(), b"\0", content, b"\0"].concat());
+            }
+        }
+    }
+    good(all)
 }
 
 fn compare(_: &Call<'_>, _: &mut Machine, place: &PathState) -> Answer {

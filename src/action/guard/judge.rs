@@ -5,9 +5,9 @@ use futures_util::future::join_all;
 use crate::action::fleet::{Fleet, Placement};
 use crate::action::probe::{Found, Lack, Probe, ProbeError};
 use crate::action::words::clip;
-use crate::template::{Expr, Value};
+use crate::template::{EvalError, Expr, Value};
 
-use super::judgement::{Judgement, Outcome, Seen, Truth, What, no_hosts, sentence};
+use super::judgement::{Judgement, Outcome, Seen, Truth, What, in_short, no_hosts, sentence};
 use super::model::{Amount, Guard, GuardKind, Members};
 use super::{down, ports};
 
@@ -68,9 +68,16 @@ fn plain(that: &[Expr], fleet: &dyn Fleet, host: Option<&str>, found: Option<&Fo
         .iter()
         .filter_map(|expression| {
             let mut until = None;
-            let (what, verdict) = match expression.eval(&*scope) {
+            let value = expression.eval(&*scope);
+            let mistaken = because.is_empty()
+                && value.as_ref().map_or_else(EvalError::is_of_types, |value| {
+                    !matches!(value, Value::Bool(_) | Value::Unknown(_) | Value::Null)
+                });
+            let (what, verdict) = match value {
                 Ok(Value::Bool(true)) => return None,
-                Ok(Value::Bool(false)) => (What::against(expression.against(&*scope), because), Truth::Fails),
+                Ok(Value::Bool(false)) => {
+                    (What::against(expression.against(&*scope), because, found.is_some()), Truth::Fails)
+                }
                 Ok(Value::Unknown(gap)) => {
                     until = gap.step().cloned();
                     let expected = || format!("expects {}", expression.against(&*scope).expected);
@@ -89,7 +96,7 @@ fn plain(that: &[Expr], fleet: &dyn Fleet, host: Option<&str>, found: Option<&Fo
             };
             // an unknown expression is not a false one
             let unheard = verdict == Truth::Unknown && until.is_none();
-            Some(Seen { unheard, ..Seen::new(host, what, verdict).until(until) })
+            Some(Seen { unheard, mistaken, ..Seen::new(host, what, verdict).until(until) })
         })
         .collect();
     if seen.is_empty() {
@@ -226,7 +233,11 @@ async fn count(members: &Members, amount: Amount, fleet: &dyn Fleet) -> Outcome 
         Truth::Holds => What::from(format!("{holding} of {} hosts, expected {amount}", hosts.len())),
         Truth::Fails | Truth::Unknown => {
             let found = if unknown == 0 { holding.to_string() } else { format!("{holding} and {unknown} unknown") };
-            What::unmet(format!("{amount} of {} hosts to pass", hosts.len()), found, sentence(explain))
+            let (expected, short) = (
+                format!("{amount} of {} hosts to pass", hosts.len()),
+                Some((in_short(explain.clone()), String::new())),
+            );
+            What::Unmet { expected, found, because: sentence(explain), short }
         }
     };
     let mut seen = vec![Seen { unheard, ..Seen::new(None, what, verdict).until(until) }];
@@ -271,6 +282,10 @@ async fn compare(members: &Members, value: &Expr, equal: bool, fleet: &dyn Fleet
                     until = gap.step().cloned();
                     let what = gap.reason().map_or_else(|| format!("expects {expected}"), ToString::to_string);
                     (what.into(), Truth::Unknown)
+                }
+                // `1` and `"1"` neither agree nor differ
+                Ok(value) if let Some(mismatch) = good.iter().find_map(|other| value.equals(other).err()) => {
+                    (mismatch.to_string().into(), Truth::Unknown)
                 }
                 Ok(value) => {
                     let same = good.iter().filter(|other| ***other == *value).count();

@@ -35,16 +35,26 @@ pub enum What {
         found: String,
         /// The host's output if it explains the difference; else empty.
         because: String,
+        /// The short text before and after the hosts, shown behind the author's message. It has no name from the runbook.
+        short: Option<(String, String)>,
     },
 }
 
 impl What {
     pub(super) fn unmet(expected: impl Into<String>, found: impl Into<String>, because: impl Into<String>) -> Self {
-        Self::Unmet { expected: expected.into(), found: found.into(), because: because.into() }
+        Self::Unmet { expected: expected.into(), found: found.into(), because: because.into(), short: None }
     }
 
-    pub(super) fn against(Finding { expected, found, .. }: Finding, because: &str) -> Self {
-        Self::unmet(expected, found, because)
+    /// `is_probed`: its names are those of a host's answer, which people know.
+    pub(super) fn against(finding: Finding, because: &str, is_probed: bool) -> Self {
+        let short = match finding.value() {
+            None if is_probed && finding.has_several() => None,
+            None => Some(String::new()),
+            Some(_) if is_probed && !finding.has_source() => None,
+            Some(value) => Some(format!("found {value}")),
+        };
+        let short = short.map(|words| (words, because.to_owned()));
+        Self::Unmet { expected: finding.expected, found: finding.found, because: because.to_owned(), short }
     }
 }
 
@@ -64,7 +74,7 @@ impl fmt::Display for What {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Said(text) | Self::True(text) => f.write_str(text),
-            Self::Unmet { expected, found, because } => {
+            Self::Unmet { expected, found, because, .. } => {
                 write!(f, "{}{}", unmet(expected, found), behind(because))
             }
         }
@@ -83,6 +93,8 @@ pub struct Seen {
     pub unheard: bool,
     /// Whether a command that should print JSON failed and printed none.
     pub unanswered: bool,
+    /// Whether its expression has a type error, so that asking again is useless.
+    pub mistaken: bool,
     /// The code of the link's failure, if that made it unheard.
     pub link: Option<Code>,
     /// The values that the guard read, by path. The caller fills this in.
@@ -103,6 +115,7 @@ impl Seen {
             until: None,
             unheard: false,
             unanswered: false,
+            mistaken: false,
             link: None,
             reads,
             asked: None,
@@ -143,6 +156,30 @@ pub fn sentence<'a>(seen: impl IntoIterator<Item = &'a Seen>) -> String {
     said.collect::<Vec<_>>().join("; ")
 }
 
+/// The author's message, and in brackets what was found: `too few voters (found 1 on consul-1)`.
+pub fn after_message<'a>(message: &str, seen: impl IntoIterator<Item = &'a Seen>) -> String {
+    match in_short(seen).as_str() {
+        "" => message.trim().to_owned(),
+        found => format!("{} ({found})", message.trim()),
+    }
+}
+
+/// Like [`sentence`], without the names and expressions of the runbook.
+pub fn in_short<'a>(seen: impl IntoIterator<Item = &'a Seen>) -> String {
+    let (mut whole, mut short) = (Vec::new(), IndexMap::<_, IndexSet<&str>>::new());
+    for one in seen {
+        match &one.what {
+            What::Unmet { short: Some(words), .. } => short.entry(words).or_default().extend(one.host.as_deref()),
+            _ => whole.push(one),
+        }
+    }
+    let told = short.into_iter().map(|((words, because), hosts)| {
+        let on = if hosts.is_empty() { String::new() } else { format!(" on {}", Vec::from_iter(hosts).join(", ")) };
+        format!("{words}{on}{}", behind(because)).trim_start_matches([' ', ':']).to_owned()
+    });
+    told.chain([sentence(whole)]).filter(|words| !words.is_empty()).collect::<Vec<_>>().join("; ")
+}
+
 fn behind(text: &str) -> String {
     if text.is_empty() { String::new() } else { format!(": {text}") }
 }
@@ -165,6 +202,11 @@ pub struct Judgement {
 }
 
 impl Judgement {
+    /// Whether the guard does not hold, and has a type error.
+    pub fn is_mistaken(&self) -> bool {
+        self.verdict != Truth::Holds && self.seen.iter().any(|seen| seen.mistaken)
+    }
+
     /// The reason for an observation against the guard. `unmet` is the code if the guard could be judged.
     pub fn reason(&self, seen: &Seen, unmet: Code, text: String) -> Reason<String> {
         if let Some(code) = seen.link {

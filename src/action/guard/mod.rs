@@ -19,5 +19,5 @@ pub(in crate::action) use decode::KINDS;
 pub(in crate::action) use down::SIMULATED;
 pub(in crate::action) use fields::{CountFields, EveryFields, Fields, ValueFields};
 pub use judge::{ask, judge};
-pub use judgement::{Judgement, Seen, Truth, What, sentence};
+pub use judgement::{Judgement, Seen, Truth, What, after_message, sentence};
 pub use model::{Amount, Guard, GuardKind, Members, Ports};

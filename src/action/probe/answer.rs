@@ -144,10 +144,8 @@ pub(super) fn understood(
     let is_partial = cut || !output.is_text();
     if let Some(pattern) = &probe.matches {
         let pattern = pattern.render(scope).and_then(known)?;
-        if pattern.is_empty() {
-            return Err(ProbeError::Unasked("the pattern of `matches` is empty".to_owned()));
-        }
-        let regex = regex::Regex::new(&pattern).map_err(|error| ProbeError::Unasked(error.to_string()))?;
+        let regex =
+            crate::template::pattern(&pattern).map_err(|why| ProbeError::Unasked(format!("`matches`: {why}")))?;
         // let `$` also match before the final newline
         if !regex.is_match(text) && !regex.is_match(without_newline(text)) {
             let why = format!("`{}` does not match /{pattern}/", clip(text));

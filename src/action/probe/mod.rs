@@ -18,6 +18,7 @@ mod port;
 mod process;
 mod read;
 mod service;
+mod tabular;
 mod valid;
 
 pub use answer::{Found, Lack, ProbeError};

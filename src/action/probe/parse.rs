@@ -8,6 +8,8 @@ use crate::base::nearest::nearest;
 use crate::template::{Value, without_newline};
 use crate::text::{self, Node, Tree};
 
+use super::tabular;
+
 /// A text is not in the expected format. `found` is its beginning.
 #[derive(Debug, thiserror::Error)]
 pub enum ParseError {
@@ -32,7 +34,7 @@ pub enum Parse {
     /// YAML, one document; whole numbers stay exact.
     Yaml,
     Lines,
-    /// `key = value`, `key: value` or `key=value`, one a line.
+    /// `key = value`, `key: value` or `key<TAB>value`, one a line.
     Kv,
     /// Columns; the first line names them, a leading `#` is dropped.
     Table,
@@ -71,11 +73,10 @@ impl Parse {
                     diags.error("wrong-type", pattern.span, "the pattern of `regex` must be a string");
                     return None;
                 };
-                match Regex::new(text) {
+                match crate::template::pattern(text) {
                     Ok(regex) => Some(Self::Regex(regex)),
-                    Err(error) => {
-                        let words = crate::template::regex_words(&error);
-                        diags.error("bad-regex", pattern.span, words);
+                    Err(words) => {
+                        diags.error("bad-regex", pattern.span, words.to_string());
                         None
                     }
                 }
@@ -116,8 +117,8 @@ impl Parse {
                 .map(|tree| tree.map_or(Value::Null, |tree| Value::from_tree(&tree)))
                 .map_err(|why| syntax("YAML", why.message)),
             Self::Lines => Ok(line.lines().map(Value::str).collect()),
-            Self::Kv => Ok(Value::map(line.lines().filter_map(pair))),
-            Self::Table => Ok(table(line)),
+            Self::Kv => tabular::pairs(line).map_err(|why| syntax("pairs such as `key = value`", why.to_string())),
+            Self::Table => tabular::table(line).map_err(|why| syntax("a table", why.to_string())),
             Self::Regex(regex) => {
                 let no_match = || ParseError::NoMatch { regex: regex.clone(), found: beginning(line) };
                 let found = regex.captures(text).ok_or_else(no_match)?;
@@ -134,23 +135,6 @@ fn beginning(text: &str) -> String {
         start.push('…');
     }
     start
-}
-
-fn pair(line: &str) -> Option<(String, Value)> {
-    let at = line.find(['=', ':'])?;
-    let key = line[..at].trim();
-    (!key.is_empty()).then(|| (key.to_owned(), Value::str(line[at + 1..].trim())))
-}
-
-fn table(text: &str) -> Value {
-    let mut lines = text.lines().filter(|line| !line.trim().is_empty());
-    let names: Vec<&str> =
-        lines.next().map(|line| line.trim_start_matches(['#', ' ']).split_whitespace().collect()).unwrap_or_default();
-    let row = |line: &str| {
-        let mut cells = line.split_whitespace();
-        Value::map(names.iter().map(|name| (*name, cells.next().map_or(Value::Null, Value::str))))
-    };
-    lines.map(row).collect()
 }
 
 #[cfg(test)]

@@ -74,12 +74,12 @@ mod tests {
     fn a_pipe_behind_what_may_fail_is_found() {
         assert_eq!(codes("consul info | grep x"), [("hidden-exit-code", 12)]);
         assert_eq!(codes("echo x | tee a | sort"), [("hidden-exit-code", 15)]);
+        assert_eq!(codes("! a | grep x"), [("hidden-exit-code", 4)]);
         for fine in [
             "echo x | socat stdio a",
             "printf %s x | sort",
             "a || b",
             "if a | grep -q x; then b; fi",
-            "! a | grep x",
             "set -o pipefail; a | b",
             "echo 'a | b'",
             "x=$(a | b)",

@@ -172,7 +172,7 @@ impl Command {
 
     /// Whether its exit code is asked by what stands before it: `if`, `while`, `!`.
     pub(super) fn is_condition(&self) -> bool {
-        let conditions = ["if", "elif", "while", "until", "!"];
+        let conditions = ["if", "elif", "while", "until"];
         let mut reserved = self.words.iter().take_while(|w| !w.quoted && RESERVED.contains(&w.text.as_str()));
         reserved.any(|w| conditions.contains(&w.text.as_str()))
     }

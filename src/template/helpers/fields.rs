@@ -63,18 +63,22 @@ pub(in crate::template) fn or_null(found: Result<Value, EvalError>, path: &str) 
     Ok(field.or_null())
 }
 
-/// Whether two names differ only in case and separators, or in two swapped letters. More would take `rpc_port` for
-/// `grpc_port`.
+/// Whether two names differ only in case and separators, in two swapped letters, or in one letter of a longer name. Another
+/// first letter, digit or plural makes another name: `grpc_port`, `ipv6`, `services`.
 fn is_misspelling(name: &str, key: &str) -> bool {
     let letters = |name: &str| name.to_lowercase().chars().filter(|c| !matches!(c, '_' | '-')).collect::<Vec<_>>();
     let (name, key) = (letters(name), letters(key));
     let same = name.iter().zip(&key).take_while(|(a, b)| a == b).count();
-    match (&name[same..], &key[same..]) {
+    let (one, other) = (&name[same..], &key[same..]);
+    if [one, other].iter().any(|rest| rest.first().is_some_and(|letter| !letter.is_alphabetic())) {
+        return false;
+    }
+    match (one, other) {
         ([], []) => true,
-        ([a, b, rest @ ..], [c, d, other @ ..]) => {
-            (a, b, rest) == (d, c, other) && a.is_alphabetic() && b.is_alphabetic() && name.len() > 3
-        }
-        _ => false,
+        ([a, b, rest @ ..], [c, d, other @ ..]) if (a, b, rest) == (d, c, other) => name.len() > 3,
+        ([], ['s']) | (['s'], []) => false,
+        _ if same == 0 || name.len().max(key.len()) < 5 => false,
+        _ => one.get(1..) == Some(other) || other.get(1..) == Some(one) || one.get(1..) == other.get(1..),
     }
 }
 

@@ -5,6 +5,7 @@ use std::collections::HashSet;
 
 use super::{Cx, Fault, has, list_arg, order, text_arg};
 use crate::template::limits::MAX_RANGE;
+use crate::template::order::{looks_like_number, natural};
 use crate::template::value::Value;
 
 pub(super) fn len(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
@@ -77,10 +78,16 @@ pub(super) fn merge(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
     Ok(Value::map(entries))
 }
 
-/// Strings are sorted by their letters, digits too, and hosts by their names.
+/// Strings are sorted by their letters, and hosts by their names. Unless an order is given, numbers in strings must
+/// have that order too.
 pub(super) fn sort(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
+    let of_strings = match args.get(1).map(Value::as_str) {
+        None | Some(Some("text")) => str::cmp,
+        Some(Some("natural")) => natural,
+        Some(_) => return Err(Fault::Bad("the order is \"natural\" or \"text\"".to_owned())),
+    };
     let by = |a: &Value, b: &Value| match (a, b) {
-        (Value::Host(a), Value::Host(b)) | (Value::Str(a), Value::Str(b)) => Ok(a.cmp(b)),
+        (Value::Host(a), Value::Host(b)) | (Value::Str(a), Value::Str(b)) => Ok(of_strings(a, b)),
         _ => order(a, b),
     };
     let mut sorted = list_arg(args, 0)?.to_vec();
@@ -89,6 +96,10 @@ pub(super) fn sort(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
         by(element, &sorted[0])?;
     }
     sorted.sort_by(|a, b| by(a, b).unwrap_or(Ordering::Equal));
+    let numbers: Vec<&Value> = sorted.iter().filter(|value| value.as_str().is_some_and(looks_like_number)).collect();
+    for pair in numbers.windows(2).filter(|_| args.len() == 1) {
+        order(pair[0], pair[1])?;
+    }
     Ok(sorted.into())
 }
 

@@ -18,7 +18,7 @@ use super::value::Value;
 use crate::base::nearest::nearest;
 
 pub(super) use logic::{Lazy, Loop, is_empty};
-pub use text::plain_regex_error;
+pub use text::{pattern, plain_regex_error};
 
 pub(super) struct Helper {
     pub name: &'static str,
@@ -196,7 +196,7 @@ static HELPERS: &[Helper] = &[
     looks_at_lists("keys", "map", 1, 1, lists::keys),
     looks_at_lists("values", "map", 1, 1, lists::values),
     looks_at_lists("merge", "map map …", 1, ANY, lists::merge),
-    helper("sort", "list", 1, 1, lists::sort),
+    helper("sort", "list [order]", 1, 2, lists::sort),
     helper("unique", "list", 1, 1, lists::unique),
     helper("in", "element list", 2, 2, lists::is_in),
     helper("join", "list separator", 1, 2, lists::join),

@@ -101,7 +101,7 @@ pub(super) fn contains(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
 
 /// Except in a literal, `$` also matches before the final newline.
 pub(super) fn matches(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
-    let (all, pattern) = (text_arg(args, 0)?, needle(args)?);
+    let (all, source) = (text_arg(args, 0)?, needle(args)?);
     let line = ((cx.origin)(0) != Origin::Literal).then(|| args[0].as_line());
     let is_match = |regex: &regex::Regex| {
         regex.is_match(all) || line.as_ref().and_then(Value::as_str).is_some_and(|line| regex.is_match(line))
@@ -110,8 +110,25 @@ pub(super) fn matches(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
         return Ok(is_match(regex).into());
     }
     // A pattern that was computed; the crate limits the size of what it compiles.
-    let regex = regex::Regex::new(pattern).map_err(|e| Fault::Bad(plain_regex_error(&e)))?;
+    let regex = pattern(source).map_err(|why| Fault::Bad(why.to_string()))?;
     Ok(is_match(&regex).into())
+}
+
+#[derive(Debug, thiserror::Error)]
+pub enum BadPattern {
+    #[error("the pattern is empty")]
+    Empty,
+    #[error("{}", plain_regex_error(.0))]
+    Invalid(#[from] regex::Error),
+}
+
+/// Compiles a pattern of a runbook. An empty one would match everything. In a string with double quotes, `\b` has become a
+/// backspace, and means the edge of a word.
+pub fn pattern(source: &str) -> Result<regex::Regex, BadPattern> {
+    if source.is_empty() {
+        return Err(BadPattern::Empty);
+    }
+    Ok(regex::Regex::new(&source.replace('\u{8}', r"\b"))?)
 }
 
 /// The last line of the crate's report, which says what is wrong.

@@ -62,6 +62,7 @@ const TRIED: &[Tried] = &[
     Does("edit", "{ path: OUT/to-f, line: x }", &[]),
     Does("edit", "{ path: OUT/none, line: x }", &["none"]),
     Does("edit", "{ path: OUT/f, key: a, value: 1, format: json }", &[]),
+    Does("edit", "{ path: OUT/f, key: User, value: a, format: systemd }", &["f"]),
     Since("edit", ["{ path: OUT/f, key: a, value: 2 }", "{ path: OUT/f, key: b, value: 3 }"]),
     Does("permissions", "{ path: OUT/f, mode: \"0600\" }", &["f"]),
     Does(

@@ -33,6 +33,48 @@ fn old_images_cannot_outvote_the_newest() {
 }
 
 #[test]
+fn an_older_copy_waits_for_the_leader() {
+    let start = &advice(&[stopped("a", 2, 5), stopped("b", 2, 9), stopped("c", 2, 9)])["start"];
+    assert_eq!([&start["first"], &start["later"]], [&json!(["b", "c"]), &json!(["a"])]);
+}
+
+#[test]
+fn a_full_disk_is_an_outage_once_it_lags() {
+    let found = |index: u64| {
+        let mut full = led("b", "a", "ok", &log(2, index, &["a", "b"]));
+        full["full"] = true.into();
+        let advice = advice(&[led("a", "a", "ok", &log(2, 9, &["a", "b"])), full]);
+        json!([advice["state"], advice["causes"]["disk_full"], advice["causes"]["election"]])
+    };
+    assert_eq!([found(9), found(8)], [json!(["unknown", ["b"], []]), json!(["outage", ["b"], []])]);
+}
+
+#[test]
+fn servers_join_a_leader_that_has_moved() {
+    let mut moved = led("a", "a", "ok", &log(2, 9, &["a"]));
+    moved["address"] = "elsewhere:1".into();
+    let servers = [moved, server("b", "stopped", &json!({ "state": "empty" }))];
+    let found = |votes: &str| {
+        let advice = advise_json(json!({ "servers": servers, "moved_votes": votes })).expect("advice");
+        json!([advice["readdress"]["hosts"], advice["join"]["hosts"], advice["causes"]["catching_up"]])
+    };
+    assert_eq!([found("always"), found("never")], [json!([["a"], ["b"], []]), json!([["a"], [], []])]);
+}
+
+#[test]
+fn members_outside_the_inventory_count_in_the_summary() {
+    let mut only = led("a", "a", "ok", &log(2, 9, &["a", "b", "c"]));
+    only["ports"] = json!({ "open": ["b:1"], "silent": ["c:1"] });
+    let summary = advice(&[only])["summary"].to_string();
+    assert!(summary.contains("2 of 3 servers vote"), "{summary}");
+}
+
+#[test]
+fn a_forced_quorum_warns_of_voters_outside_the_inventory() {
+    assert_eq!(advice(&[stopped("a", 2, 9)])["force"]["warning"], "writes that only b:1, c:1 may have");
+}
+
+#[test]
 fn an_empty_voter_is_stopped_first() {
     let empty = server("a", "running", &json!({ "state": "empty" }));
     let start = &advice(&[empty, stopped("b", 2, 5), stopped("c", 2, 9)])["start"];

@@ -47,7 +47,10 @@ pub fn claims(world: &World, advice: &Advice) -> Verdict {
         Health::Outage => {
             require(!is_served || world.claiming().count_ones() > 1, "a working cluster is called an outage")?;
         }
-        Health::Unknown => require(world.silent | world.hung | world.unread() != 0, "all was read, and is unknown")?,
+        Health::Unknown => {
+            // no reading tells whether a store on a full disk has room in its file
+            require(world.silent | world.hung | world.unread() | world.full != 0, "all was read, and is unknown")?;
+        }
     }
     let is_shown = world.is_healthy() && world.unread() == 0;
     require(!is_shown || advice.state == Health::Healthy, "a healthy cluster is not called so")?;

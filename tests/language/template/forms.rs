@@ -182,14 +182,14 @@ proptest! {
         let world = world();
         let value = |source: &str| {
             let expression = Expr::from(source);
-            assert_eq!(expression.problems(), [], "{source}");
+            assert!(expression.problems().iter().all(|problem| problem.code == "whole-division"), "{source}");
             expression.eval(&world).ok()
         };
         let expected = value(&prefix);
         prop_assert_eq!(&value(&infix), &expected, "{} and {}", infix, prefix);
         prop_assert_eq!(&value(&respelled(&prefix)), &expected, "the correction of {}", prefix);
         let inserted = Compiled::new(&format!("{{{{ {infix} }}}}"), Context::Plain);
-        prop_assert_eq!(inserted.problems(), [], "{}", infix);
+        prop_assert!(inserted.problems().iter().all(|problem| problem.code == "whole-division"), "{}", infix);
         prop_assert_eq!(inserted.value(&world).ok(), expected, "{} in braces", infix);
     }
 }

@@ -110,6 +110,7 @@ fn other_slips_are_errors() {
         ("lt result.ten result.nine", "write `int(…)`"),
         (r#"lt "1.10.0" "1.9.2""#, "`version(…)`"),
         (r#"max (split "9,10" ",")"#, "write `int(…)`"),
+        (r#"sort (split "9,10" ",")"#, "write `int(…)`"),
         ("sort mixed", "cannot be compared"),
         (r#"not "false""#, "needs a boolean"),
         ("not null", "needs a boolean"),
@@ -123,5 +124,5 @@ fn other_slips_are_errors() {
         ("default result.config.Leader true", "did you mean `leader`?"),
         (r#"not (eq (int "") 1)"#, "expected a whole number"),
     ]);
-    all_true(&[r#"lt "2026-01-09" "2026-01-10""#, r#"lt "09" "10""#, r#"eq (join (sort (split "9,10" ","))) "10, 9""#]);
+    all_true(&[r#"lt "2026-01-09" "2026-01-10""#, r#"lt "09" "10""#]);
 }

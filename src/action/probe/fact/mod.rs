@@ -10,19 +10,22 @@ pub use model::{
     VolumeFields,
 };
 
+use std::time::Duration;
+
 use serde::Serialize;
 use serde_json::{Value as Json, json};
 
 use self::reader::Reader;
 use super::answer::{Asking, Found, ProbeError};
 use super::valid;
+use crate::action::login::Login;
 use crate::action::words::{clip, visible};
 use crate::facts::disk::Files;
 use crate::facts::launch::Subject;
 use crate::facts::settings::{Blocks, Query};
 use crate::facts::{Unread, certificate, etcd, last_exit, launch, raft, settings, volume};
 use crate::template::{EvalError, Plain, Scope, Text, Value};
-use crate::transport::Dialed;
+use crate::transport::{Dialed, HostReader};
 
 pub(super) async fn ask(fact: &Fact, Asking { probe, look, login, scope }: Asking<'_>) -> Result<Found, ProbeError> {
     let subject = fact.subject().map(|text| text.render(scope).and_then(visible)).transpose()?.unwrap_or_default();
@@ -48,6 +51,19 @@ pub(super) async fn ask(fact: &Fact, Asking { probe, look, login, scope }: Askin
     look.fact(&format!("{} {subject}", fact.key()), &result);
     let seen = format!("{} {subject}: {}", fact.words().0, clip(&verdict));
     Ok(Found { result: value(&result, &secrets), success, seen, lack: None })
+}
+
+/// The last exit of a service, outside a probe. A simulated host tells none.
+pub(in crate::action) async fn last_exit_of(
+    look: &dyn HostReader,
+    login: &Login,
+    service: &str,
+    timeout: Duration,
+) -> last_exit::LastExit {
+    if look.is_simulated() {
+        return last_exit::LastExit::default();
+    }
+    last_exit::read(&Reader::new(look, login, timeout), service, None).await
 }
 
 /// Reads a fact from a real host.

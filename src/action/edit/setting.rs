@@ -1,0 +1,273 @@
+//! Edits the value in a line such as `key = value`.
+
+use std::sync::LazyLock;
+
+use regex::bytes::Regex;
+
+use super::dialect::{Slot, is_scalar, pattern};
+use super::lines::Lines;
+use super::model::{Assignment, Dialect, NewText, Refusal};
+use super::shell::Script;
+
+/// Any setting, for its indentation, separator and value.
+static SETTING: LazyLock<Regex> =
+    LazyLock::new(|| pattern(r"^([ \t]*)(?:export +)?\w[\w.\-/]*([ \t]*[=:][ \t]*|[ \t]+)(\S*)"));
+
+/// The separator after a key.
+static SEPARATOR: LazyLock<Regex> = LazyLock::new(|| pattern(r"^(?:[ \t]*=[ \t]*|[ \t]*:[ \t]+|[ \t]*:$|[ \t]+|$)"));
+
+/// What may stand before the name of a shell variable.
+static DECLARED: LazyLock<Regex> = LazyLock::new(|| pattern(r"^(?:export|readonly|declare(?: +-\w+)?) +"));
+
+/// The prefix of an option that MySQL need not know.
+static LOOSE: LazyLock<Regex> = LazyLock::new(|| pattern(r"^loose[-_]"));
+
+/// The rest of a key of several words, as in `max connections = 5`.
+static MORE_WORDS: LazyLock<Regex> = LazyLock::new(|| pattern(r"^[ \t]+\w[\w ]* = "));
+
+/// A quoted value, followed by at most a comment.
+static QUOTED: LazyLock<Regex> = LazyLock::new(|| pattern(r#"^("(?:[^"\\]|\\.)*"|'(?:[^']|'')*')[ \t]*(?:[#;].*)?$"#));
+
+/// Quoted text, escapes and a comment, in a line of a shell.
+static INERT: LazyLock<Regex> = LazyLock::new(|| pattern(r#""(?:[^"\\]|\\.)*"|'[^']*'|\\.|(?:^|[ \t])#.*"#));
+
+/// An assignment that follows something else in its line.
+static FURTHER: LazyLock<Regex> = LazyLock::new(|| pattern(r"(?:=\S*|;|&&)[ \t]+(?:export +)?\w+=|;\w+="));
+
+/// Sets a key, or deletes its line.
+pub fn assign(text: &[u8], end: &str, wanted: &Assignment) -> Result<Vec<u8>, Refusal> {
+    let lines = Lines::new(text, end, wanted.dialect, wanted.section.as_deref())?;
+    let file = Settings::new(&lines, wanted);
+    let found = lines.find(|n| file.at(n).is_some())?;
+    file.check(found)?;
+    match (found.zip(found.and_then(|n| file.at(n))), &wanted.value) {
+        (None, None) => Ok(text.to_vec()),
+        (Some((n, _)), None) => Ok(lines.delete(n)),
+        (Some((n, old)), Some(value)) => Ok(lines.replace(n, &file.with(&old, value)?)),
+        (None, Some(value)) => {
+            let [indent, separator, tail] = file.style();
+            let head = [indent, wanted.key.as_bytes()].concat();
+            file.add(&file.with(&Setting { head: &head, separator, value: b"", tail }, value)?)
+        }
+    }
+}
+
+/// The lines of a file, read for one key.
+pub struct Settings<'a> {
+    lines: &'a Lines<'a>,
+    key: &'a str,
+    dialect: Dialect,
+    /// Empty unless a shell reads the file.
+    script: Script,
+}
+
+impl<'a> Settings<'a> {
+    pub fn new(lines: &'a Lines<'a>, wanted: &'a Assignment) -> Self {
+        let mut file = Self { lines, key: &wanted.key, dialect: wanted.dialect, script: Script::default() };
+        if file.dialect == Dialect::Unknown && lines.headings.is_empty() && file.is_variable() {
+            file.dialect = Dialect::Shell;
+        }
+        if file.dialect == Dialect::Shell {
+            file.script = Script::of((0..lines.count()).map(|n| lines.get(n)));
+        }
+        file
+    }
+
+    /// Whether the key is written as shells have their variables: exported, or in upper case before a bare `=`.
+    fn is_variable(&self) -> bool {
+        let is_upper = self.key.bytes().all(|byte| byte.is_ascii_uppercase() || byte.is_ascii_digit() || byte == b'_');
+        match self.lines.within.iter().find_map(|n| self.at(*n)) {
+            Some(old) => old.separator == b"=" && (is_upper || DECLARED.is_match(old.head.trim_ascii_start())),
+            None => is_upper && self.style()[1] == b"=",
+        }
+    }
+
+    /// The setting in a line, if it is that of the key.
+    pub fn at(&self, n: usize) -> Option<Setting<'a>> {
+        let joins = !matches!(self.dialect, Dialect::Ssh | Dialect::Postgresql | Dialect::Mysql | Dialect::Php);
+        let is_continuation = joins && n > 0 && self.lines.has_content(n - 1) && self.lines.get(n - 1).ends_with(b"\\");
+        Setting::of(self.lines.get(n), self.key, self.dialect).filter(|_| !is_continuation && !self.script.is_text(n))
+    }
+
+    /// Whether a line gives the key another value.
+    pub fn differs(&self, n: usize, value: &NewText) -> bool {
+        self.at(n).is_some_and(|old| self.with(&old, value).ok().as_deref() != Some(self.lines.get(n)))
+    }
+
+    /// Refuses an edit that another line may overrule, or that would change more than the key.
+    fn check(&self, found: Option<usize>) -> Result<(), Refusal> {
+        let (lines, key) = (self.lines, self.key);
+        let spellings = match self.dialect {
+            Dialect::Unknown => vec![key.to_owned()],
+            Dialect::Mysql => ["skip-", "disable-", "enable-"].map(|prefix| format!("{prefix}{key}")).into(),
+            _ => Vec::new(),
+        };
+        let assigns = pattern(&format!(r"(?:^|[ \t;]){}=", regex::escape(key)));
+        for &n in &lines.within {
+            let line = lines.get(n);
+            if Some(n) != found && spellings.iter().any(|key| Setting::of(line, key, Dialect::Mysql).is_some()) {
+                return Err(Refusal::Spelling(n + 1));
+            }
+            if matches!(self.dialect, Dialect::Unknown | Dialect::Shell) && assigns.is_match(line) {
+                let code = INERT.replace_all(line, &b"x"[..]);
+                if lines.has_content(n) && assigns.is_match(&code) && FURTHER.is_match(&code) {
+                    return Err(Refusal::Shared(n + 1));
+                }
+            }
+        }
+        let Some((n, old)) = found.zip(found.and_then(|n| self.at(n))) else { return Ok(()) };
+        let may_hang = matches!(self.dialect, Dialect::Unknown | Dialect::Plain) && !old.is_directive();
+        if old.continues(self.dialect) || may_hang && lines.hangs(n) { Err(Refusal::Continued(n + 1)) } else { Ok(()) }
+    }
+
+    /// Adds a missing setting. Without a `section`, it goes only where no section or block could be meant instead.
+    fn add(&self, line: &[u8]) -> Result<Vec<u8>, Refusal> {
+        let lines = self.lines;
+        let content = |below: usize| (0..below).filter(move |n| lines.has_content(*n));
+        match lines.headings.as_slice() {
+            _ if self.script.ends_early => Err(Refusal::Unreached),
+            _ if lines.section.is_some() => Ok(lines.append(line)),
+            [(first, _), ..] if self.dialect == Dialect::Ssh => Ok(lines.insert(*first, line)),
+            [(first, name), others @ ..] => match content(*first).rfind(|n| SETTING.is_match(lines.get(*n))) {
+                Some(_) => Ok(lines.insert(content(*first).next_back().map_or(0, |last| last + 1), line)),
+                None if others.iter().all(|(_, other)| other == name) => Ok(lines.append(line)),
+                None => Err(Refusal::WhichSection),
+            },
+            [] => {
+                let mut backwards = content(lines.count()).rev();
+                let is_closing = |n: usize| lines.get(n).trim_ascii() == b"}" && self.style()[1] == b" ";
+                let is_inner = backwards.next().is_some_and(|last| !lines.indent(last).is_empty() || is_closing(last));
+                let is_block = is_inner && backwards.any(|n| lines.indent(n).is_empty());
+                if is_block && self.dialect == Dialect::Unknown {
+                    Err(Refusal::InBlock)
+                } else {
+                    Ok(lines.append(line))
+                }
+            }
+        }
+    }
+
+    /// The indentation, separator and terminator for a new setting, copied from the last setting, preferably of the
+    /// same section. Prefers the least indented line, since deeper ones may be part of a value.
+    fn style(&self) -> [&'a [u8]; 3] {
+        let lines = self.lines;
+        if self.dialect == Dialect::Ssh {
+            return [if lines.section.is_some() { b"    " } else { b"" }, b" ", b""];
+        }
+        let settings = lines.within.iter().rev().copied().filter(|n| SETTING.is_match(lines.get(*n)));
+        let nearest = settings.min_by_key(|n| lines.indent(*n).len()).into_iter().chain((0..lines.count()).rev());
+        let found = nearest.map(|n| lines.get(n)).find_map(|line| Some((line, SETTING.captures(line)?)));
+        let usual = self.dialect.separator().unwrap_or(if lines.section.is_some() { b" = " } else { b"=" });
+        let Some((line, found)) = found else { return [b"", usual, b""] };
+        let [indent, between] = [1, 2].map(|n| found.get(n).map_or(&[][..], |part| part.as_bytes()));
+        let separator: &[u8] = match between.trim_ascii() {
+            b"=" if self.dialect != Dialect::Shell && between.len() > 1 => b" = ",
+            b"=" => b"=",
+            _ if self.dialect.separator().is_some() => usual,
+            b":" => b": ",
+            _ => b" ",
+        };
+        let is_statement = separator == b" " && line.trim_ascii_end().ends_with(b";");
+        [if lines.section.is_some() { indent } else { b"" }, separator, if is_statement { b";" } else { b"" }]
+    }
+
+    /// Whether the file has strings, and all of them have quotes.
+    fn quotes_strings(&self) -> bool {
+        let values = (0..self.lines.count()).filter_map(|n| SETTING.captures(self.lines.get(n)));
+        let values = values.filter(|found| found[2].contains(&b'=')).map(|found| found[3].to_vec());
+        let is_string = |value: &Vec<u8>| !is_scalar(value) && !matches!(value.first(), None | Some(b'[' | b'{'));
+        let mut strings = values.filter(is_string).peekable();
+        strings.peek().is_some() && strings.all(|value| matches!(value[0], b'"' | b'\''))
+    }
+
+    /// The line with another value.
+    fn with(&self, old: &Setting<'_>, new: &NewText) -> Result<Vec<u8>, Refusal> {
+        let separator = match old.separator {
+            b"" if !new.text.is_empty() => self.style()[1],
+            b":" => b": ",
+            own => own,
+        };
+        let quote = (self.dialect.has_quotes() && QUOTED.is_match(old.value)).then(|| char::from(old.value[0]));
+        let inside = if quote.is_some() { &old.value[1..old.value.len() - 1] } else { old.value };
+        let is_inert = |byte: &u8| !b"$`\\\"'#;".contains(byte) && (quote.is_some() || *byte != b' ');
+        if inside == new.text.as_bytes() && inside.iter().all(is_inert) && !inside.is_empty() {
+            return Ok([old.head, old.separator, old.value, old.tail].concat());
+        }
+        let (is_ini, quotes_strings) = (!self.lines.headings.is_empty(), self.quotes_strings());
+        let written = self.dialect.spell(new, &Slot { key: self.key, separator, quote, is_ini, quotes_strings })?;
+        // OpenSSH takes a comment for a part of a command
+        let is_command = self.dialect == Dialect::Ssh && self.key.to_ascii_lowercase().ends_with("command");
+        let line = [old.head, separator, written.as_bytes(), if is_command { b"" } else { old.tail }].concat();
+        let back = Setting::of(&line, self.key, self.dialect);
+        let is_whole = back.is_some_and(|back| back.value == written.as_bytes() && !back.continues(self.dialect));
+        if is_whole { Ok(line) } else { Err(Refusal::Unquotable) }
+    }
+}
+
+/// A parsed setting line.
+pub struct Setting<'a> {
+    /// Up to the end of the key.
+    head: &'a [u8],
+    separator: &'a [u8],
+    /// With its quotes.
+    pub value: &'a [u8],
+    /// Blanks, a final semicolon and a comment.
+    tail: &'a [u8],
+}
+
+impl<'a> Setting<'a> {
+    pub fn of(line: &'a [u8], key: &str, dialect: Dialect) -> Option<Self> {
+        let after_key = |text: &'a [u8]| {
+            let (name, rest) = text.split_at_checked(key.len())?;
+            name.iter().zip(key.bytes()).all(|(a, b)| dialect.equates(*a, b)).then_some(rest)
+        };
+        let start = line.trim_ascii_start();
+        let prefix = if dialect == Dialect::Mysql { &LOOSE } else { &DECLARED }.find(start);
+        let rest = prefix.and_then(|prefix| after_key(&start[prefix.end()..])).or_else(|| after_key(start));
+        let rest = rest.filter(|rest| dialect == Dialect::Ssh || !MORE_WORDS.is_match(rest))?;
+        let head = &line[..line.len() - rest.len()];
+        let (mut separator, mut behind) = rest.split_at(SEPARATOR.find(rest)?.end());
+        if dialect == Dialect::Shell && !separator.starts_with(b"=") {
+            return None;
+        }
+        let is_sign = |byte: &u8| dialect.comments().contains(byte);
+        // where the format is unknown, `#fff` may be a value
+        let is_spaced = dialect != Dialect::Unknown || behind.get(1).is_none_or(u8::is_ascii_whitespace);
+        if behind.first().is_some_and(is_sign) && separator.last().is_some_and(u8::is_ascii_whitespace) && is_spaced {
+            (separator, behind) = rest.split_at(separator.trim_ascii_end().len());
+        }
+        let length = QUOTED.captures(behind).filter(|_| dialect.has_quotes()).map_or_else(
+            || {
+                let comment = behind.windows(2).position(|pair| pair[0].is_ascii_whitespace() && is_sign(&pair[1]));
+                let value = behind[..comment.unwrap_or(behind.len())].trim_ascii_end();
+                let is_statement = dialect == Dialect::Unknown && separator.trim_ascii().is_empty();
+                value.len() - usize::from(is_statement && value.ends_with(b";"))
+            },
+            |quoted| quoted[1].len(),
+        );
+        let (value, tail) = behind.split_at(length);
+        Some(Self { head, separator, value, tail })
+    }
+
+    /// Whether only blanks follow the key, as in `key value`.
+    fn is_directive(&self) -> bool {
+        !self.separator.is_empty() && self.separator.trim_ascii().is_empty()
+    }
+
+    /// Whether the line ends with a backslash, or inside quotes or brackets, where the format reads on after that.
+    fn continues(&self, dialect: Dialect) -> bool {
+        let rest = self.value.get(1..).unwrap_or_default();
+        match (dialect, self.value.first()) {
+            (Dialect::Ssh | Dialect::Postgresql | Dialect::Mysql, _) => false,
+            (Dialect::Plain | Dialect::Properties | Dialect::Systemd, _) => self.value.ends_with(b"\\"),
+            (Dialect::Unknown, Some(quote @ (b'"' | b'\''))) if rest.starts_with(&[*quote; 2]) => {
+                rest.len() < 5 || !rest.ends_with(&[*quote; 3])
+            }
+            (_, Some(quote @ (b'"' | b'\''))) if !rest.contains(quote) => true,
+            (_, Some(b'[')) if !rest.contains(&b']') => true,
+            (_, Some(b'(')) if !rest.contains(&b')') => true,
+            (_, Some(b'{')) if !rest.contains(&b'}') => true,
+            _ => self.value.ends_with(b"\\"),
+        }
+    }
+}
