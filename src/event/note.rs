@@ -24,6 +24,8 @@ pub enum Note {
     TakenOver { run: String },
     /// These hosts were silent when the run took its locks, so they have no records until it reaches them.
     NotLocked { hosts: Vec<String> },
+    /// These hosts have deleted what they kept for an undo, on request.
+    Discarded { hosts: Vec<String> },
     /// Why an undo changed nothing, or a duty stays open. Only a server's process notes it; a terminal shows it.
     Setback,
     /// The drill around the run found something that it did not expect.

@@ -78,6 +78,16 @@ impl RunState {
         &self.questions
     }
 
+    /// Whether a question is in a loop that goes on, so that it may be asked again.
+    pub fn asks_in_rounds(&self, asked: &Question) -> bool {
+        let is_in_loop = |step: &&StepState| step.openings.iter().any(|opening| !opening.pass.is_empty());
+        let step = |path: &str| self.step(path, Phase::Apply);
+        // the loop itself is the innermost group that is in none
+        let mut around = asked.step.rmatch_indices('/').filter_map(|(end, _)| step(&asked.step[..end]));
+        step(&asked.step).as_ref().is_some_and(is_in_loop)
+            && around.find(|group| !is_in_loop(group)).is_some_and(|group| group.stage.is_open())
+    }
+
     /// The number of the last question. A question repeated after a resume may differ, so it gets a new number.
     pub fn asked(&self) -> usize {
         self.asked
@@ -129,6 +139,21 @@ impl RunState {
     /// Whether a host was silent when the run took its locks.
     pub fn missed_lock(&self, host: &str) -> bool {
         self.not_locked.contains(host)
+    }
+
+    /// Whether a host has deleted what it kept for an undo.
+    pub fn has_discarded(&self, host: &str) -> bool {
+        self.discarded.contains(host)
+    }
+
+    /// The folders that are set aside for an undo: the host, the path, and the present place of each.
+    pub fn set_aside(&self) -> Vec<[&str; 3]> {
+        let kept = self.standing().filter_map(|unit| {
+            self.step(&unit.start.unit.step, Phase::Apply).filter(|step| step.action == "directory")?;
+            let output = |name: &str| unit.end.as_ref()?.outputs.as_value().get(name)?.as_str();
+            Some([unit.start.unit.on.as_deref().unwrap_or(unit.start.unit.host()), output("path")?, output("aside")?])
+        });
+        kept.filter(|[host, ..]| !self.has_discarded(host)).collect()
     }
 
     /// Whether it has taken over hosts of another run.

@@ -53,12 +53,30 @@ pub struct Opened {
     pub from: Option<String>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub drill: bool,
+    /// The number of other people who must approve it, by the settings of the server that started it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub approvers: Option<u32>,
     /// The findings of the runbook's survey before this check.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub diagnosis: Option<Diagnosed<Redacted>>,
     /// The named locks of a run on real hosts, if it has any. Earlier versions did not record them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub locks: Option<HeldLocks>,
+}
+
+impl Opened {
+    pub fn planned(&self, step: &str) -> Option<&PlannedStep> {
+        self.outline.iter().find(|planned| planned.step == step)
+    }
+
+    /// The stage of the procedure that a step belongs to.
+    pub fn stage_of(&self, step: &str) -> Option<&str> {
+        Some(self.planned(step)?.stage.as_ref()?.as_str())
+    }
+
+    pub fn has_stages(&self) -> bool {
+        self.outline.iter().any(|planned| planned.stage.is_some())
+    }
 }
 
 /// The named locks of a run. Runs that share one on the same inventory work on the same service.
@@ -124,6 +142,9 @@ pub struct PlannedStep {
     pub action: String,
     /// The hosts it is about, as far as they are known before the run; empty when they are picked later.
     pub hosts: Vec<String>,
+    /// The stage of the procedure that it belongs to.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stage: Option<Redacted>,
 }
 
 /// A process that took the run over.

@@ -78,6 +78,8 @@ pub struct RunState {
     pub(super) over: IndexSet<String>,
     /// The hosts that were silent when it took its locks.
     pub(super) not_locked: IndexSet<String>,
+    /// The hosts that have deleted what they kept for an undo.
+    pub(super) discarded: IndexSet<String>,
     /// Set once the run has recovered.
     pub(super) recovery: Option<Box<Recovery>>,
     /// The number of units when it last ended, other than by detaching.
@@ -117,6 +119,7 @@ impl RunState {
             undone: false,
             over: IndexSet::new(),
             not_locked: IndexSet::new(),
+            discarded: IndexSet::new(),
             recovery: None,
             settled: 0,
         })
@@ -288,6 +291,7 @@ impl RunState {
                 match note {
                     Some(Note::TakenOver { run }) => self.over.extend([run.clone()]),
                     Some(Note::NotLocked { hosts }) => self.not_locked.extend(hosts.iter().cloned()),
+                    Some(Note::Discarded { hosts }) => self.discarded.extend(hosts.iter().cloned()),
                     _ => {}
                 }
                 if let Some(step) = step {
@@ -443,6 +447,7 @@ impl RunState {
                 return Err(Illegal::AttemptOutOfOrder { step: unit.step.clone(), attempt: unit.attempt });
             }
         }
+        let commands: HashMap<_, _> = starts.iter().filter_map(|one| Some((one.body, one.command.as_ref()?))).collect();
         for start in starts {
             if let Some(step) = self.steps.get_mut(&(start.unit.step.clone(), start.unit.phase)) {
                 step.units.push(start.key);
@@ -455,7 +460,7 @@ impl RunState {
             }
             let host = start.unit.on.as_deref().unwrap_or_else(|| start.unit.host());
             let unit = UnitState {
-                start: start.clone(),
+                start: UnitStart { command: commands.get(&start.body).copied().cloned(), ..start.clone() },
                 started: at,
                 boot: self.hosts.get(host).and_then(HostStatus::boot),
                 cursors: Vec::new(),

@@ -54,6 +54,7 @@ fn opened(mode: Mode) -> EventKind {
         commit: None,
         folder: None,
         from: None,
+        approvers: None,
         diagnosis: None,
         locks: None,
         drill: false,

@@ -99,6 +99,9 @@ pub struct UnitStart {
     pub body: Digest,
     /// The body in one line, for people: the command, the file.
     pub summary: Redacted,
+    /// The whole command, if `summary` cuts it. Of the units of an event with the same body, only the first stores it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub command: Option<Redacted>,
     /// The values that its texts read, by their paths.
     #[serde(default, skip_serializing_if = "RedactedJson::is_empty")]
     pub reads: RedactedJson,
@@ -110,7 +113,15 @@ pub struct UnitStart {
 impl UnitStart {
     /// A start, with the key that follows from the unit.
     pub fn new(unit: Unit, body: Digest, summary: Redacted) -> Self {
-        Self { key: unit.key(), unit, body, summary, reads: RedactedJson::default(), asks: BTreeMap::new() }
+        Self {
+            key: unit.key(),
+            unit,
+            body,
+            summary,
+            command: None,
+            reads: RedactedJson::default(),
+            asks: BTreeMap::new(),
+        }
     }
 }
 

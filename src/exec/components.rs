@@ -14,7 +14,8 @@ use super::walk::progress::Progress;
 impl Run {
     pub(super) fn guards(&self) -> Guards<'_> {
         let Self { plan, log, hosts, cancel, .. } = self;
-        Guards { plan, log, hosts, clock: &*self.clock, cancel, silent: &self.progress.silent }
+        let Progress { silent, services, .. } = &self.progress;
+        Guards { plan, log, hosts, clock: &*self.clock, cancel, silent, services }
     }
 
     pub(super) fn preflight(&self) -> Preflight<'_> {

@@ -44,6 +44,7 @@ impl History {
             commit: None,
             folder: None,
             from: None,
+            approvers: None,
             diagnosis: None,
             locks: None,
             drill: false,

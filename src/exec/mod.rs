@@ -31,6 +31,7 @@ mod units;
 mod walk;
 
 pub use after::duty::Served;
+pub use after::kept::kept;
 pub use after::options::{FailedStep, Options, Resumes, UnknownStep};
 pub use cancel::{Cancel, CancelLevel, Canceller};
 pub use check::survey::{SurveyError, Surveyed, survey};

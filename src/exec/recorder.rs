@@ -30,7 +30,10 @@ pub(super) fn hear(log: &RunLog) -> Recorder {
             }
             Request::Answer(ask, _) if ask.secret => return,
             Request::Answer(ask, answer) => {
-                let said = (answer.exit, &*answer.stdout, &*answer.stderr);
+                // the rest of that answer is the old file, whose secrets the redactor does not know
+                let mut lines = answer.stdout.split_inclusive(|byte| *byte == b'\n');
+                let stdout = lines.next().filter(|_| ask.call == "file-compare").unwrap_or(&answer.stdout);
+                let said = (answer.exit, stdout, &*answer.stderr);
                 program((ask.call, &ask.script, ask.argv.as_deref()), said)
             }
             Request::Done(unit, work, done) => {

@@ -57,10 +57,14 @@ pub struct Dry {
     pub now: bool,
     /// Also records the requests that a run would send.
     pub explain: bool,
+    /// Records the values of probes whole, however long they are.
+    pub whole_values: bool,
     /// Why a run would be refused on this machine, before it asks any host.
     pub refused: Vec<Reason<String>>,
     /// The findings of the runbook's survey.
     pub diagnosis: Option<Diagnosed>,
+    /// The params that `rehearse` set.
+    pub rehearsed: Vec<String>,
     /// Receives the outputs at the end. Unlike the journal, it distinguishes unknown values from strings.
     pub outputs: Arc<OnceLock<Value>>,
 }

@@ -120,12 +120,14 @@ impl CheckResult {
         }
         let obstacles = state.obstacles();
         let unreachable = obstacles.iter().flat_map(|obstacle| state.behind(obstacle));
-        let first = obstacles.first().map(|first| (first.host.unwrap_or(first.step), first.reason));
+        // people know the stages of a procedure, and not the IDs of its steps
+        let step = |step| if state.header().stage_of(step).is_some() { "" } else { step };
+        let first = obstacles.first().map(|first| (first.host.unwrap_or(step(first.step)), first.reason));
         let main = unreachable.min_by_key(|(host, _)| *host).or(first);
         let code = main.map(|(_, reason)| reason).or(failed.then_some(&closed.reason)).and_then(|reason| reason.code);
         let blocked = main.map(|(place, reason)| {
             let reason = first_line(reason.as_str());
-            let named = reason.split([' ', ':', ',']).next() == Some(place);
+            let named = place.is_empty() || reason.split([' ', ':', ',']).next() == Some(place);
             if named { reason } else { format!("{place}: {reason}") }
         });
         let blocked = blocked.or_else(|| failed.then(|| first_line(closed.reason.as_str())));
@@ -225,6 +227,12 @@ impl Listed {
     /// Whether it was cancelled after a change.
     pub fn was_cancelled_halfway(&self) -> bool {
         self.verdict == Some(Verdict::Cancelled) && !self.untouched
+    }
+
+    /// Whether it has failed, or was cancelled halfway, and was not undone.
+    pub fn has_stopped(&self) -> bool {
+        let is_over = self.kind() == "run" && ![Self::RUNNING, "undone"].contains(&&*self.state);
+        is_over && (self.has_failed() || self.was_cancelled_halfway())
     }
 
     /// Whether it has done the work of an earlier run on the same inventory. With other params, that is not certain.

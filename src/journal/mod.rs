@@ -21,10 +21,12 @@ mod backup;
 mod blobs;
 mod bundle;
 mod delta;
+mod dismissals;
 mod document_table;
 mod documents;
 mod drills;
 mod error;
+mod failures;
 mod files;
 mod folder;
 mod follow;
@@ -62,6 +64,7 @@ use std::time::Duration;
 
 pub use drills::DrillResult;
 pub use error::{Damage, JournalError};
+pub use failures::{Settled, Settlements};
 pub use files::ARTIFACT;
 pub use folder::file_system;
 pub use follow::Follower;
@@ -166,7 +169,7 @@ impl Journal {
             return Err(JournalError::Exists { run });
         }
         let at = self.clock.now();
-        opened.stored = lock.store_plan(self.redactor.redact_bytes(plan)).await?;
+        opened.stored = lock.store_plan(self.redactor.without_known(plan)).await?;
         let files = lock.open().await?;
         let event = Event { seq: 1, at, kind: EventKind::RunOpened(Box::new(opened)) };
         let state = RunState::open(&event)?;
@@ -308,6 +311,25 @@ impl Journal {
             self.packing().read(run, transcript::NAME).await?.map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
         // skip a line that a kill has truncated
         Ok(text.map(|text| text.lines().filter_map(|line| serde_json::from_str(line).ok()).collect()))
+    }
+
+    /// Verifies every run. Returns their number, and the damage of each that has any. `progress` gets how many of how many
+    /// are done.
+    pub async fn verify_all(
+        &self,
+        mut progress: impl FnMut(usize, usize),
+    ) -> Result<(usize, Vec<(RunId, Damage)>), JournalError> {
+        let (runs, mut damaged) = (self.ids(usize::MAX).await?, Vec::new());
+        for (done, run) in runs.iter().enumerate() {
+            progress(done, runs.len());
+            match self.verify(run, None).await {
+                Err(JournalError::Damaged { run, damage }) => damaged.push((run, damage)),
+                // a prune has deleted it meanwhile
+                Ok(_) | Err(JournalError::NoSuchRun { .. }) => {}
+                Err(error) => return Err(error),
+            }
+        }
+        Ok((runs.len(), damaged))
     }
 
     /// Verifies every event and blob of a run, and that its chain includes `head`, which was kept elsewhere.

@@ -9,8 +9,10 @@ use serde::Serialize;
 use tokio::time::{Instant, sleep};
 
 use super::Journal;
+use super::dismissals::DISMISSED;
 use super::drills::{self, DrillResult};
 use super::error::JournalError;
+use super::failures::{Settled, Settlements};
 use super::listed::{Filter, Listed};
 use super::locks::{Lock, LockName};
 use super::store::blocking;
@@ -22,6 +24,9 @@ use crate::event::{Mode, RunState, Verdict};
 const PAGE: usize = 2_000;
 /// The number of runs deleted in one transaction, for which running runs may have to wait.
 const BATCH: usize = 20;
+
+/// The document kind of deleted runs whose files may still be there.
+const DELETED: &str = "deleted runs";
 
 /// A run that is old enough to go.
 #[derive(Clone, Debug, Serialize)]
@@ -44,6 +49,8 @@ pub enum Kept {
     /// It is running, was interrupted, needs attention, has stopped halfway, or belongs to an open job.
     Open,
     Duties,
+    /// It has set a folder aside, which only `undo` can find.
+    Backups,
     /// Readiness rests on this check or drill.
     Readiness,
     /// It shows `resume` or the board that an earlier run is out of date.
@@ -57,22 +64,19 @@ pub struct Pruning {
     pub keep: Vec<(OldRun, Kept)>,
 }
 
-/// Checks and drills cannot be resumed, and the hosts of a drill are gone. `runs` are all runs on real hosts.
-fn why_kept(row: &Listed, runs: &[Listed]) -> Option<Kept> {
+/// Checks and drills cannot be resumed, and the hosts of a drill are gone.
+fn why_kept(row: &Listed, settlements: &Settlements) -> Option<Kept> {
     let is_half_done = row.verdict == Some(Verdict::Failed) || row.was_cancelled_halfway();
-    match row.verdict {
-        _ if row.state == Listed::RUNNING => Some(Kept::Open),
-        _ if row.kind() != "run" => None,
-        None | Some(Verdict::Detached | Verdict::NeedsAttention | Verdict::Bug) => Some(Kept::Open),
-        _ if is_half_done && !row.undone && later_success(row, runs).is_none() => Some(Kept::Open),
-        Some(_) => (!row.duties.is_empty()).then_some(Kept::Duties),
-    }
-}
-
-/// The last run that has made this one good. `runs` are newest first.
-fn later_success<'a>(of: &Listed, runs: &'a [Listed]) -> Option<&'a RunId> {
-    let mut later = runs.iter().take_while(|row| row.run > of.run);
-    later.find(|row| row.inventory == of.inventory && row.makes_good(of)).map(|row| &row.run)
+    let is_open = match row.verdict {
+        _ if row.state == Listed::RUNNING => true,
+        _ if row.kind() != "run" => return None,
+        // only a person knows what it has left behind
+        None | Some(Verdict::Detached | Verdict::NeedsAttention | Verdict::Bug) => {
+            settlements.get(&row.run) != Some(&Settled::Dismissed)
+        }
+        Some(_) => is_half_done && !row.undone && settlements.is_open(row),
+    };
+    is_open.then_some(Kept::Open).or((!row.duties.is_empty()).then_some(Kept::Duties))
 }
 
 /// The least that [`Filter::last_answers`] may find among these checks, which are newest first.
@@ -100,6 +104,7 @@ impl Journal {
     pub async fn plan_prune(&self, filters: &[Filter], busy: &[RunId]) -> Result<Pruning, JournalError> {
         let (shown, mut pruning) = (self.readiness_runs().await?, Pruning::default());
         let runs = self.list(&Filter { mode: Some(Mode::Run), drill: Some(false), ..Filter::default() }).await?;
+        let settlements = self.settlements(&runs, |run| run.inventory.clone()).await?;
         for filter in filters {
             let mut page = Filter { limit: Some(PAGE), ..filter.clone() };
             loop {
@@ -107,9 +112,13 @@ impl Journal {
                 let Some(last) = rows.last() else { break };
                 page.before = Some(last.run.clone());
                 for row in rows.into_iter().filter(|row| filter.until.is_some_and(|until| row.updated < until)) {
-                    let kept = why_kept(&row, &runs).or(busy.contains(&row.run).then_some(Kept::Open));
+                    let kept = why_kept(&row, &settlements).or(busy.contains(&row.run).then_some(Kept::Open));
                     let kept = kept.or(shown.contains(row.run.as_str()).then_some(Kept::Readiness));
                     let kind = row.kind();
+                    let kept = match kept {
+                        None if kind == "run" && row.has_stopped() && !row.undone => self.backups(&row.run).await?,
+                        kept => kept,
+                    };
                     let old = OldRun { run: row.run, runbook: row.runbook, kind, updated: row.updated, seq: row.seq };
                     match kept {
                         Some(why) => pruning.keep.push((old, why)),
@@ -118,10 +127,14 @@ impl Journal {
                 }
             }
         }
-        let later = self.superseding(&pruning.delete, &runs).await?;
+        let later = self.superseding(&pruning.delete, &runs, &settlements).await?;
         let later = pruning.delete.extract_if(.., |old| later.contains(&old.run));
         pruning.keep.extend(later.map(|old| (old, Kept::Supersedes)));
         Ok(pruning)
+    }
+
+    async fn backups(&self, run: &RunId) -> Result<Option<Kept>, JournalError> {
+        Ok(self.state_if_readable(run).await?.filter(|state| !state.set_aside().is_empty()).map(|_| Kept::Backups))
     }
 
     /// The checks that give each runbook its state and the time since when, and the last run of each drill.
@@ -136,14 +149,23 @@ impl Journal {
 
     /// The old runs that supersede a kept, resumable run: the last that changed each of its hosts later, those that took it over,
     /// and the last success of its runbook.
-    async fn superseding(&self, old: &[OldRun], runs: &[Listed]) -> Result<HashSet<RunId>, JournalError> {
+    async fn superseding(
+        &self,
+        old: &[OldRun],
+        runs: &[Listed],
+        settlements: &Settlements,
+    ) -> Result<HashSet<RunId>, JournalError> {
         let mut old: Vec<&OldRun> = old.iter().filter(|old| old.kind == "run").collect();
         old.sort_by_key(|old| Reverse(old.updated));
         let Some(newest) = old.first().map(|old| old.updated) else { return Ok(HashSet::new()) };
         let going: HashSet<&RunId> = old.iter().map(|old| &old.run).collect();
         let stays = |row: &&Listed| row.verdict != Some(Verdict::Recovered) && !going.contains(&row.run);
         let staying: Vec<&Listed> = runs.iter().filter(stays).filter(|row| row.opened < newest).collect();
-        let mut found: HashSet<RunId> = staying.iter().filter_map(|row| later_success(row, runs)).cloned().collect();
+        let repair = |row: &&Listed| match settlements.get(&row.run)? {
+            Settled::By(later) => Some(later.clone()),
+            Settled::Dismissed => None,
+        };
+        let mut found: HashSet<RunId> = staying.iter().filter_map(repair).collect();
         let mut hosts: HashMap<String, Timestamp> = HashMap::new();
         for row in &staying {
             let Some(state) = self.state_if_readable(&row.run).await? else { continue };
@@ -173,10 +195,11 @@ impl Journal {
 
     /// Deletes these runs, except those taken up meanwhile, and returns the deleted ones. `progress` gets their number so far.
     pub async fn prune(&self, old: &[OldRun], mut progress: impl FnMut(usize)) -> Result<Vec<OldRun>, JournalError> {
-        if old.is_empty() {
+        if old.is_empty() && self.documents(DELETED).await?.is_empty() {
             return Ok(Vec::new());
         }
         let _lock = self.prune_lock().await?;
+        self.finish_deleting().await?;
         let mut deleted = Vec::new();
         for batch in old.chunks(BATCH) {
             let began = Instant::now();
@@ -194,20 +217,47 @@ impl Journal {
                 self.remove(drills::KIND, &key).await?;
             }
         }
+        for (run, _) in self.documents(DISMISSED).await?.iter().filter(|(run, _)| gone.contains(run.as_str())) {
+            self.remove(DISMISSED, run).await?;
+        }
         Ok(deleted)
     }
 
-    /// Files go first: a run that is left half deleted is still listed, so the next prune finishes it.
+    /// Removes the files that a killed prune has left.
+    async fn finish_deleting(&self) -> Result<(), JournalError> {
+        for (key, runs) in self.documents(DELETED).await? {
+            for run in serde_json::from_value::<Vec<RunId>>(runs).unwrap_or_default() {
+                let Some(lock) = self.locks.take_run(&run).await? else { continue };
+                if self.store.rows(&run, 1).await?.is_empty() {
+                    self.files.clear(&run).await?;
+                }
+                blocking(move || {
+                    drop(lock);
+                    Ok(())
+                })
+                .await?;
+            }
+            self.remove(DELETED, &key).await?;
+        }
+        Ok(())
+    }
+
+    /// The events go first, in one transaction, so each run is whole or gone. A document leads the next prune to their files.
     async fn delete(&self, batch: &[OldRun]) -> Result<Vec<OldRun>, JournalError> {
         let locks = try_join_all(batch.iter().map(|old| self.locks.take_run(&old.run))).await?;
         let mut free = Vec::new();
         for (old, lock) in batch.iter().zip(&locks) {
             if lock.is_some() && self.store.loose_rows(&old.run, old.seq + 1).await?.is_empty() {
-                self.files.clear(&old.run).await?;
                 free.push(old.clone());
             }
         }
-        self.upkeep()?.delete(free.iter().map(|old| old.run.clone()).collect()).await?;
+        let runs: Vec<RunId> = free.iter().map(|old| old.run.clone()).collect();
+        self.put(DELETED, "", &serde_json::json!(runs)).await?;
+        self.upkeep()?.delete(runs.clone()).await?;
+        for run in &runs {
+            self.files.clear(run).await?;
+        }
+        self.remove(DELETED, "").await?;
         // freeing a lock may wait for a commit
         blocking(move || {
             drop(locks);

@@ -77,6 +77,7 @@ fn opened(name: &str) -> Opened {
         commit: None,
         folder: None,
         from: None,
+        approvers: None,
         diagnosis: None,
         locks: None,
         drill: false,

@@ -127,8 +127,8 @@ impl Spec {
         };
         Self {
             hosts: hosts.into_iter().enumerate().map(host).collect(),
+            class: kit.manager().unwrap_or(Class::Runit),
             kit,
-            class: Class::Runit,
             mode: None,
             disks: vec![Disk { path: "/var/lib".to_owned(), mib: 512 }],
             ext4: false,
@@ -155,8 +155,7 @@ impl Spec {
             return refuse(format!("the kit `{kit}` needs hosts in the group {group}"));
         }
         if let Some(only) = self.kit.manager().filter(|only| *only != self.class) {
-            let how = if only == Class::Systemd { "; add --systemd, or in a drill `systemd: true`" } else { "" };
-            return refuse(format!("the kit `{kit}` supports only {} hosts{how}", only.name()));
+            return refuse(format!("the kit `{kit}` supports only {} hosts", only.name()));
         }
         if self.class == Class::Systemd && matches!(self.mode, Some(Isolation::User | Isolation::Loopback)) {
             return refuse("systemd hosts need root and namespaces".to_owned());

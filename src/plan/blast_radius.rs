@@ -1,6 +1,10 @@
 //! Computes the blast radius of a runbook: the hosts that it may change, and the changes that cannot be undone.
 //! Descriptions and confirmation prompts share this code.
 
+use std::collections::HashMap;
+
+use indexmap::IndexMap;
+
 use crate::action::guard::Guard;
 use crate::inventory::Selector;
 use crate::runbook::{Body, OnFailure, Pattern, Step, Undo};
@@ -19,7 +23,7 @@ fn add(affected: &mut Affected, step: &Step, selector: &Selector, targets: &dyn 
 }
 
 pub fn blast_radius<'a>(steps: &'a [Step], targets: &mut dyn TargetResolver<'a>) -> BlastRadius {
-    let mut walk = Walk { blast: BlastRadius::default(), from: None };
+    let mut walk = Walk::default();
     walk.steps(steps, targets);
     walk.done()
 }
@@ -31,20 +35,30 @@ impl RunScope {
         let loops = |step: &&Step| step.flow.rolling.is_some() || step.flow.has_items();
         let from = runbook.all_steps().into_iter().filter(loops).find(|step| step.encloses(path));
         let from = from.map_or(path, |step| &step.path);
-        let mut walk = Walk { blast: BlastRadius::default(), from: Some(from.to_owned()) };
+        let mut walk = Walk { from: Some(from.to_owned()), stages: runbook.stages(), ..Walk::default() };
         walk.steps(&runbook.steps, &mut RunTargets::new(self));
         walk.done()
     }
 }
 
-struct Walk {
+#[derive(Default)]
+struct Walk<'r> {
     blast: BlastRadius,
+    /// The stage of each step that has one.
+    stages: HashMap<&'r str, &'r str>,
+    /// The groups with `reach: later` so far: how the paths of their steps begin, and their hosts.
+    late: Vec<(String, Selector)>,
+    /// The changed hosts by stage.
+    changed: IndexMap<Option<&'r str>, Affected>,
     /// Steps before this path are ignored.
     from: Option<String>,
 }
 
-impl Walk {
+impl Walk<'_> {
     fn done(mut self) -> BlastRadius {
+        let by_stage = self.changed.into_iter().filter(|(_, hosts)| !hosts.is_empty());
+        let by_stage: Option<Vec<_>> = by_stage.map(|(stage, hosts)| Some((stage?.to_owned(), hosts))).collect();
+        self.blast.stages = by_stage.unwrap_or_default();
         let changed = &self.blast.changes;
         self.blast.looks_at.hosts.retain(|host| !changed.hosts.contains(host));
         self.blast.looks_at.later.retain(|host| !changed.later.contains(host));
@@ -60,7 +74,12 @@ impl Walk {
                 self.step(step, targets);
             }
             match &step.body {
-                Body::Group(members) => self.steps(members, targets),
+                Body::Group(members) => {
+                    self.late.extend(
+                        step.hosts.clone().filter(|_| step.is_late()).map(|on| (format!("{}/", step.path), on)),
+                    );
+                    self.steps(members, targets);
+                }
                 Body::Use(uses) => {
                     targets.enter(step, uses);
                     self.steps(uses.steps(), targets);
@@ -73,13 +92,18 @@ impl Walk {
     }
 
     fn step(&mut self, step: &Step, targets: &dyn TargetResolver<'_>) {
-        let changes = step.changes_hosts();
+        let (changes, stage) = (step.changes_hosts(), self.stages.get(step.path.as_str()).copied());
         let on = step.flow.run_on.as_ref().or(step.hosts.as_ref());
         let idle = on.and_then(|on| targets.hosts(on)).is_some_and(|hosts| hosts.is_empty());
         if let Some(on) = on
             && !matches!(step.body, Body::Group(_) | Body::Use(_))
         {
             add(if changes { &mut self.blast.changes } else { &mut self.blast.looks_at }, step, on, targets);
+            if changes {
+                // a duty is about its hosts, whoever helps with it
+                let late = self.late.iter().find(|(path, _)| step.path.starts_with(path));
+                add(self.changed.entry(stage).or_default(), step, late.map_or(on, |(_, hosts)| hosts), targets);
+            }
         }
         if let Some(source) = step.source_host().filter(|_| !idle) {
             match targets.hosts(source) {
@@ -91,7 +115,7 @@ impl Walk {
             self.blast.for_good.push(step.path.clone());
             self.blast.for_good_words.extend((!idle).then(|| step.title.as_ref().unwrap_or(&step.path).clone()));
         }
-        self.blast.no_return_words.extend(no_return_words(step).filter(|_| !idle));
+        self.blast.no_return_words.extend(no_return_words(step, stage).filter(|_| !idle));
         let told =
             |guard: &Guard| guard.message.as_ref().map_or_else(|| guard.sentence(), |text| text.source().value.clone());
         let guards = step.no_return.iter().map(|guard| (step.path.clone(), told(guard)));
@@ -108,7 +132,7 @@ impl Walk {
 }
 
 /// Describes a step's point of no return, if any, by its guards' messages or its log lines.
-fn no_return_words(step: &Step) -> Option<String> {
+fn no_return_words(step: &Step, stage: Option<&str>) -> Option<String> {
     let entries = step.watch.iter().flat_map(|watch| watch.expect.iter().chain(&watch.never));
     let patterns: Vec<&Pattern> = entries.filter(|entry| entry.no_return).map(|entry| &entry.pattern).collect();
     if patterns.is_empty() && step.no_return.is_empty() {
@@ -119,10 +143,13 @@ fn no_return_words(step: &Step) -> Option<String> {
         Pattern::Line(text) => Some(format!("the log says \"{}\"", text.source().value)),
         Pattern::Matches(_) => None,
     });
-    let path = &step.path;
     // any one of them rules out an undo, so list all or none
     let plain: Option<Vec<String>> = messages.chain(lines).map(|words| words.filter(|w| !w.contains("{{"))).collect();
-    Some(plain.map_or_else(|| format!("{path} takes effect"), |all| format!("{} ({path})", all.join(", or "))))
+    Some(match plain {
+        Some(all) if stage.is_some() => all.join(", or "),
+        Some(all) => format!("{} ({})", all.join(", or "), step.path),
+        None => format!("{} takes effect", stage.map_or_else(|| step.path.clone(), |stage| format!("\"{stage}\""))),
+    })
 }
 
 pub(super) fn can_be_undone(step: &Step) -> bool {

@@ -132,7 +132,9 @@ fn undo(book: &Runbook) -> Vec<String> {
         words.push(format!("When {scope} fails, {how}, newest first: {}.", list(&undone)));
     }
     let (kept, for_good): (Vec<&Step>, Vec<&Step>) = left.into_iter().partition(|step| can_be_undone(step));
-    for (said, steps) in [("Not undone when a later step fails", kept), ("Cannot be undone", for_good)] {
+    // its author has said that such steps need none
+    let lack = if book.risk.value == Risk::Reversible { "Without an undo" } else { "Cannot be undone" };
+    for (said, steps) in [("Not undone when a later step fails", kept), (lack, for_good)] {
         if !steps.is_empty() {
             words.push(format!("{said}: {}.", list(&steps)));
         }

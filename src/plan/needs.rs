@@ -158,7 +158,9 @@ pub fn as_other_users<'a>(
             undos.push(PlacedStep { user, ..walk.one(one.step, one.placement.clone(), &perhaps) });
         }
     }
-    walk.all.into_iter().chain(undos).filter(|one| one.user.is_some()).collect()
+    // `run_on` also lets a step compute values for hosts that cannot be reached
+    let only_computes = |step: &Step| step.flow.run_on.is_some() && !step.touches_hosts();
+    walk.all.into_iter().chain(undos).filter(|one| one.user.is_some() && !only_computes(one.step)).collect()
 }
 
 /// The requirements of the next step on these hosts, for the current items.

@@ -16,9 +16,11 @@ pub fn outline(plan: &Plan, preview: Vec<StepView>) -> PlanView {
         skipped: state == HostState::Skipped,
         sends,
     };
+    let stages = plan.runbook.stages();
     let step = |StepView { step, title, action, on, how, hosts, done, .. }| {
         let own = counted.get(step.as_str());
         PlanStep {
+            stage: stages.get(step.as_str()).map(|stage| (*stage).to_owned()),
             number: own.map(|(number, _)| *number),
             changes: own.is_some_and(|(_, step)| step.changes_hosts()),
             step,

@@ -94,7 +94,12 @@ pub(super) fn resolve(
             }
         };
         if param.limits.kind.is_target() {
-            if let Some(hosts) = hosts_of(param, &tree, runbook, inventory, &resolved, diags) {
+            if let Some(group) = missing_group(name, runbook, inventory).filter(|_| !values.contains_key(name)) {
+                let message = format!("the inventory has no group `{group}`");
+                diags.error("unknown-hosts", tree.span, message).help(format!(
+                    "name the hosts with `-p {name}=GROUP` or `-p {name}=HOST,HOST`; `refloat diagnose` finds them"
+                ));
+            } else if let Some(hosts) = hosts_of(param, &tree, runbook, inventory, &resolved, diags) {
                 resolved.targets.insert(name.clone(), hosts);
             }
         } else if let Some(value) = param.limits.typed_or_say(&tree, diags) {
@@ -107,6 +112,12 @@ pub(super) fn resolve(
         }
     }
     resolved
+}
+
+/// The group of `applies_to` that is the default of a param, if the inventory lacks it.
+fn missing_group<'a>(param: &str, runbook: &'a Runbook, inventory: &Inventory) -> Option<&'a str> {
+    let needed = runbook.applies_to.iter().find(|needed| needed.param(&runbook.params) == Some(param))?;
+    (needed.group != "all" && inventory.look_up(&needed.group).is_empty()).then_some(&needed.group)
 }
 
 /// Resolves a selector. Reports errors, except those caused by a param or target that has already failed.
@@ -148,6 +159,14 @@ fn missing(param: &Param, given: &Given<'_>) -> Diagnostic {
 /// Converts a JSON list of hosts, as sent by param files and the API, to comma-separated text. Other text is unchanged.
 pub fn listed(text: &str) -> String {
     serde_json::from_str::<Vec<String>>(text).map_or_else(|_| text.to_owned(), |names| names.join(","))
+}
+
+/// The hosts that the value of a param names, if it is a valid selector or a list of them.
+pub fn named_hosts(text: &str, inventory: &Inventory) -> Option<Vec<HostName>> {
+    let parts =
+        listed(text).split(',').map(|part| Tree::new(Node::Str(part.trim().to_owned()), Span::NOWHERE)).collect();
+    let selector = Selector::decode(&Tree::new(Node::List(parts), Span::NOWHERE), &Diagnostics::new())?;
+    selector.resolve(inventory).ok()
 }
 
 fn hosts_of(
@@ -223,7 +242,7 @@ pub(super) struct Static<'a> {
 impl Names for Static<'_> {
     fn look_up(&self, name: &str) -> Vec<Name> {
         let target = self.targets.get(name).map(|hosts| Name { kind: "target", hosts: hosts.clone() });
-        target.into_iter().chain(self.inventory.look_up(name)).collect()
+        target.map_or_else(|| self.inventory.look_up(name), |target| vec![target])
     }
 
     fn known(&self) -> Vec<String> {

@@ -180,7 +180,7 @@ fn first_placement(step: &Step, host: &str, scope: &RunScope) -> Placement {
 }
 
 /// The full text of an action on a host, with marked holes for unknown values. Falls back to the text as written.
-pub(super) fn in_full(action: &dyn Action, step: &Step, host: Option<&str>, scope: &RunScope) -> String {
+pub fn in_full(action: &dyn Action, step: &Step, host: Option<&str>, scope: &RunScope) -> String {
     let placement = host.map(|host| first_placement(step, host, scope));
     if let Ok(ready) = ready(action, step, placement.as_ref(), &Login::default(), scope, Holes::Anywhere) {
         return ready.in_full();
@@ -279,11 +279,10 @@ pub fn watch_spec(watch: &Watch, hosts: &[String], scope: &RunScope) -> Result<m
     let entry = |entry: &Entry| {
         let pattern = match &entry.pattern {
             Pattern::Line(line) => matcher::Pattern::Line(text(line)?),
-            Pattern::Matches(regex) => {
-                let regex = regex::Regex::new(&some(known(regex.render(&view)?)?)?)
-                    .map_err(|error| invalid(error.to_string()))?;
-                matcher::Pattern::Matches(regex)
-            }
+            Pattern::Matches(regex) => matcher::Pattern::Matches(
+                crate::template::pattern(&some(known(regex.render(&view)?)?)?)
+                    .map_err(|why| invalid(why.to_string()))?,
+            ),
         };
         let revoked_by = entry.revoked_by.as_ref().map(text).transpose()?.map(matcher::Pattern::Line);
         let amount = match entry.amount {

@@ -435,11 +435,11 @@ impl RunScope {
 
 impl Names for RunScope {
     fn look_up(&self, name: &str) -> Vec<Name> {
-        let target = match self.target(name) {
-            Some(Ok(hosts)) => Some(Name { kind: "target", hosts }),
-            Some(Err(_)) | None => None,
-        };
-        target.into_iter().chain(self.plan.inventory.look_up(name)).collect()
+        // a target hides a group or host of its name, also before it is picked
+        match self.target(name) {
+            Some(hosts) => hosts.map(|hosts| Name { kind: "target", hosts }).into_iter().collect(),
+            None => self.plan.inventory.look_up(name),
+        }
     }
 
     fn known(&self) -> Vec<String> {

@@ -22,7 +22,8 @@ impl<'a> View<'a> {
             server.is_reachable() && server.kind() == Kind::Unknown && server.obstacle.is_none() && counts
         };
         let is_electing = mild.start.hosts.is_empty() && !mild.electors.is_empty();
-        let lacks_votes = leaders.len() == 1 && !self.commits() && mild.start.hosts.is_empty();
+        let has_room = !self.led.iter().any(|server| server.full);
+        let lacks_votes = leaders.len() == 1 && !self.commits() && has_room && mild.start.hosts.is_empty();
         let is_bare = !restore.warning.is_empty();
         let against_force = |servers| if force.refused == Some(Refusal::Obstacle) { servers } else { Vec::new() };
         let found = [
@@ -51,7 +52,8 @@ impl<'a> View<'a> {
             (
                 "catching_up",
                 self.those(|it| {
-                    leaders.len() == 1 && self.best.is_some() && self.led.contains(&it) && !self.is_working(it)
+                    let lags = !self.is_working(it) && !mild.readdress.hosts.contains(&it.name);
+                    leaders.len() == 1 && self.best.is_some() && self.led.contains(&it) && lags
                 }),
             ),
             ("diverged", self.diverged()),
@@ -82,7 +84,14 @@ impl<'a> View<'a> {
         self.those(|server| self.led.contains(&server) && usual.is_some_and(|usual| differ(server, usual)))
     }
 
-    pub fn health(&self, causes: &Causes) -> Health {
+    /// Whether a majority serves, and has stored every entry of the leader. A store on a full disk may have room in its file.
+    fn stores_so_far(&self) -> bool {
+        let Some(last) = self.leader().and_then(Reading::position) else { return false };
+        let keeps_up = |it: &Reading| it.serves == Some(Serves::Ok) && (!it.full || it.position() >= Some(last));
+        self.led.iter().filter(|it| self.is_voter(it) && keeps_up(it)).count() >= self.majority()
+    }
+
+    pub fn health(&self, causes: &Causes, mild: &MildWays<'_>) -> Health {
         if self.led.is_empty() {
             // those that cannot be asked may have a leader among themselves, unless a voter that would know has none
             let witnesses = self.those(|it| it.state == State::Running && it.is_read() && self.is_voter(it));
@@ -97,7 +106,7 @@ impl<'a> View<'a> {
             return if is_blind || may_work { Health::Unknown } else { Health::Outage };
         }
         if !self.commits() || self.fails_clients() {
-            return Health::Outage;
+            return if self.stores_so_far() && mild.start.hosts.is_empty() { Health::Unknown } else { Health::Outage };
         }
         let is_doubt = |code: &str| matches!(code, "silent" | "not_asked");
         let is_whole =
@@ -144,8 +153,10 @@ impl<'a> View<'a> {
         if self.best.is_none() {
             return "There is a leader.".to_owned();
         }
-        let votes = self.those(|it| self.is_voter(it) && (self.is_working(it) || self.is_alive(it))).len();
-        let servers = self.those(|server| server.role == Role::Server || self.is_voter(server)).len();
+        let votes = self.those(|it| self.is_voter(it) && (self.is_working(it) || self.is_alive(it))).len()
+            + self.strangers().iter().filter(|member| member.voter).count();
+        let servers = self.those(|server| server.role == Role::Server || self.is_voter(server)).len()
+            + self.unlisted().filter(|member| member.voter).count();
         let spare = if votes > majority { plural(votes - majority, "failure") } else { "no failure".to_owned() };
         format!("There is a leader, and {votes} of {servers} servers vote. The cluster survives {spare}.")
     }

@@ -30,7 +30,8 @@ impl<'a> View<'a> {
         // a voter whose disk was wiped may have had the only copy of a write
         let was_wiped = |server: &Reading| server.kind() == Kind::Empty && self.is_voter(server);
         way.loses = names(&self.those(|server| way.loses.contains(&server.name) || was_wiped(server)));
-        way.warning = warning(&way.loses);
+        let gone = self.gone().into_iter().filter(|member| member.voter).map(|member| member.address);
+        way.warning = warning(&way.loses.iter().cloned().chain(gone).collect::<Vec<_>>());
         if way.refused.is_some() {
             way.hosts.clear();
             way.first.clear();

@@ -25,7 +25,7 @@ pub fn advise(cluster: &Cluster) -> Advice {
     let force = view.force(&ways);
     let restore = view.restore();
     let causes = view.causes(&ways, &force.way, &restore);
-    let state = view.health(&causes);
+    let state = view.health(&causes, &ways);
     let advice = Advice {
         state,
         summary: view.summary(state),

@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use super::advice::{Way, warning};
 use super::election::{may_win, unknown_may_win};
 use super::history::{Fit, fit, is_alone};
-use super::reading::{Kind, Log, Reading, Role, Serves, State, majority};
+use super::reading::{Kind, Log, MovedVotes, Reading, Role, Serves, State, majority};
 use super::view::{Servers, View, names};
 
 #[derive(Default)]
@@ -150,7 +150,9 @@ impl<'a> View<'a> {
             if first.contains(&other) {
                 continue;
             }
-            if is_safe(&[&first[..], &[other]].concat()) {
+            // an older copy waits, since it could win if another disk went back in time during the start
+            let can_wait = !other.runs() && other.position() < winner.position();
+            if !can_wait && is_safe(&[&first[..], &[other]].concat()) {
                 first.push(other);
                 continue;
             }
@@ -195,9 +197,12 @@ impl<'a> View<'a> {
 
     fn with_leader(&self) -> MildWays<'a> {
         let Some(best) = self.best else { return MildWays::default() };
-        if let Some(ways) = self.readdress() {
-            return ways;
-        }
+        // servers that join a moved leader need no restart of it
+        let takes_members = self.cluster.moved_votes == MovedVotes::Always && self.commits();
+        let readdress = match self.readdress() {
+            Some(ways) if ways.readdress.hosts.is_empty() || !takes_members => return ways,
+            ways => ways.unwrap_or_default().readdress,
+        };
         let (cut, ahead) = (self.cut(), self.ahead());
         let apart =
             self.those(|it| !self.led.contains(&it) && (it.runs() || self.is_alive(it) && self.entry(it).is_none()));
@@ -246,11 +251,12 @@ impl<'a> View<'a> {
             let overruled = self.at_stake(self.best, &running);
             let is_safe = !first.is_empty() && ahead.is_empty() && !Self::may_lead_apart(best, &running);
             let start = if is_safe { Way::new(&first, &later, &overruled) } else { Way::default() };
-            return MildWays { start, ..MildWays::default() };
+            return MildWays { start, readdress, ..MildWays::default() };
         }
         let start = way(&first, &later);
         let dead = self.those(|it| !it.is_reachable() && !self.is_alive(it) && self.entry(it).is_some());
         let remove = Way::new(&[], &dead, &[]);
-        MildWays { start, join: way(&[], &join), replace: way(&[], &replace), remove, ..MildWays::default() }
+        let (join, replace) = (way(&[], &join), way(&[], &replace));
+        MildWays { start, readdress, join, replace, remove, ..MildWays::default() }
     }
 }

@@ -142,7 +142,7 @@ fn without_effect(step: &Step, tree: &Tree, diags: &Diagnostics) {
         }
     }
     if let Some(part) = part_in(step) {
-        for key in ["sudo", "env", "cwd", "timeout", "idle_timeout", "run_on"] {
+        for key in ["sudo", "env", "cwd", "timeout", "idle_timeout", "give_up_after", "run_on"] {
             if let Some(span) = text::key_span(tree, key) {
                 diags
                     .warning(
@@ -196,6 +196,7 @@ fn fields(step: &Step) -> Vec<(&'static str, bool, Option<&'static str>)> {
             (action && body.key() == "run") || step.transfer().is_some() || group,
             Some("only `run` and `copy` have an `idle_timeout`; every action has a `timeout`"),
         ),
+        ("give_up_after", action || group || matches!(body, Body::Wait(_) | Body::Watch), None),
         ("parse", action && ["run", "http"].contains(&body.key()), Some(parse(body))),
         (
             "show",

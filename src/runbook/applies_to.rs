@@ -1,8 +1,10 @@
 //! `applies_to`: the requirements that an inventory must meet for a runbook to be checked against it.
 
+use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use super::params::Param;
 use crate::inventory::{HostName, Inventory, Names as _, Via};
 
 /// Hosts that an inventory must have. Without a number, one is enough.
@@ -10,7 +12,7 @@ use crate::inventory::{HostName, Inventory, Names as _, Via};
 #[schemars(rename = "applies-to", deny_unknown_fields)]
 pub struct AppliesTo {
     /// A group of the inventory.
-    group: String,
+    pub group: String,
     /// Count only the hosts that are reached this way.
     via: Option<Via>,
     /// Exactly so many hosts.
@@ -22,12 +24,12 @@ pub struct AppliesTo {
 }
 
 impl AppliesTo {
-    /// Describes the requirement that the inventory fails, if any.
-    pub fn unmet(&self, inventory: &Inventory) -> Option<String> {
+    /// Describes the requirement that the inventory fails, if any. `named` are hosts that stand in for the group.
+    pub fn unmet(&self, inventory: &Inventory, named: Option<Vec<HostName>>) -> Option<String> {
         let group = &self.group;
-        let named = || Some(inventory.look_up(group).pop()?.hosts);
-        let hosts = if group == "all" { Some(inventory.all_hosts()) } else { named() };
-        let Some(hosts) = hosts else { return Some(format!("no group {group}")) };
+        let of_group =
+            || if group == "all" { Some(inventory.all_hosts()) } else { Some(inventory.look_up(group).pop()?.hosts) };
+        let Some(hosts) = named.or_else(of_group) else { return Some(format!("no group {group}")) };
         let counts = |name: &&HostName| {
             inventory.host(name.as_str()).is_some_and(|host| self.via.is_none_or(|via| via == host.connect.via))
         };
@@ -40,5 +42,11 @@ impl AppliesTo {
         };
         let via = self.via.map(|via| format!(" via {via:?}").to_lowercase()).unwrap_or_default();
         Some(format!("needs {how} {wanted} of {group}{via}, found {found}"))
+    }
+
+    /// The param of a runbook that names other hosts than this group.
+    pub fn param<'a>(&self, params: &'a IndexMap<String, Param>) -> Option<&'a str> {
+        let is_group = |param: &Param| param.default.as_ref().and_then(|default| default.text()) == Some(&self.group);
+        params.iter().find(|(_, param)| param.limits.kind.is_target() && is_group(param)).map(|(name, _)| name.as_str())
     }
 }

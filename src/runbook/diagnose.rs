@@ -29,6 +29,8 @@ pub struct Proposal {
     pub does: Text<Plain>,
     /// What it may lose.
     pub loses: Option<Text<Plain>>,
+    /// Why the runbook cannot apply to this system, so that a check of several runbooks leaves it out; empty if it can.
+    pub left_out: Option<Text<Plain>>,
 }
 
 /// The kinds of recovery, mildest first.
@@ -96,12 +98,14 @@ impl Proposal {
                 params.insert(name.value.clone(), text);
             }
         }
-        let sentence = |text: &Text<Plain>| -> Result<String, EvalError> {
-            let rendered = text.render_unless_null(&scope)?.unwrap_or_default();
-            Ok(rendered.text.split_whitespace().collect::<Vec<_>>().join(" "))
-        };
-        let loses = self.loses.as_ref().map(sentence).transpose()?.filter(|text| !text.is_empty());
-        Ok(Some(Proposed { params: params.into_iter().collect(), does: sentence(&self.does)?, loses }))
+        let (does, loses) =
+            (scope.sentence(Some(&self.does))?.unwrap_or_default(), scope.sentence(self.loses.as_ref())?);
+        Ok(Some(Proposed { params: params.into_iter().collect(), does, loses }))
+    }
+
+    /// Why its runbook cannot apply to the surveyed system. None if it can, or if that is not known.
+    pub fn why_left_out(&self, found: &Value) -> Option<String> {
+        Found(found).sentence(self.left_out.as_ref()).ok()?
     }
 
     /// One false condition decides, even if another one is unknown.
@@ -131,6 +135,14 @@ fn argument(value: &Value) -> Option<String> {
 
 /// The outputs of a survey.
 struct Found<'a>(&'a Value);
+
+impl Found<'_> {
+    /// A text on one line; None if it is absent or empty.
+    fn sentence(&self, text: Option<&Text<Plain>>) -> Result<Option<String>, EvalError> {
+        let rendered = text.map(|text| text.render_unless_null(self)).transpose()?.flatten().unwrap_or_default();
+        Ok(Some(rendered.text.split_whitespace().collect::<Vec<_>>().join(" ")).filter(|text| !text.is_empty()))
+    }
+}
 
 impl Scope for Found<'_> {
     fn read(&self, base: Base<'_>, path: &[&str]) -> Result<Read, ReadError> {

@@ -202,7 +202,7 @@ impl Includes<'_, '_> {
             self.lists(&mut step);
             return vec![step];
         };
-        for (key, _) in step.entries().iter().filter(|(key, _)| ![KEY, "hosts"].contains(&key.as_str())) {
+        for (key, _) in step.entries().iter().filter(|(key, _)| ![KEY, "hosts", "stage"].contains(&key.as_str())) {
             self.diags
                 .error("include", key.span, format!("`include` takes no `{}`", key.value))
                 .help("give it to a group around the part: `steps: [ { include: … } ]`");
@@ -220,6 +220,9 @@ impl Includes<'_, '_> {
         let mut steps = self.part(&name).unwrap_or_default();
         for included in &mut steps {
             merge(included, &step, "hosts", 0);
+        }
+        if let Some(first) = steps.first_mut() {
+            merge(first, &step, "stage", 0);
         }
         steps
     }

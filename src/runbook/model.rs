@@ -149,6 +149,8 @@ pub struct Step {
     /// Its path through groups, `recover/stop`.
     pub path: String,
     pub title: Option<String>,
+    /// The stage that begins with it.
+    pub stage: Option<String>,
     pub why: Option<String>,
     /// Whom it is about.
     pub hosts: Option<Selector>,

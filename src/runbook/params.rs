@@ -223,8 +223,8 @@ pub(super) struct Fields {
 
 fn limits(fields: &Fields, diags: &Diagnostics) -> Limits {
     let pattern = fields.pattern.as_ref().and_then(|text| {
-        let regex = Regex::new(&format!("^(?:{})$", text.value));
-        regex.map_err(|error| diags.error("bad-regex", text.span, crate::template::regex_words(&error))).ok()
+        let regex = crate::template::pattern(&format!("^(?:{})$", text.value));
+        regex.map_err(|why| diags.error("bad-regex", text.span, why.to_string())).ok()
     });
     let optional = fields.optional.is_some_and(|optional| optional.value);
     if let (Some(at), Some(default), true) = (fields.optional, &fields.default, optional)
@@ -447,18 +447,16 @@ impl Limits {
         }
     }
 
-    /// A map is stored with each run as a whole, so no secret can be in it. The error does not point at the
+    /// A map or a list is stored with each run as a whole, so no secret can be in it. The error does not point at the
     /// value, which would show it.
     pub fn refuse_secrets(&self, value: &Value, diags: &Diagnostics) {
-        if let Some(key) = secret_key(value).filter(|_| self.kind.value == ValueType::Map) {
-            diags
-                .error(
-                    "wrong-value",
-                    self.kind.span,
-                    format!("`{key}` looks like a secret, and a map is stored with the run"),
-                )
-                .label("the value of this map has that key")
+        if let Some(key) = secret_key(value) {
+            let kind = if self.kind.value == ValueType::Map { "map" } else { "list" };
+            let message = format!("`{key}` looks like a secret, and a {kind} is stored with the run");
+            let wrong = Diagnostic::error("wrong-value", self.kind.span, message)
+                .label(format!("the value of this {kind} has that key"))
                 .help("move it to a param or var of its own, with `type: secret`");
+            diags.push_slip(wrong);
         }
     }
 

@@ -87,6 +87,8 @@ pub(super) struct Defaults {
     cwd: Option<Text<Plain>>,
     /// The time limit of an action; default: 5m.
     timeout: Option<Sp<Dur>>,
+    /// How long to wait for a host whose connection is lost, or for a started service that has ended.
+    give_up_after: Option<Dur>,
 }
 
 /// Values for `refloat check` when none are given.
@@ -204,7 +206,10 @@ pub(super) fn decode(
         }
     }
     let default_hosts = fields.defaults.as_ref().and_then(|d| Some(Selector::decode_anyway(d.hosts.as_ref()?, diags)));
-    let defaults = fields.defaults.map(|d| Surroundings::from_fields(d.sudo.as_ref(), d.env, d.cwd, d.timeout, diags));
+    let defaults = fields.defaults.map(|d| Surroundings {
+        give_up_after: d.give_up_after.map(|Dur(after)| after),
+        ..Surroundings::from_fields(d.sudo.as_ref(), d.env, d.cwd, d.timeout, diags)
+    });
     let outer =
         Outer { surroundings: defaults.unwrap_or_default(), default_hosts, path: path.to_owned(), ..Outer::default() };
     let steps = step::decode_all(&fields.steps, &outer, diags, &mut broken);

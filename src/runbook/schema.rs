@@ -160,6 +160,7 @@ forms! {
             "properties": {
                 "include": { "type": "string", "description": "A part, whose steps take this place." },
                 "hosts": schema::described(g.subschema_for::<crate::inventory::Selector>(), "For steps without hosts."),
+                "stage": { "type": "string", "description": "The stage that begins with the first step of the part." },
             },
             "additionalProperties": false,
         },

@@ -29,6 +29,8 @@ pub(super) struct Fields {
     id: Option<Sp<String>>,
     /// A one-line title: a question or a statement.
     title: Option<String>,
+    /// Begins a stage of the procedure, such as `Fence the lost servers`. Screens show stages, and fold their steps.
+    stage: Option<String>,
     /// Why the step is needed.
     why: Option<String>,
     /// The hosts it runs on; required for actions on hosts, unless a group or `defaults` has them.
@@ -53,6 +55,8 @@ pub(super) struct Fields {
     timeout: Option<Sp<Dur>>,
     /// How long the command of `run` may print nothing before it is stopped.
     idle_timeout: Option<Dur>,
+    /// How long to wait for a host whose connection is lost, or for a started service that has ended.
+    give_up_after: Option<Dur>,
     /// How to parse the output of `run` or `http`.
     #[schemars(with = "Option<crate::action::schema::ParseForm>")]
     parse: Option<Tree>,
@@ -170,6 +174,7 @@ impl Decoder<'_> {
         let path = if outer.path.is_empty() { id.value.clone() } else { format!("{}/{}", outer.path, id.value) };
         let own = Surroundings {
             idle_timeout: fields.idle_timeout.map(|Dur(idle)| idle),
+            give_up_after: fields.give_up_after.map(|Dur(after)| after),
             ..Surroundings::from_fields(fields.sudo.as_ref(), fields.env, fields.cwd, fields.timeout, diags)
         };
         let mut inner = Outer { path: path.clone(), surroundings: own.within(&outer.surroundings), ..outer.clone() };
@@ -208,6 +213,7 @@ impl Decoder<'_> {
             span: tree.span,
             path,
             title: fields.title,
+            stage: fields.stage.filter(|stage| !stage.trim().is_empty()),
             why: fields.why,
             hosts: inner.hosts,
             flow,

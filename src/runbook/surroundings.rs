@@ -11,6 +11,7 @@ use crate::template::{AnyText, Plain, Text};
 use crate::text::{self, Dur, Node, Scalar, Sp, Tree};
 
 const DEFAULT_TIMEOUT: Duration = Duration::from_mins(5);
+const DEFAULT_GIVE_UP: Duration = Duration::from_secs(30);
 
 /// The user, environment, working directory and timeouts of a step.
 #[derive(Clone, Debug, Default)]
@@ -24,6 +25,8 @@ pub struct Surroundings {
     pub timeout_at: Option<Span>,
     /// Longest time a command may go without output.
     pub idle_timeout: Option<Duration>,
+    /// Longest wait for a host whose connection is lost, or for a started service that has ended.
+    pub give_up_after: Option<Duration>,
 }
 
 /// `sudo: true`, `sudo: postgres`, `sudo: false` (back to the login).
@@ -101,11 +104,17 @@ impl Surroundings {
             timeout: self.timeout.or(outer.timeout),
             timeout_at: self.timeout_at.or(outer.timeout_at),
             idle_timeout: self.idle_timeout.or(outer.idle_timeout),
+            give_up_after: self.give_up_after.or(outer.give_up_after),
         }
     }
 
     pub fn timeout(&self) -> Duration {
         self.timeout.unwrap_or(DEFAULT_TIMEOUT)
+    }
+
+    /// How long an action waits for a lost connection; `None` means until its timeout, which the author has chosen.
+    pub fn reconnect_within(&self) -> Option<Duration> {
+        self.give_up_after.or(self.timeout.is_none().then_some(DEFAULT_GIVE_UP))
     }
 
     /// Every text, for the reference check.
@@ -148,6 +157,7 @@ impl Surroundings {
             timeout: timeout.map(|t| t.value.0),
             timeout_at: timeout.map(|t| t.span),
             idle_timeout: None,
+            give_up_after: None,
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Traverses the steps of a runbook as one tree, including groups and used runbooks.
 
+use std::collections::HashMap;
 use std::sync::Arc;
 
 use super::{Body, Pick, Runbook, Setting, Step, Use};
@@ -62,7 +63,30 @@ impl Step {
     }
 }
 
+/// Gives each step the last stage that has begun. A used runbook has stages of its own only where none has begun.
+fn assign_stages<'a>(steps: &'a [Step], stage: &mut Option<&'a str>, all: &mut HashMap<&'a str, &'a str>) {
+    for step in steps {
+        *stage = step.stage.as_deref().or(*stage);
+        match (&step.body, *stage) {
+            (Body::Use(_), Some(stage)) => all.extend(step.and_inside().iter().map(|one| (one.path.as_str(), stage))),
+            (Body::Use(_), None) => assign_stages(step.members(), &mut None, all),
+            (_, own) => {
+                all.extend(own.map(|own| (step.path.as_str(), own)));
+                assign_stages(step.members(), stage, all);
+                assign_stages(&step.flow.always, stage, all);
+            }
+        }
+    }
+}
+
 impl Runbook {
+    /// The stage of each step that has one, by its path.
+    pub fn stages(&self) -> HashMap<&str, &str> {
+        let mut all = HashMap::new();
+        assign_stages(&self.steps, &mut None, &mut all);
+        all
+    }
+
     /// All steps, groups before their members and those of parts with them, in the order in which they run.
     pub fn all_steps(&self) -> Vec<&Step> {
         self.walk(true)

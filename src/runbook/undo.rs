@@ -87,6 +87,7 @@ impl Decoder<'_> {
             id: id.clone(),
             path: inner.path.clone(),
             title: None,
+            stage: None,
             why: None,
             hosts: inner.hosts.clone(),
             flow: Flow { run_on: inner.run_on.clone(), ..Flow::default() },

@@ -34,6 +34,7 @@ pub struct HostWriter<'a> {
     link: &'a dyn Link,
     permit: Permit,
     boot: Option<String>,
+    reconnect_within: Option<Duration>,
     source: Result<&'a dyn Link, LinkError>,
     listener: Listener<'a>,
     interrupt: CancellationToken,
@@ -46,6 +47,7 @@ impl<'a> HostWriter<'a> {
             link,
             permit,
             boot: None,
+            reconnect_within: None,
             source: Ok(link),
             listener: Box::new(|_| {}),
             interrupt: CancellationToken::new(),
@@ -55,6 +57,11 @@ impl<'a> HostWriter<'a> {
     /// Pins the unit to the host boot on which it may already have started, so that it starts on no other.
     pub fn of_boot(self, boot: Option<String>) -> Self {
         Self { boot, ..self }
+    }
+
+    /// Limits the wait for a lost connection.
+    pub fn reconnecting_within(self, reconnect_within: Option<Duration>) -> Self {
+        Self { reconnect_within, ..self }
     }
 
     /// Sets the source host that the unit reads, or the error from connecting to it.
@@ -103,10 +110,9 @@ impl<'a> HostWriter<'a> {
 
     /// Runs the work at most once; see [`Work`].
     pub async fn run(&self, work: &Work, started: Option<oneshot::Sender<Started>>) -> Result<Done, LinkError> {
-        match &self.boot {
-            None => self.link.claim(&self.permit, work, started).await,
-            boot => self.link.claim(&self.permit, &Work { boot: boot.clone(), ..work.clone() }, started).await,
-        }
+        let boot = self.boot.clone().or_else(|| work.boot.clone());
+        let reconnect_within = self.reconnect_within.filter(|_| !work.ends_connection);
+        self.link.claim(&self.permit, &Work { boot, reconnect_within, ..work.clone() }, started).await
     }
 
     /// Stops the container of the pod that this host is.

@@ -36,6 +36,8 @@ pub enum Claims {
     Free,
     /// Keeps only the backups, until another run has acted on the host and ended. Frees the lock.
     Leave,
+    /// Like `Leave`, but no other run removes the backups.
+    Hold,
     /// Removes the claims and frees the lock: all outcomes are known and durable.
     Remove,
 }

@@ -1,7 +1,7 @@
 //! A link that reconnects and repeats requests after a lost connection.
 //!
 //! A request is resent under the same key. The host starts it if it never started and attaches to it otherwise, so the result
-//! is exact. If the host is not back by the work's deadline, the request fails with [`LinkError::Lost`], which describes the
+//! is exact. If the host is not back in time, the request fails with [`LinkError::Lost`], which describes the
 //! outage. Read-only requests are retried only briefly, since callers that wait for a state poll anyway.
 //!
 //! Deadlines use a clock that stops while this machine sleeps, and the host enforces a step's timeout by its own uptime. So
@@ -11,8 +11,8 @@ mod ends;
 mod patience;
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use tokio::sync::{oneshot, watch};
@@ -54,7 +54,7 @@ impl Transport for Reconnecting {
             let facts = link.facts().clone();
             let line = HostConnection::new(Arc::clone(&self.0), host.clone(), link);
             let (back, awaited, ended) = (AtomicBool::new(true), AtomicBool::new(false), AtomicBool::new(false));
-            let told = OnceLock::new();
+            let told = Mutex::new(None);
             let (name, hurried, unlocked) = (host.name.clone(), watch::Sender::default(), Mutex::new(None));
             // hosts entered by a command never forward, so that needs no notice
             let forbids = AtomicBool::new(host.connect.via != Via::Ssh);
@@ -89,7 +89,8 @@ struct ReconnectingLink {
     back: AtomicBool,
     /// Whether `Notice::Still` was sent for this outage.
     awaited: AtomicBool,
-    told: OnceLock<Tell>,
+    /// The listener of the latest run on this link.
+    told: Mutex<Option<Tell>>,
     /// A lock that must still be taken before the next claim.
     unlocked: Mutex<Option<Ticket>>,
     ended: AtomicBool,
@@ -101,7 +102,7 @@ struct ReconnectingLink {
 
 impl ReconnectingLink {
     fn tell(&self, notice: Notice) {
-        if let Some(tell) = self.told.get() {
+        if let Some(tell) = &*self.told.lock() {
             tell(&self.name, notice);
         }
     }
@@ -157,7 +158,7 @@ impl ReconnectingLink {
             self.line.worked_as(Some(user));
         }
         loop {
-            let link = match self.link(Until::Work(end, permit.key())).await {
+            let link = match self.link(Until::Work(end, work.reconnect_within, permit.key())).await {
                 Ok(link) => link,
                 Err(LinkError::Lost { reason }) if !sent => return Err(LinkError::Unreachable { reason }),
                 Err(error) => return Err(error),
@@ -333,7 +334,7 @@ impl Link for ReconnectingLink {
     }
 
     fn told(&self, tell: Tell) {
-        let _ = self.told.set(tell);
+        *self.told.lock() = Some(tell);
     }
 
     fn cancel<'a>(&'a self, key: &'a UnitKey, grace: Duration) -> BoxFuture<'a, Result<(), LinkError>> {

@@ -365,6 +365,7 @@ impl RunnerLink {
             // the lock belongs to the login user
             Claims::Free => ("forget", self.token.get().map(|_| None).into_iter().collect()),
             Claims::Leave => ("leave", workers.into_iter().collect()),
+            Claims::Hold => ("hold", workers.into_iter().collect()),
             Claims::Remove => ("reap", workers.into_iter().collect()),
         };
         let mut heard = true;

@@ -1,11 +1,14 @@
 //! A transport that connects to each host once and shares the link among consecutive runs.
-//! The runs must be read-only, since a link tracks the claims of only one run.
+//! The runs must be read-only, since a link tracks the claims of only one run. A last one may change hosts: see [`Handover`].
 
 use std::collections::HashMap;
+use std::convert::Infallible;
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures_util::future::join_all;
 use tokio::sync::OnceCell;
+use tokio::time::{Instant, sleep_until};
 
 use super::recording_link::{Recorder, recording};
 use super::route::Routes;
@@ -14,7 +17,19 @@ use super::{Claims, HostAddr, Link, LinkError, Transport};
 use crate::base::BoxFuture;
 use crate::base::sync::Mutex;
 
-type Tried = Arc<OnceCell<Result<Arc<dyn Link>, LinkError>>>;
+/// How long a failed attempt stands in for a new one, and the shortest interval of attempts.
+const FRESH: Duration = Duration::from_secs(6);
+const AGAIN: Duration = Duration::from_secs(3);
+
+/// An attempt to connect that has ended.
+#[derive(Clone)]
+struct Attempt {
+    host: HostAddr,
+    link: Result<Arc<dyn Link>, LinkError>,
+    ended: Instant,
+}
+
+type Tried = Arc<OnceCell<Attempt>>;
 
 /// Caches links, and connection errors too, by the host's settings.
 pub struct Shared {
@@ -23,23 +38,54 @@ pub struct Shared {
     recorder: Option<Recorder>,
 }
 
+fn key(host: &HostAddr) -> String {
+    format!("{host:?}")
+}
+
 impl Shared {
     /// `recorder` receives every request.
     pub fn new(options: Options, recorder: Option<Recorder>) -> Self {
         Self { routes: Routes::new(options), links: Mutex::default(), recorder }
     }
 
-    async fn link(&self, host: &HostAddr) -> Result<Arc<dyn Link>, LinkError> {
-        let link = self.routes.connect(host).await?;
-        Ok(match &self.recorder {
+    async fn attempt(&self, host: &HostAddr) -> Attempt {
+        let link = self.routes.connect(host).await.map(|link| match &self.recorder {
             Some(recorder) => recording(link, recorder),
             None => link,
-        })
+        });
+        Attempt { host: host.clone(), link, ended: Instant::now() }
+    }
+
+    /// The hosts to which there is no link, each with the reason.
+    pub fn failures(&self) -> Vec<(HostAddr, LinkError)> {
+        let all: Vec<Attempt> = self.links.lock().values().filter_map(|tried| tried.get().cloned()).collect();
+        let mut failed: Vec<_> = all.into_iter().filter_map(|one| Some((one.host, one.link.err()?))).collect();
+        failed.sort_by(|(one, _), (other, _)| one.name.cmp(&other.name));
+        failed
+    }
+
+    /// Tries the unreachable hosts again and again, so that a [`Handover`] need not wait for them.
+    pub async fn keep_trying(&self) -> Infallible {
+        let silent = self.failures().into_iter().filter(|(_, error)| matches!(error, LinkError::Unreachable { .. }));
+        let tries = silent.map(|(host, _)| async move {
+            loop {
+                let next = Instant::now() + AGAIN;
+                let attempt = self.attempt(&host).await;
+                let is_silent = matches!(attempt.link, Err(LinkError::Unreachable { .. }));
+                self.links.lock().insert(key(&host), Arc::new(attempt.into()));
+                if !is_silent {
+                    break;
+                }
+                sleep_until(next).await;
+            }
+        });
+        join_all(tries).await;
+        std::future::pending().await
     }
 
     pub async fn close(&self) {
         let all: Vec<Tried> = self.links.lock().drain().map(|(_, tried)| tried).collect();
-        let open = all.iter().filter_map(|tried| tried.get()?.as_ref().ok());
+        let open = all.iter().filter_map(|tried| tried.get()?.link.as_ref().ok());
         join_all(open.map(|link| link.finish(Claims::Keep))).await;
     }
 }
@@ -47,9 +93,28 @@ impl Shared {
 impl Transport for Shared {
     fn connect<'a>(&'a self, host: &'a HostAddr) -> BoxFuture<'a, Result<Arc<dyn Link>, LinkError>> {
         Box::pin(async move {
-            let of = format!("{host:?}");
-            let tried = Arc::clone(self.links.lock().entry(of).or_default());
-            tried.get_or_init(|| self.link(host)).await.clone()
+            let tried = Arc::clone(self.links.lock().entry(key(host)).or_default());
+            tried.get_or_init(|| self.attempt(host)).await.link.clone()
+        })
+    }
+}
+
+/// Gives shared links to the run whose ID they were opened with. A host that was unreachable a moment ago is not tried again.
+pub struct Handover(pub Arc<Shared>);
+
+impl Transport for Handover {
+    fn connect<'a>(&'a self, host: &'a HostAddr) -> BoxFuture<'a, Result<Arc<dyn Link>, LinkError>> {
+        Box::pin(async move {
+            let earlier = self.0.links.lock().remove(&key(host)).and_then(|tried| tried.get().cloned());
+            match earlier {
+                Some(Attempt { link: Ok(link), .. }) => Ok(link),
+                Some(Attempt { link: Err(error @ LinkError::Unreachable { .. }), ended, .. })
+                    if ended.elapsed() <= FRESH =>
+                {
+                    Err(error)
+                }
+                _ => self.0.routes.connect(host).await,
+            }
         })
     }
 }

@@ -6,10 +6,11 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use tokio::time::Instant;
+use futures_util::future::join_all;
+use tokio::time::{Instant, sleep_until, timeout};
 
 use super::error::LinkError;
-use super::host_reader::{HostReader, Port};
+use super::host_reader::{Dialed, HostReader, Port};
 use crate::base::sync::Mutex;
 
 /// The timeout after which a port counts as silent.
@@ -20,6 +21,9 @@ const SHORT: Duration = Duration::from_millis(300);
 
 /// How long after its start a full check allows short ones.
 const VALID_FOR: Duration = Duration::from_secs(10);
+
+/// How long silent ports are watched while a question is open.
+const WATCH_FOR: Duration = Duration::from_mins(5);
 
 /// The timeout policy of a port check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,6 +66,43 @@ impl Silences {
     /// Makes the next check of every port a full one. Called when the operator has answered a question.
     pub fn forget(&self) {
         *self.0.lock() = Known { silent: HashMap::new(), forgotten: Some(Instant::now()) };
+    }
+
+    /// Awaits a person's answer, and repeats the full checks of the silent ports meanwhile. Only those that have stayed silent
+    /// until the answer may then get short checks.
+    pub async fn watch_during<'a, T>(
+        &self,
+        reader: impl Fn(&str) -> Option<&'a dyn HostReader>,
+        answer: impl Future<Output = T>,
+    ) -> T {
+        let places: Vec<(String, String)> = self.0.lock().silent.keys().cloned().collect();
+        let watches = places.iter().map(|place| self.watch(reader(&place.0), place));
+        let watched = async {
+            let _ = timeout(WATCH_FOR, join_all(watches)).await;
+            std::future::pending().await
+        };
+        let answer = tokio::select! {
+            biased;
+            answer = answer => answer,
+            never = watched => never,
+        };
+        // one check has ended, and the next was under way
+        let mut known = self.0.lock();
+        known.silent.retain(|_, silence| silence.began.elapsed() <= 2 * PATIENCE + SHORT);
+        known.forgotten = Some(Instant::now());
+        answer
+    }
+
+    async fn watch(&self, reader: Option<&dyn HostReader>, place: &(String, String)) {
+        while let Some(reader) = reader {
+            let began = Instant::now();
+            if !matches!(reader.dial(&place.1, PATIENCE).await, Ok(Dialed::Silent)) {
+                break;
+            }
+            self.0.lock().silent.entry(place.clone()).and_modify(|silence| silence.began = began);
+            sleep_until(began + PATIENCE).await;
+        }
+        self.0.lock().silent.remove(place);
     }
 
     /// Checks all ports concurrently, and only then finds a witness: an answer from before a network failure proves nothing.
@@ -123,7 +164,7 @@ mod tests {
 
     use super::*;
     use crate::base::BoxFuture;
-    use crate::transport::{Answer, Command, Dialed};
+    use crate::transport::{Answer, Command};
 
     /// A host whose ports are silent until it is back, and then refuse.
     #[derive(Default)]
@@ -201,6 +242,22 @@ mod tests {
         for (is_alone, expected) in [(true, PATIENCE), (true, SHORT), (false, PATIENCE), (false, SHORT)] {
             dead.is_alone.store(is_alone, Relaxed);
             assert_eq!(dead.shared().await.1, expected);
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn silence_is_watched_during_a_question() {
+        for (minutes, returns, expected) in [(1, false, SHORT), (1, true, PATIENCE), (10, false, PATIENCE)] {
+            let dead = Dead::default();
+            dead.shared().await;
+            let person = async {
+                dead.is_back.store(returns, Relaxed);
+                tokio::time::sleep(Duration::from_mins(minutes)).await;
+                dead.is_back.store(false, Relaxed);
+            };
+            dead.silences.watch_during(|_| Some(&dead as &dyn HostReader), person).await;
+            dead.timeouts.lock().clear();
+            assert_eq!(dead.shared().await.1, expected, "{minutes} {returns}");
         }
     }
 

@@ -27,6 +27,10 @@ pub struct Work {
     /// The only host boot on which the work may start; `None` means the link's boot. On any other, the host only reports its
     /// record.
     pub boot: Option<String>,
+    /// How long to wait for a lost connection; `None` means until the work's timeout.
+    pub reconnect_within: Option<Duration>,
+    /// Whether it may end its own connection, so that a long outage is no reason to give up.
+    pub ends_connection: bool,
     /// Maximum bytes to fetch of each stream; beyond that the middle is cut.
     pub cap: u64,
 }
@@ -42,6 +46,8 @@ impl Default for Work {
             kept: Vec::new(),
             grace: Duration::from_secs(5),
             boot: None,
+            reconnect_within: None,
+            ends_connection: false,
             cap: 512 << 10,
         }
     }

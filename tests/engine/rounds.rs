@@ -105,14 +105,14 @@ fn a_sensitive_question_is_asked_in_each_round() {
 ",
     );
     let mut terminal = Terminal::start(&mut env.command(&RUN));
-    terminal.shows("Type ");
+    terminal.shows("Your answer: ");
     terminal.types("first-key");
-    terminal.shows("Type ");
+    terminal.shows("Your answer: ");
     terminal.signal(Signal::KILL);
     let (_, before) = terminal.end();
     let mut terminal = Terminal::start(&mut env.command(&RESUME));
     for key in ["second-key", "third-key"] {
-        terminal.shows("Type ");
+        terminal.shows("Your answer: ");
         terminal.types(key);
     }
     let (code, after) = terminal.end();

@@ -33,7 +33,7 @@ fn no_secret_is_echoed_even_early_or_mistyped() {
     terminal.shows("does not fit");
     terminal.types("471108150042");
     terminal.shows("Your name");
-    terminal.shows(PROMPT);
+    terminal.shows("Your answer: ");
     assert!(terminal.echoes());
     terminal.types("olga");
     let (code, screen) = terminal.end();

@@ -8,12 +8,14 @@ use indexmap::IndexSet;
 use crate::action::fleet::Placement;
 use crate::action::guard::Truth;
 use crate::base::reason::Code;
+use crate::base::words::clip;
 use crate::event::{Duty, Phase, QuestionKind, Stage};
 use crate::exec::guards::failures;
 use crate::exec::operator::{Expects, Question};
 use crate::exec::run::Run;
 use crate::exec::walk::halt::Halt;
 use crate::exec::walk::place::Place;
+use crate::plan;
 use crate::runbook::{Body, Judge, Reach, Risk, Step};
 
 /// The word that confirms duties.
@@ -133,7 +135,9 @@ fn changes_of(at: &Place, late: &Step) -> Vec<String> {
         for host in hosts.iter().filter(|host| at.includes(host)) {
             // rendering fails if the action reads outputs of the duty's earlier steps
             let ready = at.prepare(&**action, step, [&Placement::at(host.as_str())]).ok().and_then(|mut all| all.pop());
-            let what = ready.map_or_else(|| action.describe().what, |ready| ready.summary());
+            let with_holes =
+                || step.title.clone().unwrap_or_else(|| clip(&plan::in_full(&**action, step, Some(host), &at.scope)));
+            let what = ready.map_or_else(with_holes, |ready| ready.summary());
             lines.push(format!("{} on {host}: {what}", step.path));
         }
     }

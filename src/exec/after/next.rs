@@ -35,6 +35,7 @@ impl Run {
         }
         if !names(&undo) && self.undoer().would_work(at).await {
             commands.push(format!("to undo the changes: {undo}"));
+            commands.extend(super::kept::kept(&state));
         }
         let no_return = self.progress.no_return.lock().iter().cloned().collect::<Vec<_>>();
         if stop.not_undone.is_none() && !no_return.is_empty() {

@@ -93,8 +93,12 @@ impl Options {
             self.no_undo = Some("the run is past its point of no return".to_owned());
             return;
         }
+        if hosts.keys().any(|host| state.has_discarded(host)) {
+            self.no_undo = Some("its backups were discarded".to_owned());
+            return;
+        }
         self.undo = !hosts.is_empty() || state.was_undone();
-        if is_tidied(state) && hosts.values().all(|needs_backup| *needs_backup) {
+        if cleanup(state) == Some(Claims::Leave) && hosts.values().all(|needs_backup| *needs_backup) {
             self.backups = last_changes(state).into_iter().filter(|(host, _)| hosts.contains_key(host)).collect();
         }
     }
@@ -106,7 +110,9 @@ impl Options {
 
     /// Accounts for another run on the same inventory: a host keeps only the backups of the last run that changed it.
     pub fn consider(&mut self, other: &RunState) {
-        if self.backups.is_empty() || !(is_tidied(other) || other.was_undone()) {
+        if self.backups.is_empty()
+            || !(matches!(cleanup(other), Some(Claims::Leave | Claims::Hold)) || other.was_undone())
+        {
             return;
         }
         let theirs = last_changes(other);
@@ -118,9 +124,9 @@ impl Options {
     }
 }
 
-/// Whether the run's cleanup left only its backups on the hosts, and removed those of the previous run.
-fn is_tidied(state: &RunState) -> bool {
-    state.closed().is_some_and(|(_, closed)| claims(state, closed.verdict, true) == Claims::Leave)
+/// How the run has cleaned up on its hosts, if it has ended.
+fn cleanup(state: &RunState) -> Option<Claims> {
+    state.closed().map(|(_, closed)| claims(state, closed.verdict, true))
 }
 
 fn last_changes(state: &RunState) -> IndexMap<String, Timestamp> {

@@ -11,7 +11,7 @@ use crate::base::digest::Digest;
 use crate::base::reason::{Code, Reason};
 use crate::event::Forecast;
 use crate::exec::guards::NOT_SHOWN;
-use crate::exec::steps::act::identical;
+use crate::exec::steps::agreement::agree;
 use crate::exec::walk::halt::Halt;
 use crate::plan;
 use crate::runbook::Step;
@@ -44,7 +44,7 @@ impl Check<'_> {
             Rendered::Ready(ready, None) => Some((placement, &**ready)),
             _ => None,
         });
-        identical(whole)?;
+        agree(whole)?;
         let links = &self.run.hosts.links;
         let verdicts = join_all(placements.iter().zip(&rendered).map(|(placement, rendered)| async move {
             let Rendered::Ready(ready, _) = rendered else { return None };
@@ -195,6 +195,9 @@ impl Check<'_> {
             reason: shown(format!("{words}{text}")),
         };
         let feeds = ready.source().and_then(|source| changes.feeding(source).next());
+        if let Some(why) = changes.removal(on, &makes) {
+            return self.blocked(&why);
+        }
         match (verdict, hole, same) {
             (Prediction::Blocked(why, Missing::Source | Missing::Room), ..) if let Some(before) = feeds => {
                 unknown(&before.step, "not possible now: ", why)

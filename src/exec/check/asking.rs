@@ -11,11 +11,11 @@ use indexmap::IndexMap;
 use crate::action::check::Observes;
 use crate::action::clip;
 use crate::action::fleet::Placement;
-use crate::action::guard::{Guard, GuardKind, Judgement, Seen, Truth, sentence};
+use crate::action::guard::{Guard, GuardKind, Judgement, Seen, Truth, after_message, sentence};
 use crate::action::probe::Probe;
 use crate::base::reason::{Code, Reason};
 use crate::event::Forecast;
-use crate::exec::guards::{NOT_SHOWN, led};
+use crate::exec::guards::NOT_SHOWN;
 use crate::exec::operator::prompts::on_failure;
 use crate::exec::walk::halt::Halt;
 use crate::runbook::{Judge, OnFailure, Step};
@@ -109,7 +109,9 @@ impl Check<'_> {
             let changed = || self.decided_by(hosts, judgement.observes).or_else(afar);
             let why = match &judgement.message {
                 // the author's message describes a finding, not a missing answer
-                Some(message) if !seen.unheard && until.is_none() => led(message, &seen.what.to_string()),
+                Some(message) if !seen.unheard && until.is_none() => {
+                    after_message(message, [&Seen { host: None, ..seen.clone() }])
+                }
                 _ => seen.what.to_string(),
             };
             let reason = |code, text| {
@@ -211,7 +213,10 @@ impl Check<'_> {
             for (name, until, value) in found {
                 match (until, value) {
                     (None, Some(Ok(value))) => {
-                        let told = || clip(&value.to_json().to_string());
+                        let told = || {
+                            let json = value.to_json().to_string();
+                            if self.dry.whole_values { json } else { clip(&json) }
+                        };
                         read.push(format!("{name} = {}", if step.sensitive { NOT_SHOWN.to_owned() } else { told() }));
                         show::value(&self.run.log, step, host, name, &value).await?;
                         if counts {

@@ -19,9 +19,10 @@ use indexmap::IndexMap;
 use crate::action::check::Observes;
 use crate::action::fleet::Placement;
 use crate::base::BoxFuture;
+use crate::base::health::Health;
 use crate::base::reason::{Code, Reason};
 use crate::base::secret::Redacted;
-use crate::event::{Closed, EventKind, Forecast, SkipReason, StepOutcome, Unit, Verdict};
+use crate::event::{Closed, EventKind, Forecast, RunState, SkipReason, StepOutcome, Unit, Verdict};
 use crate::journal::JournalError;
 use crate::plan::{Need, View};
 use crate::runbook::{Body, Reach, Step};
@@ -73,6 +74,9 @@ impl Foresight {
 pub(super) struct DryRun {
     now: bool,
     explain: bool,
+    whole_values: bool,
+    /// The params that `rehearse` set.
+    rehearsed: Vec<String>,
     outputs: Arc<OnceLock<Value>>,
     foresight: Mutex<Foresight>,
 }
@@ -80,7 +84,14 @@ pub(super) struct DryRun {
 impl DryRun {
     pub(super) fn new(dry: Dry) -> Self {
         let foresight = Foresight { refused: dry.refused, ..Foresight::default() };
-        Self { now: dry.now, explain: dry.explain, outputs: dry.outputs, foresight: Mutex::new(foresight) }
+        Self {
+            now: dry.now,
+            explain: dry.explain,
+            whole_values: dry.whole_values,
+            rehearsed: dry.rehearsed,
+            outputs: dry.outputs,
+            foresight: Mutex::new(foresight),
+        }
     }
 
     fn check<'a>(&'a self, run: &'a Run, at: &'a Place) -> Check<'a> {
@@ -374,6 +385,11 @@ impl Check<'_> {
                 step: until.clone(),
                 reason: self.run.redactor().redact(format!("not possible now: {reason}")),
             },
+            (Forecast::Blocked { reason }, None) if self.may_follow_from_rehearsal(&reason) => {
+                let params = self.dry.rehearsed.join(", ");
+                let words = format!("cannot be rehearsed until the system is healthy; for a real case, set {params}");
+                Forecast::Blocked { reason: self.run.redactor().reason(Code::NotRehearsed, words) }
+            }
             // other steps do not share this cause
             (Forecast::Blocked { mut reason }, None) if reason.code.is_some_and(|code| OF_ONE_STEP.contains(&code)) => {
                 reason.subject.get_or_insert_with(|| self.run.redactor().redact(&step.path));
@@ -382,6 +398,23 @@ impl Check<'_> {
             (forecast, _) => forecast,
         };
         EventKind::UnitForeseen { unit, forecast, perhaps, sends }
+    }
+
+    /// A rehearsal supposes one failure in a healthy system. Beside a real one, its guards describe no real state.
+    fn may_follow_from_rehearsal(&self, reason: &Reason) -> bool {
+        let is_judged = matches!(reason.code, Some(Code::GuardFailed | Code::PickFailed | Code::WaitUnmet));
+        let is_in_trouble = |state: &RunState| {
+            let lacks_host = state.hosts().keys().any(|host| state.unreachable(host).is_some());
+            state.header().diagnosis.as_ref().is_some_and(|found| match found.state {
+                Health::Healthy => false,
+                Health::Outage => true,
+                _ => lacks_host || found.command.is_some(),
+            })
+        };
+        is_judged
+            && reason.unreachable.is_empty()
+            && !self.dry.rehearsed.is_empty()
+            && self.run.log.with_state(is_in_trouble)
     }
 
     fn blocked(&self, reason: &Reason<String>) -> Forecast {

@@ -10,7 +10,7 @@ use crate::base::BoxFuture;
 use crate::base::clock::{Clock, SystemClock};
 use crate::base::reason::Reason;
 use crate::base::secret::Redactor;
-use crate::event::Verdict;
+use crate::event::{Forecast, Foreseen, Phase, RunState, Verdict};
 use crate::exec::cancel::Cancel;
 use crate::exec::engine::{Engine, EngineError, NewRun, Wiring};
 use crate::exec::operator::{Calls, Operator, Question, Reply};
@@ -28,6 +28,8 @@ pub struct Surveyed {
     pub outputs: Value,
     /// Why the outputs cannot be relied on.
     pub failure: Option<Reason<String>>,
+    /// What its steps have read from the hosts, without secrets.
+    pub readings: Vec<serde_json::Value>,
 }
 
 /// Why a survey could not run.
@@ -49,14 +51,38 @@ pub async fn survey(plan: Arc<Plan>, transport: Arc<dyn Transport>, cancel: Canc
     let clock: Arc<dyn Clock> = Arc::new(SystemClock::default());
     let journal = Journal::simulated(&folder.path().join("journal"), Arc::clone(&clock), Redactor::default())
         .map_err(EngineError::from)?;
-    let dry = Dry::default();
+    let dry = Dry { whole_values: true, ..Dry::default() };
     let outputs = Arc::clone(&dry.outputs);
     let session = Engine::new(journal, clock).with_locks(None).check(plan, NewRun::default(), dry).await?;
+    let log = session.run.log.clone();
     let closed = session.execute(Wiring::new(transport, Arc::new(Nobody), cancel)).await?;
     Ok(Surveyed {
         outputs: outputs.get().cloned().unwrap_or(Value::Null),
         failure: (closed.verdict != Verdict::Ready).then(|| closed.reason.draft()),
+        readings: log.with_state(readings),
     })
+}
+
+fn readings(state: &RunState) -> Vec<serde_json::Value> {
+    let is_probe = |step: &str| state.step(step, Phase::Apply).is_some_and(|step| step.action == "gather");
+    let reading = |Foreseen { unit, forecast, .. }: &Foreseen| {
+        let text = match forecast {
+            Forecast::Known { what } if is_probe(&unit.step) => what,
+            Forecast::Blocked { reason } => &reason.text,
+            _ => return None,
+        };
+        Some(serde_json::json!({ "step": unit.step, "host": unit.about, "found": values(text.as_str()) }))
+    };
+    state.forecasts().iter().filter_map(reading).collect()
+}
+
+/// The lines `NAME = JSON` of a `gather` as a map, or else the text.
+fn values(text: &str) -> serde_json::Value {
+    let value = |line: &str| {
+        let (name, json) = line.split_once(" = ")?;
+        Some((name.to_owned(), serde_json::from_str(json).unwrap_or_else(|_| json.into())))
+    };
+    text.lines().map(value).collect::<Option<serde_json::Map<_, _>>>().map_or_else(|| text.into(), Into::into)
 }
 
 /// A dry run asks no questions.

@@ -29,7 +29,7 @@ use super::after::duty::{Served, Service, close_duties, serve_duties};
 use super::locks::runbook::{self, RunbookLock};
 use super::resume::memory::ResumeOptions;
 use super::run::{Dry, Setup};
-use super::undo::{Undone, undo_run};
+use super::undo::{Undone, discard, undo_run};
 use super::walk::execute::execute;
 
 use replacement::Successor;
@@ -54,6 +54,8 @@ pub struct NewRun<'a> {
     pub from: Option<String>,
     /// The run to take over hosts from.
     pub takeover: Option<RunId>,
+    /// The number of other people who must approve it, whatever its gates say.
+    pub approvers: Option<u32>,
     pub drill: bool,
 }
 
@@ -119,6 +121,18 @@ impl Engine {
         // retry the steps that an earlier undo could not undo
         let again = Some(ResumeOptions { retry_failed: true, ..ResumeOptions::default() });
         Ok(claimed.session(Resumed::UNDO, |setup| Box::pin(undo_run(Setup { again, takeover, ..setup }, end))))
+    }
+
+    /// Deletes what the hosts keep for the undo of a run.
+    pub async fn discard(
+        &self,
+        plan: Arc<Plan>,
+        run: StoredRun,
+        reason: Option<&str>,
+    ) -> Result<Session<Undone>, EngineError> {
+        let claimed = self.reopen(plan, run.state, Resumed::UNDO, reason, false).await?;
+        let again = Some(ResumeOptions::default());
+        Ok(claimed.session(Resumed::UNDO, |setup| Box::pin(discard(Setup { again, ..setup }, run.end))))
     }
 
     /// Finishes duties of a run. The session returns the result of each, and whether the run's proof is in doubt.
@@ -187,7 +201,7 @@ impl Engine {
 
     /// Records the first event of a run, or of a dry run.
     async fn begin(&self, plan: Arc<Plan>, new: NewRun<'_>, dry: Option<&mut Dry>) -> Result<Claimed, EngineError> {
-        let NewRun { id, reason, origin, checkout, from, drill, .. } = new;
+        let NewRun { id, reason, origin, checkout, from, approvers, drill, .. } = new;
         let (redactor, clock) = (plan.redactor(), Arc::clone(&self.clock));
         let mode = if dry.is_some() { Mode::Check } else { Mode::Run };
         let diagnosis = dry.as_ref().and_then(|dry| dry.diagnosis.as_ref());
@@ -211,7 +225,9 @@ impl Engine {
             operator: controller::operator(),
         };
         let scope = RunScope::new(Arc::clone(&plan), facts.clone());
+        let stages = plan.runbook.stages();
         let outline = plan.runbook.all_steps().into_iter().map(|step| PlannedStep {
+            stage: stages.get(step.path.as_str()).map(|stage| redactor.redact(*stage)),
             step: step.path.clone(),
             title: redactor.redact(step.heading()),
             action: step.body.key().to_owned(),
@@ -241,6 +257,7 @@ impl Engine {
             folder: folder.map(|folder| redactor.redact(folder)),
             from,
             drill,
+            approvers,
             diagnosis,
             locks: lock.as_ref().filter(|_| !drill).and_then(|_| runbook::recorded(&plan)),
         };

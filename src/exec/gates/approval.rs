@@ -29,7 +29,7 @@ use crate::runbook::{Approvers, Step};
 use crate::template::Value;
 use crate::view::ApprovalView;
 
-use super::briefing::Briefing;
+use super::briefing::{Briefing, given};
 
 /// A request for approval.
 pub(crate) struct Request<'a> {
@@ -252,6 +252,8 @@ impl Poll<'_> {
             message: self.request.asked.message.to_string(),
             facts: about.chain(self.facts.clone()).collect(),
             params: briefing.params.clone(),
+            given: given(header).into_iter().filter_map(|pair| Some(pair.split_once('=')?.0.to_owned())).collect(),
+            changes: briefing.changes.clone(),
             losses: Some(briefing.losses.clone()),
             earlier: briefing.earlier.clone(),
             votes: votes.map(|(at, vote)| format!("{} {}: {}", at.rfc3339(), vote.words(), vote.reason)).collect(),
@@ -259,6 +261,15 @@ impl Poll<'_> {
             cannot_approve: self.cannot_approve(state, reader).map(|why| why.to_string()),
         }
     }
+}
+
+/// Whether enough people have approved one question of the run, and nobody has refused since.
+pub(super) fn was_given(state: &RunState, required: &Approvers) -> bool {
+    let mut by_question: IndexMap<Digest, IndexSet<&str>> = IndexMap::new();
+    for (_, vote) in state.votes().iter().rev().take_while(|(_, vote)| vote.approved) {
+        by_question.entry(vote.question).or_default().insert(&vote.by);
+    }
+    by_question.values().any(|people| people.len() >= required.at_least)
 }
 
 /// Returns the users who started or resumed the run.

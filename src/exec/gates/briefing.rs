@@ -5,19 +5,21 @@ use std::sync::Arc;
 
 use indexmap::IndexMap;
 
-use crate::base::secret::MASK;
-use crate::event::{Phase, QuestionKind, RunState};
+use crate::base::secret::{MASK, Redacted};
+use crate::base::words::clip;
+use crate::event::{Opened, Phase, QuestionKind, RunState};
 use crate::exec::walk::place::Place;
 use crate::exec::walk::skip::Skips;
 use crate::journal::RunLog;
 use crate::plan::{self, AtGate, Plan};
 use crate::runbook::{ANSWER, Step, as_typed};
 use crate::template::Value;
-use crate::view::{HostState, HostView, StepView};
+use crate::view::{BlastRadius, HostState, HostView, StepView};
 
 /// The context of one gate. It holds no secrets.
 pub(crate) struct Briefing {
     pub(crate) params: IndexMap<String, String>,
+    pub(crate) changes: Vec<String>,
     pub(crate) losses: Vec<String>,
     pub(crate) earlier: IndexMap<String, String>,
     pub(crate) steps: Arc<[StepView]>,
@@ -53,13 +55,26 @@ impl Briefing {
             step.how.extend(skip.map(|skip| skip.explain(log.redactor()).1.to_string()));
         }
         let redact = |text: String| log.redactor().redact(text).to_string();
+        let blast = scope.blast_after(&gate.path);
         Self {
+            changes: changes(&blast, state.header()).into_iter().map(redact).collect(),
             params: params(plan).map(|(name, value)| (name.clone(), redact(value))).collect(),
-            losses: scope.blast_after(&gate.path).losses().into_iter().map(redact).collect(),
+            losses: blast.losses().into_iter().map(redact).collect(),
             earlier: earlier(&gate.path, &state),
             steps: steps.into(),
         }
     }
+}
+
+/// The params that the operator gave, as `name=value`.
+pub(super) fn given(header: &Opened) -> Vec<&str> {
+    header.origin.iter().flat_map(|origin| &origin.params).map(Redacted::as_str).collect()
+}
+
+/// Says what a run changes from here on. A procedure also repeats its params: a diagnosis has chosen them.
+pub(super) fn changes(blast: &BlastRadius, header: &Opened) -> Vec<String> {
+    let params = Some(given(header)).filter(|given| header.has_stages() && !given.is_empty());
+    params.map(|given| clip(&format!("Params: {}", given.join(" ")))).into_iter().chain([blast.changed()]).collect()
 }
 
 /// The params that have a value, in the order of the runbook.

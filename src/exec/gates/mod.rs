@@ -7,14 +7,17 @@ pub(super) mod briefing;
 
 use std::time::Duration;
 
+use indexmap::IndexSet;
+
 use crate::action::guard::Judgement;
 use crate::action::{ControllerOutcome, Holes};
 use crate::base::reason::Code;
 use crate::event::{Answer, EventKind, QuestionKind};
 use crate::journal::RunLog;
 use crate::plan::View;
-use crate::runbook::{ANSWER, Gate, Step, Wants, as_typed};
+use crate::runbook::{ANSWER, Approvers, Gate, Step, Wants, as_typed};
 use crate::template::{EvalError, Rendered, Value};
+use crate::view::BlastRadius;
 
 use super::cancel::Cancel;
 use super::guards::{Guards, NOT_SHOWN};
@@ -72,6 +75,7 @@ impl Gates<'_> {
     /// Runs a gate: asks the operator, waits for approvers, and checks the result.
     pub(super) async fn pass(&self, at: &Place, gate: &Gate, step: &Step, hosts: &[String]) -> Result<(), Halt> {
         let done = self.guards.done_on_all(at, step, hosts).await?;
+        let required = self.required().filter(|_| matches!(gate.wants, Wants::Consent(_)) && done.is_none());
         if let Some(judgements) = &done {
             self.guards.write_judgements(&step.path, judgements).await?;
             if gate.approvers.is_none() {
@@ -89,7 +93,7 @@ impl Gates<'_> {
             Some(_) => Accepted { text: String::new(), value: None, itself: true },
             None => self.answer(at, &question, gate, step, hosts).await?,
         };
-        if let Some(approvers) = &gate.approvers {
+        if let Some(approvers) = gate.approvers.as_deref().or(required.as_ref()) {
             let (asked, answer) =
                 (question.stored(&at.pass, self.log.redactor()), value.is_some().then_some(text.as_str()));
             let request = Request { step, approvers, hosts, asked, answer, value: value.as_ref(), deadline };
@@ -102,6 +106,36 @@ impl Gates<'_> {
             self.guards.wait_until_done(at, step, hosts).await?;
         }
         self.guards.verify(at, step, hosts).await
+    }
+
+    /// The approvers that the server's settings require of this run.
+    fn required(&self) -> Option<Approvers> {
+        let at_least = self.log.with_state(|state| state.header().approvers)? as usize;
+        Some(Approvers { at_least, users: IndexSet::new(), groups: IndexSet::new() })
+    }
+
+    /// Waits for the required approvers, unless as many have approved an earlier question of this run.
+    pub(super) async fn approve_first_change(&self, at: &Place, step: &Step) -> Result<(), Halt> {
+        let is_missing = |required: &Approvers| !self.log.with_state(|state| approval::was_given(state, required));
+        let Some(approvers) = self.required().filter(is_missing) else { return Ok(()) };
+        let blast = at.scope.blast_after(&step.path);
+        let question = Question {
+            step: step.path.clone(),
+            kind: QuestionKind::Gate,
+            values: serde_json::json!(blast.changes.hosts),
+            message: format!("The run is about to change hosts.\n{}", self.consequences(&blast).join("\n")),
+            expects: Expects::Deed,
+        };
+        let asked = question.stored(&at.pass, self.log.redactor());
+        let request =
+            Request { step, approvers: &approvers, hosts: &[], asked, answer: None, value: None, deadline: None };
+        let approved = self.approvals.collect(at, &request).await;
+        self.guards.hosts.silences.forget();
+        approved
+    }
+
+    fn consequences(&self, blast: &BlastRadius) -> Vec<String> {
+        [self.log.with_state(|state| briefing::changes(blast, state.header())), blast.losses()].concat()
     }
 
     /// Asks a gate. Later steps and their undo read the first answer for an item and host, so no other is accepted.
@@ -163,16 +197,19 @@ impl Gates<'_> {
             return Ok(Accepted { text, value, itself: false });
         }
         self.log.write([due.into()]).await?;
-        let waits = !self.operator.has_answer(question);
+        let (links, reply) = (self.guards.hosts, Box::pin(self.wait_for_reply(at, question, gate, step, hosts)));
+        let reply = async {
+            if self.operator.has_answer(question) {
+                return reply.await;
+            }
+            links.silences.watch_during(|vantage| Some(links.link(vantage)?.look()), reply).await
+        };
         let opened = tokio::select! {
-            opened = self.wait_for_reply(at, question, gate, step, hosts) => opened?,
+            opened = reply => opened?,
             () = self.cancel.reached(crate::exec::CancelLevel::NoNewWork) => {
                 return Err(Stop::cancelled("cancelled at the question").into());
             }
         };
-        if waits {
-            self.guards.hosts.silences.forget();
-        }
         if let Opened::Itself(judgements) = &opened {
             self.guards.write_judgements(&step.path, judgements).await?;
         }
@@ -269,7 +306,7 @@ impl Gates<'_> {
             message = format!("{message}\nNot proved dead, only silent: {}.", silent.join(", "));
         }
         if let Some(blast) = blast {
-            message = format!("{}\n{}", message.trim_end(), blast.words().join("\n"));
+            message = format!("{}\n{}", message.trim_end(), self.consequences(&blast).join("\n"));
         }
         let expects = match &gate.wants {
             Wants::Consent(Some(text)) => Expects::Consent(known(render(text)?)?),

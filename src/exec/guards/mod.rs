@@ -1,6 +1,7 @@
 //! Judges guards, records each judgement, and describes failures.
 
 pub(super) mod fleet;
+mod give_up;
 pub(super) mod symptom;
 pub(super) mod wait;
 
@@ -23,7 +24,7 @@ use super::evidence::with_evidence;
 use super::hosts::Hosts;
 use super::walk::halt::{Halt, Stop, StopKind};
 use super::walk::place::Place;
-use super::walk::progress::HostSet;
+use super::walk::progress::{HostSet, Services};
 use super::walk::when;
 
 use fleet::Surface;
@@ -47,6 +48,7 @@ pub(super) struct Guards<'a> {
     pub(super) clock: &'a dyn Clock,
     pub(super) cancel: &'a Cancel,
     pub(super) silent: &'a HostSet,
+    pub(super) services: &'a Services,
 }
 
 impl<'a> Guards<'a> {
@@ -254,7 +256,7 @@ pub(super) fn failures(judgements: &[Judgement], unmet: Code, at: Timestamp) -> 
         let seen = decisive(judgement);
         all.entry(Lead::of(judgement, &seen)).or_default().extend(seen);
     }
-    let words: Vec<String> = all.into_iter().map(|(lead, seen)| lead.with(&guard::sentence(seen))).collect();
+    let words: Vec<String> = all.into_iter().map(|(lead, seen)| lead.with(seen)).collect();
     let at = at.rfc3339();
     let time = at.get(11..19).unwrap_or(&at);
     Some(cause.reason(first, unmet, format!("{} [seen at {time} UTC]", words.join("; "))))
@@ -281,16 +283,11 @@ impl<'a> Lead<'a> {
         }
     }
 
-    fn with(&self, seen: &str) -> String {
+    fn with(&self, seen: Vec<&Seen>) -> String {
         match self {
-            Self::CannotTell => format!("cannot tell: {seen}"),
-            Self::Message(message) => led(message, seen),
-            Self::Nothing => seen.to_owned(),
+            Self::CannotTell => format!("cannot tell: {}", guard::sentence(seen)),
+            Self::Message(message) => guard::after_message(message, seen),
+            Self::Nothing => guard::sentence(seen),
         }
     }
-}
-
-/// Formats the author's message, followed by the observation.
-pub(super) fn led(message: &str, seen: &str) -> String {
-    format!("{} ({seen})", message.trim())
 }

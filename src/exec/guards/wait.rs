@@ -13,6 +13,7 @@ use crate::exec::walk::halt::{Halt, Stop, StopKind};
 use crate::exec::walk::place::Place;
 use crate::runbook::{Step, Wait};
 
+use super::give_up::awaits_lost_host;
 use super::{Guards, against, failures};
 
 /// Polling interval of `done_when` after an action.
@@ -48,7 +49,10 @@ impl Guards<'_> {
         }
         let brief = || Reason::new(Code::WaitUnmet, format!("it did not hold for {}", seconds(wait.hold)));
         let why = failures(&judgements, Code::WaitUnmet, self.clock.now()).unwrap_or_else(brief);
-        Err(unmet(why.prefixed(format!("not met within {}", seconds(wait.within))), &judgements))
+        let has_given_up = step.surroundings.give_up_after.is_some() && awaits_lost_host(&judgements)
+            || judgements.iter().any(Judgement::is_mistaken);
+        let end = if has_given_up { "not met".to_owned() } else { format!("not met within {}", seconds(wait.within)) };
+        Err(unmet(why.prefixed(end), &judgements))
     }
 
     /// The judgements of `done_when`, if it holds on a host now.
@@ -127,12 +131,28 @@ impl Guards<'_> {
         hosts: &[String],
         patience: Patience,
     ) -> Result<(Vec<Judgement>, bool), Stop> {
+        let polled = self.judge_until_held(at, guards, step, hosts, patience);
+        let Some(after) = step.surroundings.give_up_after else { return polled.await };
+        tokio::select! {
+            polled = polled => polled,
+            stop = Box::pin(self.service_ends(hosts, after)) => Err(stop),
+        }
+    }
+
+    async fn judge_until_held(
+        &self,
+        at: &Place,
+        guards: &[Guard],
+        step: &Step,
+        hosts: &[String],
+        patience: Patience,
+    ) -> Result<(Vec<Judgement>, bool), Stop> {
         let cancelled = || Stop::cancelled("cancelled while waiting");
         let Patience { within, every, hold } = patience;
         let began = Instant::now();
         let deadline = began + within;
         let mut since: Option<Instant> = None;
-        let mut said = false;
+        let (mut said, mut lost_since) = (false, None);
         loop {
             let asked = Instant::now();
             let judgements = self.judge(at, guards, step, hosts).await.map_err(|_| cancelled())?;
@@ -142,11 +162,17 @@ impl Guards<'_> {
                 if asked.saturating_duration_since(held_since) >= hold || hold.is_zero() {
                     return Ok((judgements, true));
                 }
+            } else if judgements.iter().any(Judgement::is_mistaken) {
+                return Ok((judgements, false));
             } else {
                 since = None;
                 if !std::mem::replace(&mut said, true) {
                     self.note_waiting(step, within, &judgements).await;
                 }
+            }
+            lost_since = awaits_lost_host(&judgements).then(|| lost_since.unwrap_or(asked));
+            if lost_since.zip(step.surroundings.give_up_after).is_some_and(|(lost, after)| lost.elapsed() >= after) {
+                return Ok((judgements, false));
             }
             let next = (asked + self.clock.interval(every, asked - began)).min(deadline).max(asked + every);
             let next = since.map_or(next, |held_since| next.min(held_since + hold));

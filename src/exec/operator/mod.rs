@@ -90,6 +90,9 @@ impl Expects {
     /// Stops the run before the step.
     pub const STOP: &str = "stop";
 
+    /// The [`words`](Self::words) of a question that takes any text.
+    pub const ANY: &str = "a string";
+
     /// Describes the accepted answers.
     pub fn words(&self) -> String {
         match self {

@@ -8,6 +8,7 @@ use crate::action::check::{Makes, Missing};
 use crate::action::fleet::Placement;
 use crate::action::transfer::Source;
 use crate::base::digest::Digest;
+use crate::base::reason::Reason;
 
 /// The change that one step would make on one host.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -62,6 +63,14 @@ impl Changes {
     /// Returns the changes that may unblock an action that makes `own`.
     pub fn mending(&self, host: &str, missing: Missing<'_>, own: &Makes) -> impl Iterator<Item = &Change> {
         self.providing(host, missing).filter(move |change| change.makes.may_mend(missing, own))
+    }
+
+    /// The obstacle, if an earlier step removes what an action needs, and none after it may bring that back.
+    pub fn removal(&self, host: &str, own: &Makes) -> Option<Reason<String>> {
+        let path = own.needs.as_deref()?;
+        let last = self.providing(host, Missing::Path(path)).next()?;
+        let why = format!("{path} is gone after `{}`", last.step);
+        (!last.perhaps && last.makes.takes_away(path)).then(|| own.blocked(Missing::Other, why))
     }
 
     /// Returns the changes that may write the source of a copy.

@@ -11,10 +11,12 @@ use indexmap::{IndexMap, IndexSet};
 use crate::action::check::{Affects, Depth, Missing, Prediction};
 use crate::action::{ActionError, Ready};
 use crate::base::reason::{Code, Reason};
+use crate::exec::steps::agreement::collision;
 use crate::exec::walk::halt::{Halt, Stop, StopKind};
 use crate::exec::walk::place::Place;
 use crate::exec::walk::progress::changes;
 use crate::plan::{self, Choice, PlacedStep};
+use crate::runbook::Step;
 use crate::transport::{LinkError, Ticket};
 
 use super::Preflight;
@@ -90,7 +92,7 @@ impl Preflight<'_> {
             self.check_requirements(plan::needs(self.plan, asked().map(|(_, one)| one)), lock).await?;
         let mut verdicts = self.predict(asked()).await?;
         let mut before = Changes::default();
-        let mut found = Vec::new();
+        let mut found: Vec<Lack<'_>> = self.collisions(coming).collect();
         for (n, one) in coming.iter().enumerate() {
             let (path, on) = (one.step.path.as_str(), one.placement.executor.as_str());
             let own = one.action.as_ref().map(|action| action.makes()).unwrap_or_default();
@@ -105,7 +107,9 @@ impl Preflight<'_> {
             if let Some(why) = one.unsendable.clone().filter(|_| new[n] && self.hosts.link(on).is_some()) {
                 found.push(Lack { of: one, why: Reason::new(Code::Unsendable, why), unless: Unless::No });
             }
-            if let Some(Prediction::Blocked(why, missing)) = verdicts.remove(&n) {
+            if let Some(why) = before.removal(on, &own).filter(|_| new[n]) {
+                found.push(Lack { of: one, why, unless: Unless::No });
+            } else if let Some(Prediction::Blocked(why, missing)) = verdicts.remove(&n) {
                 let at = if let Affects::Paths(paths) = &own.reach { paths.clone() } else { Vec::new() };
                 let mut mended = unless(before.mending(on, missing, &own), &at);
                 // an earlier step may create the source, or change its size
@@ -118,7 +122,8 @@ impl Preflight<'_> {
             }
             if !one.reads {
                 let root = self.is_root(one.user.as_deref(), on);
-                before.add(&one.placement, &Change { step: path.to_owned(), makes: own, root, ..Change::default() });
+                let (step, perhaps) = (path.to_owned(), !one.certain || !one.unless.is_empty());
+                before.add(&one.placement, &Change { step, makes: own, perhaps, root, ..Change::default() });
             }
         }
         let (mut against, mut perhaps) = (IndexMap::new(), notes);
@@ -138,6 +143,8 @@ impl Preflight<'_> {
             }
             match unless {
                 Unless::Expected => {}
+                // a run often makes the file that it fetches
+                Unless::Perhaps(_) if of.reads && of.action.is_some() => {}
                 Unless::Perhaps(step) => drop(perhaps.insert(format!("{why}; `{step}` may change that"))),
                 Unless::No if of.certain => drop(against.insert(why.to_string(), why)),
                 Unless::No => {
@@ -163,6 +170,21 @@ impl Preflight<'_> {
             }
         }
         Ok((against.into_values().collect(), perhaps))
+    }
+
+    /// Finds the steps whose hosts would write one file at the same time.
+    fn collisions<'a>(&self, coming: &'a [PlacedStep<'a>]) -> impl Iterator<Item = Lack<'a>> {
+        let item = |one: &PlacedStep<'_>| one.items.as_ref().map(|items| items.index);
+        coming.chunk_by(move |a, b| a.step.path == b.step.path && item(a) == item(b)).filter_map(|all| {
+            let of = all.iter().find(|one| one.certain && one.unless.is_empty())?;
+            let is_rolling = |step: &Step| step.flow.rolling.is_some();
+            if is_rolling(of.step) || self.plan.runbook.around(of.step).into_iter().any(is_rolling) {
+                return None;
+            }
+            let certain = all.iter().filter(|one| one.certain);
+            let ready: Vec<_> = certain.filter_map(|one| Some((&one.placement, one.action.as_deref()?))).collect();
+            Some(Lack { of, why: collision(&ready)?, unless: Unless::No })
+        })
     }
 
     /// Predicts each fully rendered action whose host answers, by its index.

@@ -4,19 +4,19 @@ use futures_util::future::join_all;
 use indexmap::IndexMap;
 use tokio_util::sync::CancellationToken;
 
-use crate::action::fleet::Placement;
-use crate::action::{Action, Effect, Logs, Ready};
+use crate::action::{Action, Effect, Logs};
 use crate::base::reason::{Code, Reason};
 use crate::exec::operator::prompts::Way;
 use crate::exec::run::Run;
 use crate::exec::units::start::Turns;
 use crate::exec::units::{Attempt, Done, keep_outputs, stop_of};
 use crate::exec::walk::driver::Ended;
-use crate::exec::walk::halt::{Halt, Stop, StopKind, add};
+use crate::exec::walk::halt::{Halt, StopKind, add};
 use crate::exec::walk::place::Place;
 use crate::journal::JournalError;
 use crate::runbook::Step;
 
+use super::agreement::agree;
 use super::watching::Cuts;
 
 impl Run {
@@ -41,6 +41,9 @@ impl Run {
         if let Way::Skip(why) = self.prompts().confirm_step(at, action, step, &fresh, begun.is_empty()).await? {
             return Ok(Ended::Skipped(why));
         }
+        if !fresh.is_empty() && action.effect() != Effect::Reads {
+            Box::pin(self.gates().approve_first_change(at, step)).await?;
+        }
         let hosts = [begun, new].concat();
         let claimed = self.before_it_acts(at, action, step, &fresh, &asked).await?;
         let begun = [vec![false; fresh.len()], claimed].concat();
@@ -54,7 +57,7 @@ impl Run {
             };
         }
         let ready = at.prepare(action, step, attempts.iter().map(|attempt| &attempt.placement))?;
-        identical(attempts.iter().map(|attempt| &attempt.placement).zip(ready.iter().map(|ready| &**ready)))?;
+        agree(attempts.iter().map(|attempt| &attempt.placement).zip(ready.iter().map(|ready| &**ready)))?;
         self.units().restage(&mut attempts, &ready, &begun).await?;
         let elsewhere = attempts.iter().any(|attempt| attempt.placement.is_elsewhere());
         let acting = attempts.iter().filter(|_| !elsewhere).map(|attempt| attempt.placement.subject.clone());
@@ -75,10 +78,11 @@ impl Run {
         // a log is followed as soon as its host has noted its end
         let worked: Vec<Result<Done, JournalError>> = watching.beside(self, step, work, &cuts).await?;
         let mut outcomes: IndexMap<&str, &'static str> = IndexMap::new();
-        for (attempt, done) in attempts.iter().zip(worked) {
+        for ((attempt, part), done) in attempts.iter().zip(&parts).zip(worked) {
             let host = attempt.placement.subject.as_str();
             match done? {
                 Ok(applied) => {
+                    self.guards().note_service(&attempt.placement.executor, part.ready.service());
                     // with several executors for one host, the first one's outputs count
                     if !outcomes.contains_key(host) {
                         keep_outputs(self.redactor(), at, step, host, &applied)?;
@@ -139,22 +143,5 @@ impl Run {
             self.guards().recheck_still(at, step).await?;
         }
         Ok(claimed)
-    }
-}
-
-/// Enforces `identical: true` by comparing the contents before any write.
-pub(crate) fn identical<'a>(ready: impl Iterator<Item = (&'a Placement, &'a dyn Ready)>) -> Result<(), Halt> {
-    let digests: Vec<_> = ready.filter_map(|(placement, ready)| Some((placement, ready.identical()?))).collect();
-    let Some(((first, wanted), rest)) = digests.split_first() else { return Ok(()) };
-    match rest.iter().find(|(_, digest)| digest != wanted) {
-        None => Ok(()),
-        Some((other, digest)) => {
-            let why = format!(
-                "the content must be identical on all hosts: {first} would get {}, {other} {}",
-                wanted.short(),
-                digest.short()
-            );
-            Err(Stop::new(StopKind::Refused, Code::NotIdentical, why).into())
-        }
     }
 }

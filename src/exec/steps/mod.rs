@@ -1,6 +1,7 @@
 //! The kinds of steps, as a real run executes them.
 
 pub(super) mod act;
+pub(crate) mod agreement;
 pub(super) mod controller;
 pub(super) mod gather;
 pub(super) mod live;

@@ -541,7 +541,8 @@ pub(crate) fn groups_of<'a>(at: &Place, step: &Step, lines: impl IntoIterator<It
         let view = View::new(&at.scope, Some(&matched.host), None);
         let of = watch.expect.iter().find(|entry| name(entry) == matched.entry.as_str());
         let Some(runbook::Pattern::Matches(text)) = of.map(|entry| &entry.pattern) else { continue };
-        let Some(regex) = text.render(&view).and_then(known).ok().and_then(|text| regex::Regex::new(&text).ok()) else {
+        let Some(regex) = text.render(&view).and_then(known).ok().and_then(|text| crate::template::pattern(&text).ok())
+        else {
             continue;
         };
         let Some(found) = regex.captures(matched.line.as_str()) else { continue };

@@ -37,7 +37,7 @@ use super::walk::progress::{HostSet, Loops};
 use super::walk::skip::Skip;
 use order::{UndoBatch, named, undone, unwind};
 
-pub use requested::{Undone, can_be_undone, undo_run};
+pub use requested::{Undone, can_be_undone, discard, undo_run};
 
 /// Hosts whose changes cannot be undone, with the reasons.
 pub(super) type Left = IndexMap<String, String>;
@@ -254,8 +254,9 @@ impl Undoer<'_> {
             }
         };
         let links = ready.iter().filter_map(|(placement, ..)| self.hosts.link(&placement.executor));
+        let writers = permits.into_iter().zip(links).map(|(permit, link)| HostWriter::new(&**link, permit));
         let writers: Vec<HostWriter<'_>> =
-            permits.into_iter().zip(links).map(|(permit, link)| HostWriter::new(&**link, permit)).collect();
+            writers.map(|writer| writer.reconnecting_within(step.surroundings.reconnect_within())).collect();
         let part = |((placement, keys, ready), writer): ((_, &'_ Vec<UnitKey>, _), _)| {
             (keys.clone(), Part { placement, ready, writer, begun: false, since: self.units.clock.elapsed() })
         };

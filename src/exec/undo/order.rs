@@ -47,7 +47,11 @@ fn going_back<'a>(state: &RunState, steps: &[&'a Step], only: Option<&[String]>,
     parts.sort_by_cached_key(|part| std::cmp::Reverse(newest(part)));
     let mut backs: Vec<UndoBatch<'a>> = Vec::new();
     for Part { step, item, placement, keys } in parts {
-        match backs.last_mut().filter(|back| std::ptr::eq(back.step, step) && back.item == item) {
+        // hosts that took turns at one file are undone in turns
+        let writes = matches!(&step.body, Body::Action(action) if action.writes_files());
+        let shares =
+            |back: &UndoBatch<'_>| writes && back.placements.keys().any(|other| other.executor == placement.executor);
+        match backs.last_mut().filter(|back| std::ptr::eq(back.step, step) && back.item == item && !shares(back)) {
             // keep placements in the order in which they ran
             Some(back) => drop(back.placements.shift_insert(0, placement, keys)),
             None => backs.push(UndoBatch { step, item, placements: IndexMap::from([(placement, keys)]) }),

@@ -44,6 +44,8 @@ pub enum Undone {
     Whole,
     /// Some changes remain. The run's last event lists them, with manual instructions.
     Partly,
+    /// Nothing was undone, and the hosts have deleted what they kept for an undo, except those that were `missed`.
+    Discarded { missed: Vec<String> },
     /// No host was touched, and the run keeps its earlier end.
     Untouched {
         /// The verdict of the undo request.
@@ -101,6 +103,32 @@ pub async fn undo_run(setup: Setup, before: Option<Closed>) -> Result<Undone, Br
         Err(error) => Err(error),
     };
     result.map_err(|error| Broken { error, changed: true })
+}
+
+/// Deletes what the hosts keep for the undo of a run that has ended, and leaves the run as it is.
+pub async fn discard(setup: Setup, before: Option<Closed>) -> Result<Undone, Broken> {
+    let (plan, log) = (Arc::clone(&setup.plan), setup.log.clone());
+    let (state, broken) = (log.state(), |error| Broken { error, changed: false });
+    let (mut run, at) = Run::new(setup, Box::new(Live));
+    run.replay(&at, &state, &plan.runbook.steps);
+    let hosts: IndexSet<&str> = state.standing().filter_map(|unit| unit.start.unit.on.as_deref()).collect();
+    let hosts: Vec<HostName> = hosts.into_iter().filter(|host| !state.has_discarded(host)).map(Into::into).collect();
+    run.connect(&at, &hosts).await.map_err(broken)?;
+    let mut missed: IndexSet<String> = hosts.iter().map(ToString::to_string).collect();
+    missed.retain(|host| run.hosts.link(host).is_none());
+    match run.preflight().become_users(&at).await {
+        Ok(denied) => missed.extend(denied.into_iter().map(|denied| denied.of.placement.executor.clone())),
+        Err(Halt::Stop(_)) => missed.extend(hosts.iter().map(ToString::to_string)),
+        Err(Halt::Journal(error)) => return Err(broken(error)),
+    }
+    run.locks().release(Claims::Remove).await.map_err(broken)?;
+    let hosts: Vec<String> = hosts.iter().map(ToString::to_string).filter(|host| !missed.contains(host)).collect();
+    let text = log.redactor().redact(format!("deleted what was kept for an undo on {}", hosts.join(", ")));
+    let note = (!hosts.is_empty()).then(|| Note::Discarded { hosts }.in_step(None, text));
+    let mut closed = unchanged(&log, before);
+    closed.next.retain(|line| !missed.is_empty() || !line.as_str().contains("refloat undo "));
+    log.record(note.into_iter().chain([EventKind::RunClosed(Box::new(closed))]).collect()).await.map_err(broken)?;
+    Ok(Undone::Discarded { missed: missed.into_iter().collect() })
 }
 
 /// Returns the hosts to connect to: those of the undo, and those that its guards or the `no_return` guards of `asking` read.

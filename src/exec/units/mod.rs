@@ -342,9 +342,12 @@ impl<'a> Units<'a> {
         begun: Vec<bool>,
     ) -> Result<Vec<Part<'a>>, Halt> {
         let boots = self.boots(action, attempts);
+        let mut bodies = std::collections::HashSet::new();
         let starts = attempts.iter().zip(&ready).map(|(attempt, ready)| {
-            let summary = self.log.redactor().redact(ready.summary());
-            let start = UnitStart::new(attempt.unit.clone(), Digest::of(ready.body()), summary);
+            let (summary, body) = (self.log.redactor().redact(ready.summary()), Digest::of(ready.body()));
+            let command = bodies.insert(body).then(|| self.log.redactor().redact(ready.in_full().trim_end()));
+            let command = command.filter(|command| *command != summary);
+            let start = UnitStart { command, ..UnitStart::new(attempt.unit.clone(), body, summary) };
             evidence::with_reads(self.log.redactor(), at, step, start)
         });
         let permits = self.permits(step, starts.collect()).await?;
@@ -354,6 +357,7 @@ impl<'a> Units<'a> {
         let all = attempts.iter().map(|attempt| &attempt.placement).zip(ready).zip(writers).zip(begun);
         let parts = all.map(|(((placement, ready), ((permit, link), boot)), begun)| {
             let writer = self.writer(&**link, permit, &*ready).of_boot(boot);
+            let writer = writer.reconnecting_within(step.surroundings.reconnect_within());
             Part { placement, ready, writer, begun, since }
         });
         let parts: Vec<Part<'a>> = parts.collect();

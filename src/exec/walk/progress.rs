@@ -2,9 +2,10 @@
 
 use std::collections::{HashMap, HashSet};
 
-use indexmap::IndexSet;
+use indexmap::{IndexMap, IndexSet};
+use tokio::time::Instant;
 
-use crate::action::Effect;
+use crate::action::{Effect, StartedService};
 use crate::base::sync::Mutex;
 use crate::event::{Phase, RunState, UnitState};
 use crate::plan::{Items, Plan};
@@ -25,6 +26,7 @@ pub(crate) struct Progress {
     /// Hosts that no longer have the backups of this run.
     pub(crate) bare: HostSet,
     pub(crate) loops: Loops,
+    pub(crate) services: Services,
     /// Log positions from the start of each watch's `since` step.
     pub(crate) marked_logs: Mutex<MarkedLogs>,
     /// Keys of the steps and notes that the look-ahead has seen; `None` if it is off or running.
@@ -32,6 +34,9 @@ pub(crate) struct Progress {
 }
 
 pub(crate) type HostSet = Mutex<IndexSet<String>>;
+
+/// The services that this process has started and not stopped, by host and name, each with the time of its start.
+pub(crate) type Services = Mutex<IndexMap<(String, String), (StartedService, Instant)>>;
 
 /// Log positions, by the path of the watch's step and by host.
 pub(crate) type MarkedLogs = HashMap<String, HashMap<String, Result<Cursor, CursorError>>>;

@@ -198,7 +198,11 @@ impl Run {
         for (&host, judgements) in open.iter().zip(judged.await) {
             let judgements = judgements.map_err(|stop| here(stop.into()))?;
             let holds = judgements.iter().all(|judgement| judgement.verdict == Truth::Holds);
-            let end = decide(holds, index, repeat.at_most, self.retries_failed() && recorded(host).is_some());
+            let end = if judgements.iter().any(Judgement::is_mistaken) {
+                RoundEnd::Spent
+            } else {
+                decide(holds, index, repeat.at_most, self.retries_failed() && recorded(host).is_some())
+            };
             ends.insert(host.clone(), end);
             if end == RoundEnd::Again { &mut not_yet } else { &mut told }.extend(judgements);
         }

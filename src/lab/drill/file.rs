@@ -164,8 +164,9 @@ impl LabFields {
             let vars = vars.collect();
             all.push(HostSpec { name: host.name.to_string(), address, groups: host.groups.clone(), vars });
         }
-        let class = if self.systemd { Class::Systemd } else { Class::Runit };
-        let spec = Spec { hosts: all, class, ext4: self.ext4, ..Spec::of(kit?, 0) };
+        let usual = Spec::of(kit?, 0);
+        let class = if self.systemd { Class::Systemd } else { usual.class };
+        let spec = Spec { hosts: all, class, ext4: self.ext4, ..usual };
         match spec.check() {
             Ok(()) => Some(spec),
             Err(why) => {

@@ -14,6 +14,7 @@ use serde_json::{Map, Value, json};
 
 use super::world::World;
 use crate::action::REQUEST_SENT;
+use crate::base::secret::Redactor;
 use crate::event::{
     Event, EventKind, Mode, Outcome, Phase, QuestionKey, QuestionKind, Resumed, RunState, Stage, StepOutcome, Unit,
     UnitState,
@@ -49,7 +50,7 @@ impl Recorded<'_> {
         let mut whole = json!({
             "test": header.runbook,
             "inventory": self.inventory(),
-            "params": self.params(),
+            "params": Redactor::default().redact_json(self.params()),
             "answers": self.answers(),
             "world": self.world(),
         });

@@ -306,6 +306,6 @@ fn undo(step: &Step, lines: &mut Vec<Line>) {
             }
         }
         _ if can_be_undone(step) => lines.push(say("Can be undone: restores what was there before.")),
-        _ => lines.push(say("Cannot be undone.")),
+        _ => lines.push(say("Has no undo.")),
     }
 }

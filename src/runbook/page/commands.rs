@@ -31,13 +31,24 @@ impl Commands {
         }
         let script = match session(code, is_terminal) {
             Some(lines) => without_prompts(&lines),
-            None if !is_text && is_command(code) || is_shell && !is_for_another_program(code) => code.to_owned(),
+            None if !is_text && is_command(code) && !is_settings(code) || is_shell && !is_for_another_program(code) => {
+                code.to_owned()
+            }
             None => return None,
         };
         let script = unindented(&script.lines().collect::<Vec<_>>()).trim_matches('\n').to_owned();
         let has_command = script.lines().any(|line| !line.is_empty() && !line.trim_start().starts_with('#'));
         has_command.then(|| Self { info: info.to_owned(), script })
     }
+}
+
+/// Whether each line is a setting such as `wsrep_on=ON`. Variables of a shell are in upper case, or have a `$`.
+fn is_settings(code: &str) -> bool {
+    let is_name =
+        |name: &str| name.bytes().all(|b| b.is_ascii_lowercase() || b.is_ascii_digit() || b"_-.".contains(&b));
+    let mut lines = code.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
+    lines
+        .all(|line| line.split_once('=').is_some_and(|(name, value)| is_name(name) && !value.contains(['$', '`', ' '])))
 }
 
 fn without_prompts(session: &[SessionLine<'_>]) -> String {

@@ -5,6 +5,7 @@
 //! markup stays as written.
 
 mod commands;
+mod html;
 mod outline;
 mod params;
 mod steps;
@@ -52,7 +53,7 @@ pub fn draft(name: &str, page: &str, hosts: Option<&str>) -> Result<Draft, PageE
     if page.len() > MAX_PAGE {
         return Err(PageError::TooLarge);
     }
-    let page = page.replace('\r', "\n");
+    let page = html::as_markdown(&page.replace('\r', "\n"));
     let outline = outline::read(&page);
     let blocks = outline.sections.iter().map(|section| section.blocks.len().max(1));
     // two blocks may be one step

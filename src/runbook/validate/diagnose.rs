@@ -102,7 +102,7 @@ fn each_text(proposal: &Proposal, visit: &mut dyn FnMut(&dyn AnyText)) {
     for tree in proposal.params.values() {
         Data::as_written(tree).texts(&mut |text| written(text));
     }
-    for text in std::iter::once(&proposal.does).chain(&proposal.loses) {
+    for text in std::iter::once(&proposal.does).chain(&proposal.loses).chain(&proposal.left_out) {
         written(text);
     }
 }

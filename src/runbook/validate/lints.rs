@@ -1,6 +1,9 @@
 //! Warns about valid constructs that are probably mistakes. Each lint can be allowed in place by name.
 
 use std::collections::HashSet;
+use std::sync::LazyLock;
+
+use regex::Regex;
 
 use crate::action::Effect;
 use crate::action::guard::{Guard, GuardKind};
@@ -8,7 +11,7 @@ use crate::action::probe::{Probe, ProbeKind};
 use crate::base::diag::Diagnostics;
 use crate::base::span::Sources;
 use crate::runbook::{Body, Risk, Runbook, Step};
-use crate::template::{AnyText, Compiled, Context, ShellScript};
+use crate::template::{AnyText, Compiled, Context, Expr, ShellScript};
 use crate::text;
 
 /// Checks all steps. `part`: whether another runbook uses this one, and asks for a confirmation itself.
@@ -41,11 +44,10 @@ impl Lints<'_> {
         for body in std::iter::once(&step.body).chain(step.undo.steps().map(|entry| &entry.body)) {
             match body {
                 Body::Action(action) => {
-                    let all = action.key() == "run";
-                    action.texts(&mut |text| self.shell(text, all));
+                    action.texts(&mut |text| self.shell(text, false));
                     self.argv(action.argv().first());
                 }
-                Body::Gather(probes) => probes.values().for_each(|probe| self.probe(probe)),
+                Body::Gather(probes) => probes.values().for_each(|probe| self.probe(probe, probe.value.as_slice())),
                 Body::Judge(_, guards) => self.guards(guards),
                 Body::Wait(wait) => self.guards(&wait.until),
                 _ => {}
@@ -55,16 +57,24 @@ impl Lints<'_> {
     }
 
     fn guards<'g>(&self, guards: impl IntoIterator<Item = &'g Guard>) {
-        guards.into_iter().filter_map(Guard::probe).for_each(|probe| self.probe(probe));
+        for guard in guards {
+            let readers = match &guard.kind {
+                GuardKind::Here(_, that) => that.as_slice(),
+                GuardKind::Every(members, _) | GuardKind::Count(members, _) => &members.that,
+                _ => &[],
+            };
+            guard.probe().into_iter().for_each(|probe| self.probe(probe, readers));
+        }
     }
 
-    /// The exit code of a probe's pipe is its answer, and `grep` gives it on purpose.
-    fn probe(&self, probe: &Probe) {
-        probe.texts(&mut |text| self.shell(text, false));
+    fn probe(&self, probe: &Probe, readers: &[Expr]) {
+        let must_succeed = !probe.optional && !readers.iter().any(|reader| probe.kind.judges(reader));
+        probe.texts(&mut |text| self.shell(text, must_succeed));
         self.argv(probe.argv().next());
     }
 
-    fn shell(&self, text: &dyn AnyText, pipes: bool) {
+    /// With `must_succeed`, a pipe that ends in `grep` hides nothing: without input, the probe fails.
+    fn shell(&self, text: &dyn AnyText, must_succeed: bool) {
         if text.context() != Some(Context::Shell) || text.source().span.is_nowhere() {
             return;
         }
@@ -78,7 +88,7 @@ impl Lints<'_> {
             }
         }
         for mut habit in ShellScript::of_template(source).habits() {
-            if habit.code == "hidden-exit-code" && !pipes {
+            if habit.code == "hidden-exit-code" && must_succeed && ends_in_grep(source) {
                 continue;
             }
             let rest = source.value.strip_prefix("sudo ").filter(|rest| !rest.starts_with('-') && !rest.contains('\n'));
@@ -226,6 +236,15 @@ impl Lints<'_> {
             return;
         }
     }
+}
+
+/// Whether a script is one pipe whose last command is a `grep` that must find something.
+fn ends_in_grep(script: &str) -> bool {
+    static GREP: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r#"(?s)\A\s*[^!\s].*\|\s*[ef]?grep(?:[ \t]+(?:'[^']*'|"[^"]*"|[^\s'"|;&])+)*\s*\z"#)
+            .expect("a valid pattern")
+    });
+    GREP.is_match(script)
 }
 
 /// Whether it is asked anew each time.

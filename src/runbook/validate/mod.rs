@@ -81,7 +81,7 @@ fn whole(
     let mut check = Check {
         known: Known::new(runbook),
         texts: Texts { sources, diags },
-        selectors: inventory.map(|inventory| selectors::Selectors::new(runbook, inventory, diags)),
+        selectors: inventory.map(|inventory| selectors::Selectors::new(runbook, inventory, sources, diags)),
         templates,
         part,
         hosts_have_sh: inventory.is_none_or(scripts::has_sh),

@@ -6,10 +6,12 @@ use std::collections::HashSet;
 use indexmap::IndexMap;
 
 use crate::base::diag::Diagnostics;
+use crate::base::span::Sources;
 use crate::inventory::{HostName, Inventory, Name, Names, Selector};
 use crate::runbook::HOSTS;
 use crate::runbook::model::Runbook;
 use crate::runbook::pick::Pick;
+use crate::text::{Sp, built_in};
 
 pub(super) struct Selectors<'a> {
     inventory: &'a Inventory,
@@ -17,6 +19,9 @@ pub(super) struct Selectors<'a> {
     targets: IndexMap<String, Vec<HostName>>,
     /// The targets that the inventory alone decides.
     fixed: HashSet<String>,
+    /// The targets that built-in files declare. Users cannot rename them, so they hide the inventory's names.
+    built_in: HashSet<String>,
+    sources: &'a Sources,
     /// Whether any name may be a target: those that are written could not be understood.
     open: bool,
     diags: &'a Diagnostics,
@@ -26,7 +31,9 @@ impl Names for Selectors<'_> {
     fn look_up(&self, name: &str) -> Vec<Name> {
         let mut found: Vec<Name> =
             self.targets.get(name).map(|hosts| Name { kind: "target", hosts: hosts.clone() }).into_iter().collect();
-        found.extend(self.inventory.look_up(name));
+        if !self.built_in.contains(name) {
+            found.extend(self.inventory.look_up(name));
+        }
         if found.is_empty() && self.open {
             found.push(Name { kind: "target", hosts: self.inventory.all_hosts() });
         }
@@ -43,10 +50,23 @@ impl Names for Selectors<'_> {
 }
 
 impl<'a> Selectors<'a> {
-    pub(super) fn new(runbook: &Runbook, inventory: &'a Inventory, diags: &'a Diagnostics) -> Self {
+    pub(super) fn new(
+        runbook: &Runbook,
+        inventory: &'a Inventory,
+        sources: &'a Sources,
+        diags: &'a Diagnostics,
+    ) -> Self {
         let broken = &runbook.broken;
         let open = ["params", "targets"].iter().any(|section| broken.sections.contains(section));
-        let mut this = Self { inventory, targets: IndexMap::new(), fixed: HashSet::new(), open, diags };
+        let mut this = Self {
+            inventory,
+            targets: IndexMap::new(),
+            fixed: HashSet::new(),
+            built_in: HashSet::new(),
+            sources,
+            open,
+            diags,
+        };
         for name in &broken.targets {
             this.targets.insert(name.clone(), inventory.all_hosts());
         }
@@ -55,15 +75,25 @@ impl<'a> Selectors<'a> {
                 Some(of) => this.resolve(of),
                 None => inventory.all_hosts(),
             };
+            this.clashes(&param.name);
             this.targets.insert(name.clone(), hosts);
         }
         this
     }
 
+    /// Notes a new target, and returns whether the inventory's name for other hosts stands against it.
+    fn clashes(&mut self, name: &Sp<String>) -> bool {
+        if !name.span.is_nowhere() && self.sources.get(name.span.source).name.starts_with(built_in::ROOT) {
+            self.built_in.insert(name.value.clone());
+            return false;
+        }
+        !self.inventory.look_up(name).is_empty()
+    }
+
     /// The targets of the head. One may use another that stands before it.
     pub(super) fn head(&mut self, runbook: &Runbook) {
         for (name, target) in &runbook.targets {
-            if !self.inventory.look_up(name).is_empty() {
+            if self.clashes(&target.name) {
                 self.diags
                     .error("two-meanings", target.name.span, format!("`{name}` is already a name in the inventory"))
                     .help("rename the target, or use the name of the inventory directly");
@@ -102,7 +132,7 @@ impl<'a> Selectors<'a> {
 
     pub(super) fn pick(&mut self, pick: &Pick) {
         let hosts = self.resolve(&pick.from);
-        if self.targets.contains_key(&pick.name.value) || !self.inventory.look_up(&pick.name.value).is_empty() {
+        if self.targets.contains_key(&pick.name.value) || self.clashes(&pick.name) {
             self.diags.error("two-meanings", pick.name.span, format!("`{}` is already in use", pick.name.value));
             return;
         }

@@ -70,7 +70,7 @@ rf_loop() {
       { rf_section "$_a2" && rf_end; } || rf_bad
       rf_lock;;
     forget) rf_end || rf_bad; rf_forget; rf_free; echo "$_N D $_q";;   # forget Q [TOKEN]
-    leave) rf_end || rf_bad; rf_forget; rf_leave; echo "$_N D $_q";;   # leave Q [TOKEN]
+    leave|hold) rf_end || rf_bad; rf_forget; rf_leave; echo "$_N D $_q";;   # leave|hold Q [TOKEN]
     reap) rf_end || rf_bad; rf_forget; rf_reap; echo "$_N D $_q";;     # reap Q [TOKEN]
     *) rf_bad;;
     esac
@@ -465,13 +465,13 @@ rf_reap() {
 }
 
 # a run is over that has acted here: its records go, and what the run before it has kept. What it has kept itself of what
-# was there before stays, for an undo
+# was there before stays, for an undo. What a failed run holds, only that run removes
 rf_leave() {
   set +f; set -- "$_r"/*; set -f
   if [ -L "$_root" ] || [ -L "$_r" ] || [ ! -O "$_r" ] || [ ! -e "$1" ]; then rf_reap; return; fi
   rf_mine || ! rf_resumed || return
   set +f
-  for _f in "$_root"/*/over; do [ ! -e "$_f" ] || [ "$_f" = "$_r/over" ] || { rf_purge "${_f%/over}"; rm -rf -- "${_f%/over}"; }; done
+  for _f in "$_root"/*/over; do [ ! -e "$_f" ] || [ "$_f" = "$_r/over" ] || [ -s "$_f" ] || { rf_purge "${_f%/over}"; rm -rf -- "${_f%/over}"; }; done
   set +f
   set -- "$_r"/*.kept; set -f
   if [ ! -e "$1" ]; then rf_reap; return; fi
@@ -483,7 +483,7 @@ rf_leave() {
   # a disk may have no inode for the mark until the records are gone
   true >>"$_r/over"
   [ $# = 0 ] || rm -rf -- "$@"
-  [ -e "$_r/over" ] || : >"$_r/over"
+  if [ "$_op" = hold ]; then echo held >|"$_r/over" || rm -f -- "$_r/over"; else true >|"$_r/over"; fi
   _ready=
 }
 

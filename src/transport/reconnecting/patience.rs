@@ -18,6 +18,9 @@ const MOMENT: Duration = Duration::from_secs(1);
 /// The longer wait while the host answers but cuts off logins: the pauses between attempts alone exceed [`LOOK`].
 const CUT_OFF: Duration = Duration::from_secs(40);
 
+/// The shortest wait of work, which is one attempt to connect.
+const ATTEMPT: Duration = Duration::from_secs(5);
+
 /// The wait after a cancellation, and at the end of the run.
 pub(super) const HURRY: Duration = Duration::from_secs(5);
 
@@ -27,8 +30,8 @@ const LONG: Duration = Duration::from_secs(10);
 /// The deadline for waiting on a link.
 #[derive(Clone, Copy)]
 pub(super) enum Until<'a> {
-    /// The deadline and key of claimed work.
-    Work(Instant, &'a UnitKey),
+    /// The deadline of claimed work, the longest outage that it waits for, and its key.
+    Work(Instant, Option<Duration>, &'a UnitKey),
     Look,
     At(Instant),
 }
@@ -38,14 +41,8 @@ impl ReconnectingLink {
     pub(super) async fn patience(&self, until: Until<'_>) {
         match until {
             Until::At(end) => sleep_until(end).await,
-            Until::Look => {
-                let State::Down(Outage { since, .. }) = self.line.state() else { return };
-                sleep_until((since + LOOK).max(Instant::now() + MOMENT)).await;
-                let mut states = self.line.watch();
-                let is_gone = states.wait_for(|state| matches!(state, State::Down(outage) if !outage.may_pass()));
-                let _ = timeout_at(since + CUT_OFF, is_gone).await;
-            }
-            Until::Work(end, key) => {
+            Until::Look => self.outage_exceeds(LOOK, MOMENT).await,
+            Until::Work(end, within, key) => {
                 let mut hurried = self.hurried.subscribe();
                 let hurried = async {
                     let _ = hurried.wait_for(|keys| keys.contains(&key.to_string())).await;
@@ -54,8 +51,10 @@ impl ReconnectingLink {
                 let told = async {
                     sleep(LONG).await;
                     if let State::Down(outage) = self.line.state()
+                        && within.is_none_or(|within| within > LONG)
                         && !self.awaited.swap(true, Ordering::SeqCst)
                     {
+                        let end = within.map_or(end, |within| end.min(outage.since + within));
                         let more = words(end.saturating_duration_since(Instant::now()));
                         let how = format!("{outage}; waiting up to {more} more");
                         self.tell(Notice::Still { how });
@@ -65,8 +64,18 @@ impl ReconnectingLink {
                 tokio::select! {
                     _ = timeout_at(end, told) => {}
                     () = hurried => {}
+                    () = self.outage_exceeds(within.unwrap_or_default(), ATTEMPT), if within.is_some() => {}
                 }
             }
         }
+    }
+
+    /// Returns once the link has been down for `limit`, and after `least` at the earliest.
+    async fn outage_exceeds(&self, limit: Duration, least: Duration) {
+        let State::Down(Outage { since, .. }) = self.line.state() else { return };
+        sleep_until((since + limit).max(Instant::now() + least)).await;
+        let mut states = self.line.watch();
+        let is_gone = states.wait_for(|state| matches!(state, State::Down(outage) if !outage.may_pass()));
+        let _ = timeout_at(since + CUT_OFF, is_gone).await;
     }
 }

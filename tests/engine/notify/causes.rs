@@ -67,7 +67,9 @@ fn alert_leads_with_the_diagnosis() {
 
     dead(&[3]);
     diagnosis::lose(&team.env, &["web-3"]);
-    assert_eq!(team.night(1, ""), ["Outage: web-3 is unreachable; web/whole is not ready"]);
+    // the outage does not wait for the check of web/whole
+    let told = ["Outage: the symptom of web/force is present", "web-3 is unreachable: web/whole is not ready"];
+    assert_eq!(team.night(1, ""), told);
     assert_eq!(team.night(1, ""), NOTHING);
     let text = &team.field("webhook", "/text")[0];
     assert!(text.starts_with("There is no leader.\nRecommended: refloat run web/force -i /"), "{text}");
@@ -75,7 +77,7 @@ fn alert_leads_with_the_diagnosis() {
 
     dead(&[]);
     diagnosis::found(&team.env, &serde_json::json!({}));
-    assert_eq!(team.night(0, ""), ["web-3 is reachable again"]);
+    assert_eq!(team.night(0, ""), ["Resolved: the symptom of web/force is gone", "web-3 is reachable again"]);
 }
 
 #[test]

@@ -48,6 +48,7 @@ pub fn opened(run: &str) -> Opened {
         commit: None,
         folder: None,
         from: None,
+        approvers: None,
         diagnosis: None,
         locks: None,
         drill: false,

@@ -1,0 +1,43 @@
+//! Compares what the hosts of one step would write, before any of them does.
+
+use std::collections::HashMap;
+
+use crate::action::Ready;
+use crate::action::check::normal;
+use crate::action::fleet::Placement;
+use crate::base::reason::{Code, Reason};
+use crate::exec::walk::halt::{Halt, Stop, StopKind};
+
+/// Refuses contents that should be identical and are not, and hosts that would overwrite each other.
+pub(crate) fn agree<'a>(ready: impl Iterator<Item = (&'a Placement, &'a dyn Ready)>) -> Result<(), Halt> {
+    let ready: Vec<_> = ready.collect();
+    match difference(&ready).or_else(|| collision(&ready)) {
+        Some(why) => Err(Stop::of(StopKind::Refused, why).into()),
+        None => Ok(()),
+    }
+}
+
+/// Enforces `identical: true`.
+fn difference(ready: &[(&Placement, &dyn Ready)]) -> Option<Reason<String>> {
+    let mut digests = ready.iter().filter_map(|(placement, ready)| Some((placement, ready.identical()?)));
+    let (first, wanted) = digests.next()?;
+    let (other, digest) = digests.find(|(_, digest)| *digest != wanted)?;
+    let (wanted, digest) = (wanted.short(), digest.short());
+    let why = format!("the content must be identical on all hosts: {first} would get {wanted}, {other} {digest}");
+    Some(Reason::new(Code::NotIdentical, why))
+}
+
+/// Finds two hosts that would write different things to one path at the same time, by `run_on`.
+pub(crate) fn collision(ready: &[(&Placement, &dyn Ready)]) -> Option<Reason<String>> {
+    let mut writers = HashMap::new();
+    ready.iter().find_map(|(placement, ready)| {
+        let (path, on) = (normal(&ready.writes()?), &placement.executor);
+        let (first, other) = writers.insert((on, path.clone()), (&placement.subject, ready))?;
+        let why = format!(
+            "{first} and {} would write {path} on {on} at the same time; give each its own path with `{{{{host.name}}}}`, or \
+             let them take turns with `rolling: 1`",
+            placement.subject
+        );
+        (other.body() != ready.body()).then(|| Reason::new(Code::ActionBlocked, why))
+    })
+}

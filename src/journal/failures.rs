@@ -1,0 +1,96 @@
+//! Decides when a failure ends: by a later run that does its work, or by a person who dismisses it. The board, the channels,
+//! the metrics and prune all ask here. Pure.
+
+use std::collections::HashMap;
+use std::hash::Hash;
+
+use serde_json::{Value, json};
+
+use super::listed::Listed;
+use crate::base::ids::RunId;
+
+/// The end of a failure.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Settled {
+    /// The newest run that has done its work.
+    By(RunId),
+    Dismissed,
+}
+
+/// The failures that have ended.
+#[derive(Debug, Default)]
+pub struct Settlements(HashMap<RunId, Settled>);
+
+impl Settlements {
+    /// `inventory` is the same for runs on the same hosts.
+    pub(super) fn of<K: Eq + Hash>(
+        runs: &[Listed],
+        dismissed: &HashMap<String, Value>,
+        inventory: impl Fn(&Listed) -> K,
+    ) -> Self {
+        let mut newest_first: Vec<&Listed> = runs.iter().collect();
+        newest_first.sort_by(|one, other| other.run.cmp(&one.run));
+        let (mut all, mut successes) = (HashMap::new(), HashMap::<_, Vec<&Listed>>::new());
+        for run in newest_first {
+            let later = successes.entry((&run.runbook, inventory(run))).or_default();
+            if run.has_succeeded() {
+                later.push(run);
+            } else if run.has_stopped() {
+                let repaired = later.iter().find(|later| later.makes_good(run)).map(|by| Settled::By(by.run.clone()));
+                let dismissed = (dismissed.get(run.run.as_str()) == Some(&ending(run))).then_some(Settled::Dismissed);
+                all.extend(dismissed.or(repaired).map(|how| (run.run.clone(), how)));
+            }
+        }
+        Self(all)
+    }
+
+    pub fn get(&self, run: &RunId) -> Option<&Settled> {
+        self.0.get(run)
+    }
+
+    /// Whether a run has stopped before its work was done, and nothing has settled that.
+    pub fn is_open(&self, run: &Listed) -> bool {
+        run.has_stopped() && !self.0.contains_key(&run.run)
+    }
+}
+
+/// Identifies a run's end. Another attempt changes it; a note does not.
+pub(super) fn ending(run: &Listed) -> Value {
+    json!([run.state, run.millis, run.failure])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::digest::Digest;
+
+    fn run(id: char, state: &str, params: &str) -> Listed {
+        let row = json!({
+            "run": format!("01kbc3v0q8n5t2w7xj4m9rze6{id}"), "seq": 1, "runbook": "a/b", "mode": "run", "drill": false,
+            "partial": false, "inventory": ["i.yaml"], "operator": "ana", "opened": 0, "updated": 1, "millis": 1,
+            "state": state, "verdict": state, "undone": false, "duties": [], "params_digest": Digest::of(params),
+        });
+        serde_json::from_value(row).unwrap()
+    }
+
+    #[test]
+    fn failure_ends_by_its_own_repair_or_a_dismissal() {
+        let failed = run('b', "failed", "db=a");
+        let settled = |other: Listed, dismissed: Option<&Listed>| {
+            let dismissed = dismissed.map(|run| (run.run.to_string(), ending(run))).into_iter().collect();
+            Settlements::of(&[failed.clone(), other], &dismissed, |run| run.inventory.clone()).get(&failed.run).cloned()
+        };
+        let repair = run('c', "recovered", "db=a");
+        assert_eq!(settled(repair.clone(), None), Some(Settled::By(repair.run.clone())));
+        for other in [
+            run('a', "recovered", "db=a"),
+            run('c', "recovered", "db=b"),
+            Listed { partial: true, ..repair.clone() },
+            Listed { inventory: Vec::new(), ..repair },
+        ] {
+            assert_eq!(settled(other.clone(), None), None, "{other:?}");
+            assert_eq!(settled(other.clone(), Some(&failed)), Some(Settled::Dismissed));
+            assert_eq!(settled(other, Some(&Listed { millis: Some(0), ..failed.clone() })), None, "it failed again");
+        }
+    }
+}

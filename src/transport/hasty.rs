@@ -1,0 +1,68 @@
+//! A transport that does not wait for slow hosts, so that the others can be read while these time out.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use tokio::sync::watch;
+use tokio::time::{Instant, sleep_until};
+
+use super::{HostAddr, Link, LinkError, Transport};
+use crate::base::sync::Mutex;
+use crate::base::{BoxFuture, task};
+
+/// The shortest time that hosts get after the first one has answered.
+const GRACE: Duration = Duration::from_millis(800);
+
+/// Takes a host for unreachable if it needs much longer than the first. Its attempt goes on, so `inner` must cache.
+pub struct Hasty {
+    inner: Arc<dyn Transport>,
+    began: Instant,
+    /// Set by the first link.
+    deadline: watch::Sender<Option<Instant>>,
+    skipped: Mutex<Vec<HostAddr>>,
+}
+
+impl Hasty {
+    pub fn new(inner: Arc<dyn Transport>) -> Self {
+        Self { inner, began: Instant::now(), deadline: watch::Sender::new(None), skipped: Mutex::default() }
+    }
+
+    pub fn has_skipped(&self) -> bool {
+        !self.skipped.lock().is_empty()
+    }
+
+    /// Waits for the skipped hosts. Returns whether none of them has answered after all.
+    pub async fn was_right(&self) -> bool {
+        let skipped = self.skipped.lock().clone();
+        join_all(skipped.iter().map(|host| self.inner.connect(host))).await.iter().all(Result::is_err)
+    }
+
+    async fn is_late(&self) {
+        let deadline = self.deadline.subscribe().wait_for(Option::is_some).await.ok().and_then(|deadline| *deadline);
+        sleep_until(deadline.unwrap_or(self.began)).await;
+    }
+}
+
+impl Transport for Hasty {
+    fn connect<'a>(&'a self, host: &'a HostAddr) -> BoxFuture<'a, Result<Arc<dyn Link>, LinkError>> {
+        Box::pin(async move {
+            let (inner, own) = (Arc::clone(&self.inner), host.clone());
+            let attempt = task::spawn(async move { inner.connect(&own).await });
+            let link = tokio::select! {
+                biased;
+                link = attempt => link.map_err(|error| LinkError::local("connect", error))??,
+                () = self.is_late() => {
+                    self.skipped.lock().push(host.clone());
+                    return Err(LinkError::Unreachable { reason: "no answer yet".to_owned() });
+                }
+            };
+            // the controller answers at once, and says nothing about the network
+            if host.connect.via != super::Via::Local {
+                let deadline = Instant::now() + self.began.elapsed().max(GRACE);
+                self.deadline.send_if_modified(|known| known.is_none() && known.replace(deadline).is_none());
+            }
+            Ok(link)
+        })
+    }
+}
