@@ -45,6 +45,10 @@ pub(super) enum Change {
     /// Its hosts answer again.
     Back(Alert),
     Resolved(Alert),
+    /// Its outage is over, and its hosts are still unreachable.
+    Served(Alert),
+    /// The hosts of the alert before it, in an alert of their own.
+    Remains(Alert),
     /// No check covers it any more.
     Forgotten(Alert),
 }
@@ -79,6 +83,12 @@ pub(super) fn update(open: &mut Vec<Alert>, round: &Round<'_>, scope: &str) -> V
     let is_stale = |one: &Finding| round.at.since(one.seen) > FORGOTTEN;
     let closed = open.extract_if(.., |alert| alert.findings.iter().all(is_stale));
     let mut changes: Vec<Change> = closed.map(|alert| proof.close(alert)).collect();
+    for alert in open.iter_mut().filter(|alert| alert.has_outlived_its_outage()) {
+        // under another key, so that the pager resolves the outage
+        let rest = Alert::new(&Vec::from_iter(&alert.findings), &alert.key);
+        let rest = Alert { since: alert.since, ..rest };
+        changes.extend([Change::Served(std::mem::replace(alert, rest.clone())), Change::Remains(rest)]);
+    }
     let (causes, others): (Vec<_>, Vec<_>) = new.into_values().partition(|all| all.iter().any(|one| one.leads));
     // an outage that comes with dead hosts is reported in their message
     let lost = causes.iter().flatten().filter(|one| one.topic == Topic::Unreachable);
@@ -119,6 +129,10 @@ impl Alert {
         }
     }
 
+    fn has_outlived_its_outage(&self) -> bool {
+        !self.symptoms.is_empty() && self.findings.iter().all(|one| one.topic != Topic::Outage)
+    }
+
     fn add(&mut self, finding: &Finding) {
         let runbooks = if finding.topic == self.topic { &mut self.runbooks } else { &mut self.symptoms };
         runbooks.insert(finding.runbook.clone());
@@ -132,7 +146,7 @@ struct Proof<'a> {
     files: HashSet<&'a str>,
     left_out: &'a HashSet<&'a str>,
     reached: HashSet<&'a str>,
-    /// The checks that lacked a host that they need.
+    /// The checks that lacked a host that they need, or could not be rehearsed.
     partial: HashSet<Digest>,
     /// The surveys whose system works.
     working: HashSet<String>,
@@ -143,11 +157,19 @@ impl<'a> Proof<'a> {
         let checks: HashMap<_, _> = round.checks.iter().filter_map(|one| Some((one.id(), one.complete()?))).collect();
         let hosts = checks.values().flat_map(|&state| state.hosts().keys().map(move |host| (state, host.as_str())));
         let surveys = round.checks.iter().filter_map(Check::diagnosis);
+        let is_unrehearsed =
+            |state: &RunState| state.obstacles().iter().any(|one| one.reason.code == Some(Code::NotRehearsed));
+        let unrehearsed = checks.iter().filter(|(_, state)| is_unrehearsed(state)).map(|(id, _)| *id);
         Self {
             working: surveys.filter(|found| found.state <= Health::Degraded).map(|found| found.survey).collect(),
             reached: hosts.filter(|(state, host)| state.unreachable(host).is_none()).map(|(_, host)| host).collect(),
             files: round.checks.iter().map(|one| one.file.as_str()).collect(),
-            partial: found.iter().filter(|one| one.topic == Topic::Unreachable).map(|one| one.check).collect(),
+            partial: found
+                .iter()
+                .filter(|one| one.topic == Topic::Unreachable)
+                .map(|one| one.check)
+                .chain(unrehearsed)
+                .collect(),
             left_out: &round.left_out,
             checks,
         }
@@ -164,10 +186,14 @@ impl<'a> Proof<'a> {
     fn ends(&self, finding: &Finding) -> bool {
         let (state, host) = (self.checks.get(&finding.check), finding.host.as_deref().unwrap_or_default());
         let looked = state.is_some_and(|state| state.unreachable(host).is_none());
+        let health = state.and_then(|state| state.header().diagnosis.as_ref()).map(|found| found.state);
         match finding.topic {
             Topic::Invalid => self.files.contains(&*finding.file) || self.left_out.contains(&*finding.runbook),
             Topic::Outage if finding.is_of_survey() => self.working.contains(&finding.runbook),
-            Topic::Outage => state.is_some_and(|state| match state.symptom() {
+            Topic::Outage if health.is_some_and(|health| health <= Health::Degraded) => true,
+            // a system that is worse off has not recovered
+            Topic::Degraded if health.is_some_and(|health| health > Health::Degraded) => false,
+            Topic::Outage | Topic::Degraded => state.is_some_and(|state| match state.symptom() {
                 Some(symptom) => symptom != Symptom::Unknown,
                 // a group that is blocked, or has lost its hosts, does not come to its symptom
                 None => {

@@ -49,6 +49,11 @@ impl Round<'_> {
         for one in found.iter_mut().filter(|one| one.topic == Topic::Blocked && locked.contains(&one.check)) {
             one.leads = false;
         }
+        // dead hosts say why a system is degraded
+        let lacks_hosts = found.iter().any(|one| one.topic == Topic::Unreachable);
+        for one in found.iter_mut().filter(|one| one.topic == Topic::Degraded) {
+            one.leads = !lacks_hosts;
+        }
         let surveyed = || self.checks.iter().filter_map(|check| Some((check, check.diagnosis()?)));
         let has_symptom = |check: &Check<'_>| check.complete().and_then(RunState::symptom) == Some(Symptom::Present);
         let mut told: HashSet<String> =
@@ -133,7 +138,7 @@ impl Check<'_> {
             topic,
             cause: match (topic, reason.code) {
                 (Topic::Unreachable, _) => String::new(),
-                (Topic::Outage, _) => self.runbook.to_owned(),
+                (Topic::Outage | Topic::Degraded, _) => self.runbook.to_owned(),
                 (_, Some(code)) => format!("{code} {}", reason.subject.unwrap_or_default()),
                 (_, None) => legacy::gist(&reason.text),
             },
@@ -153,7 +158,7 @@ impl Check<'_> {
         let (mut found, mut blocked, mut dead) = (Vec::new(), Vec::new(), HashSet::new());
         for obstacle in state.obstacles() {
             let missed = state.behind(&obstacle);
-            if missed.is_empty() {
+            if missed.is_empty() && obstacle.reason.code != Some(Code::NotRehearsed) {
                 blocked.push(finding(Topic::Blocked, obstacle.host, obstacle.reason.draft()));
             }
             let new = missed.into_iter().filter(|(host, _)| dead.insert(*host));
@@ -167,8 +172,10 @@ impl Check<'_> {
         found.extend(blocked.into_iter().map(|one| Finding { leads: Some(&one.cause) == first.as_ref(), ..one }));
         if state.symptom() == Some(Symptom::Present) {
             let ready = if found.is_empty() { "is ready to run" } else { "is not ready" };
-            let text = format!("{} matches this outage and {ready}: {}", self.runbook, state.header().title);
-            found.push(finding(Topic::Outage, None, Reason { text, ..Reason::default() }));
+            let is_degraded = state.diagnosis().is_some_and(|found| found.state == Health::Degraded);
+            let (topic, what) = if is_degraded { (Topic::Degraded, "state") } else { (Topic::Outage, "outage") };
+            let text = format!("{} matches this {what} and {ready}: {}", self.runbook, state.header().title);
+            found.push(finding(topic, None, Reason { text, ..Reason::default() }));
         }
         found
     }

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::base::clock::Timestamp;
 use crate::base::reason::{Code, stored_code};
+use crate::http::is_url;
 
 /// A message for people, in plain text.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,13 +28,16 @@ pub struct Message {
     /// The recipients of a mail who have it already.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub reached: Vec<String>,
+    /// Whether the message before it says the same. It only opens an alert, which a chat does not have.
+    #[serde(skip)]
+    pub is_echo: bool,
 }
 
 impl Message {
     /// A message about no host and no runbook.
     pub fn new(key: String, topics: Vec<Topic>, status: Status, subject: String, text: String, at: Timestamp) -> Self {
         let (hosts, runbooks, reached) = (Vec::new(), Vec::new(), Vec::new());
-        Self { key, topics, status, code: None, subject, text, at, hosts, runbooks, reached }
+        Self { key, topics, status, code: None, subject, text, at, hosts, runbooks, reached, is_echo: false }
     }
 
     /// The subject behind a sign for its status, for chats.
@@ -46,6 +50,11 @@ impl Message {
         format!("{mark} {}", self.subject)
     }
 
+    /// The lines that end with a URL, each with it.
+    pub(super) fn links(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.text.lines().filter_map(|line| Some((line, line.rsplit_once(": ").filter(|(_, url)| is_url(url))?.1)))
+    }
+
     /// The same for each attempt to send this message, so that a receiver can drop a repetition.
     pub(super) fn id(&self) -> String {
         format!("{}-{}", self.key, self.at.0)
@@ -56,15 +65,17 @@ impl Message {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Topic {
-    /// The symptom of a runbook is present, or a survey finds an outage.
+    /// A survey finds an outage, or the symptom of a runbook is present and no survey finds that clients are served.
     Outage,
+    /// The symptom of a runbook is present, but clients are served.
+    Degraded,
     /// A runbook needs a host that cannot be reached.
     Unreachable,
     /// A runbook is not ready for another reason.
     Blocked,
     /// A runbook, a param, the inventory or a setting is invalid.
     Invalid,
-    /// A gate waits for approvers; only `refloat serve` sends this.
+    /// A run waits for an approval or an answer; only `refloat serve` sends this.
     Approval,
     /// A run has ended, in any way.
     Run,

@@ -116,6 +116,7 @@ impl Notifier {
         let Context { file, controller, .. } = &self.context;
         let warning = |name: &String| Warning {
             id: name.clone(),
+            includes: &[],
             topic: Topic::Invalid,
             subject: wording::line(&format!("The channel `{name}` has a mistake, so somebody is not notified")),
             text: format!("To find it, run on {controller}: refloat validate {}", file.display()),
@@ -159,7 +160,7 @@ impl Notifier {
     pub async fn queue(&self, journal: &Journal, messages: &[Message]) -> Result<(), JournalError> {
         for (name, channel) in &self.channels {
             let wanted: Vec<_> =
-                messages.iter().filter(|one| channel.wants(one)).map(|one| (one.key.clone(), one.clone())).collect();
+                channel.select(messages).into_iter().map(|one| (one.key.clone(), one.clone())).collect();
             if !wanted.is_empty() {
                 self.outbox(journal, name).add(wanted).await?;
             }

@@ -10,7 +10,7 @@ use super::wording::{line, some, time};
 use crate::base::clock::Timestamp;
 use crate::base::words::shorten;
 use crate::event::Verdict;
-use crate::journal::Listed;
+use crate::journal::{Listed, Settled};
 use crate::report::escape;
 use crate::text::Dur;
 
@@ -31,6 +31,8 @@ pub struct Run {
     pub inventory: String,
     /// Its page, if a server shows it.
     pub page: Option<String>,
+    /// The end of its failure.
+    pub settled: Option<Settled>,
 }
 
 /// The notifications about runs that were already sent.
@@ -44,6 +46,7 @@ pub(super) struct Told {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Known {
     seq: u64,
+    /// These three are stored for servers of earlier releases, which read the same document.
     runbook: String,
     inventory: String,
     sources: Vec<String>,
@@ -70,7 +73,8 @@ impl Told {
     pub(super) fn update(&mut self, runs: &[Run], now: Timestamp) -> Vec<Message> {
         let mut ended: Vec<&Run> = runs.iter().filter(|run| run.row.state != Listed::RUNNING).collect();
         ended.sort_by_key(|run| run.row.ended());
-        let messages = ended.into_iter().flat_map(|run| self.news(run, now)).collect();
+        let mut messages: Vec<Message> = ended.iter().flat_map(|run| self.news(run, now)).collect();
+        messages.extend(ended.iter().filter_map(|run| self.settle(run, now)));
         self.runs.retain(|_, known| {
             !known.duties.is_empty() || now.since(known.ended) <= if known.is_failing { FORGOTTEN } else { NEWS }
         });
@@ -97,29 +101,24 @@ impl Told {
             // a refused resume mends nothing
             known.is_failing = row.has_failed() || (was_failing && row.verdict == Some(Verdict::Refused));
             messages.push(run.end(was_failing && !known.is_failing, now));
-            messages.extend(self.supersede(run, now));
         }
         if !known.duties.is_subset(&owed) || (known.duties.is_empty() && !owed.is_empty()) {
-            messages.push(run.duties(now));
+            messages.push(Message { is_echo: has_ended && !row.owed().is_empty(), ..run.duties(now) });
         }
         self.runs.insert(row.run.to_string(), known);
         messages
     }
 
-    /// Resolves the failures of earlier runs, if this one has done their work.
-    fn supersede(&mut self, run: &Run, now: Timestamp) -> Vec<Message> {
-        let mut messages = Vec::new();
-        for (id, known) in &mut self.runs {
-            let is_same = known.runbook == run.row.runbook
-                && (known.inventory == run.inventory || known.sources == run.row.inventory);
-            if run.row.has_succeeded() && known.is_failing && is_same && id.as_str() < run.row.run.as_str() {
-                known.is_failing = false;
-                let text = vec![format!("Run {id} stays as it ended: {}.", known.end.0)];
-                let message = run.message(Topic::Failure, Status::Resolved, "a later run has succeeded", &text, now);
-                messages.push(Message { key: format!("refloat-{id}"), ..message });
-            }
-        }
-        messages
+    /// Resolves a failure that has ended without the run itself.
+    fn settle(&mut self, run: &Run, now: Timestamp) -> Option<Message> {
+        let what = match run.settled.as_ref()? {
+            Settled::By(_) => "a later run has succeeded",
+            Settled::Dismissed => "the failure was dismissed",
+        };
+        let known = self.runs.get_mut(run.row.run.as_str()).filter(|known| known.is_failing)?;
+        known.is_failing = false;
+        let text = [format!("Run {} stays as it ended: {}.", run.row.run, known.end.0)];
+        Some(run.message(Topic::Failure, Status::Resolved, what, &text, now))
     }
 }
 
@@ -150,7 +149,14 @@ impl Run {
         let mut about =
             vec![format!("Started by {} at {}{}", row.operator, time(row.opened), took.unwrap_or_default())];
         about.extend(row.reason.iter().map(|reason| format!("Reason: {reason}")));
-        about.extend((!row.owed().is_empty()).then(|| format!("It leaves {}.", open_duties(row.duties.len()))));
+        if !row.owed().is_empty() {
+            let hosts: BTreeSet<String> = row.duties.iter().map(|duty| duty.host.clone()).collect();
+            about.push(format!(
+                "It leaves {} on {}.",
+                open_duties(row.duties.len()),
+                some(hosts.into_iter(), DUTIES).join(", ")
+            ));
+        }
         let why = row.failure.as_deref().or(row.is_cut_off().then_some("Its process stopped, and nothing resumes it."));
         let mut text: Vec<String> = why.map(|why| shorten(&escape(why), FAILURE)).into_iter().collect();
         text.push(about.iter().map(|one| line(one)).collect::<Vec<_>>().join("\n"));
@@ -212,7 +218,7 @@ mod tests {
             "partial": false, "inventory": ["i.yaml"], "operator": "ana", "opened": 0, "updated": seq, "millis": seq,
             "state": verdict.words(), "verdict": verdict, "undone": false, "duties": duties,
         });
-        Run { row: serde_json::from_value(row).unwrap(), inventory: "prod".to_owned(), page: None }
+        Run { row: serde_json::from_value(row).unwrap(), inventory: "prod".to_owned(), page: None, settled: None }
     }
 
     fn news(told: &mut Told, runs: &[Run]) -> Vec<String> {
@@ -240,14 +246,18 @@ mod tests {
     }
 
     #[test]
-    fn later_success_resolves_failure() {
-        let told = &mut Told::new(Timestamp(0));
-        assert_eq!(news(told, &[run('a', 5, Verdict::NeedsAttention, &[])]), ["Firing needs attention"]);
-        let mut limited = run('b', 6, Verdict::Recovered, &[]);
-        limited.row.partial = true;
-        assert_eq!(news(told, &[limited]), ["Info recovered"]);
-        let whole = [run('c', 7, Verdict::Recovered, &[])];
-        assert_eq!(news(told, &whole), ["Info recovered", "Resolved a later run has succeeded"]);
+    fn settled_failure_is_resolved_once() {
+        let repair = run('c', 7, Verdict::Recovered, &[]).row.run;
+        for (how, words) in
+            [(Settled::By(repair), "a later run has succeeded"), (Settled::Dismissed, "the failure was dismissed")]
+        {
+            let (told, failed) = (&mut Told::new(Timestamp(0)), run('a', 5, Verdict::NeedsAttention, &[]));
+            assert_eq!(news(told, std::slice::from_ref(&failed)), ["Firing needs attention"]);
+            assert_eq!(news(told, &[run('b', 6, Verdict::Recovered, &[])]), ["Info recovered"]);
+            let settled = [Run { settled: Some(how), ..failed }];
+            assert_eq!(news(told, &settled), [format!("Resolved {words}")]);
+            assert!(news(told, &settled).is_empty() && told.open().is_empty());
+        }
     }
 
     #[test]

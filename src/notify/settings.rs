@@ -165,7 +165,14 @@ impl Channel {
             || self.mail.as_ref().is_some_and(Mail::is_unencrypted)
     }
 
-    pub(super) fn wants(&self, message: &Message) -> bool {
+    /// The messages that it gets of these.
+    pub(super) fn select<'a>(&self, messages: &'a [Message]) -> Vec<&'a Message> {
+        let has_alerts = self.pagerduty.is_some() || self.webhook.is_some();
+        let is_told = |at: usize| !has_alerts && messages[at].is_echo && at > 0 && self.wants(&messages[at - 1]);
+        messages.iter().enumerate().filter(|(at, one)| self.wants(one) && !is_told(*at)).map(|(_, one)| one).collect()
+    }
+
+    fn wants(&self, message: &Message) -> bool {
         // nothing would resolve it there
         if self.pagerduty.is_some() && message.status == Status::Info {
             return false;

@@ -9,13 +9,14 @@ use crate::report::space::{Level, Shortage};
 pub fn space_warnings(shortage: Option<&Shortage>, location: &Location, controller: &str) -> (String, Vec<Warning>) {
     let journal = if location.store.is_some() { "in PostgreSQL".to_owned() } else { format!("on {controller}") };
     let warning = |Shortage { level, what }: &Shortage| {
-        let (id, state) = match level {
-            Level::Large => ("large", "has grown large"),
-            Level::Low => ("low", "is running out of disk space"),
-            Level::Critical => ("critical", "has almost no disk space left"),
+        let (id, includes, state): (_, &[&str], _) = match level {
+            Level::Large => ("large", &[], "has grown large"),
+            Level::Low => ("low", &["large"], "is running out of disk space"),
+            Level::Critical => ("critical", &["large", "low"], "has almost no disk space left"),
         };
         Warning {
             id: id.to_owned(),
+            includes,
             topic: Topic::Storage,
             subject: format!("The journal {journal} {state}"),
             text: format!("Warning: {what}.\n{}", Shortage::ADVICE),

@@ -9,6 +9,8 @@ use crate::base::digest::Digest;
 pub struct Warning {
     /// The same for as long as it is the same problem.
     pub id: String,
+    /// The IDs of milder warnings, which stay open as long as this one does.
+    pub includes: &'static [&'static str],
     pub topic: Topic,
     pub subject: String,
     pub text: String,
@@ -20,7 +22,10 @@ pub struct Warning {
 pub(super) fn update(open: &mut Vec<Message>, warnings: &[Warning], scope: &str, at: Timestamp) -> Vec<Message> {
     let part = |text: &str| format!("-{:.12}", Digest::of(text).to_string());
     let is_about = |told: &Message, warning: &Warning| told.key.ends_with(&part(&warning.id));
-    let gone = open.extract_if(.., |told| !warnings.iter().any(|warning| is_about(told, warning)));
+    let lasts = |told: &Message, warning: &Warning| {
+        is_about(told, warning) || warning.includes.iter().any(|id| told.key.ends_with(&part(id)))
+    };
+    let gone = open.extract_if(.., |told| !warnings.iter().any(|warning| lasts(told, warning)));
     let resolved = |told: Message| {
         let (subject, text) = (format!("Resolved: {}", told.subject), "This is no longer so.".to_owned());
         Message { status: Status::Resolved, subject, text, at, ..told }
@@ -28,7 +33,7 @@ pub(super) fn update(open: &mut Vec<Message>, warnings: &[Warning], scope: &str,
     let mut messages: Vec<Message> = gone.map(resolved).collect();
     for warning in warnings {
         if !open.iter().any(|told| is_about(told, warning)) {
-            let Warning { id, topic, subject, text } = warning.clone();
+            let Warning { id, topic, subject, text, .. } = warning.clone();
             let key = format!("refloat{}{}", part(scope), part(&id));
             let message = Message::new(key, vec![topic], Status::Firing, subject, text, at);
             open.push(message.clone());
@@ -42,9 +47,24 @@ pub(super) fn update(open: &mut Vec<Message>, warnings: &[Warning], scope: &str,
 mod tests {
     use super::*;
 
+    fn warning(id: &str, includes: &'static [&'static str]) -> Warning {
+        Warning { id: id.into(), includes, topic: Topic::Invalid, subject: id.into(), text: "t".into() }
+    }
+
+    #[test]
+    fn worse_warning_resolves_nothing() {
+        let mut open = Vec::new();
+        let mut told = |now: &[Warning]| -> Vec<String> {
+            update(&mut open, now, "one", Timestamp(0)).into_iter().map(|message| message.subject).collect()
+        };
+        assert_eq!(told(&[warning("low", &[])]), ["low"]);
+        assert_eq!(told(&[warning("critical", &["low"])]), ["critical"]);
+        assert_eq!(told(&[]), ["Resolved: low", "Resolved: critical"]);
+    }
+
     #[test]
     fn controllers_share_a_warning() {
-        let warnings = [Warning { id: "a".into(), topic: Topic::Invalid, subject: "s".into(), text: "t".into() }];
+        let warnings = [warning("a", &[])];
         let (mut open, at) = (Vec::new(), Timestamp(0));
         let firing = update(&mut open, &warnings, "one", at).remove(0);
         assert!(update(&mut open, &warnings, "other", at).is_empty());

@@ -89,7 +89,14 @@ fn is_of_teams(url: &str) -> bool {
 
 /// Escapes mentions and disguised links. Other chats ignore `mrkdwn`; a zero-width space works there.
 fn in_chat(text: &str) -> String {
-    let text = text.replace('&', "&amp;").replace('<', "&lt;").replace('>', "&gt;");
+    // some apps keep `&amp;` in a link
+    let word = |word: &str| if is_url(word.trim_end()) { word.to_owned() } else { word.replace('&', "&amp;") };
+    let text = text
+        .split_inclusive(char::is_whitespace)
+        .map(word)
+        .collect::<String>()
+        .replace('<', "&lt;")
+        .replace('>', "&gt;");
     text.replace('@', "@\u{200b}").replace("](", "]\u{200b}(")
 }
 
@@ -126,6 +133,8 @@ impl PagerDuty {
             };
             let mut trigger = event("trigger");
             trigger["client"] = json!("refloat");
+            // the text shows where a link leads
+            trigger["links"] = message.links().map(|(line, url)| json!({ "href": url, "text": line })).collect();
             trigger["payload"] = json!({
                 "summary": message.subject,
                 "source": message.hosts.first().unwrap_or(&context.controller),

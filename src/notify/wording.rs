@@ -23,8 +23,20 @@ const SUMMARY: usize = 400;
 /// The message of a change. `open` are the alerts that remain.
 pub(super) fn message(change: &Change, open: &[Alert], round: &Round<'_>, controller: &str) -> Message {
     let (alert, status, subject, mut paragraphs) = match change {
+        Change::Served(alert) => {
+            let place = round.server.map(|server| format!(" on {}", server.inventory)).unwrap_or_default();
+            let hosts: BTreeSet<String> = alert.findings.iter().filter_map(|one| one.host.clone()).collect();
+            let rest = format!("Still unreachable: {}.", some(hosts.into_iter(), HOSTS).join(", "));
+            let text = vec![rest, format!("First seen {}.", time(alert.since))];
+            (alert, Status::Resolved, format!("Resolved: the outage{place} is over"), vec![text])
+        }
+        Change::Remains(alert) => {
+            let text = vec![reasons(&alert.findings, |whole| whole), list("Not ready:", &alert.runbooks)];
+            (alert, Status::Firing, subject(alert), text)
+        }
         Change::Opened(alert, also) => {
-            let runbooks = if alert.topic == Topic::Outage { Vec::new() } else { list("Not ready:", &alert.runbooks) };
+            let is_symptom = matches!(alert.topic, Topic::Outage | Topic::Degraded);
+            let runbooks = if is_symptom { Vec::new() } else { list("Not ready:", &alert.runbooks) };
             let also =
                 if also.is_empty() { Vec::new() } else { [vec!["Also:".to_owned()], reasons(also, headline)].concat() };
             let (outages, causes): (Vec<_>, Vec<_>) =
@@ -44,7 +56,7 @@ pub(super) fn message(change: &Change, open: &[Alert], round: &Round<'_>, contro
             let subject = format!("Resolved: {} no longer finds an outage", named(&alert.runbooks, "surveys"));
             (alert, Status::Resolved, subject, aftermath(alert, open))
         }
-        Change::Resolved(alert) if alert.topic == Topic::Outage => {
+        Change::Resolved(alert) if matches!(alert.topic, Topic::Outage | Topic::Degraded) => {
             let subject = format!("Resolved: the symptom of {} is gone", named(&alert.runbooks, "runbooks"));
             (alert, Status::Resolved, subject, aftermath(alert, open))
         }
@@ -79,6 +91,7 @@ pub(super) fn message(change: &Change, open: &[Alert], round: &Round<'_>, contro
         hosts: alert.hosts.iter().cloned().collect(),
         runbooks: alert.runbooks.union(&alert.symptoms).cloned().collect(),
         reached: Vec::new(),
+        is_echo: matches!(change, Change::Remains(_)),
     }
 }
 
@@ -140,6 +153,7 @@ fn subject(alert: &Alert) -> String {
     let runbooks = are(&alert.runbooks, "runbooks");
     match alert.topic {
         Topic::Outage => format!("Outage: {}", cause(alert)),
+        Topic::Degraded => format!("Degraded: {}", cause(alert)),
         Topic::Unreachable if !alert.symptoms.is_empty() => format!("Outage: {}; {runbooks} not ready", cause(alert)),
         Topic::Unreachable => format!("{}: {runbooks} not ready", cause(alert)),
         _ => format!("{runbooks} not ready: {}", cause(alert)),
@@ -150,7 +164,7 @@ fn cause(alert: &Alert) -> String {
     let reason = headline(&alert.reason);
     match alert.topic {
         Topic::Outage if alert.is_of_survey => format!("{} finds the system down", named(&alert.runbooks, "surveys")),
-        Topic::Outage => format!("the symptom of {} is present", named(&alert.runbooks, "runbooks")),
+        Topic::Outage | Topic::Degraded => format!("the symptom of {} is present", named(&alert.runbooks, "runbooks")),
         Topic::Unreachable => format!("{} unreachable", are(&alert.hosts, "hosts")),
         _ if alert.hosts.is_empty() => reason.to_owned(),
         _ => format!("{reason} ({})", named(&alert.hosts, "hosts")),
@@ -184,10 +198,13 @@ fn reasons(findings: &[Finding], shorten: fn(&str) -> &str) -> Vec<String> {
 
 fn aftermath(alert: &Alert, open: &[Alert]) -> Vec<Vec<String>> {
     let since = vec![format!("First seen {}.", time(alert.since))];
-    if alert.topic == Topic::Outage {
+    if matches!(alert.topic, Topic::Outage | Topic::Degraded) {
         return vec![since];
     }
-    let others = open.iter().flat_map(|other| &other.findings).filter(|one| one.topic != Topic::Outage);
+    let others = open
+        .iter()
+        .flat_map(|other| &other.findings)
+        .filter(|one| !matches!(one.topic, Topic::Outage | Topic::Degraded));
     let blocked: BTreeSet<&String> = others.map(|one| &one.runbook).collect();
     let (still, free) = alert.runbooks.iter().cloned().partition(|runbook| blocked.contains(runbook));
     vec![since, list("It no longer blocks:", &free), list("Not ready for another reason:", &still)]

@@ -172,6 +172,7 @@ fn command(command: &CommandLine, look: Look) -> Vec<String> {
 }
 
 fn table(hosts: &[Row], layout: Layout, look: Look) -> Vec<String> {
+    let hosts: &[Row] = &hosts.iter().map(for_people).collect::<Vec<_>>();
     let keys: IndexSet<&str> = hosts.iter().flat_map(Map::keys).map(String::as_str).filter(|key| *key != WHY).collect();
     let Some(&first) = keys.first() else { return Vec::new() };
     let mut groups = fold(hosts, first);
@@ -210,6 +211,7 @@ fn table(hosts: &[Row], layout: Layout, look: Look) -> Vec<String> {
 
 /// The names of the columns, and a few rows that stand for all hosts.
 pub fn diagnosis_cells(hosts: &[Row]) -> Vec<Vec<String>> {
+    let hosts: &[Row] = &hosts.iter().map(for_people).collect::<Vec<_>>();
     let has_value = |key: &&str| hosts.iter().any(|row| row.get(*key).is_some_and(|value| !text(value).is_empty()));
     let keys: IndexSet<&str> = hosts.iter().flat_map(Map::keys).map(String::as_str).filter(has_value).collect();
     let Some(&first) = keys.first() else { return Vec::new() };
@@ -219,6 +221,16 @@ pub fn diagnosis_cells(hosts: &[Row]) -> Vec<Vec<String>> {
     cells.extend(groups.iter().map(|group| keys.iter().map(|key| clip(&shared_cell(group, key))).collect()));
     cells.extend((hidden > 0).then(|| vec![format!("and {hidden} more")]));
     cells
+}
+
+/// A row in which the value of `NAME_text` stands for that of `NAME`, as an LSN does for its number.
+fn for_people(row: &Row) -> Row {
+    let is_text = |key: &str| key.strip_suffix("_text").is_some_and(|name| row.contains_key(name));
+    let shown = |(key, value): (&String, &Value)| {
+        let text = row.get(&format!("{key}_text")).filter(|text| !text.is_null());
+        (key.clone(), text.unwrap_or(value).clone())
+    };
+    row.iter().filter(|(key, _)| !is_text(key)).map(shown).collect()
 }
 
 /// A text below the table, in at most so many lines.
@@ -278,5 +290,19 @@ fn names<T: AsRef<str>>(all: &[T]) -> String {
     match all {
         [first, rest @ ..] if rest.len() > 2 => format!("{} and {} more", first.as_ref(), rest.len()),
         _ => all.iter().map(AsRef::as_ref).collect::<Vec<&str>>().join(", "),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn text_stands_for_its_number() {
+        let rows = json!([{ "name": "a", "at": 255, "at_text": "0/FF" }, { "name": "b", "at": 1, "at_text": null }]);
+        let rows: Vec<Row> = serde_json::from_value(rows).unwrap();
+        assert_eq!(diagnosis_cells(&rows), [["name", "at"], ["a", "0/FF"], ["b", "1"]]);
     }
 }

@@ -26,6 +26,25 @@ pub fn escape_lines(text: &str) -> Vec<String> {
     text.lines().map(|line| escape(&line.replace('\t', "    "))).collect()
 }
 
+/// A program's output without its colours, and with a line for each state of a progress bar. Other controls stay, to be
+/// escaped.
+pub fn without_colours(output: &str) -> String {
+    let mut pieces = output.split('\u{1b}');
+    let mut plain = pieces.next().unwrap_or_default().to_owned();
+    for piece in pieces {
+        let rest = piece
+            .strip_prefix('[')
+            .map(|rest| rest.trim_start_matches(|c: char| c.is_ascii_digit() || ";:".contains(c)));
+        // `tput sgr0` also chooses the character set
+        match rest.and_then(|rest| rest.strip_prefix(['m', 'K'])).or(piece.strip_prefix("(B")) {
+            Some(text) => plain.push_str(text),
+            None => plain.extend(["\u{1b}", piece]),
+        }
+    }
+    let lines = plain.split('\n').map(|line| line.trim_matches('\r').replace('\r', "\n"));
+    lines.collect::<Vec<_>>().join("\n")
+}
+
 /// Text from outside as markdown that means only itself.
 pub fn in_markdown(text: &str) -> String {
     let mut safe = String::with_capacity(text.len());
@@ -88,6 +107,17 @@ mod tests {
             assert_eq!(escape(text), safe);
         }
         assert_eq!(escape_lines("one\n\ttwo\n"), ["one", "    two"]);
+    }
+
+    #[test]
+    fn colours_are_dropped() {
+        for (output, plain) in [
+            ("\u{1b}[32mOK\u{1b}[0m \u{1b}[38;5;196mno\u{1b}(B\u{1b}[m\n", "OK no\n"),
+            ("\r10%\r\u{1b}[K20%\r\ndone", "10%\n20%\ndone"),
+            ("\u{1b}[2J\u{1b}]0;m\u{7}\u{1b}", "\u{1b}[2J\u{1b}]0;m\u{7}\u{1b}"),
+        ] {
+            assert_eq!(without_colours(output), plain);
+        }
     }
 
     proptest! {

@@ -1,5 +1,6 @@
 //! The wording of each event, shared by the plain reporter, the report and the live display.
 
+use super::escape::without_colours;
 use super::style::{outcome_words, took};
 use crate::base::clock::Timestamp;
 use crate::base::exit::Exit;
@@ -59,7 +60,7 @@ pub(super) fn event_views(event: &Event, state: &RunState) -> impl Iterator<Item
         EventKind::UnitsStarted { units } => {
             let starts = units.iter().map(|start| {
                 let what = format!("starts: {}", start.summary);
-                Words::new(Mark::Start, &unit_step(&start.unit), start.unit.host(), what)
+                Words::new(Mark::Start, &unit_step(&start.unit), start.unit.host(), what).with(start.command.as_ref())
             });
             starts.collect()
         }
@@ -150,6 +151,10 @@ fn words(kind: &EventKind, state: &RunState) -> Words {
         }
         EventKind::Answered { step, by, answer, text } => {
             let (mark, said) = match answer {
+                // only later steps know whether a value is the right one
+                Answer::Accepted if state.header().planned(step).is_some_and(|step| step.action == "ask") => {
+                    (Mark::Good, "answered")
+                }
                 Answer::Accepted => (Mark::Good, "accepted"),
                 Answer::Refused => (Mark::Bad, "refused"),
                 Answer::Expired => (Mark::Bad, "no answer in time"),
@@ -178,7 +183,8 @@ fn words(kind: &EventKind, state: &RunState) -> Words {
             Words::new(Mark::Doubt, step, host, "past the point of no return: nothing is undone").with(seen)
         }
         EventKind::Noted { step, text, note: Some(Note::Shown(shown)), .. } => {
-            Words::new(Mark::Fact, step.as_deref().unwrap_or(""), &shown.host, shown.name.as_str()).with(text)
+            Words::new(Mark::Fact, step.as_deref().unwrap_or(""), &shown.host, shown.name.as_str())
+                .with_text(&without_colours(text.as_str()))
         }
         EventKind::Noted { step, by, text, .. } => {
             let by = by.as_ref().map_or_else(String::new, |by| format!(" by {by}"));

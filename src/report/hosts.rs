@@ -114,10 +114,14 @@ fn row(step: &str, host: &str, state: HostState, what: &str) -> HostView {
     HostView { step, host, state, mark: state.mark(), what, ..HostView::default() }
 }
 
-/// A unit's summary, with its executing host and attempt where they matter.
+/// A unit's whole command, with its executing host and attempt where they matter.
 pub(super) fn work(unit: &UnitState) -> String {
     let of = &unit.start.unit;
-    let mut what = unit.start.summary.to_string();
+    let mut what = unit.start.command.as_ref().unwrap_or(&unit.start.summary).to_string();
+    // what follows is no part of a script's last line
+    what.extend(
+        (what.contains('\n') && (of.attempt > 1 || of.on.as_deref().is_some_and(|on| on != of.host()))).then_some('\n'),
+    );
     if let Some(on) = of.on.as_ref().filter(|on| *on != of.host()) {
         what = format!("{what} (on {on})");
     }
@@ -137,7 +141,7 @@ pub(super) fn of_unit(unit: &UnitState) -> HostView {
         what = format!("{what} (set by {by})");
     }
     if let Some(reason) = end.outcome.reason() {
-        what = format!("{what}: {reason}");
+        what = format!("{what}{}{reason}", if what.contains('\n') { "\n" } else { ": " });
     }
     let state = match &end.outcome {
         outcome if of.phase == Phase::Undo && outcome.is_good() => HostState::Undone,

@@ -6,10 +6,12 @@ use indexmap::IndexMap;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
+use super::escape::without_colours;
 use super::run::Report;
 use super::run_view::{shown, status};
 use super::steps::urgency;
 use crate::base::ids::RunId;
+use crate::base::secret::Redactor;
 use crate::event::{Event, Output, RunState, Stream};
 use crate::journal::{Damage, Head, History, Journal, JournalError, RunStatus};
 use crate::view::{InventoryHost, Named, OutputView, RunView};
@@ -106,7 +108,7 @@ async fn read_output(journal: &Journal, run: &RunId, output: &Output, fits: bool
         Stream::Stdout => "stdout",
         Stream::Stderr => "stderr",
     };
-    Ok(OutputView { stream, bytes, text, note })
+    Ok(OutputView { stream, bytes, text: without_colours(&text), note })
 }
 
 fn both_ends(text: &str) -> String {
@@ -171,5 +173,7 @@ fn listed(hosts: &[String]) -> String {
 fn values(values: &IndexMap<String, Value>) -> Vec<Named> {
     let words =
         |name, value: &Value| if *value == json!({ "secret": name }) { "[secret]".to_owned() } else { shown(value) };
-    values.iter().map(|(name, value)| Named::new(name, words(name, value))).collect()
+    // a stored plan has the passwords of URLs, since it must run again
+    let masked = |text: String| Redactor::default().redact(text).to_string();
+    values.iter().map(|(name, value)| Named::new(name, masked(words(name, value)))).collect()
 }

@@ -1,11 +1,11 @@
-//! A run as Markdown, short enough for a ticket: one row for each step, and details only of failures.
+//! A run as Markdown, short enough for a ticket: one row for each stage or step, and details only of failures.
 
 use super::escape::{escape_lines, in_markdown};
 use super::fold::LIST;
 use super::run::{event_words, when};
 use super::shown::shown_lines;
 use super::style::took;
-use crate::view::{HostState, Mark, Named, ResultView, RunView, ShownView, StepRun, host_list};
+use crate::view::{HostState, Mark, Named, ResultView, RunView, ShownView, StageRun, StepRun, host_list};
 
 /// The most entries of a list, and the most lines of an output.
 const MOST: usize = 20;
@@ -26,7 +26,7 @@ pub fn markdown(view: &RunView) -> String {
         format!("{} `{}` of {}", view.kind.title(), view.run, in_markdown(&view.runbook)),
         named(&view.facts),
     ];
-    let rows: String = view.steps.iter().map(row).collect();
+    let rows: String = view.stages().iter().map(rows).collect();
     let results = view.steps.iter().flat_map(|step| &step.results);
     let failures: Vec<String> = results.filter(|result| result.state == HostState::Failed).map(failure).collect();
     let sections = [
@@ -56,6 +56,18 @@ fn few(all: &[String]) -> Vec<String> {
     }
     let gap = format!("… {} more in the HTML report", all.len() - MOST);
     [&all[..MOST / 2], &[gap], &all[all.len() - MOST / 2..]].concat()
+}
+
+/// A stage, and below it the steps that have changed a host or need a look.
+fn rows(stage: &StageRun<'_>) -> String {
+    if stage.title.is_empty() {
+        return stage.steps.iter().map(row).collect();
+    }
+    let ((mark, outcome), time) = (stage.outcome(), stage.millis().map(took).unwrap_or_default());
+    let head =
+        format!("\n| **{}** | | {} {} | {time} |", in_markdown(stage.title), mark.symbol(), in_markdown(&outcome));
+    let matters = |step: &&StepRun| matches!(step.mark, Mark::Bad | Mark::Doubt) || step.outcome.contains("changed");
+    std::iter::once(head).chain(stage.steps.iter().filter(matters).map(row)).collect()
 }
 
 fn row(step: &StepRun) -> String {

@@ -6,10 +6,11 @@ use indexmap::IndexMap;
 
 use super::check_files::CheckedBook;
 use super::escape::inert;
+use crate::base::health::{Diagnosed, Health};
 use crate::base::unmet::lasting;
 use crate::event::{RunState, Symptom};
-use crate::journal::Listed;
-use crate::view::{Readiness, ReadinessRow};
+use crate::journal::{Listed, Settlements};
+use crate::view::{Readiness, ReadinessRow, diagnoses};
 
 /// The name and the help of a metric.
 type Gauge = (&'static str, &'static str);
@@ -24,7 +25,9 @@ const AGE: Gauge = ("refloat_check_age_seconds", "How long ago the last check wa
 const DRILL_PASSED: Gauge = ("refloat_drill_passed", "Whether the last drill went as expected.");
 const DRILLED: Gauge = ("refloat_drill_last_run_timestamp_seconds", "When the last drill ended.");
 const RECOVERY: Gauge = ("refloat_drill_recovery_seconds", "How long the last recovery in a drill took.");
-const FAILED: Gauge = ("refloat_run_failed", "Whether a run has failed, and no later one has succeeded.");
+const TROUBLE: Gauge =
+    ("refloat_survey_trouble", "Set while a survey finds an outage, or a degraded or unknown state.");
+const FAILED: Gauge = ("refloat_run_failed", "Whether a run has failed, and was neither repaired nor dismissed.");
 const RUN_STATE: Gauge = ("refloat_run_state", "How the last run ended.");
 const RUN_ENDED: Gauge = ("refloat_run_last_end_timestamp_seconds", "When the last run ended.");
 const RUN_DURATION: Gauge = ("refloat_run_duration_seconds", "How long the last run took.");
@@ -67,11 +70,21 @@ impl Gauges {
         }
     }
 
+    /// Adds the findings of surveys, each with its inventory.
+    pub fn health<'a>(&mut self, all: impl Iterator<Item = (&'a str, &'a Diagnosed)>) {
+        for (inventory, found) in all.filter(|(_, found)| found.state != Health::Healthy) {
+            self.set(
+                TROUBLE,
+                &[("survey", &found.survey), ("inventory", inventory), ("state", found.state.word())],
+                &1,
+            );
+        }
+    }
+
     /// Adds the runs of a runbook on an inventory, newest first.
-    pub fn runs(&mut self, runbook: &str, inventory: &str, runs: &[&Listed]) {
+    pub fn runs(&mut self, runbook: &str, inventory: &str, runs: &[&Listed], settlements: &Settlements) {
         let labels = [("runbook", runbook), ("inventory", inventory)];
-        let decisive = runs.iter().find(|run| run.has_failed() || run.has_succeeded());
-        self.set(FAILED, &labels, &u8::from(decisive.is_some_and(|run| run.has_failed())));
+        self.set(FAILED, &labels, &u8::from(runs.iter().any(|run| run.has_failed() && settlements.is_open(run))));
         self.set(DUTIES, &labels, &runs.iter().map(|run| run.owed().len()).sum::<usize>());
         let Some(last) = runs.iter().find(|run| run.state != Listed::RUNNING) else { return };
         self.set(RUN_STATE, &[labels[0], labels[1], ("state", &last.state.replace(' ', "_"))], &1);
@@ -118,7 +131,11 @@ impl Gauges {
 /// The results of one `refloat check`, in the exposition format of Prometheus. `runs` are newest first.
 ///
 /// A collector merges the files of all checks, and only the paths of an inventory are sure to be unique.
-pub fn prometheus(books: &[CheckedBook<'_>], rows: &[ReadinessRow], runs: Option<&[Listed]>) -> String {
+pub fn prometheus(
+    books: &[CheckedBook<'_>],
+    rows: &[ReadinessRow],
+    runs: Option<&(Vec<Listed>, Settlements)>,
+) -> String {
     let sources = rows.first().map(|row| row.inventory.as_slice()).unwrap_or_default();
     let (inventory, mut gauges) = (sources.join(","), Gauges::default());
     for book in books {
@@ -132,10 +149,11 @@ pub fn prometheus(books: &[CheckedBook<'_>], rows: &[ReadinessRow], runs: Option
             gauges.set(STATE, &[("runbook", runbook), ("inventory", &inventory), ("state", &word)], &u8::from(is));
         }
     }
-    if let Some(runs) = runs {
+    gauges.health(diagnoses(rows).into_iter().map(|(_, found)| (inventory.as_str(), found)));
+    if let Some((runs, settlements)) = runs {
         for ReadinessRow { runbook, .. } in rows.iter().filter(|row| row.state != Readiness::LeftOut) {
             let own = runs.iter().filter(|run| run.runbook == *runbook && run.inventory == sources);
-            gauges.runs(runbook, &inventory, &own.collect::<Vec<_>>());
+            gauges.runs(runbook, &inventory, &own.collect::<Vec<_>>(), settlements);
         }
     }
     gauges.text()

@@ -2,8 +2,9 @@
 
 use std::collections::HashSet;
 
-use indexmap::IndexMap;
+use indexmap::{IndexMap, IndexSet};
 
+use super::escape::without_colours;
 use super::style::outcome_words;
 use crate::base::clock::Timestamp;
 use crate::base::secret::Redacted;
@@ -24,18 +25,31 @@ pub fn progress(state: &RunState, activity: &Activity, now: Timestamp) -> Progre
     let done = planned[..step].iter().filter_map(|step| started(step)).filter(is_done);
     let resumed = state.sessions().last().map(|(at, _)| *at);
     let goes_on = !activity.cancelling && current.is_none_or(leads_on) && !state.was_undone();
+    let stage = current.and_then(|current| state.header().stage_of(&current.step));
+    // a procedure names the stages around it, and not their inner steps
+    let others = |steps: &[&PlannedStep]| -> IndexSet<String> {
+        let stages = steps.iter().filter_map(|step| step.stage.as_ref());
+        stages.filter(|other| Some(other.as_str()) != stage).map(ToString::to_string).collect()
+    };
+    let (done, next) = match stage {
+        Some(_) => (others(&planned[..step]).into_iter().collect(), others(&planned[step..]).into_iter().next()),
+        None => {
+            (done.map(|step| step.title.to_string()).collect(), planned.get(step).map(|next| next_words(current, next)))
+        }
+    };
     Progress {
         step,
         steps: planned.len(),
+        stage: stage.map(str::to_owned),
         millis: millis(resumed.unwrap_or(state.opened()), now),
         // the rest of a run does not compare with whole runs
         usual_millis: activity.usual_millis.filter(|_| resumed.is_none()),
         drill_millis: activity.drill_millis.filter(|_| resumed.is_none()),
         cancelling: activity.cancelling,
         connections: connections(state, activity),
-        done: done.map(|step| step.title.to_string()).collect(),
+        done,
         running: open.iter().map(|step| running(step, state, activity, now)).collect(),
-        next: planned.get(step).filter(|_| goes_on).map(|next| next_words(current, next)),
+        next: next.filter(|_| goes_on),
     }
 }
 
@@ -120,8 +134,8 @@ fn grouped(hosts: IndexMap<&str, Doing>) -> Vec<HostGroup> {
     for (host, (mark, state, line)) in hosts {
         let group = groups.entry(state.clone()).or_insert_with(|| HostGroup { state, mark, ..HostGroup::default() });
         group.hosts.push(host.to_owned());
-        let line = line.and_then(|text| text.lines().next());
-        group.lines.extend(line.map(|line| HostLine { host: host.to_owned(), line: line.to_owned() }));
+        let line = line.and_then(|text| without_colours(text.lines().next()?).lines().last().map(str::to_owned));
+        group.lines.extend(line.map(|line| HostLine { host: host.to_owned(), line }));
     }
     let order = [Mark::Bad, Mark::Doubt, Mark::Start, Mark::Good, Mark::Skip, Mark::Fact];
     let mut groups: Vec<HostGroup> = groups.into_values().collect();

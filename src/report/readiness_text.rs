@@ -46,10 +46,19 @@ fn inventory(all: &[ReadinessRow], now: Timestamp, look: Look) -> Vec<String> {
     for row in left_out {
         by_reason.entry(row.reason.as_deref().unwrap_or_default()).or_default().push(&row.runbook);
     }
-    let left_out = by_reason.iter().map(|(reason, names)| format!("left out ({reason}): {}", names.join(", ")));
+    let left_out = by_reason.iter().map(|(reason, names)| format!("left out ({reason}): {}", listed(names)));
     lines.extend(left_out.map(|line| look.marked(Mark::Skip, &escape(&line))));
     lines.push(summary(all));
     lines
+}
+
+/// The names of runbooks, or the number of many from one area.
+fn listed(names: &[&str]) -> String {
+    let area = names[0].split_once('/').map(|(area, _)| area);
+    match area.filter(|area| names.len() > 3 && names.iter().all(|name| name.starts_with(&format!("{area}/")))) {
+        Some(area) => format!("{} runbooks of {area}", names.len()),
+        None => names.join(", "),
+    }
 }
 
 /// The heading and the rows. On a narrow screen each name has a line of its own.

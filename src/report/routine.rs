@@ -1,4 +1,4 @@
-//! Classifies routine events, and folds the steps of a part into its `use` step.
+//! Classifies routine events, and folds steps into their stage, and those of a part into its `use` step.
 
 use crate::event::{EventKind, GuardVerdict, Note, Phase, RunState, SkipReason, StepOutcome};
 
@@ -45,6 +45,25 @@ pub(super) fn is_routine(kind: &EventKind) -> bool {
         | EventKind::DutyClosed { .. }
         | EventKind::RunClosed(_) => false,
     }
+}
+
+/// The stage under which a step is shown. An undo has none.
+pub(super) fn stage<'a>(step: &str, phase: Phase, state: &'a RunState) -> Option<&'a str> {
+    state.header().stage_of(step).filter(|_| phase == Phase::Apply)
+}
+
+/// Whether an event of a step in a stage is for the report only: the end of its step says the same, or it is the engine's
+/// own counting.
+pub(super) fn is_inner(kind: &EventKind, state: &RunState) -> bool {
+    let step = match kind {
+        EventKind::GuardJudged { step, .. }
+        | EventKind::StepClosed { step, outcome: StepOutcome::Skipped { code: SkipReason::Unreachable, .. }, .. }
+        | EventKind::Noted { step: Some(step), note: Some(Note::RoundEnded { .. }), .. } => step,
+        // the summary follows
+        EventKind::RunClosed(closed) => return closed.verdict.is_good() && state.header().has_stages(),
+        _ => return false,
+    };
+    state.header().stage_of(step).is_some()
 }
 
 /// The step under which this one is shown: the outermost open `use` around it, or else itself. An undo is never folded.

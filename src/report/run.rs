@@ -18,7 +18,7 @@ use super::style::{between, pad, time_of_day, took};
 use crate::base::clock::Timestamp;
 use crate::event::{Event, EventKind, HostStatus, Mode, Note, Phase, Resumed, RunState, Verdict};
 use crate::journal::{Head, RunStatus};
-use crate::view::{EventView, HostState, HostView, Named, RunKind, RunView, host_list, is_group, only};
+use crate::view::{EventView, HostState, HostView, Named, RunKind, RunView, StageRun, host_list, is_group, only};
 
 /// A run, read back.
 #[derive(Clone, Copy, Debug)]
@@ -110,9 +110,15 @@ impl<'a> Report<'a> {
         let hosts: Vec<_> = self.state.hosts().iter().filter(|(name, _)| name.as_str() != CONTROLLER).collect();
         let reached = hosts.iter().filter(|(_, host)| matches!(host, HostStatus::Reached(_))).count();
         let steps = if view.kind == RunKind::Check { "Steps checked" } else { "Steps reached" };
+        // the steps of a skipped group are never reached
+        let reach = if view.kind != RunKind::Check && self.is_good() && self.state.header().has_stages() {
+            Named::new("Stages done", view.stages().iter().filter(|stage| !stage.title.is_empty()).count().to_string())
+        } else {
+            Named::new(steps, format!("{started} of {}", planned().count()))
+        };
         vec![
             time,
-            Named::new(steps, format!("{started} of {}", planned().count())),
+            reach,
             Named::new("Hosts reached", format!("{reached} of {}", hosts.len())),
             Named::new("Started by", &self.state.header().operator),
         ]
@@ -157,6 +163,12 @@ impl<'a> Report<'a> {
         line("");
         for (n, text) in ended(&view).iter().enumerate() {
             line(&format!("{}{text}", if n == 0 { "" } else { "  " }));
+        }
+        if self.state.header().has_stages() {
+            line("\nprocedure");
+            for row in procedure(&self.view()) {
+                line(&row);
+            }
         }
         for (title, rows) in self.sections(&view) {
             line(&format!("\n{title}"));
@@ -247,6 +259,23 @@ fn ended(view: &RunView) -> Vec<String> {
     lines.extend(view.kept.iter().map(|text| format!("kept: {}", escape(text))));
     lines.extend(view.next.iter().map(|text| format!("next: {}", escape(text))));
     lines
+}
+
+/// A line for each stage.
+fn procedure(view: &RunView) -> Vec<String> {
+    let stages: Vec<_> = view.stages().into_iter().filter(|stage| !stage.title.is_empty()).collect();
+    let width = stages.iter().map(|stage| escape(stage.title).chars().count()).max().unwrap_or_default();
+    let line = |stage: &StageRun<'_>| {
+        let ((mark, outcome), time) = (stage.outcome(), stage.millis().map(|millis| format!(" ({})", took(millis))));
+        format!(
+            "  {} {}  {}{}",
+            mark.symbol(),
+            pad(&escape(stage.title), width),
+            escape(&outcome),
+            time.unwrap_or_default()
+        )
+    };
+    stages.iter().map(line).collect()
 }
 
 /// The time of an event, and its mark.

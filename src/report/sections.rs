@@ -107,10 +107,10 @@ impl Section {
     }
 }
 
-/// The lines of the sections: for one screen of a terminal, or else all of them.
-pub(super) fn fit(mut sections: Vec<Section>, terminal: Option<Look>) -> Vec<String> {
+/// The lines of the sections: for one screen of a terminal or `most` of its rows, or else all of them.
+pub(super) fn fit(mut sections: Vec<Section>, terminal: Option<Look>, most: Option<usize>) -> Vec<String> {
     let look = terminal.unwrap_or(Look { colour: false, width: usize::MAX, height: usize::MAX });
-    let room = look.height.max(SCREEN) - 1;
+    let room = most.filter(|_| terminal.is_some()).unwrap_or(look.height.max(SCREEN) - 1);
     for section in &mut sections {
         let width = look.width.saturating_sub(section.indent + 1);
         section.lines = section.lines.iter().flat_map(|line| wrap(line, width)).collect();

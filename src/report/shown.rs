@@ -2,7 +2,7 @@
 
 use indexmap::IndexMap;
 
-use super::escape::escape_lines;
+use super::escape::{escape_lines, without_colours};
 use super::events::lines;
 use crate::base::secret::Redacted;
 use crate::event::{Event, Note, RunState, Shown};
@@ -44,5 +44,7 @@ fn grouped<'a>(all: impl Iterator<Item = (&'a str, &'a Shown, &'a Redacted)>) ->
 
 /// The lines of a text that is shown: they steer no terminal, and tabs are blanks.
 pub fn shown_lines(text: &str) -> Vec<String> {
-    lines(text).flat_map(|line| if line.is_empty() { vec![line] } else { escape_lines(&line) }).collect()
+    lines(&without_colours(text))
+        .flat_map(|line| if line.is_empty() { vec![line] } else { escape_lines(&line) })
+        .collect()
 }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::events::{event_views, phase_words};
 use super::fold::LIST;
 use super::leftovers::with_leftovers;
-use super::routine::{is_routine, shown_as};
+use super::routine::{is_inner, is_routine, shown_as, stage};
 use super::style::between;
 use crate::base::clock::Timestamp;
 use crate::event::{Event, EventKind, Outcome, Phase, RunState, StepState};
@@ -16,13 +16,15 @@ use crate::view::{EventView, Mark, host_list};
 const LEAST_SILENCE: Duration = Duration::from_secs(5);
 const MOST_SILENCE: Duration = Duration::from_mins(5);
 
-/// Makes about a line a step.
+/// Makes about a line a step. In a stage, only steps that change a host have one.
 #[derive(Default)]
 pub(super) struct StepLines {
     /// The hosts that each open step has changed.
     changed: HashMap<(String, Phase), BTreeSet<String>>,
     /// The first tick after the last line.
     silent_since: Option<Timestamp>,
+    /// The stage that was named last.
+    stage: Option<String>,
     /// A prompt has the cursor.
     asking: bool,
 }
@@ -35,6 +37,16 @@ impl StepLines {
         }
         let mut views = event_views(event, state).map(|view| with_leftovers(view, event, state));
         let lines: Vec<EventView> = match &event.kind {
+            kind if is_inner(kind, state) => Vec::new(),
+            EventKind::StepOpened { step, phase, .. } => {
+                let now = stage(step, *phase, state).map(str::to_owned);
+                let new = now.clone().filter(|_| now != self.stage);
+                self.stage = now;
+                let (step, host, more) = (String::new(), String::new(), Vec::new());
+                new.map(|what| EventView { at: event.at, mark: Mark::Start, step, host, what, more })
+                    .into_iter()
+                    .collect()
+            }
             EventKind::StepClosed { step, phase, .. } => {
                 let changed = self.changed.remove(&(step.clone(), *phase)).unwrap_or_default();
                 let view = views.next().zip(state.step(step, *phase));
@@ -91,7 +103,9 @@ fn closed(
     changed: &BTreeSet<String>,
     state: &RunState,
 ) -> Option<EventView> {
+    let is_staged = stage(&step.step, step.phase, state).is_some();
     match view.mark {
+        Mark::Good | Mark::Skip if routine && is_staged && changed.is_empty() => return None,
         Mark::Good if has_line(step, state) => {
             let what = if changed.is_empty() { view.what.as_str() } else { "changed" };
             view.what = format!("{what} ({})", between(step.opened, view.at));

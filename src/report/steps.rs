@@ -7,6 +7,7 @@ use indexmap::IndexMap;
 use super::events::{phase_words, unit_step};
 use super::evidence::Evidence;
 use super::hosts::{CONTROLLER, of_unit, path, without_units, work};
+use super::routine::stage;
 use super::run_view::foreseen;
 use crate::event::{Event, EventKind, Mode, Output, Phase, RunState, Stage, StepState};
 use crate::view::{Cell, HostColumn, HostState, HostView, Mark, Period, ResultView, StepRun, TextKind};
@@ -68,6 +69,7 @@ pub(super) fn steps<'a>(
         steps.push(StepRun {
             step: format!("{path}{}", phase_words(key.1)),
             title: if path.rsplit('/').next() == Some(title) { String::new() } else { title.to_owned() },
+            stage: stage(path, key.1, state).map(str::to_owned),
             why: opened.and_then(|step| step.why.as_ref()).map(ToString::to_string),
             mark,
             outcome,

@@ -1,12 +1,12 @@
 //! The summary at the end of a run: results, remaining work, next commands, and last the failure. It fits one screen on a
-//! terminal, and is complete in a pipe.
+//! terminal, and a good end of a run that changes hosts ten lines. In a pipe nothing is cut.
 
 use std::collections::BTreeMap;
 
 use anstyle::Style;
 use indexmap::{IndexMap, IndexSet};
 
-use super::escape::{escape, escape_lines};
+use super::escape::{escape, escape_lines, without_colours};
 use super::evidence::Evidence;
 use super::fold::{FEW, LIST, causes, similar};
 use super::run_view::{run_view, status};
@@ -18,6 +18,8 @@ use crate::view::{HostState, HostView, Mark, RunView, host_list, is_group};
 
 /// The most lines of evidence; the report has them all.
 const EVIDENCE: usize = 8;
+/// The most lines of a good end, and the empty one before it.
+const GOOD_END: usize = 11;
 /// The most lines of each stream of a failed unit.
 const TAIL: usize = 12;
 /// The most distinct outputs, and distinct logs, that a failure shows.
@@ -35,7 +37,7 @@ impl Summary {
     pub(super) fn event(&mut self, event: &Event) {
         self.evidence.event(event);
         if let EventKind::Noted { step: Some(step), note: Some(Note::LogTail { host, lines }), .. } = &event.kind {
-            self.logs.insert((step.clone(), host.clone()), escape_lines(lines.as_str()));
+            self.logs.insert((step.clone(), host.clone()), escape_lines(&without_colours(lines.as_str())));
         } else if let EventKind::StepOpened { step, phase: Phase::Apply, .. } = &event.kind {
             self.logs.retain(|(of, _), _| of != step);
         }
@@ -53,13 +55,22 @@ impl Summary {
         let failed = view.step.as_deref().filter(|_| view.mark != Mark::Good);
         let (why, cause) = if failed.is_some() { (Vec::new(), why) } else { (why, Vec::new()) };
 
+        // of a run that only reads, the outputs and the evidence are the result
+        let is_brief = view.mark == Mark::Good && state.header().risk != "read-only";
         let of = |state| view.hosts.iter().filter(move |row| row.state == state);
         let name = |row: &HostView| format!("{} on {}", row.step, row.host.as_deref().unwrap_or_default());
         let unknown =
             of(HostState::MayHaveRun).map(|row| format!("{} may have run; its outcome is unknown", name(row)));
         let duties = of(HostState::Duty).filter(|row| row.outcome == "open");
-        let duties = duties.map(|row| format!("{}: {}", name(row), row.what.lines().next().unwrap_or_default()));
-        let outputs = view.outputs.iter().map(|output| format!("{} = {}", output.name, output.words));
+        let duties = duties.map(|row| match row.what.lines().next().filter(|_| !is_brief) {
+            Some(why) => format!("{}: {why}", name(row)),
+            None => name(row),
+        });
+        let outputs = view
+            .outputs
+            .iter()
+            .filter(|output| !is_brief || output.words != "null")
+            .map(|output| format!("{} = {}", output.name, output.words));
         let journal = head.map(|head| match terminal {
             Some(_) => head.digest.to_string(),
             None => format!("{} after {} events", head.digest, head.seq),
@@ -68,7 +79,7 @@ impl Summary {
 
         let width = terminal.map_or(usize::MAX, |look| look.width.saturating_sub(LABEL + 1));
         let evidence: Vec<String> =
-            self.evidence.lines().iter().map(|(step, line)| format!("{step}  {line}")).collect();
+            self.evidence.lines().iter().filter(|_| !is_brief).map(|(step, line)| format!("{step}  {line}")).collect();
         let evidence = fold(&evidence).into_iter().map(|line| cut(&escape(&line), width));
         // each may hold a command for its host
         let next = if view.next.len() > FEW { fold(&view.next) } else { view.next.chunks(1).flat_map(fold).collect() };
@@ -76,7 +87,7 @@ impl Summary {
         let (plain, doubt) = (Style::new(), style(Mark::Doubt));
         let mut sections = vec![
             headline(&view, state),
-            Section::indented(2, Keep::Cause, why),
+            Section::indented(2, if is_brief && state.left().is_empty() { Keep::Detail } else { Keep::Cause }, why),
             Section::labelled("evidence", plain, Keep::Detail, evidence).last(EVIDENCE),
             Section::labelled("outputs", plain, Keep::Result, outputs),
             Section::labelled("kept", plain, Keep::Result, kept),
@@ -93,7 +104,7 @@ impl Summary {
             sections.push(Section::indented(2, Keep::Cause, cause));
             sections.extend(self.failure(step, &view.why, state));
         }
-        fit(sections, terminal)
+        fit(sections, terminal, is_brief.then_some(GOOD_END))
     }
 
     /// The output of a step's failed units, and the log lines of its watch.
@@ -138,7 +149,7 @@ pub(super) fn output_lines(unit: &UnitState) -> Vec<String> {
             Stream::Stdout => "stdout",
             Stream::Stderr => "stderr",
         };
-        let lines = escape_lines(output.tail.as_str().trim_end());
+        let lines = escape_lines(without_colours(output.tail.as_str()).trim_end());
         let earlier = lines.len().saturating_sub(TAIL);
         lines.into_iter().skip(earlier).map(move |line| format!("{name}: {line}"))
     });

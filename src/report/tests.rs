@@ -50,7 +50,7 @@ fn owned(hosts: &[&str]) -> Vec<String> {
 }
 
 fn planned(step: &str, title: &str, hosts: &[&str]) -> PlannedStep {
-    PlannedStep { step: step.into(), title: text(title), action: "run".into(), hosts: owned(hosts) }
+    PlannedStep { step: step.into(), title: text(title), action: "run".into(), hosts: owned(hosts), stage: None }
 }
 
 fn opened(mode: Mode) -> EventKind {
@@ -80,6 +80,7 @@ fn opened(mode: Mode) -> EventKind {
         commit: None,
         folder: None,
         from: None,
+        approvers: None,
         diagnosis: None,
         locks: None,
         drill: false,

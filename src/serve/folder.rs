@@ -14,6 +14,9 @@ use super::release::ReleaseLink;
 use crate::base::sync::Mutex;
 use crate::journal::{Journal, JournalError};
 
+/// The document kind of the names of inventories, by their sources. The project follows.
+pub(super) const INVENTORY_NAME: &str = "inventory name ";
+
 /// The sources of each inventory, as runs record them.
 pub type Inventories = IndexMap<String, Vec<String>>;
 
@@ -139,7 +142,7 @@ impl Folder {
         if present.is_empty() {
             return Ok(());
         }
-        let kind = format!("inventory name {project}");
+        let kind = format!("{INVENTORY_NAME}{project}");
         for (sources, name) in &present {
             journal.put(&kind, &json!(sources).to_string(), &json!(name)).await?;
         }

@@ -10,6 +10,7 @@
 pub mod access;
 pub mod api;
 mod app;
+mod approval_rule;
 pub mod caller;
 pub mod channels;
 mod entries;

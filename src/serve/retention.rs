@@ -9,7 +9,7 @@ use crate::base::clock::{Timestamp, millis};
 use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::event::Mode;
 use crate::journal::{Filter, Journal, JournalError};
-use crate::text::{Dur, Sp};
+use crate::text::{Age, Dur, Sp};
 
 /// The prefix of the document kinds of acts; the month follows. Their keys begin with their time in milliseconds.
 const ACTS: &str = "acts ";
@@ -19,13 +19,13 @@ const ACTS: &str = "acts ";
 #[schemars(deny_unknown_fields)]
 pub struct Retention {
     /// Time to keep checks, such as `7d`. Checks that the board shows stay.
-    checks: Option<Dur>,
+    checks: Option<Age>,
     /// Time to keep drills. The last result of each stays.
-    drills: Option<Sp<Dur>>,
-    /// Time to keep runs after their last event. Open runs, and runs with open duties, stay.
-    runs: Option<Sp<Dur>>,
+    drills: Option<Sp<Age>>,
+    /// Time to keep runs after their last event, such as `18mo` or `5y`. Open runs, and runs with open duties, stay.
+    runs: Option<Sp<Age>>,
     /// Time to keep the audit log of acts.
-    acts: Option<Sp<Dur>>,
+    acts: Option<Sp<Age>>,
 }
 
 /// The kind and key of a stored act.
@@ -35,34 +35,41 @@ impl Retention {
     /// Refuses minutes: `6m`, meant as six months, would delete the history at once.
     pub fn validate(&self, diags: &Diagnostics) {
         for time in [self.drills, self.runs, self.acts].into_iter().flatten() {
-            if (Duration::from_mins(1)..Duration::from_hours(1)).contains(&time.value.0) {
+            let Age { length: Dur(length), is_minutes } = time.value;
+            if is_minutes || (Duration::from_mins(1)..Duration::from_hours(1)).contains(&length) {
                 let error = Diagnostic::error("wrong-value", time.span, "this deletes history after minutes");
-                diags.push(error.help("for months, write days, such as `180d`; for a test, less than `60s`"));
+                diags.push(
+                    error.help("`m` means minutes; for months write `mo`, as in `6mo`, and for a test less than `60s`"),
+                );
             }
         }
     }
 
+    fn checks(&self) -> Option<Dur> {
+        self.checks.map(|time| time.length)
+    }
+
     fn drills(&self) -> Option<Dur> {
-        self.drills.map(|time| time.value)
+        self.drills.map(|time| time.value.length)
     }
 
     fn runs(&self) -> Option<Dur> {
-        self.runs.map(|time| time.value)
+        self.runs.map(|time| time.value.length)
     }
 
     fn acts(&self) -> Option<Dur> {
-        self.acts.map(|time| time.value)
+        self.acts.map(|time| time.value.length)
     }
 
     /// None if everything is kept.
     pub fn shortest(&self) -> Option<Duration> {
-        [self.checks, self.drills(), self.runs(), self.acts()].into_iter().flatten().min().map(Duration::from)
+        [self.checks(), self.drills(), self.runs(), self.acts()].into_iter().flatten().min().map(Duration::from)
     }
 
     /// A filter for the old runs of each kind, within `chosen`.
     pub fn filters(&self, chosen: &Filter, now: Timestamp) -> Vec<Filter> {
         let kinds =
-            [(self.runs(), Mode::Run, false), (self.drills(), Mode::Run, true), (self.checks, Mode::Check, false)];
+            [(self.runs(), Mode::Run, false), (self.drills(), Mode::Run, true), (self.checks(), Mode::Check, false)];
         let filter = |(kept, mode, drill): (Option<Dur>, Mode, bool)| {
             let drill = (mode == Mode::Run).then_some(drill);
             let is_chosen = chosen.mode.is_none_or(|only| only == mode)

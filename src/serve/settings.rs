@@ -9,6 +9,7 @@ use serde::Deserialize;
 
 use super::access::settings::{Limits, Names, Oidc, Rule, Tls, Token, User};
 use super::access::validate::validate;
+use super::approval_rule::{ApprovalRule, Required};
 use super::folder::Entry;
 use super::jobs::JobSettings;
 use super::jobs::schedule::ScheduleSettings;
@@ -40,6 +41,8 @@ pub struct Settings {
     pub oidc: Option<Oidc>,
     /// Rules that give roles to users and groups. Access needs at least one role.
     pub roles: Option<Vec<Sp<Rule>>>,
+    /// Rules that make runs wait for other people, whatever their runbooks say.
+    pub approvals: Option<Vec<ApprovalRule>>,
     /// Rates, connections and lifetimes.
     pub limits: Option<Limits>,
     /// Inventories by name, each with sources as `-i` takes them.
@@ -71,6 +74,9 @@ impl Settings {
         validate(&settings, diags);
         settings.notify.as_ref().inspect(|notify| notify.validate(diags));
         settings.validate_jobs(diags);
+        for rule in settings.approvals.iter().flatten() {
+            rule.validate(&settings.inventory_names(), diags);
+        }
         Some(settings)
     }
 
@@ -92,17 +98,25 @@ impl Settings {
     fn validate_jobs(&self, diags: &Diagnostics) {
         self.jobs.as_ref().inspect(|jobs| jobs.validate(diags));
         self.retention.as_ref().inspect(|retention| retention.validate(diags));
-        let Some(schedules) = &self.schedules else { return };
-        let named = self.inventories.as_ref().map(|all| all.keys().map(String::as_str).collect());
-        let inventories: Vec<&str> = named.unwrap_or_else(|| vec!["default"]);
-        for schedule in schedules.values() {
-            schedule.validate(&inventories, diags);
+        for schedule in self.schedules.iter().flat_map(IndexMap::values) {
+            schedule.validate(&self.inventory_names(), diags);
         }
     }
 
-    /// The areas that `roles` name.
+    fn inventory_names(&self) -> Vec<&str> {
+        self.inventories.as_ref().map_or_else(|| vec!["default"], |all| all.keys().map(String::as_str).collect())
+    }
+
+    /// The rules of approval for the runs on an inventory.
+    pub fn approvers(&self, inventory: &str) -> Vec<Required> {
+        self.approvals.iter().flatten().filter_map(|rule| rule.on(inventory)).collect()
+    }
+
+    /// The areas that `roles` and `approvals` name.
     pub fn areas(&self) -> impl Iterator<Item = &Sp<String>> {
-        self.roles.iter().flatten().flat_map(|rule| &rule.value.areas).flat_map(|areas| areas.value.iter())
+        let of_roles = self.roles.iter().flatten().flat_map(|rule| &rule.value.areas);
+        let of_approvals = self.approvals.iter().flatten().flat_map(|rule| &rule.areas);
+        of_roles.chain(of_approvals).flat_map(|areas| areas.value.iter())
     }
 
     /// The area of a role that an error is about.

@@ -30,6 +30,12 @@ pub struct ApprovalView {
     /// The params that have a value, also by default. A secret is `[secret]`.
     #[serde(default)]
     pub params: IndexMap<String, String>,
+    /// The names of the params that the operator gave.
+    #[serde(default)]
+    pub given: Vec<String>,
+    /// The changes after the gate, in sentences. In the message they come before the losses.
+    #[serde(default)]
+    pub changes: Vec<String>,
     /// The irreversible effects after the gate, in sentences. The message ends with them. Null if an earlier version executes the
     /// run.
     pub losses: Option<Vec<String>>,
@@ -59,6 +65,11 @@ impl ApprovalView {
             .unwrap_or(&self.message)
             .trim_end()
     }
+
+    /// The runbook's own words.
+    pub fn own_words(&self) -> &str {
+        self.asked().strip_suffix(&self.changes.join("\n")).unwrap_or(self.asked()).trim_end()
+    }
 }
 
 /// A gate that waits, with the plan of its run.
@@ -84,7 +95,7 @@ impl PendingApproval {
         let blocks = [
             Some(shorten(gate.asked(), MESSAGE)),
             Some(format!("Read the plan and decide: {link}")),
-            list("What may be lost:", gate.losses.clone().unwrap_or_default()),
+            list("What cannot be undone:", gate.losses.clone().unwrap_or_default()),
             Some(facts.join("\n")),
             list("Params:", params),
             list("Changes after the approval:", self.changes()),

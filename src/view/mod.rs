@@ -36,7 +36,7 @@ pub use readiness::{LastDrill, Readiness, ReadinessRow, ReadinessView, diagnoses
 pub use recovery_times::{Durations, RecoveryMonth, RecoveryTimes};
 pub use run::{
     Answer, Cell, EventView, HostColumn, InventoryHost, OutputView, Period, ResultView, RunKind, RunView, ShownView,
-    StepEvidence, StepRun,
+    StageRun, StepEvidence, StepRun,
 };
 
 /// The parts of a view that a document has, in this order.
@@ -258,6 +258,9 @@ pub struct BlastRadius {
     /// The points of no return, one for each step, without patterns or expressions.
     #[serde(skip)]
     pub no_return_words: Vec<String>,
+    /// `changes` by stage. Empty unless every change has one.
+    #[serde(skip)]
+    pub stages: Vec<(String, Affected)>,
 }
 
 /// Hosts, as far as they are known.
@@ -293,24 +296,37 @@ impl Affected {
 impl BlastRadius {
     /// In sentences.
     pub fn words(&self) -> Vec<String> {
-        if self.changes.is_empty() {
-            return vec!["Changes nothing on any host.".to_owned()];
-        }
-        let mut words = vec![format!("May change {}.", self.changes.words())];
-        words.extend(self.losses());
-        words
+        [vec![self.changed()], self.losses()].concat()
     }
 
-    /// The irreversible effects, in sentences.
+    /// The changes and their hosts, in one sentence.
+    pub fn changed(&self) -> String {
+        let stage = |(stage, hosts): &(String, Affected)| {
+            let all: Vec<&str> = hosts.hosts.iter().chain(&hosts.later).map(String::as_str).collect();
+            format!("{stage} ({})", all.join(", "))
+        };
+        match self.stages.as_slice() {
+            _ if self.changes.is_empty() => "Changes nothing on any host.".to_owned(),
+            [] => format!("May change {}.", self.changes.words()),
+            stages => format!("Next: {}.", stages.iter().map(stage).collect::<Vec<_>>().join("; ")),
+        }
+    }
+
+    /// The irreversible effects, in sentences. A procedure does not list its inner steps.
     pub fn losses(&self) -> Vec<String> {
         let mut words = Vec::new();
-        if !self.for_good_words.is_empty() {
+        if !self.for_good_words.is_empty() && self.stages.is_empty() {
             let steps: Vec<&str> = self.for_good_words.iter().map(String::as_str).collect();
             words.push(format!("Cannot be undone: {}.", steps.join("; ")));
+        } else if !self.for_good_words.is_empty() {
+            words.push("Some changes cannot be undone.".to_owned());
         }
         if !self.no_return_words.is_empty() {
             let points = self.no_return_words.join("; or ");
             words.push(format!("Point of no return, after which nothing is undone: {points}."));
+        }
+        if !self.stages.is_empty() && words.len() > 1 {
+            return vec![words.join(" ")];
         }
         words
     }

@@ -26,6 +26,9 @@ pub struct PlanStep {
     /// Its path.
     pub step: String,
     pub title: String,
+    /// The stage of the procedure that it belongs to.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stage: Option<String>,
     pub action: String,
     /// A description of its hosts, if they are not known yet.
     pub on: Option<String>,

@@ -12,6 +12,9 @@ pub struct Progress {
     pub step: usize,
     /// The number of steps.
     pub steps: usize,
+    /// The stage of the current step.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stage: Option<String>,
     /// Milliseconds since the run started or was resumed.
     pub millis: u64,
     /// The usual duration of earlier runs.
@@ -22,12 +25,23 @@ pub struct Progress {
     pub cancelling: bool,
     /// The hosts by their connection, until all have answered.
     pub connections: Vec<HostGroup>,
-    /// The titles of the steps that are done, in order.
+    /// The titles of the stages or steps that are done, in order.
     pub done: Vec<String>,
     /// The steps that are running.
     pub running: Vec<RunningStep>,
-    /// The step that follows.
+    /// The stage or step that follows.
     pub next: Option<String>,
+}
+
+impl Progress {
+    /// The run's stage, or else the number of its step.
+    pub fn place(&self) -> String {
+        match (&self.stage, self.step) {
+            (Some(stage), _) => stage.clone(),
+            (None, 0) => "Starting".to_owned(),
+            (None, step) => format!("Step {step} of {}", self.steps),
+        }
+    }
 }
 
 /// A step that is running.

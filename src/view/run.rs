@@ -111,6 +111,9 @@ pub struct StepRun {
     pub step: String,
     /// Its title; empty if that only repeats its id.
     pub title: String,
+    /// The stage of the procedure that it belongs to.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stage: Option<String>,
     /// The reason for the step.
     pub why: Option<String>,
     /// The status of its outcome.
@@ -129,6 +132,60 @@ impl StepRun {
     /// Its total duration; none: it never started.
     pub fn millis(&self) -> Option<u64> {
         self.periods.iter().map(|period| period.to - period.from).reduce(u64::saturating_add)
+    }
+}
+
+/// The steps of a stage, as one.
+pub struct StageRun<'a> {
+    pub title: &'a str,
+    /// The place of its first step among all.
+    pub first: usize,
+    pub steps: &'a [StepRun],
+}
+
+impl StageRun<'_> {
+    fn results(&self) -> impl Iterator<Item = &ResultView> {
+        self.steps.iter().flat_map(|step| &step.results).filter(|result| !result.retried)
+    }
+
+    /// The hosts on which a change stands.
+    pub fn changed(&self) -> String {
+        host_list(self.results().filter(|result| result.outcome == "changed").flat_map(|result| &result.hosts), 60)
+    }
+
+    /// Its status and outcome: that of its most urgent step, if one needs a look.
+    pub fn outcome(&self) -> (Mark, String) {
+        let urgent = [Mark::Bad, Mark::Start, Mark::Doubt].map(|mark| self.steps.iter().find(|step| step.mark == mark));
+        let has_begun = |step: &StepRun| !step.periods.is_empty();
+        let is_untouched = |step: &StepRun| !has_begun(step) && step.outcome == "not started";
+        match (urgent.into_iter().flatten().next(), self.changed().as_str()) {
+            (Some(step), _) => (step.mark, step.outcome.clone()),
+            _ if self.steps.iter().all(is_untouched) => (Mark::Fact, "not started".to_owned()),
+            _ if self.results().any(|result| result.outcome.ends_with("undone")) => (Mark::Skip, "undone".to_owned()),
+            _ if self.steps.iter().all(|step| step.mark == Mark::Skip) => (Mark::Skip, "skipped".to_owned()),
+            _ if self.steps.last().is_some_and(is_untouched) && self.is_cut_short() => {
+                (Mark::Fact, "not finished".to_owned())
+            }
+            (None, "") => (Mark::Good, "ok".to_owned()),
+            (None, hosts) => (Mark::Good, format!("changed {hosts}")),
+        }
+    }
+
+    /// Whether a step is left that no skipped group holds.
+    fn is_cut_short(&self) -> bool {
+        self.steps.last().is_some_and(|step| !step.step.contains('/'))
+    }
+
+    /// From the beginning of its first step to the end of its last.
+    pub fn period(&self) -> Option<Period> {
+        let all = self.steps.iter().flat_map(|step| &step.periods).copied();
+        all.reduce(|one, other| Period { from: one.from.min(other.from), to: one.to.max(other.to) })
+    }
+
+    /// The time that its steps took.
+    pub fn millis(&self) -> Option<u64> {
+        let whole = self.period().map(|period| period.to - period.from)?;
+        Some(self.steps.iter().filter_map(StepRun::millis).sum::<u64>().min(whole))
     }
 }
 
@@ -247,6 +304,17 @@ impl RunView {
         if self.title.is_empty() { &self.runbook } else { &self.title }
     }
 
+    /// Its steps by stage. Those without one have an empty title.
+    pub fn stages(&self) -> Vec<StageRun<'_>> {
+        let mut first = 0;
+        let stage = |steps| {
+            let steps: &[StepRun] = steps;
+            first += steps.len();
+            StageRun { title: steps[0].stage.as_deref().unwrap_or_default(), first: first - steps.len(), steps }
+        };
+        self.steps.chunk_by(|one, next| one.stage == next.stage).map(stage).collect()
+    }
+
     /// Its state, with the step at which it ended.
     pub fn ending(&self) -> String {
         self.step.as_ref().map_or_else(|| self.state.to_owned(), |step| format!("{} at {step}", self.state))
@@ -268,7 +336,14 @@ impl RunView {
             ("may have run", of(HostState::MayHaveRun)),
             ("open duties", of(HostState::Duty)),
             ("kept", self.kept.clone()),
-            ("outputs", self.outputs.iter().map(|output| format!("{} = {}", output.name, output.words)).collect()),
+            (
+                "outputs",
+                self.outputs
+                    .iter()
+                    .filter(|output| output.words != "null")
+                    .map(|output| format!("{} = {}", output.name, output.words))
+                    .collect(),
+            ),
             ("next", self.next.clone()),
         ];
         answers.chain(lists).filter(|(_, lines)| !lines.is_empty()).collect()

@@ -28,7 +28,7 @@ pub fn answer_question(server: &Server, run: &str) {
     });
 }
 
-fn metrics(server: &Server, who: &str) -> String {
+pub fn metrics(server: &Server, who: &str) -> String {
     let headers = [("Authorization", &*format!("Bearer {}", token(who)))];
     server.send("GET", "/metrics", &headers, "").expect("an answer").body
 }

@@ -79,6 +79,7 @@ fn scene() -> (Team, Server, Vec<Case>) {
     let vote = json!({ "question": gate["gate"]["question"], "approved": true, "reason": "looks right" });
     let slow = server.post("chris", "/checks", &json!({ "runbooks": ["web/slow"] })).json();
     let subject = json!({ "runbook": "web/quick" });
+    let alerts = json!({ "alerts": [{ "labels": { "refloat_area": "web" } }] });
     let plan = server.post("ruth", "/plans", &subject).json();
     let get = |route, id: &str, allowed| Case { method: "GET", route, id: id.to_owned(), body: None, allowed };
     let post = |route, id: &str, body, allowed| Case { method: "POST", body: Some(body), ..get(route, id, allowed) };
@@ -104,7 +105,8 @@ fn scene() -> (Team, Server, Vec<Case>) {
         get("/runs/{id}/approval", &waits, VIEW),
         post("/checks", "", json!({ "runbooks": ["web/quick"] }), CHECK),
         post("/diagnoses", "", json!({ "area": "web" }), CHECK),
-        post("/alerts", "", json!({ "alerts": [{ "labels": { "refloat_area": "web" } }] }), CHECK),
+        post("/alerts", "", alerts.clone(), CHECK),
+        Case { method: "PUT", ..post("/alerts", "", alerts, CHECK) },
         post("/runs/{id}/dismiss", &failed, json!({}), RUN),
         post("/drills", "", subject.clone(), CHECK),
         post("/plans", "", subject.clone(), RUN),

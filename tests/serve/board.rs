@@ -88,7 +88,7 @@ fn alert_leads_to_the_filled_in_form() {
 
     let path = "/runbooks/web/start?inventory=default&param.stopped=web-2";
     let text = texts.recv_timeout(Duration::from_mins(1)).expect("a message");
-    assert!(text.replace("&amp;", "&").contains(&format!("{}{path}#start", server.url)), "{text}");
+    assert!(text.contains(&format!("{}{path}#start", server.url)), "{text}");
     let shown = page(server, "ruth", "/");
     assert!(shown.contains(&path.replace('&', "&amp;")) && shown.contains("<td>no</td>"), "{shown}");
     assert!(shown.find("&lt;Down&gt;.").expect("the summary") < shown.find("Not ready").expect("the figures"));

@@ -25,6 +25,11 @@ fn a_run_is_started_and_refused_without_javascript() {
 }
 
 #[test]
+fn typed_text_is_not_lost() {
+    play("typing");
+}
+
+#[test]
 fn hostile_texts_stay_text_on_every_page() {
     play("hostile");
 }

@@ -91,10 +91,15 @@ fn a_failed_run_is_retried_skipped_and_undone() {
     let done: Value = done.map(|act| act["what"].clone()).collect();
     assert_eq!(done, json!(["answer", "undo", "answer", "undo", "skip", "resume", "run"]));
 
-    // a host keeps only the backups of its last run
+    // a later run leaves the backups of a failed one
     let run = server.start_run("ruth", "web/edit");
     state(&server, &run);
-    assert_eq!(options(&server, &run)["undo"], true);
+    state(&server, &server.start_run("ruth", "web/other"));
+    assert!(shown(&server, "ruth", &run).contains("Undo…"));
+
+    // of runs that have ended well, a host keeps only the backups of the last
+    assert_eq!(exit(&server, &press(&server, &run, "resume", "skip=prove&reason=a+typo")), 0);
+    team.write("web-1/config2", "old");
     state(&server, &server.start_run("ruth", "web/other"));
     let html = shown(&server, "ruth", &run);
     assert!(!html.contains("Undo…") && html.contains("no longer have the backups"), "{html}");

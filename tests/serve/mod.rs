@@ -7,6 +7,7 @@ mod board;
 mod browser;
 mod follow_ups;
 mod gates;
+mod incident;
 pub mod jobs;
 mod logs;
 mod notices;

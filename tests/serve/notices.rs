@@ -23,14 +23,14 @@ steps:
 const SICK: &str = "runbook: web/sick\nrisk: read-only\nsteps: [{ id: is, hosts: web-1, symptom: { path: / } }]\n";
 
 /// A webhook that keeps its messages.
-struct Inbox {
+pub(super) struct Inbox {
     new: Receiver<Value>,
     all: Vec<Value>,
 }
 
 impl Inbox {
     /// A team whose second channel it is. The first accepts connections and never answers.
-    fn with_team(more: &str) -> (Self, Team, TcpListener) {
+    pub(super) fn with_team(more: &str) -> (Self, Team, TcpListener) {
         let [listener, silent] = [(); 2].map(|()| TcpListener::bind("127.0.0.1:0").expect("a port"));
         let hook = |to: &TcpListener| {
             format!("webhook: {{ url: 'http://{}/', secret: {{ file: key }} }}", to.local_addr().expect("an address"))
@@ -56,13 +56,13 @@ impl Inbox {
     }
 
     /// Waits for a message with these words in its subject.
-    fn message(&mut self, words: &str) -> Value {
+    pub(super) fn message(&mut self, words: &str) -> Value {
         until(words, || !self.about(words).is_empty());
         self.about(words).remove(0)
     }
 
     /// Those that have come. One that a killed server sent again counts once.
-    fn about(&mut self, words: &str) -> Vec<Value> {
+    pub(super) fn about(&mut self, words: &str) -> Vec<Value> {
         self.all.extend(self.new.try_iter());
         self.all.dedup();
         self.all.iter().filter(|one| one["subject"].to_string().contains(words)).cloned().collect()
@@ -142,7 +142,7 @@ fn restart_at_a_gate_tells_nothing() {
     let gate = server.wait_for(&format!("/runs/{run}/approval"), |_| true)["gate"].take();
     let vote = json!({ "question": gate["question"], "approved": true, "reason": "read" });
     server.post("april", &format!("/runs/{run}/votes"), &vote).json();
-    inbox.message("no longer waits");
+    inbox.message("no longer waits: approved by april");
     inbox.message(": recovered");
     assert_eq!(inbox.about("").len(), 3, "{:#?}", inbox.all);
 }

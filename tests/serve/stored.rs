@@ -43,7 +43,7 @@ fn an_earlier_store_goes_on_and_retention_stops_its_growth() {
                 fs::copy(version.join("postgresql/store.sql"), database.path().join("store.sql")).expect("a copy");
                 database.run("psql", &["-Xq", "-v", "ON_ERROR_STOP=1", "-f", "store.sql", url]);
             }
-            renew_sessions(&Location { store, ..Location::local(&env.path("state")) });
+            as_if_in_place(&Location { store, ..Location::local(&env.path("state")) });
             let server = Server::start(&mut env.command(&["serve", "--listen", "127.0.0.1:0"]));
             goes_on(&env, &server);
             warns_of_its_size(&server);
@@ -52,13 +52,21 @@ fn an_earlier_store_goes_on_and_retention_stops_its_growth() {
     }
 }
 
-/// No session lasts longer than a year.
-fn renew_sessions(location: &Location) {
+/// Hides that the store is an old copy: no session lasts longer than a year, and no job goes on in another journal.
+fn as_if_in_place(location: &Location) {
     let journal = Journal::write_at(location).expect("it opens");
     tokio::runtime::Runtime::new().expect("a runtime").block_on(async {
         for (key, mut session) in journal.documents("sessions").await.expect("read") {
             session["began"] = json!(SystemClock::default().now());
             journal.put("sessions", &key, &session).await.expect("written");
+        }
+        for kind in journal.kinds("open job").await.expect("read") {
+            for (key, mut job) in journal.documents(&kind).await.expect("read") {
+                if job["journal"].is_string() {
+                    job["journal"] = json!(journal.identity().await.expect("an identity"));
+                    journal.put(&kind, &key, &job).await.expect("written");
+                }
+            }
         }
     });
 }

@@ -5,7 +5,9 @@ use maud::{Markup, html};
 use super::parts::{badge, folded, section, text, tone};
 use crate::report::shown::shown_lines;
 use crate::report::style::took;
-use crate::view::{HostColumn, HostState, Mark, OutputView, ResultView, RunView, StepRun, TextKind, host_list};
+use crate::view::{
+    HostColumn, HostState, Mark, OutputView, Period, ResultView, RunView, StageRun, StepRun, TextKind, host_list,
+};
 
 /// The width of the time axis, in its own units.
 const AXIS: u64 = 1000;
@@ -16,7 +18,7 @@ const THINNEST: u64 = 6;
 /// The most columns of hosts that fit on a sheet of paper.
 const COLUMNS: usize = 6;
 
-/// Each step with a bar for its time, and its results folded below. The first failures are unfolded.
+/// Each step with a bar for its time, and its results folded below. A stage folds its steps. The first failures are unfolded.
 pub fn steps(view: &RunView) -> Markup {
     linked_steps(view, &|_| html! {})
 }
@@ -26,19 +28,37 @@ pub(crate) fn linked_steps(view: &RunView, link: &dyn Fn(&ResultView) -> Markup)
     let whole = view.steps.iter().flat_map(|step| &step.periods).map(|period| period.to).max().unwrap_or(0).max(1);
     let failed = view.steps.iter().enumerate().filter(|(_, step)| step.mark == Mark::Bad);
     let unfolded: Vec<usize> = failed.map(|(n, _)| n).take(3).collect();
-    let body = html! {
-        @for (n, step) in view.steps.iter().enumerate() {
-            details.step open[unfolded.contains(&n)] {
-                summary {
-                    span.name { b { (text(&step.step)) } " " span.meta { (text(&step.title)) } } " "
-                    (badge(step.mark, &step.outcome)) " "
-                    (bar(step, whole))
-                    span.took { (step.millis().map(took).unwrap_or_default()) }
+    let rows = |stage: &StageRun<'_>| {
+        html! {
+            @for (n, step) in (stage.first..).zip(stage.steps) {
+                details.step open[unfolded.contains(&n)] {
+                    summary {
+                        span.name { b { (text(&step.step)) } " " span.meta { (text(&step.title)) } } " "
+                        (badge(step.mark, &step.outcome)) " "
+                        (bar(step.mark, &step.periods, whole))
+                        span.took { (step.millis().map(took).unwrap_or_default()) }
+                    }
+                    div id={ "step-" (n) } {
+                        @if let Some(why) = &step.why { p.meta { (text(why)) } }
+                        @if let Some(reason) = &step.reason { p.lines { (text(reason)) } }
+                        (folded(&step.results, 5, |results| html! { @for one in results { (result(step, one, link)) "\n" } }))
+                    }
                 }
-                div id={ "step-" (n) } {
-                    @if let Some(why) = &step.why { p.meta { (text(why)) } }
-                    @if let Some(reason) = &step.reason { p.lines { (text(reason)) } }
-                    (folded(&step.results, 5, |results| html! { @for one in results { (result(step, one, link)) "\n" } }))
+            }
+        }
+    };
+    let body = html! {
+        @for stage in &view.stages() {
+            @if stage.title.is_empty() { (rows(stage)) } @else {
+                @let (mark, outcome) = stage.outcome();
+                details.step.stage open[mark == Mark::Bad] data-key=(stage.first) {
+                    summary {
+                        span.name { b { (text(stage.title)) } } " "
+                        (badge(mark, &outcome)) " "
+                        (bar(mark, stage.period().as_slice(), whole))
+                        span.took { (stage.millis().map(took).unwrap_or_default()) }
+                    }
+                    div { (rows(stage)) }
                 }
             }
         }
@@ -46,12 +66,12 @@ pub(crate) fn linked_steps(view: &RunView, link: &dyn Fn(&ResultView) -> Markup)
     section("steps", "Steps", &body)
 }
 
-fn bar(step: &StepRun, whole: u64) -> Markup {
+fn bar(mark: Mark, periods: &[Period], whole: u64) -> Markup {
     let scaled = |millis: u64| millis.saturating_mul(AXIS - THINNEST) / whole;
-    let mut bars: Vec<_> = step.periods.iter().map(|period| (scaled(period.from), scaled(period.to))).collect();
+    let mut bars: Vec<_> = periods.iter().map(|period| (scaled(period.from), scaled(period.to))).collect();
     bars.dedup();
     html! {
-        svg.bar.(tone(step.mark)) height="10" viewBox={ "0 0 " (AXIS) " 1" } preserveAspectRatio="none" aria-hidden="true" {
+        svg.bar.(tone(mark)) height="10" viewBox={ "0 0 " (AXIS) " 1" } preserveAspectRatio="none" aria-hidden="true" {
             @for (from, to) in bars { rect x=(from) width=((to - from).max(THINNEST)) height="1" {} }
         }
     }

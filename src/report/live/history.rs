@@ -1,5 +1,5 @@
 //! The permanent lines of a live display. With many hosts, their lines are held until the step ends, and equal lines are merged.
-//! Guards that hold share a line, and a part hides its routine events.
+//! Guards that hold share a line. A stage and a part hide their routine events.
 
 use std::collections::HashSet;
 
@@ -10,7 +10,7 @@ use crate::event::{Event, EventKind, GuardVerdict, Outcome, Phase, RunState, Vot
 use crate::report::escape::{escape, escape_lines};
 use crate::report::events::event_views;
 use crate::report::fold::{FEW, LIST, about, causes, with_ranges, without_host};
-use crate::report::routine::{Verbosity, is_routine, shown_as};
+use crate::report::routine::{Verbosity, is_inner, is_routine, shown_as, stage};
 use crate::report::style::{BOLD, DIM, Look, columns, cut, outcome_words, time_of_day, took, wrap};
 use crate::report::summary::output_lines;
 use crate::view::{EventView, Mark, host_list};
@@ -54,8 +54,10 @@ impl History {
     /// Adds an event. Returns whether the lines so far are to be written now.
     pub(super) fn add(&mut self, event: &Event, state: &RunState) -> bool {
         if self.folds && self.fold(event, state) {
-            return matches!(event.kind, EventKind::StepClosed { .. });
+            return matches!(event.kind, EventKind::StepClosed { .. }) || self.begins_stage(event, state);
         }
+        let folds = self.folds;
+        let heading = |step: &str, phase, state: &RunState| heading(step, phase, folds, state);
         let under = match &event.kind {
             EventKind::RunOpened(_) => {
                 self.banner = Some(banner(state));
@@ -117,8 +119,14 @@ impl History {
 
     /// Gives the guards that hold one line when their step ends well. Returns whether the event needs no line.
     fn fold(&mut self, event: &Event, state: &RunState) -> bool {
-        let in_part = |step: &str, phase| shown_as(step, phase, state) != step;
+        let is_staged = |step: &str, phase| stage(step, phase, state).is_some();
+        let in_part = |step: &str, phase| shown_as(step, phase, state) != step || is_staged(step, phase);
         let folded = match &event.kind {
+            kind if is_inner(kind, state) => return true,
+            EventKind::StepOpened { step, phase, .. } if is_staged(step, *phase) => {
+                self.held.entry(Some(heading(step, *phase, true, state))).or_default();
+                true
+            }
             EventKind::GuardJudged { step, verdict: GuardVerdict::Holds, .. } => {
                 self.guarded.insert(shown_as(step, open_phase(step, state), state).to_owned());
                 true
@@ -127,7 +135,10 @@ impl History {
                 if self.guarded.remove(step) && outcome.reason().is_none() {
                     let (host, what, more) = (String::new(), "guards hold".to_owned(), Vec::new());
                     let view = EventView { at: event.at, mark: Mark::Good, step: step.clone(), host, what, more };
-                    self.held.entry(Some(heading(step, *phase, state))).or_default().push(Entry { view, work: None });
+                    self.held
+                        .entry(Some(heading(step, *phase, true, state)))
+                        .or_default()
+                        .push(Entry { view, work: None });
                 }
                 in_part(step, *phase)
             }
@@ -141,6 +152,11 @@ impl History {
         folded && is_routine(&event.kind)
     }
 
+    fn begins_stage(&self, event: &Event, state: &RunState) -> bool {
+        let EventKind::StepOpened { step, phase, .. } = &event.kind else { return false };
+        stage(step, *phase, state).is_some() && self.heading != Some(heading(step, *phase, true, state))
+    }
+
     fn unit(&mut self, event: &Event, key: &UnitKey, outcome: &Outcome, millis: u64, state: &RunState) {
         let (Some(unit), Some(mut view)) = (state.unit(key), event_views(event, state).next()) else { return };
         let of = &unit.start.unit;
@@ -150,7 +166,7 @@ impl History {
         }
         let item = of.item.map_or_else(String::new, |item| format!("[{item}] "));
         let work = Some((millis, format!("{item}{}", unit.start.summary)));
-        self.held.entry(Some(heading(&of.step, of.phase, state))).or_default().push(Entry { view, work });
+        self.held.entry(Some(heading(&of.step, of.phase, self.folds, state))).or_default().push(Entry { view, work });
     }
 
     pub(super) fn is_urgent(&self) -> bool {
@@ -193,7 +209,11 @@ fn open_phase(step: &str, state: &RunState) -> Phase {
     if is_open(step, Phase::Undo, state) { Phase::Undo } else { Phase::Apply }
 }
 
-fn heading(step: &str, phase: Phase, state: &RunState) -> Heading {
+/// `folds`: a stage stands for its steps.
+fn heading(step: &str, phase: Phase, folds: bool, state: &RunState) -> Heading {
+    if let Some(stage) = stage(step, phase, state).filter(|_| folds) {
+        return Heading { title: escape(stage), path: escape(stage) };
+    }
     let title = escape(state.step(step, phase).map_or(step, |step| step.title.as_str()));
     Heading { title: if phase == Phase::Undo { format!("{title} (undo)") } else { title }, path: escape(step) }
 }

@@ -40,11 +40,7 @@ fn layout(progress: &Progress, look: Look, detail: Option<usize>) -> Vec<String>
 }
 
 fn headline(progress: &Progress) -> String {
-    let place = match progress.step {
-        _ if !progress.connections.is_empty() => "Connecting".to_owned(),
-        0 => "Starting".to_owned(),
-        step => format!("Step {step} of {}", progress.steps),
-    };
+    let place = if progress.connections.is_empty() { escape(&progress.place()) } else { "Connecting".to_owned() };
     let mut parts = vec![place, took(progress.millis)];
     parts.extend(progress.cancelling.then(|| "cancelling".to_owned()));
     parts.extend(progress.usual_millis.map(|millis| format!("usually {}", took(millis))));

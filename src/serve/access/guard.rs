@@ -6,10 +6,12 @@ use std::sync::Arc;
 use axum::body::{Body, Bytes, HttpBody as _};
 use axum::extract::{Request, State};
 use axum::http::request::Parts;
-use axum::http::{HeaderMap, HeaderValue, StatusCode};
+use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
 use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use axum::{Extension, Json};
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD;
 use futures_util::StreamExt as _;
 use http_body_util::{BodyExt as _, LengthLimitError, Limited};
 use tokio::time::{Instant, sleep, timeout};
@@ -52,6 +54,7 @@ pub async fn guard(
     // no query, header or body: they hold codes, tokens, cookies and passwords
     let span = info_span!("request", method = %parts.method, path = %parts.uri.path(), %peer);
     let started = Instant::now();
+    accept_grafana(&mut parts);
     let admitted = admit(&access, peer, &mut parts, body).instrument(span.clone()).await;
     let caller = parts.extensions.get::<Caller>().map(|caller| caller.name.clone());
     let (route, revoked) = (parts.uri.path().to_owned(), revoked(Arc::clone(&access), &parts));
@@ -67,6 +70,25 @@ pub async fn guard(
     let (status, millis) = (response.status().as_u16(), millis(started.elapsed()));
     span.in_scope(|| info!(status, millis, caller = caller, "answered"));
     finish(&access, access.site.mount.apply(&route, response).await, revoked)
+}
+
+/// Grafana may send alerts by PUT, and the token as the password of a basic login.
+fn accept_grafana(parts: &mut Parts) {
+    if parts.uri.path() != "/api/v1/alerts" {
+        return;
+    }
+    if parts.method == Method::PUT {
+        parts.method = Method::POST;
+    }
+    let bearer = || {
+        let (scheme, login) = header(&parts.headers, "authorization").split_once(' ')?;
+        let login = String::from_utf8(STANDARD.decode(login.trim()).ok()?).ok()?;
+        let (_, token) = login.split_once(':').filter(|_| scheme.eq_ignore_ascii_case("basic"))?;
+        HeaderValue::from_str(&format!("Bearer {token}")).ok()
+    };
+    if let Some(bearer) = bearer() {
+        parts.headers.insert("authorization", bearer);
+    }
 }
 
 /// Resolves when a reload revokes the request's login or changes its roles.
@@ -181,6 +203,8 @@ fn refusal(parts: &Parts, problem: &Problem) -> Response {
     } else if problem.status == StatusCode::UNAUTHORIZED && parts.method.is_safe() {
         let wanted = parts.uri.path_and_query().map(ToString::to_string).unwrap_or_default();
         Redirect::to(&page::with_next("/login", &wanted)).into_response()
+    } else if problem.status == StatusCode::UNAUTHORIZED {
+        page::refusal(&unauthorized("your login has expired; log in, and fill in the form again"))
     } else {
         page::refusal(problem)
     }

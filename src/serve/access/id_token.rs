@@ -104,12 +104,17 @@ pub fn verify(token: &str, keys: &Keys, expected: &Expected<'_>) -> Result<Value
             audience.contains(&expected.client) && is_ours,
             TokenError::Audience(claims.get("azp").unwrap_or(&claims["aud"]).to_string()),
         ),
-        (claims["exp"].as_i64().is_some_and(|end| expected.now - LEEWAY < end), TokenError::Expired),
-        (claims["nbf"].as_i64().is_none_or(|start| start <= expected.now + LEEWAY), TokenError::NotYetValid),
+        (time(&claims["exp"]).is_some_and(|end| expected.now - LEEWAY < end), TokenError::Expired),
+        (time(&claims["nbf"]).is_none_or(|start| start <= expected.now + LEEWAY), TokenError::NotYetValid),
         (claims["nonce"] == expected.nonce, TokenError::Nonce),
         (claims["sub"].is_string(), TokenError::Subject),
     ];
     checks.into_iter().find(|(holds, _)| !holds).map_or(Ok(claims), |(_, why)| Err(why))
+}
+
+/// A time in whole seconds. It may have a fraction.
+fn time(claim: &Value) -> Option<i64> {
+    Some(jiff::SignedDuration::try_from_secs_f64(claim.as_f64()?).ok()?.as_secs())
 }
 
 /// A claim that is one string, or a list of them.

@@ -7,8 +7,9 @@ use axum::extract::{Query, State};
 use axum::http::StatusCode;
 use axum::response::{IntoResponse as _, Redirect, Response};
 use axum::routing::{get, post};
-use axum::{Extension, Form, Router};
+use axum::{Extension, Form, Json, Router};
 use serde::Deserialize;
+use serde_json::{Value, json};
 
 use super::oidc::{Attempt, CALLBACK, Provider};
 use super::people::{forbidden, unauthorized};
@@ -60,6 +61,7 @@ pub fn routes(access: &Arc<Access>) -> Router {
         .route("/login/link", get(by_link).head(|| async {}))
         .route("/login/oidc", get(to_provider))
         .route(CALLBACK, get(from_provider))
+        .route("/session", get(session))
         .route("/logout", post(log_out))
         .with_state(Arc::clone(access))
 }
@@ -195,6 +197,11 @@ async fn begin_session(
     act.error = login.as_ref().err().map(|problem| format!("{:.400} (from {})", problem.message, visitor.address));
     act.perform(journal, async { Ok(()) }).await.map_err(no_journal)?;
     sessions::begin(journal, login?.0, site.limits.session()).await.map_err(no_journal)
+}
+
+/// Lets a page make sure of its login before it sends a form. After a new login, the form needs the new token.
+async fn session(Extension(caller): Extension<Caller>) -> Json<Value> {
+    Json(json!({ "csrf": caller.csrf }))
 }
 
 async fn log_out(

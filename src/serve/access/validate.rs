@@ -13,6 +13,7 @@ use crate::base::digest::Digest;
 use crate::base::nearest::nearest;
 use crate::base::span::Span;
 use crate::notify;
+use crate::project;
 use crate::serve::caller::area;
 use crate::serve::folder;
 use crate::serve::settings::Settings;
@@ -188,6 +189,12 @@ fn scopes(settings: &Settings, diags: &Diagnostics) {
         }
         all_known(("area", "areas"), rule.areas.as_ref(), &areas, diags);
         all_known(("inventory", "inventories"), rule.inventories.as_ref(), &inventories, diags);
+    }
+    for rule in settings.approvals.iter().flatten().filter(|rule| rule.areas.is_some()) {
+        // a runbook that is not offered may be used
+        let others: Vec<String> = project::catalog().into_iter().map(|listed| listed.name()).collect();
+        let all = others.iter().map(|name| area(name)).chain(areas.iter().copied()).collect();
+        all_known(("area", "areas"), rule.areas.as_ref(), &all, diags);
     }
 }
 

@@ -39,6 +39,7 @@ fn table() -> Vec<Route> {
         Route::post("/checks", "Start a check", work::check),
         Route::post("/diagnoses", "Start a diagnosis", work::diagnose),
         Route::post("/alerts", "Receive alerts", work::alerts),
+        Route::put("/alerts", "Receive alerts from Grafana", work::alerts),
         Route::post("/drills", "Start a drill", work::drill),
         Route::post("/plans", "Plan a run", work::plan),
         Route::post("/runs", "Start a run", work::start),

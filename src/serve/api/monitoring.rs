@@ -40,11 +40,12 @@ async fn gauges(app: &App, caller: &Caller) -> Result<Gauges, Problem> {
     let jobs = app.open_jobs(caller).await?;
     let running = app.runs(caller, Filter { states: vec![Listed::RUNNING.to_owned()], ..Filter::default() }).await?;
     let runs = app.runs(caller, Filter::real_runs()).await?;
-    let mut gauges = Gauges::default();
+    let (settlements, mut gauges) = (app.settlements(&runs).await?, Gauges::default());
     for row in &board.rows {
         gauges.readiness(&row.runbook, &row.inventory, row.last.as_ref(), board.at);
-        gauges.runs(&row.runbook, &row.inventory, &[]);
+        gauges.runs(&row.runbook, &row.inventory, &[], &settlements);
     }
+    gauges.health(board.findings.iter().map(|one| (one.inventory.as_str(), &one.found)));
     // also those of a runbook that is gone
     let mut by_subject: IndexMap<_, Vec<&Listed>> = IndexMap::new();
     for run in &runs {
@@ -53,7 +54,7 @@ async fn gauges(app: &App, caller: &Caller) -> Result<Gauges, Problem> {
         }
     }
     for ((runbook, inventory), runs) in &by_subject {
-        gauges.runs(runbook, inventory, runs);
+        gauges.runs(runbook, inventory, runs, &settlements);
     }
     for (word, state) in [("queued", JobState::Queued), ("running", JobState::Running)] {
         let count = jobs.iter().filter(|job| job.state == state).count();

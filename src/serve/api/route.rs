@@ -110,12 +110,25 @@ impl Route {
         Self { method: Method::POST, path, summary, input: I::json_schema, output, media: JSON, handler }
     }
 
+    pub fn put<I, O, F>(path: &'static str, summary: &'static str, handle: fn(Call, I) -> F) -> Self
+    where
+        I: DeserializeOwned + JsonSchema + 'static,
+        O: Serialize + JsonSchema + 'static,
+        F: Future<Output = Result<O, Problem>> + Send + 'static,
+    {
+        Self { method: Method::PUT, ..Self::post(path, summary, handle) }
+    }
+
     pub fn add_to(self, router: Router<Arc<App>>) -> Router<Arc<App>> {
         let Self { method, path, handler, .. } = self;
         let serve = move |State(app): State<Arc<App>>, request: Request| async move {
             respond(app, handler, request).await.unwrap_or_else(refusal)
         };
-        let method = if method == Method::GET { MethodFilter::GET } else { MethodFilter::POST };
+        let method = match method {
+            Method::GET => MethodFilter::GET,
+            Method::PUT => MethodFilter::PUT,
+            _ => MethodFilter::POST,
+        };
         router.route(&format!("{BASE}{path}"), on(method, serve))
     }
 }

@@ -21,6 +21,7 @@ use crate::base::process;
 use crate::base::reason::{Code, Reason};
 use crate::base::task;
 use crate::notify::{Handover, Server};
+use crate::serve::approval_rule::Required;
 use crate::serve::channels::Channels;
 use crate::serve::folder::Folder;
 use crate::serve::problem::Problem;
@@ -49,6 +50,9 @@ pub struct Assignment {
     pub diagnosis: bool,
     /// The server that the messages of a check link to.
     pub server: Option<Server>,
+    /// The rules of approval for a new run.
+    #[serde(default)]
+    pub approvers: Vec<Required>,
 }
 
 impl Assignment {
@@ -160,7 +164,11 @@ impl Launcher {
         let (job, Progress { sessions, finished, .. }) = (&record.job, progress);
         let plan = if let Work::Run { plan, .. } = &job.work { Some(plan.clone()) } else { None };
         let (diagnosis, server) = (matches!(job.work, Work::Diagnose { .. }), self.server(&job.work).await);
-        let channels = self.channels.current().filter(|_| job.work.lane() == Lane::Checks).map(|all| all.hand_over());
+        let channels = self
+            .channels
+            .current()
+            .filter(|_| matches!(job.work.lane(), Lane::Checks | Lane::Diagnoses))
+            .map(|all| all.hand_over());
         let assignment = Assignment {
             label: job.label(),
             run: record.run.clone(),
@@ -170,6 +178,10 @@ impl Launcher {
             diagnosis,
             server,
             channels,
+            approvers: match &job.work {
+                Work::Run { inventory, .. } => self.logins.current().approvers(inventory),
+                _ => Vec::new(),
+            },
         };
         let mut command = process::piped(process::THIS_PROGRAM);
         command.arg0("refloat").args(arguments).envs(self.variables.clone()).env("REFLOAT_SERVED_FOR", &job.by);

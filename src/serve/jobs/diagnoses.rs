@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 
 use jiff::{SignedDuration, Timestamp};
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -30,6 +31,24 @@ const UNSTORED: SignedDuration = SignedDuration::from_mins(10);
 /// This long after a diagnosis that checked nothing, a repeated alert starts another.
 const RETRY_AFTER: SignedDuration = SignedDuration::from_mins(5);
 
+/// An alert counts as firing for so long after it was last sent. Alertmanager and Grafana repeat theirs every 4 hours.
+const FIRES_FOR: SignedDuration = SignedDuration::from_hours(5);
+
+const KIND: &str = "diagnosis";
+
+/// Alerts that have not been resolved.
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct FiringAlerts {
+    pub inventory: String,
+    /// The runbooks that diagnose them.
+    pub runbooks: Vec<String>,
+    /// Their names in a few words. Null if an earlier version received them.
+    pub cause: Option<String>,
+    /// When one was last received.
+    #[schemars(with = "String")]
+    pub received: Timestamp,
+}
+
 /// A request for a diagnosis.
 pub struct Wanted {
     pub runbooks: Vec<String>,
@@ -39,8 +58,8 @@ pub struct Wanted {
     pub by: String,
     /// Empty for a direct request, which always counts as new.
     pub alerts: Vec<Signal>,
-    /// Whether a resolved alert also triggers a diagnosis.
-    pub on_resolved: bool,
+    /// Whether the last checks show trouble. If so, a resolved alert triggers a diagnosis; if not, a repeated one does.
+    pub shows_trouble: bool,
 }
 
 /// The parts of an alert that distinguish one outage from another.
@@ -59,6 +78,9 @@ struct State {
     last: Option<Job>,
     /// Whether each alert was firing when last received, and the time of that.
     alerts: BTreeMap<String, (bool, Timestamp)>,
+    /// The last alerts that fired, in a few words.
+    #[serde(default)]
+    cause: Option<String>,
 }
 
 #[derive(Debug, PartialEq, Eq)]
@@ -74,7 +96,7 @@ impl State {
     fn decide(&self, wanted: &Wanted, last: JobState) -> Decision {
         let is_news = |alert: &&Signal| {
             let before = self.alerts.get(&alert.id).map(|(firing, _)| *firing);
-            before != Some(alert.firing) && (alert.firing || wanted.on_resolved)
+            before != Some(alert.firing) && (alert.firing || wanted.shows_trouble)
         };
         let news: Vec<&Signal> = wanted.alerts.iter().filter(is_news).collect();
         let began_later = |job: &Job| news.iter().all(|alert| alert.since.is_none_or(|since| since <= job.queued));
@@ -86,11 +108,21 @@ impl State {
         }
     }
 
-    /// The alerts of a job that has checked nothing still have to be diagnosed.
-    fn forget_if_failed(&mut self, last: &Job, now: Timestamp) {
-        if last.state == JobState::Ended && last.runs.is_empty() && now.duration_since(last.queued) >= RETRY_AFTER {
-            self.alerts.retain(|_, (firing, _)| !*firing);
-        }
+    /// The alerts of a job that has checked nothing, or found nothing, still have to be diagnosed.
+    fn is_due_again(last: &Job, shows_trouble: bool, now: Timestamp) -> bool {
+        let is_unexplained = last.runs.is_empty() || !shows_trouble;
+        last.state == JobState::Ended && is_unexplained && now.duration_since(last.queued) >= RETRY_AFTER
+    }
+
+    fn firing(self, now: Timestamp) -> Option<FiringAlerts> {
+        let Work::Diagnose { runbooks, inventory, .. } = self.last?.work else { return None };
+        let received = self.alerts.into_values().filter(|(firing, _)| *firing).map(|(_, at)| at).max()?;
+        (now.duration_since(received) < FIRES_FOR).then_some(FiringAlerts {
+            inventory,
+            runbooks,
+            cause: self.cause,
+            received,
+        })
     }
 
     fn hear(&mut self, alerts: &[Signal], now: Timestamp) {
@@ -105,7 +137,7 @@ impl State {
 /// Returns the job that covers the request, or `None` if its alerts are already known.
 pub(super) async fn queue(records: &Records, wanted: &Wanted) -> Result<Option<Job>, JournalError> {
     let Wanted { runbooks, inventory, cause, by, .. } = wanted;
-    let kind = records.kind("diagnosis");
+    let kind = records.kind(KIND);
     let key = Digest::of_parts([inventory].into_iter().chain(runbooks).map(String::as_str)).to_string();
     loop {
         let stored = records.journal.get(&kind, &key).await?;
@@ -114,8 +146,13 @@ pub(super) async fn queue(records: &Records, wanted: &Wanted) -> Result<Option<J
             Some(job) => current(records, job).await?,
             None => None,
         };
-        if let Some(last) = &last {
-            state.forget_if_failed(last, now());
+        if last.as_ref().is_some_and(|last| State::is_due_again(last, wanted.shows_trouble, now())) {
+            for alert in wanted.alerts.iter().filter(|alert| alert.firing) {
+                state.alerts.remove(&alert.id);
+            }
+        }
+        if wanted.alerts.iter().any(|alert| alert.firing) {
+            state.cause.clone_from(cause);
         }
         let decision = state.decide(wanted, last.as_ref().map_or(JobState::Ended, |job| job.state));
         state.hear(&wanted.alerts, now());
@@ -135,6 +172,11 @@ pub(super) async fn queue(records: &Records, wanted: &Wanted) -> Result<Option<J
             };
         }
     }
+}
+
+pub(super) async fn firing(records: &Records) -> Result<Vec<FiringAlerts>, JournalError> {
+    let all = records.journal.documents(&records.kind(KIND)).await?.into_iter();
+    Ok(all.filter_map(|(_, json)| serde_json::from_value::<State>(json).ok()?.firing(now())).collect())
 }
 
 /// Reloads a job of the document. Stores it if it is missing and recent.
@@ -164,7 +206,7 @@ pub(super) async fn after_run(records: &Records, folder: &Folder, run: &RunId) -
             cause: Some(format!("{} has ended", run.runbook)),
             by: "refloat serve".to_owned(),
             alerts: Vec::new(),
-            on_resolved: false,
+            shows_trouble: true,
         };
         queue(records, &wanted).await?;
     }
@@ -176,18 +218,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn failed_diagnosis_forgets_its_alerts() {
+    fn unexplained_alert_is_diagnosed_again() {
         let mut job = Job { state: JobState::Ended, ..Job::new(Work::Drill { runbook: String::new() }, "") };
-        let remembers = |job: &Job, after: SignedDuration| {
-            let mut state = State::default();
-            state.hear(&[Signal { id: "down".to_owned(), firing: true, since: None }], job.queued);
-            state.forget_if_failed(job, job.queued + after);
-            !state.alerts.is_empty()
-        };
-        assert!(remembers(&job, SignedDuration::ZERO));
-        assert!(!remembers(&job, RETRY_AFTER));
+        let is_due = |job: &Job, shows_trouble, after| State::is_due_again(job, shows_trouble, job.queued + after);
+        assert!(!is_due(&job, false, SignedDuration::ZERO));
+        assert!(is_due(&job, true, RETRY_AFTER), "it has checked nothing");
         job.runs.push("a check".to_owned());
-        assert!(remembers(&job, RETRY_AFTER));
+        assert!(!is_due(&job, true, RETRY_AFTER));
+        assert!(is_due(&job, false, RETRY_AFTER));
     }
 
     #[test]
@@ -216,9 +254,9 @@ mod tests {
             (Vec::new(), false, Queued, Join),
             (Vec::new(), false, Running, Start),
         ];
-        for (case, (alerts, on_resolved, last, expected)) in cases.into_iter().enumerate() {
+        for (case, (alerts, shows_trouble, last, expected)) in cases.into_iter().enumerate() {
             let (inventory, by) = (String::new(), String::new());
-            let wanted = Wanted { runbooks: Vec::new(), inventory, cause: None, by, alerts, on_resolved };
+            let wanted = Wanted { runbooks: Vec::new(), inventory, cause: None, by, alerts, shows_trouble };
             assert_eq!(state.decide(&wanted, last), expected, "case {case}");
         }
     }

@@ -45,7 +45,8 @@ pub enum Work {
 impl Work {
     pub(super) fn lane(&self) -> Lane {
         match self {
-            Self::Check { .. } | Self::Diagnose { .. } => Lane::Checks,
+            Self::Check { .. } => Lane::Checks,
+            Self::Diagnose { .. } => Lane::Diagnoses,
             Self::Drill { .. } => Lane::Drills,
             Self::Run { .. } | Self::Resume { .. } | Self::Undo { .. } | Self::Duty { .. } => Lane::Runs,
         }
@@ -140,16 +141,19 @@ pub(super) enum Lane {
     Runs,
     Checks,
     Drills,
+    /// They wait for no routine check.
+    Diagnoses,
 }
 
 impl Lane {
-    pub const ALL: [Self; 3] = [Self::Runs, Self::Checks, Self::Drills];
+    pub const ALL: [Self; 4] = [Self::Runs, Self::Checks, Self::Drills, Self::Diagnoses];
 
     pub fn word(self) -> &'static str {
         match self {
             Self::Runs => "runs",
             Self::Checks => "checks",
             Self::Drills => "drills",
+            Self::Diagnoses => "diagnoses",
         }
     }
 }

@@ -11,6 +11,7 @@ mod decide;
 mod diagnoses;
 mod job;
 mod local;
+mod moved;
 mod postgres;
 mod progress;
 mod records;
@@ -45,7 +46,7 @@ use schedule::{Schedules, failures};
 use worker::Worker;
 
 pub use child::{Assignment, ErrorLine, Launcher};
-pub use diagnoses::{Signal, Wanted};
+pub use diagnoses::{FiringAlerts, Signal, Wanted};
 pub use job::{Job, JobState, Work};
 pub use records::open_runs;
 pub use settings::JobSettings;
@@ -89,6 +90,7 @@ impl Jobs {
     /// Opens the queue. Nothing runs before [`Self::start`].
     pub async fn new(setup: Setup) -> Result<Self, Error> {
         let Setup { journal, database, project, launcher, settings, stopping } = setup;
+        moved::adopt(&journal, &project).await?;
         launcher.folder.remember(&journal, &project).await?;
         let worker = Arc::new(Worker::new(Records { journal, project }, launcher, stopping));
         let queue = match database {
@@ -157,6 +159,9 @@ impl Jobs {
             if let Err(error) = self.worker.records.prune(keep).await {
                 tracing::debug!("cannot remove old jobs: {error}");
             }
+            if let Err(error) = moved::stamp(&self.worker.records.journal, &self.worker.records.project).await {
+                tracing::debug!("cannot record the identity of the journal: {error}");
+            }
             sleep(keep.clamp(Duration::from_secs(10), Duration::from_hours(1))).await;
         }
     }
@@ -189,6 +194,10 @@ impl Jobs {
         let job = diagnoses::queue(&self.worker.records, wanted).await?;
         self.submitted.notify_one();
         Ok(job)
+    }
+
+    pub async fn firing_alerts(&self) -> Result<Vec<FiringAlerts>, Problem> {
+        Ok(diagnoses::firing(&self.worker.records).await?)
     }
 
     /// Ends a waiting job, or stops a check or drill, on any server. Returns a message for the user.

@@ -54,7 +54,7 @@ impl Progress {
                 let own_result = record.job.work.has_own_result();
                 Ok(Self { copied, own_result, ..Self::of_run(journal, record).await? })
             }
-            Lane::Checks => Self::of_checks(journal, record).await,
+            Lane::Checks | Lane::Diagnoses => Self::of_checks(journal, record).await,
             Lane::Drills => Self::of_drills(journal, record).await,
         }
     }

@@ -15,7 +15,7 @@ const LARGEST: u32 = 10_000;
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
 pub struct JobSettings {
-    /// The most checks that one server runs at once; by default 2.
+    /// The most checks that one server runs at once, beside as many diagnoses; by default 2.
     checks: Option<Sp<u32>>,
     /// The most drills that one server runs at once; by default 1.
     drills: Option<Sp<u32>>,
@@ -42,7 +42,7 @@ impl JobSettings {
     pub(super) fn at_once(&self, lane: Lane) -> usize {
         match lane {
             Lane::Runs => LARGEST as usize,
-            Lane::Checks => self.checks.map_or(2, |number| number.value as usize),
+            Lane::Checks | Lane::Diagnoses => self.checks.map_or(2, |number| number.value as usize),
             Lane::Drills => self.drills.map_or(1, |number| number.value as usize),
         }
     }

@@ -39,7 +39,7 @@ pub(super) struct Worker {
     pub launcher: Launcher,
     pub stopping: CancellationToken,
     pub tasks: TaskTracker,
-    lanes: [Semaphore; 3],
+    lanes: [Semaphore; Lane::ALL.len()],
     /// The jobs of this server, each with a token that its end cancels.
     taken: Mutex<HashMap<String, CancellationToken>>,
 }

@@ -19,8 +19,11 @@ use crate::serve::problem::Problem;
 use crate::serve::team::NewVote;
 use crate::view::{ApprovalView, Mark, PendingApproval};
 
-/// The facts that show a run's inputs, requester and reason.
-const SUBJECT: [&str; 5] = ["inventory", "limit", "commit", "run by", "reason"];
+/// The facts that say where a run is, whose, and why.
+const PLACE: [&str; 3] = ["inventory", "run by", "reason"];
+
+/// The facts that change what is approved.
+const SUBJECT: [&str; 7] = ["limit", "commit", "hosts", "batch", "item", "skipped", "answer"];
 
 pub(super) async fn list(visit: Visit) -> Result<Page, Page> {
     let waiting = waiting(&visit).await?;
@@ -64,7 +67,7 @@ async fn waiting(visit: &Visit) -> Result<Section, Problem> {
         @for gate in all.waiting.iter().map(|pending| &pending.gate) {
             section.card data-key=(gate.run) {
                 div.banner.doubt.heading {
-                    div { h2 { (text(&gate.runbook)) } p { "Needs " (count(gate.missing, "approval")) " at " (text(&gate.step)) } }
+                    div { h2 { (text(&gate.runbook)) } p { "Needs " (count(gate.missing, "approval")) } }
                     a.button.primary[gate.cannot_approve.is_none()] href={ "/approvals/" (gate.run) } { "Review" }
                 }
                 (question(gate, false))
@@ -86,14 +89,9 @@ async fn page(Visit { app, caller, .. }: &Visit, id: &str, reason: &str) -> Resu
         Ok(pending) => html! {
             p.meta { (runbook_link(&run.runbook)) " " (risk(&pending.plan.risk)) }
             h1 { "Approve this run?" }
-            section.card {
-                div.banner.doubt { h2 { (badge(Mark::Ask, &format!("Needs {}", count(pending.gate.missing, "approval")))) } }
-                (question(&pending.gate, true))
-                div {
-                    p { a href="#plan" { "Read the commands" } " or " a href={ "/runs/" (id) } { "see the run so far" } "." }
-                    (decision(&pending, caller, reason))
-                }
-            }
+            (decision(&pending, caller, reason))
+            section.card { (details(&pending.gate)) }
+            p { "Read the commands below, or " a href={ "/runs/" (id) } { "see the run so far" } "." }
             (plan(&pending.plan, Some(pending.gate.step.as_str())))
         },
         Err(problem) if problem.status == StatusCode::CONFLICT => html! {
@@ -107,57 +105,70 @@ async fn page(Visit { app, caller, .. }: &Visit, id: &str, reason: &str) -> Resu
     Ok(Page::new(&format!("Approval of {}", run.runbook), body))
 }
 
-/// The subject of an approval: hosts, params, the question and possible losses. `alone`: the page has no other gate.
+/// The briefing for an approver: the inventory, the loss, the changes, and the params that were given. `alone`: the page has
+/// no other gate.
 fn question(gate: &ApprovalView, alone: bool) -> Markup {
-    let (subject, rest): (Vec<_>, Vec<_>) = gate.facts.iter().partition(|(name, _)| SUBJECT.contains(&name.as_str()));
+    let facts = |names: &'static [&str]| gate.facts.iter().filter(|(name, _)| names.contains(&name.as_str()));
+    let is_given = |(name, _): &(&String, &String)| gate.given.contains(name);
     html! {
-        @if !subject.is_empty() || !gate.params.is_empty() {
-            dl.pairs.facts id=[alone.then_some("subject")] {
-                @for (name, words) in subject {
-                    dt { (text(name)) }
-                    dd {
-                        @match name.as_str() {
-                            "inventory" => b { (text(words)) },
-                            "limit" | "commit" => code { (text(words)) },
-                            _ => (text(words)),
-                        }
-                    }
-                }
-                @if !gate.params.is_empty() {
-                    dt { "params" }
-                    dd { @for (name, value) in &gate.params { div { code { (text(name)) "=" b { (text(value)) } } } } }
-                }
+        p.meta id=[alone.then_some("place")] {
+            @for (n, (name, words)) in facts(&PLACE).enumerate() {
+                @if n > 0 { " · " }
+                @if name == "inventory" { "on " b { (text(words)) } } @else if name == "reason" { (text(words)) } @else { (text(name)) " " (text(words)) }
             }
         }
-        p.lines { (prose(gate.asked())) }
-        @if let Some(losses) = &gate.losses {
-            div.losses id=[alone.then_some("losses")] {
-                h3 { "What may be lost" }
-                @for words in losses { p.point { (prose(words)) } }
-                @if losses.is_empty() { p.meta { "Every change after this gate can be undone." } }
-            }
+        div.losses id=[alone.then_some("losses")] {
+            h3 { "What may be lost" }
+            p.lines { (prose(gate.own_words())) }
+            @for words in gate.losses.iter().flatten() { p.point { (prose(words)) } }
+            @if gate.losses.as_ref().is_some_and(Vec::is_empty) { p.meta { "Every change after this gate can be undone." } }
         }
-        dl.pairs.facts {
-            @for (name, words) in rest { dt { (text(name)) } dd { (text(words)) } }
+        dl.pairs.facts id=[alone.then_some("subject")] {
+            // the params have a row of their own
+            @if let Some(words) = gate.changes.last() { dt { "changes" } dd { (prose(words)) } }
+            @if gate.params.iter().any(|param| is_given(&param)) { dt { "params" } dd { (params(gate.params.iter().filter(is_given))) } }
+            @for (name, words) in facts(&SUBJECT) { dt { (text(name)) } dd { code { (text(words)) } } }
             @for (step, words) in &gate.earlier { dt { "earlier, at " (text(step)) } dd.lines { (prose(words)) } }
             @for vote in &gate.votes { dt { "vote" } dd { (timed(vote)) } }
         }
     }
 }
 
+/// The other facts and params.
+fn details(gate: &ApprovalView) -> Markup {
+    let is_told = |name: &str| PLACE.contains(&name) || SUBJECT.contains(&name);
+    let others = || gate.params.iter().filter(|(name, _)| !gate.given.contains(name));
+    html! {
+        dl.pairs.facts #details {
+            @for (name, words) in gate.facts.iter().filter(|(name, _)| !is_told(name)) { dt { (text(name)) } dd { (text(words)) } }
+            @if others().next().is_some() { dt { "other params" } dd { (params(others())) } }
+        }
+    }
+}
+
+fn params<'a>(all: impl Iterator<Item = (&'a String, &'a String)>) -> Markup {
+    html! { @for (name, value) in all { div { code { (text(name)) "=" b { (text(value)) } } } } }
+}
+
+/// The question, and below it the form. Its buttons stay in sight on a small screen.
 fn decision(pending: &PendingApproval, caller: &Caller, reason: &str) -> Markup {
     let gate = &pending.gate;
+    let card = html! {
+        section.card {
+            div.banner.doubt { h2 { (badge(Mark::Ask, &format!("Needs {}", count(gate.missing, "approval")))) } }
+            (question(gate, true))
+        }
+        @if let Some(why) = &gate.cannot_approve { p.hint { "You cannot approve: " (text(why)) "." } }
+    };
     let fields = html! {
+        (card)
         (hidden("question", &gate.question))
         // in a field of one line, Enter would approve
         label { "Your reason" textarea name="reason" rows="2" required { (reason) } }
-        div.actions.decision {
+        div.actions.decision.below {
             @if gate.cannot_approve.is_none() { button.primary name="vote" value="approve" { "Approve" } }
             button.danger name="vote" value="refuse" { "Refuse" }
         }
     };
-    html! {
-        @if let Some(why) = &gate.cannot_approve { p.meta { "You cannot approve: " (text(why)) "." } }
-        @if pending.may_refuse { (post(caller, &format!("/approvals/{}", gate.run), &fields)) }
-    }
+    if pending.may_refuse { post(caller, &format!("/approvals/{}", gate.run), &fields) } else { card }
 }

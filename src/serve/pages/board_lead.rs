@@ -14,6 +14,7 @@ use crate::report::ago;
 use crate::report::html::{badge, section, text, tone};
 use crate::serve::app::App;
 use crate::serve::caller::{Caller, Role, Scope};
+use crate::serve::jobs::FiringAlerts;
 use crate::serve::team::{Awaited, Board, BoardRow, BoardRun, Finding};
 use crate::view::{Mark, Readiness, ReadinessRow, start_path};
 
@@ -31,9 +32,18 @@ pub(super) struct Lead<'a> {
 
 impl Lead<'_> {
     pub fn render(&self) -> Markup {
-        let Board { findings, duties, attention, rows, .. } = self.board;
+        let Board { findings, alerts, duties, attention, rows, .. } = self.board;
         let symptoms: Vec<&BoardRow> = rows.iter().filter(|row| row.last.as_ref().is_some_and(is_outage)).collect();
-        let is_quiet = findings.is_empty() && symptoms.is_empty() && duties.is_empty() && attention.is_empty();
+        let is_explained = |inventory: &String| {
+            findings.iter().any(|one| one.inventory == *inventory)
+                || symptoms.iter().any(|row| row.inventory == *inventory)
+        };
+        let unexplained: Vec<&FiringAlerts> = alerts.iter().filter(|one| !is_explained(&one.inventory)).collect();
+        let is_quiet = findings.is_empty()
+            && symptoms.is_empty()
+            && alerts.is_empty()
+            && duties.is_empty()
+            && attention.is_empty();
         let mut checked =
             rows.iter().filter_map(|row| row.last.as_ref()).filter(|last| last.mark() != Mark::Skip).peekable();
         let is_clear = is_quiet && checked.peek().is_some() && checked.all(|last| last.mark() == Mark::Good);
@@ -44,6 +54,7 @@ impl Lead<'_> {
                     @for row in symptoms { (self.symptom(row)) }
                 }
             }
+            @for one in unexplained { (self.alert(one)) }
             (section("duties", "Open duties", &folded(duties, |one| self.duties(one))))
             (section("attention", "Needs attention", &folded(attention, |one| self.attention(one))))
             @if is_clear {
@@ -75,6 +86,18 @@ impl Lead<'_> {
                     p.meta { "At a terminal: " code { (text(command)) } }
                 } @else if found.state != Health::Unknown {
                     p { "No runbook fits these findings." }
+                }
+            }
+        }
+    }
+
+    fn alert(&self, FiringAlerts { inventory, cause, received, .. }: &FiringAlerts) -> Markup {
+        html! {
+            section.card.alert {
+                div.banner.doubt {
+                    h2 { (badge(Mark::Doubt, &format!("An alert fires{}", place(inventory)))) }
+                    p { "The checks have found no cause so far." }
+                    p.meta { @if let Some(cause) = cause { (text(cause)) " · " } (self.when(*received)) }
                 }
             }
         }
@@ -189,8 +212,11 @@ fn is_outage(last: &ReadinessRow) -> bool {
 
 fn title(state: Health, inventory: &str) -> String {
     let (first, rest) = state.word().split_at(1);
-    let place = if inventory == "default" { String::new() } else { format!(" on {inventory}") };
-    format!("{}{rest}{place}", first.to_uppercase())
+    format!("{}{rest}{}", first.to_uppercase(), place(inventory))
+}
+
+fn place(inventory: &str) -> String {
+    if inventory == "default" { String::new() } else { format!(" on {inventory}") }
 }
 
 fn hosts(columns: &[String], rows: &[Vec<String>]) -> Markup {

@@ -144,7 +144,7 @@ async fn look(app: Arc<App>, run: RunId, last: Option<Arc<Frame>>) -> Rendered {
         }
     };
     let mut status = Status::of(&app, &recorded.report());
-    if status.question.is_some() || status.listed.is_cut_off() {
+    if status.asks() || status.listed.is_cut_off() {
         status.served = app.jobs.open().await?.iter().any(|job| job.runs.iter().any(|own| own == run.as_str()));
     }
     let progress = run_sections::progress(&recorded.report());

@@ -12,6 +12,8 @@ const notice = /** @type {HTMLElement} */ (document.getElementById("connection")
 const toggled = new WeakSet();
 /** @type {EventSource | undefined} */
 let source;
+/** The form whose login was just checked. @type {HTMLFormElement | undefined} */
+let checked;
 let timer = 0;
 let updated = new Date();
 
@@ -45,8 +47,12 @@ function localize(root) {
 }
 
 /** Siblings with the same key are matched in their order. @type {(node: Node) => string} */
-const key = (node) =>
-  node instanceof Element ? [node.tagName, node.id, node.classList[0], node.getAttribute("data-key")].join() : "";
+function key(node) {
+  if (!(node instanceof Element)) return "";
+  // a paste may have turned an input into a textarea
+  const kind = node.matches("input, textarea") ? `field ${node.getAttribute("name")}` : node.tagName;
+  return [kind, node.id, node.classList[0], node.getAttribute("data-key")].join();
+}
 
 /** @type {(old: Node, fresh: Node) => void} */
 function update(old, fresh) {
@@ -96,6 +102,8 @@ function apply(html) {
   if (old) update(old, fresh);
   for (const { box, top } of boxes) if (box.scrollTop !== top) box.scrollTop = top;
   if (focused instanceof HTMLElement && focused !== document.activeElement) focused.focus({ preventScroll: true });
+  const title = fresh.querySelector("[data-title]")?.getAttribute("data-title");
+  if (title) document.title = `${title} · refloat`;
   const next = old?.querySelector("a[data-follow]");
   if (next instanceof HTMLAnchorElement) {
     disconnect();
@@ -153,13 +161,56 @@ document.addEventListener("click", ({ target }) => {
   if (fold) toggled.add(fold);
 });
 
-// a double click must not start two runs, or cancel twice
+// a field of one line would turn line breaks into blanks
+document.addEventListener("paste", (event) => {
+  const [input, pasted] = [event.target, event.clipboardData?.getData("text") ?? ""];
+  const takesLines = input instanceof HTMLInputElement && /^(param\..*|answer|secret)$/.test(input.name) && !input.closest(".hosts");
+  if (!takesLines || !/[\r\n]/.test(pasted.trim())) return;
+  event.preventDefault();
+  const area = Object.assign(document.createElement("textarea"), { rows: 4, value: input.value });
+  for (const { name, value } of input.attributes) if (name !== "type" && name !== "value") area.setAttribute(name, value);
+  area.setRangeText(pasted, input.selectionStart ?? 0, input.selectionEnd ?? 0, "end");
+  input.replaceWith(area);
+  area.focus();
+});
+
+/** Says in a form why it was not sent. @type {(form: HTMLFormElement, ...words: (string | Node)[]) => void} */
+function unsent(form, ...words) {
+  document.getElementById("unsent")?.remove();
+  const why = Object.assign(document.createElement("p"), { id: "unsent", className: "error", role: "alert" });
+  why.append(...words);
+  // outside of the live sections, which would drop it
+  (form.closest("[id^=live-]") ?? form).after(why);
+  why.scrollIntoView({ block: "nearest" });
+  form.ariaBusy = null;
+}
+
+/** Sends a form if the login still holds, with the token of the newest login. Else the form stays as it is.
+ * @type {(form: HTMLFormElement, submitter: HTMLElement | null) => Promise<void>} */
+async function send(form, submitter) {
+  const root = new URL("..", import.meta.url);
+  const answer = await fetch(new URL("session", root), { redirect: "manual" }).catch(() => undefined);
+  if (!answer) return unsent(form, "Nothing was sent: the server cannot be reached. Try again.");
+  if (answer.type === "opaqueredirect") {
+    const link = Object.assign(document.createElement("a"), { href: new URL("login", root).href, target: "_blank", text: "Log in" });
+    return unsent(form, "Nothing was sent: your login has expired. ", link, " in a new tab, then send the form again.");
+  }
+  if (answer.ok) form.querySelector("[name=csrf]")?.setAttribute("value", (await answer.json()).csrf);
+  checked = form;
+  form.requestSubmit(submitter);
+  checked = undefined;
+}
+
 document.addEventListener("submit", (event) => {
   const form = /** @type {HTMLFormElement} */ (event.target);
-  if (form.method !== "post") return;
-  if (form.ariaBusy) event.preventDefault();
+  if (form.method !== "post" || form === checked) return;
+  // a double click must not start two runs, or cancel twice
+  const isBusy = Boolean(form.ariaBusy);
   form.ariaBusy = "true";
   setTimeout(() => (form.ariaBusy = null), 5_000);
+  if (!isBusy && /\/logout$/.test(form.action)) return;
+  event.preventDefault();
+  if (!isBusy) void send(form, event.submitter);
 });
 
 document.addEventListener("visibilitychange", connect);

@@ -32,7 +32,28 @@ pub(super) fn plan(view: &PlanView, gate: Option<&str>) -> Markup {
                     (outline(&over, None))
                 }
             }
-            (outline(&coming, gate))
+            @for same in coming.chunk_by(|one, next| one.stage == next.stage) {
+                @if let Some(title) = &same[0].stage { (stage(title, same, gate)) } @else { (outline(same, gate)) }
+            }
+        }
+    }
+}
+
+/// A stage says what it changes, and folds its steps.
+fn stage(title: &str, steps: &[&PlanStep], gate: Option<&str>) -> Markup {
+    let changing = || steps.iter().filter(|step| step.changes);
+    let known =
+        changing().flat_map(|step| &step.hosts).filter(|one| !one.skipped).filter_map(|one| one.host.as_deref());
+    let picked = changing().any(|step| step.on.is_some()).then_some("hosts that the run picks");
+    let changed: Vec<&str> = known.chain(picked).collect::<IndexSet<_>>().into_iter().collect();
+    html! {
+        details.fold.stage {
+            summary {
+                b { (text(title)) } " "
+                @if steps.iter().any(|step| gate == Some(step.step.as_str())) { span.pill.doubt { "waits here" } " " }
+                @if changed.is_empty() { span.meta { "changes nothing" } } @else { span.changes { "changes " (text(&changed.join(", "))) } }
+            }
+            div { (outline(steps, gate)) }
         }
     }
 }

@@ -89,8 +89,7 @@ async fn page(visit: &Visit, feeds: &Arc<Feeds>, id: &str, typed: &Fields) -> Re
     let found = visit.app.run(&visit.caller, id).await?;
     let first = feeds.watch(&visit.app, &found.run).boxed().next().await;
     let frame = first.ok_or_else(|| Problem::unavailable("the server is stopping"))??;
-    let title = format!("{} of {}", found.kind(), found.runbook);
-    Ok(Page::new(&title, body(&frame, &visit.caller, typed)).live(format!("/live/runs/{}", found.run)))
+    Ok(Page::new(&frame.status.title(), body(&frame, &visit.caller, typed)).live(format!("/live/runs/{}", found.run)))
 }
 
 fn sections(frame: &Frame, caller: &Caller) -> Vec<Section> {
@@ -114,17 +113,17 @@ fn body(frame: &Frame, caller: &Caller, typed: &Fields) -> Markup {
     html! {
         header.heading {
             div { (sections.heading) }
-            div.actions {
-                a.button href={ "/history/compare?run=" (run) } { "Compare" }
-                a.button href={ "/runs/" (run) "/log" } { "Whole log" }
-                a.button href={ "/runs/" (run) "/report.html" } download { "Download report" }
-                (status.actions(caller, &frame.next))
-            }
+            div.actions { (status.actions(caller, &frame.next)) }
         }
         div aria-live="polite" { (status.gate(caller, typed)) (frame.summary()) }
         (frame.next.section(status, caller, typed))
         (progress)
         (frame.live.section)
+        nav.contents aria-label="More about this run" {
+            a href={ "/history/compare?run=" (run) } { "Compare" }
+            a href={ "/runs/" (run) "/log" } { "Whole log" }
+            a href={ "/runs/" (run) "/report.html" } download { "Download report" }
+        }
         div.columns {
             div { @for section in &sections.work { (section) } (downloads(frame, caller)) }
             section.side #notes {

@@ -8,7 +8,8 @@ use super::live::Section;
 use super::run_next::Next;
 use super::run_sections::is_running;
 use crate::base::words::count;
-use crate::event::EventKind;
+use crate::event::{Event, EventKind, Note};
+use crate::exec::Expects;
 use crate::journal::Listed;
 use crate::report::Report;
 use crate::report::html::{badge, text};
@@ -22,6 +23,12 @@ pub(super) struct Status {
     pub listed: Listed,
     pub scope: Scope,
     pub question: Option<OpenQuestion>,
+    /// Whether the last question is an `ask`, which takes a value and no fixed word.
+    asks_value: bool,
+    /// The runbook's notes since the last answer to the same step, such as why it was refused.
+    remarks: Vec<String>,
+    /// A secret was given, and the next may be asked for. Its form stays, so that nobody's typing is lost.
+    next_round: Option<OpenQuestion>,
     /// Whether a server takes the answer, and not a terminal.
     pub served: bool,
     /// A sentence about the missing approvals.
@@ -31,10 +38,26 @@ pub(super) struct Status {
 impl Status {
     pub fn of(app: &App, run: &Report<'_>) -> Self {
         let listed = Listed::of(run.state);
-        let mut status = Self { scope: app.scope(&listed), listed, question: None, served: false, approval: None };
+        let (scope, remarks) = (app.scope(&listed), Vec::new());
+        let mut status = Self {
+            scope,
+            listed,
+            question: None,
+            asks_value: false,
+            remarks,
+            next_round: None,
+            served: false,
+            approval: None,
+        };
         if is_running(run) {
             Listed::RUNNING.clone_into(&mut status.listed.state);
             status.question = OpenQuestion::of(run.state);
+            if let Some(asked) = run.state.questions().last() {
+                status.asks_value = run.state.header().planned(&asked.step).is_some_and(|step| step.action == "ask");
+                status.remarks = remarks_since_answer(run.events, &asked.step);
+                let goes_on = status.question.is_none() && asked.sensitive && run.state.asks_in_rounds(asked);
+                status.next_round = goes_on.then(|| OpenQuestion::new(run.state.asked(), asked));
+            }
             let last =
                 run.events.iter().map(|event| &event.kind).rfind(|kind| !matches!(kind, EventKind::Noted { .. }));
             if let Some(EventKind::ApprovalAsked { missing, from, .. }) = last {
@@ -44,14 +67,34 @@ impl Status {
         status
     }
 
+    /// Whether its page has a form for an answer.
+    pub fn asks(&self) -> bool {
+        self.question.is_some() || self.next_round.is_some()
+    }
+
+    /// For the browser's tab.
+    pub fn title(&self) -> String {
+        let waits = self.question.is_some() || self.approval.is_some();
+        let state = if waits { "waiting" } else { &self.listed.state };
+        format!("{state}: {} of {}", self.listed.kind(), self.listed.runbook)
+    }
+
     /// The open question or approval.
     pub fn gate(&self, caller: &Caller, typed: &Fields) -> Section {
         let body = html! {
-            @if let Some(asked) = &self.question {
-                // the ID keeps one question's input out of the next
-                section.card id={ "question-" (asked.question) } {
-                    div.banner.doubt { h2 { (badge(Mark::Ask, &format!("Waiting for an answer at {}", asked.step))) } }
-                    div { p.lines { (text(&asked.message)) } (self.answer(asked, caller, typed)) }
+            span hidden data-title=(text(&self.title())) {}
+            @if let Some(asked) = self.question.as_ref().or(self.next_round.as_ref().filter(|_| self.approval.is_none())) {
+                // the key keeps one question's input out of the next, unless each of several people gives a secret
+                @let key = if asked.sensitive { asked.step.clone() } else { asked.question.to_string() };
+                section.card #question data-key=(key) {
+                    div.banner.doubt {
+                        h2 { (badge(Mark::Ask, if self.question.is_some() { "Waiting for an answer" } else { "Trying an answer" })) }
+                    }
+                    div {
+                        div.remarks { @for remark in &self.remarks { p.error { (text(remark)) } } }
+                        p.lines { (text(&asked.message)) }
+                        (self.answer(asked, caller, typed))
+                    }
                 }
             } @else if let Some(missing) = &self.approval {
                 section.card #approval {
@@ -74,19 +117,28 @@ impl Status {
         }
         let number = asked.question.to_string();
         let before = typed.get("answer").filter(|_| typed.text("question") == number);
+        let prompt = html! {
+            @if !self.asks_value { "To continue, type " kbd { (text(&asked.expects)) } }
+            @else if asked.expects == Expects::ANY { "Your answer" }
+            @else { "Your answer: " (text(&asked.expects)) }
+        };
         let fields = html! {
             (hidden("question", &number))
             div.fields {
                 @if asked.sensitive {
                     label.grow {
-                        "To continue, type " kbd { (text(&asked.expects)) }
+                        (prompt)
                         // a browser does not offer to save a one-time code
                         input type="password" name="secret" autocomplete="one-time-code" aria-describedby="secret-hint";
                     }
                 } @else if asked.choices.is_empty() {
                     label {
-                        "To continue, type " kbd { (text(&asked.expects)) }
-                        input name="answer" value=[before] autocomplete="off" autocapitalize="none" spellcheck="false";
+                        (prompt)
+                        @if let Some(lines) = before.filter(|before| before.contains('\n')) {
+                            textarea name="answer" rows="4" autocapitalize="none" spellcheck="false" { "\n" (lines) }
+                        } @else {
+                            input name="answer" value=[before] autocomplete="off" autocapitalize="none" spellcheck="false";
+                        }
                     }
                 } @else {
                     label {
@@ -97,7 +149,7 @@ impl Status {
                         }
                     }
                 }
-                button.primary { "Answer" }
+                button.primary disabled[self.question.is_none()] { "Answer" }
             }
             @if asked.sensitive { p.hint #secret-hint { "This answer is a secret. It is neither shown nor stored." } }
         };
@@ -127,4 +179,18 @@ impl Status {
         };
         Section::new("actions", &body)
     }
+}
+
+/// The runbook's notes between the last answer and now, if that answer was to this step.
+fn remarks_since_answer(events: &[Event], step: &str) -> Vec<String> {
+    let mut remarks = Vec::new();
+    for event in events.iter().rev() {
+        match &event.kind {
+            EventKind::Noted { by: None, note: Some(Note::Plain), text, .. } => remarks.insert(0, text.to_string()),
+            EventKind::Answered { step: answered, .. } if answered == step => return remarks,
+            EventKind::Answered { .. } => break,
+            _ => {}
+        }
+    }
+    Vec::new()
 }

@@ -26,6 +26,18 @@ impl Sections {
     pub fn of(view: &RunView, run: &Report<'_>, inventory: Option<&str>) -> Self {
         let header = run.state.header();
         let summary = html! { @if !is_running(run) || !view.warnings.is_empty() { (report::summary(view)) } };
+        // a procedure shows its stages, and the rest on demand
+        let detail = |id, title: &str, body: Markup| {
+            let is_folded = header.has_stages() && !body.0.is_empty();
+            Section::new(
+                id,
+                &if is_folded {
+                    html! { details.fold.detail { summary { (title) } (body) } }
+                } else {
+                    body
+                },
+            )
+        };
         Self {
             heading: html! {
                 p.meta {
@@ -43,17 +55,17 @@ impl Sections {
             summary: Section::new("summary", &summary),
             work: [
                 Section::new("steps", &report::linked_steps(view, &|result| run_output::whole(&view.run, result))),
-                Section::new("output", &report::shown(view)),
-                Section::new("hosts", &report::matrix(view)),
+                detail("output", "Output", report::shown(view)),
+                detail("hosts", "Hosts × steps", report::matrix(view)),
             ],
             downloads: run.downloads().into_iter().map(|(file, _)| file).collect(),
             notes: Section::new("notes", &notes(run.events)),
             record: [
-                Section::new("timeline", &report::timeline(view)),
-                Section::new("evidence", &report::evidence(view)),
-                Section::new("people", &report::people(view)),
-                Section::new("inputs", &report::inputs(view)),
-                Section::new("record", &report::record(view)),
+                detail("timeline", "Timeline", report::timeline(view)),
+                detail("evidence", "Evidence", report::evidence(view)),
+                detail("people", "Who did what", report::people(view)),
+                detail("inputs", "Params and inventory", report::inputs(view)),
+                detail("record", "Record", report::record(view)),
             ],
         }
     }
@@ -108,11 +120,10 @@ pub(super) fn progress(run: &Report<'_>) -> Section {
 }
 
 fn panel(now: &Progress) -> Markup {
-    let place = if now.step == 0 { "Starting".to_owned() } else { format!("Step {} of {}", now.step, now.steps) };
     html! {
         section.card #progress {
             div.banner.active.meter {
-                h2 { (badge(Mark::Start, &place)) }
+                h2 { (badge(Mark::Start, &now.place())) }
                 progress aria-label="Steps done" max=(now.steps) value=(now.step.saturating_sub(1)) {}
                 span.took { (stopwatch(now.millis)) }
             }

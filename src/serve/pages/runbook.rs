@@ -49,7 +49,7 @@ pub(super) async fn review(visit: Visit) -> Result<Page, Page> {
     let given = |name| Some((name, fields.get(name)?));
     let given = given("inventory").into_iter().chain(params).chain(given("reason"));
     let mut facts: Vec<Named> = given.map(|(name, value)| Named::new(name, value)).collect();
-    facts.push(Named::new("plan", view.plan.as_str()));
+    facts.push(Named::new("plan", format!("{:.12}", view.plan)));
     let body = html! {
         p.meta { (runbook_link(&view.runbook)) " " (risk(&view.risk)) }
         h1 { "Review the plan" }

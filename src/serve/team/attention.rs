@@ -1,20 +1,16 @@
 //! Finds the runs that need attention.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashSet;
 
 use schemars::JsonSchema;
 use serde::Serialize;
-use serde_json::{Value, json};
 
 use super::acts::Act;
-use crate::event::{EventKind, Mode, Verdict};
-use crate::journal::{Filter, Listed};
+use crate::event::EventKind;
+use crate::journal::{Filter, Listed, Settlements};
 use crate::serve::app::App;
 use crate::serve::caller::{Caller, Role};
 use crate::serve::problem::Problem;
-
-/// The document kind that stores the [`ending`] of each dismissed run.
-const DISMISSED: &str = "dismissed run";
 
 /// A run on the board.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
@@ -39,27 +35,27 @@ impl App {
     pub(super) async fn open_runs(&self, caller: &Caller) -> Result<(Vec<BoardRun>, Vec<BoardRun>), Problem> {
         // first, so that a run that a job takes up meanwhile is not listed as stopped
         let in_jobs: HashSet<String> = self.jobs.open().await?.into_iter().flat_map(|job| job.runs).collect();
-        let runs = self.runs(caller, Filter { mode: Some(Mode::Run), drill: Some(false), ..Filter::default() }).await?;
-        let dismissed: HashMap<String, Value> = self.journal.documents(DISMISSED).await?.into_iter().collect();
-        let (mut duties, mut attention, mut done) = (Vec::new(), Vec::new(), HashMap::<_, Vec<Listed>>::new());
+        let runs = self.runs(caller, Filter::real_runs()).await?;
+        let (settlements, mut duties, mut attention) = (self.settlements(&runs).await?, Vec::new(), Vec::new());
         for run in runs {
             let inventory = self.folder.inventory_name(&run.inventory);
-            let subject = (run.runbook.clone(), inventory.clone().map_or_else(|| run.inventory.clone(), |it| vec![it]));
-            let later = done.entry(subject).or_default();
-            let is_settled = (has_stopped(&run) && later.iter().any(|later| later.makes_good(&run)))
-                || (run.is_cut_off() && in_jobs.contains(run.run.as_str()))
-                || dismissed.get(run.run.as_str()) == Some(&ending(&run));
-            later.extend(run.has_succeeded().then(|| run.clone()));
+            let is_open = settlements.is_open(&run) && !(run.is_cut_off() && in_jobs.contains(run.run.as_str()));
             let waits_for = if run.state == Listed::RUNNING { self.awaited(&run).await? } else { None };
             let one = BoardRun { run, inventory, waits_for };
             duties.extend(owes(&one.run).then(|| one.clone()));
-            attention.extend((waits_for.is_some() || (has_stopped(&one.run) && !is_settled)).then_some(one));
+            attention.extend((waits_for.is_some() || is_open).then_some(one));
         }
         Ok((duties, attention))
     }
 
+    /// The failures among these runs that have ended. An inventory may have had other sources.
+    pub async fn settlements(&self, runs: &[Listed]) -> Result<Settlements, Problem> {
+        let inventory = |run: &Listed| self.folder.inventory_name(&run.inventory).ok_or_else(|| run.inventory.clone());
+        Ok(self.journal.settlements(runs, inventory).await?)
+    }
+
     /// Reads only the last events of a run, which is cheap.
-    async fn awaited(&self, run: &Listed) -> Result<Option<Awaited>, Problem> {
+    pub(super) async fn awaited(&self, run: &Listed) -> Result<Option<Awaited>, Problem> {
         const LAST: u64 = 50;
         let events = self.journal.events_after(&run.run, run.seq.saturating_sub(LAST)).await?;
         let mut kinds = events.iter().rev().map(|event| &event.kind);
@@ -70,17 +66,17 @@ impl App {
         })
     }
 
-    /// Takes a run that has stopped off the board, until it stops again. Its duties stay.
+    /// Ends the failure of a run, until it stops again. Its duties stay.
     pub async fn dismiss(&self, caller: &Caller, id: &str) -> Result<(), Problem> {
         let found = self.run(caller, id).await?;
         let scope = self.scope(&found);
         let work = async {
             caller.require(Role::Run, &scope)?;
-            if !has_stopped(&found) {
+            if !found.has_stopped() {
                 let (kind, state) = (found.kind(), &found.state);
                 return Err(Problem::conflict(format!("this {kind} cannot be dismissed; its state: {state}")));
             }
-            Ok(self.journal.put(DISMISSED, found.run.as_str(), &ending(&found)).await?)
+            Ok(self.journal.dismiss(&found).await?)
         };
         Act::on_run(caller, "dismiss", &scope, &found.run).perform(&self.journal, work).await
     }
@@ -88,16 +84,4 @@ impl App {
 
 fn owes(run: &Listed) -> bool {
     !run.owed().is_empty() && run.state != Listed::RUNNING
-}
-
-/// Whether it may have left hosts half changed.
-fn has_stopped(run: &Listed) -> bool {
-    let has_failed = matches!(run.verdict, Some(Verdict::Failed | Verdict::NeedsAttention | Verdict::Bug))
-        || run.was_cancelled_halfway();
-    run.is_cut_off() || (has_failed && run.kind() == "run" && ![Listed::RUNNING, "undone"].contains(&&*run.state))
-}
-
-/// Identifies a run's end. Another attempt changes it; a note does not.
-fn ending(run: &Listed) -> Value {
-    json!([run.state, run.millis, run.failure])
 }

@@ -12,6 +12,7 @@ use crate::base::clock::{Clock as _, SystemClock};
 use crate::base::health::{Diagnosed, Health};
 use crate::serve::app::App;
 use crate::serve::caller::{Caller, Role, Scope, area};
+use crate::serve::jobs::FiringAlerts;
 use crate::serve::last_checks::{self, LastCheck};
 use crate::serve::problem::Problem;
 use crate::view::{ReadinessRow, diagnoses};
@@ -23,6 +24,8 @@ pub struct Board {
     pub at: Timestamp,
     /// The problems that surveys found at their last checks, the worst first.
     pub findings: Vec<Finding>,
+    /// The alerts that fire, whatever the checks have found.
+    pub alerts: Vec<FiringAlerts>,
     /// The runs with open duties, newest first.
     pub duties: Vec<BoardRun>,
     /// The runs that wait for a person, or have stopped halfway and were neither dismissed nor run again with success.
@@ -77,7 +80,9 @@ impl App {
         };
         let rows: Vec<BoardRow> = checks.into_iter().map(row).collect();
         let (duties, attention) = self.open_runs(caller).await?;
-        Ok(Board { at, findings: findings(&rows), duties, attention, rows })
+        let mut alerts = self.jobs.firing_alerts().await?;
+        alerts.retain(|one| one.runbooks.iter().any(|name| caller.may(Role::View, &Scope::on(name, &one.inventory))));
+        Ok(Board { at, findings: findings(&rows), alerts, duties, attention, rows })
     }
 }
 

@@ -146,9 +146,8 @@ impl App {
         let act = if let Ok(name) = &inventory { act.on(name) } else { act };
         let work = async {
             let (runbooks, inventory) = chosen?;
-            let has_resolved = alerts.iter().any(|alert| !alert.is_firing());
             let wanted = Wanted {
-                on_resolved: has_resolved && self.shows_trouble(&runbooks, &inventory).await?,
+                shows_trouble: !alerts.is_empty() && self.shows_trouble(&runbooks, &inventory).await?,
                 runbooks,
                 inventory,
                 cause: (!alerts.is_empty()).then(|| cause(alerts)),

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::acts::Act;
 use super::start::check_text;
 use crate::base::sealed::OneTimeKey;
-use crate::event::{Mode, RunState};
+use crate::event::{Mode, Question, RunState};
 use crate::exec::Ballot;
 use crate::journal::{Filter, Listed, Want};
 use crate::serve::app::App;
@@ -36,16 +36,13 @@ impl OpenQuestion {
     /// The question that a run waits at, if a process executes it.
     pub fn of(state: &RunState) -> Option<Self> {
         let last = state.questions().last().filter(|last| last.answer.is_none() && state.closed().is_none())?;
+        Some(Self::new(state.asked(), last))
+    }
+
+    pub fn new(number: usize, last: &Question) -> Self {
         let (message, expects) = (last.message.to_string(), last.expects.to_string());
         let choices = last.choices.iter().map(ToString::to_string).collect();
-        Some(Self {
-            question: state.asked(),
-            step: last.step.clone(),
-            message,
-            expects,
-            choices,
-            sensitive: last.sensitive,
-        })
+        Self { question: number, step: last.step.clone(), message, expects, choices, sensitive: last.sensitive }
     }
 }
 

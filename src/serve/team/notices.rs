@@ -84,9 +84,10 @@ async fn tell_of_runs(
         let attended = app.jobs.attended().await?;
         rows.retain(|row| !(row.is_cut_off() && attended.contains(&row.run)));
     }
+    let settlements = app.settlements(&rows).await?;
     let own = |row: Listed| {
         let (inventory, page) = (app.folder.inventory_name(&row.inventory)?, format!("{url}/runs/{}", row.run));
-        Some(Run { row, inventory, page: Some(page) })
+        Some(Run { settled: settlements.get(&row.run).cloned(), row, inventory, page: Some(page) })
     };
     let runs: Vec<Run> = rows.into_iter().filter_map(own).collect();
     notifier.observe_runs(&app.journal, &runs, since).await?;
@@ -97,6 +98,7 @@ async fn tell_of_runs(
 async fn tell_of_settings(app: &App, logged: &mut Vec<Warning>) -> Result<(), Problem> {
     let warning = |id: String, subject: &str, text: &str| Warning {
         id,
+        includes: &[],
         topic: Topic::Invalid,
         subject: escape(subject),
         text: escape(text),
@@ -134,7 +136,7 @@ async fn stale_names(app: &App) -> Result<Vec<Diagnostic>, Problem> {
         schedule.validate_inventories(&inventories, &diags);
     }
     for gone in settings.areas().filter(|named| runbooks.iter().all(|entry| area(&entry.name) != named.value)) {
-        let message = format!("`roles` names the area `{}`, which has no runbook", gone.value);
+        let message = format!("a rule names the area `{}`, which has no runbook", gone.value);
         diags.error("unknown-name", gone.span, message);
     }
     Ok(diags.into_sorted())

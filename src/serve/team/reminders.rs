@@ -1,14 +1,20 @@
-//! Tells the team's channels when a gate waits for approvers, and when it no longer does.
+//! Tells the team's channels when a run waits for an approval or an answer, and what ended the wait.
 
 use std::collections::HashMap;
+use std::time::Duration;
 
 use serde_json::json;
 
+use super::attention::Awaited;
+use super::gates::running;
 use crate::base::clock::{Clock as _, SystemClock, Timestamp};
+use crate::base::digest::Digest;
 use crate::base::ids::RunId;
-use crate::event::{Event, EventKind, Verdict};
+use crate::base::words::{clip, shorten};
+use crate::event::{Event, EventKind, Verdict, Vote};
 use crate::journal::JournalError;
 use crate::notify::{Message, Notifier, Status, Topic};
+use crate::report::{escape, escape_lines};
 use crate::serve::app::App;
 use crate::serve::caller::Caller;
 use crate::serve::problem::Problem;
@@ -16,6 +22,15 @@ use crate::view::PendingApproval;
 
 /// The messages that were sent for gates that still wait, by run and question.
 const KIND: &str = "reminder";
+
+/// The same for steps that wait for an answer, by run and step.
+const QUESTIONS: &str = "question reminder";
+
+/// The most characters of a question in a message.
+const QUESTION: usize = 1_500;
+
+/// The operator who has just started a run needs no message about its confirmation.
+const UNATTENDED: Duration = Duration::from_mins(5);
 
 /// Queues messages for gates that began or stopped waiting. `url` is the server's address, without a final slash.
 pub(super) async fn queue(app: &App, notifier: &Notifier, url: &str) -> Result<(), Problem> {
@@ -33,19 +48,90 @@ pub(super) async fn queue(app: &App, notifier: &Notifier, url: &str) -> Result<(
         let is_undecided =
             now.silent.iter().any(|run| key.contains(run)) || is_interrupted(app, &key).await.unwrap_or(true);
         if !is_undecided && app.journal.swap(KIND, &key, Some(&before), None).await? {
-            let over = serde_json::from_value(before).ok().map(|before| is_over(before, at));
+            let votes = votes(app, &key).await.unwrap_or_default();
+            let over = serde_json::from_value(before).ok().map(|before| is_over(before, &votes, at));
             notifier.queue(&app.journal, over.as_slice()).await?;
+        }
+    }
+    queue_questions(app, notifier, url, at).await
+}
+
+/// A step that asks in rounds, as for unseal keys, gets one message.
+async fn queue_questions(app: &App, notifier: &Notifier, url: &str, at: Timestamp) -> Result<(), Problem> {
+    let mut sent: HashMap<_, _> = app.journal.documents(QUESTIONS).await?.into_iter().collect();
+    let attended = app.jobs.attended().await?;
+    let runs = if attended.is_empty() { Vec::new() } else { app.runs(&Caller::reader(), running()).await? };
+    // the server resumes these, and they ask again
+    let mut pausing: Vec<&RunId> = attended.iter().collect();
+    for row in runs.iter().filter(|row| attended.contains(&row.run)) {
+        pausing.retain(|run| **run != row.run);
+        let is_known = sent.keys().any(|key| key.contains(row.run.as_str()));
+        if !is_known && app.awaited(row).await? != Some(Awaited::Answer) {
+            continue;
+        }
+        let state = app.journal.summary(&row.run).await?.state;
+        let Some(asked) = state.questions().last() else { continue };
+        let key = format!("refloat-{}-{}", row.run, Digest::of(&asked.step).short());
+        let is_open = asked.answer.is_none();
+        if (is_open || state.asks_in_rounds(asked)) && sent.remove(&key).is_some() {
+            continue;
+        }
+        let is_for_anybody =
+            state.header().planned(&asked.step).is_some_and(|step| ["ask", "manual"].contains(&&*step.action));
+        if is_open && (is_for_anybody || at.since(row.updated) >= UNATTENDED) {
+            let place = app.inventory_of(row).map(|name| format!(" on {name}")).unwrap_or_default();
+            let subject = escape(&format!("{} waits for an answer{place}", row.runbook));
+            let question = escape_lines(&shorten(asked.message.as_str(), QUESTION)).join("\n");
+            let text = format!("{question}\n\nAnswer it: {url}/runs/{}", row.run);
+            let message = Message::new(key, vec![Topic::Approval], Status::Firing, subject, text, at);
+            let message = Message { runbooks: vec![row.runbook.clone()], ..message };
+            if app.journal.swap(QUESTIONS, &message.key, None, Some(&json!(message))).await? {
+                notifier.queue(&app.journal, &[message]).await?;
+            }
+        }
+    }
+    for (key, before) in sent.into_iter().filter(|(key, _)| !pausing.iter().any(|run| key.contains(run.as_str()))) {
+        if app.journal.swap(QUESTIONS, &key, Some(&before), None).await?
+            && let Ok(before) = serde_json::from_value::<Message>(before)
+        {
+            let subject = format!("{} no longer waits for an answer", before.runbooks.join(", "));
+            let text = "The question was answered, or the run has stopped.".to_owned();
+            notifier.queue(&app.journal, &[Message { status: Status::Resolved, subject, text, at, ..before }]).await?;
         }
     }
     Ok(())
 }
 
+/// The run and the question of a message.
+fn ids(key: &str) -> Option<(RunId, &str)> {
+    let (run, question) = key.strip_prefix("refloat-")?.rsplit_once('-')?;
+    Some((RunId::parse(run)?, question))
+}
+
+/// The votes that have decided the question of a message: the last refusal, or the approvals after it.
+async fn votes(app: &App, key: &str) -> Option<Vec<Vote>> {
+    let (run, question) = ids(key)?;
+    let (mut votes, mut is_decided) = (Vec::<Vote>::new(), false);
+    for event in app.journal.history(&run).await.ok()?.events {
+        match event.kind {
+            EventKind::ApprovalAsked { question: asked, .. } if asked.short() == question => {
+                votes.retain(|vote| vote.approved);
+                is_decided = false;
+            }
+            EventKind::Voted(vote) if vote.question.short() == question => {
+                votes.retain(|_| vote.approved);
+                votes.push(vote);
+                is_decided = true;
+            }
+            _ => {}
+        }
+    }
+    is_decided.then_some(votes)
+}
+
 /// Whether the run of a message has left its gate only for a moment, as during a restart of the server.
 async fn is_interrupted(app: &App, key: &str) -> Result<bool, Problem> {
-    let ids = key.strip_prefix("refloat-").and_then(|ids| ids.rsplit_once('-'));
-    let Some((run, question)) = ids.and_then(|(run, question)| Some((RunId::parse(run)?, question))) else {
-        return Ok(false);
-    };
+    let Some((run, question)) = ids(key) else { return Ok(false) };
     let goes_on = app.jobs.attended().await?.contains(&run) || app.journal.alive(&run).await?;
     match app.journal.history(&run).await {
         Err(JournalError::NoSuchRun { .. }) => Ok(false),
@@ -78,11 +164,21 @@ fn waits(pending: &PendingApproval, url: &str, at: Timestamp) -> Message {
         hosts: Vec::new(),
         runbooks: vec![gate.runbook.clone()],
         reached: Vec::new(),
+        is_echo: false,
     }
 }
 
-fn is_over(before: Message, at: Timestamp) -> Message {
-    let subject = format!("{} no longer waits for approval", before.runbooks.join(", "));
-    let text = "The gate was approved or refused, or the run has stopped.".to_owned();
+fn is_over(before: Message, votes: &[Vote], at: Timestamp) -> Message {
+    let people = escape(&votes.iter().map(|vote| vote.by.as_str()).collect::<Vec<_>>().join(", "));
+    let (end, reasons) = match votes.last() {
+        Some(last) => {
+            let reasons = votes.iter().map(|vote| escape(&clip(&format!("{}: {}", vote.by, vote.reason))));
+            (format!("{} by {people}", if last.approved { "approved" } else { "refused" }), reasons.collect())
+        }
+        None => {
+            ("not approved".to_owned(), vec!["The run has stopped, or its time for an approval is over.".to_owned()])
+        }
+    };
+    let (subject, text) = (format!("{} no longer waits: {end}", before.runbooks.join(", ")), reasons.join("\n"));
     Message { status: Status::Resolved, subject, text, at, ..before }
 }
