@@ -7,7 +7,7 @@ use std::process::Command;
 
 fn main() {
     let is_stamped = std::env::var("RUSTC_WORKSPACE_WRAPPER").is_ok_and(|wrapper| wrapper.ends_with("stamp.sh"));
-    let watched: &[&str] = if is_stamped { &["build.rs"] } else { &["runbooks", "templates"] };
+    let watched: &[&str] = if is_stamped { &["build.rs"] } else { &["runbooks", "templates", "docs"] };
     for path in watched {
         println!("cargo::rerun-if-changed={path}");
     }

@@ -1,32 +1,38 @@
-"""Times `diagnose` and `consul/quorum-loss` on a real Consul lab where two of three hosts are silent.
+"""Times `diagnose` and the recovery that it offers, on a real Consul lab.
 
-Each recovery gets a new lab, and is timed from its start to the first write that Consul accepts. refloat takes turns
-with a bare script, which stops the service, writes peers.json and starts the service.
+With two of three hosts silent, each round gets a new lab, and is timed from the start of `diagnose` to the first write that
+Consul accepts. All questions are answered at once. refloat takes turns with a bare script, which kills Consul, writes
+peers.json and starts it. Before that, `diagnose` is timed with one server that hangs.
 """
 
 import argparse
 import json
 import os
+import pty
 import statistics
 import subprocess
 import tempfile
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
 # The default of refloat, in seconds.
 CONNECT_TIMEOUT = 5
 DIAGNOSE_LIMIT = CONNECT_TIMEOUT + 3
-RATIO_LIMIT = 1.2
+# The limit of a recovery is the connect timeout, and so many times the script.
+SCRIPTS = 2
+ANSWERS = [("[y/N] ", "y"), ("to stop: ", "dc1")]
 
 API = "http://127.0.0.1:8500/v1"
 NO_LEADER = f"""until [ "$(curl -s {API}/status/leader)" = '""' ]; do sleep 0.1; done"""
 # Without a leader Consul holds a request for seconds, so each one is given up early.
 WRITE = f"""until [ "$(curl -s -m 0.5 -X PUT -d x {API}/kv/bench)" = true ]; do sleep 0.05; done"""
 BARE = """
+sv down consul
+sv kill consul
 sv -w 60 stop consul
 cd /var/lib/consul
 printf '[{ "id": "%s", "address": "%s", "non_voter": false }]' "$(cat node-id)" "$1" >raft/peers.json
@@ -44,10 +50,13 @@ class Lab:
     def inventory(self) -> str:
         return str(self.folder / "lab/inventory.yaml")
 
+    @property
+    def env(self) -> dict[str, str]:
+        return {**os.environ, "REFLOAT_STATE": str(self.folder / "state"), "XDG_RUNTIME_DIR": str(self.folder)}
+
     def refloat(self, *words: str, stdin: str = "", check: bool = True) -> str:
-        env = {**os.environ, "REFLOAT_STATE": str(self.folder / "state"), "XDG_RUNTIME_DIR": str(self.folder)}
         command = [str(self.binary), *words]
-        done = subprocess.run(command, cwd=self.folder, env=env, input=stdin, capture_output=True, text=True, check=False)
+        done = subprocess.run(command, cwd=self.folder, env=self.env, input=stdin, capture_output=True, text=True, check=False)
         if check and done.returncode != 0:
             raise SystemExit(f"refloat {' '.join(words)} ended with {done.returncode}:\n{done.stdout}{done.stderr}")
         return done.stdout
@@ -69,38 +78,55 @@ class Lab:
 
 
 @contextmanager
-def outage(binary: Path) -> Iterator[tuple[Lab, str]]:
-    """A lab without quorum, and the Raft address of its survivor."""
+def cluster(binary: Path) -> Iterator[Lab]:
     with tempfile.TemporaryDirectory(prefix="refloat-bench.") as folder:
         lab = Lab(binary, Path(folder))
         try:
             lab.lab("up", "3")
             lab.wait_for_write()
-            servers = json.loads(lab.survivor(f"curl -sf {API}/operator/raft/configuration"))["Servers"]
-            address = next(server["Address"] for server in servers if server["Node"] == "consul-1")
-            for host in ("consul-2", "consul-3"):
-                lab.lab("break", "power-off", host)
-            lab.survivor(NO_LEADER)
-            yield lab, address
+            yield lab
         finally:
             lab.lab("down", check=False)
 
 
-def time_diagnose(lab: Lab) -> float:
+def lose_quorum(lab: Lab) -> str:
+    """Cuts the power of two hosts. Returns the Raft address of the survivor."""
+    servers = json.loads(lab.survivor(f"curl -sf {API}/operator/raft/configuration"))["Servers"]
+    for host in ("consul-2", "consul-3"):
+        lab.lab("break", "power-off", host)
+    lab.survivor(NO_LEADER)
+    return next(str(server["Address"]) for server in servers if server["Node"] == "consul-1")
+
+
+def time_hung(lab: Lab) -> float:
+    lab.lab("ssh", "consul-3", "sudo -n pkill -STOP -x consul")
+    lab.wait_for_write()
     began = time.monotonic()
     found = lab.inside("diagnose", "-i", lab.inventory, "--output", "json", check=False)
     took = time.monotonic() - began
-    if not found or json.loads(found)["state"] != "outage":
-        raise SystemExit(f"diagnose found no outage:\n{found}")
+    if not found or "no_answer" not in [cause["code"] for cause in json.loads(found)["causes"]]:
+        raise SystemExit(f"diagnose found no hung server:\n{found}")
     return took
 
 
-def time_runbook(lab: Lab) -> float:
-    subject = ["consul/quorum-loss", "-i", lab.inventory, "-p", "lost=consul-[2:3]"]
-    plan = json.loads(lab.refloat("plan", *subject, "--output", "json"))["plan"]
+def time_recovery(lab: Lab) -> float:
+    inside = [str(lab.binary), "lab", "--dir", str(lab.folder / "lab"), "run", "--", str(lab.binary)]
+    keys, terminal = pty.openpty()
     with ThreadPoolExecutor() as pool:
         written, began = pool.submit(lab.wait_for_write), time.monotonic()
-        lab.inside("run", *subject, "--confirm", f"dc1@{plan}", "--reason", "make bench")
+        command, env = [*inside, "diagnose", "-i", lab.inventory], {**lab.env, "TERM": "dumb"}
+        with subprocess.Popen(command, cwd=lab.folder, env=env, stdin=terminal, stdout=terminal, stderr=terminal) as run:
+            os.close(terminal)
+            screen, answers = "", list(ANSWERS)
+            # the end of the last writer is an error on a terminal
+            with suppress(OSError):
+                while more := os.read(keys, 4096):
+                    screen += more.decode(errors="replace")
+                    if answers and screen.endswith(answers[0][0]):
+                        os.write(keys, f"{answers.pop(0)[1]}\n".encode())
+        os.close(keys)
+        if run.returncode != 0:
+            raise SystemExit(f"the recovery ended with {run.returncode}:\n{screen}")
         return written.result() - began
 
 
@@ -121,19 +147,21 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=3, help="the median counts")
     args = parser.parse_args()
     binary: Path = args.refloat.resolve()
-    diagnoses, runs, scripts = [], [], []
+    hung, runs, scripts = [], [], []
     for _ in range(args.rounds):
-        with outage(binary) as (lab, _):
-            diagnoses.append(time_diagnose(lab))
-            runs.append(time_runbook(lab))
-        with outage(binary) as (lab, address):
-            scripts.append(time_script(lab, address))
-    diagnose, run, script = (statistics.median(times) for times in (diagnoses, runs, scripts))
-    print(f"\n{'two of three hosts silent':30}{'median s':>8}   {'compared':32}limit")
-    beyond, ratio = diagnose - CONNECT_TIMEOUT, run / script
-    row("diagnose", diagnose, f"connect timeout {beyond:+.1f} s", f"{DIAGNOSE_LIMIT} s", met=diagnose <= DIAGNOSE_LIMIT)
-    compared = f"{ratio:.2f} x bare script ({script:.1f} s)"
-    row("quorum-loss, to first write", run, compared, f"{RATIO_LIMIT} x", met=ratio <= RATIO_LIMIT)
+        with cluster(binary) as lab:
+            hung.append(time_hung(lab))
+        with cluster(binary) as lab:
+            lose_quorum(lab)
+            runs.append(time_recovery(lab))
+        with cluster(binary) as lab:
+            scripts.append(time_script(lab, lose_quorum(lab)))
+    diagnose, run, script = (statistics.median(times) for times in (hung, runs, scripts))
+    print(f"\n{'three Consul servers':30}{'median s':>8}   {'compared':32}limit")
+    compared = f"connect timeout {diagnose - CONNECT_TIMEOUT:+.1f} s"
+    row("one hangs: diagnose", diagnose, compared, f"{DIAGNOSE_LIMIT} s", met=diagnose <= DIAGNOSE_LIMIT)
+    limit, compared = CONNECT_TIMEOUT + SCRIPTS * script, f"timeout + {(run - CONNECT_TIMEOUT) / script:.1f} x script ({script:.1f} s)"
+    row("two silent: to first write", run, compared, f"{limit:.1f} s", met=run <= limit)
 
 
 if __name__ == "__main__":

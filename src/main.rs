@@ -1,4 +1,4 @@
-//! The program. It holds the built-in files and the version, so a change to those does not rebuild the library.
+//! The program. It holds the built-in files, the manual and the version, so a change to those does not rebuild the library.
 
 use std::process::ExitCode;
 
@@ -7,8 +7,9 @@ use refloat::text::built_in;
 
 static RUNBOOKS: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/runbooks");
 static TEMPLATES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/templates");
+static MANUAL: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/docs");
 
 fn main() -> ExitCode {
     built_in::install(&RUNBOOKS, &TEMPLATES);
-    refloat::cli::main(env!("REFLOAT_VERSION"))
+    refloat::cli::main(env!("REFLOAT_VERSION"), &MANUAL)
 }

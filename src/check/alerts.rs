@@ -1,8 +1,13 @@
 //! Passes the results of a check to `notify`, which turns them into alerts.
 
+use std::collections::{HashMap, HashSet};
+
 use super::checked::Checked;
+use super::select::Plans;
 use crate::base::clock::{Clock as _, SystemClock};
+use crate::base::health::Health;
 use crate::base::reason::Reason;
+use crate::event::RunState;
 use crate::journal::{Filter, Journal, JournalError, Listed};
 use crate::notify::{Check, Round, Server};
 use crate::project;
@@ -11,15 +16,14 @@ use crate::view::{Readiness, ReadinessView};
 /// The checks of one call. Messages link to the pages of `server`.
 pub fn round<'a>(checked: &'a [Checked], table: &'a ReadinessView, server: Option<&'a Server>) -> Round<'a> {
     let rows = |state| table.runbooks.iter().filter(move |row| row.state == state);
-    let checks = checked.iter().filter_map(|Checked { name: runbook, runbook: file, state, .. }| {
-        let result = if let Ok(state) = state {
+    let checks = checked.iter().filter_map(|one| {
+        let result = if let Ok(state) = &one.state {
             Ok(state)
         } else {
-            let row = rows(Readiness::Invalid).find(|row| row.runbook == *runbook)?;
+            let row = rows(Readiness::Invalid).find(|row| row.runbook == one.name)?;
             Err(Reason { text: row.reason.clone()?, code: row.code, subject: row.subject.clone(), ..Reason::default() })
         };
-        let file = project::find(file, ".yaml");
-        Some(Check { runbook, file: std::path::absolute(&file).unwrap_or(file).display().to_string(), result })
+        Some(check(one, result))
     });
     Round {
         inventory: table.runbooks.first().map(|row| row.inventory.clone()).unwrap_or_default(),
@@ -29,6 +33,34 @@ pub fn round<'a>(checked: &'a [Checked], table: &'a ReadinessView, server: Optio
         server,
         is_busy: false,
     }
+}
+
+/// The places of the checks that a message about an outage needs: for each survey those that it proposes, or else one.
+pub fn urgent(plans: &Plans) -> Vec<usize> {
+    let mut surveys: HashMap<&str, Vec<(usize, bool)>> = HashMap::new();
+    for (at, (_, planned)) in plans.iter().enumerate() {
+        let found = planned.as_ref().ok().and_then(|planned| planned.diagnosis.as_ref());
+        if let Some(found) = found.filter(|found| found.state == Health::Outage) {
+            surveys.entry(&found.survey).or_default().push((at, found.proposed));
+        }
+    }
+    let needed = |all: Vec<(usize, bool)>| {
+        let proposed: Vec<usize> = all.iter().filter(|(_, proposed)| *proposed).map(|(at, _)| *at).collect();
+        if proposed.is_empty() { vec![all[0].0] } else { proposed }
+    };
+    surveys.into_values().flat_map(needed).collect()
+}
+
+/// The first checks of a call that goes on.
+pub fn early_round<'a>(checked: &'a [Checked], inventory: &[String], server: Option<&'a Server>) -> Round<'a> {
+    let checks = checked.iter().filter_map(|one| Some(check(one, Ok(one.state.as_ref().ok()?)))).collect();
+    let (inventory, at) = (inventory.to_vec(), SystemClock::default().now());
+    Round { inventory, checks, left_out: HashSet::new(), at, server, is_busy: false }
+}
+
+fn check<'a>(one: &'a Checked, result: Result<&'a RunState, Reason<String>>) -> Check<'a> {
+    let file = project::find(&one.runbook, ".yaml");
+    Check { runbook: &one.name, file: std::path::absolute(&file).unwrap_or(file).display().to_string(), result }
 }
 
 /// Whether a run was at work at any time during the checks.

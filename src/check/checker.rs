@@ -43,13 +43,13 @@ impl<'a> Checker<'a> {
     pub async fn start(&self, planned: Planned, dry: Dry) -> Result<Started, EngineError> {
         let untrusted = planned.check_owners().err();
         let refused = Vec::from_iter(untrusted.map(|why| Reason::new(Code::UntrustedFile, why.to_string())));
-        let Planned { plan, origin, diagnosis, .. } = planned;
+        let Planned { plan, origin, diagnosis, rehearsed, .. } = planned;
         if let Some(state) = self.finished.iter().find(|state| state.header().plan == plan.digest) {
             return Ok(Started::Finished(Box::new(state.clone())));
         }
         let engine = Engine::new(self.journal.clone(), Arc::new(SystemClock::default()));
         let new = NewRun { reason: self.job, origin: Some(origin), ..NewRun::default() };
-        Ok(Started::New(Box::new(engine.check(plan, new, Dry { refused, diagnosis, ..dry }).await?)))
+        Ok(Started::New(Box::new(engine.check(plan, new, Dry { refused, diagnosis, rehearsed, ..dry }).await?)))
     }
 
     /// The changes since the last check of the same runbook.

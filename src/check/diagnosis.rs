@@ -1,6 +1,6 @@
 //! Runs surveys and plans the recoveries that they lead to, for `diagnose` and `check`.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -9,15 +9,17 @@ use futures_util::future::join_all;
 use super::planned::Scope;
 use crate::base::diag::{Diagnostic, Diagnostics, Severity};
 use crate::base::health::Health;
+use crate::base::reason::{Code, Reason};
 use crate::base::span::Sources;
-use crate::exec::{self, Cancel};
+use crate::exec::{self, Cancel, CancelLevel, Surveyed};
 use crate::inventory::Inventory;
 use crate::project::{self, Inputs, Made, Recovery, Survey};
 use crate::report;
 use crate::runbook::{Proposed, ValueType};
 use crate::template::Value;
 use crate::transport::Transport;
-use crate::view::{CommandLine, DiagnosisView, DutyView, Findings, Recommendation};
+use crate::transport::hasty::Hasty;
+use crate::view::{Cause, CommandLine, DiagnosisView, DutyView, Findings, Recommendation};
 
 /// The hosts and params of a diagnosis. The inventory is read once for all plans.
 pub struct Diagnoser<'a> {
@@ -33,6 +35,10 @@ pub struct Diagnosis {
     pub findings: Vec<Findings>,
     /// The recoveries that fit, by survey: each after those that it waits for, and of each the mildest first.
     pub fits: Vec<Fit>,
+    /// The files of the runbooks that cannot apply to these systems, each with the reason.
+    pub misfits: Vec<(PathBuf, String)>,
+    /// What each survey has read from the hosts.
+    pub readings: Vec<Vec<serde_json::Value>>,
     pub warnings: Vec<String>,
 }
 
@@ -45,14 +51,21 @@ pub enum NoSurvey {
     WithParam(String),
     /// Has a line for each survey, with the reason.
     #[error(
-        "no survey applies to this inventory{0}\nAdd the group to the inventory, or name the hosts with -p. \
-         `refloat show SURVEY` lists the params."
+        "no survey applies to this inventory{0}\nName the servers, such as: refloat diagnose consul -i INVENTORY -p servers=GROUP"
     )]
     Applies(String),
 }
 
-/// The surveys of an area that apply to the inventory, and warnings about runbooks that cannot take part.
-pub fn applicable(area: Option<&str>, diagnoser: &Diagnoser<'_>) -> (Result<Vec<Survey>, NoSurvey>, Vec<String>) {
+/// The surveys of a diagnosis.
+pub enum Chosen {
+    /// They apply to the inventory.
+    Applying(Vec<Survey>),
+    /// None applies, and these can find their servers. The error is for the case that they find none.
+    Searching(Vec<Survey>, NoSurvey),
+}
+
+/// The surveys of an area for the inventory, and warnings about runbooks that cannot take part.
+pub fn applicable(area: Option<&str>, diagnoser: &Diagnoser<'_>) -> (Result<Chosen, NoSurvey>, Vec<String>) {
     let (surveys, warnings) = project::surveys(area.map_or_else(project::catalog, project::area));
     let params = diagnoser.scope.params;
     if let (Some(area), true) = (area, surveys.is_empty()) {
@@ -61,14 +74,76 @@ pub fn applicable(area: Option<&str>, diagnoser: &Diagnoser<'_>) -> (Result<Vec<
     if let Some((name, _)) = params.iter().find(|(name, _)| !surveys.iter().any(|survey| survey.has_param(name))) {
         return (Err(NoSurvey::WithParam(name.clone())), warnings);
     }
-    let (mut applicable, mut unmet) = (Vec::new(), Vec::new());
+    let (mut applying, mut searching, mut unmet) = (Vec::new(), Vec::new(), Vec::new());
     for survey in surveys {
-        match survey.unmet(&diagnoser.inventory, params) {
-            None => applicable.push(survey),
-            Some(why) => unmet.push(format!("\n  {}: {why}", survey.name)),
-        }
+        let can_search = survey.finder().is_some();
+        // without an area, `-p servers` does not say which system runs there
+        let given = if can_search && area.is_none() { &[] } else { &params[..] };
+        let Some(why) = survey.unmet(&diagnoser.inventory, given) else {
+            applying.push(survey);
+            continue;
+        };
+        unmet.push(format!("\n  {}: {why}", survey.name));
+        searching.extend(can_search.then_some(survey));
     }
-    (if applicable.is_empty() { Err(NoSurvey::Applies(unmet.concat())) } else { Ok(applicable) }, warnings)
+    let none = NoSurvey::Applies(unmet.concat());
+    let chosen = match (applying.is_empty(), searching.is_empty()) {
+        (false, _) => Ok(Chosen::Applying(applying)),
+        (true, false) => Ok(Chosen::Searching(searching, none)),
+        (true, true) => Err(none),
+    };
+    (chosen, warnings)
+}
+
+/// The params of the user, and over them those that name the servers which were found.
+fn params_of(survey: &Survey, given: &[(String, String)]) -> Vec<(String, String)> {
+    let is_free = |(name, _): &&(String, String)| survey.found.iter().all(|(own, _)| own != name);
+    given.iter().filter(is_free).chain(&survey.found).cloned().collect()
+}
+
+/// Runs read-only runbooks at once.
+pub(super) async fn read(
+    plans: &[Result<Made, Diagnostic>],
+    transport: &Arc<dyn Transport>,
+    cancel: &Cancel,
+) -> Vec<Surveyed> {
+    let failed = |why: String| Surveyed {
+        outputs: Value::Null,
+        failure: Some(Reason::new(Code::Invalid, why)),
+        readings: Vec::new(),
+    };
+    let one = async |plan: &Result<Made, Diagnostic>| match plan {
+        Ok(made) => exec::survey(Arc::clone(&made.plan), Arc::clone(transport), cancel.clone())
+            .await
+            .unwrap_or_else(|error| failed(error.to_string())),
+        Err(error) => failed(error.message.clone()),
+    };
+    join_all(plans.iter().map(one)).await
+}
+
+/// The same while silent hosts time out. If one of them answers late, everything is read again.
+pub(super) async fn read_early(
+    plans: &[Result<Made, Diagnostic>],
+    transport: &Arc<dyn Transport>,
+    cancel: &Cancel,
+) -> Vec<Surveyed> {
+    let hasty = Arc::new(Hasty::new(Arc::clone(transport)));
+    let early = read(plans, &(Arc::clone(&hasty) as Arc<dyn Transport>), cancel).await;
+    // a failure should name the real error of a host
+    let has_failed = hasty.has_skipped() && early.iter().any(|one| one.failure.is_some());
+    let stands = tokio::select! {
+        was_right = hasty.was_right() => was_right && !has_failed,
+        () = cancel.reached(CancelLevel::NoNewWork) => true,
+    };
+    if stands { early } else { read(plans, transport, cancel).await }
+}
+
+/// The first line of a failure, with the way on.
+pub(super) fn failure(surveyed: &Surveyed) -> Option<String> {
+    let reason = surveyed.failure.as_ref()?;
+    let line = reason.text.lines().next().unwrap_or_default();
+    let lacks_password = reason.code == Some(Code::PasswordNeeded) && !line.contains("-K");
+    Some(format!("{line}{}", if lacks_password { "; add -K to type it" } else { "" }))
 }
 
 /// A recovery that fits, and has a plan.
@@ -84,23 +159,16 @@ pub struct Fit {
 impl Diagnoser<'_> {
     /// Runs all surveys at once.
     pub async fn diagnose(&mut self, surveys: &[Survey], transport: Arc<dyn Transport>, cancel: &Cancel) -> Diagnosis {
-        let params = self.scope.params;
-        let plans: Vec<_> = surveys.iter().map(|survey| self.plan(&survey.listed.file, params)).collect();
-        let transport = &transport;
-        let read = plans.into_iter().map(|plan| async move {
-            let plan = match plan {
-                Ok(made) => made.plan,
-                Err(error) => return (Value::Null, Some(error.message)),
-            };
-            match exec::survey(plan, Arc::clone(transport), cancel.clone()).await {
-                Ok(surveyed) => (surveyed.outputs, surveyed.failure.map(|reason| reason.text)),
-                Err(error) => (Value::Null, Some(error.to_string())),
-            }
-        });
-        let read = join_all(read).await;
-        let (mut findings, mut proposals) = (Vec::new(), Vec::new());
-        for (index, (survey, (outputs, failure))) in surveys.iter().zip(&read).enumerate() {
-            let found = survey.findings(outputs, failure.as_deref());
+        let params: Vec<_> = surveys.iter().map(|survey| params_of(survey, self.scope.params)).collect();
+        let plans: Vec<_> =
+            surveys.iter().zip(&params).map(|(one, params)| self.plan(&one.listed.file, params)).collect();
+        let read = read_early(&plans, &transport, cancel).await;
+        let (mut findings, mut proposals, mut misfits) = (Vec::new(), Vec::new(), Vec::new());
+        for (index, (survey, surveyed)) in surveys.iter().zip(&read).enumerate() {
+            let found = survey.findings(&surveyed.outputs, failure(surveyed).as_deref());
+            misfits.extend(survey.proposals.iter().filter_map(|(recovery, position)| {
+                Some((recovery.file.clone(), recovery.book.diagnose[*position].why_left_out(&surveyed.outputs)?))
+            }));
             if matches!(found.state, Health::Degraded | Health::Outage) {
                 proposals.extend(survey.proposals.iter().map(|(recovery, position)| (recovery, *position, index)));
             }
@@ -113,7 +181,7 @@ impl Diagnoser<'_> {
         for (recovery, position, survey) in proposals {
             let book = &recovery.book;
             let mut warn = |why: String| warnings.push(format!("cannot recommend {}: {why}", book.name.value));
-            match book.diagnose[position].evaluate(&read[survey].0, &book.params, params) {
+            match book.diagnose[position].evaluate(&read[survey].outputs, &book.params, &params[survey]) {
                 Ok(None) => {}
                 Ok(Some(proposed)) => match self.plan(&recovery.file, &proposed.params) {
                     Ok(made) => {
@@ -130,11 +198,11 @@ impl Diagnoser<'_> {
         fits.sort_by_cached_key(|fit| {
             (findings[fit.survey].turn(&findings), order.iter().position(|survey| *survey == fit.survey))
         });
-        Diagnosis { findings, fits, warnings }
+        Diagnosis { findings, fits, misfits, readings: read.into_iter().map(|one| one.readings).collect(), warnings }
     }
 
     /// Plans a runbook with those params that it has, or returns its first error.
-    fn plan(&mut self, file: &Path, params: &[(String, String)]) -> Result<Made, Diagnostic> {
+    pub(super) fn plan(&mut self, file: &Path, params: &[(String, String)]) -> Result<Made, Diagnostic> {
         let (inputs, diags) = (Inputs { params, shared: true, ..self.scope.inputs(file) }, Diagnostics::new());
         let made = project::plan_for(Some(self.inventory.clone()), inputs, &mut self.sources, &diags);
         match diags.into_sorted().into_iter().find(|finding| finding.severity == Severity::Error) {
@@ -174,6 +242,17 @@ impl Fit {
 }
 
 impl Diagnosis {
+    /// Takes back the verdict and the recoveries of a survey that has not seen all servers.
+    pub fn doubt(&mut self, survey: usize, summary: String, message: String) {
+        self.fits.retain(|fit| fit.survey != survey);
+        let found = &mut self.findings[survey];
+        found.summary = if found.state == Health::Outage { summary } else { format!("{} {summary}", found.summary) };
+        found.state = Health::Unknown;
+        // these causes speak of the servers that were not seen
+        found.causes.retain(|cause| !["unlisted", "unasked", "no_data", "silent"].contains(&cause.code.as_str()));
+        found.causes.push(Cause { code: "unasked".to_owned(), message });
+    }
+
     /// The view, with commands for these inventories. Unless all runbooks took part, it cannot say "healthy".
     pub fn view(&self, inventory: &[String], duties: Vec<DutyView>, is_complete: bool) -> DiagnosisView {
         let recommended = self.fits.iter().map(|fit| fit.recommendation(inventory)).collect();

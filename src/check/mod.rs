@@ -1,30 +1,33 @@
 //! Checks of several runbooks, and diagnoses. Both return data and print nothing.
 //!
 //! A check goes [`select`] → [`apply_surveys`] → [`Checker`], once for each runbook → [`Table`] → [`round`], for alerts.
-//! A diagnosis goes [`applicable`] → [`Diagnoser`].
+//! A diagnosis goes [`applicable`] → [`Diagnoser::search`], without groups → [`Diagnoser::diagnose`].
 
 mod alerts;
 mod checked;
 mod checker;
+mod clusters;
 mod diagnosis;
 mod duties;
 mod files;
 mod hooks;
 mod invalid;
+mod members;
 mod planned;
 mod select;
 mod since_last;
 mod surveys;
 mod table;
 
-pub use alerts::{is_busy, round};
+pub use alerts::{early_round, is_busy, round, urgent};
 pub use checked::{Checked, document, exit, unique_names, worst};
 pub use checker::{Checker, Started};
-pub use diagnosis::{Diagnoser, Diagnosis, Fit, NoSurvey, applicable};
+pub use diagnosis::{Chosen, Diagnoser, Diagnosis, Fit, NoSurvey, applicable};
 pub use duties::{duties, owing};
 pub use files::{is_one, runbooks};
 pub use hooks::Hook;
 pub use invalid::InvalidRunbooks;
+pub use members::{Found, SearchError, System};
 pub use planned::{Attempt, Planned, Scope, origin};
 pub use select::{Occasion, Plans, Selection, select};
 pub use since_last::SinceLast;

@@ -1,6 +1,7 @@
 //! Chooses the runbooks of a check, and plans them.
 
 use std::cell::LazyCell;
+use std::collections::HashSet;
 use std::path::PathBuf;
 
 use super::files;
@@ -22,6 +23,13 @@ pub enum Occasion {
     Typed,
     ServerCheck,
     ServerDiagnosis,
+}
+
+impl Occasion {
+    /// Whether a check may leave a runbook out if it does not apply.
+    pub(super) fn may_leave_out(self, file: &PathBuf, named: &[PathBuf]) -> bool {
+        !named.contains(file) || self == Self::ServerDiagnosis || (self == Self::ServerCheck && named.len() > 1)
+    }
 }
 
 /// The runbooks that apply.
@@ -48,12 +56,14 @@ pub fn select(
     let inventory = LazyCell::new(|| {
         project::inventory(scope.inventory, scope.read, &mut Sources::default(), &diags).filter(|_| !diags.has_errors())
     });
-    let is_swept = occasion == Occasion::ServerDiagnosis || (shared && occasion == Occasion::ServerCheck);
+    let areas = named.iter().map(|one| project::runbook_name(&project::find(one, ".yaml")));
+    let areas: HashSet<_> = areas.map(|name| name.split('/').next().map(str::to_owned)).collect();
+    let is_asked_for = !named.is_empty() && (occasion == Occasion::Typed || areas.len() == 1);
     let mut left_out = Vec::new();
     files.retain(|file| {
-        let in_folder = Some(file).filter(|file| !named.contains(file) || is_swept);
-        let Some((book, why)) = in_folder.and_then(|file| project::left_out(file, scope.params, || inventory.as_ref()))
-        else {
+        let in_folder = Some(file).filter(|file| occasion.may_leave_out(file, named));
+        let why = |file: &PathBuf| project::left_out(file, scope.params, is_asked_for, || inventory.as_ref());
+        let Some((book, why)) = in_folder.and_then(why) else {
             return true;
         };
         table.add_unchecked(file, &book.name.value, Readiness::LeftOut, &why);
@@ -76,6 +86,6 @@ pub fn select(
 fn unknown_param(given: &[(String, String)], attempts: &[(PathBuf, Attempt)], left_out: &[Runbook]) -> Option<String> {
     let made: Option<Vec<&Planned>> = attempts.iter().map(|(_, attempt)| attempt.planned.as_ref().ok()).collect();
     let books: Vec<&Runbook> = made?.into_iter().map(|planned| &planned.plan.runbook).chain(left_out).collect();
-    let known = |name: &str| books.iter().any(|book| book.params.contains_key(name));
+    let known = |name: &str| books.iter().any(|book| book.params.contains_key(project::param_for(book, name)));
     given.iter().map(|(name, _)| name).find(|name| !known(name)).cloned()
 }

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use super::diagnosis::{Diagnoser, Diagnosis, Fit};
 use super::planned::{Planned, Scope};
 use super::select::{Occasion, Plans};
+use super::table::Table;
 use crate::base::diag::Diagnostics;
 use crate::base::exit::Exit;
 use crate::base::health::{Advised, Diagnosed, Health};
@@ -17,16 +18,18 @@ use crate::report;
 use crate::transport::Transport;
 use crate::view::{Findings, Recommendation};
 
-/// Gives each runbook with `diagnose` the findings of its survey, and a proposed one the plan with the found params.
-/// Returns warnings. A check with params or a limit asks about those, so it gets no survey.
+/// Gives each runbook with `diagnose` the findings of its survey, and a proposed one the plan with the found params. Moves
+/// those that cannot apply to the table. Returns warnings.
+///
+/// A check with a limit, or with params that the survey lacks, asks about those. So it gets no survey.
 pub async fn apply_surveys(
-    plans: &mut Plans,
+    (plans, table): (&mut Plans, &mut Table),
+    (named, occasion): (&[PathBuf], Occasion),
     scope: Scope<'_>,
-    occasion: Occasion,
     transport: Arc<dyn Transport>,
     cancel: &Cancel,
 ) -> Vec<String> {
-    if !scope.params.is_empty() || scope.limit.is_some() {
+    if scope.limit.is_some() {
         return Vec::new();
     }
     let recoveries = plans.iter_mut().filter_map(|(file, planned)| Some((recovery(file, planned, occasion)?, planned)));
@@ -42,10 +45,13 @@ pub async fn apply_surveys(
     let is_read = |survey: &Survey, file: &Path| survey.proposals.iter().any(|(recovery, _)| recovery.file == file);
     let (mut surveys, left_out) = project::surveys(runbooks(recoveries.iter().map(|(file, _)| file)));
     surveys.retain(|survey| {
-        recoveries.iter().any(|(file, _)| is_read(survey, file)) && survey.unmet(&inventory, &[]).is_none()
+        let has = |name: &String| survey.listed.book.as_ref().is_some_and(|book| book.params.contains_key(name));
+        recoveries.iter().any(|(file, _)| is_read(survey, file))
+            && scope.params.iter().all(|(name, _)| has(name))
+            && survey.unmet(&inventory, scope.params).is_none()
     });
     let mut diagnoser = Diagnoser { inventory, sources, scope };
-    let Diagnosis { findings, fits, warnings } = diagnoser.diagnose(&surveys, transport, cancel).await;
+    let Diagnosis { findings, fits, misfits, warnings, .. } = diagnoser.diagnose(&surveys, transport, cancel).await;
     // the command is pasted elsewhere: from an alert, or the board
     let located: Vec<String> =
         scope.inventory.iter().map(|path| discovery::locate(path).display().to_string()).collect();
@@ -63,6 +69,11 @@ pub async fn apply_surveys(
             planned.diagnosis = Some(diagnosed(&findings[index], &fitting, own.is_some(), &located));
         }
     }
+    plans.retain(|(file, planned)| {
+        let Ok(planned) = planned else { return true };
+        let misfit = misfits.iter().find(|(own, _)| *own == planned.files[0] && occasion.may_leave_out(file, named));
+        misfit.inspect(|(_, why)| table.leave_out(file, &planned.plan.runbook.name.value, why)).is_none()
+    });
     [left_out, warnings].concat()
 }
 

@@ -31,6 +31,11 @@ impl Table {
         Self { inventory: located.collect(), rows: Vec::new(), revisions: HashMap::new() }
     }
 
+    /// The sources of the inventory, with absolute paths.
+    pub fn inventory(&self) -> &[String] {
+        &self.inventory
+    }
+
     /// Takes the revisions of runbooks before they are planned, so that an edit during the check counts as a later one.
     pub(super) fn take_revisions(&mut self, runbooks: &[PathBuf]) {
         let inventory = project::inventory_revision(&self.inventory, &controller::environment());
@@ -77,6 +82,11 @@ impl Table {
         &mut self.rows.last_mut().expect("it was just added").1
     }
 
+    /// Adds a runbook that cannot apply to the system that a survey has read.
+    pub(super) fn leave_out(&mut self, runbook: &Path, name: &str, reason: &str) {
+        self.add_unchecked(runbook, name, Readiness::LeftOut, reason);
+    }
+
     /// Marks left-out runbooks as invalid if they once applied, adds them to `plans`, and returns the name and reason of each.
     /// A dynamic inventory that loses its dead hosts must not make the check pass.
     pub async fn no_longer_applying(
@@ -87,7 +97,7 @@ impl Table {
         let made = plans.iter().filter_map(|(_, planned)| Some(&*planned.as_ref().ok()?.plan));
         let meets = |plan: &&Plan| {
             let needs = &plan.runbook.applies_to;
-            !needs.is_empty() && needs.iter().all(|needed| needed.unmet(&plan.inventory).is_none())
+            !needs.is_empty() && needs.iter().all(|needed| needed.unmet(&plan.inventory, None).is_none())
         };
         let met: Vec<&str> = made.filter(meets).map(|plan| plan.runbook.name.value.as_str()).collect();
         let applied = readiness::applied(journal, &self.inventory, &met).await?;

@@ -15,6 +15,7 @@ use crate::controller;
 use crate::event::RunState;
 use crate::notify::{Handover, Server};
 use crate::plan::Plan;
+use crate::runbook::Runbook;
 use crate::serve::jobs::Assignment;
 
 /// The time that a process may take to detach.
@@ -73,6 +74,11 @@ impl Caller {
     /// The checks or drills that earlier processes of the job have finished.
     pub fn finished(&self) -> &[String] {
         self.assignment.as_ref().map(|job| job.finished.as_slice()).unwrap_or_default()
+    }
+
+    /// The number of other people who must approve a new run.
+    pub fn approvers(&self, book: &Runbook) -> Option<u32> {
+        self.assignment.as_ref()?.approvers.iter().filter_map(|rule| rule.approvers(book)).max()
     }
 
     /// The ID that the server has chosen for a new run.

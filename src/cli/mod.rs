@@ -12,16 +12,22 @@ mod runtime;
 use std::process::ExitCode;
 
 use clap::FromArgMatches as _;
+use clap::error::ContextKind;
+use include_dir::Dir;
 
 use crate::base::exit::Exit;
 use args::Output;
 use caller::Caller;
-use commands::{Cli, Verb, remote};
+use commands::{Cli, Verb, complete, manual, remote};
 pub use ui::limits::limits;
 use ui::{logging, print, verb_groups, welcome};
 
-/// Runs the command line of this process.
-pub fn main(version: &'static str) -> ExitCode {
+/// Runs the command line of this process. `manual` is the folder of the manual's pages.
+pub fn main(version: &'static str, manual: &Dir<'_>) -> ExitCode {
+    let words: Vec<String> = std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned()).collect();
+    if let Some((complete::ASK, rest)) = words.split_first().map(|(first, rest)| (first.as_str(), rest)) {
+        return ExitCode::from(complete::answer(rest, commands::command(version), manual).code());
+    }
     let caller = Caller::of_process();
     let parsed = verb_groups::grouped(commands::command(version))
         .try_get_matches()
@@ -33,8 +39,17 @@ pub fn main(version: &'static str) -> ExitCode {
             return ExitCode::from(Exit::Usage.code());
         }
         Err(error) => {
+            let unknown_verb = error.get(ContextKind::InvalidSubcommand).map(ToString::to_string);
+            if let Some(topic) =
+                unknown_verb.as_ref().filter(|verb| words.windows(2).any(|pair| pair[0] == "help" && pair[1] == **verb))
+            {
+                return ExitCode::from(manual::topic(topic, &commands::command(version), manual).code());
+            }
             // a closed pipe is no reason for another error
             let _ = error.print();
+            if unknown_verb.is_some_and(|verb| verb == "init") {
+                errln!("\nrefloat needs no setup. Start with a server: refloat diagnose HOST");
+            }
             return ExitCode::from(if error.use_stderr() { Exit::Usage } else { Exit::Ok }.code());
         }
     };

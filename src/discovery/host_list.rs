@@ -5,10 +5,10 @@ use std::net::Ipv6Addr;
 use std::path::Path;
 
 use indexmap::IndexSet;
-use serde_json::{Map, json};
+use serde_json::{Map, Value, json};
 
 use super::error::{Result, SourceError};
-use crate::inventory::host_name;
+use crate::inventory::{host_name, is_name};
 use crate::text::yaml;
 
 /// The list, if the argument is one: it has a comma, and is no path.
@@ -17,6 +17,35 @@ pub fn of(argument: &Path) -> Option<&str> {
 }
 
 pub fn inventory(list: &str) -> Result<String> {
+    Ok(yaml::block(&json!({ "inventory": "command-line", "hosts": hosts(list)? }), 0))
+}
+
+/// An inventory file with the hosts of a list, and these groups.
+pub fn with_groups(list: &str, groups: &[(&str, &[String])]) -> Result<String> {
+    let groups: Map<_, _> =
+        groups.iter().map(|(name, hosts)| ((*name).to_owned(), json!({ "hosts": hosts }))).collect();
+    Ok(yaml::block(&json!({ "inventory": "servers", "hosts": hosts(list)?, "groups": groups }), 0))
+}
+
+/// A list with more hosts, which get the user and the port of its first one. What is no host name or address is left out.
+pub fn extended(list: &str, more: &[String]) -> String {
+    let first = list.split(',').find_map(|item| Entry::parse(item.trim()));
+    let (user, port) = first.map_or((None, None), |first| (first.user, first.port));
+    // they come from a server's data
+    let is_host = |host: &&String| is_ipv6(host) || is_name(host);
+    let more = more.iter().filter(is_host).map(|host| {
+        let user = user.map(|user| format!("{user}@")).unwrap_or_default();
+        match port {
+            Some(port) if is_ipv6(host) => format!("{user}[{host}]:{port}"),
+            Some(port) => format!("{user}{host}:{port}"),
+            None => format!("{user}{host}"),
+        }
+    });
+    let all: Vec<String> = list.split(',').filter(|item| !item.is_empty()).map(str::to_owned).chain(more).collect();
+    all.join(",") + if all.len() == 1 { "," } else { "" }
+}
+
+fn hosts(list: &str) -> Result<Map<String, Value>> {
     let items = list.split(',').map(str::trim).filter(|item| !item.is_empty());
     let entries = items.map(|item| Entry::parse(item).ok_or_else(|| SourceError::NotAHost(item.to_owned())));
     let entries = entries.collect::<Result<IndexSet<_>>>()?;
@@ -39,7 +68,7 @@ pub fn inventory(list: &str) -> Result<String> {
             return Err(SourceError::ListedTwice(host.to_owned()));
         }
     }
-    Ok(yaml::block(&json!({ "inventory": "command-line", "hosts": hosts }), 0))
+    Ok(hosts)
 }
 
 #[derive(PartialEq, Eq, Hash)]

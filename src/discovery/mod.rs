@@ -6,7 +6,7 @@
 mod cache;
 mod consul;
 mod error;
-mod host_list;
+pub mod host_list;
 mod kubernetes;
 mod notice;
 mod plugin;

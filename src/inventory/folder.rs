@@ -31,7 +31,11 @@ fn below(folder: &Path, wanted: &dyn Fn(&Path) -> bool, above: &[PathBuf]) -> io
 }
 
 pub(super) fn unreadable(path: &Path, error: &dyn std::fmt::Display) -> Diagnostic {
-    Diagnostic::placeless("inventory-unreadable", format!("cannot read the inventory {}: {error}", path.display()))
+    let message = format!("cannot read the inventory {}: {error}", path.display());
+    // a name without an ending may be meant as a host
+    let host = path.to_str().filter(|name| super::is_name(name) && !name.contains('.') && !path.exists());
+    let help = host.map(|name| format!("for a host of that name, add a comma: -i {name},"));
+    Diagnostic { help, ..Diagnostic::placeless("inventory-unreadable", message) }
 }
 
 pub(super) fn skipped(file: &Path, why: &str) -> Diagnostic {

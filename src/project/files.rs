@@ -219,6 +219,11 @@ pub fn built_in_runbook(name: &str) -> PathBuf {
 pub fn find_runbook(from: &Path, name: &Sp<String>, what: &str, diags: &Diagnostics) -> Option<PathBuf> {
     let file = format!("{}.yaml", name.value);
     let found = nearest(from, |folder| vec![folder.join(&file), folder.join("runbooks").join(&file)]);
+    // `b.test.yaml` beside `b.yaml`, in a folder of any name
+    let beside = from.with_file_name(crate::base::words::last_segment(&file));
+    let has_name =
+        |text: String| text.lines().any(|line| line.split_whitespace().take(2).eq(["runbook:", &name.value]));
+    let found = found.or_else(|| std::fs::read_to_string(&beside).is_ok_and(has_name).then_some(beside));
     if found.is_none() && !name.span.is_nowhere() {
         let message = format!("no runbook `{}`", name.value);
         let help = format!(

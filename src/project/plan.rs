@@ -76,7 +76,9 @@ pub fn plan_for(
     files.extend(Inventory::files(inputs.inventory, &inputs.read.environment()));
     files.extend(inventory.hosts().filter_map(|host| host.connect.ssh_config.clone()));
     let known = |name: &str| !inputs.shared || loaded.runbook.params.contains_key(name);
-    let params: Vec<_> = inputs.params.iter().filter(|(name, _)| known(name)).cloned().collect();
+    let params = inputs.params.iter().map(|(name, value)| (super::param_for(&loaded.runbook, name), value));
+    let params: Vec<_> =
+        params.filter(|(name, _)| known(name)).map(|(name, value)| (name.to_owned(), value.clone())).collect();
     let params = typed_paths::absolute(&loaded.runbook, params, inputs.env);
     let values = rehearsed(&loaded.runbook, inputs);
     let rehearsed: Vec<String> = values.keys().map(|name| name.value.clone()).collect();

@@ -40,17 +40,26 @@ pub struct Survey {
     pub listed: Listed,
     /// Each is a runbook and a position in its `diagnose`.
     pub proposals: Vec<(Rc<Recovery>, usize)>,
+    /// The params that name its servers, where these were found among other hosts.
+    pub found: Vec<(String, String)>,
 }
 
 impl Survey {
-    /// The requirement that the inventory fails, if any. `None` if a param names the hosts.
+    /// The requirement that the inventory fails, if any.
     pub fn unmet(&self, inventory: &Inventory, params: &[(String, String)]) -> Option<String> {
+        super::unmet(self.listed.book.as_ref()?, inventory, params)
+    }
+
+    /// The group of its servers, and the param that names others.
+    pub fn servers(&self) -> Option<(&str, &str)> {
         let book = self.listed.book.as_ref()?;
-        let mut given = params.iter().filter_map(|(name, _)| book.params.get(name));
-        if given.any(|param| param.limits.kind.is_target()) {
-            return None;
-        }
-        book.applies_to.iter().find_map(|needed| needed.unmet(inventory))
+        book.applies_to.iter().find_map(|needed| Some((needed.group.as_str(), needed.param(&book.params)?)))
+    }
+
+    /// The runbook that finds its servers: `AREA/members` for `AREA/survey`.
+    pub fn finder(&self) -> Option<PathBuf> {
+        let name = format!("{}/members", self.name.strip_suffix("/survey")?);
+        Some(find(Path::new(&name), ".yaml")).filter(|file| self.servers().is_some() && text::is_file(file))
     }
 
     /// Whether the survey or one of its recoveries has this param.
@@ -126,7 +135,12 @@ pub fn surveys(runbooks: Vec<Listed>) -> (Vec<Survey>, Vec<String>) {
             };
             // an unchanged copy of a built-in survey is the same survey
             let key = (name.value.clone(), text::read(&file).ok());
-            let new = || Survey { name: name.value.clone(), listed: Listed::read(file), proposals: Vec::new() };
+            let new = || Survey {
+                name: name.value.clone(),
+                listed: Listed::read(file),
+                proposals: Vec::new(),
+                found: Vec::new(),
+            };
             all.entry(key).or_insert_with(new).proposals.push((Rc::clone(&recovery), position));
         }
     }

@@ -121,6 +121,24 @@ fn quorum_loss_is_short_enough_to_review() {
 }
 
 #[test]
+fn consul_fences_no_leader_at_a_new_address() {
+    let env = TestEnv::with_runbook("");
+    // only the duty of the part, which needs fewer steps before it
+    let part = include_str!("../../runbooks/consul/parts/fence.part.yaml")
+        .replace("part: consul/fence", "part: fixture/late")
+        .replace("parts: [ consul/no-quorum ], ", "")
+        .replace("  - include: raft/fence-now\n", "")
+        .replace("  - include: raft/fence-holds\n", "");
+    env.write("runbooks/fixture/late.part.yaml", &part);
+    for script in ["agents", "forget", "raft", "reach"] {
+        env.write(&format!("runbooks/fixture/{script}.sh"), "true\n");
+    }
+    env.write("runbooks/fixture/fence.yaml", include_str!("../fixtures/consul-fence/fence.yaml"));
+    env.write("runbooks/fixture/fence.test.yaml", include_str!("../fixtures/consul-fence/fence.test.yaml"));
+    env.ends(0, "test fixture/fence");
+}
+
+#[test]
 fn nomad_fences_a_returned_server_only_if_that_is_safe() {
     let env = TestEnv::with_runbook("");
     env.write("runbooks/fixture/fence.yaml", include_str!("../fixtures/nomad-fence/fence.yaml"));

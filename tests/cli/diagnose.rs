@@ -230,7 +230,8 @@ fn bad_proposals_are_warnings() {
 fn nothing_applies() {
     let env = env();
     env.write("i.yaml", &env.read("i.yaml").replace("{ web:", "{ other:"));
-    env.ends(3, DIAGNOSE).is(3, "web/survey: no group web");
+    // without the area, the built-in surveys would search this machine
+    env.ends(3, "diagnose web -i i.yaml").is(3, "web/survey: no group web");
     env.ends(0, "diagnose web -i i.yaml -p servers=pair");
 }
 
@@ -391,7 +392,7 @@ fn check_takes_areas_and_built_in_runbooks() {
     let env = env();
     env.ends(1, "check web -i i.yaml").is(1, "2 ready, 1 not ready");
     fs::remove_dir_all(env.path("runbooks")).expect("removed");
-    env.ends(3, "check -i i.yaml").is(3, "left out (no group consul_servers): consul/");
+    env.ends(3, "check -i i.yaml").is(3, "left out (no group consul_servers): 16 runbooks of consul");
     env.write("j.yaml", &env.read("i.yaml").replace("pair: { hosts: [web-1, web-2]", "etcd: { hosts: [web-3]"));
     for line in ["check -i j.yaml", "check etcd -i j.yaml"] {
         env.ends(1, line).is(1, "✗ etcd/quorum-loss-restore ");

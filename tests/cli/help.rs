@@ -31,7 +31,7 @@ fn refloat_alone_says_what_to_type_next_in_this_folder() {
     for next in ["validate", "test web/restart", "drill web/restart", "check web/restart -i inventory.yaml"] {
         assert!(with.contains(&format!("\n  refloat {next} ")), "{next}\n{with}");
     }
-    assert!(with.starts_with("1 runbook in runbooks/. Next:\n"), "{with}");
+    assert!(with.contains("\n1 runbook in runbooks/. Next:\n"), "{with}");
 }
 
 /// The verbs, as the help lists them.

@@ -23,7 +23,7 @@ fn three_files_are_written_and_each_command_that_follows_works() {
         "{said}"
     );
     let [runbook, test, drill] = written(&env, "web");
-    assert!(runbook.contains("\nrisk: reversible\n") && test.starts_with("test: web/is-down\n"), "{runbook}\n{test}");
+    assert!(runbook.contains("\nrisk: reversible\n") && test.contains("\ntest: web/is-down\n"), "{runbook}\n{test}");
     assert!(drill.contains("\n    web-[1:2]: { groups: [ web ] }\n"), "{drill}");
     assert!(env.ends(0, "validate").out.contains("runbooks/web/is-down.drill.yaml: valid"));
     assert!(env.ends(0, "test web/is-down").out.contains("\n4 passed in "));

@@ -28,13 +28,14 @@ fn each_offer_after_a_failure_works() {
     let past = "\n  - { id: put, hosts: a, file: { path: OUT/put, content: x }, no_return: { path: OUT/put } }";
     let read = "\n  - { id: tell, note: '{{outputs.canary.exit}}' }";
     let (retry, skip) = ("resume --retry-failed", "resume --skip canary");
+    let free = "undo --discard";
     let rows: [(String, &[&str]); 6] = [
-        (format!("{FILE}{fails} }}"), &[retry, skip, "undo"]),
-        (format!("{FILE}{fails} }}{read}"), &[retry, "undo"]),
+        (format!("{FILE}{fails} }}"), &[retry, skip, "undo", free]),
+        (format!("{FILE}{fails} }}{read}"), &[retry, "undo", free]),
         (format!("{fails} }}"), &[retry, skip]),
         (format!("{past}{fails} }}"), &[retry, skip]),
         (format!("{past}{fails} }}\non_failure: undo"), &[retry, skip]),
-        (format!("{FILE}\n  - {{ id: safe, hosts: a, require: {{ path: OUT/good }} }}"), &["resume", "undo"]),
+        (format!("{FILE}\n  - {{ id: safe, hosts: a, require: {{ path: OUT/good }} }}"), &["resume", "undo", free]),
     ];
     for (steps, wanted) in rows {
         for offer in wanted {

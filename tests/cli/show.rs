@@ -55,7 +55,7 @@ fn a_reader_sees_whom_it_touches_what_it_asks_and_what_can_be_undone() {
         "       Runs this in a shell:",
         "           echo one",
         "           echo {{params.size}}",
-        "       Cannot be undone.",
+        "       Has no undo.",
     ] {
         assert!(shown.lines().any(|shown| shown.starts_with(line)), "{line}\n{shown}");
     }

@@ -95,6 +95,9 @@ impl Terminal {
 
 impl Drop for Terminal {
     fn drop(&mut self) {
+        if thread::panicking() {
+            eprintln!("The screen:\n{}", self.text());
+        }
         let _ = self.child.kill();
         let _ = self.child.wait();
     }

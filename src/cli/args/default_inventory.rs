@@ -49,6 +49,11 @@ pub fn require(given: &mut Vec<PathBuf>, common: &Common) -> Result<(), Exit> {
     fill(given, &format!("no inventory; {HOW}"), common)
 }
 
+/// The same for a verb that has another way.
+pub fn require_or(given: &mut Vec<PathBuf>, other: &str, common: &Common) -> Result<(), Exit> {
+    fill(given, &format!("no inventory; {other}\nIf you have an inventory, {HOW}"), common)
+}
+
 /// For runbooks. Those that need no host but the controller get no inventory.
 pub fn require_for(given: &mut Vec<PathBuf>, runbooks: &[impl AsRef<Path>], common: &Common) -> Result<(), Exit> {
     let needy = || runbooks.iter().map(AsRef::as_ref).find(|file| project::needs_inventory(file));

@@ -76,6 +76,12 @@ impl Word {
         let mut all = IndexMap::new();
         for (name, tree) in entries {
             let (line, column) = sources.position(name.span);
+            let after = sources.get(source).text.get(tree.span.range().end..).and_then(|rest| rest.strip_prefix(" #"));
+            let is_plain = tree.value.text().is_some_and(|text| text == sources.slice(tree.span));
+            if is_plain && after.is_some_and(|word| word.starts_with(|c: char| !c.is_whitespace())) {
+                let (file, name) = (escape(file), escape(&name.value));
+                errln!("warning: {file}:{line}: `#` starts a comment, and may cut `{name}` short; quote the value");
+            }
             let collection = matches!(tree.value, Node::List(_) | Node::Map(_)).then(|| tree.value.kind());
             let json = || collection.map(|_| Value::as_written(&tree).to_json().to_string());
             let value = tree.value.text().map(str::to_owned).or_else(json);

@@ -31,7 +31,7 @@ pub fn write(file: &Path, plan: &Arc<Plan>, subject: &Subject) -> Result<(), Exi
     for secret in plan.secrets() {
         redactor.learn(&secret);
     }
-    if redactor.redact_bytes(&bytes) != bytes {
+    if redactor.without_known(&bytes) != bytes {
         print::error(format!("the value of a secret also appears elsewhere in the plan, so {shown} was not written"));
         return Err(Exit::Refused);
     }

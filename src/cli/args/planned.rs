@@ -6,9 +6,14 @@ use crate::check::{Attempt, Planned};
 use crate::cli::ui::print;
 
 /// Prints the findings of an attempt, and returns its plan.
-pub fn show(attempt: Attempt, common: &Common) -> Result<Planned, Exit> {
+pub fn take(attempt: Attempt, common: &Common) -> Result<Planned, Exit> {
     print::findings_of_a_plan(&attempt.sources, &attempt.findings, common);
-    let planned = attempt.planned.map_err(|_| Exit::Text)?;
+    attempt.planned.map_err(|_| Exit::Text)
+}
+
+/// The same, and says which file it is from if a user might expect another.
+pub fn show(attempt: Attempt, common: &Common) -> Result<Planned, Exit> {
+    let planned = take(attempt, common)?;
     load::tell_which(&planned.files[0], &planned.plan.runbook.name.value, common);
     Ok(planned)
 }

@@ -15,9 +15,12 @@ use crate::cli::ui::{print, space};
 use crate::cli::{env, runtime};
 use crate::controller;
 use crate::discovery;
+use crate::event::{Mode, Verdict};
+use crate::exec;
 use crate::inventory::Inventory;
-use crate::journal::file_system;
+use crate::journal::{Filter, Listed, file_system};
 use crate::lab::{self, Class, Isolation, Kit, Missing};
+use crate::report::escape;
 use crate::report::space::Shortage;
 
 #[derive(Args, Debug)]
@@ -55,6 +58,7 @@ impl Finding {
 pub fn run(args: &DoctorArgs, common: &Common) -> Exit {
     let mut runs = vec![ssh(), agent(), state(common), state_files(common), files(), processes()];
     runs.extend(room(common));
+    runs.extend(kept(common).into_iter().flatten());
     runs.extend((!args.inventory.is_empty()).then(|| inventory(&args.inventory)));
     let purposes = [("runbooks", runs), ("labs", labs())];
     let all = || purposes.iter().flat_map(|(purpose, findings)| findings.iter().map(move |one| (purpose, one)));
@@ -141,6 +145,23 @@ fn room(common: &Common) -> Option<Finding> {
     let journal = crate::journal::Journal::read_at(&env::location(common).ok()?).ok()?;
     let shortage = runtime::block_on(space::shortage(&journal)).ok()??;
     Some(Finding::new("space", Err(format!("{}. {}", shortage.what, Shortage::ADVICE))))
+}
+
+/// What the hosts keep for runs that have not ended well, which no later run frees.
+fn kept(common: &Common) -> Option<Vec<Finding>> {
+    let journal = crate::journal::Journal::read_at(&env::location(common).ok()?).ok()?;
+    let findings = async {
+        let runs =
+            journal.list(&Filter { mode: Some(Mode::Run), drill: Some(false), ..Filter::default() }).await.ok()?;
+        let is_open = |run: &&Listed| run.verdict != Some(Verdict::Recovered) || !run.duties.is_empty();
+        let mut findings = Vec::new();
+        for run in runs.iter().filter(is_open).filter(|run| !run.untouched && run.state != Listed::RUNNING) {
+            let kept = journal.summary(&run.run).await.ok().and_then(|summary| exec::kept(&summary.state));
+            findings.extend(kept.map(|kept| Finding::new("backups", Ok(escape(&format!("{}: {kept}", run.runbook))))));
+        }
+        Some(findings)
+    };
+    runtime::block_on(findings).ok()?
 }
 
 /// Checks the journal's file system, which must support locking and flushing.

@@ -1,23 +1,17 @@
-//! `refloat completions` and `refloat man`: generate shell completions and manual pages from the argument definitions.
+//! `refloat help TOPIC` and `refloat man`: the pages of the manual, and man pages made of the argument definitions.
 
 use std::fs;
 use std::path::PathBuf;
 
 use clap::{Args, Command};
-use clap_complete::Shell;
 use clap_mangen::Man;
+use include_dir::{Dir, File};
 
 use crate::base::exit::Exit;
+use crate::base::nearest::nearest;
 use crate::cli::runtime::OrExit as _;
-use crate::cli::ui::help_text;
-
-#[derive(Args, Debug)]
-#[command(after_help = help_text::COMPLETIONS)]
-pub struct CompletionsArgs {
-    /// Shell to complete for.
-    #[arg(value_enum)]
-    pub shell: Shell,
-}
+use crate::cli::ui::{help_text, print};
+use crate::report::escape;
 
 #[derive(Args, Debug)]
 #[command(after_help = help_text::MAN)]
@@ -27,11 +21,41 @@ pub struct ManArgs {
     pub dir: Option<PathBuf>,
 }
 
-pub fn completions(args: &CompletionsArgs, command: &mut Command) -> Exit {
-    let mut script = Vec::new();
-    clap_complete::generate(args.shell, command, "refloat", &mut script);
-    out!("{}", String::from_utf8_lossy(&script));
+/// The topic that lists the others.
+const TOPICS: &str = "topics";
+
+/// Prints the page that `refloat help TOPIC` asks for, where the topic is no verb.
+pub fn topic(topic: &str, command: &Command, manual: &Dir<'_>) -> Exit {
+    let pages = pages(manual);
+    // as a link of another page has it
+    let name = topic.split('#').next().unwrap_or_default().trim_start_matches("docs/").trim_end_matches(".md");
+    if let Some((_, text)) = pages.iter().find(|(own, _)| own.eq_ignore_ascii_case(name)) {
+        out!("{text}");
+    } else if [TOPICS, "--help", "-h"].contains(&name) {
+        let line = |(name, text): &(&str, &str)| {
+            let ending = if command.find_subcommand(name).is_some() { ".md" } else { "" };
+            (format!("{name}{ending}"), text.lines().next().unwrap_or_default().trim_start_matches("# ").to_owned())
+        };
+        outln!("Read a page of the manual with `refloat help TOPIC`:\n");
+        pages.iter().map(line).for_each(|(name, title)| outln!("  {name:20}{title}"));
+    } else {
+        let known = pages.iter().map(|(name, _)| *name).chain(command.get_subcommands().map(Command::get_name));
+        let near = nearest(name, known).map(|near| format!(" did you mean `{near}`?")).unwrap_or_default();
+        print::error(format!(
+            "there is no command or topic `{}`;{near} list all: refloat help {TOPICS}",
+            escape(topic)
+        ));
+        return Exit::Usage;
+    }
     Exit::Ok
+}
+
+/// The name and the text of each page, by name.
+pub fn pages<'a>(manual: &'a Dir<'_>) -> Vec<(&'a str, &'a str)> {
+    let page = |file: &'a File<'_>| Some((file.path().to_str()?.strip_suffix(".md")?, file.contents_utf8()?));
+    let mut pages: Vec<_> = manual.files().filter_map(page).collect();
+    pages.sort_unstable();
+    pages
 }
 
 pub fn man(args: &ManArgs, command: Command) -> Result<Exit, Exit> {

@@ -6,13 +6,14 @@ mod attach;
 mod bundle;
 mod cancel;
 mod check;
+pub(super) mod complete;
 mod diagnose;
 mod doctor;
 mod drill;
 mod duty;
 mod hosts;
 mod lab;
-mod manual;
+pub(super) mod manual;
 mod new;
 pub(super) mod notify;
 mod plan;
@@ -114,7 +115,7 @@ pub enum Verb {
     #[command(after_help = help_text::DOCTOR)]
     Doctor(doctor::DoctorArgs),
     /// Print a shell completion script.
-    Completions(manual::CompletionsArgs),
+    Completions(complete::CompletionsArgs),
     /// Print the manual page, or write one for each verb.
     Man(manual::ManArgs),
 }
@@ -123,9 +124,10 @@ impl Verb {
     /// Fills in a missing `-i`. A server finds its inventories itself, since it follows its settings.
     pub fn find_inventory(&mut self, common: &Common) -> Result<(), Exit> {
         match self {
-            Self::Hosts(hosts::HostsArgs { inventory, .. })
-            | Self::Diagnose(diagnose::DiagnoseArgs { inventory, .. })
-            | Self::Bundle(bundle::BundleArgs { inventory, .. }) => default_inventory::require(inventory, common),
+            Self::Hosts(hosts::HostsArgs { inventory, .. }) | Self::Bundle(bundle::BundleArgs { inventory, .. }) => {
+                default_inventory::require(inventory, common)
+            }
+            Self::Diagnose(args) => args.find_inventory(common),
             Self::Plan(PlanArgs { subject: Subject { inventory, runbook, .. }, .. })
             | Self::Run(run::RunArgs { inventory, runbook: Some(runbook), .. }) => {
                 default_inventory::require_for(inventory, &[runbook], common)
@@ -177,7 +179,7 @@ impl Verb {
             Self::Actions(args) => actions::run(args, common),
             Self::Schema(args) => Ok(schema::run(args)),
             Self::Doctor(args) => Ok(doctor::run(args, common)),
-            Self::Completions(args) => Ok(manual::completions(args, &mut command(version))),
+            Self::Completions(args) => Ok(complete::script(args, &mut command(version))),
             Self::Man(args) => manual::man(args, command(version)),
         }
     }

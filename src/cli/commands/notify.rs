@@ -8,6 +8,7 @@ use serde_json::json;
 use crate::base::clock::Timestamp;
 use crate::base::diag::Diagnostics;
 use crate::base::exit::Exit;
+use crate::base::ids::RunId;
 use crate::base::secret::Redactor;
 use crate::base::span::Sources;
 use crate::base::words::count;
@@ -16,7 +17,7 @@ use crate::cli::env;
 use crate::cli::runtime::{self, OrExit as _};
 use crate::cli::ui::{help_text, print};
 use crate::controller;
-use crate::journal::{Journal, JournalError, Listed};
+use crate::journal::{Filter, Journal, JournalError, Listed};
 use crate::notify::{Config, Context, Delivery, Message, Notifier, Run, Status};
 use crate::project::{self, FileKind};
 use crate::report::escape;
@@ -121,9 +122,22 @@ pub async fn tell_of_run(row: Listed, since: Timestamp, common: &Common) {
             // the run may have replaced their duties, or given them back by its undo
             *earlier.run() < row.run && earlier.state.is_in_duty() && earlier.state.last_at() >= since
         });
-        let rows: Vec<Listed> = earlier.map(|earlier| earlier.listed()).collect();
-        let of = |row: Listed| Run { inventory: row.inventory.join(", "), row, page: None };
-        let runs: Vec<Run> = rows.into_iter().filter(|row| row.kind() == "run").chain([row]).map(of).collect();
+        let mut rows: Vec<Listed> = earlier.map(|earlier| earlier.listed()).filter(|row| row.kind() == "run").collect();
+        rows.push(row);
+        // it may have repaired their failures
+        for run in notifier.open_runs(&journal).await?.iter().filter_map(|id| RunId::parse(id)) {
+            if rows.iter().all(|row| row.run != run) {
+                rows.extend(journal.list(&Filter { run: Some(run), ..Filter::default() }).await?);
+            }
+        }
+        let settlements = journal.settlements(&rows, |row| row.inventory.clone()).await?;
+        let of = |row: Listed| Run {
+            inventory: row.inventory.join(", "),
+            settled: settlements.get(&row.run).cloned(),
+            row,
+            page: None,
+        };
+        let runs: Vec<Run> = rows.into_iter().map(of).collect();
         send_news(&notifier, &journal, notifier.observe_runs(&journal, &runs, since).await?).await
     };
     tokio::select! {

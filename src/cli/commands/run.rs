@@ -19,6 +19,8 @@ use crate::controller::git::{self, Checkout};
 use crate::event::Origin;
 use crate::exec::{Engine, NewRun};
 use crate::plan::{Plan, StartStepError};
+use crate::transport::passwords::Passwords;
+use crate::transport::shared::{Handover, Shared};
 
 #[derive(Args, Debug, Default)]
 #[command(override_usage = USAGE, after_help = help_text::RUN)]
@@ -69,7 +71,33 @@ impl RunArgs {
 
 const USAGE: &str = "refloat run [OPTIONS] <RUNBOOK>\n       refloat run [OPTIONS] --plan <FILE>";
 
+/// What a diagnosis passes on to the run that it recommends.
+pub struct Connected {
+    /// The ID that the links were opened with.
+    pub run: RunId,
+    pub links: Arc<Shared>,
+    pub passwords: Arc<Passwords>,
+}
+
+/// A plan that may start.
+struct Prepared {
+    plan: Arc<Plan>,
+    origin: Origin,
+    checkout: Option<Checkout>,
+}
+
 pub fn run(args: &RunArgs, common: &Common) -> Result<Exit, Exit> {
+    let prepared = prepare(args, common)?;
+    runtime::block_on_hosts(execute_run(args, common, prepared, None))?.map_err(|stop| stop.exit(runtime::no_journal))
+}
+
+/// The same over the connections of a diagnosis.
+pub async fn run_connected(args: &RunArgs, common: &Common, connected: Connected) -> Result<Exit, Exit> {
+    let prepared = prepare(args, common)?;
+    Box::pin(execute_run(args, common, prepared, Some(connected))).await.map_err(|stop| stop.exit(runtime::no_journal))
+}
+
+fn prepare(args: &RunArgs, common: &Common) -> Result<Prepared, Exit> {
     operator::can_ask(args.step)?;
     let planned = if let Some(file) = &args.plan {
         plan_file::take(file, &args.param, common)?
@@ -92,8 +120,7 @@ pub fn run(args: &RunArgs, common: &Common) -> Result<Exit, Exit> {
     if let Some(step) = &args.from {
         begin_at(&plan, step)?;
     }
-    runtime::block_on_hosts(execute_run(args, common, plan, origin, checkout))?
-        .map_err(|stop| stop.exit(runtime::no_journal))
+    Ok(Prepared { plan, origin, checkout })
 }
 
 /// Prints which steps `--from` skips.
@@ -112,17 +139,30 @@ fn begin_at(plan: &Arc<Plan>, step: &str) -> Result<(), Exit> {
 async fn execute_run(
     args: &RunArgs,
     common: &Common,
-    plan: Arc<Plan>,
-    origin: Origin,
-    checkout: Option<Checkout>,
+    Prepared { plan, origin, checkout }: Prepared,
+    connected: Option<Connected>,
 ) -> Result<Exit, Stop> {
     let handle = CancelHandle::new();
-    let passwords = args.password.read(&handle).await?;
+    let passwords = match &connected {
+        Some(connected) => Arc::clone(&connected.passwords),
+        None => args.password.read(&handle).await?,
+    };
     let engine = Engine::open(&runtime::location(common)?, common.caller.job())?;
     space::warn(engine.journal()).await;
+    // IDs sort in the order in which runs began
+    let newest = if connected.is_some() { engine.journal().ids(1).await?.pop() } else { None };
+    let connected = connected.filter(|connected| newest.is_none_or(|newest| newest < connected.run));
+    let id = connected.as_ref().map(|connected| connected.run.clone()).or_else(|| common.caller.run());
     let (reason, from, takeover) = (args.reason.as_deref(), args.from.clone(), args.takeover.clone());
     let answers = Answers::new(&plan, &args.confirm, args.yes).by_step(args.step);
-    let new = NewRun { id: common.caller.run(), reason, origin: Some(origin), checkout, from, takeover, drill: false };
+    let approvers = common.caller.approvers(&plan.runbook);
+    let new = NewRun { id, reason, origin: Some(origin), checkout, from, takeover, approvers, drill: false };
     let session = engine.start(plan, new).await?;
-    Ok(execute::attend(session, answers, passwords, handle, common).await?.verdict.exit())
+    let closed = match connected {
+        Some(connected) => {
+            execute::attend_over(session, answers, Arc::new(Handover(connected.links)), handle, common).await
+        }
+        None => execute::attend(session, answers, passwords, handle, common).await,
+    };
+    Ok(closed?.verdict.exit())
 }

@@ -32,7 +32,12 @@ pub enum SchemaOf {
 }
 
 pub fn run(args: &SchemaArgs) -> Exit {
-    let schema = match args.of {
+    print::json(&schema(args.of));
+    Exit::Ok
+}
+
+pub fn schema(of: SchemaOf) -> serde_json::Value {
+    match of {
         SchemaOf::Runbook => runbook::schema(),
         SchemaOf::Part => runbook::part_schema(),
         SchemaOf::Inventory => inventory::schema(),
@@ -42,7 +47,5 @@ pub fn run(args: &SchemaArgs) -> Exit {
         SchemaOf::Drill => lab::drill::schema(),
         SchemaOf::Kit => lab::kit_schema(),
         SchemaOf::Test => lab::test::schema(),
-    };
-    print::json(&schema);
-    Exit::Ok
+    }
 }

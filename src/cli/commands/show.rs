@@ -8,6 +8,7 @@ use indexmap::IndexMap;
 use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::exit::Exit;
 use crate::base::nearest::nearest;
+use crate::base::secret::Redactor;
 use crate::base::span::{Sources, Span};
 use crate::cli::args::{Common, Output, Params, load};
 use crate::cli::ui::last_runs::LastRuns;
@@ -72,11 +73,12 @@ pub fn run(args: &ShowArgs, common: &Common) -> Exit {
     load::tell_which(&loaded.files[0], &book.name.value, common);
     let mut view = describe(book, &mut InventoryTargets::new(book, inventory.as_ref(), &given));
     view.past = LastRuns::read(common).of(&book.name.value);
+    let urls = Redactor::default();
     match common.output {
-        Output::Json => print::json(&runbook_json(&view)),
-        Output::Text if args.markdown => out!("{}", runbook_markdown(&view)),
-        Output::Text if args.full => out!("{}", runbook_text(&view)),
-        Output::Text => out!("{}", runbook_overview(&view)),
+        Output::Json => print::json(urls.redact_json(runbook_json(&view)).as_value()),
+        Output::Text if args.markdown => out!("{}", urls.redact(runbook_markdown(&view))),
+        Output::Text if args.full => out!("{}", urls.redact(runbook_text(&view))),
+        Output::Text => out!("{}", urls.redact(runbook_overview(&view))),
     }
     Exit::Ok
 }

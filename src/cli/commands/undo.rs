@@ -9,8 +9,9 @@ use crate::cli::runtime::{self, Stop};
 use crate::cli::ui::execute::{self, Answers};
 use crate::cli::ui::help_text;
 use crate::cli::ui::passwords::PasswordArgs;
+use crate::cli::ui::print;
 use crate::cli::ui::signals::CancelHandle;
-use crate::event::Mode;
+use crate::event::{Mode, UnitState};
 use crate::exec::{self, Engine, Undone};
 use crate::journal::Location;
 use crate::report::escape;
@@ -24,6 +25,9 @@ pub struct UndoArgs {
     /// Undo without asking, unless the runbook is destructive.
     #[arg(long)]
     pub yes: bool,
+    /// Undo nothing, and delete what the hosts keep for an undo.
+    #[arg(long, conflicts_with_all = ["confirm", "takeover"])]
+    pub discard: bool,
     /// Confirm without a terminal, as `undo@PLAN`.
     #[arg(long, value_name = "VALUE@PLAN", value_parser = value_at_plan, allow_hyphen_values = true)]
     pub confirm: Vec<(String, String)>,
@@ -55,13 +59,26 @@ async fn undo_run(args: &UndoArgs, common: &Common, location: &Location) -> Resu
     }
     let bytes = engine.stored_plan(&run).await?.unwrap_or_default();
     let plan = stored::restore_run(&bytes, &run.state, &args.param, common)?;
-    if !exec::can_be_undone(&plan, &run.state) {
+    if args.discard {
+        if run.state.closed().is_none() || run.state.units().any(UnitState::is_unresolved) {
+            print::error(format!("the hosts may still work for run {0}; first end it: refloat resume {0}", run.id));
+            return Ok(Exit::Refused);
+        }
+        if exec::kept(&run.state).is_none() {
+            outln!("Run {} keeps nothing on its hosts.", run.id);
+            return Ok(Exit::Ok);
+        }
+    } else if !exec::can_be_undone(&plan, &run.state) {
         outln!("Run {} has no changes that can be undone.", run.id);
         return Ok(Exit::Ok);
     }
     let answers = Answers::checked(&plan, &args.confirm, args.yes)?;
     let passwords = args.password.read(&handle).await?;
-    let session = engine.undo(plan, run, args.reason.as_deref(), args.takeover.clone()).await?;
+    let session = if args.discard {
+        engine.discard(plan, run, args.reason.as_deref()).await?
+    } else {
+        engine.undo(plan, run, args.reason.as_deref(), args.takeover.clone()).await?
+    };
     Ok(finish(&execute::attend(session, answers, passwords, handle, common).await?, common))
 }
 
@@ -69,6 +86,14 @@ async fn undo_run(args: &UndoArgs, common: &Common, location: &Location) -> Resu
 fn finish(undone: &Undone, common: &Common) -> Exit {
     let (verdict, why, next) = match undone {
         Undone::Whole => return Exit::Ok,
+        Undone::Discarded { missed } if missed.is_empty() => return Exit::Ok,
+        Undone::Discarded { missed } => {
+            print::error(format!(
+                "cannot delete it on {}; repeat the command when you can log in there",
+                escape(&missed.join(", "))
+            ));
+            return Exit::Failed;
+        }
         Undone::Partly => return Exit::Attention,
         Undone::Untouched { verdict, why, next } => (verdict, why, next),
     };

@@ -66,8 +66,19 @@ pub async fn attend<T: Send + 'static>(
     handle: CancelHandle,
     common: &Common,
 ) -> Result<T, Exit> {
+    let transport = Routes::new(Options { passwords, ..env::ssh_options(session.run.log.run().clone()) });
+    Box::pin(attend_over(session, answers, Arc::new(transport), handle, common)).await
+}
+
+/// The same over a given transport.
+pub async fn attend_over<T: Send + 'static>(
+    session: Session<T>,
+    answers: Answers,
+    transport: Arc<dyn Transport>,
+    handle: CancelHandle,
+    common: &Common,
+) -> Result<T, Exit> {
     let log = &session.run.log;
-    let transport = Arc::new(Routes::new(Options { passwords, ..env::ssh_options(log.run().clone()) }));
     let reporter = report::for_stdout(
         common.output == Output::Json,
         env::supports_cursor(),

@@ -2,12 +2,14 @@
 
 pub const REFLOAT: &str = "\
 Examples:
-  refloat diagnose -i inventory.yaml
+  refloat diagnose consul-1
   refloat runbooks
   refloat show consul/quorum-loss
   refloat check consul/quorum-loss -i inventory.yaml -p lost=consul-3
   refloat run consul/quorum-loss -i inventory.yaml -p lost=consul-3
   refloat report
+
+An inventory is a file that lists your hosts; `refloat diagnose HOST` offers to write it. The manual: `refloat help topics`.
 
 Exit codes:
   · 0    success
@@ -235,6 +237,8 @@ Examples:
   refloat runs --import run.refloat       # and import it there
   refloat runs --prune --kind check --until 30d --dry-run
   refloat runs --backup /backup/refloat-monday
+  refloat runs --verify --state /backup/refloat-monday
+  refloat runs --dismiss @1               # end its failure for board, pager and metrics
   refloat runs --repair                   # save what is left of a damaged journal
   refloat runs --migrate --store postgres://db/refloat
 
@@ -275,9 +279,13 @@ Exit codes:
 
 pub const DIAGNOSE: &str = "\
 Examples:
+  refloat diagnose consul-1
   refloat diagnose -i inventory.yaml
   refloat diagnose consul -i inventory.yaml -p servers=dc2
-  refloat diagnose -i inventory.yaml --output json
+  refloat diagnose ops@consul-1 --all-members --save evidence.json
+
+With hosts, refloat logs in as `ssh HOST` would, finds the systems that run there, and asks before it goes on to their other \
+members. The manual has more: `refloat help diagnose.md`.
 
 A diagnosis only reads. It recommends the mildest recovery first, and offers to start it at a terminal. That run has \
 the guards, the confirmation and the exit code of `refloat run`.
@@ -286,7 +294,7 @@ Exit codes:
   · 0    healthy
   · 1    degraded, outage or unknown
   · 2    invalid command line
-  · 3    invalid inventory, or no survey applies to it
+  · 3    invalid inventory, or no server was found
   · 130  cancelled";
 
 pub const CHECK: &str = "\
@@ -381,7 +389,7 @@ Examples:
   refloat completions zsh > ~/.zfunc/_refloat
   refloat completions fish > ~/.config/fish/completions/refloat.fish
 
-For zsh, put `fpath+=~/.zfunc` before `compinit` in ~/.zshrc.";
+In bash, zsh and fish, Tab also completes runbooks, their params and runs. For zsh, put `fpath+=~/.zfunc` before `compinit` in ~/.zshrc.";
 
 pub const MAN: &str = "\
 Examples:
@@ -413,8 +421,11 @@ Changes are undone newest first: files, folders, links, moves and services by re
 steps of the runbook. refloat lists them and asks before it starts. If one change on a host cannot be undone, all changes on \
 that host stay.
 
-After a point of no return, a run cannot be undone; refloat then says how to continue. Hosts keep the data for an undo until \
-another run has changed them and ended. To continue an interrupted undo, repeat the command.
+After a point of no return, a run cannot be undone; refloat then says how to continue. To continue an interrupted undo, repeat \
+the command.
+
+Hosts keep the data for an undo until another run has changed them and ended. That of a run that has failed, or has open \
+duties, stays until the run is done or undone, or until you delete it with --discard.
 
 PLAN is the first 8 or more digits of the plan's digest, which `refloat report` shows.
 

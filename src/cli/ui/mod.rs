@@ -15,6 +15,7 @@ pub mod logging;
 pub mod operator;
 pub mod passwords;
 pub mod plan_text;
+pub mod progress;
 pub mod signals;
 pub mod space;
 pub mod usual_time;

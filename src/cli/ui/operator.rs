@@ -184,6 +184,7 @@ fn prompt(expects: &Expects) {
         Expects::Consent(text) if text == "no" => write!(err, "Type no to continue, or press Ctrl-C to stop: "),
         Expects::Consent(_) => write!(err, "Type {words} to continue, or no to stop: "),
         Expects::Deed => write!(err, "Type {words} when it is done, or no to stop: "),
+        Expects::Answer { .. } if words == Expects::ANY => write!(err, "Your answer: "),
         Expects::Answer { .. } | Expects::Way { .. } => write!(err, "Type {words}: "),
     };
     let _ = err.flush();

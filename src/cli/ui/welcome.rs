@@ -10,11 +10,12 @@ use crate::report::escape;
 pub fn text() -> String {
     let own = project::files_of(FileKind::Runbook, &[], &Diagnostics::new());
     let (head, next) = match own.first() {
-        None => ("refloat recovers clusters by runbooks, over plain SSH. Three ways to start:".to_owned(), first()),
+        None => ("With time to spare:".to_owned(), first()),
         Some(file) => (format!("{} in runbooks/. Next:", count(own.len())), with(file)),
     };
     format!(
-        "{head}\n\n{}\nIn an outage: refloat diagnose -i INVENTORY\nIs this machine ready? refloat doctor. All commands: refloat --help\n",
+        "refloat recovers clusters by runbooks, over plain SSH.\n\nIn an outage: refloat diagnose HOST\n\n{head}\n\n{}\n\
+         Is this machine ready? refloat doctor. All commands: refloat --help\n",
         commands(&next)
     )
 }

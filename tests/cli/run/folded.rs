@@ -52,7 +52,63 @@ fn one_line_for_each_step() {
         "✓ run ended: done | every step is done",
     ];
     assert_eq!(steps(&out), lines, "{out}");
-    assert!(out.contains("\n  evidence  safe  a-"), "{out}");
+    assert!(
+        out.split_once("\n\n").is_some_and(|(_, end)| end.lines().count() <= 10 && !end.contains("evidence")),
+        "{out}"
+    );
+}
+
+/// [`BOOK`] in two stages, with a confirmation.
+fn staged(guard: &str) -> TestEnv {
+    let env = env("echo last");
+    let book = env.read("r.yaml").replace("{ id: prepare,", "{ stage: Get ready, id: prepare,");
+    let gate = format!("  - {{ id: guard, require: {guard} }}\n  - {{ id: sure, confirm: {{ message: 'Sure?' }} }}\n");
+    let book = book.replace("  - id: work\n", &format!("{gate}  - id: work\n    stage: Restart\n"));
+    env.write("r.yaml", &format!("{book}params: {{ spare_hosts: {{ type: int }} }}\n"));
+    env
+}
+
+#[test]
+fn stages_fold_their_steps() {
+    let env = staged("{ that: 'true' }");
+    let out = env.ends(0, "run r.yaml -i i.yaml -p spare_hosts=1 --yes").out;
+    let mut lines = steps(&out);
+    lines.retain(|line| !line.contains("accepted by"));
+    let expected = [
+        "▸ Get ready",
+        "· prepare/tell  note",
+        "    first row",
+        "    second row",
+        "✓ prepare  a-1  changed | Prepare one host",
+        "? sure  Sure?",
+        "    Params: spare_hosts=1",
+        "    Next: Restart (a-1, a-2).",
+        "    expected answer: yes",
+        "▸ Restart",
+        "✓ work/restart  a-1, a-2  changed",
+        "✓ work/last  a-2  changed",
+    ];
+    assert_eq!(lines, expected, "{out}");
+    let report = env.ends(0, "report").out;
+    assert!(
+        report.contains("procedure\n  ✓ Get ready  changed a-1 (")
+            && report.contains("\n  ✓ Restart    changed a-1, a-2 ("),
+        "{report}"
+    );
+    assert!(env.ends(0, "report --format markdown").out.contains("| **Restart** |"));
+}
+
+#[test]
+fn failed_guard_names_nothing_inner() {
+    for (that, found) in [
+        ("params.spare_hosts >= 2", " (found 1)"),
+        ("params.spare_hosts >= 2 or params.spare_hosts + 1 == 0", ""),
+        ("not empty([1].filter(n => n > params.spare_hosts))", ""),
+    ] {
+        let env = staged(&format!("{{ that: '{that}', message: too few are left }}"));
+        let out = env.ends(1, "run r.yaml -i i.yaml -p spare_hosts=1 --yes").out;
+        assert!(out.contains(&format!("  too few are left{found} [seen at")) && !out.contains("spare"), "{out}");
+    }
 }
 
 #[test]

@@ -28,8 +28,12 @@ fn prune_deletes_only_what_was_asked_for() {
     assert_eq!(ids(&env, "runs -n 999").len(), 203);
 
     let (before, readiness) = (size(&env.path("state")), json(&env, 0, "readiness")["runbooks"].take());
-    env.write("serve.yaml", "retention: { runs: 6m }\n");
-    has(&env.ends(3, "runs --prune").err, "for months, write days");
+    for slip in ["6m", "60m", "120m"] {
+        env.write("serve.yaml", &format!("retention: {{ runs: {slip} }}\n"));
+        has(&env.ends(3, "runs --prune").err, "for months write `mo`");
+    }
+    env.write("serve.yaml", "retention: { runs: 99y, checks: 1200mo }\n");
+    has(&env.ends(0, "runs --prune").out, "Nothing to delete.");
     env.write("serve.yaml", "retention: { checks: 30d }\n");
     assert_eq!(
         json(&env, 0, "runs --prune")["deleted"][0],
@@ -67,6 +71,49 @@ fn a_backup_of_a_journal_in_use_is_whole() {
     for run in ["@1", "@2"] {
         env.refloat(&["report", run, "--verify"]).is(0, "intact");
     }
+}
+
+/// Their output is in files.
+fn two_runs() -> TestEnv {
+    let step = "{ id: say, hosts: a-1, run: echo hello, undo: none, why: a test }";
+    let env = TestEnv::with_runbook(&format!("runbook: t/say\nrisk: reversible\nsteps: [{step}]\n"));
+    for _ in 0..2 {
+        env.ends(0, "run r.yaml -i i.yaml");
+    }
+    env
+}
+
+#[test]
+fn backup_names_an_old_damaged_run() {
+    let env = two_runs();
+    has(&env.ends(0, "runs --verify").out, "2 of 2 runs intact");
+    let old = ids(&env, "runs").remove(1);
+    fs::remove_dir_all(env.path(&format!("state/blobs/{old}"))).expect("its files");
+    has(&env.ends(1, "runs --backup copy").out, &format!("run {old} is damaged"));
+    fs::remove_dir_all(env.path("state")).expect("the journal");
+    fs::rename(env.path("copy"), env.path("state")).expect("its backup");
+    assert_eq!(json(&env, 1, "runs --verify")["damaged"][0]["run"], old);
+}
+
+#[test]
+fn failed_prune_leaves_runs_whole_or_gone() {
+    let env = two_runs();
+    let prune = |code| env.ends(code, "runs --prune --until 2999-01-01");
+    let database = rusqlite::Connection::open(env.path("state/journal.db")).expect("the journal");
+    let sql = |text: &str| database.execute_batch(text).expect("it works");
+    sql("CREATE TRIGGER full BEFORE DELETE ON runs BEGIN SELECT RAISE(ABORT, 'the disk is full'); END");
+    prune(6);
+    has(&env.ends(0, "runs --verify").out, "2 of 2 runs intact");
+    sql("DROP TRIGGER full");
+
+    // the events go, and then a file cannot
+    let stuck = env.path(&format!("state/blobs/{}/stuck", ids(&env, "runs")[0]));
+    fs::create_dir(&stuck).expect("made");
+    prune(6);
+    has(&env.ends(0, "runs --verify").out, "0 of 0 runs intact");
+    fs::remove_dir(stuck).expect("removed");
+    prune(0);
+    assert_eq!(fs::read_dir(env.path("state/blobs")).expect("a folder").count(), 0);
 }
 
 #[test]

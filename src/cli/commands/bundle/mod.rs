@@ -274,7 +274,7 @@ fn refuse_secrets(entries: &Entries, portable: &PortableInventory) -> Result<(),
     for value in portable.values.iter().filter(|value| value.len() >= 4) {
         redactor.learn(&SecretString::from(value.as_str()));
     }
-    let Some((path, _)) = entries.iter().find(|(_, entry)| redactor.redact_bytes(&entry.content) != entry.content)
+    let Some((path, _)) = entries.iter().find(|(_, entry)| redactor.without_known(&entry.content) != entry.content)
     else {
         return Ok(());
     };

@@ -8,7 +8,7 @@ use crate::base::exit::Exit;
 use crate::cli::runtime::OrExit as _;
 use crate::cli::ui::print;
 use crate::controller;
-use crate::journal::{Filter, Journal, Listed};
+use crate::journal::{Filter, Journal, Listed, Settlements};
 use crate::report::{self, CheckedBook};
 use crate::view::ReadinessRow;
 
@@ -24,13 +24,20 @@ pub struct Exports {
 
 impl Exports {
     /// The runs that the metrics tell of; none if they are not wanted, or cannot be read.
-    pub async fn runs(&self, journal: Option<&Journal>) -> Option<Vec<Listed>> {
+    pub async fn runs(&self, journal: Option<&Journal>) -> Option<(Vec<Listed>, Settlements)> {
         let journal = journal.filter(|_| self.textfile.is_some())?;
-        journal.list(&Filter::real_runs()).await.map_err(|error| print::failure(&error)).ok()
+        let runs = journal.list(&Filter::real_runs()).await.map_err(|error| print::failure(&error)).ok()?;
+        let settlements = journal.settlements(&runs, |run| run.inventory.clone()).await;
+        Some((runs, settlements.map_err(|error| print::failure(&error)).ok()?))
     }
 
     /// Writes the files. If one cannot be written, the command fails.
-    pub fn write(&self, books: &[CheckedBook<'_>], rows: &[ReadinessRow], runs: Option<&[Listed]>) -> Result<(), Exit> {
+    pub fn write(
+        &self,
+        books: &[CheckedBook<'_>],
+        rows: &[ReadinessRow],
+        runs: Option<&(Vec<Listed>, Settlements)>,
+    ) -> Result<(), Exit> {
         for (path, text) in
             [(&self.textfile, report::prometheus(books, rows, runs)), (&self.junit, report::junit(books))]
         {

@@ -24,15 +24,17 @@ use crate::cli::env;
 use crate::cli::runtime::{self, OrExit as _, Stop};
 use crate::cli::ui::execute::{self, Answers};
 use crate::cli::ui::passwords::PasswordArgs;
+use crate::cli::ui::progress::Progress;
 use crate::cli::ui::signals::CancelHandle;
 use crate::cli::ui::{help_text, print, space};
 use crate::event::RunState;
 use crate::exec::Dry;
 use crate::journal::Journal;
-use crate::report::{self, CheckedBook, Checks, Detail, Unchecked, escape};
+use crate::notify::Notifier;
+use crate::report::{self, CheckedBook, Checks, Detail, Unchecked, Verbosity, escape};
 use crate::transport::shared::Shared;
 use crate::transport::ssh::Options;
-use crate::view::{ReadinessView, diagnoses};
+use crate::view::{Readiness, ReadinessView, diagnoses};
 
 /// `refloat check`
 #[derive(Args, Debug)]
@@ -78,6 +80,15 @@ impl CheckArgs {
         scope(&self.inventory, &self.param, self.limit.as_deref())
     }
 
+    fn is_of_one(&self) -> bool {
+        self.plan.is_some() || matches!(&self.runbooks[..], [one] if check::is_one(one))
+    }
+
+    /// Whether the steps of so many dry runs are shown. Otherwise the table says it all.
+    fn shows_steps(&self, runbooks: usize, common: &Common) -> bool {
+        runbooks <= 1 || self.shown.diff || self.shown.explain || env::verbosity(common) == Verbosity::Events
+    }
+
     /// Whether each check is compared with the last one.
     fn compares(&self) -> bool {
         self.since_last || self.notify.is_set()
@@ -110,7 +121,8 @@ fn plans(args: &CheckArgs, common: &Common, table: &mut Table) -> Result<Plans, 
     let selection = check::select(&args.runbooks, args.scope(), common.caller.occasion(), table)
         .map_err(|findings| print::findings(&Sources::default(), &findings, common))?;
     let for_people = common.for_people();
-    let plans = selection.attempts.into_iter().map(|(file, attempt)| (file, planned::show(attempt, &for_people)));
+    let show = if args.shows_steps(selection.attempts.len(), common) { planned::show } else { planned::take };
+    let plans = selection.attempts.into_iter().map(|(file, attempt)| (file, show(attempt, &for_people)));
     let plans = plans.collect();
     match selection.unknown_param {
         None => Ok(plans),
@@ -138,12 +150,15 @@ async fn check_all(args: &CheckArgs, common: &Common, mut table: Table, mut plan
         }
     }
     if args.plan.is_none() {
-        let occasion = common.caller.occasion();
-        let surveyed = check::apply_surveys(&mut plans, args.scope(), occasion, transport.clone(), &handle.cancel);
+        let named = (&args.runbooks[..], common.caller.occasion());
+        let surveyed =
+            check::apply_surveys((&mut plans, &mut table), named, args.scope(), transport.clone(), &handle.cancel);
         print::warnings(&surveyed.await);
     }
-    let mut terminal = Terminal { args, common, handle: &handle, transport, commands, checker, invalid };
-    let checked = terminal.check_each(plans).await;
+    let shows_steps = args.shows_steps(plans.len(), common);
+    let mut terminal = Terminal { args, common, shows_steps, handle: &handle, transport, commands, checker, invalid };
+    let (channels, settings) = args.notify.channels(common);
+    let checked = terminal.check_each(plans, (channels.as_ref(), table.inventory())).await;
     for one in &checked {
         table.add_checked(one);
     }
@@ -153,14 +168,13 @@ async fn check_all(args: &CheckArgs, common: &Common, mut table: Table, mut plan
         print::failure(&error);
     }
     let table = table.into_view();
-    let (channels, settings) = args.notify.channels(common);
     let exit = check::worst(&checked, Some(settings));
     summary(args, common, &checked, &table, exit);
     let names = check::unique_names(&checked);
     let states = checked.iter().map(|one| one.state.as_ref().map_err(|why| *why));
     let books: Vec<_> = names.iter().zip(states).map(|(name, state)| CheckedBook { name, state }).collect();
     let runs = args.exports.runs(journal.as_ref()).await;
-    let written = args.exports.write(&books, &table.runbooks, runs.as_deref());
+    let written = args.exports.write(&books, &table.runbooks, runs.as_ref());
     let mut round = check::round(&checked, &table, common.caller.server());
     args.notify.send(channels.as_ref(), &mut round, &handle.cancel, common).await;
     written.map(|()| exit)
@@ -175,15 +189,26 @@ fn summary(args: &CheckArgs, common: &Common, checked: &[Checked], table: &Readi
     match common.output {
         Output::Json => print::json(&check::document(checked, table, exit)),
         // the report of one named runbook needs no table
-        Output::Text if args.plan.is_some() || matches!(&args.runbooks[..], [one] if check::is_one(one)) => {
+        Output::Text if args.is_of_one() => {
             for (_, found) in diagnoses(&table.runbooks) {
                 out!("\n{}", report::diagnosed_text(found, print::look()));
             }
         }
-        Output::Text => out!("\n{}", report::readiness_text(table, print::look())),
+        Output::Text if args.shows_steps(checked.len(), common) => {
+            out!("\n{}", report::readiness_text(table, print::look()));
+        }
+        Output::Text => {
+            out!("{}", report::readiness_text(table, print::look()));
+            if table.runbooks.iter().any(|row| row.state == Readiness::NotReady) {
+                outln!("For every step and reason, check one runbook, or add -v.");
+            }
+        }
     }
     if checked.is_empty() {
-        print::error("no runbook applies to this inventory; to check one anyway, name it");
+        print::error(
+            "no runbook applies to this inventory\n\
+             Name the system and its servers, such as: refloat check consul -i INVENTORY -p servers=GROUP",
+        );
     }
 }
 
@@ -191,6 +216,7 @@ fn summary(args: &CheckArgs, common: &Common, checked: &[Checked], table: &Readi
 struct Terminal<'a> {
     args: &'a CheckArgs,
     common: &'a Common,
+    shows_steps: bool,
     handle: &'a CancelHandle,
     transport: Arc<Shared>,
     /// The commands of probes that ran since the last report.
@@ -201,16 +227,38 @@ struct Terminal<'a> {
 }
 
 impl Terminal<'_> {
-    async fn check_each(&mut self, plans: Plans) -> Vec<Checked> {
+    /// Checks the recoveries of an outage first, and tells the channels before it goes on.
+    async fn check_each(
+        &mut self,
+        plans: Plans,
+        (channels, inventory): (Option<&Notifier>, &[String]),
+    ) -> Vec<Checked> {
         let mut checked: Vec<Checked> = Vec::new();
-        for (runbook, planned) in plans {
+        let (all, urgent) = (plans.len(), if channels.is_some() { check::urgent(&plans) } else { Vec::new() });
+        let mut plans: Vec<_> = plans.into_iter().enumerate().collect();
+        plans.sort_by_key(|(at, _)| !urgent.contains(at));
+        let places: Vec<usize> = plans.iter().map(|(at, _)| *at).collect();
+        for (number, (_, (runbook, planned))) in (1..).zip(plans) {
+            if !urgent.is_empty() && checked.len() == urgent.len() {
+                let mut round = check::early_round(&checked, inventory, self.common.caller.server());
+                self.args.notify.send(channels, &mut round, &self.handle.cancel, self.common).await;
+            }
             let broken = checked.last().is_some_and(|last| last.exit == Exit::Bug || last.is_left());
             checked.push(if broken || self.handle.is_cancelled() {
                 Checked::not(runbook, &planned, Exit::Cancelled, Unchecked::Ended)
             } else {
-                self.check(runbook, planned).await
+                let name = planned.as_ref().map_or("", |planned| &planned.plan.runbook.name.value);
+                let is_quiet = self.common.output == Output::Text && !self.shows_steps;
+                let progress = is_quiet.then(|| Progress::show(&format!("Checking {number} of {all}: {name}")));
+                let one = self.check(runbook, planned).await;
+                // lines below it must stay
+                progress.filter(|_| !self.shows_changes() && one.state.is_ok()).into_iter().for_each(Progress::erase);
+                one
             });
         }
+        let mut checked: Vec<_> = places.into_iter().zip(checked).collect();
+        checked.sort_by_key(|(at, _)| *at);
+        let checked: Vec<Checked> = checked.into_iter().map(|(_, one)| one).collect();
         self.transport.close().await;
         if let Err(why) = self.invalid.write() {
             print::error(format!("--since-last: {why}"));
@@ -253,8 +301,8 @@ impl Terminal<'_> {
             Started::New(session) => *session,
         };
         let reporter: Box<dyn report::Reporter> = match self.common.output {
-            Output::Json => Box::new(report::Silent),
-            Output::Text => Box::new(Checks::new(std::io::stdout(), print::look(), detail)),
+            Output::Text if self.shows_steps => Box::new(Checks::new(std::io::stdout(), print::look(), detail)),
+            Output::Text | Output::Json => Box::new(report::Silent),
         };
         let (log, transport, handle) = (session.run.log.clone(), Arc::clone(&self.transport), self.handle.clone());
         let ended = execute::attend_with(session, Answers::default(), transport, reporter, handle, self.common).await;
@@ -262,7 +310,14 @@ impl Terminal<'_> {
     }
 
     async fn compare(&mut self, state: &RunState) -> Option<Value> {
-        let change = self.checker.as_mut()?.compare(state).await.map_err(|error| print::failure(&error)).ok()?;
+        let mut change = self.checker.as_mut()?.compare(state).await.map_err(|error| print::failure(&error)).ok()?;
+        if self.shows_changes() && !self.shows_steps {
+            if change.has_changed {
+                outln!("{}", escape(&state.header().runbook));
+            } else {
+                change.lines.clear();
+            }
+        }
         Some(self.announce(change).await)
     }
 

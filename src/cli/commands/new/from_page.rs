@@ -2,9 +2,11 @@
 
 use std::path::{Path, PathBuf};
 
+use super::editor;
 use crate::base::exit::Exit;
 use crate::base::words::count;
 use crate::cli::args::{Common, Output};
+use crate::cli::commands::schema::SchemaOf;
 use crate::cli::ui::{files, print, welcome};
 use crate::runbook::page::{self, Draft, PageError};
 use crate::text;
@@ -21,7 +23,8 @@ pub(super) fn run(name: &str, path: &Path, hosts: Option<&str>, common: &Common)
     let markdown = text::read(path).map_err(|error| refuse(&error))?;
     let draft = page::draft(name, &markdown, hosts).map_err(|error| refuse(&error))?;
     let file = PathBuf::from(format!("runbooks/{name}.yaml"));
-    files::create(&[(file.clone(), draft.yaml.clone().into_bytes())])?;
+    files::create(&[(file.clone(), editor::with_schema(&file, SchemaOf::Runbook, &draft.yaml))])?;
+    editor::write_schemas(&[SchemaOf::Runbook]);
     match common.output {
         Output::Json => print::json(&serde_json::json!({ "runbook": name, "files": [file] })),
         Output::Text => print_next_steps(name, &file, &draft, hosts.is_some()),

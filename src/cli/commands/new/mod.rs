@@ -3,6 +3,7 @@
 //! The patterns are files below `new/`, with the placeholders `@name@`, `@area@`, `@service@`, `@hosts@` and `@host@`.
 //! Existing files are never overwritten.
 
+mod editor;
 mod from_page;
 
 use std::io::{self, BufRead as _, IsTerminal as _};
@@ -10,6 +11,7 @@ use std::path::{Path, PathBuf};
 
 use clap::{Args, ValueEnum};
 
+use super::schema::SchemaOf;
 use crate::base::exit::Exit;
 use crate::cli::args::{Common, Output};
 use crate::cli::runtime::OrExit as _;
@@ -106,9 +108,11 @@ pub fn run(args: &NewArgs, common: &Common) -> Result<Exit, Exit> {
         return Err(files::not_written(file, &io::ErrorKind::AlreadyExists.into()));
     }
     let (pattern, subject) = complete(args, common).or_exit(Exit::Usage)?;
-    let texts = pattern.files().map(|text| subject.fill_in(text).into_bytes());
-    let written: Vec<(PathBuf, Vec<u8>)> = files.iter().cloned().zip(texts).collect();
-    files::create(&written)?;
+    let kinds = [SchemaOf::Runbook, SchemaOf::Test, SchemaOf::Drill];
+    let all = files.iter().zip(kinds).zip(pattern.files());
+    let written = all.map(|((file, of), text)| (file.clone(), editor::with_schema(file, of, &subject.fill_in(text))));
+    files::create(&written.collect::<Vec<_>>())?;
+    editor::write_schemas(&kinds);
     match common.output {
         Output::Json => print::json(&serde_json::json!({ "runbook": subject.name, "files": files })),
         Output::Text => print_next_steps(&subject.name, &files),

@@ -1,5 +1,6 @@
 //! `refloat runs`: lists the runs in the journal, exports, imports and prunes them, and repairs and backs up the journal.
 
+mod backup;
 pub mod filter;
 mod migrate;
 mod prune;
@@ -10,10 +11,11 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 
+use crate::base::clock::{Clock as _, SystemClock};
 use crate::base::exit::Exit;
 use crate::base::ids::RunId;
-use crate::base::words::count;
 use crate::cli::args::{Common, Output};
+use crate::cli::commands::notify::tell_of_run;
 use crate::cli::runtime;
 use crate::cli::ui::{help_text, print};
 use crate::controller;
@@ -60,6 +62,14 @@ pub struct RunsArgs {
     #[arg(long, value_name = "FOLDER")]
     #[arg(conflicts_with_all = ["export", "import", "duties", "repair", "chart", "limit", "migrate", "prune"])]
     pub backup: Option<PathBuf>,
+    /// Verify every run of the journal.
+    #[arg(long)]
+    #[arg(conflicts_with_all = ["export", "import", "duties", "repair", "chart", "limit", "migrate", "prune", "backup"])]
+    pub verify: bool,
+    /// End the failure of a run without repairing it; its duties stay.
+    #[arg(long, value_name = "RUN")]
+    #[arg(conflicts_with_all = ["export", "import", "duties", "repair", "chart", "limit", "migrate", "prune", "backup", "verify"])]
+    pub dismiss: Option<String>,
 }
 
 pub fn run(args: &RunsArgs, common: &Common) -> Result<Exit, Exit> {
@@ -67,7 +77,13 @@ pub fn run(args: &RunsArgs, common: &Common) -> Result<Exit, Exit> {
         return prune::run(&args.filter, args.dry_run, common);
     }
     if let Some(folder) = &args.backup {
-        return back_up(folder, common);
+        return backup::run(folder, common);
+    }
+    if args.verify {
+        return backup::verify(common);
+    }
+    if let Some(run) = &args.dismiss {
+        return dismiss(run, common);
     }
     if args.migrate {
         return migrate::run(args.filter.is_set(), common);
@@ -92,17 +108,22 @@ pub fn run(args: &RunsArgs, common: &Common) -> Result<Exit, Exit> {
     })
 }
 
-fn back_up(folder: &Path, common: &Common) -> Result<Exit, Exit> {
-    if common.store.is_some() {
-        print::error("--backup is for the journal of the state folder; back up PostgreSQL with pg_dump");
-        return Err(Exit::Usage);
-    }
-    let runs = runtime::with_journal(common, async |location| Ok(Journal::read_at(location)?.back_up(folder).await?))?;
-    match common.output {
-        Output::Json => print::json(&serde_json::json!({ "folder": folder.to_string_lossy(), "runs": runs })),
-        Output::Text => outln!("Copied the journal with {} to {}.", count(runs, "run"), folder.display()),
-    }
-    Ok(Exit::Ok)
+fn dismiss(run: &str, common: &Common) -> Result<Exit, Exit> {
+    runtime::with_journal(common, async |location| {
+        let journal = Journal::read_at(location)?;
+        let row = journal.summary(&journal.find(run).await?).await?.listed();
+        if !row.has_stopped() {
+            print::error(format!("this {} cannot be dismissed; its state: {}", row.kind(), row.state));
+            return Ok(Exit::Refused);
+        }
+        Journal::write_at(location)?.dismiss(&row).await?;
+        match common.output {
+            Output::Json => print::json(&serde_json::json!({ "dismissed": row.run })),
+            Output::Text => outln!("Dismissed the failure of run {}.", row.run),
+        }
+        tell_of_run(row, SystemClock::default().now(), common).await;
+        Ok(Exit::Ok)
+    })
 }
 
 /// Repairs the journal, and prints how much of each run was saved.

@@ -40,14 +40,8 @@ pub fn run(chosen: &RunFilter, dry: bool, common: &Common) -> Result<Exit, Exit>
             if location.store.is_none() {
                 journal = Journal::write_at(location)?;
             }
-            let (all, mut due) = (pruning.delete.len(), PROGRESS);
-            let progress = |done: usize| {
-                if clock.elapsed() >= due {
-                    errln!("  {done} of {all}");
-                    due = clock.elapsed() + PROGRESS;
-                }
-            };
-            pruning.delete = journal.prune(&pruning.delete, progress).await?;
+            let (all, mut progress) = (pruning.delete.len(), progress());
+            pruning.delete = journal.prune(&pruning.delete, |done| progress(done, all)).await?;
             retention::delete_acts(&journal, &acts).await?;
         }
         Ok((pruning, acts.len()))
@@ -66,6 +60,17 @@ pub fn run(chosen: &RunFilter, dry: bool, common: &Common) -> Result<Exit, Exit>
         }
     }
     Ok(Exit::Ok)
+}
+
+/// Prints how many of how many are done, now and then.
+pub(super) fn progress() -> impl FnMut(usize, usize) {
+    let (clock, mut due) = (SystemClock::default(), PROGRESS);
+    move |done, all| {
+        if clock.elapsed() >= due {
+            errln!("  {done} of {all}");
+            due = clock.elapsed() + PROGRESS;
+        }
+    }
 }
 
 /// Nothing is deleted by default.
@@ -122,6 +127,7 @@ fn words(why: Kept) -> &'static str {
     match why {
         Kept::Open => "still open",
         Kept::Duties => "has open duties",
+        Kept::Backups => "has set a folder aside; to free it: refloat undo RUN --discard",
         Kept::Readiness => "needed for readiness and the board",
         Kept::Supersedes => "supersedes an earlier run that can still be resumed",
     }

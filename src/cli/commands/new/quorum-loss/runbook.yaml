@@ -44,6 +44,7 @@ steps:
         parse: json
         value: known(result.body)
       service: { service: "{{vars.service}}", value: result.state, optional: true }
+      # refloat: allow(hidden-exit-code) a folder that is partly unreadable still has a size
       data_kib: { command: "du -sk {{vars.data_dir}}/ | cut -f1 | grep . || echo 0", parse: int }
 
   - id: describe

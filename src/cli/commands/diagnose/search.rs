@@ -1,0 +1,219 @@
+//! A diagnosis without groups: finds the servers, goes on to the members that they name, and saves them as an inventory.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use indexmap::IndexSet;
+
+use super::{DiagnoseArgs, is_shut_out, no_login, terminal};
+use crate::base::exit::Exit;
+use crate::base::nearest::nearest;
+use crate::check::{Diagnoser, Diagnosis, Found, NoSurvey, System};
+use crate::cli::args::{Common, load};
+use crate::cli::runtime::OrExit as _;
+use crate::cli::ui::progress::Progress;
+use crate::cli::ui::signals::CancelHandle;
+use crate::cli::ui::{files, print};
+use crate::discovery::host_list;
+use crate::project::{self, Listed, Survey};
+use crate::report::escape;
+use crate::transport::shared::Shared;
+
+/// The file that is offered for the inventory.
+const INVENTORY: &str = "inventory.yaml";
+
+/// The state of the search. It stays empty for an inventory with groups.
+pub struct Search<'a> {
+    args: &'a DiagnoseArgs,
+    common: &'a Common,
+    links: &'a Arc<Shared>,
+    handle: &'a CancelHandle,
+    /// The hosts, if they come as a list and not from files.
+    list: Option<String>,
+    /// One for each survey that has servers.
+    systems: Vec<System>,
+}
+
+impl<'a> Search<'a> {
+    pub fn new(args: &'a DiagnoseArgs, common: &'a Common, links: &'a Arc<Shared>, handle: &'a CancelHandle) -> Self {
+        let list = if let [only] = &args.inventory[..] { host_list::of(only).map(str::to_owned) } else { None };
+        Self { args, common, links, handle, list, systems: Vec::new() }
+    }
+
+    /// The sources of the inventory, with the members that were added.
+    pub fn inventory(&self) -> Vec<PathBuf> {
+        self.list.as_ref().map_or_else(|| self.args.inventory.clone(), |list| vec![list.into()])
+    }
+
+    /// The surveys whose systems run on the hosts, each with its servers.
+    pub async fn servers(
+        &mut self,
+        diagnoser: &mut Diagnoser<'_>,
+        mut surveys: Vec<Survey>,
+        none: &NoSurvey,
+    ) -> Result<Vec<Survey>, Exit> {
+        let mut failures = self.look(diagnoser, &mut surveys, true).await?;
+        let silent = self.links.failures().into_iter().map(|(host, _)| host.name).collect::<Vec<_>>();
+        let mut offered = IndexSet::new();
+        while let Some(list) = self.with_members(&mut offered).await? {
+            self.list = Some(list);
+            (diagnoser.inventory, diagnoser.sources) = load::fresh(&self.inventory(), self.common)?;
+            failures = self.look(diagnoser, &mut surveys, false).await?;
+        }
+        if surveys.is_empty() {
+            return Err(self.nothing_found(&failures, none));
+        }
+        print::warnings(&failures);
+        for (survey, system) in surveys.iter_mut().zip(&mut self.systems) {
+            // a named host that is silent may be a member that nobody has told
+            let untold = silent.iter().filter(|_| !system.is_complete && self.list.is_some());
+            let hosts: IndexSet<&String> = system.hosts.iter().chain(untold).collect();
+            let hosts =
+                diagnoser.inventory.hosts().map(|host| host.name.to_string()).filter(|name| hosts.contains(name));
+            system.hosts = hosts.collect();
+            let is_all = system.hosts.len() == diagnoser.inventory.hosts().len() && self.list.is_some();
+            let (_, param) = survey.servers().unwrap_or_default();
+            survey.found = vec![(param.to_owned(), if is_all { "all".to_owned() } else { system.hosts.join(",") })];
+        }
+        let is_stray = |host: &&String| self.systems.iter().all(|system| !system.hosts.contains(host));
+        let strays: Vec<&str> = silent.iter().filter(is_stray).map(String::as_str).collect();
+        if !strays.is_empty() {
+            print::warnings(&[format!(
+                "left out, since no server names them and they cannot be reached: {}",
+                strays.join(", ")
+            )]);
+        }
+        Ok(surveys)
+    }
+
+    /// Searches once, and keeps the surveys that have servers. Returns what has failed.
+    async fn look(
+        &mut self,
+        diagnoser: &mut Diagnoser<'_>,
+        surveys: &mut Vec<Survey>,
+        waits: bool,
+    ) -> Result<Vec<String>, Exit> {
+        let progress = Progress::show("Looking for servers");
+        let found = diagnoser.search(surveys, self.links.clone(), waits, &self.handle.cancel).await;
+        if self.handle.is_cancelled() {
+            return Err(Exit::Cancelled);
+        }
+        progress.erase();
+        let Found { systems, failures } = found.or_exit(Exit::Text)?;
+        let mut positions = 0..;
+        surveys.retain(|_| positions.next().is_some_and(|at| systems.iter().any(|system| system.survey == at)));
+        self.systems = systems;
+        Ok(failures)
+    }
+
+    /// The list with the missing members that were not `offered` before, if there are any and the user agrees.
+    async fn with_members(&self, offered: &mut IndexSet<String>) -> Result<Option<String>, Exit> {
+        let missing = self.systems.iter().flat_map(|system| &system.missing);
+        let new: Vec<String> = missing.filter(|name| offered.insert((*name).clone())).cloned().collect();
+        let Some(list) = self.list.as_ref().filter(|_| !new.is_empty()) else { return Ok(None) };
+        let question = format!("The cluster also has {}. Log in there too, to read?", escape(&new.join(", ")));
+        let agrees =
+            self.args.all_members || terminal::is_attended(self.common) && terminal::agrees(&question, true).await?;
+        Ok(agrees.then(|| host_list::extended(list, &new)))
+    }
+
+    fn nothing_found(&self, failures: &[String], none: &NoSurvey) -> Exit {
+        let no_login = no_login(self.links, |_| true);
+        let unread: Vec<String> = no_login.iter().chain(failures).map(|why| format!("\n  {}", escape(why))).collect();
+        if self.list.is_none() {
+            print::error(format!("found no server on these hosts{}\n{none}", unread.concat()));
+        } else if unread.is_empty() {
+            print::error(
+                "found no server of a system that refloat knows there; name a host that runs one, not a client",
+            );
+        } else {
+            let (runbooks, word) = (project::catalog(), self.list.as_deref().unwrap_or_default().trim_end_matches(','));
+            let names: Vec<String> = runbooks.iter().map(Listed::name).collect();
+            let area = nearest(word, names.iter().filter_map(|name| Some(name.split_once('/')?.0)));
+            let area = area.filter(|_| !word.contains(|c: char| c.is_ascii_digit()));
+            let hint = area.map(|area| format!("\nDid you mean the area `{area}`?")).unwrap_or_default();
+            print::error(format!("cannot look for servers:{}{hint}", unread.concat()));
+            return Exit::Failed;
+        }
+        Exit::Text
+    }
+
+    /// Takes back the verdicts about clusters of which a member was not asked.
+    pub fn doubt(&self, diagnosis: &mut Diagnosis) {
+        let failures = self.links.failures().into_iter().filter(|(_, error)| is_shut_out(error));
+        let shut_out: Vec<String> = failures.map(|(host, _)| host.name).collect();
+        for (survey, system) in self.systems.iter().enumerate() {
+            let missing = system.missing.join(", ");
+            let shut_out: Vec<&str> =
+                system.hosts.iter().filter(|host| shut_out.contains(host)).map(String::as_str).collect();
+            let again = |list: &str| format!("refloat diagnose {}", list.replace(',', " ").trim());
+            let (summary, way_on) = match &self.list {
+                Some(list) if !missing.is_empty() => (
+                    format!("refloat has not asked {missing}."),
+                    format!("Ask all members: {}", again(&host_list::extended(list, &system.missing))),
+                ),
+                None if !missing.is_empty() => (
+                    format!("refloat has not asked {missing}."),
+                    "Add them to the inventory, also if they are down.".to_owned(),
+                ),
+                _ if !shut_out.is_empty() => (
+                    format!("refloat cannot log in to {}.", shut_out.join(", ")),
+                    "Make `ssh HOST` work for each, or name them as ssh knows them: refloat diagnose HOST..."
+                        .to_owned(),
+                ),
+                Some(list) if !system.is_complete => {
+                    let area = diagnosis.findings[survey].service();
+                    let hosts = system.hosts.join(",");
+                    let way_on = format!(
+                        "If these are all servers, say so; else add the others to both lists: \
+                         refloat diagnose {area} -i {list} -p servers={hosts}"
+                    );
+                    ("No server that was asked knows all members.".to_owned(), way_on)
+                }
+                Some(_) => {
+                    diagnosis.warnings.extend(system.caveat.clone());
+                    continue;
+                }
+                None => continue,
+            };
+            diagnosis.doubt(survey, summary, way_on);
+        }
+    }
+
+    /// Saves the hosts and their groups: to the file of `--save-inventory`, or at a terminal if the user agrees.
+    pub async fn offer_to_save(&self, surveys: &[Survey]) -> Result<(), Exit> {
+        let Some(list) = self.list.as_ref().filter(|_| !self.systems.is_empty()) else {
+            let unused = self
+                .args
+                .save_inventory
+                .iter()
+                .map(|_| "--save-inventory needs named hosts; nothing was saved".to_owned());
+            print::warnings(&unused.collect::<Vec<_>>());
+            return Ok(());
+        };
+        // with a member too few, the next diagnosis would take it for gone
+        let is_whole = self.systems.iter().all(|system| system.missing.is_empty() && system.is_complete);
+        let offers = is_whole && terminal::is_attended(self.common) && !Path::new(INVENTORY).exists();
+        let file = match &self.args.save_inventory {
+            Some(_) if !is_whole => {
+                return Err("not all members are known; no inventory was saved").or_exit(Exit::Failed);
+            }
+            Some(file) => file.clone(),
+            None if offers && terminal::agrees(&format!("Save these hosts as {INVENTORY}?"), true).await? => {
+                INVENTORY.into()
+            }
+            None => return Ok(()),
+        };
+        let groups = surveys
+            .iter()
+            .zip(&self.systems)
+            .filter_map(|(survey, system)| Some((survey.servers()?.0, &system.hosts[..])));
+        let text = host_list::with_groups(list, &groups.collect::<Vec<_>>()).or_exit(Exit::Text)?;
+        let saved = files::create(&[(file.clone(), text.into_bytes())]);
+        if saved.is_ok() {
+            errln!("Saved. Next time: refloat diagnose -i {}", escape(&file.display().to_string()));
+        }
+        // a folder that cannot be written must not stand in the way of a recovery
+        if self.args.save_inventory.is_some() { saved } else { Ok(()) }
+    }
+}

@@ -1,0 +1,57 @@
+//! `refloat runs --backup` and `--verify`: copies a journal, and reads all of it.
+
+use std::path::Path;
+
+use serde_json::{Value, json};
+
+use super::prune::progress;
+use crate::base::exit::Exit;
+use crate::base::words::count;
+use crate::cli::args::{Common, Output};
+use crate::cli::runtime::{self, Stop};
+use crate::cli::ui::print;
+use crate::journal::{Journal, Location};
+use crate::report::escape;
+
+/// Keeps a copy with damage: the rest of it may be all that is left.
+pub fn run(folder: &Path, common: &Common) -> Result<Exit, Exit> {
+    if common.store.is_some() {
+        print::error("--backup is for the journal of the state folder; back up PostgreSQL with pg_dump");
+        return Err(Exit::Usage);
+    }
+    runtime::with_journal(common, async |location| {
+        let runs = Journal::read_at(location)?.back_up(folder).await?;
+        if common.output == Output::Text {
+            outln!("Copied the journal with {} to {}.", count(runs, "run"), folder.display());
+        }
+        let copy = Journal::read_at(&Location::local(folder))?;
+        verify_all(&copy, json!({ "folder": folder.to_string_lossy() }), common).await
+    })
+}
+
+pub fn verify(common: &Common) -> Result<Exit, Exit> {
+    runtime::with_journal(common, async |location| verify_all(&Journal::read_at(location)?, json!({}), common).await)
+}
+
+async fn verify_all(journal: &Journal, mut document: Value, common: &Common) -> Result<Exit, Stop> {
+    let (runs, damaged) = journal.verify_all(progress()).await?;
+    match common.output {
+        Output::Json => {
+            document["runs"] = json!(runs);
+            document["damaged"] =
+                damaged.iter().map(|(run, why)| json!({ "run": run, "damage": why.to_string() })).collect();
+            print::json(&document);
+        }
+        Output::Text => {
+            for (run, why) in &damaged {
+                outln!("run {run} is damaged: {}", escape(&why.to_string()));
+            }
+            outln!("Verified: {} of {} intact.", runs - damaged.len(), count(runs, "run"));
+        }
+    }
+    if damaged.is_empty() {
+        return Ok(Exit::Ok);
+    }
+    print::error("not all runs are intact; an earlier backup may have the damaged ones whole");
+    Ok(Exit::Failed)
+}
