@@ -11,16 +11,24 @@ fn end(output: &str) -> String {
     lines[lines.len().saturating_sub(40)..].join("\n")
 }
 
-fn passes(script: &mut Command) {
+/// Returns its output.
+fn passes(script: &mut Command) -> String {
     let output = script.env("REFLOAT_BIN", TestEnv::bin()).output().expect("a shell");
     let (out, err) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
     assert!(output.status.success(), "{}\n{}", end(&out), end(&err));
+    out.into_owned()
 }
 
 #[test]
 fn demo_recovers() {
     if consul() {
-        passes(&mut script("demo.sh"));
+        let out = passes(&mut script("demo.sh"));
+        let lines = out.lines().skip_while(|line| !line.starts_with("== What is wrong"));
+        // a busy machine adds signs of life; one of them, and a line of standard error, make 60
+        let lines = lines
+            .take_while(|line| *line != "== The evidence")
+            .filter(|line| !line.contains("still running") && !line.contains("waiting up to"));
+        assert!((30..=58).contains(&lines.count()), "{out}");
     }
 }
 

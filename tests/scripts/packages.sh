@@ -103,6 +103,7 @@ if [ "$what" = test-all ]; then
     needs libpam0g-dev /usr/include/security/pam_appl.h
     needs chromium chromium
     needs mksh mksh
+    needs mariadb-client-core my_print_defaults
     needs ansible-core /usr/bin/ansible-inventory
     needs python3-aiosmtpd /usr/lib/python3/dist-packages/aiosmtpd
     needs zsh zsh

@@ -18,6 +18,7 @@ cd "$(dirname "$0")/../.."
 books() {
     cat <<'END'
 server|done|
+members|done|
 healthy|done|
 survey|done|
 proof|done|-p canary_key=world/old

@@ -193,6 +193,18 @@ cases:
                 { "voter": true, "id": "id-1", "address": "10.66.0.11:8300" } ] }
     expect: { outputs: { state: degraded, misplaced: true, best: [ consul-1 ] } }
 
+  - name: the only voter has a new address, and the others may still join
+    world:
+      consul-1:
+        facts: { settings consul agent: { values: { datacenter: dc1, address: "10.66.0.19" } } }
+        commands:
+          raft.sh:
+            stdout: |
+              { "from": "api", "term": 2, "index": 20, "leader": "10.66.0.19:8300", "servers": [
+                { "voter": true, "id": "id-1", "address": "10.66.0.11:8300" } ] }
+      "consul-[2:3]": { unreachable: true }
+    expect: { outputs: { state: degraded, misplaced: false, joining: [] } }
+
   - name: the only voter has a new address, and another server is about to vote
     params: { servers: consul-1 }
     world:
@@ -205,6 +217,19 @@ cases:
                 { "voter": true, "id": "id-1", "address": "10.66.0.11:8300" },
                 { "voter": false, "id": "id-2", "address": "10.66.0.12:8300" } ] }
     expect: { outputs: { state: degraded, misplaced: false } }
+
+  - name: voters that the inventory lacks were not asked
+    params: { servers: consul-1 }
+    world:
+      consul-1:
+        commands:
+          raft.sh:
+            stdout: |
+              { "from": "api", "term": 2, "index": 20, "leader": "", "servers": [
+                { "voter": true, "id": "id-1", "address": "10.66.0.11:8300" },
+                { "voter": true, "id": "id-2", "address": "10.66.0.12:8300" } ] }
+          reach.sh 3 *: { stdout: '{ "silent": [ "10.66.0.12:8300" ] }' }
+    expect: { outputs: { causes: { unasked: "*10.66.0.12:8300*" }, force_loses: "*10.66.0.12:8300*" } }
 
   # without a leader
   - name: two crashed, and are started

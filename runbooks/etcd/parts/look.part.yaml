@@ -10,6 +10,7 @@ params:
   password: { type: secret, env: ETCDCTL_PASSWORD, optional: true, description: The password of that user }
 
 defaults:
+  give_up_after: 10s
   sudo: true                   # etcd's data and keys belong to its own user
   env:                         # read from each member; null values are omitted
     PATH: "{{outputs.server.path}}"
@@ -191,6 +192,7 @@ steps:
         parse: json
         timeout: 1m
       hashes:                  # after a consistent read, a member has every revision that another had before
+        # refloat: allow(hidden-exit-code) the errors of `etcdctl` are answers
         command: |
           [ "${REVISION:-0}" != 0 ] && etcdctl get refloat/canary >/dev/null || exit 0
           etcdctl --command-timeout 40s endpoint hashkv --rev "$REVISION" -w json 2>&1 | sed -nE \

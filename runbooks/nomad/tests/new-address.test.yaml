@@ -16,6 +16,7 @@ world:
       serves.sh *: { stdout: ok }
       echo name ip*: { stdout: name ip }
       du -sk *: { stdout: "64" }
+      sync -f *: {}
     facts:
       launch *: {}
       raft_log *: { term: 2, index: 20, servers: [ { voter: true, id: id-1, address: "10.0.0.1:4647" } ] }

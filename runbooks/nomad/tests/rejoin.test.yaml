@@ -74,7 +74,7 @@ cases:
   - name: a server keeps its data
     expect:
       outcome: ok
-      changed: [ start, joined ]
+      changed: [ start, joined, sync-members ]
       skipped: [ keep-quorum ]
       files: { nomad-3: { /d/raft/raft.db: x } }
 
@@ -121,6 +121,13 @@ cases:
                     - { ID: id-1, Node: nomad-1, Address: "10.0.0.1:4647", Voter: true, Leader: true }
                     - { ID: id-2, Node: nomad-2, Address: "10.0.0.2:4647", Voter: true, Leader: false }
     expect: { outcome: ok, changed: [ keep-quorum ] }
+
+  - name: the leader stops answering after the start
+    world:
+      nomad-1:
+        after:
+          start: { http: { "http://127.0.0.1:4646/v1/status/leader?stale": { status: 500 } } }
+    expect: { outcome: failed, step: follows }
 
   - name: damaged data needs the param
     world:

@@ -197,3 +197,9 @@ cases:
   - name: an old variable cannot be decrypted
     world: { nomad-1: { http: { "http://127.0.0.1:4646/v1/var/a/b?namespace=shop": { status: 500 } } } }
     expect: { outcome: failed, step: decrypts }
+
+  - name: a nightly check has no snapshot to copy
+    mode: check
+    params: { snapshot: /dev/null, snapshot_host: "", discard_data: true }
+    world: { controller: { commands: { snapshot.sh *: { stdout: "{}" } } } }
+    expect: { outcome: ok, skipped: [ from-here, readable ] }

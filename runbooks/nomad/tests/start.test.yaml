@@ -18,6 +18,7 @@ world:
       serves.sh *: { stdout: ok }
       echo name ip*: { stdout: name ip }
       du -sk *: { stdout: "64" }
+      sync -f *: {}
     facts:
       launch *: {}
       raft_log *:

@@ -82,12 +82,12 @@ cases:
           volume *: { free_bytes: 0 }
     expect: { outcome: ok, outputs: { state: degraded, causes: { disk_full: "*nomad-3*" } } }
 
-  - name: most disks are full
+  - name: most disks are full, and have stored every entry so far
     world:
       "nomad-[2:3]":
         facts:
           volume *: { free_bytes: 0 }
-    expect: { outcome: ok, outputs: { state: outage, returning: [] } }
+    expect: { outcome: ok, outputs: { state: unknown, returning: [] } }
 
   - name: a server is silent
     world:

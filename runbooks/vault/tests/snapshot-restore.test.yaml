@@ -134,3 +134,8 @@ cases:
     world:
       vault-2: { files: { /data/restoring.snap: x }, http: { https://127.0.0.1:8200/v1/sys/leader: *active } }
     expect: { outcome: ok, files: { vault-2: { "/data/restoring.snap.old-{{run.id}}": x } } }
+
+  - name: a nightly check has no snapshot to copy
+    mode: check
+    params: { snapshot: /dev/null, snapshot_host: "", discard_data: true }
+    expect: { outcome: ok, skipped: [ from-here ] }

@@ -96,7 +96,7 @@ cases:
     world:
       "vault-[2:3]":
         facts: { volume *: { free_bytes: 0 } }
-    expect: { outcome: ok, outputs: { state: outage, force: false } }
+    expect: { outcome: ok, outputs: { state: unknown, force: false } }
 
   - name: the seal's service is down while Vault works
     world:

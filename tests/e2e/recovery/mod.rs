@@ -1,6 +1,7 @@
 //! Recoveries, and refusals to recover, by the real program on labs of real hosts.
 
 mod duties;
+mod first_minute;
 mod flow;
 mod footprint;
 mod hostile;

@@ -1,0 +1,109 @@
+//! A newcomer who is not root goes from one host name and an empty folder to a recovered Consul.
+
+use std::fs;
+use std::process::Command;
+
+use refloat::lab::Spec;
+use serde_json::Value;
+
+use crate::support::controller::{api, fault};
+use crate::support::lab::{TestLab, consul};
+use crate::support::terminal::Terminal;
+use crate::support::{Capture as _, TestEnv, until};
+
+/// Gives a user a home with the lab's keys, in mounts of its own, and runs refloat as that user. Arguments: the home, the lab, the
+/// program, the user's ID, and the words for refloat. ssh finds its settings by the home in /etc/passwd.
+const AS_USER: &str = r#"
+home=$1 lab=$2 program=$3 uid=$4
+shift 4
+if [ ! -d "$home/.ssh" ]; then
+  mkdir "$home/.ssh" "$home/work"
+  cp "$lab/id" "$lab/known_hosts" "$home/.ssh"
+  sed "s,$lab,$home/.ssh," "$lab/ssh_config" >"$home/.ssh/config"
+  echo "newcomer:x:$uid:$uid::$home:/bin/sh" >"$home/passwd"
+  touch "$home/refloat"
+  chown -R "$uid" "$home"
+fi
+mount --bind "$home/passwd" /etc/passwd
+mount --bind "$program" "$home/refloat"
+cd "$home/work"
+[ "$uid" = 0 ] && become= || become="setpriv --reuid $uid --regid $uid --clear-groups"
+exec $become env -i HOME="$home" PATH=/usr/bin:/bin TERM=dumb "$home/refloat" "$@"
+"#;
+
+struct Newcomer<'a> {
+    lab: &'a TestLab,
+    env: TestEnv,
+}
+
+impl Newcomer<'_> {
+    fn types(&self, line: &str) -> Command {
+        // without root, the lab's namespace shows this user as root
+        let uid = if rustix::process::getuid().is_root() { "4242" } else { "0" };
+        let folder = self.lab.inventory_path().parent().expect("a folder").display().to_string();
+        let (home, enter) = (self.env.root().display().to_string(), self.lab.enter());
+        let mut command = self.env.program(&enter[0], &[]);
+        command.args(&enter[1..]).args([
+            "unshare",
+            "--mount",
+            "sh",
+            "-ec",
+            AS_USER,
+            "sh",
+            &home,
+            &folder,
+            TestEnv::bin(),
+            uid,
+        ]);
+        command.args(line.split(' '));
+        command
+    }
+
+    fn diagnoses(&self, words: &str) -> Value {
+        let said = self.types(&format!("diagnose {words} --output json")).capture();
+        serde_json::from_str(&said.out).unwrap_or_else(|_| panic!("{said:?}"))
+    }
+}
+
+#[test]
+fn one_host_name_leads_to_a_recovery() {
+    if !consul() {
+        return;
+    }
+    let lab = TestLab::up(Spec::built_in("consul", 3));
+    let user = Newcomer { lab: &lab, env: TestEnv::new() };
+    until("a healthy cluster", || user.diagnoses("consul-1 --all-members")["state"] == "healthy");
+
+    let check = user.types("check consul -i consul-1,consul-2,consul-3 -p servers=all").capture();
+    check.is(0, "left out (it is for Raft protocol 2): consul/failed-server-remove-offline");
+    assert!(check.all().lines().count() <= 25, "{check:?}");
+
+    fault(&lab, "power-off consul-2");
+    fault(&lab, "power-off consul-3");
+    until("no leader", || api(&lab, "consul-1", "/v1/status/leader") == "");
+    let unasked = user.diagnoses("consul-1");
+    assert_eq!(
+        (&unasked["state"], &unasked["recommended"]),
+        (&"unknown".into(), &Value::Array(Vec::new())),
+        "{unasked:#}"
+    );
+
+    let mut terminal = Terminal::start(&mut user.types("diagnose consul-1"));
+    for (question, answer) in [
+        ("also has consul-2, consul-3. Log in there too, to read? [Y/n] ", ""),
+        ("Save these hosts as inventory.yaml? [Y/n] ", ""),
+        ("Start consul/quorum-loss? [y/N] ", "y"),
+        ("Type dc1 to continue", "dc1"),
+    ] {
+        terminal.shows(question);
+        terminal.types(answer);
+    }
+    let (code, screen) = terminal.end();
+    assert_eq!(code, Some(0), "{screen}");
+    assert_eq!(api(&lab, "consul-1", "/v1/status/peers").as_array().map(Vec::len), Some(1));
+
+    // the saved inventory still has the servers that the cluster has dropped
+    let after = user.diagnoses("-i inventory.yaml");
+    assert_eq!((&after["state"], after["duties"].as_array().map(Vec::len)), (&"degraded".into(), Some(2)), "{after:#}");
+    assert_eq!(fs::read_dir(user.env.path("work")).expect("a folder").count(), 1);
+}
