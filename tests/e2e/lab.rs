@@ -381,6 +381,27 @@ fn a_process_is_kept_down_whatever_its_service_is_called() {
 }
 
 #[test]
+fn kill_outlasts_a_namesake() {
+    if !namespaces() {
+        return;
+    }
+    let lab = TestLab::up(bare(1));
+    // `finish` starts a process of the same name, as a run that asks the server by its client would
+    let install = r"set -e
+        cp /bin/sleep /opt/nap
+        mkdir /etc/sv/nap
+        printf '%s\n' '#!/bin/sh' 'exec /opt/nap 1000' >/etc/sv/nap/run
+        printf '%s\n' '#!/bin/sh' '/opt/nap 1000 &' 'until pgrep -x nap; do :; done' >/etc/sv/nap/finish
+        chmod 755 /etc/sv/nap/run /etc/sv/nap/finish
+        ln -s /etc/sv/nap /etc/service/";
+    lab.fault(&Fault::run("node-1", install)).unwrap();
+    let runs = || lab.try_say("node-1", "pgrep -x nap").0 == Some(0);
+    until("it runs", runs);
+    fault(&lab, "kill node-1 nap keep-down");
+    assert!(!runs());
+}
+
+#[test]
 fn a_full_disk_is_full() {
     if !namespaces() {
         return;

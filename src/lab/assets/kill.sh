@@ -45,40 +45,48 @@ until_settled() { # UNIT
     while [[ $(systemctl show -P ActiveState -- "$1") == *activating && $SECONDS -lt $end ]]; do sleep 0.05; done
 }
 
-services=
-if [ "${2:-}" = keep ]; then
-    services=$(for pid in $pids; do service_of "$pid"; done | sort -u)
-    # a client of that name may run in a login
-    [ "$name" = sshd ] || services=$(grep -vxE 'sshd?(\.service)?' <<<"$services") || :
-    # a process that crashes at its start may be gone by now
-    if [ -z "$services" ] && ! ps -p "${pids//$'\n'/,}" >/dev/null; then
-        echo none
-        exit
+# Keeps the service managers from restarting these services.
+keep_down() { # SERVICE...
+    for service in "$@"; do
+        if [ -d /run/systemd/system ]; then
+            mkdir -p "/run/systemd/system/$service.d"
+            printf '[Service]\nRestart=no\n' >"/run/systemd/system/$service.d/refloat-keep-down.conf"
+            systemctl daemon-reload
+        else
+            sv once "$service" >/dev/null
+            # runsv must have read this order before the kill, or it restarts the process
+            until_runsv_says "$service" '@(*want down*|down:*)'
+        fi
+    done
+}
+
+# A run may start the server at this moment, or a client of the same name, so `keep` kills up to five times.
+for round in 1 2 3 4 5; do
+    services=
+    if [ "${2:-}" = keep ]; then
+        services=$(for pid in $pids; do service_of "$pid"; done | sort -u)
+        # a client of that name may run in a login
+        [ "$name" = sshd ] || services=$(grep -vxE 'sshd?(\.service)?' <<<"$services") || :
+        # a process that crashes at its start may be gone by now
+        if [ -z "$services" ] && ! ps -p "${pids//$'\n'/,}" >/dev/null; then
+            [ "$round" != 1 ] || echo none
+            exit
+        fi
     fi
-fi
-for service in $services; do
-    if [ -d /run/systemd/system ]; then
-        mkdir -p "/run/systemd/system/$service.d"
-        printf '[Service]\nRestart=no\n' >"/run/systemd/system/$service.d/refloat-keep-down.conf"
-        systemctl daemon-reload
-    else
-        sv once "$service" >/dev/null
-        # runsv must have read this order before the kill, or it restarts the process
-        until_runsv_says "$service" '@(*want down*|down:*)'
-    fi
+    # shellcheck disable=SC2086  # one word for each service
+    keep_down $services
+    # A server may have a process for each client. Halted, it starts no further one, and none sees the others end.
+    pkill -STOP -x "$name" || :
+    pids=$(pgrep -x "$name") || :
+    pkill -KILL -x "$name" || :
+    for pid in $pids; do
+        timeout 20 tail -s 0.02 --pid="$pid" -f /dev/null
+    done
+    for service in $services; do
+        # the service manager notices the end a moment later
+        if [ -d /run/systemd/system ]; then until_settled "$service"; else until_runsv_says "$service" 'down:*'; fi
+    done
+    [ "${2:-}" = keep ] && pids=$(pgrep -x "$name") || exit 0
 done
-# A server may have a process for each client. Halted, it starts no further one, and none sees the others end.
-pkill -STOP -x "$name" || :
-pids=$(pgrep -x "$name") || :
-pkill -KILL -x "$name" || :
-for pid in $pids; do
-    timeout 20 tail -s 0.02 --pid="$pid" -f /dev/null
-done
-for service in $services; do
-    # the service manager notices the end a moment later
-    if [ -d /run/systemd/system ]; then until_settled "$service"; else until_runsv_says "$service" 'down:*'; fi
-done
-if [ "${2:-}" = keep ] && pgrep -x "$name" >/dev/null; then
-    echo "$name was started again, so it is not kept down" >&2
-    exit 1
-fi
+echo "$name was started again, so it is not kept down" >&2
+exit 1
