@@ -116,7 +116,8 @@ fn systemd(look: &Look) -> Result<State, Unread> {
         ("timeout", ..) => Cause::Limit("systemd ended it, since it was not ready within TimeoutStartSec"),
         ("start-limit-hit", ..) => Cause::Failure("it was started too often (start-limit-hit)".into()),
         (_, _, Some("KILL" | "TERM" | "INT" | "HUP")) | ("success" | "exit-code", Some(0), _) => Cause::Harmless,
-        ("success" | "exec-condition", ..) => Cause::NotKept,
+        // the signal has ended a helper such as `ExecStartPre`, as a stop during a start does
+        ("success" | "exec-condition", ..) | ("signal", _, None) => Cause::NotKept,
         ("exit-code", Some(_), _) => Cause::Code(exit.zip(start).map_or(0, |(exit, start)| (exit - start) / 1000)),
         (_, _, Some(signal)) => Cause::Failure(format!("it ended with the signal {signal}")),
         (result, ..) => Cause::Failure(format!("its start failed, with systemd's result `{result}`")),

@@ -131,6 +131,8 @@ fn systemd_tells_stops_from_failures() {
         (&format!("{exited} ActiveExitTimestampMonotonic=199000000"), "", false),
         (&format!("{exited} ActiveExitTimestampMonotonic=200000100"), "", true),
         ("Result=signal ExecMainCode=2 ExecMainStatus=9", NO_LEADER, false),
+        ("Result=signal", CONSUL_STOPPED, false),
+        ("Result=signal", CONSUL_SNAPSHOT, true),
         ("Result=oom-kill ExecMainCode=2 ExecMainStatus=9", "", true),
         ("Result=core-dump ExecMainCode=3 ExecMainStatus=11", "", true),
         ("Result=timeout ExecMainCode=2 ExecMainStatus=15", "", true),
