@@ -36,9 +36,12 @@ impl View<'_> {
     pub fn backs(&self, voter: &Reading, member: &Member, candidate: &Reading) -> bool {
         let is_there = voter.is_at(&member.address);
         let stayed = candidate.voters().any(|own| candidate.is(own) && candidate.is_at(&own.address));
+        let needs_snapshot = voter.log.index < candidate.log.snapshot;
         let can_talk = match self.cluster.moved_votes {
             MovedVotes::Always => is_there || voter.is(member),
-            MovedVotes::WithUnmoved => is_there || voter.is(member) && (stayed || voter == candidate),
+            MovedVotes::WithUnmoved => {
+                is_there || voter.is(member) && (stayed && !needs_snapshot || voter == candidate)
+            }
             MovedVotes::Never => is_there && stayed,
         };
         can_talk

@@ -32,7 +32,7 @@ pub struct Cluster {
 pub enum MovedVotes {
     /// The others look its address up by its ID.
     Always,
-    /// It dials the others, so two servers that have both moved cannot talk.
+    /// It dials the others. So two servers that have both moved cannot talk, and no leader can send it a snapshot.
     WithUnmoved,
     #[default]
     Never,
@@ -121,6 +121,8 @@ pub struct Log {
     pub index: Option<u64>,
     /// An index that is known to be committed.
     pub applied: Option<u64>,
+    /// The index of its newest snapshot. A server with a shorter log needs that snapshot from it.
+    pub snapshot: Option<u64>,
     /// The first entries of its last terms, as far as they are known.
     pub terms: Vec<Position>,
     /// Its latest configuration.

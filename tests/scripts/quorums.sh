@@ -82,4 +82,5 @@ goes_red observers-are-fenced forcing.rs 's/\(!survivors.contains(&server)\) && 
 goes_red fence-says-nothing forcing.rs 's/!ours.contains(&leader) => true/!ours.contains(\&leader) => false/'
 goes_red terms-are-ignored history.rs 's/was_left_out || is_outgrown ||/was_left_out ||/'
 goes_red notes-are-ignored forcing.rs 's/!self.rolled_back().is_empty() || //'
+goes_red moved-get-snapshots election.rs 's/stayed && !needs_snapshot/stayed/'
 exit "$ended"

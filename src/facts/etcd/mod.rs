@@ -43,6 +43,8 @@ pub struct EtcdLog {
     pub terms: Vec<Point>,
     /// The last index that is known to be committed.
     pub commit: Option<u64>,
+    /// The index of its newest snapshot, or 0.
+    pub snapshot: Option<u64>,
     /// The first bytes of an early entry, in hex. They tell two histories with one cluster ID apart.
     pub mark: Option<String>,
     /// The index of that entry, if it is committed.
@@ -98,6 +100,7 @@ fn fenced() -> EtcdLog {
         term: Some(0),
         index: Some(0),
         commit: Some(0),
+        snapshot: Some(0),
         members: Some(Vec::new()),
         db: Some(false),
         auth: Some(false),
@@ -130,6 +133,7 @@ fn describe(folder: &Folder) -> EtcdLog {
         index: last.map(|last| last.index),
         terms: if state == LogState::Read { log.terms.clone() } else { Vec::new() },
         commit: known.then_some(log.commit),
+        snapshot: known.then_some(log.snapshot.index),
         mark: log.mark.clone().map(|(_, mark)| mark),
         mark_at: log.mark.as_ref().map(|(index, _)| *index).filter(|index| *index <= log.commit),
         marks: log.marks.iter().map(|(at, mark)| (format!("{}@{}", at.term, at.index), mark.clone())).collect(),

@@ -125,10 +125,18 @@ fn variants(world: World, visit: &mut dyn FnMut(World)) {
     if world.damaged & !world.with_data() != 0 || world.far == world.all {
         return;
     }
-    let diallings = [Dialling::Never, Dialling::WithUnmoved, Dialling::Always];
-    for dialling in diallings.into_iter().take(if world.moved == 0 { 1 } else { 3 }) {
+    let last = world.logs.iter().flatten().copied().max_by_key(|log| log.last());
+    let lags =
+        each(world.moved & world.with_data()).any(|it| last.is_some_and(|last| world.log(it).index < last.index));
+    let products = [
+        (Dialling::Never, None),
+        (Dialling::WithUnmoved, None),
+        (Dialling::Always, None),
+        (Dialling::WithUnmoved, last),
+    ];
+    for (dialling, snapshot) in products.into_iter().take(if world.moved == 0 { 1 } else { 3 + usize::from(lags) }) {
         for can_ask in [false, true].into_iter().take(if world.hidden == 0 { 1 } else { 2 }) {
-            with_leaders(World { can_ask, dialling, ..world }, visit);
+            with_leaders(World { can_ask, dialling, snapshot, ..world }, visit);
         }
     }
 }

@@ -62,6 +62,29 @@ fn servers_join_a_leader_that_has_moved() {
 }
 
 #[test]
+fn a_moved_voter_behind_the_snapshot_makes_no_majority() {
+    let next = |snapshot: u64| {
+        let (mut newest, mut moved) = (stopped("a", 2, 9), stopped("b", 2, 5));
+        newest["log"]["snapshot"] = snapshot.into();
+        moved["address"] = "elsewhere:1".into();
+        let cluster = json!({ "servers": [newest, moved], "moved_votes": "with_unmoved" });
+        advise_json(cluster).expect("advice")["next"].clone()
+    };
+    assert_eq!([next(5), next(6)], ["start", "force"]);
+}
+
+#[test]
+fn the_summary_says_when_one_old_disk_loses_writes() {
+    let doubts = |voters: &[&str]| {
+        let state = |name: &str| if name == "a" { "silent" } else { "stopped" };
+        let servers: Vec<_> = voters.iter().map(|name| server(name, state(name), &log(2, 9, voters))).collect();
+        advice(&servers)["summary"].to_string().contains("older image, only a may have the last writes")
+    };
+    let clusters: [&[&str]; 3] = [&["a", "b", "c"], &["a", "b", "c", "d", "e"], &["b", "c", "d"]];
+    assert_eq!(clusters.map(doubts), [true, false, false]);
+}
+
+#[test]
 fn members_outside_the_inventory_count_in_the_summary() {
     let mut only = led("a", "a", "ok", &log(2, 9, &["a", "b", "c"]));
     only["ports"] = json!({ "open": ["b:1"], "silent": ["c:1"] });

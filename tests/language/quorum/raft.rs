@@ -8,8 +8,11 @@ impl World {
     pub fn peers(&self, server: usize) -> Set {
         let config = self.log(server).config;
         let in_place = !(config.moved ^ self.moved);
+        // a snapshot goes to the address in the configuration
+        let needs_snapshot = |it: usize| self.logs[it].map_or(0, |log| log.index) < self.snapshot_of(server);
         let found = match (self.dialling, has(in_place, server)) {
-            (Dialling::Always, _) | (Dialling::WithUnmoved, true) => self.all,
+            (Dialling::Always, _) => self.all,
+            (Dialling::WithUnmoved, true) => in_place | !those(self.all, needs_snapshot),
             (Dialling::WithUnmoved, false) | (Dialling::Never, true) => in_place,
             (Dialling::Never, false) => 0,
         };

@@ -50,6 +50,7 @@ fn told(log: Log, kind: Kind, detail: Detail) -> quorum::Log {
         term: Some(log.term),
         index: Some(log.index),
         applied,
+        snapshot: None,
         terms,
         servers: members(log.config),
     }
@@ -126,6 +127,7 @@ impl World {
             Some(_) if is(self.torn) => reading.log.state = Some(Kind::Damaged),
             Some(log) => {
                 reading.log = told(log, if is(self.damaged) { Kind::Damaged } else { Kind::Read }, self.detail);
+                reading.log.snapshot = Some(self.snapshot_of(server));
                 reading.marks.extend(log.mark.map(|mark| ("hash".to_owned(), mark.into())));
             }
         }

@@ -54,6 +54,8 @@ pub struct World {
     /// Whether a server that answers tells its log, also if its disk cannot be read.
     pub can_ask: bool,
     pub dialling: Dialling,
+    /// The write up to which every log that has it is a snapshot.
+    pub snapshot: Option<Log>,
     pub detail: Detail,
     /// The choice of a person between two histories.
     pub history: Option<usize>,
@@ -87,6 +89,10 @@ impl World {
 
     pub fn log(&self, server: usize) -> Log {
         self.logs[server].expect("a server with data")
+    }
+
+    pub fn snapshot_of(&self, server: usize) -> u64 {
+        self.snapshot.filter(|write| self.log(server).holds(*write)).map_or(0, |write| write.index)
     }
 
     /// The servers on the same side of the partition.
@@ -145,7 +151,7 @@ impl fmt::Display for World {
             writeln!(f, "  {}: {}{leader};{log}", NAMES[server], words.join(" "))?;
         }
         if self.moved != 0 {
-            writeln!(f, "  moved votes: {:?}", self.dialling)?;
+            writeln!(f, "  moved votes: {:?}, snapshot: {:?}", self.dialling, self.snapshot.map(Log::last))?;
         }
         writeln!(f, "  readings: {:?}", self.detail)?;
         self.history.map_or(Ok(()), |it| writeln!(f, "  history: {}", NAMES[it]))

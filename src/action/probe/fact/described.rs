@@ -28,7 +28,7 @@ pub(super) fn complete(fact: &Fact, subject: &str, described: Option<Json>, free
         Fact::RaftLog(_) | Fact::EtcdLog(_) if has("error") => json!({ "state": "unknown" }),
         Fact::RaftLog(_) | Fact::EtcdLog(_) if has("damage") => json!({ "state": "damaged" }),
         Fact::RaftLog(_) | Fact::EtcdLog(_) => json!({
-            "state": if entries { "read" } else { "empty" }, "term": 0, "index": 0, "commit": 0,
+            "state": if entries { "read" } else { "empty" }, "term": 0, "index": 0, "commit": 0, "snapshot": 0,
             "store": entries.then_some("raft.db"), "db": entries, "started": entries, "size": 0, "db_size": 0,
         }),
         _ if has("error") => json!({}),

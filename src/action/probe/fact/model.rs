@@ -100,6 +100,7 @@ pub const FACTS: &[(&str, &[&str])] = &[
             "index",
             "terms",
             "commit",
+            "snapshot",
             "mark",
             "mark_at",
             "marks",

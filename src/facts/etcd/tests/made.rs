@@ -148,6 +148,7 @@ fn takes_the_newest_valid_snapshot() {
     assert_eq!(members(&writer.snapshot_file(9, "unrecorded").look()), ["new http://one"]);
     let log = writer.snapshot_file(20, "uncommitted").snapshot(20).look();
     assert_eq!((last(&log), members(&log)), ((2, 10), vec!["new http://one".into()]));
+    assert_eq!(log.snapshot, Some(8));
     patch(writer.file("/one/member/snap/0000000000000002-0000000000000008.snap"), b"new", b"bad");
     assert_eq!(members(&writer.look()), ["old http://one"]);
 }
