@@ -80,7 +80,7 @@ cases:
     expect: { outcome: ok, changed: [ stop-broken, start ] }
 
   - name: nothing answers at the address in its settings
-    inventory:                 # only its settings have the URL of etcd-3
+    inventory: &third          # only its settings have the URL of etcd-3
       "etcd-[1:3]": null
       "etcd-[1:2]": *member
       etcd-3: { groups: [etcd], address: 10.0.0.3 }
@@ -98,6 +98,19 @@ cases:
               initial_advertise_peer_urls: http://10.0.1.3:2380
             addresses: [ { interface: eth0, ip: 10.0.1.3 } ]
     expect: { outcome: refused, step: safe, message: initial-advertise-peer-urls, changed: [] }
+
+  - name: the majority needs a member that has moved and lacks the snapshot
+    inventory: *third
+    world:
+      etcd-1:
+        commands: { state.sh *: *idle }
+        facts:
+          settings etcd: *stopped
+          etcd_log *: { cluster: c1, member: a1, term: 2, index: 42, snapshot: 40, members: *members }
+        services: { etcd: stopped }
+      etcd-2: { unreachable: true }
+      etcd-3: { commands: { "*getent ahosts*": {} }, facts: { settings etcd: *moved } }
+    expect: { outcome: refused, step: safe, message: etcd/quorum-loss-restore, changed: [] }
 
   - name: nothing is stopped
     world:
