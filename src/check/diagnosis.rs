@@ -37,7 +37,7 @@ pub struct Diagnosis {
     pub fits: Vec<Fit>,
     /// The files of the runbooks that cannot apply to these systems, each with the reason.
     pub misfits: Vec<(PathBuf, String)>,
-    /// What each survey has read from the hosts.
+    /// The readings of each survey.
     pub readings: Vec<Vec<serde_json::Value>>,
     pub warnings: Vec<String>,
 }

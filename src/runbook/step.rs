@@ -55,7 +55,7 @@ pub(super) struct Fields {
     timeout: Option<Sp<Dur>>,
     /// How long the command of `run` may print nothing before it is stopped.
     idle_timeout: Option<Dur>,
-    /// How long to wait for a host whose connection is lost, or for a started service that has ended.
+    /// The longest wait for a host whose connection is lost, or for a started service that has ended.
     give_up_after: Option<Dur>,
     /// How to parse the output of `run` or `http`.
     #[schemars(with = "Option<crate::action::schema::ParseForm>")]

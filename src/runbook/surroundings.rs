@@ -112,7 +112,7 @@ impl Surroundings {
         self.timeout.unwrap_or(DEFAULT_TIMEOUT)
     }
 
-    /// How long an action waits for a lost connection; `None` means until its timeout, which the author has chosen.
+    /// An action's longest wait for a lost connection; `None` means until its timeout, which the author has chosen.
     pub fn reconnect_within(&self) -> Option<Duration> {
         self.give_up_after.or(self.timeout.is_none().then_some(DEFAULT_GIVE_UP))
     }

@@ -17,7 +17,7 @@ use super::{Claims, HostAddr, Link, LinkError, Transport};
 use crate::base::BoxFuture;
 use crate::base::sync::Mutex;
 
-/// How long a failed attempt stands in for a new one, and the shortest interval of attempts.
+/// The time for which a failed attempt stands in for a new one, and the shortest interval of attempts.
 const FRESH: Duration = Duration::from_secs(6);
 const AGAIN: Duration = Duration::from_secs(3);
 

@@ -22,7 +22,7 @@ const SHORT: Duration = Duration::from_millis(300);
 /// How long after its start a full check allows short ones.
 const VALID_FOR: Duration = Duration::from_secs(10);
 
-/// How long silent ports are watched while a question is open.
+/// The longest watch of silent ports while a question is open.
 const WATCH_FOR: Duration = Duration::from_mins(5);
 
 /// The timeout policy of a port check.

@@ -27,7 +27,7 @@ pub struct Work {
     /// The only host boot on which the work may start; `None` means the link's boot. On any other, the host only reports its
     /// record.
     pub boot: Option<String>,
-    /// How long to wait for a lost connection; `None` means until the work's timeout.
+    /// The longest wait for a lost connection; `None` means until the work's timeout.
     pub reconnect_within: Option<Duration>,
     /// Whether it may end its own connection, so that a long outage is no reason to give up.
     pub ends_connection: bool,

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use crate::support::{Capture as _, TestEnv, manual};
 
-/// What bash offers for a line with the cursor at its end.
+/// The words that bash offers for a line with the cursor at its end.
 fn tab(env: &TestEnv, line: &str) -> Vec<String> {
     let script = r#"eval "$("$0" completions bash)"
         COMP_LINE=$1 COMP_POINT=${#1}

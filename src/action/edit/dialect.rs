@@ -53,7 +53,7 @@ static PG_WORD: LazyLock<Regex> = LazyLock::new(|| pattern(r"^(?:-?\d+(?:\.\d+|[
 /// A value that needs no quotes in any format.
 static SCALAR: LazyLock<Regex> = LazyLock::new(|| pattern(r"^(?:-?\d+(?:\.\d+)?|(?i:true|false|yes|no|on|off))$"));
 
-/// What systemd replaces in a value, such as `%i`.
+/// A specifier that systemd replaces in a value, such as `%i`.
 static SPECIFIER: LazyLock<Regex> = LazyLock::new(|| pattern(r"%[\w%]"));
 
 /// The keys of OpenSSH that take one path.

@@ -19,7 +19,7 @@ const ALIASES: [[&str; 2]; 3] = [
 const REPLACED: &str =
     "CPU Group Kill Limit Memory Nice Restart StartLimit Tasks Timeout Type UMask User WorkingDirectory";
 
-/// What may overrule a setting.
+/// The places that may overrule a setting.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Rivals {
     /// The number of a line that gives the key another value.

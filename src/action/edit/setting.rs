@@ -16,7 +16,7 @@ static SETTING: LazyLock<Regex> =
 /// The separator after a key.
 static SEPARATOR: LazyLock<Regex> = LazyLock::new(|| pattern(r"^(?:[ \t]*=[ \t]*|[ \t]*:[ \t]+|[ \t]*:$|[ \t]+|$)"));
 
-/// What may stand before the name of a shell variable.
+/// The words that may stand before the name of a shell variable.
 static DECLARED: LazyLock<Regex> = LazyLock::new(|| pattern(r"^(?:export|readonly|declare(?: +-\w+)?) +"));
 
 /// The prefix of an option that MySQL need not know.

@@ -11,7 +11,7 @@ use crate::transport::HostReader;
 /// The time to read why it has ended.
 const TIMEOUT: Duration = Duration::from_secs(20);
 
-/// What a step does to a service.
+/// A step's effect on a service.
 pub struct ServiceChange {
     pub name: String,
     /// None if the step stops it.

@@ -147,7 +147,7 @@ fn room(common: &Common) -> Option<Finding> {
     Some(Finding::new("space", Err(format!("{}. {}", shortage.what, Shortage::ADVICE))))
 }
 
-/// What the hosts keep for runs that have not ended well, which no later run frees.
+/// Finds the files that hosts keep for runs that have not ended well. No later run frees them.
 fn kept(common: &Common) -> Option<Vec<Finding>> {
     let journal = crate::journal::Journal::read_at(&env::location(common).ok()?).ok()?;
     let findings = async {

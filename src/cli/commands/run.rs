@@ -71,7 +71,7 @@ impl RunArgs {
 
 const USAGE: &str = "refloat run [OPTIONS] <RUNBOOK>\n       refloat run [OPTIONS] --plan <FILE>";
 
-/// What a diagnosis passes on to the run that it recommends.
+/// The connections that a diagnosis passes on to the run that it recommends.
 pub struct Connected {
     /// The ID that the links were opened with.
     pub run: RunId,

@@ -7,7 +7,7 @@ use crate::event::{Phase, RunState, UnitState};
 /// The actions that keep what they replace.
 const KEEPING: [&str; 7] = ["copy", "directory", "edit", "file", "link", "move", "permissions"];
 
-/// What the hosts keep and where, and the command that frees it; `None` if they keep nothing.
+/// Describes the files that the hosts keep, and the command that frees them; `None` if they keep nothing.
 pub fn kept(state: &RunState) -> Option<String> {
     let keeps = |unit: &&UnitState| {
         state.step(&unit.start.unit.step, Phase::Apply).is_some_and(|step| KEEPING.contains(&step.action.as_str()))

@@ -124,7 +124,7 @@ impl Options {
     }
 }
 
-/// How the run has cleaned up on its hosts, if it has ended.
+/// The run's cleanup on its hosts, if it has ended.
 fn cleanup(state: &RunState) -> Option<Claims> {
     state.closed().map(|(_, closed)| claims(state, closed.verdict, true))
 }

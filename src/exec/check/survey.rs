@@ -28,7 +28,7 @@ pub struct Surveyed {
     pub outputs: Value,
     /// Why the outputs cannot be relied on.
     pub failure: Option<Reason<String>>,
-    /// What its steps have read from the hosts, without secrets.
+    /// The readings of its steps, without secrets.
     pub readings: Vec<serde_json::Value>,
 }
 

@@ -44,7 +44,7 @@ pub struct FiringAlerts {
     pub runbooks: Vec<String>,
     /// Their names in a few words. Null if an earlier version received them.
     pub cause: Option<String>,
-    /// When one was last received.
+    /// The time at which one was last received.
     #[schemars(with = "String")]
     pub received: Timestamp,
 }

@@ -31,7 +31,7 @@ use crate::transport::{self, LinkError};
 use crate::view::{CommandLine, DiagnosisView};
 use search::Search;
 
-/// How long the connections wait for the answer to the offer of a run.
+/// The longest time that connections stay open while a run is offered.
 const KEEP: Duration = Duration::from_mins(10);
 
 /// `refloat diagnose`
