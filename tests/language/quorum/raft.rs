@@ -77,6 +77,7 @@ impl World {
     fn elect(mut self, winner: usize) -> Self {
         let term = self.logs.iter().flatten().map(|log| log.term).max().unwrap_or(0) + 1;
         let log = self.log(winner);
+        self.forget_lost_snapshot();
         self.logs[winner] = Some(log.grow(term, log.index + 1));
         self.leaders[winner] = Some(winner);
         self.lead(winner);

@@ -118,6 +118,12 @@ impl World {
         self.damaged &= !servers;
         self.torn &= !servers;
         each(servers).for_each(|it| self.logs[it] = None);
+        self.forget_lost_snapshot();
+    }
+
+    /// Drops a snapshot that no log has any more, since a later write may take its term and index.
+    pub fn forget_lost_snapshot(&mut self) {
+        self.snapshot = self.snapshot.filter(|write| self.holding(*write) != 0);
     }
 
     /// Starts a process. A damaged copy makes it crash.
