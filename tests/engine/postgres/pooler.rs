@@ -15,7 +15,8 @@ fn a_busy_server_keeps_to_five_connections_behind_pgbouncer() {
             scope.spawn(|| server.get("vera", "/runs").json());
         }
     });
-    crate::support::until("every lane is served", || postgres.sql("SELECT count(*) FROM apalis.workers") == "3");
+    let lanes = "SELECT DISTINCT split_part(worker_type, ' ', 2) FROM apalis.workers ORDER BY 1";
+    crate::support::until("every lane is served", || postgres.sql(lanes) == "checks\ndiagnoses\ndrills\nruns");
     // a pooler keeps what was ever open at once
     let open = postgres.sql("SELECT count(*) FROM pg_stat_activity WHERE usename = 'team'");
     assert!((2..=5).contains(&open.parse::<u8>().expect("a number")), "{open}\n{}", pooler.log());
