@@ -114,6 +114,8 @@ pub enum SkipReason {
     BeforeStart,
     ByOperator,
     NoUndo,
+    /// Nobody was at a terminal for an optional confirmation.
+    Unattended,
     /// A reason of another version.
     #[default]
     #[serde(other)]

@@ -73,6 +73,10 @@ impl Answers {
 }
 
 impl Operator for Answers {
+    fn attends(&self, step: &str) -> bool {
+        self.given.contains_key(step)
+    }
+
     fn approvers<'a>(&'a self, step: &'a str, _approvers: &'a Approvers) -> Calls<'a> {
         let call = |(name, decision): (&Sp<String>, &Decision)| Call {
             person: Person { name: format!("{} ({})", name.value, self.by), uid: None },

@@ -103,7 +103,7 @@ fn expected(gate: &Gate) -> String {
         Wants::Deed => "do this by hand, then type `done`".to_owned(),
     };
     let deadline = gate.deadline.map(|deadline| format!(", within {}", seconds(deadline)));
-    format!("{}{}", gate.and_approvers(&what), deadline.unwrap_or_default())
+    format!("{}{}", gate.with_terms(&what), deadline.unwrap_or_default())
 }
 
 /// Lists the steps that a failure undoes, and those that it does not.

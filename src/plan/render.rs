@@ -233,7 +233,7 @@ pub(super) fn what(step: &Step, host: Option<&str>, scope: &RunScope) -> Result<
             let log = watch.map_or("", |watch| &watch.log.source().value);
             format!("watches {log}, within {}", watch.map_or_else(String::new, |w| seconds(w.within)))
         }
-        Body::Gate(gate) => gate.and_approvers(&match &gate.wants {
+        Body::Gate(gate) => gate.with_terms(&match &gate.wants {
             Wants::Consent(Some(text)) => format!("type `{}` to confirm", text.render(&view)?.text),
             Wants::Consent(None) => "type `yes` to confirm".to_owned(),
             Wants::Answer { limits, default, found } => match found.resolve(limits, default.as_ref(), &view) {

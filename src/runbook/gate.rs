@@ -23,6 +23,8 @@ pub struct Gate {
     pub deadline: Option<Duration>,
     /// Further approvals required after the answer.
     pub approvers: Option<Box<Approvers>>,
+    /// Whether a run without a person at a terminal skips it.
+    pub optional: bool,
 }
 
 /// The input that opens a gate.
@@ -133,6 +135,8 @@ pub(super) struct ConfirmFields {
     message: Text<Plain>,
     /// What to type; default: `yes`.
     r#type: Option<Text<Plain>>,
+    /// Ask only at a terminal; an unattended run continues.
+    optional: Option<Sp<bool>>,
     /// How many other people must approve with `refloat approve`, and who may.
     #[schemars(with = "Option<super::approvers::Form>")]
     approvers: Option<Tree>,
@@ -186,6 +190,7 @@ impl Gate {
     }
 
     pub(super) fn decode(key: &str, tree: &Tree, diags: &Diagnostics) -> Option<Self> {
+        let mut optional = None;
         let (message, wants, deadline, approvers) = match key {
             "ask" => {
                 let fields: AskFields = text::decode(tree, diags)?;
@@ -199,17 +204,23 @@ impl Gate {
             }
             _ => {
                 let fields: ConfirmFields = text::decode(tree, diags)?;
+                optional = fields.optional.filter(|optional| optional.value);
                 (fields.message, Wants::Consent(fields.r#type), fields.deadline, fields.approvers)
             }
         };
+        if let (Some(optional), Some(_)) = (&optional, &approvers) {
+            let message = "a confirmation with `approvers` cannot be optional";
+            diags.error("optional", optional.span, message).help("remove `optional`");
+        }
         let approvers = approvers.and_then(|tree| Approvers::decode(&tree, diags)).map(Box::new);
-        Some(Self { message, wants, deadline: deadline.map(|deadline| deadline.value.0), approvers })
+        let deadline = deadline.map(|deadline| deadline.value.0);
+        Some(Self { message, wants, deadline, approvers, optional: optional.is_some() })
     }
 
-    /// Appends the required approvals to `expected`.
-    pub fn and_approvers(&self, expected: &str) -> String {
+    /// Appends to `expected` who else must approve, or that it is optional.
+    pub fn with_terms(&self, expected: &str) -> String {
         let others = self.approvers.as_ref().map(|approvers| format!("; then {}", approvers.words()));
-        format!("{expected}{}", others.unwrap_or_default())
+        format!("{expected}{}{}", if self.optional { ", at a terminal only" } else { "" }, others.unwrap_or_default())
     }
 
     /// Every text, for the reference check.

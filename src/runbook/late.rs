@@ -41,7 +41,7 @@ impl Runbook {
                 Body::Gather(_) => gathered = true,
                 Body::Judge(_, guards) if looks(guards) => return None,
                 Body::Wait(wait) if looks(&wait.until) => return None,
-                Body::Gate(_) => return None,
+                Body::Gate(gate) if !gate.optional => return None,
                 _ if step.changes_hosts() => return Some(step),
                 _ => {}
             }

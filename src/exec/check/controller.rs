@@ -101,7 +101,9 @@ impl Check<'_> {
         let opened = self.run.guards().done_on_all(self.at, step, hosts).await?;
         let question = self.run.gates().question(self.at, gate, step, Holes::Anywhere);
         let question = question.map_err(|why| super::stop(why.to_string()))?;
-        self.run.progress.silent.lock().clear();
+        if !gate.optional {
+            self.run.progress.silent.lock().clear();
+        }
         for host in hosts.iter().map(String::as_str).chain([""]) {
             self.at.scope.foresee(&step.id.value, host);
         }
@@ -120,7 +122,7 @@ impl Check<'_> {
             }
             _ => question.expects.words(),
         };
-        let (message, expects) = (text(question.message), text(gate.and_approvers(&expects)));
+        let (message, expects) = (text(question.message), text(gate.with_terms(&expects)));
         Ok(self.foresee(step, None, Forecast::WouldAsk { message, expects }).await?)
     }
 }

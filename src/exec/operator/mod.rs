@@ -192,6 +192,11 @@ pub trait Operator: Send + Sync {
         false
     }
 
+    /// Whether somebody is there for the optional question of a step.
+    fn attends(&self, _step: &str) -> bool {
+        self.is_present()
+    }
+
     /// Whether people can reach it only through a server.
     fn is_served(&self) -> bool {
         false

@@ -136,8 +136,8 @@ impl Run {
                 let name = name.rsplit('/').next().unwrap_or(name);
                 at.scope.pick(name, hosts.iter().map(|host| host.as_str().into()).collect());
             }
-            match step.body {
-                Body::Gate(_) => self.progress.silent.lock().clear(),
+            match &step.body {
+                Body::Gate(gate) if !gate.optional => self.progress.silent.lock().clear(),
                 _ => self.progress.silent.lock().extend(opening.silent.iter().cloned()),
             }
             groups_of(at, step, opening.matched.iter().filter(|matched| item.is_none() || matched.item == item));

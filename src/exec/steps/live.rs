@@ -17,6 +17,7 @@ use crate::exec::walk::driver::{Batches, Driver, Ended, Unreachable};
 use crate::exec::walk::halt::{Halt, Stop, StopKind};
 use crate::exec::walk::parallel::sibling_failed;
 use crate::exec::walk::place::Place;
+use crate::exec::walk::skip::Skip;
 use crate::exec::walk::when;
 use crate::runbook::{Body, Reach, Step};
 use crate::template::UnknownReason;
@@ -57,6 +58,9 @@ impl Driver for Live {
                 Body::Judge(_, guards) => run.guards().require(at, guards, step, &hosts).await,
                 Body::Wait(wait) => run.guards().wait(at, wait, step, &hosts).await,
                 Body::Watch => run.watch_alone(at, step, &hosts).await,
+                Body::Gate(gate) if gate.optional && !run.operator.attends(&step.path) => {
+                    return Ok(Ended::Skipped(Skip::Unattended));
+                }
                 Body::Gate(gate) => run.gates().pass(at, gate, step, &hosts).await,
                 Body::Controller(action) => run.controller(at, &**action, step, &hosts).await,
                 Body::Use(_) | Body::Group(_) => Ok(()),

@@ -46,6 +46,8 @@ pub(crate) enum Skip {
     ByOperator(String),
     /// The step has `undo: none`, with this `why`.
     NoUndo(String),
+    /// Nobody is there for an optional confirmation.
+    Unattended,
 }
 
 impl Skip {
@@ -59,6 +61,7 @@ impl Skip {
             Self::BeforeStart(from) => (SkipReason::BeforeStart, format!("the run started at `{from}`")),
             Self::ByOperator(who) => (SkipReason::ByOperator, format!("skipped by {who}")),
             Self::NoUndo(why) => (SkipReason::NoUndo, format!("undo: none. {why}")),
+            Self::Unattended => (SkipReason::Unattended, "nobody is at a terminal to confirm it".to_owned()),
         };
         (code, redactor.redact(sentence))
     }

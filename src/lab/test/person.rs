@@ -14,6 +14,10 @@ pub(super) struct Person {
 }
 
 impl Operator for Person {
+    fn attends(&self, step: &str) -> bool {
+        self.answers.attends(step)
+    }
+
     fn approvers<'a>(&'a self, step: &'a str, approvers: &'a Approvers) -> Calls<'a> {
         self.answers.approvers(step, approvers)
     }

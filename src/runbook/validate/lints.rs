@@ -213,7 +213,7 @@ impl Lints<'_> {
         let mut evidence = HashSet::new();
         for step in runbook.all_steps() {
             // one that may be skipped asks nobody
-            if matches!(step.body.key(), "confirm" | "ask" | "manual") && step.when.is_empty() {
+            if matches!(&step.body, Body::Gate(gate) if !gate.optional) && step.when.is_empty() {
                 return;
             }
             if !step.still.is_empty() {

@@ -3,4 +3,5 @@
 mod folded;
 mod from;
 mod limit;
+mod optional;
 mod step;
