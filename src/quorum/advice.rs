@@ -90,7 +90,9 @@ pub struct Way {
     pub loses: Vec<String>,
     /// Those of them that can be reached and are newer, of another history, or unknown.
     pub gives_up: Vec<String>,
-    /// `loses` in words; empty if nothing is lost.
+    /// The members that an election leaves out. They may have the last writes if other disks went back in time.
+    pub silent: Vec<String>,
+    /// `loses` and `silent` in words; empty if nothing is lost.
     pub warning: String,
     /// Why a quorum is not forced.
     pub refused: Option<Refusal>,

@@ -132,14 +132,9 @@ impl<'a> View<'a> {
         if self.led.is_empty() {
             let outage = format!("No server knows a leader, so {product} takes no writes.");
             let holders = self.those(|server| server.is_read() && self.is_voter(server)).len();
-            let silent = names(&self.those(|server| !server.is_reachable() && self.is_voter(server)));
             return if self.best.is_some() && holders < majority {
                 let (voters, their) = (plural(majority, "voter"), if holders == 1 { "its" } else { "their" });
                 format!("{outage} An election needs {voters}, and {holders} can be reached with {their} data.")
-            } else if !silent.is_empty() && silent.len() + 1 >= majority {
-                // no reading shows that a disk went back in time, but the person may know
-                let silent = silent.join(", ");
-                format!("{outage} If a disk was restored from an older image, only {silent} may have the last writes.")
             } else {
                 outage
             };

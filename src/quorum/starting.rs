@@ -36,8 +36,18 @@ impl Way {
             gives_up: those(|copy, fit| copy.is_reachable() && fit >= Fit::Unknown),
             warning: warning(&loses),
             loses,
-            refused: None,
+            ..Self::default()
         }
+    }
+
+    /// Adds the members whose copies cannot be compared. No reading shows that a disk went back in time, but a person may know.
+    fn without(mut self, mut silent: Vec<String>) -> Self {
+        silent.retain(|name| !self.loses.contains(name));
+        if !silent.is_empty() {
+            let doubt = format!("{}, if the disks of the others went back in time", warning(&silent));
+            self.warning = if self.warning.is_empty() { doubt } else { format!("{}, and {doubt}", self.warning) };
+        }
+        Self { silent, ..self }
     }
 }
 
@@ -114,10 +124,16 @@ impl<'a> View<'a> {
         let usable = self.those(|it| it.is_read() && self.is_available(it) && self.fit(it) != Fit::Forked);
         let keeps_history = |candidate: &Reading| self.best.is_some_and(|best| fit(best, candidate) != Fit::Forked);
         let candidates = usable.iter().copied().filter(|it| keeps_history(it) && self.wins(it, &usable, true));
-        match candidates.rev().max_by_key(|candidate| (candidate.position(), candidate.runs())) {
+        let ways = match candidates.rev().max_by_key(|candidate| (candidate.position(), candidate.runs())) {
             Some(winner) => self.elect(winner, &usable, &unseen),
             None => self.start_blindly(&[usable, unknown].concat()),
+        };
+        if ways.start.hosts.is_empty() && ways.electors.is_empty() {
+            return ways;
         }
+        let silent = self.those(|it| !it.is_reachable() && it.role == Role::Server && self.entry(it).is_some());
+        let unlisted = self.unlisted().filter(|member| member.voter).map(|member| member.address.clone());
+        MildWays { start: ways.start.without(names(&silent).into_iter().chain(unlisted).collect()), ..ways }
     }
 
     /// Starts the servers so that no copy but the winner's can be elected: first no more than leave it so, then the rest.

@@ -193,13 +193,13 @@ impl<'a> View<'a> {
 
     /// Whether there is one leader, with enough voters to commit. A voter with a full disk answers it, and stores nothing.
     pub fn commits(&self) -> bool {
-        let (full, writers): (Servers, Servers) =
-            self.led.iter().filter(|server| self.is_voter(server)).partition(|server| server.full);
-        let writers = writers.iter().filter(|it| it.serves != Some(Serves::Hung) || self.fails_clients());
+        let [leader] = self.leaders()[..] else { return false };
+        let full = self.those(|server| server.full && self.is_voter(server) && self.followed(server) == Some(leader));
+        let writers = self.led.iter().filter(|server| self.is_voter(server) && !server.full);
+        let writers = writers.filter(|it| it.serves != Some(Serves::Hung) || self.fails_clients());
         let is_shown = self.members.is_empty() || self.led.iter().any(|server| server.serves == Some(Serves::Ok));
         let unseen = if self.fails_clients() { 0 } else { self.unseen_votes() };
-        self.leaders().len() == 1
-            && !self.leader().is_some_and(|leader| leader.full)
+        !self.leader().is_some_and(|leader| leader.full)
             && (is_shown && full.is_empty() || writers.count() + unseen >= self.majority())
     }
 

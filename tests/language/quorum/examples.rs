@@ -50,6 +50,18 @@ fn a_full_disk_is_an_outage_once_it_lags() {
 }
 
 #[test]
+fn a_full_voter_with_a_forked_log_commits_nothing() {
+    let (mut ours, mut forked) = (log(2, 2, &["a", "b", "c"]), log(1, 3, &["a", "b", "c"]));
+    ours["terms"] = json!([{ "term": 1, "index": 1 }, { "term": 2, "index": 2 }]);
+    (forked["terms"], forked["applied"]) = (json!([{ "term": 1, "index": 1 }]), 3.into());
+    let mut full = led("a", "b", "ok", &forked);
+    full["full"] = true.into();
+    let state =
+        |third| advice(&[full.clone(), led("b", "b", "ok", &ours), led("c", "b", third, &ours)])["state"].take();
+    assert_eq!(["ok", "hung"].map(state), ["degraded", "outage"]);
+}
+
+#[test]
 fn servers_join_a_leader_that_has_moved() {
     let mut moved = led("a", "a", "ok", &log(2, 9, &["a"]));
     moved["address"] = "elsewhere:1".into();
@@ -74,14 +86,21 @@ fn a_moved_voter_behind_the_snapshot_makes_no_majority() {
 }
 
 #[test]
-fn the_summary_says_when_one_old_disk_loses_writes() {
-    let doubts = |voters: &[&str]| {
+fn a_start_warns_of_silent_members() {
+    let start = |hosts: &[&str], voters: &[&str]| {
         let state = |name: &str| if name == "a" { "silent" } else { "stopped" };
-        let servers: Vec<_> = voters.iter().map(|name| server(name, state(name), &log(2, 9, voters))).collect();
-        advice(&servers)["summary"].to_string().contains("older image, only a may have the last writes")
+        let servers: Vec<_> = hosts.iter().map(|name| server(name, state(name), &log(2, 9, voters))).collect();
+        let mut start = advice(&servers)["start"].take();
+        assert_eq!(start["loses"], json!([]));
+        (start["silent"].take(), start["warning"].take())
     };
-    let clusters: [&[&str]; 3] = [&["a", "b", "c"], &["a", "b", "c", "d", "e"], &["b", "c", "d"]];
-    assert_eq!(clusters.map(doubts), [true, false, false]);
+    let (three, five, others) = (["a", "b", "c"], ["a", "b", "c", "d", "e"], ["b", "c", "d"]);
+    let warning = json!("writes that only a may have, if the disks of the others went back in time");
+    assert_eq!(start(&three, &three), (json!(["a"]), warning.clone()));
+    assert_eq!(start(&five, &five), (json!(["a"]), warning));
+    assert_eq!(start(&five[..4], &others), (json!([]), json!("")));
+    // a member that the inventory lacks is named by its address
+    assert_eq!(start(&others[..2], &others).0.as_array().map(Vec::len), Some(1));
 }
 
 #[test]
