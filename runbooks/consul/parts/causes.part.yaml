@@ -1,6 +1,6 @@
 part: consul/causes
 description: The causes of consul/survey that only Consul has.
-needs: { parts: [ consul/read-links, raft/causes ], targets: [ best, estranged, unplaced, elsewhere ] }
+needs: { parts: [ consul/read-links, raft/causes ], targets: [ best, estranged, unplaced, nameless, elsewhere ] }
 
 steps:
   - id: causes
@@ -19,6 +19,12 @@ steps:
           The volume for Consul's data is not mounted on {{join(outputs.quorum.causes.not_mounted)}}, and may have the
           newest data. Stop Consul there if it runs, and mount
           {{join(unique(targets.up.map(h => h.outputs.server.unmounted).filter(path => path != null)))}}.
+      - code: crash
+        when: not empty(outputs.quorum.causes.crash)
+        message: >-
+          {{outputs.raft-causes.crash}}{{#each targets.nameless}} On {{name}}, {{outputs.server.data_dir}}/node-id is empty.
+          Write the ID that Raft has for it into that file:
+          {{(outputs.state.raft?.servers ?? []).find(s => s.address == outputs.server.rpc_address)?.id ?? ""}}{{/each}}
       - code: address
         when: not empty(targets.unplaced)
         message: >-

@@ -84,6 +84,12 @@ cases:
     world: { consul_servers: *leaderless, consul-1: { unreachable: true } }
     expect: { outcome: ok, changed: [ start ] }
 
+  - name: a person knows that a disk was restored, and waits for the third
+    params: { left: "consul-[2:3]" }
+    answers: { accept-silent: "no" }
+    world: { consul_servers: *leaderless, consul-1: { unreachable: true } }
+    expect: { outcome: refused, step: accept-silent, changed: [] }
+
   - name: one has left for good, and another crashed
     world:
       consul_servers: *leaderless

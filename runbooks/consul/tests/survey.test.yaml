@@ -249,6 +249,10 @@ cases:
     world: { consul-1: *stopped, consul-2: *stopped }
     expect: { outputs: { state: outage, to_start: [ consul-1, consul-2 ] } }
 
+  - name: a start without a silent server does not claim to lose nothing
+    world: { consul-1: { unreachable: true }, "consul-[2:3]": *stopped }
+    expect: { outputs: { to_start: [ consul-2, consul-3 ], start_loses: "writes that only consul-1 may have, if the disks*" } }
+
   - name: the first two are silent
     world: { "consul-[1:2]": { unreachable: true }, consul-3: *waits }
     expect:
@@ -748,8 +752,13 @@ cases:
   - name: without a leader, an emptied ID is no reason to give up the log
     world:
       "consul-[1:2]": { unreachable: true }
-      consul-3: { <<: *stopped, files: { /var/lib/consul/node-id: "" }, facts: *no-id }
-    expect: { outputs: { damaged: [], causes: { crash: "*consul-3*", no_data: "" } } }
+      consul-3:
+        <<: *stopped
+        files: { /var/lib/consul/node-id: "" }
+        facts:
+          <<: *no-id
+          raft_log *: { term: 2, index: 18, servers: [ { voter: true, id: id-3, address: "10.66.0.13:8300" } ] }
+    expect: { outputs: { damaged: [], causes: { crash: "*On consul-3, /var/lib/consul/node-id is empty*id-3", no_data: "" } } }
 
   - name: a server cannot be fenced on a read-only file system
     world:
