@@ -78,6 +78,11 @@ impl RunState {
         &self.questions
     }
 
+    /// Whether a step has asked a question, in any session.
+    pub fn has_asked(&self, step: &str) -> bool {
+        self.askers.contains(step)
+    }
+
     /// Whether a question is in a loop that goes on, so that it may be asked again.
     pub fn asks_in_rounds(&self, asked: &Question) -> bool {
         let is_in_loop = |step: &&StepState| step.openings.iter().any(|opening| !opening.pass.is_empty());

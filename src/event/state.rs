@@ -58,6 +58,8 @@ pub struct RunState {
     pub(super) hosts: IndexMap<String, HostStatus>,
     pub(super) targets: IndexMap<String, (Vec<String>, Redacted)>,
     pub(super) questions: Vec<Question>,
+    /// The steps that have asked, also if no answer came.
+    pub(super) askers: BTreeSet<String>,
     pub(super) asked: usize,
     pub(super) votes: Vec<(Timestamp, Vote)>,
     pub(super) duties: Vec<Duty>,
@@ -106,6 +108,7 @@ impl RunState {
             hosts: IndexMap::new(),
             targets: IndexMap::new(),
             questions: Vec::new(),
+            askers: BTreeSet::new(),
             asked: 0,
             votes: Vec::new(),
             duties: Vec::new(),
@@ -503,6 +506,7 @@ impl RunState {
         if self.questions.iter().any(|q| q.step == question.step && q.answer.is_none()) {
             return Err(Illegal::AlreadyAsking(question.step));
         }
+        self.askers.insert(question.step.clone());
         self.questions.push(question);
         self.asked += 1;
         Ok(())

@@ -107,6 +107,11 @@ impl Operator for TerminalOperator {
         has_terminal()
     }
 
+    /// The answers of `--confirm` go to the same questions, with a terminal or without.
+    fn attends(&self, _step: &str) -> bool {
+        has_terminal() || !lock(&self.given).is_empty()
+    }
+
     fn has_answer(&self, question: &Question) -> bool {
         matches!(question.expects, Expects::Consent(_)) && (self.yes || !lock(&self.given).is_empty())
     }

@@ -29,6 +29,7 @@ use super::steps::controller::set_outputs;
 use super::walk::halt::{Halt, Stop, StopKind};
 use super::walk::place::Place;
 use super::walk::progress::HostSet;
+use super::walk::skip::Skip;
 
 use approval::{Approvals, Request};
 
@@ -72,6 +73,16 @@ pub(super) struct Gates<'a> {
 }
 
 impl Gates<'_> {
+    /// Why an optional confirmation is skipped. Once asked, it needs an answer: a resume must not overrule a refusal.
+    pub(super) fn waived(&self, at: &Place, gate: &Gate, step: &Step) -> Option<Skip> {
+        let has_asked = || self.log.with_state(|state| state.has_asked(&step.path));
+        if !gate.optional || self.operator.attends(&step.path) || has_asked() {
+            return None;
+        }
+        let message = gate.message.render(&View::new(&at.scope, None, None)).ok()?;
+        crate::action::known(message.told()).ok().map(Skip::Unattended)
+    }
+
     /// Runs a gate: asks the operator, waits for approvers, and checks the result.
     pub(super) async fn pass(&self, at: &Place, gate: &Gate, step: &Step, hosts: &[String]) -> Result<(), Halt> {
         let done = self.guards.done_on_all(at, step, hosts).await?;

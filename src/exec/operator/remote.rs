@@ -193,6 +193,10 @@ impl Operator for Remote {
         !self.served && self.local.is_present()
     }
 
+    fn attends(&self, step: &str) -> bool {
+        !self.served && self.local.attends(step)
+    }
+
     fn has_answer(&self, question: &Question) -> bool {
         !self.served && self.local.has_answer(question)
     }

@@ -17,7 +17,6 @@ use crate::exec::walk::driver::{Batches, Driver, Ended, Unreachable};
 use crate::exec::walk::halt::{Halt, Stop, StopKind};
 use crate::exec::walk::parallel::sibling_failed;
 use crate::exec::walk::place::Place;
-use crate::exec::walk::skip::Skip;
 use crate::exec::walk::when;
 use crate::runbook::{Body, Reach, Step};
 use crate::template::UnknownReason;
@@ -58,8 +57,8 @@ impl Driver for Live {
                 Body::Judge(_, guards) => run.guards().require(at, guards, step, &hosts).await,
                 Body::Wait(wait) => run.guards().wait(at, wait, step, &hosts).await,
                 Body::Watch => run.watch_alone(at, step, &hosts).await,
-                Body::Gate(gate) if gate.optional && !run.operator.attends(&step.path) => {
-                    return Ok(Ended::Skipped(Skip::Unattended));
+                Body::Gate(gate) if let Some(skip) = run.gates().waived(at, gate, step) => {
+                    return Ok(Ended::Skipped(skip));
                 }
                 Body::Gate(gate) => run.gates().pass(at, gate, step, &hosts).await,
                 Body::Controller(action) => run.controller(at, &**action, step, &hosts).await,

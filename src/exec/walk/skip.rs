@@ -46,8 +46,8 @@ pub(crate) enum Skip {
     ByOperator(String),
     /// The step has `undo: none`, with this `why`.
     NoUndo(String),
-    /// Nobody is there for an optional confirmation.
-    Unattended,
+    /// Nobody is there for an optional confirmation. Holds its message.
+    Unattended(String),
 }
 
 impl Skip {
@@ -61,7 +61,9 @@ impl Skip {
             Self::BeforeStart(from) => (SkipReason::BeforeStart, format!("the run started at `{from}`")),
             Self::ByOperator(who) => (SkipReason::ByOperator, format!("skipped by {who}")),
             Self::NoUndo(why) => (SkipReason::NoUndo, format!("undo: none. {why}")),
-            Self::Unattended => (SkipReason::Unattended, "nobody is at a terminal to confirm it".to_owned()),
+            Self::Unattended(message) => {
+                (SkipReason::Unattended, format!("nobody is there to ask: {}", message.trim()))
+            }
         };
         (code, redactor.redact(sentence))
     }
