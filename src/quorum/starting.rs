@@ -44,7 +44,7 @@ impl Way {
     fn without(mut self, mut silent: Vec<String>) -> Self {
         silent.retain(|name| !self.loses.contains(name));
         if !silent.is_empty() {
-            let doubt = format!("{}, if the disks of the others went back in time", warning(&silent));
+            let doubt = format!("{}, if another disk was restored from a backup or an image", warning(&silent));
             self.warning = if self.warning.is_empty() { doubt } else { format!("{}, and {doubt}", self.warning) };
         }
         Self { silent, ..self }

@@ -95,7 +95,7 @@ fn a_start_warns_of_silent_members() {
         (start["silent"].take(), start["warning"].take())
     };
     let (three, five, others) = (["a", "b", "c"], ["a", "b", "c", "d", "e"], ["b", "c", "d"]);
-    let warning = json!("writes that only a may have, if the disks of the others went back in time");
+    let warning = json!("writes that only a may have, if another disk was restored from a backup or an image");
     assert_eq!(start(&three, &three), (json!(["a"]), warning.clone()));
     assert_eq!(start(&five, &five), (json!(["a"]), warning));
     assert_eq!(start(&five[..4], &others), (json!([]), json!("")));
