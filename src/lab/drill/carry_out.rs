@@ -103,7 +103,7 @@ impl RunningDrill<'_> {
 
     /// Runs all parts. The error is why the drill stopped early.
     async fn all(&mut self, case: &Case, ready: Ready, setup: Setup<'_>) -> Result<(), String> {
-        let ready = if setup.is_done { ready } else { self.set_up(case, ready, setup).await? };
+        let ready = if setup.is_done { ready } else { Box::pin(self.set_up(case, ready, setup)).await? };
         let Ready { night, recover, verify, faults, answers, expect, .. } = ready;
         let answers = Answers::new(prepare::answers(&answers, &recover.runbook), "the drill")
             .with_approvals(prepare::approvals(&case.approvals, &recover.runbook));
