@@ -114,7 +114,7 @@ pub enum SkipReason {
     BeforeStart,
     ByOperator,
     NoUndo,
-    /// Nobody was at a terminal for an optional confirmation.
+    /// The step is an optional confirmation, and the run is unattended.
     Unattended,
     /// A reason of another version.
     #[default]

@@ -46,7 +46,7 @@ pub(crate) enum Skip {
     ByOperator(String),
     /// The step has `undo: none`, with this `why`.
     NoUndo(String),
-    /// Nobody is there for an optional confirmation. Holds its message.
+    /// Holds the message of an optional confirmation in an unattended run.
     Unattended(String),
 }
 
