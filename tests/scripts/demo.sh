@@ -85,6 +85,11 @@ echo ']' >>"$dir/keys.json"
 on consul-1 consul kv import - <"$dir/keys.json" | tail -n 2 | quote
 on consul-1 consul kv export demo/ >"$dir/before.json"
 [ "$(grep -c '"key"' "$dir/before.json")" = 100 ] || fail "100 keys were to be written"
+# the other two are a majority, so consul-1 may lag
+written=$(date +%s)
+until on consul-1 consul kv get -stale demo/100 >/dev/null 2>&1; do
+    [ $(($(date +%s) - written)) -lt 90 ] || fail "the keys do not reach consul-1"
+done
 
 say "The outage: consul-2's server is killed and its data is damaged, consul-3 loses its power"
 lab break kill consul-2 consul keep-down

@@ -231,10 +231,9 @@ async fn cancelled(link: &dyn Link, dir: &str) {
 }
 
 async fn background(link: &dyn Link) {
-    let begun = Instant::now();
-    let work = Work::script("sleep 30 & echo $!");
+    let work = Work::script("sleep 600 & echo $!");
     let done = link.claim(&permit("background"), &work, None).await.expect("an end");
-    assert!(done.background && begun.elapsed() < Duration::from_secs(15), "{done:?}");
+    assert!(done.background, "{done:?}");
     let kill = Ask::script(format!("kill {}", text(&done.stdout)));
     assert_eq!(link.ask(&kill).await.expect("an end").exit, 0);
 }

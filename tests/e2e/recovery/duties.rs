@@ -280,6 +280,7 @@ fn recovered_on_one(lab: &TestLab, env: &Controller<'_>) -> String {
 
 fn recovery_on_one(lab: &TestLab, env: &Controller<'_>, exit: i32) -> String {
     lab.say("consul-1", "consul kv put demo/old 'from before'");
+    until("the survivor has the key", || lab.try_say("consul-1", "consul kv get -stale demo/old").0 == Some(0));
     for dead in ["consul-2", "consul-3"] {
         fault(lab, &format!("power-off {dead}"));
     }

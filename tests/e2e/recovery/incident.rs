@@ -6,7 +6,7 @@ use crate::support::browser::{Browser, publish};
 use crate::support::lab::{TestLab, consul};
 use crate::support::pgbouncer::PgBouncer;
 use crate::support::postgres::Postgres;
-use crate::support::{TestEnv, tier};
+use crate::support::{TestEnv, tier, until};
 
 fn alertmanager_and_nginx() -> bool {
     let programs = ["/usr/bin/prometheus-alertmanager", "/usr/sbin/nginx"];
@@ -25,6 +25,7 @@ fn two_people_go_from_the_alert_to_a_quiet_pager() {
     let folder = tempfile::tempdir().expect("a folder");
     let lab = TestLab::up(Spec::built_in("consul", 3));
     lab.say("consul-1", "consul kv put shop/orders 4711");
+    until("the survivor has the key", || lab.try_say("consul-3", "consul kv get -stale shop/orders").0 == Some(0));
 
     let [folder, lab_folder] = [folder.path(), lab.dir()].map(|path| path.to_str().expect("UTF-8"));
     // the manual's pictures show this path
