@@ -1,4 +1,4 @@
-.PHONY: help demo drills outages outages-red pods containers quorums quorums-red worlds test test-slow test-all lint install-test release-test reworded fuzz campaign kills controllers bench rebuilds picture screenshots build static deb image
+.PHONY: help demo drills outages outages-red pods containers quorums quorums-red worlds test nightly lint install-test release-test reworded fuzz bench rebuilds picture screenshots build static deb image
 
 help: ## shows this list
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' Makefile
@@ -32,14 +32,11 @@ quorums-red: ## plants thirteen mistakes in a copy of that reasoning, one at a t
 worlds: ## the recoveries of Consul on hosts as real fleets have them; ONLY=NAME,..., JOBS=N labs at once
 	@sh tests/scripts/worlds.sh
 
-test: ## builds, and runs the unit tests, the tests of the language and one real recovery
+test: ## every test that needs no lab, browser or download, and the demo
 	@sh tests/scripts/test.sh quick
 
-test-slow: ## the tests that `make test` leaves out
-	@sh tests/scripts/test.sh slow
-
-test-all: ## all tests, also on real hosts and with kills; REFLOAT_SEED=S chooses drills, worlds and kill points
-	@sh tests/scripts/test.sh all
+nightly: ## all tests that .ci/run leaves out, in pieces; needs root; ONLY='worlds kills-random' for some, ONLY=--list names them
+	@bash tests/scripts/nightly.sh $(ONLY)
 
 lint: ## rustfmt, shellcheck, actionlint, ruff, mypy, eslint and clippy
 	@sh tests/scripts/packages.sh lint
@@ -57,29 +54,17 @@ reworded: ## builds a copy with other sentences, which must still resume, cancel
 fuzz: ## fuzzes the parsers and the rendering of diagnostics for ten minutes, or TIME=SECONDS; needs cargo-fuzz
 	@sh fuzz/run.sh $(TIME)
 
-campaign: ## kills a run at every single point; takes an hour, REFLOAT_POINTS=N for fewer
-	@sh tests/scripts/packages.sh test-all
-	cargo test --locked --test all -- --ignored --nocapture --test-threads 1 campaign_
-
-kills: ## only the campaign's kills on real sshds, in pieces: REFLOAT_POINTS=N kills from REFLOAT_SEED=S on
-	@sh tests/scripts/packages.sh test-all
-	cargo test --release --locked --test all -- --ignored --nocapture campaign_kills_at_any_time
-
-controllers: ## kills three servers on one PostgreSQL 200 times, and counts the effects; REFLOAT_SEED=S
-	@sh tests/scripts/packages.sh test-all
-	cargo test --locked --test all -- --ignored --nocapture controllers::two_hundred_kills
-
 bench: ## beside an unguarded floor and its peers, on up to 1,000 real sshds; ROUNDS=N, ONLY=w2-50,..., WHO=refloat,pdsh,...
 	@sh tests/scripts/bench.sh
 
-rebuilds: ## times a release build after a change to a runbook and after a commit
+rebuilds: ## times a release build after a commit, and after an edit to a runbook or to src/facts
 	@sh tests/scripts/rebuilds.sh
 
 picture: ## records a recovery in a lab for the README: docs/run.svg
 	@sh tests/scripts/picture.sh
 
 screenshots: ## plays an incident in a browser, and copies its pictures to docs: board.png, approval.png, run.png
-	@sh tests/scripts/packages.sh test-all
+	@sh tests/scripts/packages.sh gate
 	REFLOAT_WRITE=1 REFLOAT_REQUIRE=all cargo test --locked --test all e2e::recovery::incident
 
 build: ## the binary, target/release/refloat

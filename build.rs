@@ -1,12 +1,12 @@
 //! Names the commit in the version, and has cargo watch it and the built-in files.
 //!
-//! Cargo rebuilds the library each time that this script runs. So in a checkout, `.cargo/stamp.sh` does both instead.
+//! Cargo rebuilds the library each time that this script runs. So in a checkout, `.cargo/rustc.sh` does both instead.
 
 use std::path::Path;
 use std::process::Command;
 
 fn main() {
-    let is_stamped = std::env::var("RUSTC_WORKSPACE_WRAPPER").is_ok_and(|wrapper| wrapper.ends_with("stamp.sh"));
+    let is_stamped = std::env::var("RUSTC_WORKSPACE_WRAPPER").is_ok_and(|wrapper| wrapper.ends_with("rustc.sh"));
     let watched: &[&str] = if is_stamped { &["build.rs"] } else { &["runbooks", "templates", "docs"] };
     for path in watched {
         println!("cargo::rerun-if-changed={path}");

@@ -226,7 +226,7 @@ fn twenty_kills_and_a_restart_of_the_database_lose_no_job_and_repeat_none() {
 }
 
 #[test]
-#[ignore = "takes minutes: make controllers"]
+#[ignore = "a piece of make nightly"]
 fn two_hundred_kills() {
     campaign(200);
 }

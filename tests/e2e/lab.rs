@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
-use std::path::Path;
 use std::process::Command;
 
 use refloat::lab::{Class, Fault, Isolation, Lab, LabError, Spec};
@@ -557,15 +556,4 @@ fn without_namespaces_there_is_loopback() {
 
 fn is_zombie(pid: u32) -> bool {
     fs::read_to_string(format!("/proc/{pid}/stat")).is_ok_and(|s| s.contains(") Z "))
-}
-
-#[test]
-fn the_scripts_please_shellcheck() {
-    let folders = ["src/lab/assets", "src/action/service"].map(|of| Path::new(env!("CARGO_MANIFEST_DIR")).join(of));
-    let files = folders.iter().flat_map(|folder| fs::read_dir(folder).unwrap()).map(|e| e.unwrap().path());
-    let scripts = files.filter(|path| path.extension().is_some_and(|ending| ending == "sh"));
-    match Command::new("shellcheck").args(scripts).output() {
-        Ok(output) => assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stdout)),
-        Err(error) => assert!(!crate::support::tier("shellcheck", Err(error.to_string()))),
-    }
 }

@@ -60,7 +60,7 @@ fn the_limit_of_open_files_is_raised_for_many_hosts() {
 }
 
 #[test]
-#[ignore = "takes minutes: make campaign"]
+#[ignore = "a piece of make nightly"]
 fn campaign_five_hundred_hosts_in_one_run() {
     if namespaces() {
         let most = run(500, 1_024);

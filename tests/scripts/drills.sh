@@ -13,8 +13,8 @@ mkdir -p "${CARGO_TARGET_DIR:=target}"
 target=$(realpath "$CARGO_TARGET_DIR")
 if [ -z "${REFLOAT_BIN-}" ]; then
     PATH=$PATH:${CARGO_HOME:-$HOME/.cargo}/bin
-    cargo build --locked --bin refloat
-    REFLOAT_BIN=$target/debug/refloat
+    cargo build --release --locked --bin refloat
+    REFLOAT_BIN=$target/release/refloat
 fi
 
 # what was drilled before, elsewhere, is not counted here

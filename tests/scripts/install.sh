@@ -5,7 +5,6 @@
 # Usage: install.sh [static|bundle|image|deb|git|package]...    the first four, unless some are named
 # They hold the release build, or with PROFILE=dist the one for packages; `git` and `package` compile their own,
 # and also recover the cluster of the demo.
-# STAGE=build only builds them, and STAGE=try uses what that has built.
 #
 # Debian's root has what the package depends on and recommends, and nothing else. It stays in the build folder. The static
 # program has a root with busybox alone, without a C library. That stands for Alpine, whose own root is not fetched. No root
@@ -259,14 +258,13 @@ try_image() {
 }
 
 [ $# -gt 0 ] || set -- static bundle image deb
-[ "${STAGE-}" = try ] || for built in $(printf '%s\n' "$@" | sed 's/bundle\|image/static/' | uniq); do
+for built in $(printf '%s\n' "$@" | sed 's/bundle\|image/static/' | uniq); do
     say "build: $built"
     case $built in
         git | package) "build_$built" ;;
         *) sh packaging/build.sh "$built" ;;
     esac
 done
-[ "${STAGE-}" != build ] || exit 0
 times=''
 for way in "$@"; do
     say "$way"

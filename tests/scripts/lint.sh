@@ -1,5 +1,6 @@
 #!/bin/sh
 # `make lint`: rustfmt, shellcheck, actionlint, ruff, mypy, eslint and clippy.
+# `lint.sh --no-clippy` is for .ci/run, where clippy is the compiler.
 set -eu
 cd "$(dirname "$0")/../.."
 PATH=$PATH:${CARGO_HOME:-$HOME/.cargo}/bin
@@ -27,4 +28,4 @@ js=${CARGO_TARGET_DIR:-target}/eslint
 [ -x "$js/node_modules/.bin/eslint" ] || npm install --prefix "$js" --silent --ignore-scripts --no-audit --no-fund \
     eslint@10.16.0 @eslint/js@10.0.1 globals@17.15.1
 git ls-files -z '*.js' '*.cjs' | NODE_PATH=$js/node_modules xargs -0 "$js/node_modules/.bin/eslint" --config tests/scripts/eslint.cjs
-cargo clippy --locked --all-targets -- -D warnings
+[ "${1-}" = --no-clippy ] || cargo clippy --locked --all-targets -- -D warnings

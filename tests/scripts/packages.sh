@@ -2,7 +2,9 @@
 # Finds the Debian packages that the demo or the tests need and this machine has not. Root gets them installed; an
 # ordinary user is told the one line to type. What is there already is judged by the program, not by the package.
 #
-# Usage: packages.sh build|demo|outages|kubernetes|test|test-all|lint|picture|bench|install
+# Usage: packages.sh build|demo|outages|kubernetes|test|gate|nightly|lint|picture|bench|install
+#
+# `nightly` includes `gate`, which includes `test`.
 set -eu
 what=$1
 PATH=$PATH:/usr/local/sbin:/usr/sbin:/sbin
@@ -31,7 +33,7 @@ if [ -z "${REFLOAT_BIN-}" ]; then
     needs libc6-dev /usr/include/stdio.h
 fi
 case $what in
-    demo | outages | test | test-all | picture | bench)
+    demo | outages | test | gate | nightly | picture | bench)
         needs openssh-client ssh ssh-keygen
         needs openssh-server sshd
         needs runit runsvdir sv svlogd
@@ -44,7 +46,78 @@ case $what in
         if am_root; then needs sudo sudo; fi
         ;;
 esac
-if [ "$what" = install ] || { [ "$what" = test-all ] && am_root; }; then
+case $what in
+    test | gate | nightly)
+        needs busybox-static busybox
+        needs strace strace
+        needs git git
+        needs python3 python3
+        needs curl curl
+        ;;
+esac
+# An ordinary user's `make test` skips the tests that need these, and names them.
+if [ "$what" = gate ] || [ "$what" = nightly ] || { [ "$what" = test ] && am_root; }; then
+    needs acl setfacl
+    needs attr setfattr
+    needs mksh mksh
+    needs zsh zsh
+    needs fish fish
+    needs tcsh tcsh
+    needs perl-base perl
+    needs mariadb-client-core my_print_defaults
+    needs ansible-core /usr/bin/ansible-inventory
+    needs python3-aiosmtpd /usr/lib/python3/dist-packages/aiosmtpd
+    needs postgresql /usr/lib/postgresql/*/bin/initdb
+    needs pgbouncer pgbouncer
+    needs nginx-light nginx
+    needs openssl openssl
+    needs tmux tmux
+    needs systemd systemctl journalctl
+fi
+case $what in
+    gate | nightly)
+        needs make make
+        needs chromium chromium
+        needs prometheus-alertmanager prometheus-alertmanager amtool
+        needs jq jq
+        ;;
+esac
+case $what in
+    lint | gate | nightly)
+        needs shellcheck shellcheck
+        needs nodejs node
+        needs npm npm
+        ;;
+esac
+case $what in
+    lint | gate | nightly | picture | bench)
+        needs python3 python3
+        python3 -c 'import ensurepip' 2>/dev/null || missing="$missing python3-venv"
+        ;;
+esac
+case $what in
+    outages | nightly)
+        needs curl curl
+        needs jq jq
+        needs nftables nft
+        needs e2fsprogs mkfs.ext4
+        needs strace strace
+        ;;
+esac
+if [ "$what" = nightly ]; then
+    needs libpam0g-dev /usr/include/security/pam_appl.h
+    needs haproxy haproxy
+    needs socat socat
+    if am_root; then needs opendoas doas; fi
+fi
+if [ "$what" = bench ]; then
+    needs valgrind valgrind
+    needs pdsh pdsh
+    needs curl curl
+    needs postgresql /usr/lib/postgresql/*/bin/initdb
+fi
+if [ "$what" = picture ]; then needs tmux tmux; fi
+if [ "$what" = install ] || { [ "$what" = nightly ] && am_root; }; then
     needs git git
     needs openssh-client ssh-agent ssh-add
     needs openssh-server sshd
@@ -56,78 +129,10 @@ if [ "$what" = install ] || { [ "$what" = test-all ] && am_root; }; then
     needs dpkg-dev dpkg-shlibdeps
     needs xz-utils xz
     needs podman podman
+    # crun wants what the cgroups of many machines are not yet
     needs runc runc
 fi
-case $what in
-    test-all | picture | bench)
-        needs python3 python3
-        python3 -c 'import ensurepip' 2>/dev/null || missing="$missing python3-venv"
-        ;;
-esac
-if [ "$what" = bench ]; then
-    needs valgrind valgrind
-    needs pdsh pdsh
-    needs curl curl
-fi
-if [ "$what" = outages ]; then
-    needs curl curl
-    needs jq jq
-fi
-case $what in
-    outages | test-all)
-        needs nftables nft
-        needs e2fsprogs mkfs.ext4
-        needs strace strace
-        ;;
-esac
-case $what in test-all | bench) needs postgresql /usr/lib/postgresql/*/bin/initdb ;; esac
-if [ "$what" = picture ]; then needs tmux tmux; fi
-case $what in
-    lint | test-all)
-        needs shellcheck shellcheck
-        needs nodejs node
-        needs npm npm
-        ;;
-esac
-[ "$what" != lint ] || python3 -c 'import ensurepip' 2>/dev/null || missing="$missing python3-venv"
-case $what in
-    test | test-all)
-        needs busybox-static busybox
-        needs strace strace
-        ;;
-esac
-if [ "$what" = test-all ]; then
-    needs make make
-    needs acl setfacl
-    needs attr setfattr
-    needs libpam0g-dev /usr/include/security/pam_appl.h
-    needs chromium chromium
-    needs mksh mksh
-    needs mariadb-client-core my_print_defaults
-    needs ansible-core /usr/bin/ansible-inventory
-    needs python3-aiosmtpd /usr/lib/python3/dist-packages/aiosmtpd
-    needs zsh zsh
-    needs fish fish
-    needs tcsh tcsh
-    if am_root; then needs opendoas doas; fi
-    needs perl-base perl
-    needs nginx-light nginx
-    needs pgbouncer pgbouncer
-    needs prometheus-alertmanager prometheus-alertmanager amtool
-    needs git git
-    needs haproxy haproxy
-    needs socat socat
-    needs openssl openssl
-    needs curl curl
-    needs tmux tmux
-    if am_root; then
-        needs systemd systemctl journalctl
-        needs podman podman
-        # crun wants what the cgroups of many machines are not yet
-        needs runc runc
-    fi
-fi
-if [ "$what" = kubernetes ] || { [ "$what" = test-all ] && am_root; }; then
+if [ "$what" = kubernetes ] || { [ "$what" = nightly ] && am_root; }; then
     needs containerd containerd ctr
     needs runc runc
     needs containernetworking-plugins /usr/lib/cni/bridge
@@ -180,13 +185,18 @@ if [ -n "$missing" ]; then
         exit 1
     fi
     rm -f "$log"
-    case " $missing " in
-        *" openssh-server "*)
-            if [ -d /run/systemd/system ] && systemctl disable ssh.service ssh.socket >/dev/null 2>&1; then
-                echo "The sshd of this machine stays off: \`systemctl enable --now ssh\` turns it on."
-            fi
-            ;;
-    esac
+    for package in $missing; do
+        case $package in
+            openssh-server) units='ssh.service ssh.socket' ;;
+            nginx-light) units=nginx ;;
+            postgresql | pgbouncer | haproxy | prometheus-alertmanager) units=$package ;;
+            *) continue ;;
+        esac
+        # shellcheck disable=SC2086  # one word per unit
+        if [ -d /run/systemd/system ] && systemctl disable $units >/dev/null 2>&1; then
+            echo "The service of $package stays off: \`systemctl enable --now ${units%% *}\` turns it on."
+        fi
+    done
 fi
 
 if [ -z "${REFLOAT_BIN-}" ] && ! command -v cargo >/dev/null && [ ! -x "${CARGO_HOME:-$HOME/.cargo}/bin/cargo" ]; then

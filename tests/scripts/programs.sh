@@ -3,7 +3,7 @@
 # PATH gets the newer version of etcd and of Vault; OLDER_PROGRAMS has the folders of the older ones.
 # Needs root, and micromamba for those of conda-forge.
 #
-# Usage: eval "$(sh programs.sh)", or `sh programs.sh NAME` for the one that a world needs
+# Usage: eval "$(sh programs.sh [NAME...])"; without a name, it installs all that the tests need
 set -eu
 PATH=$PATH:${CARGO_HOME:-$HOME/.cargo}/bin
 # lab hosts see /usr only
@@ -70,15 +70,10 @@ obtain() { # NAME
 }
 
 mkdir -p $programs /var/empty
-if [ $# != 0 ]; then
-    obtain "$1"
-    exit
-fi
 # sudo-rs from before and after `sudo -n` stopped counting as a failed login
-for each in kubernetes etcd-3.4 etcd-3.5 nomad postgresql-18 vault-1.21 vault-2.0 openssh uutils \
-    sudo-rs-0.2.8 sudo-rs-0.2.15; do
-    obtain $each
-done
+[ $# != 0 ] || set -- kubernetes etcd-3.4 etcd-3.5 nomad postgresql-18 vault-1.21 vault-2.0 openssh uutils \
+    sudo-rs-0.2.8 sudo-rs-0.2.15
+for each; do obtain "$each"; done
 
 cat <<END
 export PATH="$programs/etcd-3.5/bin:$programs/nomad/bin:$programs/vault-2.0/bin:$programs/kubernetes/bin:\$PATH"

@@ -1,10 +1,9 @@
 #!/bin/sh
 # Builds a copy of src/quorum with its model as a crate of its own, and checks it.
 #
-# Usage: quorums.sh [small|red]
+# Usage: quorums.sh [red]
 #
-#   small   every cluster of up to three servers, for `make test`
-#   red     plants mistakes; ONLY names one
+#   red   plants mistakes; ONLY names one
 #
 # Without an argument it checks PIECES, each SERVERS:FAULTS:COMPLICATIONS. REFLOAT_ALL_GUARDS=1 tries every choice of a person.
 set -eu
@@ -39,7 +38,6 @@ total() { # TITLE
 }
 
 if [ "${1-}" != red ]; then
-    [ "${1-}" != small ] || PIECES='1:1:1 2:2:2 3:3:0'
     cargo test -q --release --test all --no-run
     for piece in ${PIECES:-1:1:1 2:2:2 3:3:3 4:1:0 5:0:0}; do
         REFLOAT_PIECE=$piece cargo test -q --release --test all -- --ignored >result 2>&1 || { cat result >&2; exit 1; }

@@ -1,15 +1,16 @@
 #!/bin/sh
-# Times `cargo build --release` after each kind of change that is not to the code. It fails if the program misses a change,
-# or if the library is compiled again. It works in a copy of the repository.
+# Times `cargo build --release` after each kind of change. It fails if the program misses a change, or if a change that is
+# not to the code compiles the library. It works in a copy of the repository, but edits one source file in place and restores it:
+# rustc reuses its work only in the same folder.
 set -eu
 cd "$(dirname "$0")/../.."
 PATH=$PATH:${CARGO_HOME:-$HOME/.cargo}/bin
 CARGO_TARGET_DIR=$(realpath -m "${CARGO_TARGET_DIR:-target}")
 # cargo keeps a library for each path of the wrapper, so the copy uses this one
-export CARGO_TARGET_DIR RUSTC_WORKSPACE_WRAPPER="$PWD/.cargo/stamp.sh"
+export CARGO_TARGET_DIR RUSTC_WORKSPACE_WRAPPER="$PWD/.cargo/rustc.sh"
 cargo build --release --locked
-tmp=$(mktemp -d)
-trap 'rm -rf "$tmp"' EXIT
+tmp=$(mktemp -d) project=$PWD source=$PWD/src/facts/raft/db.rs
+trap '[ ! -e "$tmp/source" ] || cat "$tmp/source" >"$source"; rm -rf "$tmp"' EXIT
 trap 'exit 130' INT TERM HUP
 
 fail() {
@@ -17,10 +18,13 @@ fail() {
     exit 1
 }
 commit() { git -c user.name=refloat -c user.email= -c commit.gpgsign=false commit --quiet --no-verify --allow-empty -m "$1"; }
-build() { # CHANGE
+timed() { # CHANGE
     began=$(date +%s)
     cargo build --release --locked --quiet --message-format json >"$tmp/built"
     printf '%-28s %3d s\n' "$1" $(($(date +%s) - began))
+}
+build() { # CHANGE
+    timed "$1"
     grep '"kind":\["lib"\].*"name":"refloat"' "$tmp/built" | grep -q '"fresh":true' || fail "$1: the library was compiled"
 }
 refloat() { (cd "$tmp/empty" && "$CARGO_TARGET_DIR/release/rebuilt" "$@"); }
@@ -55,3 +59,9 @@ refloat --version | grep -qF "$(git rev-parse --short=9 HEAD)" || fail 'the vers
 
 build 'nothing'
 if grep -q '"fresh":false' "$tmp/built"; then fail 'nothing changed, and something was compiled'; fi
+
+cd "$project"
+cp "$source" "$tmp/source"
+sed -i 's/^    let (indexes, config) = (fields.*/    std::hint::black_box(indexes.len() + config.len());\n&/' "$source"
+if cmp -s "$source" "$tmp/source"; then fail "$source has changed, so the edit no longer applies"; fi
+timed 'an edit to src/facts'

@@ -7,8 +7,8 @@
 # the cause.
 #
 # BOOKS=NAME,... names runbooks; `broken` is quorum-loss on the broken cluster.
-# ONLY=NAME,... names worlds, COUNT=N takes so many, which REFLOAT_SEED chooses; JOBS is how
-# many labs are up at once (4); MARKDOWN is a file for the table, which wants all worlds; REFLOAT_BIN a refloat that is built.
+# ONLY=NAME,... names worlds; JOBS is how many labs are up at once (4); MARKDOWN is a file with the table, in which the rows
+# of these worlds are replaced; REFLOAT_BIN is a refloat that is built.
 # What was said is kept in target/worlds.
 set -eu
 [ -z "${REFLOAT_BIN-}" ] || REFLOAT_BIN=$(realpath "$REFLOAT_BIN")
@@ -237,25 +237,18 @@ mkdir -p "${CARGO_TARGET_DIR:=target}"
 target=$(realpath "$CARGO_TARGET_DIR")
 if [ -z "${REFLOAT_BIN-}" ]; then
     PATH=$PATH:${CARGO_HOME:-$HOME/.cargo}/bin
-    cargo build --locked --bin refloat
-    REFLOAT_BIN=$target/debug/refloat
+    cargo build --release --locked --bin refloat
+    REFLOAT_BIN=$target/release/refloat
 fi
 export REFLOAT_BIN WORLDS_TARGET="$target"
 
 if [ -n "${ONLY-}" ]; then
     worlds=$(echo "$ONLY" | tr , '\n')
-elif [ -n "${COUNT-}" ]; then
-    seed=${REFLOAT_SEED:-1}
-    worlds=$(all_worlds | while read -r world; do
-        [ -z "$(of_world "$world" slow)" ] || continue
-        echo "$(echo "$seed $world" | sha256sum | cut -c 1-8) $world"
-    done | sort | head -n "$COUNT" | cut -d ' ' -f 2)
-    echo "The worlds of seed $seed; the same ones by hand: make worlds ONLY=$(echo "$worlds" | paste -sd ,)"
 else
     worlds=$(all_worlds)
 fi
 for world in $worlds; do
-    for program in $(of_world "$world" program); do sh tests/scripts/programs.sh "$program"; done
+    for program in $(of_world "$world" program); do sh tests/scripts/programs.sh "$program" >/dev/null; done
 done
 total=$(echo "$worlds" | wc -l)
 ended=0

@@ -4,7 +4,7 @@ use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use super::tier;
+use super::{not_quick, tier};
 
 /// Chromium, and the packages that drive it.
 pub struct Browser {
@@ -14,6 +14,7 @@ pub struct Browser {
 impl Browser {
     /// `None`: the tier `browser` is missing.
     pub fn find() -> Option<Self> {
+        not_quick("a browser");
         let found = in_path("chromium").and_then(|program| in_path("node").and_then(|_| install()).map(|()| program));
         let here = tier("browser", found.clone().map(drop));
         found.ok().filter(|_| here).map(|program| Self { program })

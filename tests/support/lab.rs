@@ -7,7 +7,7 @@ use std::sync::OnceLock;
 use refloat::lab::{Class, Isolation, Kit, Lab, Machine, Spec, best_mode, needs};
 use tempfile::TempDir;
 
-use super::tier;
+use super::{not_quick, tier};
 
 /// Whether labs of namespaces can be made here.
 pub fn namespaces() -> bool {
@@ -64,6 +64,7 @@ pub struct TestLab {
 impl TestLab {
     /// Makes a lab.
     pub fn up(spec: Spec) -> Self {
+        not_quick("a lab");
         let folder = tempfile::tempdir().unwrap();
         let lab = Lab::up(&folder.path().join("lab"), spec, &machine(), &mut |_| {}).unwrap_or_else(|e| panic!("{e}"));
         Self { lab, _folder: folder }

@@ -49,6 +49,12 @@ pub fn tier(name: &str, available: Result<(), String>) -> bool {
     false
 }
 
+/// Keeps a test that needs a lab, a browser or a download out of `make test`.
+pub fn not_quick(need: &str) {
+    let is_quick = std::env::var("REFLOAT_SET").is_ok_and(|set| set == "quick");
+    assert!(!is_quick, "this test needs {need}, so `make test` cannot run it: give it a set in tests/sets.txt");
+}
+
 /// A script of `tests/scripts`.
 pub fn script(name: &str) -> Command {
     let mut command = Command::new("/bin/sh");
@@ -56,7 +62,7 @@ pub fn script(name: &str) -> Command {
     command
 }
 
-/// Chooses drills, worlds and kill points. `test.sh` derives it from the commit.
+/// Chooses kill points and samples: 1 in the gate, and the date in `make nightly`.
 pub fn seed() -> u64 {
     let seed = std::env::var("REFLOAT_SEED").map_or(1, |text| text.parse().expect("REFLOAT_SEED is a number"));
     eprintln!("REFLOAT_SEED={seed}");

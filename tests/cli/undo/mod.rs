@@ -349,7 +349,7 @@ fn an_undo_that_was_killed_goes_on_with_the_same_command() {
 }
 
 #[test]
-#[ignore = "takes minutes: make campaign"]
+#[ignore = "a piece of make nightly"]
 fn campaign_kills_an_undo_at_every_point() {
     let all = killed_at(0).expect("nobody killed it");
     for point in 1..=all {

@@ -354,7 +354,7 @@ fn random(count: u64, most: u64) -> Vec<u64> {
     (0..count).map(|_| 1 + next(&mut seed) % (most - most / 10)).collect()
 }
 
-/// One of each `step` numbers up to `most`. The seed chooses which, so commits take turns; `make campaign` takes all.
+/// One of each `step` numbers up to `most`. The seed chooses which; the campaigns take all.
 fn every(step: u64, most: u64) -> Vec<u64> {
     let offset = seed() % step;
     (1..=most).filter(|n| n % step == offset).collect()
@@ -372,7 +372,7 @@ fn parallel_steps_go_on_after_a_kill() {
 }
 
 #[test]
-#[ignore = "takes minutes: make campaign"]
+#[ignore = "a piece of make nightly"]
 fn campaign_parallel_steps_go_on_after_a_kill_at_every_point() {
     campaign("parallel", PARALLEL, &folders, |_, most| (1..=most).collect(), 5);
 }
@@ -390,13 +390,13 @@ fn each_item_of_a_long_loop_is_done_once_on_each_host() {
 }
 
 #[test]
-#[ignore = "takes minutes: make campaign"]
+#[ignore = "a piece of make nightly"]
 fn campaign_a_run_goes_on_after_a_kill_at_every_point_and_another_one() {
     campaign("points", SCENES, &folders, |_, most| (1..=most).collect(), 2);
 }
 
 #[test]
-#[ignore = "takes minutes: make campaign"]
+#[ignore = "a piece of make nightly"]
 fn campaign_each_item_of_a_long_loop_is_done_once_on_each_host() {
     campaign("many", MANY, &folders, |_, most| random(100, most), 2);
 }

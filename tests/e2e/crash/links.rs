@@ -251,7 +251,7 @@ fn a_kill_at_any_time_of_any_process_on_a_real_sshd_changes_nothing() {
 }
 
 #[test]
-#[ignore = "takes hours: make campaign, REFLOAT_POINTS=N for fewer"]
+#[ignore = "a piece of make nightly"]
 fn campaign_kills_at_any_time_of_any_process_on_a_real_sshd() {
     if tier("sshd", sshd::available()) {
         // the long one has room for storms

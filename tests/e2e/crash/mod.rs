@@ -17,7 +17,7 @@ use stage::{Cast, Ran, Stage};
 use crate::support::lab::{consul, namespaces};
 use crate::support::seed;
 
-/// How many points a commit tries. `make campaign` tries all.
+/// How many points a sample has. The campaigns try all.
 const FEW: usize = 30;
 
 /// Points in an order of which any beginning is spread over all kinds and steps: first one of each kind in each step,
@@ -165,7 +165,7 @@ fn a_kill_at_points_of_many_kinds_and_steps() {
         let few: Vec<u64> = (0..FEW).map(|n| order[(first + n * strata / FEW) % strata]).collect();
         eprintln!(
             "NOT ALL POINTS: {} of {}, each in another step or of another kind, seed {seed} (REFLOAT_SEED); all of \
-             them: cargo test campaign_ -- --ignored",
+             them: make nightly ONLY=kills-report",
             few.len(),
             whole.points.len()
         );
@@ -188,7 +188,7 @@ fn a_kill_while_a_lost_host_is_silent() {
 }
 
 #[test]
-#[ignore = "takes minutes: make campaign"]
+#[ignore = "a piece of make nightly"]
 fn campaign_kill_at_every_point() {
     if !namespaces() {
         return;
@@ -198,7 +198,7 @@ fn campaign_kill_at_every_point() {
 
 /// `REFLOAT_POINTS=N` takes only so many, spread over all kinds and steps.
 #[test]
-#[ignore = "takes an hour: make campaign"]
+#[ignore = "a piece of make nightly"]
 fn campaign_kill_at_every_point_with_consul() {
     if !consul() {
         return;

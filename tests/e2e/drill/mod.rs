@@ -15,7 +15,7 @@ use std::process::{Child, Stdio};
 use serde_json::Value;
 
 use crate::support::lab::consul_program;
-use crate::support::{CommandOutput, TestEnv};
+use crate::support::{CommandOutput, TestEnv, not_quick};
 
 /// A folder in which drills are written, and all that they make.
 struct Range {
@@ -51,6 +51,7 @@ impl Range {
 
     /// One drill, and the document that it ends with.
     fn drill(&self, file: &str, variant: &str) -> (CommandOutput, Value) {
+        not_quick("a lab");
         let said = self.refloat(&["drill", file, "--variant", variant, "--output", "json"]);
         let document = serde_json::from_str(&said.out).unwrap_or_else(|error| panic!("{error}: {said:?}"));
         self.nothing_is_left();

@@ -10,11 +10,12 @@ use super::Range;
 use crate::support::lab::{consul, machine, namespaces};
 use crate::support::{seed, tier};
 
-fn ends_well(turn: u64) {
+#[test]
+fn generated_outage_ends_well() {
     if !consul() {
         return;
     }
-    let (range, seed) = (Range::new(), seed().wrapping_add(turn).to_string());
+    let (range, seed) = (Range::new(), seed().to_string());
     let said =
         range.refloat(&["drill", "consul/outages", "--random=1", "--seed", &seed, "--reduce=0", "--output=json"]);
     let document: Value = serde_json::from_str(&said.out).unwrap_or_else(|error| panic!("{error}: {said:?}"));
@@ -31,16 +32,6 @@ fn ends_well(turn: u64) {
     assert_eq!(said.code, Some(i32::from(outage["verdict"] == "stuck")), "{}", said.err);
     assert_eq!(outage["commands"][0]["verb"], "diagnose");
     range.nothing_is_left();
-}
-
-#[test]
-fn first_outage() {
-    ends_well(0);
-}
-
-#[test]
-fn second_outage() {
-    ends_well(1);
 }
 
 /// The result of an outage of a service that is sealed after each start.

@@ -1,5 +1,5 @@
-//! The drills of etcd, Nomad, PostgreSQL and Vault, on the real programs. Each commit runs the main recovery of each
-//! system, and the others take turns. `make drills` runs all, and `make outages` the generated outages.
+//! The drills of etcd, Nomad, PostgreSQL and Vault, on the real programs. The gate runs the main recovery of each system.
+//! `make drills` runs all, and `make outages` the generated outages.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::{Labs, Range};
 use crate::support::controller::project;
 use crate::support::lab::{machine, systemd};
-use crate::support::{TestEnv, seed, tier, until};
+use crate::support::{TestEnv, tier, until};
 
 /// The folders whose drills other tests run: `project.rs` and `web.rs`.
 const DRILLED_ELSEWHERE: [&str; 2] = ["consul", "web"];
@@ -86,31 +86,22 @@ fn has(system: &str) -> bool {
     systemd() && tier(system, if missing.is_empty() { Ok(()) } else { Err(format!("{missing:?}")) })
 }
 
-fn recovers(range: &Range, file: &Path, variant: &str) {
-    let (said, seen) = range.drill(&file.display().to_string(), variant);
-    assert_eq!((said.code, &seen["unmet"]), (Some(0), &json!([])), "{}: {}", file.display(), said.err);
-    assert_eq!(seen["verdict"], "recovered", "{}", file.display());
-}
-
-/// Runs the drill of the runbook `always`. The seed chooses one system that runs another, and which.
-fn drilled(system: &str, always: &str) {
+/// Runs the main outage of a runbook's drill.
+fn drilled(system: &str, runbook: &str) {
     if !has(system) {
         return;
     }
-    let drills = changing(Path::new(&project(&format!("runbooks/{system}"))));
-    let (first, others): (Vec<_>, Vec<_>) = drills.into_iter().partition(|(name, _)| name == always);
-    let seed = usize::try_from(seed()).expect("a seed");
-    let other = (SYSTEMS[seed % SYSTEMS.len()] == system).then(|| &others[seed / SYSTEMS.len() % others.len()]);
-    for (_, file) in [&first[0]].into_iter().chain(other) {
-        recovers(&Range::new(), file, "main");
-    }
+    let drill = companion(Path::new(&project(&format!("runbooks/{runbook}.yaml"))), "drill.yaml").expect("a drill");
+    let (said, seen) = Range::new().drill(&drill.display().to_string(), "main");
+    assert_eq!((said.code, &seen["unmet"]), (Some(0), &json!([])), "{}", said.err);
+    assert_eq!(seen["verdict"], "recovered");
 }
 
 macro_rules! systems {
-    ($($system:ident: $always:literal,)*) => {
+    ($($system:ident: $runbook:literal,)*) => {
         const SYSTEMS: &[&str] = &[$(stringify!($system)),*];
 
-        $(#[test] fn $system() { drilled(stringify!($system), $always); })*
+        $(#[test] fn $system() { drilled(stringify!($system), $runbook); })*
     };
 }
 
@@ -119,23 +110,6 @@ systems! {
     nomad: "nomad/quorum-loss",
     postgres: "postgres/failover",
     vault: "vault/quorum-loss",
-}
-
-#[test]
-fn postgres_18_fails_over() {
-    if has("postgres-pgdg") {
-        let file = project("runbooks/postgres/tests/failover.drill.yaml");
-        recovers(&Range::new(), Path::new(&file), "PostgreSQL 18 with the unit of PGDG");
-    }
-}
-
-#[test]
-fn unseal_keys_are_not_shown_or_stored() {
-    if has("vault") {
-        let range = Range { env: Range::new().env.with_var("REFLOAT_BIN", TestEnv::bin()) };
-        let file = project("runbooks/vault/tests/unseal.drill.yaml");
-        recovers(&range, Path::new(&file), "keys that are typed at a terminal are not shown or stored");
-    }
 }
 
 /// Two lost servers come back: nomad-3 starts by itself, twice, and nomad-2 by `nomad/rejoin`.

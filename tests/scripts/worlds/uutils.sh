@@ -3,7 +3,6 @@
 # who: Ubuntu from 25.10 on
 # lab: systemd
 # program: uutils-host
-# slow: its programs take minutes to build
 for link in "$PROGRAMS"/uutils-host/bin/*; do
     [ -L "$link" ] || continue
     mount --bind "$link" "/usr/bin/${link##*/}"
