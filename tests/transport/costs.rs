@@ -35,14 +35,25 @@ fn counting() -> Option<Sshd> {
     (tier("sshd", available()) && tier("strace", strace)).then(|| Sshd::start(command))
 }
 
+/// Counts the processes that a trace starts. A signal makes the kernel restart a fork, which then shows twice.
+fn forks(trace: &str) -> usize {
+    let calls =
+        trace.lines().filter(|line| (line.contains("fork") || line.contains("clone")) && !line.contains("execve("));
+    let begun = calls.clone().filter(|line| !line.contains("resumed>")).count();
+    begun - calls.filter(|line| line.contains("ERESTART")).count()
+}
+
+#[test]
+fn restarted_fork_counts_once() {
+    let trace = "7 clone(flags=SIGCHLD) = ? ERESTARTNOINTR (To be restarted)\n7 clone(flags=SIGCHLD) = 8\n\
+                 7 vfork( <unfinished ...>\n7 <... vfork resumed>) = ? ERESTARTNOINTR (To be restarted)\n7 vfork() = 9\n";
+    assert_eq!(forks(trace), 2);
+}
+
 /// The round trips of a run after the greeting, by their first requests, and its forks on the host.
 fn cost(sshd: &Sshd, steps: &str) -> (String, usize) {
     run(&project(sshd, 1, steps), ":").is(0, "every step is done");
     let lines = |name: &str| fs::read_to_string(sshd.path(name)).expect("a trace");
-    let forks = |trace: &str| {
-        let is_fork = |line: &&str| (line.contains("fork") || line.contains("clone")) && !line.contains("resumed>");
-        trace.lines().filter(is_fork).filter(|line| !line.contains("execve(")).count()
-    };
     until("all processes end", || {
         let trace = lines("forks");
         trace.matches("+++ ").count() > forks(&trace)
