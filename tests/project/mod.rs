@@ -6,5 +6,6 @@ mod docs;
 mod examples;
 mod forms;
 mod generated;
+mod nightly;
 mod readme;
 mod words;

@@ -45,8 +45,8 @@ pods-tests          tests pods-tests
 pods-drills         N=1 DRILLS=$(git ls-files 'runbooks/*.drill.yaml' | grep -E "$in_pods") sh tests/scripts/drills.sh
 pods-consul-1       bash tests/scripts/pods.sh nodes_off bad_setting only_copy_crashes scaled_down
 pods-consul-2       bash tests/scripts/pods.sh cordoned all_made_anew rollout secure
-pods-vault          ONLY='sealed volume_lost quorum_lost' sh tests/scripts/containers.sh
-pods-containers     ONLY='hosts_off stopped control_plane_off expired' sh tests/scripts/containers.sh
+pods-containers-1   containers 1 2
+pods-containers-2   containers 2 2
 pods-outages-consul outages consul 3 pods
 pods-outages-vault  outages vault 3 pods
 kills-random        REFLOAT_SEED=${REFLOAT_SEED}0000 REFLOAT_POINTS=${REFLOAT_POINTS:-4000} tests kills-random
@@ -103,6 +103,10 @@ replay() { # SYSTEM:SEED...
 
 planted() { # I N
     ONLY=$(sed -n 's/^goes_red \([a-z_]*\) .*/\1/p' tests/scripts/outages-red.sh | part "$1" "$2" | xargs) sh tests/scripts/outages-red.sh
+}
+
+containers() { # I N
+    ONLY=$(sed -n 's/^recovers \([a-z_]*\) .*/\1/p' tests/scripts/containers.sh | part "$1" "$2" | xargs) sh tests/scripts/containers.sh
 }
 
 names=$(pieces | cut -d ' ' -f 1)

@@ -1,0 +1,55 @@
+//! The gate and `make nightly` together run every test and every drill.
+
+use std::collections::BTreeSet;
+use std::fs;
+
+use crate::support::manual::{read, root};
+
+fn text(file: &str) -> String {
+    fs::read_to_string(root().join(file)).expect(file)
+}
+
+/// The table of `nightly.sh`: the name and the command of each piece.
+fn pieces() -> Vec<(String, String)> {
+    let script = text("tests/scripts/nightly.sh");
+    let table = script.lines().skip_while(|line| !line.ends_with("<<'END'")).skip(1).take_while(|line| *line != "END");
+    table.filter_map(|line| line.split_once(' ')).map(|(name, command)| (name.into(), command.trim().into())).collect()
+}
+
+fn is_piece(name: &str) -> bool {
+    pieces().iter().any(|(piece, _)| piece == name || piece.starts_with(&format!("{name}-")))
+}
+
+#[test]
+fn every_set_of_tests_runs() {
+    let sets = text("tests/sets.txt");
+    let sets: BTreeSet<&str> =
+        sets.lines().filter(|line| !line.starts_with('#')).filter_map(|line| line.split_whitespace().next()).collect();
+    let pieces = pieces();
+    let runs = |set: &str| pieces.iter().any(|(_, command)| command.ends_with(&format!("tests {set}")));
+    assert_eq!(sets.into_iter().filter(|set| !runs(set)).collect::<Vec<_>>(), ["gate", "never"]);
+}
+
+#[test]
+fn every_system_has_drills_and_outages() {
+    let folders = fs::read_dir(root().join("runbooks")).expect("a folder").flatten();
+    let systems: Vec<_> = folders.filter(|folder| folder.path().join("tests/outages.drill.yaml").exists()).collect();
+    assert!(!systems.is_empty());
+    for system in systems {
+        for kind in ["drills", "outages"] {
+            let name = format!("{kind}-{}", system.file_name().display());
+            assert!(is_piece(&name), "add the piece {name} to tests/scripts/nightly.sh");
+        }
+    }
+}
+
+#[test]
+fn contributing_names_real_pieces() {
+    let page = read("CONTRIBUTING.md").text.replace("-SYSTEM", "");
+    let rows =
+        page.lines().skip_while(|line| !line.starts_with("| if you touched")).take_while(|line| !line.is_empty());
+    let quoted = rows.filter_map(|row| row.split('|').nth(2)).flat_map(|cell| cell.split('`').skip(1).step_by(2));
+    let names: Vec<&str> = quoted.filter(|word| !word.contains(['/', ' '])).collect();
+    assert!(!names.is_empty());
+    assert_eq!(names.into_iter().filter(|name| !is_piece(name)).collect::<Vec<_>>(), [""; 0]);
+}
