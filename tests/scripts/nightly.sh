@@ -87,9 +87,11 @@ worlds() { # I N
 
 # A stuck outage is counted, and fails no piece: some always need a person.
 outages() { # SYSTEM COUNT [pods]
-    SYSTEM=$1 N=$2 DRILL=${3:-outages} SEED=${REFLOAT_SEED}00 sh tests/scripts/outages.sh || [ $? = 1 ]
-    tail -n "$2" "$target/outages/$1${3:+-$3}.jsonl" |
-        jq -se --argjson count "$2" 'length == $count and all(.verdict | IN("harm", "false", "error") | not)' >/dev/null
+    local results=$target/nightly/$piece.jsonl
+    : >"$results"
+    SYSTEM=$1 N=$2 DRILL=${3:-outages} SEED=${REFLOAT_SEED}00 RESULTS=$results sh tests/scripts/outages.sh || [ $? = 1 ]
+    cat "$results" >>"$target/outages/$1${3:+-$3}.jsonl"
+    jq -se --argjson count "$2" 'length == $count and all(.verdict | IN("harm", "false", "error") | not)' "$results" >/dev/null
 }
 
 # Plays the seeds of faults that are fixed. None may be stuck again.
@@ -125,7 +127,8 @@ done)
     exit 1
 }
 
-unset ONLY
+# make hands these on, and the scripts would do less or something else
+unset ONLY BOOKS DRILL LAB MARKDOWN VARIANT
 export REFLOAT_SEED=${REFLOAT_SEED:-$(date -u +%Y%m%d)} REFLOAT_REQUIRE=${REFLOAT_REQUIRE-all}
 sh tests/scripts/packages.sh nightly
 variables=$(sh tests/scripts/programs.sh)
@@ -136,8 +139,10 @@ if [ -z "${REFLOAT_BIN-}" ]; then
 fi
 export REFLOAT_BIN
 mkdir -p "$target/nightly"
-commit=$(git describe --always --abbrev=8 --exclude '*')
+commit=$(git rev-parse --short=8 HEAD)
+git diff --quiet HEAD -- . ':!tests/nightly.tsv' ':!*.md' || commit=$commit-dirty
 
+trap 'exit 130' INT TERM HUP
 set +e
 ended=0 summary=
 for piece in $chosen; do

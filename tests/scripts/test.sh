@@ -21,18 +21,21 @@ export PROPTEST_RNG_SEED="$REFLOAT_SEED"
 sh tests/scripts/packages.sh test
 cargo test --locked --quiet --tests -- --list >"$work/all"
 awk -v wanted="$1" '
-    NR == FNR { if (/^[a-z]/) { set[++lines] = $1; pattern[lines] = $2 }; next }
+    function refuse(why) { print "tests/sets.txt: " why >"/dev/stderr"; refused = 1; exit 2 }
+    NR == FNR {
+        sub(/\r$/, "")
+        if (NF == 0 || $1 ~ /#/) next
+        if (NF != 2) refuse("line " NR " must have a set and a pattern")
+        set[++lines] = $1
+        pattern[lines] = $2
+        next
+    }
     sub(/: test$/, "") {
         for (line = 1; line <= lines && $0 !~ "^(" pattern[line] ")"; line++);
         used[line] = 1
         if ((line <= lines ? set[line] : "quick") == wanted) print
     }
-    END {
-        for (line = 1; line <= lines; line++) if (!used[line]) {
-            print "tests/sets.txt: no test is left for the pattern " pattern[line] >"/dev/stderr"
-            exit 2
-        }
-    }
+    END { for (line = 1; line <= lines && !refused; line++) if (!used[line]) refuse("no test is left for " pattern[line]) }
 ' tests/sets.txt "$work/all" >"$work/chosen"
 [ -s "$work/chosen" ] || {
     echo "tests/sets.txt has no set $1" >&2
@@ -52,5 +55,5 @@ fi
 
 echo "Tests that this machine cannot run, whole or in part: $(cut -d ' ' -f 1 "$REFLOAT_SKIPS" | sort -u | wc -l)"
 sort -u "$REFLOAT_SKIPS" | sed 's/^/  SKIPPED /'
-[ $ended = 0 ] || echo "To run these tests again: REFLOAT_SEED=$REFLOAT_SEED sh tests/scripts/test.sh $REFLOAT_SET"
+[ $ended = 0 ] || echo "Tests of the set $REFLOAT_SET failed, with REFLOAT_SEED=$REFLOAT_SEED."
 exit $ended

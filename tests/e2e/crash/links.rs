@@ -21,6 +21,9 @@ use crate::support::{seed, sshd, tier};
 /// No play takes nearly so long, however often it is killed.
 const ENDLESS: Duration = Duration::from_mins(5);
 
+/// Repeats a play, with its seed.
+const REPEAT: &str = "sh tests/scripts/test.sh kills-random";
+
 /// Whom a kill is for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Victim {
@@ -217,7 +220,7 @@ fn campaign(name: &str, real: fn(&str) -> Hosts, scenes: &[(&'static Scene, u64,
                             }
                         }
                         Err(why) => {
-                            eprintln!("REFLOAT_SEED={} REFLOAT_POINTS=1: {why}", seed + n);
+                            eprintln!("REFLOAT_SEED={} REFLOAT_POINTS=1 {REPEAT}: {why}", seed + n);
                             bad.lock().unwrap().push(seed + n);
                         }
                     }
