@@ -65,6 +65,22 @@ model-red           sh tests/scripts/quorums.sh red
 END
 }
 
+# Installs the programs that a piece needs and Debian 12 lacks, and sets their variables.
+programs() { # PIECE
+    case $1 in
+        hosts) set -- openssh uutils sudo-rs-0.2.8 sudo-rs-0.2.15 ;;
+        pods-*) set -- kubernetes etcd-3.5 vault-2.0 ;;
+        outages-past) set -- nomad postgresql-18 vault-2.0 ;;
+        *-etcd | outages-red-*) set -- etcd-3.5 ;;
+        *-nomad | labs) set -- nomad ;;
+        *-postgres) set -- postgresql-18 ;;
+        *-vault) set -- vault-2.0 ;;
+        *) return 0 ;;
+    esac
+    variables=$(sh tests/scripts/programs.sh "$@")
+    eval "$variables"
+}
+
 # These drills need Kubernetes or podman.
 in_pods='pods|podman|kubeadm'
 
@@ -131,8 +147,6 @@ done)
 unset ONLY BOOKS DRILL LAB MARKDOWN VARIANT
 export REFLOAT_SEED=${REFLOAT_SEED:-$(date -u +%Y%m%d)} REFLOAT_REQUIRE=${REFLOAT_REQUIRE-all}
 sh tests/scripts/packages.sh nightly
-variables=$(sh tests/scripts/programs.sh)
-eval "$variables"
 if [ -z "${REFLOAT_BIN-}" ]; then
     cargo build --release --locked
     REFLOAT_BIN=$(realpath "$target/release/refloat")
@@ -150,6 +164,7 @@ for piece in $chosen; do
     began=$SECONDS result=ok
     (
         set -e
+        programs "$piece"
         eval "$(pieces | sed -n "s/^$piece  *//p")"
     ) 2>&1 </dev/null | tee "$target/nightly/$piece.log"
     [ "${PIPESTATUS[0]}" = 0 ] || result=FAILED ended=1
