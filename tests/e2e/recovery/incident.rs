@@ -28,10 +28,11 @@ fn two_people_go_from_the_alert_to_a_quiet_pager() {
     until("the survivor has the key", || lab.try_say("consul-3", "consul kv get -stale shop/orders").0 == Some(0));
 
     let [folder, lab_folder] = [folder.path(), lab.dir()].map(|path| path.to_str().expect("UTF-8"));
-    // the manual's pictures show this path
-    let at_srv = ["unshare", "--mount", "sh", "-c", "mount --bind \"$0\" /srv && exec \"$@\"", folder];
-    let place = [lab.enter(), at_srv.map(str::to_owned).into()].concat();
-    browser.run_behind(&place, "incident.js", &[TestEnv::bin(), "/srv", lab_folder, &pooler.url()]);
+    // the manual's pictures show this path; the mount must not hide the checkout
+    let shown = if env!("CARGO_MANIFEST_DIR").starts_with("/srv/") { "/mnt" } else { "/srv" };
+    let mount = format!("mount --bind \"$0\" {shown} && exec \"$@\"");
+    let place = [lab.enter(), ["unshare", "--mount", "sh", "-c", &mount, folder].map(str::to_owned).into()].concat();
+    browser.run_behind(&place, "incident.js", &[TestEnv::bin(), shown, lab_folder, &pooler.url()]);
 
     // Consul's own client agrees with the board
     assert_eq!(lab.say("consul-3", "consul kv get shop/orders"), "4711");
