@@ -1,6 +1,8 @@
 //! `edit`: changes one line or one key of a file, and no other byte. The controller reads the file and computes the new
 //! content in [`bytes::edit`]. It is then written like a `file`, but only if the file has not changed since the read.
 
+use std::sync::LazyLock;
+
 use schemars::{JsonSchema, json_schema};
 use serde::Deserialize;
 
@@ -27,6 +29,7 @@ mod model;
 mod overrides;
 mod setting;
 mod shell;
+mod syntax;
 #[cfg(test)]
 mod tests;
 mod toml;
@@ -203,9 +206,23 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
                 .error("wrong-value", *span, "`line` has a line break")
                 .help("write one step for each line, without `|`");
         }
+        if let Some((line, matches)) = line.as_ref().map(Text::source).zip(matches.as_ref().map(Text::source))
+            && let Some(reference) = group_reference(line, matches)
+        {
+            diags
+                .warning("group-in-line", line.span, format!("`{reference}` is written to the file as it is"))
+                .help("`line` cannot read the groups of `matches`; write the whole line, or use `key` and `value`");
+        }
         What::Line { line, matches, absent }
     };
     Some(Box::new(Edit { path, what, section, validate, show_values, backup, follow }))
+}
+
+/// The first `\1` or `\g<name>` of a line, if the pattern has a group.
+fn group_reference<'a>(line: &'a str, matches: &str) -> Option<&'a str> {
+    static GROUP: LazyLock<regex::bytes::Regex> = LazyLock::new(|| dialect::pattern(r"(?:^|[^\\])\((?:\?P?<|[^?])"));
+    static REFERENCE: LazyLock<regex::bytes::Regex> = LazyLock::new(|| dialect::pattern(r"\\(?:[1-9]|g<\w+>)"));
+    REFERENCE.find(line.as_bytes()).filter(|_| GROUP.is_match(matches.as_bytes())).map(|found| &line[found.range()])
 }
 
 /// The syntax of a document; `None` for a line-based file.

@@ -67,6 +67,7 @@ pub const CODES: &[Code] = &[
     error("from", "`from` does not say where a secret comes from"),
     error("group-circle", "a group contains itself"),
     error("group-conflict", "two groups set different values for one host"),
+    warning("group-in-line", "the `line` of an edit refers to a group of `matches`, and is written as it is"),
     error("helper-arguments", "a function has the wrong number or types of arguments"),
     warning("hidden-exit-code", "a pipe ignores the exit code of all but its last command"),
     error("home-path", "a path starts with `~`"),

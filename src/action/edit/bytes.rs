@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use super::lines::{self, Lines};
 use super::model::{Assignment, Change, Dialect, Refusal};
-use super::{document, setting, toml};
+use super::{document, setting, syntax, toml};
 
 const UTF8: &[u8] = b"\xef\xbb\xbf";
 const UTF16_LE: &[u8] = b"\xff\xfe";
@@ -37,10 +37,13 @@ pub fn edit(file: &[u8], change: &Change) -> Result<Edited, Refusal> {
             let all =
                 Lines::new(&before, end, section.as_ref().map_or(Dialect::Unknown, |_| dialect), section.as_deref())?;
             let after = lines::line(&all, line.as_deref(), find)?;
-            if let (Dialect::Ssh, None, Some(line)) = (dialect, section, line)
-                && after == all.append(line.as_bytes())
-            {
-                lines::stays_outside(&Lines::new(&before, end, dialect, None)?, line)?;
+            if let Some(line) = line.as_ref().filter(|line| after == all.append(line.as_bytes())) {
+                if dialect == Dialect::Ssh && section.is_none() {
+                    lines::stays_outside(&Lines::new(&before, end, dialect, None)?, line)?;
+                }
+                if syntax::is_xml(&before) && !line.trim().is_empty() && !line.trim().starts_with("<!--") {
+                    return Err(Refusal::AfterXml);
+                }
             }
             Ok(after)
         }
@@ -51,6 +54,11 @@ pub fn edit(file: &[u8], change: &Change) -> Result<Edited, Refusal> {
         Change::Entry { syntax, key, value } => document::entry(&before, end, *syntax, key, value.as_ref()),
         Change::Toml { section, key, value } => toml::entry(&before, end, section.as_deref(), key, value.as_ref()),
     }?;
+    // a plain file may have a document of JSON in each line
+    let is_exempt = matches!(change, Change::Entry { .. } | Change::Line { dialect: Dialect::Plain, .. });
+    if !is_exempt && syntax::is_json(&before) && !syntax::is_json(&after) {
+        return Err(Refusal::BreaksJson);
+    }
     let diff = if before == after { String::new() } else { diff(&before, &after, change) };
     let after = if only_returns { swapped(&after, b'\n', b'\r') } else { after };
     Ok(Edited { bytes: [mark, &encode(mark, after)].concat(), diff, assigned })

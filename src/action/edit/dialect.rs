@@ -5,6 +5,7 @@ use std::sync::LazyLock;
 use regex::bytes::Regex;
 
 use super::model::{Dialect, NewText, Refusal};
+use super::syntax;
 use crate::base::words::last_segment;
 
 /// Compiles a pattern that matches bytes of any encoding.
@@ -27,6 +28,9 @@ static PATHS: LazyLock<Vec<(Dialect, Regex)>> = LazyLock::new(|| {
         (Dialect::Systemd, &format!(r"\.({units})(\.d/[^/]+\.conf)?$|^/etc/systemd/.*\.conf$")),
         (Dialect::Properties, r"\.properties$"),
         (Dialect::Shell, r"\.(sh|env|profile|bashrc)$|^/etc/(default|sysconfig)/[^/]+$"),
+        (Dialect::Hcl, r"\.(hcl|tf|tfvars|nomad)$"),
+        (Dialect::Redis, r"/(redis|valkey|sentinel)[^/]*\.conf$|^/etc/(redis|valkey)/.*\.conf$"),
+        (Dialect::Plain, r"\.(jsonl|ndjson)$"),
     ])
 });
 
@@ -35,6 +39,7 @@ static EVIDENCE: LazyLock<Vec<(Dialect, Regex)>> = LazyLock::new(|| {
     let ssh =
         "(?:password|pubkey|kbdinteractive)authentication|permitrootlogin|usepam|x11forwarding|authorizedkeysfile";
     let postgresql = "listen_addresses|shared_buffers|wal_level|max_wal_senders|primary_conninfo|hot_standby";
+    let redis = "appendonly|appendfsync|client-output-buffer-limit|dbfilename|maxmemory|maxmemory-policy|protected-mode";
     table([
         (Dialect::Mysql, r"(?mi)^\[(mysql[a-z_]*|mariadbd?|galera|client-server)\]"),
         (Dialect::Systemd, r"(?m)^\[(Unit|Service|Install)\]"),
@@ -44,6 +49,7 @@ static EVIDENCE: LazyLock<Vec<(Dialect, Regex)>> = LazyLock::new(|| {
             &format!(r"(?m)^(?i:#?({ssh}) +[a-z./%]|match +(user|group|host|address|all)\b)|^Host +[^=:\s]"),
         ),
         (Dialect::Postgresql, &format!(r"(?mi)^#?({postgresql}) *=")),
+        (Dialect::Redis, &format!(r"(?m)^({redis}) +[^=:\s]")),
     ])
 });
 
@@ -65,6 +71,9 @@ const SSH_LISTS: &str = "acceptenv allowgroups allowusers authenticationmethods 
     canonicalizepermittedcnames channeltimeout denygroups denyusers globalknownhostsfile include ipqos listenaddress \
     localforward logverbose permitlisten permitopen permitremoteopen persourcepenalties rekeylimit remoteforward \
     sendenv setenv subsystem userknownhostsfile versionaddendum";
+
+/// The keys of Redis that have a line for each class or name, which is the first word of the value.
+const REDIS_CLASSES: [&str; 4] = ["client-output-buffer-limit", "rename-command", "sentinel", "user"];
 
 /// The place of a new value.
 pub struct Slot<'a> {
@@ -94,6 +103,16 @@ impl Dialect {
         found.map_or(self, |(dialect, _)| *dialect)
     }
 
+    /// Whether its lines are read as those of an unknown format.
+    pub fn is_generic(self) -> bool {
+        matches!(self, Self::Unknown | Self::Hcl | Self::Redis)
+    }
+
+    /// Whether the first word of a value says which line of the key is meant, as in `timeout client 30s` of `HAProxy`.
+    pub fn has_classes(self, key: &str) -> bool {
+        self == Self::Redis && REDIS_CLASSES.contains(&key) || self == Self::Unknown && key == "timeout"
+    }
+
     /// Whether two bytes of a key or a section are the same to the file's program.
     pub fn equates(self, a: u8, b: u8) -> bool {
         match self {
@@ -106,7 +125,7 @@ impl Dialect {
     /// The signs that begin a comment after a value.
     pub fn comments(self) -> &'static [u8] {
         match self {
-            Self::Unknown => b"#;",
+            Self::Unknown | Self::Hcl | Self::Redis => b"#;",
             Self::Shell | Self::Ssh | Self::Postgresql | Self::Mysql => b"#",
             Self::Php => b";",
             Self::Plain | Self::Properties | Self::Systemd => b"",
@@ -128,7 +147,7 @@ impl Dialect {
             Self::Ssh => Some(b" "),
             Self::Shell | Self::Systemd => Some(b"="),
             Self::Postgresql | Self::Mysql | Self::Php => Some(b" = "),
-            Self::Unknown | Self::Plain | Self::Properties => None,
+            Self::Unknown | Self::Hcl | Self::Redis | Self::Plain | Self::Properties => None,
         }
     }
 
@@ -149,6 +168,7 @@ impl Dialect {
                 let splits = has_words && new.inserts("\"'\\$;") || slot.key == "Environment" && !assigns();
                 (is_clean && !expands && !splits).then(|| text.to_owned())
             }
+            Self::Hcl if quote.is_none() && !syntax::is_hcl_value(text) => return Err(Refusal::BareString),
             _ if is_quoted(text) && !is_quoted(&new.own) && !new.is_secret => return Err(Refusal::Quoted),
             _ if is_quoted(&new.own) => (!new.inserts("\"'\\$`")).then(|| text.to_owned()),
             Self::Postgresql if quote.is_none() && PG_WORD.is_match(text.as_bytes()) => Some(text.to_owned()),
@@ -168,7 +188,7 @@ impl Dialect {
             Self::Php if quote != Some('\'') && !text.contains(['"', '\\', '$']) => Some(format!("\"{text}\"")),
             Self::Php => (!text.is_empty() && !text.contains('\'')).then(|| format!("'{text}'")),
             Self::Ssh => for_ssh(new, slot),
-            Self::Unknown => return for_any(new, slot).ok_or(Refusal::UnknownFormat),
+            Self::Unknown | Self::Hcl | Self::Redis => return for_any(new, slot).ok_or(Refusal::UnknownFormat),
         };
         written.ok_or(Refusal::Unquotable)
     }

@@ -50,6 +50,10 @@ pub enum Dialect {
     Postgresql,
     Mysql,
     Php,
+    /// Like `Unknown`, and strings need quotes.
+    Hcl,
+    /// Like `Unknown`, with includes, and keys that have a line for each class or name.
+    Redis,
 }
 
 /// A value for a line.
@@ -134,6 +138,22 @@ pub enum Refusal {
     WhichSection,
     #[error("it ends with a block, which a new key might belong in; use `line`, or add `format: plain`")]
     InBlock,
+    #[error("its lines set keys in different ways, so a new one has no model; write the `line`, or {FORMATS}")]
+    Mixed,
+    #[error("it is no list of settings; for JSON or YAML add `format`, else use `line` and `matches`")]
+    Document,
+    #[error("it has nested keys; if it is YAML, add `format: yaml`, else write the `line`")]
+    Nested,
+    #[error("it is JSON, and would no longer be; use `key` and `value`, with `format: json`")]
+    BreaksJson,
+    #[error("it is XML, and a new line would follow its last element; replace a line with `matches`, or use `file`")]
+    AfterXml,
+    #[error("the old value is a list or a map, and the new one is not; write the whole `line`, with `matches`")]
+    Collection,
+    #[error("a string of HCL needs quotes; write `value: '\"TEXT\"'`")]
+    BareString,
+    #[error("`{key}` has a line for each name or class; write `key: {key} {word}`, and the rest as `value`")]
+    Class { key: String, word: String },
     #[error("it ends with `{0}`, which a new line would join; use `key` and `value`, or add `section: {0}`")]
     InMatch(String),
     #[error("a shell would not reach a new line at its end; use `line` and `matches`")]

@@ -19,6 +19,9 @@ const ALIASES: [[&str; 2]; 3] = [
 const REPLACED: &str =
     "CPU Group Kill Limit Memory Nice Restart StartLimit Tasks Timeout Type UMask User WorkingDirectory";
 
+/// The keys of Redis to which a later line adds.
+const ADDED: [&str; 3] = ["include", "loadmodule", "save"];
+
 /// The places that may overrule a setting.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub struct Rivals {
@@ -57,6 +60,7 @@ fn among(path: &str, text: &[u8], wanted: &Assignment, counts: impl Fn(usize) ->
     let (dialect, section, mut rivals) = (wanted.dialect, wanted.section.as_deref(), Rivals::default());
     let is_single = match dialect {
         Dialect::Systemd => REPLACED.split(' ').any(|start| wanted.key.starts_with(start)),
+        Dialect::Redis => !dialect.has_classes(&wanted.key) && !ADDED.contains(&wanted.key.as_str()),
         _ => matches!(dialect, Dialect::Ssh | Dialect::Postgresql | Dialect::Mysql),
     };
     let Some(value) = wanted.value.as_ref().filter(|_| is_single) else { return rivals };
@@ -94,6 +98,7 @@ fn included(path: &str, line: &[u8], dialect: Dialect) -> Vec<String> {
     let directives: &[(&str, &str)] = match dialect {
         Dialect::Ssh => &[("Include", "")],
         Dialect::Postgresql => &[("include", ""), ("include_if_exists", ""), ("include_dir", "/*.conf")],
+        Dialect::Redis => &[("include", "")],
         _ => &[("!include", ""), ("!includedir", "/*.cnf")],
     };
     let named = |(key, ending): &(&str, &'static str)| Some((Setting::of(line, key, dialect)?.value, *ending));

@@ -8,6 +8,7 @@ use super::dialect::{Slot, is_scalar, pattern};
 use super::lines::Lines;
 use super::model::{Assignment, Dialect, NewText, Refusal};
 use super::shell::Script;
+use super::syntax;
 
 /// Any setting, for its indentation, separator and value.
 static SETTING: LazyLock<Regex> =
@@ -34,12 +35,36 @@ static INERT: LazyLock<Regex> = LazyLock::new(|| pattern(r#""(?:[^"\\]|\\.)*"|'[
 /// An assignment that follows something else in its line.
 static FURTHER: LazyLock<Regex> = LazyLock::new(|| pattern(r"(?:=\S*|;|&&)[ \t]+(?:export +)?\w+=|;\w+="));
 
+/// A line that tells nothing about the separator of its file: an include, or the start of a block.
+static NO_MODEL: LazyLock<Regex> = LazyLock::new(|| pattern(r"^\s*(?i:include\w*|import|source)\s|^[^=]*\{"));
+
+/// The sign between the key and the value of a line: `=`, `:` or a blank. `None` if the line is no setting.
+fn sign(line: &[u8]) -> Option<u8> {
+    let between = SETTING.captures(line)?.get(2)?;
+    Some(match between.as_bytes() {
+        // the colon of `bind ::1` belongs to the value
+        [b' ' | b'\t', .., b':'] => b' ',
+        _ if MORE_WORDS.is_match(&line[between.start()..]) => b'=',
+        written => written.trim_ascii().first().copied().unwrap_or(b' '),
+    })
+}
+
+/// The first word of a value that has more. Redis has two names for replicas.
+fn class(value: &str) -> Option<&str> {
+    let word = value.split_once([' ', '\t'])?.0;
+    word.starts_with(char::is_alphabetic).then_some(if word == "slave" { "replica" } else { word })
+}
+
 /// Sets a key, or deletes its line.
 pub fn assign(text: &[u8], end: &str, wanted: &Assignment) -> Result<Vec<u8>, Refusal> {
     let lines = Lines::new(text, end, wanted.dialect, wanted.section.as_deref())?;
     let file = Settings::new(&lines, wanted);
+    wanted.value.iter().try_for_each(|value| file.check_class(value))?;
     let found = lines.find(|n| file.at(n).is_some())?;
     file.check(found)?;
+    if found.is_none() && file.dialect.is_generic() {
+        file.check_missing(wanted.value.is_some())?;
+    }
     match (found.zip(found.and_then(|n| file.at(n))), &wanted.value) {
         (None, None) => Ok(text.to_vec()),
         (Some((n, _)), None) => Ok(lines.delete(n)),
@@ -47,7 +72,8 @@ pub fn assign(text: &[u8], end: &str, wanted: &Assignment) -> Result<Vec<u8>, Re
         (None, Some(value)) => {
             let [indent, separator, tail] = file.style();
             let head = [indent, wanted.key.as_bytes()].concat();
-            file.add(&file.with(&Setting { head: &head, separator, value: b"", tail }, value)?)
+            let added = file.add(&file.with(&Setting { head: &head, separator, value: b"", tail }, value)?)?;
+            if file.is_mixed(separator) { Err(Refusal::Mixed) } else { Ok(added) }
         }
     }
 }
@@ -64,10 +90,11 @@ pub struct Settings<'a> {
 impl<'a> Settings<'a> {
     pub fn new(lines: &'a Lines<'a>, wanted: &'a Assignment) -> Self {
         let mut file = Self { lines, key: &wanted.key, dialect: wanted.dialect, script: Script::default() };
-        if file.dialect == Dialect::Unknown && lines.headings.is_empty() && file.is_variable() {
+        // the name `redis.conf` may also be that of a service's variables
+        if matches!(file.dialect, Dialect::Unknown | Dialect::Redis) && lines.headings.is_empty() && file.is_variable() {
             file.dialect = Dialect::Shell;
         }
-        if file.dialect == Dialect::Shell {
+        if file.dialect == Dialect::Shell || file.dialect == Dialect::Unknown && syntax::is_shell(lines.text) {
             file.script = Script::of((0..lines.count()).map(|n| lines.get(n)));
         }
         file
@@ -78,7 +105,7 @@ impl<'a> Settings<'a> {
         let is_upper = self.key.bytes().all(|byte| byte.is_ascii_uppercase() || byte.is_ascii_digit() || byte == b'_');
         match self.lines.within.iter().find_map(|n| self.at(*n)) {
             Some(old) => old.separator == b"=" && (is_upper || DECLARED.is_match(old.head.trim_ascii_start())),
-            None => is_upper && self.style()[1] == b"=",
+            None => is_upper && (self.style()[1] == b"=" || syntax::is_shell(self.lines.text)),
         }
     }
 
@@ -98,7 +125,7 @@ impl<'a> Settings<'a> {
     fn check(&self, found: Option<usize>) -> Result<(), Refusal> {
         let (lines, key) = (self.lines, self.key);
         let spellings = match self.dialect {
-            Dialect::Unknown => vec![key.to_owned()],
+            dialect if dialect.is_generic() => vec![key.to_owned()],
             Dialect::Mysql => ["skip-", "disable-", "enable-"].map(|prefix| format!("{prefix}{key}")).into(),
             _ => Vec::new(),
         };
@@ -108,7 +135,7 @@ impl<'a> Settings<'a> {
             if Some(n) != found && spellings.iter().any(|key| Setting::of(line, key, Dialect::Mysql).is_some()) {
                 return Err(Refusal::Spelling(n + 1));
             }
-            if matches!(self.dialect, Dialect::Unknown | Dialect::Shell) && assigns.is_match(line) {
+            if (self.dialect.is_generic() || self.dialect == Dialect::Shell) && assigns.is_match(line) {
                 let code = INERT.replace_all(line, &b"x"[..]);
                 if lines.has_content(n) && assigns.is_match(&code) && FURTHER.is_match(&code) {
                     return Err(Refusal::Shared(n + 1));
@@ -116,8 +143,54 @@ impl<'a> Settings<'a> {
             }
         }
         let Some((n, old)) = found.zip(found.and_then(|n| self.at(n))) else { return Ok(()) };
-        let may_hang = matches!(self.dialect, Dialect::Unknown | Dialect::Plain) && !old.is_directive();
-        if old.continues(self.dialect) || may_hang && lines.hangs(n) { Err(Refusal::Continued(n + 1)) } else { Ok(()) }
+        let may_hang = (self.dialect.is_generic() || self.dialect == Dialect::Plain) && !old.is_directive();
+        let next = (n + 1..lines.count()).find(|n| lines.has_content(*n));
+        let has_items = old.value.is_empty() && next.is_some_and(|n| lines.get(n).trim_ascii().starts_with(b"- "));
+        let hangs = may_hang && (lines.hangs(n) || has_items);
+        if old.continues(self.dialect) || hangs { Err(Refusal::Continued(n + 1)) } else { Ok(()) }
+    }
+
+    /// Refuses a value for one class while the key has a line for another.
+    fn check_class(&self, new: &NewText) -> Result<(), Refusal> {
+        let Some(word) = class(&new.text).filter(|_| self.dialect.has_classes(self.key)) else { return Ok(()) };
+        let is_other = |old: Setting<'_>| class(&String::from_utf8_lossy(old.value)).is_some_and(|old| old != word);
+        if !self.lines.within.iter().filter_map(|n| self.at(*n)).any(is_other) {
+            return Ok(());
+        }
+        Err(Refusal::Class { key: self.key.to_owned(), word: if new.is_secret { "NAME" } else { word }.to_owned() })
+    }
+
+    /// Refuses a key that no line has, if the file may have it in another syntax or cannot take a line for it.
+    fn check_missing(&self, adds: bool) -> Result<(), Refusal> {
+        let text = self.lines.text;
+        let would_nest = self.key.contains('.') && (self.dialect == Dialect::Hcl || syntax::only_nests(text));
+        if syntax::is_json(text) || adds && syntax::is_document(text) {
+            Err(Refusal::Document)
+        } else if syntax::has_parent(text, self.key) || adds && would_nest {
+            Err(Refusal::Nested)
+        } else {
+            Ok(())
+        }
+    }
+
+    /// Whether the file gives reason to doubt the separator of a new setting.
+    fn is_mixed(&self, separator: &[u8]) -> bool {
+        let lines = self.lines;
+        if !self.dialect.is_generic() {
+            return false;
+        }
+        if self.dialect == Dialect::Unknown && lines.headings.is_empty() && syntax::is_shell(lines.text) {
+            return separator != b"=";
+        }
+        // an INI file may have both signs
+        let kind = |sign: u8| if sign == b':' && !lines.headings.is_empty() { b'=' } else { sign };
+        let own = kind(separator.trim_ascii().first().copied().unwrap_or(b' '));
+        let settings = || lines.within.iter().copied().filter(|n| SETTING.is_match(lines.get(*n)));
+        let least = settings().map(|n| lines.indent(n).len()).min();
+        let continues = |n: usize| n > 0 && lines.get(n - 1).ends_with(b"\\");
+        let models = settings().filter(|n| Some(lines.indent(*n).len()) == least && !continues(*n));
+        let mut signs = models.map(|n| lines.get(n)).filter(|line| !NO_MODEL.is_match(line)).filter_map(sign);
+        self.dialect == Dialect::Hcl && own != b'=' || signs.any(|sign| kind(sign) != own)
     }
 
     /// Adds a missing setting. Without a `section`, it goes only where no section or block could be meant instead.
@@ -138,7 +211,7 @@ impl<'a> Settings<'a> {
                 let is_closing = |n: usize| lines.get(n).trim_ascii() == b"}" && self.style()[1] == b" ";
                 let is_inner = backwards.next().is_some_and(|last| !lines.indent(last).is_empty() || is_closing(last));
                 let is_block = is_inner && backwards.any(|n| lines.indent(n).is_empty());
-                if is_block && self.dialect == Dialect::Unknown {
+                if is_block && self.dialect.is_generic() {
                     Err(Refusal::InBlock)
                 } else {
                     Ok(lines.append(line))
@@ -160,11 +233,11 @@ impl<'a> Settings<'a> {
         let usual = self.dialect.separator().unwrap_or(if lines.section.is_some() { b" = " } else { b"=" });
         let Some((line, found)) = found else { return [b"", usual, b""] };
         let [indent, between] = [1, 2].map(|n| found.get(n).map_or(&[][..], |part| part.as_bytes()));
-        let separator: &[u8] = match between.trim_ascii() {
-            b"=" if self.dialect != Dialect::Shell && between.len() > 1 => b" = ",
-            b"=" => b"=",
+        let separator: &[u8] = match sign(line) {
+            Some(b'=') if self.dialect != Dialect::Shell && between != b"=" => b" = ",
+            Some(b'=') => b"=",
             _ if self.dialect.separator().is_some() => usual,
-            b":" => b": ",
+            Some(b':') => b": ",
             _ => b" ",
         };
         let is_statement = separator == b" " && line.trim_ascii_end().ends_with(b";");
@@ -175,6 +248,8 @@ impl<'a> Settings<'a> {
     fn quotes_strings(&self) -> bool {
         let values = (0..self.lines.count()).filter_map(|n| SETTING.captures(self.lines.get(n)));
         let values = values.filter(|found| found[2].contains(&b'=')).map(|found| found[3].to_vec());
+        // the first string of a list counts too
+        let values = values.map(|value| if value.starts_with(b"[\"") { value[1..].to_vec() } else { value });
         let is_string = |value: &Vec<u8>| !is_scalar(value) && !matches!(value.first(), None | Some(b'[' | b'{'));
         let mut strings = values.filter(is_string).peekable();
         strings.peek().is_some() && strings.all(|value| matches!(value[0], b'"' | b'\''))
@@ -192,6 +267,16 @@ impl<'a> Settings<'a> {
         let is_inert = |byte: &u8| !b"$`\\\"'#;".contains(byte) && (quote.is_some() || *byte != b' ');
         if inside == new.text.as_bytes() && inside.iter().all(is_inert) && !inside.is_empty() {
             return Ok([old.head, old.separator, old.value, old.tail].concat());
+        }
+        let loses_items = match self.dialect {
+            Dialect::Shell => old.value.starts_with(b"("),
+            dialect if dialect.is_generic() => {
+                syntax::is_collection(old.separator, old.value) && old.value.first() != new.text.as_bytes().first()
+            }
+            _ => false,
+        };
+        if loses_items {
+            return Err(Refusal::Collection);
         }
         let (is_ini, quotes_strings) = (!self.lines.headings.is_empty(), self.quotes_strings());
         let written = self.dialect.spell(new, &Slot { key: self.key, separator, quote, is_ini, quotes_strings })?;
@@ -232,7 +317,7 @@ impl<'a> Setting<'a> {
         }
         let is_sign = |byte: &u8| dialect.comments().contains(byte);
         // where the format is unknown, `#fff` may be a value
-        let is_spaced = dialect != Dialect::Unknown || behind.get(1).is_none_or(u8::is_ascii_whitespace);
+        let is_spaced = !dialect.is_generic() || behind.get(1).is_none_or(u8::is_ascii_whitespace);
         if behind.first().is_some_and(is_sign) && separator.last().is_some_and(u8::is_ascii_whitespace) && is_spaced {
             (separator, behind) = rest.split_at(separator.trim_ascii_end().len());
         }
@@ -240,7 +325,7 @@ impl<'a> Setting<'a> {
             || {
                 let comment = behind.windows(2).position(|pair| pair[0].is_ascii_whitespace() && is_sign(&pair[1]));
                 let value = behind[..comment.unwrap_or(behind.len())].trim_ascii_end();
-                let is_statement = dialect == Dialect::Unknown && separator.trim_ascii().is_empty();
+                let is_statement = dialect.is_generic() && separator.trim_ascii().is_empty();
                 value.len() - usize::from(is_statement && value.ends_with(b";"))
             },
             |quoted| quoted[1].len(),
@@ -260,7 +345,7 @@ impl<'a> Setting<'a> {
         match (dialect, self.value.first()) {
             (Dialect::Ssh | Dialect::Postgresql | Dialect::Mysql, _) => false,
             (Dialect::Plain | Dialect::Properties | Dialect::Systemd, _) => self.value.ends_with(b"\\"),
-            (Dialect::Unknown, Some(quote @ (b'"' | b'\''))) if rest.starts_with(&[*quote; 2]) => {
+            (_, Some(quote @ (b'"' | b'\''))) if dialect.is_generic() && rest.starts_with(&[*quote; 2]) => {
                 rest.len() < 5 || !rest.ends_with(&[*quote; 3])
             }
             (_, Some(quote @ (b'"' | b'\''))) if !rest.contains(quote) => true,

@@ -124,7 +124,7 @@ fn a_setting_keeps_its_separator_quotes_and_comment() {
         ("workers 4; # why\n", set("workers", "8"), "workers 8; # why\n"),
         ("a = # why\n", set("a", "1"), "a =1 # why\n"),
         ("a=\n", set("a", "1"), "a=1\n"),
-        ("max connections = 5\n", set("max", "1"), "max connections = 5\nmax 1\n"),
+        ("max connections = 5\n", set("max", "1"), "max connections = 5\nmax = 1\n"),
         ("max connections = 5\n", set("max connections", "1"), "max connections = 1\n"),
         ("a=1\nb=2\n", unset("a"), "b=2\n"),
     ]);
@@ -295,6 +295,9 @@ fn the_format_is_told_by_name_or_by_lines() {
         ("/etc/systemd/system/a.service.d/b.conf", "", Dialect::Systemd),
         ("/etc/default/web", "", Dialect::Shell),
         ("/etc/php/8.2/cli/php.ini", "", Dialect::Php),
+        ("/etc/consul.d/consul.hcl", "", Dialect::Hcl),
+        ("/etc/redis/redis.conf", "", Dialect::Redis),
+        ("/a", "appendonly yes\n", Dialect::Redis),
         ("/etc/ldap.conf", "host a\n", Dialect::Unknown),
     ] {
         assert_eq!(Dialect::of_path(path).or_of_text(text.as_bytes()), dialect, "{path} {text}");
@@ -439,6 +442,144 @@ fn toml_is_edited_in_place() {
         ("[[a]]\nb = 1\n[[a]]\nb = 2\n", toml("a.1.b", Some(json!(3))), "[[a]]\nb = 1\n[[a]]\nb = 3\n"),
     ]);
     assert_eq!(edited("[a]\n[b]\n", &toml("c", Some(json!(1)))), Err(Refusal::WhichSection));
+}
+
+/// Checks that each edit is refused for its reason.
+fn refused<'a>(rows: impl IntoIterator<Item = (&'a str, Change, Refusal)>) {
+    for (file, change, why) in rows {
+        assert_eq!(edited(file, &change).map(String::from_utf8), Err(why), "{file}");
+    }
+}
+
+#[test]
+fn a_shell_is_told_by_its_commands() {
+    let file = "PORT=80\nif [ -r /a ]; then\n  . /a\nfi\n";
+    all([
+        (file, set("WORKERS", "8"), &*format!("{file}WORKERS=8\n")),
+        ("#!/bin/sh\numask 022\n", set("A", "b c"), "#!/bin/sh\numask 022\nA=\"b c\"\n"),
+        ("ulimit -n 9\na=1\n", set("b", "2"), "ulimit -n 9\na=1\nb=2\n"),
+        ("UMASK 022\n", set("UID_MIN", "9"), "UMASK 022\nUID_MIN 9\n"),
+    ]);
+    refused([
+        (file, set("workers", "8"), Refusal::Mixed),
+        ("#!/bin/sh\na=1\nexit\n", set("b", "2"), Refusal::Unreached),
+    ]);
+}
+
+#[test]
+fn a_new_key_needs_lines_of_one_style() {
+    refused([
+        ("A=1\numask 022\n", set("B", "2"), Refusal::Mixed),
+        ("a = 1\ninclude /b\n", set("c", "2"), Refusal::Mixed),
+        ("a = 1\nall: b\n", set("c", "2"), Refusal::Mixed),
+    ]);
+    all([
+        ("include /b\nflag\na = 1\n", set("c", "2"), "include /b\nflag\na = 1\nc = 2\n"),
+        ("port 1\nbind ::1\n", set("c", "2"), "port 1\nbind ::1\nc 2\n"),
+        ("use chroot = no\nuid = a\n", set("c", "2"), "use chroot = no\nuid = a\nc = 2\n"),
+        ("b {\n  c = 1\n}\na = 1\n", set("d", "2"), "b {\n  c = 1\n}\na = 1\nd = 2\n"),
+        ("[s]\na: 1\nb = 2\n", set("s/c", "3"), "[s]\na: 1\nb = 2\nc = 3\n"),
+    ]);
+}
+
+#[test]
+fn json_stays_json() {
+    let file = "{\n  \"a\": 1,\n  \"b\": 2\n}\n";
+    refused([
+        (file, set("a", "8"), Refusal::Document),
+        (file, unset("a"), Refusal::Document),
+        ("// why\n{\n  \"a\": 1,\n}\n", set("b", "8"), Refusal::Document),
+        (file, set_as(Dialect::Plain, "a", "8"), Refusal::BreaksJson),
+        (file, line("\"c\"", Some("\"c\": 3")), Refusal::BreaksJson),
+        (file, line("\"b\"", None), Refusal::BreaksJson),
+    ]);
+    let find = regex::Regex::new("^$").expect("a pattern");
+    let record = Change::Line { dialect: Dialect::of_path("/a.jsonl"), section: None, line: Some("{}".into()), find };
+    all([
+        (file, line("\"b\"", Some("  \"b\": 3")), "{\n  \"a\": 1,\n  \"b\": 3\n}\n"),
+        ("{\"a\": 1}\n", record, "{\"a\": 1}\n{}\n"),
+    ]);
+}
+
+#[test]
+fn nothing_is_appended_to_xml() {
+    let file = "<a>\n  <b>1</b>\n</a>\n";
+    refused([
+        (file, set("b", "2"), Refusal::Document),
+        (file, line("<c>", Some("<c>2</c>")), Refusal::AfterXml),
+        ("<?php\n$a = 1;\n", set("b", "2"), Refusal::Document),
+    ]);
+    let apache = "<Directory />\n  Require all denied\n</Directory>\n";
+    all([
+        (file, line("<b>", Some("  <b>2</b>")), "<a>\n  <b>2</b>\n</a>\n"),
+        (apache, line("^Listen", Some("Listen 80")), &*format!("{apache}Listen 80\n")),
+    ]);
+}
+
+#[test]
+fn a_key_with_dots_is_not_appended_to_nested_yaml() {
+    let file = "net:\n  # why\n  bind: a\nport: 1\n";
+    refused([
+        (file, set("net.bind", "b"), Refusal::Nested),
+        (file, set("log.level", "b"), Refusal::Nested),
+        (file, unset("net.bind"), Refusal::Nested),
+        ("a:\n- b\n", set("a", "c"), Refusal::Continued(1)),
+    ]);
+    all([
+        (file, set("user", "b"), &*format!("{file}user: b\n")),
+        ("a:\n  b: 1\nc.d: 2\n", set("c.e", "3"), "a:\n  b: 1\nc.d: 2\nc.e: 3\n"),
+    ]);
+}
+
+#[test]
+fn a_bare_value_does_not_replace_a_list() {
+    let files = ["a = [\"b\"] // why\n", "a = []\n", "a: [b]\n", "a = { b = 1 }\n", "a=(b c)\n", "export a=(b)\n"];
+    refused(files.map(|file| (file, set("a", "10.0.0.9"), Refusal::Collection)));
+    all([
+        ("a = [\"b\"]\n", set("a", "[\"c\"]"), "a = [\"c\"]\n"),
+        ("a = [::1]\n", set("a", "10.0.0.9"), "a = 10.0.0.9\n"),
+        ("a = [mail.example.org]\n", set("a", "b"), "a = b\n"),
+    ]);
+}
+
+#[test]
+fn a_string_of_hcl_needs_quotes() {
+    let set = |key, value| set_as(Dialect::Hcl, key, value);
+    refused(["10.0.0.9", "<dc1", "yes", "'b'"].map(|value| ("a = 1\n", set("b", value), Refusal::BareString)));
+    all([
+        ("a = \"x\"\n", set("a", "<y"), "a = \"y\"\n"),
+        ("a = 1\n", set("b", "\"y\""), "a = 1\nb = \"y\"\n"),
+        ("a = 1\n", set("b", "true"), "a = 1\nb = true\n"),
+    ]);
+}
+
+#[test]
+fn the_line_of_another_class_stays() {
+    let (key, file) = ("client-output-buffer-limit", "client-output-buffer-limit normal 0 0 0\n");
+    let class = |key: &str, word: &str| Refusal::Class { key: key.to_owned(), word: word.to_owned() };
+    refused([
+        (file, set(key, "replica 1 1 1"), class(key, "replica")),
+        ("timeout connect 5s\n", set("timeout", "client 9s"), class("timeout", "client")),
+    ]);
+    all([
+        (file, set(key, "normal 1 1 1"), &*format!("{key} normal 1 1 1\n")),
+        (file, set(&format!("{key} replica"), "1 1 1"), &*format!("{file}{key} replica 1 1 1\n")),
+    ]);
+}
+
+#[test]
+fn a_later_include_of_redis_counts_more() {
+    let wanted = |key| assignment(Dialect::Redis, key, Some("1"));
+    let rivals = overrides::of_edited("/r.conf", b"include /a\nhz 1\ninclude /b/*.conf\n", &wanted("hz"));
+    assert_eq!(rivals.files, ["/b/*.conf"]);
+    let line = |key| overrides::of_included("/r.conf", "/b/c.conf", b"save 2\nhz 2\n", &wanted(key)).line;
+    assert_eq!([line("hz"), line("save")], [Some(2), None]);
+}
+
+#[test]
+fn only_a_pattern_with_a_group_has_references() {
+    let found = ["^(a) ", "^(?P<x>a)", "^(?:a)", r"^\(a\)"].map(|matches| super::group_reference(r"\1 b", matches));
+    assert_eq!(found, [Some(r"\1"), Some(r"\1"), None, None]);
 }
 
 proptest! {
