@@ -7,23 +7,38 @@ use crate::transport::Answer;
 
 use super::answer::{self, Asking, Found, ProbeError};
 
-/// Avoids a fork per process, since a busy host has thousands. The kernel truncates names to 15 characters, so a longer
-/// name is also compared with the first argument. Skips zombies, which hold no resources, and processes that exit
-/// during the scan.
+/// Avoids a fork per process, since a busy host has thousands: one `head` reads the arguments of all that need a second
+/// look. Those are interpreters, and the names that the kernel has truncated to 15 characters. Skips zombies, which hold
+/// no resources, and processes that exit during the scan.
 const SCRIPT: &str = r#"
-found=
+by_arguments() {
+  at=
+  while IFS= read -r a; do
+    case $at:$a in
+      *:'==> /proc/'*'/cmdline <==') d=${a#*/proc/}; at=program;;
+      program:*) at=script; [ "${a##*/}" != "$1" ] || { at=; echo "${d%%/*}"; };;
+      script:-[cms]|script:-[a-z]c|script:-[a-z][a-z]c) at=;;
+      script:-*) ;;
+      script:*) at=; [ "${a##*/}" != "$1" ] || echo "${d%%/*}";;
+    esac
+  done
+}
+found= others=
 short=$(printf %.15s "$1")
 for d in /proc/[0-9]*; do
   { read -r c <"$d/comm"; } 2>/dev/null || continue
-  [ "$c" = "$short" ] || continue
-  if [ "$short" != "$1" ]; then
-    a=$(tr '\0' '\n' 2>/dev/null <"$d/cmdline" | head -n 1) || continue
-    [ "${a##*/}" = "$1" ] || continue
-  fi
-  { read -r s <"$d/stat"; } 2>/dev/null || continue
-  s=${s##*) }
-  case $s in Z*|X*) continue;; esac
-  echo "${d#/proc/}"
+  case $c in
+    "$1")
+      { read -r s <"$d/stat"; } 2>/dev/null || continue
+      case ${s##*) } in Z*|X*) continue;; esac
+      echo "${d#/proc/}"
+      found=1;;
+    "$short"|python*|pypy*|perl|perl5*|ruby*|php|php[0-9]*|node|nodejs|lua*|java|sh|ash|bash|dash|ksh|zsh)
+      others="$others $d/cmdline";;
+  esac
+done
+for p in $(head -n 1 /dev/null $others 2>/dev/null | tr '\0' '\n' | by_arguments "$1"); do
+  echo "$p"
   found=1
 done
 if [ -z "$found" ] && ! { read -r c </proc/1/comm; } 2>/dev/null; then
@@ -48,4 +63,39 @@ pub(super) async fn ask(name: &Text<Plain>, asking: Asking<'_>) -> Result<Found,
 /// The processes that the test describes, or that of the service with this name.
 pub(super) fn simulated(call: &Call<'_>, host: &mut Machine) -> Answer {
     good(host.pids(call.arg(0)).into_iter().map(|pid| pid.to_string() + "\n").collect::<String>())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::io::Read as _;
+    use std::process::{Child, Stdio};
+
+    use crate::base::process;
+
+    /// Starts a command that prints a line, and then waits for its input to end.
+    fn start(words: &[&str]) -> Child {
+        let mut child = process::blocking(words[0]).args(&words[1..]).stdin(Stdio::piped()).spawn().unwrap();
+        child.stdout.as_mut().unwrap().read_exact(&mut [0]).unwrap();
+        child
+    }
+
+    #[test]
+    fn a_script_is_found_behind_its_interpreter() {
+        let folder = tempfile::tempdir().unwrap();
+        let name = format!("a long-named worker-{}.sh", std::process::id());
+        let script = folder.path().join(&name).display().to_string();
+        std::fs::write(&script, "echo; read -r line").unwrap();
+        let workers = [start(&["sh", &script]), start(&["sh", "-u", &script, "more"])];
+        let other = start(&["sh", "-c", "echo; read -r line", &script]);
+        let said = process::blocking("sh").args(["-c", super::SCRIPT, "sh", &name]).output().unwrap();
+        let mut found: Vec<u32> =
+            String::from_utf8_lossy(&said.stdout).lines().map(|pid| pid.parse().unwrap()).collect();
+        let mut wanted = workers.each_ref().map(Child::id);
+        found.sort_unstable();
+        wanted.sort_unstable();
+        assert_eq!(found, wanted, "{said:?}");
+        for mut child in workers.into_iter().chain([other]) {
+            child.wait().unwrap();
+        }
+    }
 }
