@@ -12,7 +12,7 @@ mod runtime;
 use std::process::ExitCode;
 
 use clap::FromArgMatches as _;
-use clap::error::ContextKind;
+use clap::error::{ContextKind, ContextValue};
 use include_dir::Dir;
 
 use crate::base::exit::Exit;
@@ -21,6 +21,19 @@ use caller::Caller;
 use commands::{Cli, Verb, complete, manual, remote};
 pub use ui::limits::limits;
 use ui::{logging, print, verb_groups, welcome};
+
+/// The flags for a dry run in other programs.
+const DRY_RUN: [&str; 4] = ["--check", "-C", "--dry-run", "--noop"];
+
+/// Replaces the tip for `run --check` and its like.
+fn point_to_check(error: &mut clap::Error, words: &[String]) {
+    let flag = error.get(ContextKind::InvalidArg).map(ToString::to_string).unwrap_or_default();
+    if DRY_RUN.contains(&flag.as_str()) && words.iter().any(|word| word == "run") {
+        let tip = "for a dry run, write `refloat check` in place of `refloat run`";
+        error.remove(ContextKind::SuggestedArg);
+        error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
+    }
+}
 
 /// Runs the command line of this process. `manual` is the folder of the manual's pages.
 pub fn main(version: &'static str, manual: &Dir<'_>) -> ExitCode {
@@ -38,7 +51,8 @@ pub fn main(version: &'static str, manual: &Dir<'_>) -> ExitCode {
             print::error(error.to_string().trim_start_matches("error: "));
             return ExitCode::from(Exit::Usage.code());
         }
-        Err(error) => {
+        Err(mut error) => {
+            point_to_check(&mut error, &words);
             let unknown_verb = error.get(ContextKind::InvalidSubcommand).map(ToString::to_string);
             if let Some(topic) =
                 unknown_verb.as_ref().filter(|verb| words.windows(2).any(|pair| pair[0] == "help" && pair[1] == **verb))

@@ -88,10 +88,23 @@ fn plain(value: &Value) -> Value {
     if let Value::Host(name) = value { Value::str(&**name) } else { value.clone() }
 }
 
+/// The way to offer each host of a target the list in one of its fields.
+pub(super) fn list_of_each(target: &str, field: &str) -> String {
+    format!(
+        "`ask` is one question for all its hosts; to offer each its own list, add `for_each: targets.{target}`, and \
+         write `item.{field}`"
+    )
+}
+
 /// The answers in a list, each once. An empty line of a command's output is none: it could not be typed.
 fn choices(list: &Value, limits: &Limits) -> Result<Vec<Value>, EvalError> {
     let Value::List(items) = list else {
-        return Err(invalid(format!("`values`: expected a list, found {}", list.kind())));
+        let hint = if matches!(list, Value::Null) {
+            format!("; {}", list_of_each("NAME", "outputs…"))
+        } else {
+            String::new()
+        };
+        return Err(invalid(format!("`values`: expected a list, found {}{hint}", list.kind())));
     };
     let mut all = IndexMap::new();
     for item in items.iter().filter(|item| item.as_str() != Some("")) {

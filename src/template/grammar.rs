@@ -229,11 +229,18 @@ impl<'a> Reader<'a> {
         self.no_named_argument()?;
         let mut negated = (self.ahead(0) == "not" && self.ahead(1) == "in").then(|| self.take());
         let compared = if self.ahead(0) == "is" {
-            let at = self.foreign("==");
+            let (tested, at) = (&self.source[start..self.end()], self.foreign("=="));
             negated = self.eat("not");
+            if matches!(self.ahead(0), "defined" | "undefined" | "none" | "None") {
+                let sign = if (self.ahead(0) == "defined") == negated.is_none() { "!=" } else { "==" };
+                let test = at.start..self.here().end;
+                let message = format!("there is no test `{}`", &self.source[test.clone()]);
+                return Err(
+                    Problem::error("infix-expression", test, message).help(format!("write `{tested} {sign} null`"))
+                );
+            }
             match self.eat("empty") {
                 Some(at) => self.call(start, "empty", at, Style::Function, vec![left])?,
-                None if self.ahead(0) == "defined" => return Err(self.unexpected().help("write `x != null`")),
                 None => self.fallback().and_then(|right| self.operation(start, "eq", at, vec![left, right]))?,
             }
         } else if let Some(verb) = VERBS.into_iter().find(|verb| *verb == self.ahead(0)) {

@@ -288,7 +288,9 @@ fn looks_prefix(tokens: &[Token]) -> bool {
     let is_sign = |token: &Token| matches!(token.kind, TokenKind::Operator(_) | TokenKind::Pipe);
     let is_infix = |pair: &[Token]| match (&pair[0].kind, &pair[1].kind) {
         (TokenKind::Name(_), TokenKind::Open) => pair[0].range.end == pair[1].range.start,
-        (before, TokenKind::Name(word)) => *before != TokenKind::Open && KEYWORDS.contains(&word.as_str()),
+        (before, TokenKind::Name(word)) => {
+            *before != TokenKind::Open && (word == "is" || KEYWORDS.contains(&word.as_str()))
+        }
         _ => false,
     };
     let has_brackets = matches!(tokens, [Token { kind: TokenKind::Name(name), .. }] if name.contains('['));

@@ -148,3 +148,23 @@ fn a_person_decides_what_a_failure_does() {
     bench.answered(&whole, "undo").failed("exit");
     assert!(!bench.out("x").exists());
 }
+
+#[test]
+fn ask_says_how_each_host_gets_its_own_list() {
+    let book = |ask: &str| {
+        let see = "{ id: see, hosts: both, set: { logs: [ '{{host.name}}' ] } }";
+        format!("runbook: t/a\nrisk: read-only\ntargets: {{ both: pair }}\nsteps: [ {see}, {{ id: a, {ask} }} ]\n")
+    };
+    // only the run finds that `all` has several hosts
+    for (code, hosts, values) in
+        [(3, "pair", "outputs.see.logs"), (4, "all", "outputs.see.logs"), (3, "pair", "host.groups")]
+    {
+        let ask = format!("hosts: both, ask: {{ message: Which?, values: '{{{{{values}}}}}' }}");
+        let said = crate::support::TestEnv::with_runbook(&book(&ask).replace("pair", hosts))
+            .ends(code, "run r.yaml -i i.yaml")
+            .all();
+        assert!(said.contains("`for_each:"), "{said}");
+    }
+    let ask = "for_each: targets.both, ask: { message: Which?, values: '{{item.outputs.see.logs}}', default: '{{item.name}}' }";
+    crate::support::TestEnv::with_runbook(&book(ask)).ends(0, "run r.yaml -i i.yaml");
+}

@@ -136,3 +136,12 @@ fn doctor_tells_what_runs_need_from_what_labs_need_and_names_all_packages_at_onc
     std::os::unix::fs::symlink("/usr/bin/ssh", bin.join("ssh")).expect("a link");
     assert!(refloat(&bin).starts_with("Needed for runbooks:\n  ok       ssh  "));
 }
+
+#[test]
+fn flags_for_a_dry_run_point_to_check() {
+    let env = crate::support::history::env();
+    for flag in ["--check", "--dry-run", "-C"] {
+        let said = env.ends(2, &format!("run t/one {flag}")).err;
+        assert!(said.contains("`refloat check`") && !said.contains("-- -"), "{said}");
+    }
+}

@@ -252,8 +252,9 @@ impl Check<'_> {
             Body::Watch => {}
             // one person is asked once, whatever hosts the step is about
             Body::Gate(gate) => {
-                gate.texts(&mut |text| self.texts.check(text, &self.known, &NameScope::once()));
-                gate.list().into_iter().for_each(|list| self.texts.list(list, &self.known, &NameScope::once()));
+                let place = if gate.list().is_some() { NameScope::choices() } else { NameScope::once() };
+                gate.texts(&mut |text| self.texts.check(text, &self.known, &place));
+                gate.list().into_iter().for_each(|list| self.texts.list(list, &self.known, &place));
             }
             Body::Controller(action) => action.texts(&mut |text| self.texts.check(text, &self.known, place)),
             Body::Use(uses) => self.uses(uses),

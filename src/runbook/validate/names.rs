@@ -11,7 +11,7 @@ use crate::base::diag::Diagnostic;
 use crate::base::nearest::nearest;
 use crate::base::span::Span;
 use crate::inventory::Selector;
-use crate::runbook::gate::{ANSWER, Gate, Wants};
+use crate::runbook::gate::{ANSWER, Gate, Wants, list_of_each};
 use crate::runbook::model::{Body, Runbook, Step};
 use crate::runbook::params::ValueType;
 use crate::runbook::pick::Pick;
@@ -27,11 +27,20 @@ pub(super) struct NameScope {
     host: bool,
     /// Whether that is this machine, which is none of those that other steps are about.
     controller: bool,
-    /// Whether it would be about a host if the step had `hosts`.
-    can_have: bool,
+    way: Way,
     result: Answer,
     /// The kinds of what is in it.
     pub(super) sorts: HashMap<&'static str, Sort>,
+}
+
+/// The way to read the value of each host at a place that has no host.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Way {
+    /// The step gets `hosts`.
+    Hosts,
+    /// The step gets `for_each`, and asks once for each host.
+    ForEach,
+    None,
 }
 
 /// Whether there is a `result` at a place.
@@ -53,7 +62,7 @@ impl Answer {
 
 impl NameScope {
     pub(super) fn host() -> Self {
-        Self { host: true, controller: false, can_have: true, result: Answer::None, sorts: HashMap::new() }
+        Self { host: true, controller: false, way: Way::Hosts, result: Answer::None, sorts: HashMap::new() }
     }
 
     pub(super) fn controller() -> Self {
@@ -67,7 +76,12 @@ impl NameScope {
 
     /// Read once for all hosts: a question, a lock, what a runbook gets or returns.
     pub(super) fn once() -> Self {
-        Self { can_have: false, ..Self::nowhere() }
+        Self { way: Way::None, ..Self::nowhere() }
+    }
+
+    /// In a question whose answers come from a list.
+    pub(super) fn choices() -> Self {
+        Self { way: Way::ForEach, ..Self::nowhere() }
     }
 
     pub(super) fn with_result(&self, result: Answer) -> Self {
@@ -513,9 +527,13 @@ impl<'a> Known<'a> {
         let of =
             target.map_or_else(|| "declare the hosts as a target `t`, and write".to_owned(), |_| "write".to_owned());
         let target = target.unwrap_or("t");
+        if place.way == Way::ForEach {
+            let each = list_of_each(target, &whole);
+            return Err(wrong.help(format!("{each}; for the list of one host, {of} `targets.{target}.one.{whole}`")));
+        }
         Err(wrong.help(format!(
             "{of} `targets.{target}.map(h => h.{whole})` for all values, or `targets.PICKED.one.{whole}` for one{}",
-            if *root == "outputs" && place.can_have { "; or add `hosts:` to this step" } else { "" }
+            if *root == "outputs" && place.way == Way::Hosts { "; or add `hosts:` to this step" } else { "" }
         )))
     }
 
@@ -530,10 +548,12 @@ impl<'a> Known<'a> {
             other => other.join("."),
         };
         let target = self.targets.keys().next().map_or("t", String::as_str);
-        let add = if place.can_have { "add `hosts:` to the step, or " } else { "" };
+        let add = if place.way == Way::Hosts { "add `hosts:` to the step, or " } else { "" };
         let help = format!(
             "{add}write `targets.{target}.one.{field}` for its only host, or `join(targets.{target}.map(h => h.{field}))` for all"
         );
+        let help =
+            if place.way == Way::ForEach { format!("{}; or {help}", list_of_each(target, &field)) } else { help };
         Err(Wrong::new("needs-host", format!("`{}` needs a host", path.join("."))).help(help))
     }
 

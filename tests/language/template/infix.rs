@@ -216,6 +216,17 @@ fn corrections_are_valid() {
 }
 
 #[test]
+fn tests_of_jinja_become_comparisons_with_null() {
+    refuses(&[
+        ("params.n is defined", "write `params.n != null`"),
+        ("params.n is not defined", "write `params.n == null`"),
+        ("params.n is undefined", "write `params.n == null`"),
+        ("params.n is none", "write `params.n == null`"),
+        ("params.flag and params.n is not none", "write `params.n != null`"),
+    ]);
+}
+
+#[test]
 fn mistakes_say_what_to_write() {
     refuses(&[
         ("1 < params.n < 9", "write `a < b and b < c`"),
