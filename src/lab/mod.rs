@@ -151,6 +151,11 @@ impl Lab {
         kit::Made::read(&self.dir).map(|made| made.env)
     }
 
+    /// A folder for the front of `PATH`. Its `ssh` knows the lab's hosts by their names and addresses.
+    pub fn programs(&self) -> PathBuf {
+        self.dir.join("operator")
+    }
+
     pub fn dir(&self) -> &Path {
         &self.dir
     }

@@ -94,11 +94,12 @@ fn make(
 ) -> Result<(), LabError> {
     let (dir, record) = (&lab.dir, &lab.record);
     let spec = &record.spec;
-    for folder in ["bin", "key", "run", "disk", "script"] {
+    for folder in ["bin", "key", "run", "disk", "script", "operator"] {
         files::folder(&dir.join(folder), 0o755)?;
     }
     access::write_keys(dir, &record.places)?;
     files::write(&dir.join("ssh_config"), 0o644, &access::ssh_config(dir, &record.places, &record.user))?;
+    files::write(&dir.join("operator/ssh"), 0o755, include_str!("assets/ssh.sh"))?;
     files::write(&dir.join("inventory.yaml"), 0o644, &access::inventory(record)?)?;
     for (name, text) in SCRIPTS {
         files::write(&dir.join("script").join(name), 0o644, text)?;

@@ -144,6 +144,17 @@ fn a_lab_host_says_how_it_is_reached() {
 }
 
 #[test]
+fn lab_run_knows_the_hosts_by_name_and_address() {
+    if !namespaces() {
+        return;
+    }
+    let lab = TestLab::up(bare(2));
+    let line = format!("lab --dir {} run -- {} hosts --ping -i node-1,10.66.0.12", lab.dir().display(), TestEnv::bin());
+    let said = TestEnv::new().ends(0, &line).out;
+    assert_eq!(said.matches("yes, as ops").count(), 2, "{said}");
+}
+
+#[test]
 fn two_labs_with_the_same_addresses_do_not_see_each_other() {
     if !namespaces() {
         return;

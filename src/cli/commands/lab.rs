@@ -61,7 +61,9 @@ pub enum LabVerb {
     /// Stop a lab and delete its data.
     Down,
     /// Run a command inside the lab's network, such as refloat.
-    #[command(after_help = "The command gets the variables of the kit: with `consul-secure`, `CONSUL_HTTP_TOKEN`.")]
+    #[command(
+        after_help = "Its `ssh` knows the hosts of the lab. It gets the variables of the kit: with `consul-secure`, `CONSUL_HTTP_TOKEN`."
+    )]
     Run {
         /// Command and its arguments.
         #[arg(trailing_var_arg = true, allow_hyphen_values = true, required = true)]
@@ -178,7 +180,8 @@ fn execute(args: &LabArgs, kit: Kit) -> Result<(), LabError> {
             let lab = Lab::open(&dir)?;
             let mut words = lab.enter();
             words.extend_from_slice(command);
-            become_program(&words, lab.env()?)
+            let path = format!("{}:{}", lab.programs().display(), controller::path().to_string_lossy());
+            become_program(&words, [("PATH".to_owned(), path)].into_iter().chain(lab.env()?).collect())
         }
         LabVerb::Ssh { host, command } => {
             let mut words = Lab::open(&dir)?.ssh(host)?;

@@ -258,7 +258,7 @@ Examples:
   refloat lab up 2 --group redis          # two hosts for your own service: redis-1 and redis-2
   refloat lab ssh consul-1
   refloat lab break power-off consul-2
-  refloat lab run -- refloat hosts -i inventory.yaml --ping    # a command inside its network
+  refloat lab run -- refloat diagnose consul-1    # a command inside its network
   refloat lab down";
 
 pub const BUNDLE: &str = "\
