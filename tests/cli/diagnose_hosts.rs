@@ -175,3 +175,13 @@ fn dead_ends_name_the_line_to_type() {
         env.ends(code, line).is(code, words);
     }
 }
+
+#[test]
+fn only_verbs_that_read_take_the_saved_inventory() {
+    let env = crate::support::history::env();
+    std::fs::rename(env.path("i.yaml"), env.path("inventory.yaml")).expect("an inventory");
+    for verb in ["check", "hosts"] {
+        env.ends(0, verb).is(0, "Using the inventory inventory.yaml.");
+    }
+    env.ends(2, "run runbooks/one.yaml").is(2, "try -i inventory.yaml");
+}

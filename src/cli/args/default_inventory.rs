@@ -1,4 +1,5 @@
-//! Finds the inventory when `-i` is missing: in `refloat.yaml`, else in `ansible.cfg`.
+//! Finds the inventory when `-i` is missing: in `refloat.yaml`, else in `ansible.cfg`. The verbs that only read hosts
+//! then take `inventory.yaml`.
 
 use std::path::{Path, PathBuf};
 
@@ -13,6 +14,16 @@ use crate::inventory::Inventory;
 use crate::notify::Config;
 use crate::project;
 use crate::report::escape;
+
+/// The file that `diagnose` offers to save.
+pub const SAVED: &str = "inventory.yaml";
+
+/// The effect of a verb on hosts. One that leads to changes takes no inventory by its name alone.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Use {
+    Reads,
+    Changes,
+}
 
 const HOW: &str = "name one with --inventory <FILE>, or as `inventory` in refloat.yaml or ansible.cfg";
 
@@ -45,26 +56,34 @@ fn find(common: &Common) -> Result<Vec<PathBuf>, Exit> {
 }
 
 /// For a verb that cannot do without an inventory.
-pub fn require(given: &mut Vec<PathBuf>, common: &Common) -> Result<(), Exit> {
-    fill(given, &format!("no inventory; {HOW}"), common)
+pub fn require(given: &mut Vec<PathBuf>, usage: Use, common: &Common) -> Result<(), Exit> {
+    fill(given, usage, &format!("no inventory; {HOW}"), common)
 }
 
-/// The same for a verb that has another way.
+/// The same for a verb that only reads, and has another way.
 pub fn require_or(given: &mut Vec<PathBuf>, other: &str, common: &Common) -> Result<(), Exit> {
-    fill(given, &format!("no inventory; {other}\nIf you have an inventory, {HOW}"), common)
+    fill(given, Use::Reads, &format!("no inventory; {other}\nIf you have an inventory, {HOW}"), common)
 }
 
 /// For runbooks. Those that need no host but the controller get no inventory.
-pub fn require_for(given: &mut Vec<PathBuf>, runbooks: &[impl AsRef<Path>], common: &Common) -> Result<(), Exit> {
+pub fn require_for(
+    given: &mut Vec<PathBuf>,
+    runbooks: &[impl AsRef<Path>],
+    usage: Use,
+    common: &Common,
+) -> Result<(), Exit> {
     let needy = || runbooks.iter().map(AsRef::as_ref).find(|file| project::needs_inventory(file));
     let Some(file) = given.is_empty().then(needy).flatten() else { return Ok(()) };
     let name = escape(&project::runbook_name(&project::find(file, ".yaml")));
-    fill(given, &format!("no inventory, and {name} needs hosts; {HOW}"), common)
+    fill(given, usage, &format!("no inventory, and {name} needs hosts; {HOW}"), common)
 }
 
-fn fill(given: &mut Vec<PathBuf>, missing: &str, common: &Common) -> Result<(), Exit> {
+fn fill(given: &mut Vec<PathBuf>, usage: Use, missing: &str, common: &Common) -> Result<(), Exit> {
     if given.is_empty() {
         *given = find(common)?;
+        if given.is_empty() && usage == Use::Reads && Path::new(SAVED).is_file() {
+            given.push(SAVED.into());
+        }
         if !given.is_empty() && common.output != Output::Json {
             let names: Vec<String> = given.iter().map(|path| escape(&path.to_string_lossy())).collect();
             errln!("Using the inventory {}.", names.join(", "));

@@ -37,6 +37,7 @@ use clap::{CommandFactory as _, Parser, Subcommand};
 use super::args::{Common, PlanArgs, Subject, default_inventory};
 use super::ui::help_text;
 use crate::base::exit::Exit;
+use crate::cli::args::default_inventory::Use;
 
 /// Run declarative runbooks that recover clusters over SSH.
 #[derive(Parser, Debug)]
@@ -124,17 +125,16 @@ impl Verb {
     /// Fills in a missing `-i`. A server finds its inventories itself, since it follows its settings.
     pub fn find_inventory(&mut self, common: &Common) -> Result<(), Exit> {
         match self {
-            Self::Hosts(hosts::HostsArgs { inventory, .. }) | Self::Bundle(bundle::BundleArgs { inventory, .. }) => {
-                default_inventory::require(inventory, common)
-            }
+            Self::Hosts(args) => default_inventory::require(&mut args.inventory, Use::Reads, common),
+            Self::Bundle(args) => default_inventory::require(&mut args.inventory, Use::Changes, common),
             Self::Diagnose(args) => args.find_inventory(common),
             Self::Plan(PlanArgs { subject: Subject { inventory, runbook, .. }, .. })
             | Self::Run(run::RunArgs { inventory, runbook: Some(runbook), .. }) => {
-                default_inventory::require_for(inventory, &[runbook], common)
+                default_inventory::require_for(inventory, &[runbook], Use::Changes, common)
             }
             Self::Check(args) if args.inventory.is_empty() && args.plan.is_none() => {
                 let runbooks = args.files();
-                default_inventory::require_for(&mut args.inventory, &runbooks, common)
+                default_inventory::require_for(&mut args.inventory, &runbooks, Use::Reads, common)
             }
             // these work without one, so `ansible.cfg` alone does not make them fail
             Self::Show(show::ShowArgs { inventory, .. }) | Self::Validate(validate::ValidateArgs { inventory, .. })

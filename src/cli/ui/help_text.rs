@@ -374,7 +374,7 @@ Examples:
   refloat hosts web-1 -i hosts.ini    # each value with its origin
   refloat hosts -i hosts.ini --convert > inventory.yaml
 
-Without -i, the inventory is that of refloat.yaml, else that of ansible.cfg. At a terminal the table is cut to fit; a pipe \
+Without -i, the inventory is that of refloat.yaml, else that of ansible.cfg, else inventory.yaml. At a terminal the table is cut to fit; a pipe \
 gets all of it.
 
 Exit codes:

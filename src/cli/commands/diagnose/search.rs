@@ -9,6 +9,7 @@ use super::{DiagnoseArgs, is_shut_out, no_login, terminal};
 use crate::base::exit::Exit;
 use crate::base::nearest::nearest;
 use crate::check::{Diagnoser, Diagnosis, Found, NoSurvey, System};
+use crate::cli::args::default_inventory::SAVED;
 use crate::cli::args::{Common, load};
 use crate::cli::runtime::OrExit as _;
 use crate::cli::ui::progress::Progress;
@@ -18,9 +19,6 @@ use crate::discovery::host_list;
 use crate::project::{self, Listed, Survey};
 use crate::report::escape;
 use crate::transport::shared::Shared;
-
-/// The file that is offered for the inventory.
-const INVENTORY: &str = "inventory.yaml";
 
 /// The state of the search. It stays empty for an inventory with groups.
 pub struct Search<'a> {
@@ -193,15 +191,13 @@ impl<'a> Search<'a> {
         };
         // with a member too few, the next diagnosis would take it for gone
         let is_whole = self.systems.iter().all(|system| system.missing.is_empty() && system.is_complete);
-        let offers = is_whole && terminal::is_attended(self.common) && !Path::new(INVENTORY).exists();
+        let offers = is_whole && terminal::is_attended(self.common) && !Path::new(SAVED).exists();
         let file = match &self.args.save_inventory {
             Some(_) if !is_whole => {
                 return Err("not all members are known; no inventory was saved").or_exit(Exit::Failed);
             }
             Some(file) => file.clone(),
-            None if offers && terminal::agrees(&format!("Save these hosts as {INVENTORY}?"), true).await? => {
-                INVENTORY.into()
-            }
+            None if offers && terminal::agrees(&format!("Save these hosts as {SAVED}?"), true).await? => SAVED.into(),
             None => return Ok(()),
         };
         let groups = surveys
