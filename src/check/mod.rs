@@ -4,6 +4,7 @@
 //! A diagnosis goes [`applicable`] → [`Diagnoser::search`], without groups → [`Diagnoser::diagnose`].
 
 mod alerts;
+mod by_hand;
 mod checked;
 mod checker;
 mod clusters;
@@ -20,6 +21,7 @@ mod surveys;
 mod table;
 
 pub use alerts::{early_round, is_busy, round, urgent};
+pub use by_hand::ByHand;
 pub use checked::{Checked, document, exit, unique_names, worst};
 pub use checker::{Checker, Started};
 pub use diagnosis::{Chosen, Diagnoser, Diagnosis, Fit, NoSurvey, applicable};

@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 
+use super::by_hand::ByHand;
 use super::checked::Checked;
 use super::select::Plans;
 use crate::base::clock::{Clock as _, SystemClock};
@@ -119,7 +120,12 @@ impl Table {
     }
 
     /// Completes the rows from the journal. With `record`, the journal stores which runbooks were invalid or left out.
-    pub async fn add_history(&mut self, journal: &Journal, record: bool) -> Result<(), JournalError> {
+    pub async fn add_history(
+        &mut self,
+        journal: &Journal,
+        record: bool,
+        by_hand: Option<ByHand<'_>>,
+    ) -> Result<(), JournalError> {
         let now = SystemClock::default().now().into();
         let load = || readiness::load(journal, now, readiness::MAX_AGE);
         // a mistyped path must not stay in the table
@@ -127,9 +133,16 @@ impl Table {
         if record && (exists || load().await?.runbooks.iter().any(|row| row.inventory == self.inventory)) {
             let whole =
                 |file: &PathBuf| std::path::absolute(file).unwrap_or_else(|_| file.clone()).display().to_string();
-            let rows = self.rows.iter().filter(|(file, _)| text::is_file(file));
+            let mut kept = Vec::new();
+            for (file, row) in &self.rows {
+                match by_hand {
+                    Some(typed) if typed.is_slip(file, row, journal).await? => {}
+                    _ => kept.push((file, row)),
+                }
+            }
+            let rows = kept.iter().copied().filter(|(file, _)| text::is_file(file));
             readiness::record(journal, &rows.map(|(file, row)| (whole(file), row)).collect::<Vec<_>>()).await?;
-            for (file, row) in self.rows.iter().filter(|(_, row)| row.state != Readiness::NotChecked) {
+            for (file, row) in kept.into_iter().filter(|(_, row)| row.state != Readiness::NotChecked) {
                 if let Some(revision) = self.revisions.get(file) {
                     readiness::record_revision(journal, row, *revision).await?;
                 }

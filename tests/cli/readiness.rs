@@ -131,6 +131,36 @@ fn a_group_that_shrinks_fails_the_check_until_somebody_accepts_it() {
 }
 
 #[test]
+fn a_slip_in_the_params_by_hand_leaves_readiness_alone() {
+    let env = env();
+    book(&env, "two", "params: { n: { type: int } }");
+    env.ends(0, "check t/one -i i.yaml");
+    env.ends(3, "check t/two -i i.yaml");
+    env.ends(0, "readiness");
+    env.ends(0, "check -i i.yaml -p n=1");
+    for slip in [CHECK, "check t/two -i i.yaml", "check t/two -i i.yaml -p n=x"] {
+        env.ends(3, slip);
+        env.ends(0, "readiness");
+    }
+}
+
+#[test]
+fn a_scheduled_check_that_lacks_a_param_is_invalid() {
+    let env = env();
+    let night = |code: i32, line: &str| {
+        env.ends(code, line);
+        env.ends(i32::from(code != 0), "readiness");
+    };
+    book(&env, "one", "params: { n: { type: int } }");
+    night(3, CHECK);
+    night(0, "check t/one -i i.yaml -p n=1");
+    night(3, "check t/one -i i.yaml --since-last");
+    night(0, "check t/one -i i.yaml -p n=1");
+    book(&env, "one", "params: { n: { type: int }, m: { type: int } }");
+    night(3, "check t/one -i i.yaml -p n=1");
+}
+
+#[test]
 fn every_shipped_runbook_says_what_it_needs() {
     let env = env();
     let said = env.refloat(&["check", "-i", "i.yaml", "runbooks", concat!(env!("CARGO_MANIFEST_DIR"), "/runbooks")]);

@@ -23,6 +23,11 @@ pub struct Exports {
 }
 
 impl Exports {
+    /// Whether there is a file to write.
+    pub fn is_set(&self) -> bool {
+        self.textfile.is_some() || self.junit.is_some()
+    }
+
     /// The runs that the metrics tell of; none if they are not wanted, or cannot be read.
     pub async fn runs(&self, journal: Option<&Journal>) -> Option<(Vec<Listed>, Settlements)> {
         let journal = journal.filter(|_| self.textfile.is_some())?;

@@ -18,7 +18,7 @@ use crate::base::diag::Diagnostics;
 use crate::base::exit::Exit;
 use crate::base::ids::RunId;
 use crate::base::span::Sources;
-use crate::check::{self, Checked, Checker, InvalidRunbooks, Planned, Plans, Scope, SinceLast, Started, Table};
+use crate::check::{self, ByHand, Checked, Checker, InvalidRunbooks, Planned, Plans, Scope, SinceLast, Started, Table};
 use crate::cli::args::{Common, Output, Params, plan_file, planned, scope};
 use crate::cli::env;
 use crate::cli::runtime::{self, OrExit as _, Stop};
@@ -87,6 +87,12 @@ impl CheckArgs {
     /// Whether the steps of so many dry runs are shown. Otherwise the table says it all.
     fn shows_steps(&self, runbooks: usize, common: &Common) -> bool {
         runbooks <= 1 || self.shown.diff || self.shown.explain || env::verbosity(common) == Verbosity::Events
+    }
+
+    /// The command line, unless a server has made it or it has an option for schedules.
+    fn by_hand(&self, common: &Common) -> Option<ByHand<'_>> {
+        let is_scheduled = self.compares() || self.exports.is_set() || common.caller.job().is_some();
+        (!is_scheduled).then(|| ByHand { named: &self.runbooks, params: &self.scope().params.pairs })
     }
 
     /// Whether each check is compared with the last one.
@@ -163,7 +169,8 @@ async fn check_all(args: &CheckArgs, common: &Common, mut table: Table, mut plan
         table.add_checked(one);
     }
     if let Some(journal) = &journal
-        && let Err(error) = table.add_history(journal, args.plan.is_none() && args.limit.is_none()).await
+        && let Err(error) =
+            table.add_history(journal, args.plan.is_none() && args.limit.is_none(), args.by_hand(common)).await
     {
         print::failure(&error);
     }
