@@ -9,6 +9,7 @@ use std::time::Duration;
 use rustix::process::{Pid, Signal, kill_process_group};
 use serde_json::Value;
 
+use super::since_last;
 use crate::base::digest::Digest;
 use crate::base::process;
 use crate::controller;
@@ -17,6 +18,9 @@ use crate::notify::{Delivery, Failure, Outbox, patiently, post_signed};
 
 /// The timeout of the command.
 const TIMEOUT: Duration = Duration::from_secs(30);
+
+/// The variable in which the command gets the change as text.
+const TEXT: &str = "REFLOAT_CHANGE";
 
 #[derive(Clone, Copy)]
 pub enum Hook<'a> {
@@ -61,21 +65,24 @@ impl Hook<'_> {
         match self {
             Self::Url(url) => post_signed(url, body, &controller::var(Self::SECRET).unwrap_or_default()).await,
             Self::Command(command) => {
-                let command = command.to_owned();
-                tokio::task::spawn_blocking(move || run(&command, &body)).await.map_err(|panic| panic.to_string())?
+                let (command, text) = (command.to_owned(), since_last::text(&change));
+                tokio::task::spawn_blocking(move || run(&command, &body, &text))
+                    .await
+                    .map_err(|panic| panic.to_string())?
             }
         }
     }
 }
 
-fn run(command: &str, body: &str) -> Result<(), Failure> {
+fn run(command: &str, body: &str, text: &str) -> Result<(), Failure> {
     let mut shell = process::blocking("sh");
+    shell.env(TEXT, text);
     // a process group of its own, so that a timeout kills all of it
     let child = shell.args(["-c", command]).stdin(Stdio::piped()).stdout(Stdio::null()).process_group(0).spawn();
     let mut child = child.map_err(|error| format!("sh: {error}"))?;
-    let (pid, input, text) = (Pid::from_child(&child), child.stdin.take(), body.to_owned());
+    let (pid, input, body) = (Pid::from_child(&child), child.stdin.take(), body.to_owned());
     // a command that does not read its input must not block
-    std::thread::spawn(move || input.map(|mut input| input.write_all(text.as_bytes())));
+    std::thread::spawn(move || input.map(|mut input| input.write_all(body.as_bytes())));
     let (sender, ended) = mpsc::channel();
     std::thread::spawn(move || sender.send(child.wait_with_output()));
     let Ok(output) = ended.recv_timeout(TIMEOUT) else {

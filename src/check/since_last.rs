@@ -100,3 +100,47 @@ fn document(change: &Change, now: &RunState, last: Option<&RunState>) -> Value {
         "symptom_was": change.symptom.and_then(|(was, _)| was),
     })
 }
+
+/// The document of a change, for people. It stays short, since the size of a variable is limited.
+pub(super) fn text(change: &Value) -> String {
+    const PLACES: usize = 20;
+    const LENGTH: usize = 300;
+    let field = |value: &Value| {
+        let first = value.as_str().and_then(|text| text.lines().next()).unwrap_or_default();
+        escape(first).chars().take(LENGTH).collect::<String>()
+    };
+    let state = if change["ready"] == true { "ready" } else { "not ready" };
+    let mut lines = vec![format!("{} is {state}.", field(&change["runbook"])), String::new()];
+    let symptom = field(&change["symptom"]);
+    match field(&change["symptom_was"]) {
+        _ if symptom.is_empty() => {}
+        was if was.is_empty() => lines.push(format!("The symptom is {symptom}.")),
+        was => lines.push(format!("The symptom changed from {was} to {symptom}.")),
+    }
+    for (key, words) in [("blocked", "Became blocked"), ("recovered", "Recovered")] {
+        let places = change[key].as_array().map(Vec::as_slice).unwrap_or_default();
+        for place in places.iter().take(PLACES) {
+            let names = [field(&place["step"]), field(&place["host"])].into_iter().filter(|name| !name.is_empty());
+            let parts = [words.to_owned(), names.collect::<Vec<_>>().join(", "), field(&place["reason"])];
+            lines.push(parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(": "));
+        }
+        if places.len() > PLACES {
+            lines.push(format!("{words}: {} more", places.len() - PLACES));
+        }
+    }
+    lines.push(format!("\nChecked at {}.", field(&change["at"])));
+    lines.extend(change["run"].as_str().map(|run| format!("For details: refloat report {run}")));
+    lines.join("\n")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_text_of_a_large_change_fits_into_a_variable() {
+        let places = vec![json!({ "step": "a", "host": "b", "reason": "\0€".repeat(9000) }); 1000];
+        let text = text(&json!({ "runbook": "t/a", "ready": false, "blocked": places, "recovered": places }));
+        assert!(text.len() < 100_000 && !text.contains('\0') && text.contains("Became blocked: 980 more"), "{text}");
+    }
+}

@@ -302,7 +302,7 @@ Examples:
   refloat check -i inventory.yaml
   refloat check consul/quorum-loss -i inventory.yaml -p lost=consul-3 --now
   refloat check consul/quorum-loss -i inventory.yaml --diff
-  refloat check -i inventory.yaml --notify 'mail -s refloat ops@example.com'
+  refloat check --notify 'printenv REFLOAT_CHANGE | mail -s refloat ops@example.com'
 
 A check tells whether a run could start, with all reasons why not, and whether the outage is present. Params that you do \
 not set take the value under `rehearse` in the runbook. Without `-p`, a runbook that `refloat diagnose` would recommend \
@@ -310,7 +310,7 @@ gets the params that it would recommend.
 
 The channels in refloat.yaml get one message for each cause that is new or gone: see `refloat notify --help`.
 
-The command of `--notify` gets the change as JSON on standard input; `--webhook` sends the same JSON. Its header \
+The command of `--notify` gets the change as JSON on standard input, and as text in `REFLOAT_CHANGE`; `--webhook` sends the same JSON. Its header \
 `X-Refloat-Signature` is `sha256=` and the HMAC-SHA256 of the body, with the key in `REFLOAT_WEBHOOK_SECRET`. If either \
 fails, the next check sends it again; the exit code stays the same.
 

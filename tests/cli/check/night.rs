@@ -10,6 +10,7 @@ use std::process::Command;
 use serde_json::Value;
 
 use super::verdicts::checked;
+use crate::support::history::has;
 use crate::support::local_run::LocalRun;
 use crate::support::{Capture as _, CommandOutput, TestEnv};
 
@@ -63,9 +64,10 @@ fn the_line_of_the_documentation_tells_of_each_change_once() {
     fs::rename(env.path("book.yaml"), env.path("runbooks/book.yaml")).expect("a file");
     install(&env.path(""));
     let log = || fs::read_to_string(env.path("log")).expect("a log");
+    let mails = || fs::read_to_string(env.path("told")).unwrap_or_default();
     env.touch("flag");
     assert_eq!(night(&env).code, Some(0), "{}", log());
-    assert_eq!(told(&env).len(), 0, "all was well and is: {}", log());
+    assert_eq!(mails(), "", "all was well and is: {}", log());
 
     // what breaks in the night is told once
     fs::remove_file(env.path("out/flag")).expect("a file");
@@ -73,13 +75,9 @@ fn the_line_of_the_documentation_tells_of_each_change_once() {
     assert!(log().contains("became blocked: flag, a: no \"flag\" <here>"), "{}", log());
     assert_eq!(night(&env).code, Some(1), "{}", log());
     assert!(log().contains("no changes"), "{}", log());
-    let all = told(&env);
-    assert_eq!(all.len(), 1, "{all:#?}");
-    assert_eq!(
-        (&all[0]["ready"], &all[0]["blocked"][0]["step"]),
-        (&Value::from(false), &Value::from("flag")),
-        "{all:#?}"
-    );
+    assert_eq!(mails().matches("test/talk is ").count(), 1, "{}", mails());
+    has(&mails(), "test/talk is not ready.");
+    has(&mails(), "Became blocked: flag, a: no \"flag\" <here>");
     let metrics = crate::support::without_inventory(&fs::read_to_string(env.path("refloat.prom")).expect("metrics"));
     assert!(metrics.contains("refloat_check_ready{runbook=\"test/talk\"} 0\n"), "{metrics}");
     let blocked =
@@ -94,15 +92,24 @@ fn the_line_of_the_documentation_tells_of_each_change_once() {
     env.touch("broken");
     assert_eq!(night(&env).code, Some(0), "{}", log());
     assert_eq!(night(&env).code, Some(0), "{}", log());
-    let all = told(&env);
-    assert_eq!(all.len(), 2, "{all:#?}");
-    let last = &all[1];
-    assert_eq!(
-        (&last["recovered"][0]["step"], &last["symptom"]),
-        (&Value::from("flag"), &Value::from("present")),
-        "{last:#}"
-    );
-    assert_eq!(last["symptom_was"], "absent");
+    assert_eq!(mails().matches("test/talk is ").count(), 2, "{}", mails());
+    for part in ["test/talk is ready.", "Recovered: flag, a", "The symptom changed from absent to present."] {
+        has(&mails(), part);
+    }
+}
+
+#[test]
+fn the_command_gets_the_change_as_json() {
+    let env = LocalRun::with(STEPS);
+    let notify = format!("cat >>{}", env.path("told").display());
+    let check = || env.refloat(&["check", "-i", "inventory.yaml", "book.yaml", "--notify", &notify]).code;
+    assert_eq!(check(), Some(1));
+    env.touch("flag");
+    env.touch("broken");
+    assert_eq!(check(), Some(0));
+    let [first, last] = &told(&env)[..] else { panic!("{:#?}", told(&env)) };
+    assert_eq!((&first["ready"], &first["blocked"][0]["step"]), (&false.into(), &"flag".into()), "{first:#}");
+    assert_eq!([&last["recovered"][0]["step"], &last["symptom"], &last["symptom_was"]], ["flag", "present", "absent"]);
 }
 
 #[test]
