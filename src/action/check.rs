@@ -1,6 +1,7 @@
 //! Dry-run predictions for one action on one host, and the effect of earlier actions on later predictions.
 
 use crate::base::reason::{Code, Reason};
+use crate::base::words::last_segment;
 
 /// The verdict of a dry run for one unit.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,6 +39,8 @@ pub struct Makes {
     pub removes: Option<String>,
     /// A path that must exist before.
     pub needs: Option<String>,
+    /// Whether its service must run before.
+    pub reloads: bool,
 }
 
 /// Resources that an action may create.
@@ -46,7 +49,8 @@ pub enum MayCreate {
     /// Anything, including programs, users and permissions.
     #[default]
     Everything,
-    /// Any files and folders, including these, and free space.
+    /// Any files and folders, including these, and free space. It installs programs and services only at these paths; an
+    /// empty one stands for a path that is not known.
     Files(Vec<String>),
     /// Only these paths and their contents.
     Paths(Vec<String>),
@@ -68,6 +72,8 @@ pub enum Affects {
 pub enum Missing<'a> {
     Program(&'a str),
     Path(&'a str),
+    /// The service that the action manages.
+    Service,
     /// A prerequisite that no file provides, such as space for claims or a journal.
     Host,
     /// A user or group, or the permission to become that user.
@@ -126,6 +132,16 @@ impl Makes {
         Self { thing: Some(format!("service {name}")), brings, ..Self::default() }
     }
 
+    /// The name of the service that it manages.
+    pub fn service_name(&self) -> Option<&str> {
+        self.thing.as_deref()?.strip_prefix("service ")
+    }
+
+    /// Whether it may start a service that it does not name.
+    pub fn may_start_services(&self) -> bool {
+        self.reach == Affects::Anything && matches!(self.brings, MayCreate::Everything | MayCreate::Files(_))
+    }
+
     /// Whether this action may change the prediction for `other`.
     pub fn may_decide(&self, other: &Self) -> bool {
         match (&self.reach, &other.reach) {
@@ -147,8 +163,11 @@ impl Makes {
             (_, Missing::Host) | (Affects::Anything | Affects::AnyPath, Missing::User) => false,
             (Affects::Anything, missing) => match (&self.brings, missing) {
                 (MayCreate::Paths(paths), Missing::Path(wanted)) => paths.iter().any(|path| overlap(path, wanted)),
-                (MayCreate::Paths(paths), Missing::Program(name)) => {
-                    paths.iter().any(|path| path.rsplit('/').next() == Some(name))
+                (MayCreate::Paths(paths) | MayCreate::Files(paths), Missing::Program(name)) => {
+                    paths.iter().any(|path| may_be_program(path, name))
+                }
+                (MayCreate::Paths(paths) | MayCreate::Files(paths), Missing::Service) => {
+                    paths.iter().any(|path| may_be_service(path))
                 }
                 (MayCreate::Paths(_), Missing::Room) => false,
                 (brings, _) => *brings != MayCreate::Nothing,
@@ -156,6 +175,7 @@ impl Makes {
             // users, groups and sudo rules are in /etc
             (Affects::Paths(paths), Missing::User) => paths.iter().any(|path| overlap(path, "/etc")),
             (Affects::AnyPath, _) | (_, Missing::Other | Missing::Elsewhere | Missing::Room) => true,
+            (Affects::Paths(paths), Missing::Service) => self.below || paths.iter().any(|path| may_be_service(path)),
             (Affects::Paths(paths), Missing::Program(name)) => {
                 self.below || paths.iter().any(|path| path.rsplit('/').next() == Some(name))
             }
@@ -170,7 +190,7 @@ impl Makes {
         else {
             return false;
         };
-        own.iter().any(|own| paths.iter().any(|path| overlap(own, path)))
+        own.iter().any(|own| !own.is_empty() && paths.iter().any(|path| overlap(own, path)))
     }
 
     /// Whether this action may remove the obstacle that blocks `other`.
@@ -200,6 +220,19 @@ pub enum Observes {
     /// Changes to processes and services, but not to files alone.
     Running,
     Anything,
+}
+
+/// Whether a command that names a path may put this program there.
+fn may_be_program(path: &str, name: &str) -> bool {
+    // a path that the shell expands may be any
+    path.is_empty() || matches!(last_segment(path.trim_end_matches('/')), last if [name, "bin", "sbin"].contains(&last))
+}
+
+/// Whether a change at a path may tell a service manager, a container engine or the kubelet of a service.
+fn may_be_service(path: &str) -> bool {
+    const FOLDERS: [&str; 9] =
+        ["systemd", "sv", "service", "services", "runit", "runsvdir", "init.d", "containers", "manifests"];
+    path.is_empty() || path.ends_with(".service") || path.split('/').any(|folder| FOLDERS.contains(&folder))
 }
 
 /// Standard symbolic links on Linux.
@@ -260,6 +293,8 @@ mod tests {
         let through = file.clone().through_links(true);
         let (stopped, started) = (Makes::service("web", false), Makes::service("web", true));
         let tools = Makes { brings: MayCreate::Paths(vec!["/srv/a".to_owned()]), ..Makes::default() };
+        let unit = Makes::paths("unit", ["/etc/systemd/system/web.service"]);
+        let copied = |path: &str| Makes { brings: MayCreate::Files(vec![path.to_owned()]), ..Makes::default() };
         let (sudoers, anything) = (Makes::paths("/etc/sudoers", ["/etc/sudoers"]), Makes::default());
         for (makes, missing, may) in [
             (&file, Missing::Program("tool"), true),
@@ -278,6 +313,14 @@ mod tests {
             (&stopped, Missing::Other, false),
             (&started, Missing::Path("/run/web"), true),
             (&started, Missing::User, false),
+            (&started, Missing::Program("tool"), false),
+            (&started, Missing::Service, false),
+            (&file, Missing::Service, false),
+            (&unit, Missing::Service, true),
+            (&copied("/usr/local/bin/"), Missing::Program("tool"), true),
+            (&copied(""), Missing::Program("tool"), true),
+            (&copied("/srv/backup"), Missing::Program("tool"), false),
+            (&copied("/etc/sv/web"), Missing::Service, true),
             (&started, Missing::Host, false),
             (&file, Missing::User, false),
             (&tools, Missing::Path("/srv/a/b"), true),

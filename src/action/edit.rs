@@ -359,6 +359,10 @@ impl Action for Edit {
         true
     }
 
+    fn programs(&self) -> Vec<String> {
+        self.validate.iter().flat_map(|command| super::Programs::of_text(command).certain).collect()
+    }
+
     fn writes_files(&self) -> bool {
         true
     }

@@ -55,6 +55,10 @@ pub enum NoLink {
 pub trait Fleet: Send + Sync {
     /// The hosts that a selector currently matches, including picks.
     fn resolve(&self, selector: &Selector) -> Result<Vec<String>, Diagnostic>;
+    /// Why a guard on these hosts would ask nobody; `None` if there are some, or if the runbook allows none.
+    fn nobody(&self, _hosts: &Selector) -> Option<String> {
+        None
+    }
     /// The scope of a host, or of no host, with the probe's `result` if there is one.
     fn scope<'a>(&'a self, host: Option<&'a str>, result: Option<Value>) -> Box<dyn Scope + Send + Sync + 'a>;
     fn link(&self, host: &str) -> Result<Arc<dyn Link>, NoLink>;

@@ -113,10 +113,15 @@ impl Cx<'_> {
         if self.holes >= Holes::Contents { rendered.shown() } else { rendered }
     }
 
+    /// Renders a command, a word of one, or a path. No empty value may shorten a path in it.
+    pub(super) fn command<C: InContext>(&self, text: &Text<C>) -> Result<String, EvalError> {
+        let rendered = text.render(self.scope)?.with_whole_paths()?;
+        words::visible(if self.holes == Holes::Anywhere { rendered.shown() } else { rendered })
+    }
+
     /// Renders an absolute path.
     pub fn path(&self, text: &Text<Plain>) -> Result<String, EvalError> {
-        let path = self.render(text)?;
-        words::whole_path(path, text.source())
+        words::whole_path(self.command(text)?, text.source())
     }
 }
 
@@ -139,7 +144,7 @@ pub trait Action: Debug + Send + Sync {
     fn transfer(&self) -> Option<&Transfer> {
         None
     }
-    /// The programs that it certainly starts on the host.
+    /// The programs that it certainly starts on the host, besides those of [`Action::invoked`].
     fn programs(&self) -> Vec<String> {
         Vec::new()
     }
@@ -147,7 +152,7 @@ pub trait Action: Debug + Send + Sync {
     fn undoes_itself(&self) -> bool {
         false
     }
-    /// Whether it writes files that a service may read, so that undoing it must restart the service.
+    /// Whether it writes files that a service may read, so that an undo repeats a later restart after it.
     fn writes_files(&self) -> bool {
         false
     }
@@ -224,6 +229,14 @@ pub trait Ready: Debug + Send + Sync {
     /// Its changes on the host, for the dry run's predictions of later steps.
     fn makes(&self) -> check::Makes {
         check::Makes::default()
+    }
+    /// The programs of its command, if its values tell more of them than [`Invoked::programs`].
+    fn programs(&self) -> Option<super::Programs> {
+        None
+    }
+    /// The same action, with an undo that makes its service read the restored files.
+    fn with_repeat(&self) -> Option<Box<dyn Ready>> {
+        None
     }
     /// The path that it replaces as a whole, if any.
     fn writes(&self) -> Option<String> {

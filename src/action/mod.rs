@@ -70,6 +70,7 @@ pub use http::SENT as REQUEST_SENT;
 pub use leaf::{Action, Cx, Effect, Holes, Logs, Ready};
 pub use login::{Login, Script};
 pub use output::Output;
+pub use programs::Programs;
 pub use script_file::{MAX_SCRIPT_FILE, ScriptFile, Shebang, Source, typed};
 pub use service::started::{ServiceChange, StartedService};
 pub use words::{absolute, clip, invalid, is_relative, known, seconds};

@@ -1,115 +1,146 @@
-//! Finds the programs that a shell script certainly starts: the first word of each command in each unconditional
-//! pipeline. It skips commands that are conditional (`if`, loops, after `||` and `&&`), built from values, or after
-//! syntax that it does not understand, so every program it names is required.
+//! Finds the programs that a command needs, and what it may create on its host.
 
-use crate::template::{Plain, Text};
+use std::sync::Arc;
+
+use crate::template::{Call, Need, Plain, Shell, ShellScript, Text};
 
 use super::check::MayCreate;
+use super::command::{Invoked, Program};
+use super::script_file::Shebang;
 
-/// A scanner of shell text.
-struct Scan<'a> {
-    rest: &'a str,
-    /// The words of the last command, from its program on.
-    words: Vec<&'a str>,
+/// The programs that a command starts.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Programs {
+    /// It fails without these.
+    pub certain: Vec<String>,
+    /// It starts these in some cases, without testing for them.
+    pub possible: Vec<String>,
+    /// Whether it may start others too.
+    pub has_more: bool,
 }
 
-/// The terminator of a command.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum End {
-    /// `;`, a newline, `&` or the end of the text.
-    Command,
-    /// `|`.
-    Pipe,
-    /// `&&`.
-    And,
-    /// `||`.
-    Or,
-    /// Unsupported syntax, which makes the rest unknown.
-    Strange,
-}
-
-/// Words that start conditional code, or change how later commands are resolved.
-const STRANGE: [&str; 18] = [
-    "if", "while", "until", "for", "case", "function", "select", "{", "}", "then", "do", "done", "fi", "alias", ".",
-    "source", "eval", "unset",
-];
-
-/// The first word, unless it contains an expression.
-pub(super) fn first(words: &[Text<Plain>]) -> Vec<String> {
-    let first = words.first().map(|word| &word.source().value);
-    first.filter(|word| !word.contains("{{")).cloned().into_iter().collect()
-}
-
-/// The programs that a script requires.
-pub(super) fn of(text: &str) -> Vec<String> {
-    let mut scan = Scan { rest: text, words: Vec::new() };
-    let (mut all, mut pipeline, mut sure) = (Vec::new(), Vec::new(), true);
-    loop {
-        let (word, end) = scan.command();
-        match word {
-            First::Programs(names) if sure => pipeline.extend(names),
-            First::Programs(_) => {}
-            First::Strange => return all,
-        }
-        match end {
-            End::Pipe => continue,
-            // the pipeline may be testing whether the program exists
-            End::Or => pipeline.clear(),
-            End::And | End::Command | End::Strange => all.append(&mut pipeline),
-        }
-        match end {
-            End::Strange => return all,
-            End::Command if scan.rest.is_empty() => break,
-            End::Command => sure = true,
-            _ => sure = false,
-        }
+impl Programs {
+    pub(super) fn first(word: Option<&str>) -> Self {
+        let word = word.filter(|word| !word.contains("{{"));
+        Self { certain: word.map(str::to_owned).into_iter().collect(), has_more: word.is_none(), ..Self::default() }
     }
-    all.dedup();
-    all
+
+    /// The programs of a shell script.
+    pub(super) fn of(text: &str) -> Self {
+        let script = ShellScript::new(text);
+        let tests = |call: &&Call| call.words.iter().any(|word| among("-v -x hash type which", word));
+        let is_tested =
+            |name: &String| script.all_calls().iter().filter(tests).any(|call| call.words[1..].contains(name));
+        let (mut all, mut has_moved) = (Self::default(), false);
+        for call in script.all_calls() {
+            let changes_lookup = call.words.iter().any(|word| word.starts_with("PATH="))
+                || call.programs.first().is_some_and(|name| among(". alias eval source", name));
+            all.has_more |= call.is_obscure;
+            if changes_lookup {
+                break;
+            }
+            for name in &call.programs {
+                match call.need {
+                    // after `cd`, a relative path starts from another folder
+                    _ if has_moved && name.find('/').is_some_and(|at| at > 0) => all.has_more = true,
+                    Need::Certain if !all.certain.contains(name) => all.certain.push(name.clone()),
+                    Need::Possible if !all.possible.contains(name) && !is_tested(name) => {
+                        all.possible.push(name.clone())
+                    }
+                    _ => {}
+                }
+                has_moved |= name == "cd";
+            }
+        }
+        all.possible.retain(|name| !all.certain.contains(name));
+        all
+    }
+
+    /// The programs of a shell text whose values are not known.
+    pub(super) fn of_text(text: &Text<Shell>) -> Self {
+        Self::of(&masked(text))
+    }
 }
+
+/// A text in which each value is a variable.
+fn masked(text: &Text<Shell>) -> String {
+    let mut source = text.source().value.clone();
+    text.insertions().into_iter().rev().for_each(|range| source.replace_range(range, "$VALUE"));
+    source
+}
+
+impl Invoked<'_> {
+    /// Its shell or interpreter, and the programs that its text names. `files` reads scripts.
+    pub fn programs(&self, files: impl FnOnce(&str) -> Option<Arc<[u8]>>) -> Programs {
+        let written = |word: &'_ Text<Plain>| word.source().value.clone();
+        let (own_shell, mut all) = match self.program {
+            Program::Inline(text) => (Shebang::shell_of(text.source()).map(str::to_owned), Programs::of_text(text)),
+            Program::Argv(words) => (None, Programs::first(words.first().map(written).as_deref())),
+            Program::Script(source) => match source.load(files) {
+                Ok(script) if script.interpreter.is_none() => (script.shell.clone(), Programs::of(&script.text)),
+                other => (other.ok().and_then(|script| script.program().map(str::to_owned)), Programs::first(None)),
+            },
+        };
+        let Some(shell) = self.shell.map(written).or(own_shell) else { return all };
+        // the host is asked with `sh`, which lacks the commands that are built into other shells
+        for names in [&mut all.certain, &mut all.possible] {
+            names.retain(|name| !among(OF_BASH, name));
+        }
+        all.certain.splice(..0, Programs::first(Some(&shell)).certain);
+        all
+    }
+
+    /// What it may create, whatever its values are.
+    pub fn brings(&self) -> MayCreate {
+        if let Program::Inline(text) = self.program { brings(&masked(text), "") } else { MayCreate::Everything }
+    }
+}
+
+fn among(list: &str, name: &str) -> bool {
+    list.split_ascii_whitespace().any(|known| known == name)
+}
+
+/// Commands that are built into bash, ksh or zsh, and not into `sh`.
+const OF_BASH: &str = "builtin caller compgen coproc declare disown enable let mapfile popd print pushd readarray setopt \
+    shopt typeset";
 
 /// Programs that change only the files named in their arguments.
-const FILES: &str = ": [ basename cat chgrp chmod chown cmp cp cut date dd df diff dirname du echo env expr false grep gunzip \
-    gzip head id install ln ls mkdir mktemp mv nice nohup printf ps pwd readlink realpath rm rmdir sed seq setsid sha256sum \
-    sleep sort stat sync tail tar tee test timeout touch tr true truncate umask uniq uptime wait wc xxd zcat";
+const FILES: &str = "base64 basename break cat chgrp chmod chown cmp continue cp cut date dd df diff dirname du echo env exit \
+    export expr false grep gunzip gzip head id install jq ln local ls mkdir mktemp mv nice nohup printf ps pwd read readlink \
+    realpath return rm rmdir sed seq setsid sha256sum shift sleep sort stat sync tail tar tee test timeout touch tr true \
+    truncate umask uniq unset uptime wait wc xxd zcat";
 
 /// Those of [`FILES`] that may free disk space, or create paths that they do not name.
 const LOOSE: &str = "chmod cp gunzip gzip install ln mv rm rmdir truncate";
 
+/// Programs that may put a program or a unit file into place.
+const PLACING: &str = "cp curl gunzip install ln mv tee wget";
+
 /// Programs that change at most files, processes and services. They install nothing, and create no users.
-const TAME: &str = "awk cd consul curl etcdctl etcdutl find hostname journalctl kill logger nomad pgrep pidof pkill service set \
-    sv systemctl vault wget";
+const TAME: &str = "awk bao cd consul curl etcd etcdctl etcdutl find hostname journalctl kill logger nomad pg_basebackup \
+    pg_controldata pg_ctl pg_isready pg_rewind pgrep pidof pkill psql service set sv systemctl vault wget";
 
 /// The resources that a script may create when it runs in `cwd`.
 pub(super) fn brings(text: &str, cwd: &str) -> MayCreate {
-    let mut scan = Scan { rest: text, words: Vec::new() };
     let (mut paths, mut all_named) = (Vec::new(), true);
-    while !scan.rest.is_empty() {
-        let (First::Programs(names), end) = scan.command() else { return MayCreate::Everything };
-        // no names: the program comes from a value, unless the line is empty
-        let known = !names.is_empty() || scan.words.is_empty();
-        let among = |list: &str, name: &String| list.split_ascii_whitespace().any(|known| known == name);
-        if end == End::Strange || !known || !names.iter().all(|name| among(FILES, name) || among(TAME, name)) {
-            return MayCreate::Everything;
-        }
-        let has = |word: &str| scan.words.iter().any(|other| other.contains(word));
+    for Call { programs, is_obscure, words, .. } in ShellScript::new(text).all_calls() {
+        let has = |word: &str| words.iter().any(|other| other.contains(word));
+        let is_known = |name: &String| among(FILES, name) || among(TAME, name) || name == "command" && has("-v");
         // an archive may contain anything, and `find` may start anything
-        let unpacks = names.iter().any(|name| name == "tar") && !scan.words.iter().any(|word| packs(word));
-        if unpacks
-            || has("-exec")
-            || has("system(")
-            || ["/etc/passwd", "/etc/group", "/etc/sudoers"].into_iter().any(has)
-        {
+        let unpacks = programs.iter().any(|name| name == "tar") && !words.iter().any(|word| packs(word));
+        let may_do_anything = ["-exec", "system(", "/etc/passwd", "/etc/group", "/etc/sudoers"].into_iter().any(has);
+        if *is_obscure || unpacks || may_do_anything || !programs.iter().all(is_known) {
             return MayCreate::Everything;
         }
-        if !names.iter().all(|name| among(FILES, name) && !among(LOOSE, name)) {
-            all_named = false;
-        }
-        for word in &scan.words {
-            match path(word, cwd) {
-                Some(path) => paths.push(path),
-                None => all_named = false,
-            }
+        all_named &= programs.iter().all(|name| among(FILES, name) && !among(LOOSE, name));
+        let places = programs.iter().any(|name| among(PLACING, name));
+        for (n, word) in words.iter().enumerate() {
+            let path = path(word, cwd);
+            all_named &= path.is_some();
+            // the last word is where a copy goes
+            let is_wide =
+                path.as_ref().is_none_or(|path| among("/ /etc /opt /usr /usr/local", &super::check::normal(path)));
+            paths.extend((places && is_wide && n + 1 == words.len()).then(String::new).into_iter().chain(path));
         }
     }
     if all_named { MayCreate::Paths(paths) } else { MayCreate::Files(paths) }
@@ -117,10 +148,6 @@ pub(super) fn brings(text: &str, cwd: &str) -> MayCreate {
 
 /// The path that a word may name; `None` if it needs shell expansion.
 fn path(word: &str, cwd: &str) -> Option<String> {
-    // strip the descriptor from `2>file`, but keep `077`
-    let behind = word.trim_start_matches(|c: char| c.is_ascii_digit());
-    let word = if behind.starts_with(['<', '>', '&']) { behind.trim_start_matches(['<', '>', '&', '|']) } else { word };
-    let word = word.trim_matches(['"', '\'']);
     let word = word.rsplit('=').next().unwrap_or(word);
     if word.contains(|c: char| "$*?[~`\\".contains(c)) {
         return None;
@@ -132,132 +159,6 @@ fn path(word: &str, cwd: &str) -> Option<String> {
 fn packs(word: &str) -> bool {
     let letters = word.strip_prefix('-').unwrap_or(word);
     word == "--create" || (letters.starts_with('c') && letters.chars().all(|c| c.is_ascii_lowercase()))
-}
-
-/// The first word of a command.
-enum First {
-    /// Empty if the program comes from a value; several if one starts the next.
-    Programs(Vec<String>),
-    Strange,
-}
-
-/// Wrapper programs, and the number of their arguments before the wrapped program. Excludes `sudo`, which has its own
-/// `PATH`.
-const STARTERS: [(&str, usize); 5] = [("env", 0), ("nice", 0), ("nohup", 0), ("setsid", 0), ("timeout", 1)];
-
-impl<'a> Scan<'a> {
-    /// Reads a command and its terminator.
-    fn command(&mut self) -> (First, End) {
-        self.words.clear();
-        let (mut first, mut named, mut own) = (Vec::new(), false, 0);
-        loop {
-            self.rest = self.rest.trim_start_matches([' ', '\t']);
-            if let Some(rest) = self.rest.strip_prefix("\\\n") {
-                self.rest = rest;
-                continue;
-            }
-            if self.rest.starts_with('#') {
-                self.rest = self.rest.find('\n').map_or("", |at| &self.rest[at..]);
-            }
-            if self.rest.starts_with('(') {
-                // a function definition or a subshell
-                return (First::Strange, End::Strange);
-            }
-            if let Some(end) = self.end() {
-                return (First::Programs(first), end);
-            }
-            let Some(word) = self.word() else { return (First::Programs(first), End::Strange) };
-            self.words.push(word);
-            if named {
-                continue;
-            }
-            let plain = !word.is_empty() && word.chars().all(|c| c.is_ascii_alphanumeric() || "_-./+".contains(c));
-            if STRANGE.contains(&word) || word == "export" || word.starts_with("PATH=") {
-                return (First::Strange, End::Strange);
-            }
-            if is_assignment(word) || word == "!" || word == "exec" || word == "time" {
-                continue;
-            }
-            if own > 0 && !word.starts_with('-') {
-                own -= 1;
-                continue;
-            }
-            named = true;
-            if plain && !word.starts_with('-') {
-                first.push(word.to_owned());
-                if let Some((_, words)) = STARTERS.iter().find(|(starter, _)| *starter == word) {
-                    (named, own) = (false, *words);
-                }
-            }
-        }
-    }
-
-    fn end(&mut self) -> Option<End> {
-        let ends = [
-            ("||", End::Or),
-            ("&&", End::And),
-            (";;", End::Strange),
-            ("|", End::Pipe),
-            (";", End::Command),
-            ("&", End::Command),
-            ("\n", End::Command),
-            (")", End::Strange),
-            ("<<", End::Strange),
-        ];
-        if self.rest.is_empty() {
-            return Some(End::Command);
-        }
-        let (sign, end) = ends.into_iter().find(|(sign, _)| self.rest.starts_with(sign))?;
-        self.rest = &self.rest[sign.len()..];
-        Some(end)
-    }
-
-    /// Reads a word with its quotes; `None` for unsupported syntax.
-    fn word(&mut self) -> Option<&'a str> {
-        let text = self.rest;
-        let mut chars = text.char_indices().peekable();
-        let mut end = text.len();
-        while let Some((at, c)) = chars.next() {
-            let here = &text[at..];
-            if here.starts_with("{{") {
-                let close = here.find("}}")? + 2;
-                while chars.next_if(|(next, _)| *next < at + close).is_some() {}
-                continue;
-            }
-            match c {
-                '`' => return None,
-                '$' if here.starts_with("$(") => return None,
-                '\\' => drop(chars.next()),
-                '\'' => drop(chars.find(|(_, c)| *c == '\'')?),
-                '"' => loop {
-                    match chars.next()? {
-                        (_, '"') => break,
-                        (_, '\\') => drop(chars.next()),
-                        (at, '$') if text[at..].starts_with("$(") => return None,
-                        (_, '`') => return None,
-                        _ => {}
-                    }
-                },
-                // the `&` of `2>&1` does not end the command; here-documents are unsupported
-                '<' | '>' if here.starts_with("<<") => return None,
-                '<' | '>' => {
-                    chars.next_if(|(_, c)| matches!(c, '&' | '>' | '|'));
-                }
-                ' ' | '\t' | '\n' | ';' | '|' | '&' | '(' | ')' => {
-                    end = at;
-                    break;
-                }
-                _ => {}
-            }
-        }
-        self.rest = &text[end..];
-        Some(&text[..end])
-    }
-}
-
-fn is_assignment(word: &str) -> bool {
-    let name = word.split_once('=').map(|(name, _)| name).unwrap_or_default();
-    !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')
 }
 
 #[cfg(test)]
@@ -280,20 +181,40 @@ mod tests {
             ("PATH=/opt/bin:$PATH a", ""),
             ("a; export PATH=/x; b", "a"),
             ("for i in $(seq 100); do consul kv put x; done", ""),
-            ("a; if true; then b; fi; c", "a"),
+            ("a; if true; then b; fi; c", "a c"),
+            ("export X=1; x=$(a | b); c", "export a b c"),
+            ("x=$(a || b); y=$(c 2>/dev/null); if z=$(d); then :; fi", ""),
+            ("case $1 in\n a | b) c;;\n *) d;;\nesac; e", "e"),
+            ("a ||\n b\nc", "c"),
             ("a 2>&1 >/dev/null; b", "a b"),
             ("a <<E\nb\nE\n", "a"),
             ("a 'b; c' \"d | e\" \\; f; g", "a g"),
             ("{{params.x}} a; b", "b"),
-            ("a $(b); c", "a"),
+            ("a $(b); c", "a c"),
             ("x() { a; }; x", ""),
-            ("a; (b; c); d", "a"),
+            ("a; (b; c); d", "a d"),
             ("/usr/sbin/a --b & c", "/usr/sbin/a c"),
             ("> file; a", "a"),
             ("", ""),
             ("a 'b", "a"),
+            ("a; test -e x || exit 0; b", "a"),
+            ("./a; cd /srv; ./b; /c; d", "./a cd /c d"),
         ] {
-            assert_eq!(of(text).join(" "), wanted, "{text}");
+            assert_eq!(Programs::of_text(&text.into()).certain.join(" "), wanted, "{text}");
+        }
+    }
+
+    #[test]
+    fn programs_of_branches_are_possible() {
+        for (text, wanted, has_more) in [
+            ("if a; then b; else c; fi", "a b c", false),
+            ("f() { a; }; f; b && c", "a c", false),
+            ("if command -v a; then a; fi", "command", false),
+            ("for x in 1 2; do \"$TOOL\" $x; done", "", true),
+            (". /etc/web.env; a", "", true),
+        ] {
+            let found = Programs::of(text);
+            assert_eq!((found.possible.join(" ").as_str(), found.has_more), (wanted, has_more), "{text}");
         }
     }
 
@@ -306,6 +227,7 @@ mod tests {
             "mkdir /srv/$X",
             "cd /srv; touch a",
             "rm -rf /srv/x",
+            "if [ -e /srv/x ]; then now=$(date); rm /srv/x; fi",
         ];
         let everything = [
             "apt-get install consul",

@@ -19,7 +19,7 @@ use crate::transport::{Done, HostReader, HostWriter, LinkError, Started, Work};
 use super::check::{Makes, Prediction};
 use super::command::inline_script;
 use super::leaf::{Decode, Entry};
-use super::{Action, ActionError, Applied, Cx, Description, Effect, Invoked, Logs, Output, Program, Ready, errexit};
+use super::{Action, ActionError, Applied, Cx, Description, Effect, Invoked, Logs, Output, Program, Programs, Ready, errexit};
 
 /// A command: shell text, or a program and its arguments.
 #[derive(Debug)]
@@ -154,13 +154,6 @@ impl Action for RunCommand {
         "run"
     }
 
-    fn programs(&self) -> Vec<String> {
-        let text = if let What::Shell(text) = &self.what { super::programs::of(text.source()) } else { vec![] };
-        let argv = if let What::Argv(words) = &self.what { super::programs::first(words) } else { vec![] };
-        let named = self.shebang().into_iter().map(str::to_owned).collect();
-        [super::programs::first(self.shell.as_slice()), named, text, argv].concat()
-    }
-
     fn invoked(&self) -> Option<Invoked<'_>> {
         let program = match &self.what {
             What::Shell(text) => Program::Inline(text),
@@ -211,10 +204,10 @@ impl Action for RunCommand {
 
     fn prepare(&self, cx: &Cx<'_>) -> Result<Box<dyn Ready>, EvalError> {
         let mut command = cx.login.command(cx.timeout);
-        let words = |list: &[Text<Plain>]| list.iter().map(|text| cx.render(text)).collect::<Result<Vec<_>, _>>();
+        let words = |list: &[Text<Plain>]| list.iter().map(|text| cx.command(text)).collect::<Result<Vec<_>, _>>();
         let (mut name, mut inline) = (None, None);
         match &self.what {
-            What::Shell(text) => command.script = cx.render(text)?,
+            What::Shell(text) => command.script = cx.command(text)?,
             What::Argv(list) => command.argv = Some(words(list)?),
             What::Script(source, args) => {
                 source.load(cx.files)?.put_into(&mut command, source, false)?;
@@ -279,6 +272,14 @@ impl Ready for Invocation {
 
     fn unsendable(&self) -> Option<String> {
         self.work.unsendable()
+    }
+
+    fn programs(&self) -> Option<Programs> {
+        match (&self.name, &self.work.argv) {
+            (None, Some(words)) => Some(Programs::first(words.first().map(String::as_str))),
+            (None, None) if self.work.shell.is_none() && self.shebang.is_none() => Some(Programs::of(&self.work.script)),
+            _ => None,
+        }
     }
 
     fn makes(&self) -> Makes {

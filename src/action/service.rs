@@ -155,6 +155,7 @@ impl Action for Service {
             kill_after: self.kill_after,
             enabled: self.enabled,
             masked: self.masked,
+            repeats: false,
             manager: cx.login.service_manager.clone().unwrap_or_default(),
             login: cx.login.clone(),
             work: cx.login.work(cx.timeout),
@@ -171,6 +172,8 @@ pub(super) struct Change {
     kill_after: Option<Duration>,
     enabled: Option<bool>,
     masked: Option<bool>,
+    /// Whether its undo restarts or reloads the service again, if it ran before.
+    repeats: bool,
     manager: String,
     login: Login,
     work: Work,
@@ -189,16 +192,17 @@ state "$1"
 /// Precedes [`CHANGE`] for `kill_after`.
 const KILL: &str = include_str!("service/kill.sh");
 
-/// Precedes [`CHANGE`] for an undo, and makes the kept state the wanted one.
+/// Precedes [`CHANGE`] for an undo, and makes the kept state the wanted one. `again` is the order for a service that ran.
 const UNDO: &str = r#"
 if [ ! -e "$refloat_kept" ]; then manager "$2" "$1"; s=$(state "$1"); echo "$s"; echo "$s"; exit 0; fi
 read -r was_run was_enabled _ _ _ was_mask <"$refloat_kept"
 levels=$(sed 1d "$refloat_kept")
 refloat_kept=
-case $was_run in running) w=started;; stopped) w=stopped;; *) w=as-before;; esac
+case $was_run in running) w=${again:-started};; stopped) w=stopped;; *) w=as-before;; esac
+[ "$w" != reloaded ] || case $(manager "$2" "$1"; state "$1") in running*) ;; *) w=started;; esac
 case $was_enabled in yes|no) ;; *) was_enabled=-;; esac
 [ -n "${8-}" ] && was_mask=${was_mask:--} || was_mask=
-set -- "$1" "$2" "$w" "$was_enabled" "$5" '' '' "$was_mask"
+set -- "$1" "$2" "$w" "$was_enabled" "$5" "${again:+${6-}}" '' "$was_mask"
 "#;
 
 impl Change {
@@ -232,6 +236,11 @@ impl Change {
         Script::new("service", self.text(if kill_after.is_some() { KILL } else { "" }), &args)
     }
 
+    /// The order that its undo repeats.
+    fn again(&self) -> Option<&'static str> {
+        self.state.filter(|_| self.repeats).map(Wanted::word)
+    }
+
     /// Describes the wanted state.
     fn words(&self) -> String {
         let enabled = self.enabled.map(|enabled| if enabled { "enabled" } else { "disabled" });
@@ -253,7 +262,7 @@ impl Change {
 
     fn predict(&self, state: &State) -> Prediction {
         if state.run == manager::RunStatus::Absent {
-            Prediction::Blocked(format!("{}: {state}", self.name), Missing::Other)
+            Prediction::Blocked(format!("{}: {state}", self.name), Missing::Service)
         } else if self.is(state) {
             Prediction::Holds(format!("{} is {state}", self.name))
         } else {
@@ -285,7 +294,12 @@ impl Ready for Change {
     }
 
     fn makes(&self) -> Makes {
-        Makes::service(&self.name, self.state != Some(Wanted::Stopped))
+        let reloads = self.state == Some(Wanted::Reloaded);
+        Makes { reloads, ..Makes::service(&self.name, self.state != Some(Wanted::Stopped)) }
+    }
+
+    fn with_repeat(&self) -> Option<Box<dyn Ready>> {
+        Some(Box::new(Self { repeats: true, ..self.clone() }))
     }
 
     fn service(&self) -> Option<ServiceChange> {
@@ -332,7 +346,10 @@ impl Ready for Change {
     }
 
     fn undoes(&self) -> Option<String> {
-        Some(format!("{} as it was before it was {}", self.name, self.words()))
+        Some(match self.again() {
+            Some(again) => format!("{} {again} again, to read the restored files", self.name),
+            None => format!("{} as it was before it was {}", self.name, self.words()),
+        })
     }
 
     fn undo<'a>(
@@ -341,13 +358,15 @@ impl Ready for Change {
         applied: &'a [UnitKey],
     ) -> BoxFuture<'a, Result<Applied, ActionError>> {
         Box::pin(async move {
-            let script = Script { call: "service-undo", text: self.text(UNDO), ..self.script() };
+            let first = format!("again={}{UNDO}", self.again().unwrap_or_default());
+            let script = Script { call: "service-undo", text: self.text(&first), ..self.script() };
             let work = Work { kept: applied.to_vec(), ..script.work(&self.work) };
             let (done, before, after) = match pod::of(writer.look(), &self.name) {
                 Some(pod) => self.undo_in_pod((writer, pod), &work).await?,
                 None => self.states(super::succeed(writer.run(&work, None).await?, &work)?)?,
             };
-            let changed = (before.run, before.enabled, &before.mask) != (after.run, after.enabled, &after.mask);
+            let changed = (before.run, before.enabled, &before.mask) != (after.run, after.enabled, &after.mask)
+                || self.repeats && after.has_begun();
             let result = Value::map([("state".to_owned(), Value::str(after.word()))]);
             Ok(Applied { printed: done.into(), ..Applied::new(changed, result) })
         })
@@ -355,6 +374,9 @@ impl Ready for Change {
 
     fn undo_by_hand(&self, outputs: &serde_json::Value, kept: &str) -> Option<String> {
         let run = match outputs["before"].as_str() {
+            Some("running") | None if let Some(again) = self.again() => {
+                format!("{} the service {}", again.trim_end_matches("ed"), self.name)
+            }
             Some("running") => format!("start the service {}, it was running", self.name),
             Some("stopped") => format!("stop the service {}, it was stopped", self.name),
             Some(_) | None => format!("restore the service {} to what it was", self.name),

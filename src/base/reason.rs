@@ -30,6 +30,8 @@ pub enum Code {
     GateRefused,
     /// A `pick` cannot choose its hosts.
     PickFailed,
+    /// The steps of the runbook have no hosts.
+    NoHosts,
     /// A probe of `gather` found nothing.
     ProbeFailed,
     /// A probe of `gather` cannot be asked.

@@ -84,7 +84,9 @@ fn lines(change: &Change, last: Option<&RunState>) -> Vec<String> {
         .symptom
         .iter()
         .map(|(was, is)| format!("{since}: the symptom changed from {} to {}", word(*was), word(*is)));
-    blocked.chain(recovered).chain(symptom).collect()
+    let spread = (!change.spread.is_empty())
+        .then(|| format!("{since}: the symptom has spread to {}", escape(&change.spread.join(", "))));
+    blocked.chain(recovered).chain(symptom).chain(spread).collect()
 }
 
 fn document(change: &Change, now: &RunState, last: Option<&RunState>) -> Value {
@@ -95,6 +97,7 @@ fn document(change: &Change, now: &RunState, last: Option<&RunState>) -> Value {
         "since": last.map(|last| last.opened().rfc3339()),
         "ready": now.obstacles().is_empty(),
         "symptom": now.symptom(),
+        "symptom_hosts": now.symptom_hosts(),
         "blocked": change.blocked,
         "recovered": change.recovered,
         "symptom_was": change.symptom.and_then(|(was, _)| was),

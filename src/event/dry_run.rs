@@ -2,9 +2,11 @@
 
 use std::collections::HashSet;
 
+use indexmap::IndexSet;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::findings::Unchecked;
 use super::legacy;
 use super::outcome::Forecast;
 use super::records::{Foreseen, HostStatus};
@@ -12,6 +14,7 @@ use super::run::Verdict;
 use super::state::RunState;
 use crate::base::health::{Diagnosed, Health};
 use crate::base::reason::Reason;
+use crate::base::secret::Redacted;
 
 /// The wording of the reasons of dry runs. Releases without codes compare two dry runs by their sentences if it is equal.
 pub const WORDING: u32 = 2;
@@ -29,6 +32,15 @@ pub enum Symptom {
 }
 
 impl Symptom {
+    /// The result of two conditions that must both hold.
+    fn and(self, other: Self) -> Self {
+        match (self, other) {
+            (Self::Absent, _) | (_, Self::Absent) => Self::Absent,
+            (Self::Present, other) => other,
+            (Self::Unknown, _) => Self::Unknown,
+        }
+    }
+
     pub fn word(self) -> &'static str {
         match self {
             Self::Present => "present",
@@ -59,6 +71,9 @@ pub struct Change {
     /// The old and the new symptom, if they differ.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub symptom: Option<(Option<Symptom>, Option<Symptom>)>,
+    /// The hosts that have newly got a symptom that others had before.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub spread: Vec<String>,
 }
 
 impl Change {
@@ -105,7 +120,9 @@ impl RunState {
         let (blocked, recovered) = (other(&now, &then), other(&then, &now));
         let was = before.map_or_else(|| self.symptom().map(|_| Symptom::Absent), Self::symptom);
         let symptom = (was != self.symptom()).then(|| (was, self.symptom()));
-        Change { blocked, recovered, symptom }
+        let had = before.map(Self::symptom_hosts).unwrap_or_default();
+        let spread = self.symptom_hosts().into_iter().filter(|host| !had.is_empty() && !had.contains(host)).collect();
+        Change { blocked, recovered, symptom, spread }
     }
 
     pub fn forecasts(&self) -> &[Foreseen] {
@@ -140,21 +157,53 @@ impl RunState {
         }
     }
 
-    /// The combined result of the `symptom` steps.
+    /// The combined result of the `symptom` steps. It is present if each of them holds, on some host that no other finds healthy.
     fn own_symptom(&self) -> Option<Symptom> {
-        let asks: HashSet<&String> =
-            self.header.outline.iter().filter(|known| known.action == "symptom").map(|known| &known.step).collect();
-        let asked = self.forecasts.iter().filter(|foreseen| asks.contains(&foreseen.unit.step));
-        let each = asked.map(|foreseen| match foreseen.forecast {
-            Forecast::Absent { .. } => Symptom::Absent,
-            Forecast::Holds => Symptom::Present,
-            _ => Symptom::Unknown,
-        });
-        each.fold(None, |all, one| match (all, one) {
-            (Some(Symptom::Absent), _) | (_, Symptom::Absent) => Some(Symptom::Absent),
-            (None | Some(Symptom::Present), now) => Some(now),
-            (unknown, _) => unknown,
-        })
+        let sick = self.sick();
+        let of_step = |step: &String| {
+            let hosts = || self.symptoms.iter().filter(|(of, _)| of == step).map(|(_, hosts)| hosts);
+            if hosts().flat_map(|hosts| &hosts.present).any(|host| sick.contains(host)) {
+                return Some(Symptom::Present);
+            }
+            if hosts().next().is_some() {
+                return Some(if hosts().all(|hosts| hosts.unknown.is_empty()) {
+                    Symptom::Absent
+                } else {
+                    Symptom::Unknown
+                });
+            }
+            let own = self.forecasts.iter().filter(|foreseen| foreseen.unit.step == *step);
+            let each = own.map(|foreseen| match foreseen.forecast {
+                Forecast::Absent { .. } => Symptom::Absent,
+                Forecast::Holds => Symptom::Present,
+                _ => Symptom::Unknown,
+            });
+            each.reduce(Symptom::and)
+        };
+        let asks = self.header.outline.iter().filter(|known| known.action == "symptom");
+        asks.filter_map(|known| of_step(&known.step)).reduce(Symptom::and)
+    }
+
+    /// The hosts on which a `symptom` step holds, and none fails.
+    fn sick(&self) -> IndexSet<&String> {
+        let healthy: HashSet<&String> = self.symptoms.iter().flat_map(|(_, hosts)| &hosts.absent).collect();
+        self.symptoms.iter().flat_map(|(_, hosts)| &hosts.present).filter(|host| !healthy.contains(host)).collect()
+    }
+
+    /// The hosts that have the symptom; none unless it is present, and its guards name hosts.
+    pub fn symptom_hosts(&self) -> Vec<String> {
+        let is_present = [self.own_symptom(), self.symptom()] == [Some(Symptom::Present); 2];
+        if is_present { self.sick().into_iter().cloned().collect() } else { Vec::new() }
+    }
+
+    /// How to recover only the hosts that have the symptom, if others lack it.
+    pub fn symptom_advice(&self) -> Option<&Redacted> {
+        self.symptoms.iter().find_map(|(_, hosts)| hosts.advice.as_ref()).filter(|_| !self.symptom_hosts().is_empty())
+    }
+
+    /// The steps that the dry run could not look at, and the number of its changing steps.
+    pub fn unchecked(&self) -> (&[Unchecked], usize) {
+        (&self.unchecked.0, self.unchecked.1)
     }
 
     /// Everything that would stop a run, each host and reason once.

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::blob::BlobRef;
+use super::findings::{SymptomHosts, Unchecked};
 use super::kind::EventKind;
 use crate::base::secret::Redacted;
 
@@ -34,6 +35,10 @@ pub enum Note {
     Shown(Shown),
     /// A round of a `repeat` ended, and how for each host (`""`: of a step without hosts). The first has the index 0.
     RoundEnded { index: u32, hosts: BTreeMap<String, RoundEnd> },
+    /// What a check found on the hosts of a `symptom` step, unless all of them lack it.
+    Symptom(SymptomHosts),
+    /// The steps that a check could not look at, among so many that change hosts.
+    Unchecked { steps: Vec<Unchecked>, changing: usize },
 }
 
 /// The result of the guards of a `repeat` after a round.

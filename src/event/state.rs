@@ -10,7 +10,7 @@
 //! | `units_started` | mode `run`; step open in that phase; key right and new; the previous attempt ended |
 //! | `log_noted` | the run is not closed |
 //! | `cursor_taken`, `unit_output`, `unit_ended`, `unit_marked` | the unit is started, and not ended or ended `unknown` |
-//! | `unit_foreseen` | mode `check`, step open |
+//! | `unit_foreseen` | mode `check`; the step is open, or it is planned and the forecast is an obstacle |
 //! | `asked` | the step was opened, no question of it is open |
 //! | `answered` | a question of the step is open |
 //! | `approval_asked`, `voted` | the step was opened |
@@ -27,10 +27,11 @@ use std::collections::{BTreeSet, HashMap};
 use indexmap::{IndexMap, IndexSet};
 
 use super::approval::Vote;
+use super::findings::{SymptomHosts, Unchecked};
 use super::illegal::Illegal;
 use super::kind::{Event, EventKind};
 use super::note::Note;
-use super::outcome::{Outcome, StepOutcome};
+use super::outcome::{Forecast, Outcome, StepOutcome};
 use super::question::Question;
 use super::records::{Duty, DutyEnd, Foreseen, HostStatus, Left, Matched, Recovery};
 use super::run::{Closed, Mode, Opened, Resumed, Verdict};
@@ -55,6 +56,10 @@ pub struct RunState {
     /// The indices of undo units, by the first attempt of the unit that they undo.
     pub(super) undos: HashMap<Unit, Vec<usize>>,
     pub(super) forecasts: Vec<Foreseen>,
+    /// The hosts of each `symptom` step of a dry run, once for each batch.
+    pub(super) symptoms: Vec<(String, SymptomHosts)>,
+    /// The steps that a dry run could not look at, and the number of its changing steps.
+    pub(super) unchecked: (Vec<Unchecked>, usize),
     pub(super) hosts: IndexMap<String, HostStatus>,
     pub(super) targets: IndexMap<String, (Vec<String>, Redacted)>,
     pub(super) questions: Vec<Question>,
@@ -105,6 +110,8 @@ impl RunState {
             open: BTreeSet::new(),
             undos: HashMap::new(),
             forecasts: Vec::new(),
+            symptoms: Vec::new(),
+            unchecked: (Vec::new(), 0),
             hosts: IndexMap::new(),
             targets: IndexMap::new(),
             questions: Vec::new(),
@@ -228,7 +235,10 @@ impl RunState {
                 if self.header.mode != Mode::Check {
                     return Err(Illegal::ForecastInRun(unit.step.clone()));
                 }
-                self.open_step_of(&unit.step, unit.phase)?;
+                let is_planned = || self.header.outline.iter().any(|planned| planned.step == unit.step);
+                if !(matches!(forecast, Forecast::Blocked { .. }) && is_planned()) {
+                    self.open_step_of(&unit.step, unit.phase)?;
+                }
                 let (unit, forecast) = (unit.clone(), forecast.clone());
                 let (perhaps, sends) = (perhaps.clone(), sends.clone());
                 self.forecasts.push(Foreseen { unit, forecast, perhaps, sends });
@@ -291,17 +301,17 @@ impl RunState {
                 self.no_return.insert((step.clone(), host.clone()), Some(seen.clone()));
             }
             EventKind::Noted { step, by, text, note } => {
+                step.iter().try_for_each(|step| self.known(step))?;
                 match note {
+                    Some(Note::Symptom(hosts)) => self.symptoms.extend(step.clone().map(|step| (step, hosts.clone()))),
+                    Some(Note::Unchecked { steps, changing }) => self.unchecked = (steps.clone(), *changing),
                     Some(Note::TakenOver { run }) => self.over.extend([run.clone()]),
                     Some(Note::NotLocked { hosts }) => self.not_locked.extend(hosts.iter().cloned()),
                     Some(Note::Discarded { hosts }) => self.discarded.extend(hosts.iter().cloned()),
                     _ => {}
                 }
-                if let Some(step) = step {
-                    self.known(step)?;
-                    if let (None, Some(opening)) = (by, self.open_now(step)) {
-                        opening.notes.push((note.clone().unwrap_or(Note::Plain), text.clone()));
-                    }
+                if let (None, Some(opening)) = (by, step.as_ref().and_then(|step| self.open_now(step))) {
+                    opening.notes.push((note.clone().unwrap_or(Note::Plain), text.clone()));
                 }
             }
             EventKind::HostLeft { step, host, reason, pass } => {

@@ -47,6 +47,11 @@ impl RunState {
         after.filter_map(|undo| Some(self.units.get_index(undo)?.1))
     }
 
+    /// The last unit of the undo of a unit.
+    pub fn last_undo(&self, unit: &Unit) -> Option<UnitKey> {
+        self.undos(unit).last().map(|undo| undo.start.key)
+    }
+
     /// Whether a unit in its last attempt ended well, and began after all of these.
     pub fn is_done_since(&self, first: &Unit, before: &[UnitKey]) -> bool {
         let Some(unit) = self.last_attempt(first) else { return false };

@@ -11,7 +11,7 @@ use crate::base::health::Diagnosed;
 use crate::base::ids::RunId;
 use crate::base::reason::{Code, stored_code};
 use crate::base::secret::Redacted;
-use crate::event::{Mode, RunState, Symptom, UnitState, Verdict};
+use crate::event::{Mode, RunState, Symptom, Unchecked, UnitState, Verdict};
 
 /// A word that is none of [`Listed::STATES`].
 #[derive(Debug, thiserror::Error)]
@@ -106,6 +106,12 @@ pub struct CheckResult {
     pub more: usize,
     /// Whether the outage is there.
     pub symptom: Option<Symptom>,
+    /// The hosts that have the symptom, if its guards name hosts.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub symptom_hosts: Vec<String>,
+    /// The number of changing steps that the check could not look at.
+    #[serde(default)]
+    pub unchecked_steps: usize,
     /// The findings of the runbook's survey.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub diagnosis: Option<Diagnosed>,
@@ -136,6 +142,8 @@ impl CheckResult {
             code,
             more: obstacles.len().saturating_sub(1),
             symptom: state.symptom(),
+            symptom_hosts: state.symptom_hosts(),
+            unchecked_steps: Unchecked::count(state.unchecked().0),
             diagnosis: state.diagnosis(),
         })
     }

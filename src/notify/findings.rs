@@ -174,7 +174,11 @@ impl Check<'_> {
             let ready = if found.is_empty() { "is ready to run" } else { "is not ready" };
             let is_degraded = state.diagnosis().is_some_and(|found| found.state == Health::Degraded);
             let (topic, what) = if is_degraded { (Topic::Degraded, "state") } else { (Topic::Outage, "outage") };
-            let text = format!("{} matches this {what} and {ready}: {}", self.runbook, state.header().title);
+            let sick = state.symptom_hosts();
+            let on = if sick.is_empty() { String::new() } else { format!(" on {}", sick.join(", ")) };
+            let advice = state.symptom_advice().map(|advice| format!("; {advice}")).unwrap_or_default();
+            let text =
+                format!("{} matches this {what}{on} and {ready}: {}{advice}", self.runbook, state.header().title);
             found.push(finding(topic, None, Reason { text, ..Reason::default() }));
         }
         found

@@ -8,7 +8,7 @@ use crate::action::guard::{Guard, GuardKind};
 use crate::base::diag::Diagnostic;
 use crate::base::span::Span;
 use crate::inventory::{HostName, Inventory, Selector, Via};
-use crate::runbook::{Body, HOSTS, LogName, Runbook, Step, Use, Wait};
+use crate::runbook::{Body, HOSTS, LogName, Risk, Runbook, Step, Use, Wait};
 use crate::template::Expr;
 use crate::text::Sp;
 
@@ -20,6 +20,18 @@ use super::part::default_hosts;
 /// The hosts that a plan may touch, in inventory order, with the controller first if included.
 pub fn touched(plan: &Plan) -> Vec<HostName> {
     in_order(&plan.inventory, &found(&plan.runbook, &plan.inventory, &plan.targets, &plan.limit).touched)
+}
+
+/// The hosts for a `--limit` that leaves out these; `None` if the runbook would refuse it.
+pub fn limit_without(plan: &Plan, left_out: &[String]) -> Option<Vec<String>> {
+    let mut hosts = touched(plan);
+    hosts.retain(|host| {
+        !host.is_controller() && plan.limit.admits(host) && !left_out.iter().any(|one| one == host.as_str())
+    });
+    let limit = Limit::of(&hosts);
+    let is_refused = found(&plan.runbook, &plan.inventory, &plan.targets, &limit).refusals(&limit).next().is_some();
+    (plan.runbook.risk.value != Risk::Destructive && !is_refused)
+        .then(|| hosts.iter().map(ToString::to_string).collect())
 }
 
 /// Collects all hosts that the steps of a plan refer to.

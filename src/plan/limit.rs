@@ -36,6 +36,10 @@ impl Limit {
         Self(hosts.ok().map(IndexSet::from_iter))
     }
 
+    pub(super) fn of(hosts: &[HostName]) -> Self {
+        Self(Some(hosts.iter().cloned().collect()))
+    }
+
     pub const fn is_none(&self) -> bool {
         self.0.is_none()
     }

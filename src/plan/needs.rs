@@ -6,20 +6,22 @@ use std::collections::{HashMap, HashSet};
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use indexmap::IndexMap;
+use indexmap::{IndexMap, IndexSet};
 
+use crate::action::check::{Makes, MayCreate};
 use crate::action::fleet::Placement;
-use crate::action::guard::Guard;
+use crate::action::guard::{Guard, GuardKind};
 use crate::action::probe::Probe;
-use crate::action::{Action, Effect, Holes, Invoked, Program, Ready};
+use crate::action::{Action, Holes, Program, Programs, Ready, known};
+use crate::base::reason::{Code, Reason};
 use crate::inventory::Selector;
-use crate::runbook::{Body, OnFailure, Pick, Step, Use, Wait};
-use crate::template::{Context, EvalErrorKind, Value};
+use crate::runbook::{Body, OnFailure, Pick, Step, Use};
+use crate::template::{Context, EvalErrorKind, Expr, Value};
 use crate::transport::{LogSource, MAX_SCRIPT};
 
 use super::condition::{Condition, condition};
 use super::render::{below, cwd, log_of, prepare, project_folder, source_user, sources, user};
-use super::{Items, Plan, RunScope};
+use super::{Items, Plan, RunScope, View};
 
 /// A requirement of a step on a host.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -45,6 +47,8 @@ pub enum Needed {
     Folder(String),
     /// A program, by name in PATH or by path.
     Program(String),
+    /// A program by name, in the PATH that its step sets.
+    ProgramIn(String, String),
     /// A readable log.
     Log(LogSource),
     /// A log that is only evidence: guards decide, so the step continues without it.
@@ -58,7 +62,7 @@ pub enum Needed {
 }
 
 /// Maximum number of loop items to inspect; the rest mostly have the same needs.
-const ITEMS: usize = 20;
+pub(super) const ITEMS: usize = 20;
 
 /// A step at one of its placements.
 #[derive(Debug)]
@@ -73,14 +77,74 @@ pub struct PlacedStep<'a> {
     pub certain: bool,
     /// The pending `pick` that makes the step `certain` if it chooses this host.
     pub if_picked: Option<Arc<Choice>>,
+    /// The undecided conditions and selectors under which it is `certain` to run in an outage.
+    pub only_if: Vec<String>,
+    /// Whether an outage may give its action other values.
+    pub varies: bool,
+    pub role: Role,
     /// The reason why it cannot be sent to any host.
-    pub unsendable: Option<String>,
+    pub unsendable: Option<Reason<String>>,
     /// The steps whose `done_when` can skip it.
     pub unless: Vec<&'a Step>,
     pub needs: Vec<Needed>,
+    /// The programs that its command starts in some cases, and whether it may start others that are not known.
+    pub may_need: (Vec<Needed>, bool),
     /// The rendered action, if all its values are known.
     pub action: Option<Box<dyn Ready>>,
     pub reads: bool,
+}
+
+/// The part of a step that has the needs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Role {
+    Step,
+    /// The guards that are judged after it.
+    Guards,
+    /// The branches of its command.
+    Branch,
+    Undo,
+}
+
+impl<'a> PlacedStep<'a> {
+    /// A step that only reads, needs nothing, and may not run.
+    pub(super) fn new(step: &'a Step, placement: Placement, scope: &RunScope) -> Self {
+        Self {
+            step,
+            items: scope.items().cloned(),
+            user: user(step, &placement, scope),
+            placement,
+            certain: false,
+            if_picked: None,
+            only_if: Vec::new(),
+            varies: false,
+            role: Role::Step,
+            unsendable: None,
+            unless: Vec::new(),
+            needs: Vec::new(),
+            may_need: (Vec::new(), false),
+            action: None,
+            reads: true,
+        }
+    }
+
+    fn within(self, around: &Around<'a>) -> Self {
+        Self { certain: around.certain, unless: around.unless.clone(), ..self }
+    }
+
+    pub fn is_own(&self) -> bool {
+        self.role == Role::Step
+    }
+
+    /// What its action may change if the outage decides its values.
+    pub fn unrendered(&self) -> Makes {
+        let (Body::Action(action), true) = (&self.step.body, self.varies) else { return Makes::default() };
+        let brings = match action.invoked() {
+            Some(invoked) => invoked.brings(),
+            None if ["copy", "file", "link"].contains(&action.key()) => MayCreate::Files(vec![String::new()]),
+            None => MayCreate::Files(Vec::new()),
+        };
+        Makes { brings, ..Makes::default() }
+    }
 }
 
 /// A pending `pick`, which chooses at least one of these hosts or ends the run.
@@ -154,8 +218,7 @@ pub fn as_other_users<'a>(
     for one in &walk.all {
         for entry in one.step.undo.steps() {
             let user = user(entry, &one.placement, &walk.scope.around(&one.step.path));
-            let perhaps = Around { certain: false, unless: Vec::new() };
-            undos.push(PlacedStep { user, ..walk.one(one.step, one.placement.clone(), &perhaps) });
+            undos.push(PlacedStep { user, ..placed(one.step, one.placement.clone(), walk.scope, false) });
         }
     }
     // `run_on` also lets a step compute values for hosts that cannot be reached
@@ -297,10 +360,11 @@ impl<'a> Walk<'a, '_> {
             };
             let here = Around { certain, unless: around.unless.clone() };
             for on in elsewhere.as_deref().unwrap_or(std::slice::from_ref(host)) {
-                let one = self.one(step, Placement { subject: host.clone(), executor: on.clone() }, &here);
-                let readers = self.readers(step, &one.placement, &here);
-                self.all.extend(readers);
-                self.all.push(one);
+                let placement = Placement { subject: host.clone(), executor: on.clone() };
+                self.all.extend(self.readers(step, &placement, &here));
+                let after = placed_after(step, &placement, self.scope).filter(|_| self.renders);
+                let own = placed(step, placement, self.scope, self.renders);
+                self.all.extend(std::iter::once(own).chain(after).map(|one| one.within(&here)));
             }
         }
     }
@@ -311,82 +375,10 @@ impl<'a> Walk<'a, '_> {
         let certain = around.certain && !transfer.selector().is_some_and(|host| self.is_guessed(host));
         let reader = |executor| {
             let placement = Placement { subject: placement.subject.clone(), executor };
-            Some(PlacedStep {
-                step,
-                items: self.scope.items().cloned(),
-                user: Some(source_user(transfer, step, &placement, self.scope).ok()??),
-                placement,
-                certain,
-                if_picked: None,
-                unsendable: None,
-                unless: around.unless.clone(),
-                needs: Vec::new(),
-                action: None,
-                reads: true,
-            })
+            let user = Some(source_user(transfer, step, &placement, self.scope).ok()??);
+            Some(PlacedStep { user, certain, ..PlacedStep::new(step, placement, self.scope).within(around) })
         };
         sources(transfer, placement, self.scope).unwrap_or_default().into_iter().filter_map(reader).collect()
-    }
-
-    fn one(&self, step: &'a Step, placement: Placement, around: &Around<'a>) -> PlacedStep<'a> {
-        let user = user(step, &placement, self.scope);
-        let mut needs = vec![Needed::User];
-        let cwd = cwd(step, &placement, self.scope);
-        needs.extend(cwd.clone().map(Needed::Folder));
-        let action: Option<&dyn Action> = if let Body::Action(action) = &step.body { Some(&**action) } else { None };
-        let reads = action.is_none_or(|action| action.effect() == Effect::Reads);
-        if !reads {
-            needs.push(Needed::Spool);
-        }
-        // a custom PATH makes the lookup of programs unpredictable
-        if !step.surroundings.env.contains_key("PATH") {
-            let folder = cwd.or_else(|| project_folder(&placement, user.as_deref(), self.scope));
-            let programs = action.map(Action::programs).unwrap_or_default().into_iter().chain(self.interpreters(step));
-            needs.extend(
-                programs.map(|name| {
-                    Needed::Program(if name.contains('/') { below(folder.as_deref(), name) } else { name })
-                }),
-            );
-        }
-        let action = action.filter(|_| self.renders);
-        let render = |holes| action.map(|action| prepare(action, step, &placement, self.scope, holes));
-        let (action, unsendable) = match render(Holes::No) {
-            Some(Ok(ready)) => {
-                let unsendable = ready.unsendable();
-                (Some(ready), unsendable)
-            }
-            Some(Err(error)) if matches!(*error.kind, EvalErrorKind::TooLarge { .. }) => {
-                (None, Some(error.to_string()))
-            }
-            // a request that is too large with holes is also too large with their values
-            Some(Err(_)) => (None, render(Holes::Anywhere).and_then(|ready| ready.ok()?.unsendable())),
-            None => (None, None),
-        };
-        let unsendable = unsendable.or_else(|| oversized_probe(step));
-        let Around { certain, unless } = around.clone();
-        let items = self.scope.items().cloned();
-        PlacedStep { step, items, placement, user, certain, if_picked: None, unsendable, unless, needs, action, reads }
-    }
-
-    /// The interpreters of a step's scripts: for its action, and for probes that run on its own host before the step could
-    /// install them.
-    fn interpreters(&self, step: &Step) -> Vec<String> {
-        let (action, probes): (_, Vec<&Probe>) = match &step.body {
-            Body::Action(action) => (action.invoked(), Vec::new()),
-            Body::Gather(probes) => (None, probes.values().collect()),
-            Body::Judge(_, guards) | Body::Wait(Wait { until: guards, .. }) => {
-                (None, guards.iter().filter(|guard| guard.needs_host()).filter_map(Guard::probe).collect())
-            }
-            _ => (None, Vec::new()),
-        };
-        let probes = probes.into_iter().filter(|probe| probe.from.is_none() && !probe.optional);
-        let program = |invoked: Invoked<'_>| match invoked.program {
-            Program::Script(source) if invoked.shell.is_none() => {
-                source.load(|name| self.scope.file(name)).ok()?.program().map(str::to_owned)
-            }
-            _ => None,
-        };
-        action.into_iter().chain(probes.filter_map(Probe::invoked)).filter_map(program).collect()
     }
 
     /// Adds the log of a step's watch on each host that it follows.
@@ -397,31 +389,105 @@ impl<'a> Walk<'a, '_> {
             return;
         }
         let certain = around.certain && wishes.iter().all(|wish| matches!(wish, Condition::Holds));
-        for host in watch.hosts.as_ref().map_or_else(|| about.to_vec(), |hosts| self.resolve(hosts)) {
-            let Ok((_, log)) = log_of(watch, &host, self.scope) else { continue };
-            let placement = Placement::at(host);
-            let user = user(step, &placement, self.scope);
-            let needs = match watch.until {
-                Some(_) => vec![Needed::Evidence(log)],
-                None => vec![Needed::Log(log), Needed::Session],
-            };
-            let unless = around.unless.clone();
-            let (if_picked, unsendable, action) = (None, None, None);
-            self.all.push(PlacedStep {
-                step,
-                items: self.scope.items().cloned(),
-                placement,
-                user,
-                certain,
-                if_picked,
-                unsendable,
-                unless,
-                needs,
-                action,
-                reads: true,
-            });
-        }
+        let hosts = watch.hosts.as_ref().map_or_else(|| about.to_vec(), |hosts| self.resolve(hosts));
+        let logs = hosts.iter().filter_map(|host| watched(step, host, self.scope));
+        self.all.extend(logs.map(|one| PlacedStep { certain, ..one.within(around) }));
     }
+}
+
+/// A step at a placement, with its needs. With `renders`, also with its action, if its values are known.
+pub(super) fn placed<'a>(step: &'a Step, placement: Placement, scope: &RunScope, renders: bool) -> PlacedStep<'a> {
+    let mut one = PlacedStep::new(step, placement, scope);
+    let action: Option<&dyn Action> = if let Body::Action(action) = &step.body { Some(&**action) } else { None };
+    one.reads = !step.changes_hosts();
+    let render = |holes| action.filter(|_| renders).map(|action| prepare(action, step, &one.placement, scope, holes));
+    let too_large = |why: String| Reason::new(Code::Unsendable, why);
+    let (ready, unsendable) = match render(Holes::No) {
+        Some(Ok(ready)) => {
+            let unsendable = ready.unsendable().map(too_large);
+            (Some(ready), unsendable)
+        }
+        Some(Err(error)) => match *error.kind {
+            EvalErrorKind::TooLarge { .. } => (None, Some(too_large(error.to_string()))),
+            EvalErrorKind::EmptyInPath { .. } => (None, Some(Reason::new(Code::BadExpression, error.to_string()))),
+            // a request that is too large with holes is also too large with their values
+            _ => (None, render(Holes::Anywhere).and_then(|ready| ready.ok()?.unsendable()).map(too_large)),
+        },
+        None => (None, None),
+    };
+    let written = action.and_then(Action::invoked).map(|invoked| invoked.programs(|name| scope.file(name)));
+    let Programs { certain, possible, has_more } =
+        ready.as_ref().and_then(|ready| ready.programs()).or(written).unwrap_or_default();
+    let is_lost = certain.iter().chain(&possible).any(|name| need(&one, name.clone(), scope).is_none());
+    one.may_need = (found(&one, possible.into_iter(), scope), has_more || is_lost);
+    let programs = action.map(Action::programs).unwrap_or_default().into_iter().chain(certain);
+    let gathered = if let Body::Gather(probes) = &step.body { probes.values().collect() } else { Vec::new() };
+    let probes =
+        gathered.into_iter().map(|probe| (probe, &[][..])).chain(step.own_guards().iter().filter_map(own_probe));
+    let programs = programs.chain(probes.flat_map(|probe| of_probe(probe, scope)));
+    one.needs.push(Needed::User);
+    one.needs.extend(cwd(step, &one.placement, scope).map(Needed::Folder));
+    one.needs.extend((!one.reads).then_some(Needed::Spool));
+    one.needs.extend(found(&one, programs, scope));
+    PlacedStep { action: ready, unsendable: unsendable.or_else(|| oversized_probe(step).map(too_large)), ..one }
+}
+
+/// The programs of the guards that are judged after a step, if there are any. The step itself may install them.
+pub(super) fn placed_after<'a>(step: &'a Step, placement: &Placement, scope: &RunScope) -> Option<PlacedStep<'a>> {
+    let one = PlacedStep { role: Role::Guards, ..PlacedStep::new(step, placement.clone(), scope) };
+    let needs = found(&one, step.guards().filter_map(own_probe).flat_map(|probe| of_probe(probe, scope)), scope);
+    (!needs.is_empty()).then_some(PlacedStep { needs, ..one })
+}
+
+/// The log that a step watches on a host.
+pub(super) fn watched<'a>(step: &'a Step, host: &str, scope: &RunScope) -> Option<PlacedStep<'a>> {
+    let watch = step.watch.as_ref()?;
+    let (_, log) = log_of(watch, host, scope).ok()?;
+    let needs = match watch.until {
+        Some(_) => vec![Needed::Evidence(log)],
+        None => vec![Needed::Log(log), Needed::Session],
+    };
+    Some(PlacedStep { needs, ..PlacedStep::new(step, Placement::at(host), scope) })
+}
+
+/// The probe of a guard on the step's own host, with the expressions that read it.
+fn own_probe(guard: &Guard) -> Option<(&Probe, &[Expr])> {
+    if let GuardKind::Here(probe, that) = &guard.kind { Some((probe, that)) } else { None }
+}
+
+/// The programs without which a probe fails. One that may fail needs only the interpreter of its script.
+fn of_probe((probe, readers): (&Probe, &[Expr]), scope: &RunScope) -> Vec<String> {
+    let Some(invoked) = probe.invoked().filter(|_| probe.from.is_none() && !probe.optional) else { return Vec::new() };
+    match invoked.program {
+        _ if probe.must_succeed(readers) => invoked.programs(|name| scope.file(name)).certain,
+        Program::Script(source) if invoked.shell.is_none() => {
+            let script = source.load(|name| scope.file(name)).ok();
+            script.and_then(|script| script.program().map(str::to_owned)).into_iter().collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
+fn found(one: &PlacedStep<'_>, programs: impl Iterator<Item = String>, scope: &RunScope) -> Vec<Needed> {
+    programs.filter_map(|name| need(one, name, scope)).collect::<IndexSet<_>>().into_iter().collect()
+}
+
+/// A program as the host looks for it; `None` if the step's PATH or folder is not known.
+fn need(PlacedStep { step, placement, user, .. }: &PlacedStep<'_>, name: String, scope: &RunScope) -> Option<Needed> {
+    let folder = || match &step.surroundings.cwd {
+        Some(_) => cwd(step, placement, scope).map(Some),
+        None => Some(project_folder(placement, user.as_deref(), scope)),
+    };
+    Some(match (name.find('/'), step.surroundings.env.get("PATH")) {
+        (Some(0), _) | (None, None) => Needed::Program(name),
+        (Some(_), _) => Needed::Program(below(folder()?.as_deref(), name)),
+        (None, Some(path)) => match path.render_unless_null(&View::new(scope, Some(&placement.subject), None)).ok()? {
+            Some(path) => {
+                Needed::ProgramIn(name, Some(path).filter(|path| !path.secret).and_then(|path| known(path).ok())?)
+            }
+            None => Needed::Program(name),
+        },
+    })
 }
 
 /// Returns an error message if a literal probe command is too long to send.

@@ -64,6 +64,18 @@ impl RunScope {
         scope
     }
 
+    /// The same scope, in which these params and targets of the current part are unknown.
+    pub(super) fn without(&self, is_unknown: impl Fn(&String) -> bool) -> Self {
+        let about = self.given.as_ref().map(|part| part.about.clone()).unwrap_or_default();
+        let mut part = Part { params: self.params().clone(), targets: self.static_targets().clone(), about };
+        part.targets.retain(|name, _| !is_unknown(name));
+        for (_, value) in part.params.iter_mut().filter(|(name, _)| is_unknown(name)) {
+            *value = Value::unknown("an outage");
+        }
+        self.lock().parts.insert(self.part.clone(), Arc::new(part));
+        self.inside(&self.part)
+    }
+
     /// The current part's runbook, or else the top-level runbook.
     pub fn book(&self) -> &Runbook {
         self.book.as_deref().unwrap_or(&self.plan().runbook)

@@ -39,7 +39,7 @@ fn default_user(placement: &Placement, scope: &RunScope) -> Option<String> {
 /// The `cwd` of a step, if set and known.
 pub(super) fn cwd(step: &Step, placement: &Placement, scope: &RunScope) -> Option<String> {
     let view = View::new(scope, Some(&placement.subject), None);
-    let written = step.surroundings.cwd.as_ref()?.render(&view).ok()?.text;
+    let written = step.surroundings.cwd.as_ref()?.render(&view).and_then(known).ok()?;
     Some(below(project_folder(placement, None, scope).as_deref(), written))
 }
 
@@ -71,10 +71,12 @@ pub fn surroundings(step: &Step, placement: &Placement, scope: &RunScope) -> Res
     let mut login = Login { user, ..Login::default() };
     for (name, value) in &written.env {
         if let Some(value) = value.render_unless_null(&view)? {
+            let is_path = value.text.starts_with('/') && step.changes_hosts();
+            let value = if is_path { value.with_whole_paths()? } else { value };
             login.env.insert(name.clone(), SecretString::from(known(value)?));
         }
     }
-    let cwd = written.cwd.as_ref().map(text).transpose()?;
+    let cwd = written.cwd.as_ref().map(|cwd| known(cwd.render(&view)?.with_whole_paths()?)).transpose()?;
     login.cwd = cwd.map(|cwd| below(project_folder(placement, None, scope).as_deref(), cwd));
     login.folder = project_folder(placement, login.user.as_deref(), scope);
     if let Some(host) = scope.plan().inventory.host(&placement.executor) {

@@ -369,7 +369,8 @@ impl RunScope {
         }
         let book = self.book();
         let is_target = |param: &Param| param.limits.kind.value.is_target();
-        if !self.part.is_empty() && (book.targets.contains_key(name) || book.params.get(name).is_some_and(is_target)) {
+        let is_inside = !self.part.is_empty() || self.given.is_some();
+        if is_inside && (book.targets.contains_key(name) || book.params.get(name).is_some_and(is_target)) {
             // it depends on a pick outside the part
             return Some(Err(NotPicked { step: self.part.clone() }));
         }

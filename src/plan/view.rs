@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use crate::runbook::VarValue;
 use crate::template::{Base, Read, ReadError, Scope, Value};
+use crate::text::Sp;
 
 use super::RunScope;
 
@@ -139,6 +140,21 @@ impl Scope for View<'_> {
 
     fn file(&self, name: &str) -> Option<Arc<[u8]>> {
         self.scope.file(name)
+    }
+
+    fn is_empty_by_default(&self, path: &[String]) -> bool {
+        let book = self.scope.book();
+        let default = match path {
+            [root, name] if root == "params" => {
+                book.params.get(name).and_then(|param| param.default.as_ref()?.value.text())
+            }
+            [root, name] if root == "vars" => match book.vars.get(name).and_then(|var| var.default.as_ref()) {
+                Some(Sp { value: VarValue::Value(value), .. }) => value.as_str(),
+                _ => None,
+            },
+            _ => None,
+        };
+        default == Some("")
     }
 
     fn read(&self, base: Base<'_>, path: &[&str]) -> Result<Read, ReadError> {

@@ -13,7 +13,7 @@ use super::evidence::Evidence;
 use super::run_view::{foreseen, run_view, status};
 use super::shown::{shown, shown_in, shown_lines};
 use super::style::{BOLD, DIM, Look, between, cut};
-use crate::event::{Event, EventKind, Phase, RunState};
+use crate::event::{Event, EventKind, Note, Phase, RunState, Unchecked};
 use crate::journal::Head;
 use crate::view::{Answer, HostView, Mark, TextKind};
 
@@ -147,7 +147,7 @@ impl<W: Write + Send> Checks<W> {
 
     fn answers(&mut self, state: &RunState) {
         for Answer { name, mark, words, why } in run_view(state, status(state), &Evidence::default()).answers {
-            self.line(&format!("  {name}: {}", self.look.mark(mark, words)));
+            self.line(&format!("  {name}: {}", self.look.mark(mark, &escape(&words))));
             for why in why {
                 let lines = escape_lines(&why);
                 self.line(&format!("      {}", lines.join("\n        ")));
@@ -165,6 +165,7 @@ impl<W: Write + Send> Reporter for Checks<W> {
                 let text = escape_lines(&format!("{host}: {reason}{help}")).join("\n      ");
                 self.line(&format!("  {}", self.look.marked(Mark::Bad, &text)));
             }
+            EventKind::Noted { note: Some(Note::Unchecked { .. }), .. } => {}
             EventKind::Noted { step: None, by: None, text, .. } => {
                 self.line(&format!("  {}", self.look.marked(Mark::Doubt, &escape(text.as_str()))));
             }
@@ -237,6 +238,9 @@ pub fn check_json(state: &RunState) -> serde_json::Value {
         "ready": state.ready(),
         "reasons": state.obstacles(),
         "symptom": state.symptom(),
+        "symptom_hosts": state.symptom_hosts(),
+        "unchecked_steps": Unchecked::count(state.unchecked().0),
+        "unchecked": state.unchecked().0,
         "millis": closed.map(|_| millis(state)),
         "foreseen": foreseen.collect::<Vec<_>>(),
         "shown": shown_in(state),

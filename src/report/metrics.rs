@@ -8,7 +8,7 @@ use super::check_files::CheckedBook;
 use super::escape::inert;
 use crate::base::health::{Diagnosed, Health};
 use crate::base::unmet::lasting;
-use crate::event::{RunState, Symptom};
+use crate::event::{RunState, Symptom, Unchecked};
 use crate::journal::{Listed, Settlements};
 use crate::view::{Readiness, ReadinessRow, diagnoses};
 
@@ -19,6 +19,8 @@ const READY: Gauge = ("refloat_check_ready", "Whether a run of the runbook could
 const STATE: Gauge = ("refloat_check_state", "The state of the runbook after the last check.");
 const BLOCKED: Gauge = ("refloat_check_blocked", "Why a run of the runbook could not start now.");
 const SYMPTOM: Gauge = ("refloat_check_symptom", "Whether the outage that the runbook is for is present.");
+const SYMPTOM_HOST: Gauge = ("refloat_check_symptom_host", "Set for each host that has the symptom.");
+const UNCHECKED: Gauge = ("refloat_check_unchecked_steps", "How many changing steps the last check could not look at.");
 const CHECKED: Gauge = ("refloat_check_last_run_timestamp_seconds", "When the last check ended.");
 const DURATION: Gauge = ("refloat_check_duration_seconds", "How long the last check took.");
 const AGE: Gauge = ("refloat_check_age_seconds", "How long ago the last check was.");
@@ -62,12 +64,20 @@ impl Gauges {
                 self.set(SYMPTOM, &[runbook, inventory, ("symptom", one)], &u8::from(one == found));
             }
         }
+        self.findings([runbook, inventory], &row.symptom_hosts, row.unchecked_steps);
         let Some(drill) = &row.drill else { return };
         self.set(DRILL_PASSED, &[runbook], &u8::from(drill.passed));
         self.set(DRILLED, &[runbook], &drill.at.as_second());
         if let Some(millis) = drill.recovery_millis.last() {
             self.set(RECOVERY, &[runbook], &seconds(*millis));
         }
+    }
+
+    fn findings(&mut self, [runbook, inventory]: [(&str, &str); 2], sick: &[String], unchecked: usize) {
+        for host in sick {
+            self.set(SYMPTOM_HOST, &[runbook, inventory, ("host", host)], &1);
+        }
+        self.set(UNCHECKED, &[runbook, inventory], &unchecked);
     }
 
     /// Adds the findings of surveys, each with its inventory.
@@ -108,6 +118,9 @@ impl Gauges {
             for one in [Symptom::Present, Symptom::Absent, Symptom::Unknown] {
                 self.set(SYMPTOM, &[runbook, inventory, ("symptom", one.word())], &u8::from(one == found));
             }
+        }
+        if let Ok(state) = book.state {
+            self.findings([runbook, inventory], &state.symptom_hosts(), Unchecked::count(state.unchecked().0));
         }
         if let Some(ended) = book.ended() {
             self.set(CHECKED, &[runbook, inventory], &seconds(ended.0.unsigned_abs()));

@@ -131,6 +131,8 @@ pub fn of_check(run: &Listed) -> ReadinessRow {
         code: run.check.as_ref().and_then(|check| check.code),
         more_reasons: run.check.as_ref().map_or(0, |check| check.more),
         symptom: run.check.as_ref().and_then(|check| check.symptom).map(Symptom::word),
+        symptom_hosts: run.check.as_ref().map(|check| check.symptom_hosts.clone()).unwrap_or_default(),
+        unchecked_steps: run.check.as_ref().map_or(0, |check| check.unchecked_steps),
         diagnosis: run.check.as_ref().and_then(|check| check.diagnosis.clone()),
         run: Some(run.run.to_string()),
         ..without_check(&run.runbook, &run.inventory, state, "", run.opened.into())
@@ -154,6 +156,8 @@ pub fn without_check(
         subject: None,
         more_reasons: 0,
         symptom: None,
+        symptom_hosts: Vec::new(),
+        unchecked_steps: 0,
         diagnosis: None,
         since: at,
         checked: at,

@@ -6,8 +6,9 @@ use jiff::Timestamp;
 use super::columns::columns;
 use super::diagnosis::diagnosed_lines;
 use super::escape::escape;
+use super::fold::LIST;
 use super::style::{BOLD, DIM, Look, cut, took};
-use crate::view::{LastDrill, Mark, Readiness, ReadinessRow, ReadinessView, diagnoses};
+use crate::view::{LastDrill, Mark, Readiness, ReadinessRow, ReadinessView, diagnoses, host_list};
 
 /// One table for each inventory.
 pub fn readiness_text(view: &ReadinessView, look: Look) -> String {
@@ -30,6 +31,10 @@ fn inventory(all: &[ReadinessRow], now: Timestamp, look: Look) -> Vec<String> {
     for same in rows.chunk_by(|(one, _), (other, _)| one.reason == other.reason) {
         for (row, line) in same {
             lines.push(format!("{} {line}", look.symbol(row.mark())));
+            if !row.symptom_hosts.is_empty() {
+                let hosts = host_list(row.symptom_hosts.iter().map(String::as_str), LIST);
+                lines.push(format!("    present on {}", escape(&hosts)));
+            }
             let own = ago(row.checked, now);
             if row.outdated {
                 lines.push(format!("    {}", look.mark(Mark::Doubt, &format!("outdated: checked {own}"))));
@@ -101,7 +106,10 @@ fn summary(rows: &[ReadinessRow]) -> String {
     let states = Readiness::ALL.map(|state| count(&|row| row.state == state, state.words()));
     let present = count(&|row| row.symptom == Some("present"), "with the symptom present");
     let outdated = count(&|row| row.outdated && row.state != Readiness::LeftOut, "outdated");
-    states.into_iter().chain([present, outdated]).flatten().collect::<Vec<_>>().join(", ")
+    let unchecked: usize = rows.iter().map(|row| row.unchecked_steps).sum();
+    let unchecked =
+        (unchecked > 0).then(|| format!("{} unchecked", crate::base::words::count(unchecked, "changing step")));
+    states.into_iter().chain([present, outdated, unchecked]).flatten().collect::<Vec<_>>().join(", ")
 }
 
 pub(crate) fn ago(then: Timestamp, now: Timestamp) -> String {

@@ -5,14 +5,15 @@ use serde_json::Value;
 
 use super::events::{end_exit, end_mark, end_words, forecast_words, unit_step};
 use super::evidence::Evidence;
+use super::fold::LIST;
 use super::hosts::hosts;
 use super::leftovers::end_reason;
 use super::style::{between, time_of_day};
 use crate::base::health::Health;
 use crate::base::ids::RunId;
-use crate::event::{Closed, Forecast, Foreseen, HostStatus, Mode, Opened, RunState, Symptom, Verdict};
+use crate::event::{Closed, Forecast, Foreseen, HostStatus, Mode, Opened, RunState, Symptom, Unchecked, Verdict};
 use crate::journal::RunStatus;
-use crate::view::{Answer, HostView, Mark, Named, RunKind, RunView, TextKind};
+use crate::view::{Answer, HostView, Mark, Named, RunKind, RunView, TextKind, host_list};
 
 /// The view of a run, without its list of events.
 pub(super) fn run_view(state: &RunState, status: RunStatus, evidence: &Evidence) -> RunView {
@@ -119,7 +120,7 @@ fn answers(state: &RunState, closed: &Closed) -> Vec<Answer> {
     if state.ready().is_none() {
         why.push(closed.reason.to_string());
     }
-    let ready = Answer { name: "ready", mark, words, why };
+    let ready = Answer { name: "ready", mark, words: words.to_owned(), why };
     let symptom = state.symptom().map(|symptom| {
         let (mark, words) = match symptom {
             Symptom::Present => (Mark::Doubt, "present"),
@@ -129,11 +130,43 @@ fn answers(state: &RunState, closed: &Closed) -> Vec<Answer> {
             Symptom::Absent => (Mark::Good, "absent: nothing to recover"),
             Symptom::Unknown => (Mark::Doubt, "unknown"),
         };
-        let refused = closed.verdict == Verdict::Refused;
-        let why = refused.then(|| "A run now would be refused: there is no outage.".to_owned());
-        Answer { name: "symptom", mark, words, why: why.into_iter().collect() }
+        let sick = state.symptom_hosts();
+        let words = if sick.is_empty() {
+            words.to_owned()
+        } else {
+            format!("{words} on {}", host_list(sick.iter().map(String::as_str), LIST))
+        };
+        let why = match state.symptom_advice() {
+            Some(advice) => vec!["A run on all hosts would be refused.".to_owned(), advice.to_string()],
+            None if closed.verdict == Verdict::Refused => {
+                vec!["A run now would be refused: there is no outage.".to_owned()]
+            }
+            None => Vec::new(),
+        };
+        Answer { name: "symptom", mark, words, why }
     });
-    std::iter::once(ready).chain(symptom).collect()
+    std::iter::once(ready).chain(symptom).chain(unchecked(state)).collect()
+}
+
+/// The changing steps that a dry run could not look at, by their reasons.
+fn unchecked(state: &RunState) -> Option<Answer> {
+    let (steps, changing) = state.unchecked();
+    let mut reasons: IndexMap<&str, Vec<String>> = IndexMap::new();
+    for one in steps {
+        let on = if one.hosts.is_empty() {
+            String::new()
+        } else {
+            format!(" ({})", host_list(one.hosts.iter().map(String::as_str), LIST))
+        };
+        reasons.entry(one.reason.as_str()).or_default().push(format!("{}{on}", one.step));
+    }
+    let why = reasons.into_iter().map(|(reason, steps)| format!("{reason}:\n{}", steps.join("\n"))).collect();
+    (!steps.is_empty()).then(|| Answer {
+        name: "unchecked",
+        mark: Mark::Doubt,
+        words: Unchecked::words(steps, changing),
+        why,
+    })
 }
 
 /// A forecast as a row.

@@ -7,10 +7,9 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::action::Action;
-use crate::action::ControllerAction;
 use crate::action::guard::Guard;
 use crate::action::probe::{Parse, Probe};
+use crate::action::{Action, ControllerAction, Effect};
 use crate::base::span::{SourceId, Span};
 use crate::inventory::Selector;
 use crate::template::{Data, Expr, Plain, Text};
@@ -154,6 +153,8 @@ pub struct Step {
     pub why: Option<String>,
     /// Whom it is about.
     pub hosts: Option<Selector>,
+    /// Whether it has `hosts` itself, and not from a group or the defaults.
+    pub names_hosts: bool,
     pub flow: Flow,
     /// Conditions without which it is skipped.
     pub when: Vec<Expr>,
@@ -369,6 +370,37 @@ impl Step {
     pub fn guards(&self) -> impl Iterator<Item = &Guard> {
         let until = self.watch.iter().filter_map(|watch| watch.until.as_ref()).flat_map(|wait| &wait.until);
         self.done_when.iter().chain(until).chain(&self.verify).chain(self.flow.until()).chain(&self.no_return)
+    }
+
+    /// The guards that are its body: of `require`, `symptom` or `wait`.
+    pub fn own_guards(&self) -> &[Guard] {
+        match &self.body {
+            Body::Judge(_, guards) | Body::Wait(Wait { until: guards, .. }) => guards,
+            _ => &[],
+        }
+    }
+
+    /// Whether it restarts or reloads a service.
+    pub fn restarts_service(&self) -> bool {
+        matches!(&self.body, Body::Action(action) if action.key() == "service" && action.effect() == Effect::Once)
+    }
+
+    /// Whether it writes files that a service may read.
+    pub fn writes_files(&self) -> bool {
+        matches!(&self.body, Body::Action(action) if action.writes_files())
+    }
+
+    /// Whether it has `undo: again`, which runs its own action.
+    pub fn is_undone_by_itself(&self) -> bool {
+        self.undo.steps().any(|entry| match (&self.body, &entry.body) {
+            (Body::Action(own), Body::Action(again)) => Arc::ptr_eq(own, again),
+            _ => false,
+        })
+    }
+
+    /// Whether an undo repeats it, once the files that were written before it are restored.
+    pub fn is_repeated(&self) -> bool {
+        self.is_undone_by_itself() || self.restarts_service() && self.undo.is_auto()
     }
 
     /// The title, or else the id.

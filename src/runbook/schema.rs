@@ -188,9 +188,9 @@ forms! {
     ItemsForm, "items" => |g| json_schema!({ "anyOf": [{ "type": "array" }, g.subschema_for::<crate::template::Expr>()] });
     /// `true` for root, or the name of a user.
     SudoForm, "sudo" => |_| json_schema!({ "type": ["boolean", "string"], "examples": [true, "postgres"] });
-    /// How to undo a step: `auto`, `none`, or a list of actions. In a list, `auto` undoes what the step did.
+    /// How to undo a step: `auto`, `again`, `none`, or a list of actions. In a list, `auto` undoes what the step did.
     UndoForm, "undo" => |g| json_schema!({ "anyOf": [
-        { "enum": ["auto", "none"] },
+        { "enum": ["auto", "again", "none"] },
         { "type": "array", "minItems": 1, "items": { "anyOf": [ { "const": "auto" }, undo_entry(g) ] } },
     ] });
 }

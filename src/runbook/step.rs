@@ -73,7 +73,7 @@ pub(super) struct Fields {
     /// step has started. If they hold or are unknown, nothing is undone.
     #[schemars(with = "Option<crate::action::schema::Guards>")]
     no_return: Option<Tree>,
-    /// How to undo the step: `auto`, `none`, or a list of actions. In a list, `auto` undoes what the step did.
+    /// How to undo the step: `auto`, `again`, `none`, or a list of actions. In a list, `auto` undoes what the step did.
     #[schemars(with = "Option<super::schema::UndoForm>")]
     undo: Option<Tree>,
     /// What happens when the step fails: `stop`, `continue`, `undo` or `ask`.
@@ -207,7 +207,7 @@ impl Decoder<'_> {
         if let Some(outputs) = tree.get("outputs") {
             self.add_outputs(&id.value, Pick::names(outputs));
         }
-        let undo = fields.undo.as_ref().map(|tree| self.undo(tree, &id, &inner)).unwrap_or_default();
+        let undo = fields.undo.as_ref().map(|tree| self.undo(tree, &id, &body, &inner)).unwrap_or_default();
         let guards = |tree: &Option<Tree>| tree.as_ref().map(|t| Guard::decode_all(t, diags)).unwrap_or_default();
         let step = Step {
             span: tree.span,
@@ -216,6 +216,7 @@ impl Decoder<'_> {
             stage: fields.stage.filter(|stage| !stage.trim().is_empty()),
             why: fields.why,
             hosts: inner.hosts,
+            names_hosts: fields.hosts.is_some(),
             flow,
             when: fields.when.map(|many| many.0).unwrap_or_default(),
             done_when: guards(&fields.done_when),

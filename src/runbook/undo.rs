@@ -31,10 +31,18 @@ fn is_auto(tree: &Tree) -> bool {
 }
 
 impl Decoder<'_> {
-    pub(super) fn undo(&mut self, tree: &Tree, id: &Sp<String>, inner: &Outer) -> Undo {
+    pub(super) fn undo(&mut self, tree: &Tree, id: &Sp<String>, body: &Body, inner: &Outer) -> Undo {
         match &tree.value {
             _ if is_auto(tree) => Undo::default(),
             Node::Str(word) if word == "none" => Undo::None,
+            Node::Str(word) if word == "again" && matches!(body, Body::Action(action) if !action.writes_files()) => {
+                Undo::List(vec![entry(tree, id, body.clone(), Vec::new(), inner)])
+            }
+            Node::Str(word) if word == "again" => {
+                let message = format!("`{}` is not undone by running it again", body.key());
+                self.diags.error("no-undo", tree.span, message).help("write `undo: again` on the step that reloads");
+                Undo::default()
+            }
             Node::List(entries) => {
                 for again in entries.iter().filter(|entry| is_auto(entry)).skip(1) {
                     let message = "duplicate `auto`";
@@ -43,13 +51,13 @@ impl Decoder<'_> {
                 Undo::List(entries.iter().filter_map(|entry| self.undo_entry(entry, id, inner)).collect())
             }
             Node::Str(word) => {
-                let near = suggest(word, ["auto", "none"]);
-                let message = format!("expected `auto`, `none` or a list of actions, found `{word}`");
+                let near = suggest(word, ["auto", "again", "none"]);
+                let message = format!("expected `auto`, `again`, `none` or a list of actions, found `{word}`");
                 self.diags.error("unknown-value", tree.span, message).maybe_help(near);
                 Undo::default()
             }
             other => {
-                let message = format!("expected `auto`, `none` or a list of actions, found {}", other.kind());
+                let message = format!("expected `auto`, `again`, `none` or a list of actions, found {}", other.kind());
                 self.diags.error("wrong-type", tree.span, message).help("write a list: one `- ` line for each action");
                 Undo::default()
             }
@@ -82,31 +90,37 @@ impl Decoder<'_> {
             let message = format!("`{}` cannot undo anything", body.key());
             self.diags.error("wrong-undo", tree.span, message).help("use actions and `wait` in an `undo` list");
         }
-        Some(UndoEntry::Step(Box::new(Step {
-            span: tree.span,
-            id: id.clone(),
-            path: inner.path.clone(),
-            title: None,
-            stage: None,
-            why: None,
-            hosts: inner.hosts.clone(),
-            flow: Flow { run_on: inner.run_on.clone(), ..Flow::default() },
-            when: Vec::new(),
-            done_when: Vec::new(),
-            still: Vec::new(),
-            surroundings: inner.surroundings.clone(),
-            parse: None,
-            outputs: IndexMap::new(),
-            watch: None,
-            verify: Vec::new(),
-            no_return: Vec::new(),
-            besides: bodies.collect(),
-            undo: Undo::None,
-            on_failure: None,
-            reach: inner.reach,
-            sensitive: false,
-            show: false,
-            body,
-        })))
+        Some(entry(tree, id, body, bodies.collect(), inner))
     }
+}
+
+/// An entry of an undo, in the surroundings of its step.
+fn entry(tree: &Tree, id: &Sp<String>, body: Body, besides: Vec<Body>, inner: &Outer) -> UndoEntry {
+    UndoEntry::Step(Box::new(Step {
+        span: tree.span,
+        id: id.clone(),
+        path: inner.path.clone(),
+        title: None,
+        stage: None,
+        why: None,
+        hosts: inner.hosts.clone(),
+        names_hosts: false,
+        flow: Flow { run_on: inner.run_on.clone(), ..Flow::default() },
+        when: Vec::new(),
+        done_when: Vec::new(),
+        still: Vec::new(),
+        surroundings: inner.surroundings.clone(),
+        parse: None,
+        outputs: IndexMap::new(),
+        watch: None,
+        verify: Vec::new(),
+        no_return: Vec::new(),
+        besides,
+        undo: Undo::None,
+        on_failure: None,
+        reach: inner.reach,
+        sensitive: false,
+        show: false,
+        body,
+    }))
 }

@@ -97,6 +97,9 @@ pub enum EvalErrorKind {
     /// A value that cannot stand where it is inserted.
     #[error("`{written}` cannot be inserted here: {reason}")]
     Unfit { written: String, reason: String },
+    /// An empty value turns a path into another.
+    #[error("`{written}` is empty, so the path would be another one; add `when: not empty({written})` to the step")]
+    EmptyInPath { written: String },
     /// A value that is needed is not known.
     #[error("{}", not_known(_0))]
     Unknown(UnknownReason),

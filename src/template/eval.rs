@@ -82,8 +82,25 @@ impl<'a> Evaluator<'a> {
         let text =
             apply(escape, &value, &self.written(&ex.range)).map_err(|kind| EvalError::new(range.clone(), kind))?;
         self.out.secret |= value.holds_secret();
+        let start = self.out.text.len();
         self.out.text.push_str(&text);
+        if value.as_str().is_some_and(|text| text.trim().is_empty()) && !self.may_be_empty(ex) {
+            self.out.empty.push((start..self.out.text.len(), self.written(&ex.range)));
+        }
         Ok(())
+    }
+
+    /// Whether the author has written the empty string: in the expression, or as the default of a param or var.
+    fn may_be_empty(&self, ex: &Ex) -> bool {
+        match &ex.kind {
+            ExKind::Path(PathEx { base: PathBase::Frame(0), segments, .. }) => self.scope.is_empty_by_default(segments),
+            ExKind::Path(_) => false,
+            ExKind::Literal(value) => value.as_str() == Some(""),
+            ExKind::Call(call) => {
+                matches!(call.helper.run, Evaluation::Lazy(Lazy::Cond | Lazy::Default))
+                    && call.args[1..].iter().any(|arg| self.may_be_empty(arg))
+            }
+        }
     }
 
     fn block(&mut self, block: &Block) -> Result<(), EvalError> {

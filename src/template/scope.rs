@@ -40,6 +40,11 @@ pub trait Scope: Sync {
         None
     }
 
+    /// Whether a path names a param or var whose default is the empty string.
+    fn is_empty_by_default(&self, _path: &[String]) -> bool {
+        false
+    }
+
     /// Something was made of a secret: it is to be hidden wherever it comes up.
     fn derived(&self, _value: &Value) {}
 

@@ -59,6 +59,10 @@ pub struct ReadinessRow {
     pub more_reasons: usize,
     /// Whether the outage is `present`, `absent` or `unknown`; null if the runbook has no symptom or was not checked.
     pub symptom: Option<&'static str>,
+    /// The hosts that have the symptom, if its guards name hosts.
+    pub symptom_hosts: Vec<String>,
+    /// The number of changing steps that the check could not look at.
+    pub unchecked_steps: usize,
     /// The findings of the runbook's survey before the last check.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub diagnosis: Option<Diagnosed>,

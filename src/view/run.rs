@@ -358,7 +358,7 @@ pub struct Answer {
     /// The status of the answer.
     pub mark: Mark,
     /// The answer.
-    pub words: &'static str,
+    pub words: String,
     /// Why it is so.
     pub why: Vec<String>,
 }

@@ -163,7 +163,8 @@ fn hosts_of_a_step_do_not_overwrite_each_other() {
     let bench = bench();
     let first = "  - { id: first, hosts: a, file: { path: OUT/first, content: x } }\n";
     let step = |more: &str| format!("{first}  - {{ id: it, hosts: [ a, controller ], run_on: a, {more} }}\n");
-    let edit = "edit: { path: OUT/answer, line: 'server {{host.name}}' }";
+    bench.env.write("out/servers", "# all\n");
+    let edit = "edit: { path: OUT/servers, line: 'server {{host.name}}' }";
     for action in
         [edit, "file: { path: OUT/b, content: '{{host.name}}' }", "link: { path: OUT/b, to: '/{{host.name}}' }"]
     {
@@ -172,7 +173,7 @@ fn hosts_of_a_step_do_not_overwrite_each_other() {
         assert!(!bench.out("first").exists(), "{action}");
     }
     let ran = bench.run(&step(&format!("rolling: 1, {edit}")));
-    assert!(bench.env.read("out/answer").ends_with("\nserver a\nserver controller"), "{}", ran.shown);
+    assert_eq!(bench.env.read("out/servers"), "# all\nserver a\nserver controller\n", "{}", ran.shown);
     bench.undo(&ran).is(0, "undone");
-    assert_eq!(bench.env.read("out/answer"), ANSWER);
+    assert_eq!(bench.env.read("out/servers"), "# all\n");
 }

@@ -140,7 +140,7 @@ fn a_person_decides_what_a_failure_does() {
     // nobody is there
     let ran = bench.run(steps);
     ran.failed("exit");
-    assert!(bench.out("x").exists() && ran.notes().is_empty(), "{}", ran.shown);
+    assert!(bench.out("x").exists() && !ran.notes().contains(&"went on"), "{}", ran.shown);
 
     let whole =
         steps.replace("    on_failure: ask\n", "").replace("  - { id: after, note: went on }\n", "on_failure: ask\n");

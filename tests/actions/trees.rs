@@ -174,7 +174,7 @@ fn an_empty_value_does_not_widen_a_deletion() {
     let bench = bench();
     for (each, path, why) in [
         ("OUT/tree/", "{{item}}", "a value is empty or has a stray `/`"),
-        ("", "{{item}}OUT/tree/{{host.name}} b", "`{{item}}` is empty"),
+        ("", "{{item}}OUT/tree/{{host.name}} b", "`item` is empty"),
         ("", "OUT/tree{{item}}", "`{{item}}` is empty"),
     ] {
         let delete = format!("directory: {{ path: '{path}', state: absent, recursive: true }}");

@@ -85,6 +85,7 @@ fn slips_in_commands_make_no_guard_hold() {
             ("{ command: echo NaN, parse: float, that: ne result.value 0 }", "unknown", "expected a number"),
             ("{ command: cat OUT/rloe, that: ne result.value \"primary\" }", "unknown", "read `result.exit`"),
             ("{ command: exit 7, that: ne result.value \"primary\" }", "unknown", "read `result.exit`"),
+            ("{ command: 'echo down; exit 3', that: ne result.value \"up\" }", "unknown", "read `result.exit`"),
             ("{ command: 'n=$(grep -c a /dev/null); echo $n', that: ne result.value \"0\" }", "unknown", "`-e`"),
             ("{ command: '! refloat-none web' }", "unknown", "not found"),
             ("{ command: echo a, matches: '{{trim \" \"}}' }", "unknown", "is empty"),
@@ -92,7 +93,7 @@ fn slips_in_commands_make_no_guard_hold() {
             // these are answers
             ("{ command: 'refloat-none || true' }", "holds", ""),
             ("{ command: grep a /dev/null, that: empty result.value }", "holds", ""),
-            ("{ command: 'echo inactive; exit 3', that: ne result.value \"active\" }", "holds", ""),
+            ("{ command: 'echo inactive; exit 3', that: [ eq result.exit 3, ne result.value \"up\" ] }", "holds", ""),
             ("{ command: cat OUT/none, that: [ eq result.exit 1, empty result.value ] }", "holds", ""),
             ("{ command: cat OUT/none, that: eq result.value \"a\" }", "fails", ""),
         ],

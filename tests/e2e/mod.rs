@@ -6,6 +6,7 @@ mod drill;
 mod lab;
 mod machines;
 mod mutants;
+mod needs;
 mod recovery;
 mod scale;
 mod scripts;

@@ -9,6 +9,7 @@ mod full_disk;
 mod full_host_disk;
 mod lock;
 mod loops;
+mod nobody;
 mod notify;
 mod parallel;
 mod postgres;

@@ -22,6 +22,7 @@ labs                tests labs
 recoveries          tests recoveries
 load                tests load
 mutants             tests mutants
+needs               tests needs
 drills-consul-1     drills consul 1 4
 drills-consul-2     drills consul 2 4
 drills-consul-3     drills consul 3 4

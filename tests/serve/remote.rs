@@ -239,7 +239,7 @@ fn what_a_server_cannot_do_is_refused_and_the_variable_leaves_local_work_alone()
         ("runs --server=", 0, "db/health"),
         ("--server= runs", 0, "db/health"),
         ("--state state runs", 0, "db/health"),
-        ("check --server=", 2, "--inventory"),
+        ("check --server=", 0, "Using the inventory inventory.yaml"),
         (&*format!("--server {url} report"), 2, "does not work"),
     ] {
         ends(local(&team, line).env("REFLOAT_SERVER", &url), code, words);

@@ -7,22 +7,23 @@ use crate::action::probe::{Found, Lack, Probe, ProbeError};
 use crate::action::words::clip;
 use crate::template::{EvalError, Expr, Value};
 
-use super::judgement::{Judgement, Outcome, Seen, Truth, What, in_short, no_hosts, sentence};
+use super::judgement::{Judgement, Outcome, Seen, Truth, What, in_short, no_hosts, sentence, unheard};
 use super::model::{Amount, Guard, GuardKind, Members};
 use super::{down, ports};
 
 /// Judges one guard in the scope of the host of `placement`.
 pub async fn judge(guard: &Guard, fleet: &dyn Fleet, placement: Option<&Placement>) -> Judgement {
-    let mut silent = Vec::new();
+    let (mut silent, mut counted) = (Vec::new(), Vec::new());
     let host = placement.map(|placement| placement.subject.as_str());
     let outcome = match &guard.kind {
+        kind if let Some(why) = kind.judged().and_then(|hosts| fleet.nobody(hosts)) => Ok(vec![unheard(None, why)]),
         GuardKind::That(that) => Ok(plain(that, fleet, host, None)),
         GuardKind::Here(probe, that) => Ok(match placement {
             Some(placement) => here(probe, that, fleet, placement).await,
             None => failure(None, "this guard needs a host, and the step has no `hosts`"),
         }),
         GuardKind::Every(members, when) => every(members, when, fleet).await,
-        GuardKind::Count(members, amount) => count(members, *amount, fleet).await,
+        GuardKind::Count(members, amount) => count(members, *amount, fleet, &mut counted).await,
         GuardKind::Agree(members, value) => compare(members, value, true, fleet).await,
         GuardKind::Differ(members, value) => compare(members, value, false, fleet).await,
         GuardKind::Down(spec) => down::down(spec, fleet).await.map(|(seen, quiet)| {
@@ -48,7 +49,9 @@ pub async fn judge(guard: &Guard, fleet: &dyn Fleet, placement: Option<&Placemen
         Some(probe) => format!("{}; {words}", probe.subject(&*fleet.scope(host, None))),
         None => words.clone(),
     };
-    Judgement { guard: words, subject, verdict, seen, message, silent, observes: guard.observes(), others }
+    let about = host.filter(|_| guard.is_of_each_host()).map(str::to_owned);
+    let observes = guard.observes();
+    Judgement { guard: words, subject, about, verdict, seen, message, silent, counted, observes, others }
 }
 
 fn worst(seen: &[Seen]) -> Truth {
@@ -181,9 +184,11 @@ async fn here(probe: &Probe, that: &[Expr], fleet: &dyn Fleet, placement: &Place
             said.into_iter().map(|seen| Seen { unanswered, ..seen }).collect()
         }
     };
-    let judged = match doubt.filter(|_| worst(&judged) == Truth::Holds) {
-        Some(why) => seen(why, Truth::Unknown).into_iter().map(|seen| Seen { unheard: true, ..seen }).collect(),
-        None => judged,
+    let judged = match doubt {
+        Some(why) if worst(&judged) == Truth::Holds => vec![unheard(Some(host), from(why))],
+        // a failed command does not disprove `that` either
+        Some(_) if !that.is_empty() => judged.into_iter().map(|seen| Seen { unanswered: true, ..seen }).collect(),
+        _ => judged,
     };
     judged.into_iter().map(|seen| Seen { brief: brief.clone(), ..seen }).collect()
 }
@@ -213,13 +218,23 @@ async fn every(members: &Members, when: &[Expr], fleet: &dyn Fleet) -> Outcome {
     Ok(seen.into_iter().flatten().collect())
 }
 
-async fn count(members: &Members, amount: Amount, fleet: &dyn Fleet) -> Outcome {
+/// Adds the hosts that pass to `counted`, if the guard asks for some.
+async fn count(members: &Members, amount: Amount, fleet: &dyn Fleet, counted: &mut Vec<String>) -> Outcome {
     let hosts = fleet.resolve(&members.hosts)?;
     let each = join_all(hosts.iter().map(|host| member(members, fleet, host))).await;
     let holding = each.iter().filter(|seen| worst(seen) == Truth::Holds).count();
+    if matches!(amount, Amount::AtLeast(_)) {
+        counted.extend(
+            hosts.iter().zip(&each).filter(|(_, seen)| worst(seen) == Truth::Holds).map(|(host, _)| host.clone()),
+        );
+    }
     let unknown = each.iter().filter(|seen| worst(seen) == Truth::Unknown).count();
     let possible = (holding..=holding + unknown).map(|n| amount.holds(n, hosts.len()));
-    let verdict = match (possible.clone().all(|holds| holds), possible.clone().any(|holds| holds)) {
+    // a host whose command failed may be one too many
+    let doubted =
+        each.iter().filter(|seen| worst(seen) == Truth::Fails && seen.iter().any(|one| one.unanswered)).count();
+    let is_safe = !amount.is_exceeded_by(holding + unknown + doubted, hosts.len());
+    let verdict = match (is_safe && possible.clone().all(|holds| holds), possible.clone().any(|holds| holds)) {
         (true, _) => Truth::Holds,
         (false, false) => Truth::Fails,
         (false, true) => Truth::Unknown,
@@ -232,6 +247,7 @@ async fn count(members: &Members, amount: Amount, fleet: &dyn Fleet) -> Outcome 
     let what = match verdict {
         Truth::Holds => What::from(format!("{holding} of {} hosts, expected {amount}", hosts.len())),
         Truth::Fails | Truth::Unknown => {
+            let unknown = unknown + if is_safe { 0 } else { doubted };
             let found = if unknown == 0 { holding.to_string() } else { format!("{holding} and {unknown} unknown") };
             let (expected, short) = (
                 format!("{amount} of {} hosts to pass", hosts.len()),

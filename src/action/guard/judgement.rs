@@ -91,7 +91,7 @@ pub struct Seen {
     pub until: Option<Arc<str>>,
     /// Whether it could not be asked or judged; `what` then has the reason.
     pub unheard: bool,
-    /// Whether a command that should print JSON failed and printed none.
+    /// Whether it is judged by the output of a command that failed.
     pub unanswered: bool,
     /// Whether its expression has a type error, so that asking again is useless.
     pub mistaken: bool,
@@ -190,12 +190,16 @@ pub struct Judgement {
     pub guard: String,
     /// The same with the probe's request; the subject of its reasons.
     pub subject: String,
+    /// Its host, if the guard is judged for each host of its step.
+    pub about: Option<String>,
     pub verdict: Truth,
     pub seen: Vec<Seen>,
     /// The author's message for a failure.
     pub message: Option<String>,
     /// Hosts that were only silent, and so are not proved dead.
     pub silent: Vec<String>,
+    /// The hosts that pass a `count` with `at_least`.
+    pub counted: Vec<String>,
     pub observes: Observes,
     /// Whether hosts other than the asked ones may affect the verdict.
     pub others: bool,
@@ -229,7 +233,7 @@ pub(super) fn unheard(host: Option<&str>, why: impl Into<String>) -> Seen {
     Seen { unheard: true, ..Seen::new(host, What::Said(why.into()), Truth::Unknown) }
 }
 
-/// A statement about all hosts holds if there are none.
+/// A statement about all hosts holds if the runbook allows that there are none.
 pub(super) fn no_hosts() -> Vec<Seen> {
     vec![Seen::new(None, "no hosts", Truth::Holds)]
 }

@@ -114,6 +114,16 @@ impl GuardKind {
         }
     }
 
+    /// The hosts that it judges as a set, unless it says that none will do.
+    pub fn judged(&self) -> Option<&Selector> {
+        match self {
+            Self::That(_) | Self::Here(..) | Self::Count(_, Amount::AtLeast(Quantity::Number(0))) => None,
+            Self::Every(of, _) | Self::Count(of, _) | Self::Agree(of, _) | Self::Differ(of, _) => Some(&of.hosts),
+            Self::Down(ports) | Self::Up(ports) => Some(&ports.hosts),
+            Self::Quorum(_, of) | Self::NoQuorum(_, of) => Some(of),
+        }
+    }
+
     /// The port templates, which are rendered for each host. They belong to no probe.
     pub fn ports(&self) -> &[Text<Plain>] {
         match self {

@@ -1,7 +1,9 @@
 //! The `command` probe. It runs in the host's runner without a claim or spool; the author promises that it only reads.
 
+use crate::action::command::plain_words;
 use crate::action::script_file::Shebang;
 use crate::action::words::{clip, known, seconds, shell_name, visible};
+use crate::base::words::last_segment;
 use crate::template::Value;
 use crate::transport::Answer;
 
@@ -56,13 +58,41 @@ pub(super) async fn ask(
     Ok(Found { success, seen: seen(&answer) + note, result: result(&answer, value), lack })
 }
 
-/// The reason to distrust a command that ran: it failed with an error and no output, or a program in it is missing, as
-/// in `! pgrpe web`. A silent exit code 1 is no error, since `grep` and `test` use it for false.
+/// Commands whose exit code is part of their answer, as the words that begin them. `*` is any word.
+const ANSWER_BY_EXIT: [&str; 10] = [
+    "systemctl is-active",
+    "systemctl is-enabled",
+    "systemctl is-failed",
+    "systemctl is-system-running",
+    "systemctl status",
+    "service * status",
+    "rc-service * status",
+    "pg_isready",
+    "vault status",
+    "bao status",
+];
+
+fn answers_by_exit(command: &Command) -> bool {
+    let words = match command {
+        Command::Shell { text, .. } => plain_words(text),
+        Command::Argv { argv, .. } => argv.iter().map(|word| word.source().value.clone()).collect(),
+        Command::Script { .. } => Vec::new(),
+    };
+    let words = || words.iter().filter(|word| !word.starts_with('-')).map(|word| last_segment(word));
+    ANSWER_BY_EXIT.iter().any(|known| {
+        let mut words = words();
+        known.split(' ').all(|known| words.next().is_some_and(|word| known == "*" || known == word))
+    })
+}
+
+/// The reason to distrust a command that ran: it failed, or a program in it is missing, as in `! pgrpe web`. Exit code 1
+/// with no output, or with a count of 0, is no failure, since `grep` and `test` use it for false.
 pub(super) fn doubt(command: &Command, found: &Found) -> Option<String> {
     let Value::Map(result) = &found.result else { return None };
     let [stdout, stderr] = ["stdout", "stderr"].map(|name| result.get(name).and_then(Value::as_str).map(str::trim));
-    let says_no = stderr == Some("") && result.get("exit") == Some(&Value::Int(1));
-    if !found.success && stdout == Some("") && (!says_no || found.seen.ends_with(errexit::NOTE)) {
+    let says_no = matches!((stdout, stderr), (Some("" | "0"), Some(""))) && result.get("exit") == Some(&Value::Int(1));
+    let is_answer = says_no || stdout != Some("") && answers_by_exit(command);
+    if !found.success && (!is_answer || found.seen.ends_with(errexit::NOTE)) {
         return Some(format!("{}; if that is an answer, read `result.exit` in `that`", found.seen));
     }
     let is_missing =

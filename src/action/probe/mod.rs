@@ -90,6 +90,13 @@ impl Probe {
         query && !found.success && empty && !readers.iter().any(|reader| self.kind.judges(reader))
     }
 
+    /// Whether it fails if its command does: nothing reads the exit code, and no code but 0 is an answer.
+    pub fn must_succeed(&self, readers: &[Expr]) -> bool {
+        !self.optional
+            && self.ok.codes.is_empty()
+            && !readers.iter().chain(&self.value).any(|one| self.kind.judges(one))
+    }
+
     /// Whether the result counts as an answer.
     pub fn accepts(&self, found: &Found) -> bool {
         found.success || self.optional && found.lack != Some(Lack::Unasked)

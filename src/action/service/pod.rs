@@ -105,8 +105,8 @@ impl Change {
         let before = state(&pod.status().await.map_err(|why| self.failed(why))?);
         let work = Script::new("pod-service-undo", KEPT, &[]).work(like);
         let done = succeed(writer.run(&work, None).await?, &work)?;
-        let after =
-            self.order((writer, pod), done.stdout.starts_with(b"stopped"), done.stdout.starts_with(b"running")).await?;
+        let ran = done.stdout.starts_with(b"running");
+        let after = self.order((writer, pod), done.stdout.starts_with(b"stopped") || ran && self.repeats, ran).await?;
         Ok((Done { stdout: Vec::new(), ..done }, before, after))
     }
 

@@ -82,7 +82,8 @@ impl Check<'_> {
             Some(until) => {
                 let root = self.by_root(step, &placement);
                 let (step, makes) = (step.id.value.clone(), Makes::default());
-                let change = Change { step, makes, body: None, blocked: false, perhaps: true, root };
+                let change =
+                    Change { step, makes, body: None, blocked: false, perhaps: true, root, only_if: Vec::new() };
                 self.would_act(&placement, &change, effect);
                 let reason = self.run.redactor().redact("`done_when` holds now");
                 Forecast::UnknownUntil { step: until, reason }
@@ -136,6 +137,9 @@ impl Check<'_> {
             }
             (Rendered::Ready(ready, hole), Some(Ok(verdict))) => {
                 let (makes, body) = (ready.makes(), Digest::of(ready.body()));
+                if !matches!(verdict, Prediction::Blocked(..)) {
+                    self.dry.known().passed.insert(super::outage::subject(&placement.executor, &*ready));
+                }
                 let forecast = self.forecast(step, placement, &*ready, hole, verdict);
                 (forecast, Some(makes), Some(body))
             }
@@ -163,7 +167,8 @@ impl Check<'_> {
                 let makes = makes.unwrap_or_default();
                 let perhaps = self.is_perhaps(step, &placement.subject);
                 let root = self.by_root(step, placement);
-                let change = Change { step: step.id.value.clone(), makes, body, blocked, perhaps, root };
+                let change =
+                    Change { step: step.id.value.clone(), makes, body, blocked, perhaps, root, only_if: Vec::new() };
                 self.would_act(placement, &change, effect);
             }
         }
@@ -195,7 +200,7 @@ impl Check<'_> {
             reason: shown(format!("{words}{text}")),
         };
         let feeds = ready.source().and_then(|source| changes.feeding(source).next());
-        if let Some(why) = changes.removal(on, &makes) {
+        if let Some(why) = changes.removal(on, &makes, &[]) {
             return self.blocked(&why);
         }
         match (verdict, hole, same) {

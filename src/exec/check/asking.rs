@@ -22,6 +22,7 @@ use crate::runbook::{Judge, OnFailure, Step};
 use crate::template::Value;
 
 use super::Check;
+use super::symptom::Findings;
 use crate::exec::resume::outputs;
 use crate::exec::steps::show;
 
@@ -48,12 +49,14 @@ impl Check<'_> {
         asked: Asked,
     ) -> Result<(), Halt> {
         let mut found: Vec<(Option<String>, Forecast)> = Vec::new();
+        let mut findings = Findings::default();
         for guard in guards {
             let selectors = guard.kinds().flat_map(GuardKind::selectors);
             let later = selectors.into_iter().find_map(|selector| self.at.scope.waits_for(selector));
             if let Some(step) = later {
                 let reason = self.run.redactor().redact("its hosts are picked there");
                 found.push((None, Forecast::UnknownUntil { step, reason }));
+                findings.add_open();
                 continue;
             }
             let (guards, one) = (self.run.guards(), std::slice::from_ref(guard));
@@ -68,13 +71,14 @@ impl Check<'_> {
             }
             guards.write_judgements(&step.path, &judgements).await?;
             guards.note_silent(&judgements);
-            found.extend(foreseen(&judgements));
+            for judgement in &judgements {
+                let own = self.judged(step, guard, judgement, asked);
+                findings.add(judgement, own.iter().map(|(_, forecast)| forecast));
+                found.extend(own);
+            }
         }
-        let symptom = asked == Asked::Judge(Judge::Symptom);
-        let absent = found.iter().position(|(_, forecast)| matches!(forecast, Forecast::Absent { .. }));
-        if let (true, Some(absent)) = (symptom, absent) {
-            // one absent symptom is enough
-            found = vec![found.swap_remove(absent)];
+        if asked == Asked::Judge(Judge::Symptom) {
+            found = self.check_symptom(step, &findings, found).await?;
         }
         if found.is_empty() && !matches!(asked, Asked::Afterwards | Asked::Until) {
             found.push((None, Forecast::Holds));

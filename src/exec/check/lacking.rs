@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use indexmap::IndexMap;
+use indexmap::{IndexMap, IndexSet};
 
 use crate::action::fleet::Placement;
 use crate::base::reason::Reason;
@@ -19,7 +19,7 @@ impl Check<'_> {
     pub(super) async fn look_around(&self) -> Result<(), Halt> {
         let plan = &self.run.plan;
         let coming = plan::coming(&plan.runbook.steps, &mut self.at.scope.ahead(), &|_| false);
-        self.find_out(plan::needs(plan, coming.iter())).await
+        self.find_out(plan::needs(plan, coming.iter().filter(|one| one.is_own()))).await
     }
 
     /// Checks the requirements of a step that depend on the outputs of earlier steps.
@@ -28,20 +28,32 @@ impl Check<'_> {
         self.find_out(needs).await
     }
 
-    /// Asks the hosts about the requirements that are not yet checked.
-    async fn find_out(&self, mut needs: Vec<Need>) -> Result<(), Halt> {
-        needs.retain(|need| self.dry.known().asked.insert(need.clone()));
-        if needs.is_empty() {
-            return Ok(());
-        }
-        let Said { lacks, notes, .. } = self.run.preflight().check_requirements(needs, None).await?;
-        for note in notes {
+    async fn find_out(&self, needs: Vec<Need>) -> Result<(), Halt> {
+        for note in self.learn(needs).await? {
             self.run.note(None, note).await?;
         }
-        for (place, lacks) in lacks {
-            self.dry.known().lacks.entry(place).or_default().extend(lacks);
-        }
         Ok(())
+    }
+
+    /// Asks the hosts about the requirements that are not yet checked. Returns their warnings.
+    pub(super) async fn learn(&self, mut needs: Vec<Need>) -> Result<IndexSet<String>, Halt> {
+        // a requirement that one step meets is met for all
+        let met = |need: &Need| Need { step: String::new(), ..need.clone() };
+        needs
+            .retain(|need| !self.dry.known().asked.contains(&met(need)) && self.dry.known().asked.insert(need.clone()));
+        if needs.is_empty() {
+            return Ok(IndexSet::new());
+        }
+        let Said { lacks, notes, .. } = self.run.preflight().check_requirements(needs.clone(), None).await?;
+        let is_met = |need: &&Need| {
+            lacks.get(&(need.step.clone(), need.on.clone())).is_none_or(|all| !all.contains_key(&need.what))
+        };
+        let mut known = self.dry.known();
+        known.asked.extend(needs.iter().filter(is_met).map(met));
+        for (place, lacks) in lacks {
+            known.lacks.entry(place).or_default().extend(lacks);
+        }
+        Ok(notes)
     }
 
     /// Returns the forecast for a step's unmet requirements on a host: unknown if earlier steps may provide all, else blocked.

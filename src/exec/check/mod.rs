@@ -9,7 +9,9 @@ mod acting;
 mod asking;
 mod controller;
 mod lacking;
+mod outage;
 pub(super) mod survey;
+mod symptom;
 
 use std::collections::{HashMap, HashSet};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
@@ -51,6 +53,8 @@ pub(super) struct Foresight {
     /// The requirements checked so far; `lacks` has the unmet ones.
     asked: HashSet<Need>,
     lacks: Lacks,
+    /// The actions that have met no obstacle, by [`outage::subject`].
+    passed: HashSet<(String, String)>,
     /// Why a run would be refused on this machine.
     refused: Vec<Reason<String>>,
 }
@@ -122,6 +126,11 @@ impl Driver for DryRun {
             _ => Vec::new(),
         };
         step.hosts.iter().chain(given).find_map(|selector| at.scope.waits_for(selector))
+    }
+
+    fn awaits_outage(&self, run: &Run, at: &Place, step: &Step) -> bool {
+        let is_healthy = run.log.with_state(|state| !self.check(run, at).is_real_outage(state));
+        is_healthy && step.hosts.as_ref().is_some_and(|hosts| at.scope.may_be_empty(hosts))
     }
 
     fn step<'a>(
@@ -227,6 +236,17 @@ impl Driver for DryRun {
         })
     }
 
+    fn finish<'a>(&'a self, run: &'a Run, at: &'a Place) -> BoxFuture<'a, Result<(), Failed>> {
+        Box::pin(async move {
+            let check = self.check(run, at);
+            if let Some((step, stop)) = run.reached_nobody(at) {
+                let blocked = check.foresee(step, None, check.blocked(&stop.reason)).await;
+                blocked.map_err(|error| (step.path.clone(), error.into()))?;
+            }
+            check.look_at_outage().await.map_err(|halt| (String::new(), halt))
+        })
+    }
+
     fn closed(&self, run: &Run, at: &Place) -> Closed {
         let check = self.check(run, at);
         self.outputs.get_or_init(|| check.outputs());
@@ -304,7 +324,10 @@ impl Check<'_> {
                 _ => None,
             });
             if let (true, Some((why, step))) = (now, absent) {
-                let reason = why.draft().prefixed("there is no outage, so a run would be refused");
+                let reason = why.draft().prefixed(match state.symptom_hosts().as_slice() {
+                    [] => "there is no outage, so a run would be refused".to_owned(),
+                    sick => format!("the outage is only on {}, so a run would be refused", sick.join(", ")),
+                });
                 return end(Verdict::Refused, reason, Some(step));
             }
             let obstacles = state.obstacles();
@@ -398,6 +421,17 @@ impl Check<'_> {
             (forecast, _) => forecast,
         };
         EventKind::UnitForeseen { unit, forecast, perhaps, sends }
+    }
+
+    /// The forecast of an obstacle that holds whatever the step's `when` comes to.
+    fn foreseen_for_sure(&self, step: &Step, placement: &Placement, why: &Reason<String>) -> EventKind {
+        let unit = self.at.unit(self.run.log.run(), step, placement);
+        let subject = why
+            .subject
+            .clone()
+            .or_else(|| why.code.filter(|code| OF_ONE_STEP.contains(code)).map(|_| step.path.clone()));
+        let forecast = self.blocked(&Reason { subject, ..why.clone() });
+        EventKind::UnitForeseen { unit, forecast, perhaps: None, sends: None }
     }
 
     /// A rehearsal supposes one failure in a healthy system. Beside a real one, its guards describe no real state.

@@ -18,11 +18,12 @@ pub use stored::StoredRun;
 
 use crate::base::clock::{Clock, SystemClock};
 use crate::base::ids::RunId;
+use crate::base::reason::Code;
 use crate::base::secret::Redactor;
 use crate::controller::git::Checkout;
 use crate::controller::{self, login, project};
 use crate::event::{BlobRef, Closed, Commit, Duty, Mode, Opened, Origin, PlannedStep, Resumed, RunState, WORDING};
-use crate::journal::{Journal, JournalError, Location, RunStatus};
+use crate::journal::{Filter, Journal, JournalError, Location, RunStatus};
 use crate::plan::{Plan, RunFacts, RunScope};
 
 use super::after::duty::{Served, Service, close_duties, serve_duties};
@@ -82,8 +83,31 @@ impl Engine {
 
     pub async fn start(&self, plan: Arc<Plan>, new: NewRun<'_>) -> Result<Session<Closed>, EngineError> {
         let takeover = new.takeover.clone();
+        let unfinished = if new.drill { None } else { self.unfinished(&plan, new.origin.as_ref()).await };
         let claimed = self.begin(plan, new, None).await?;
+        if let Some(note) = unfinished {
+            claimed.log.note(None, note).await?;
+        }
         Ok(claimed.session(Resumed::RESUME, |setup| Box::pin(execute(Setup { takeover, ..setup }))))
+    }
+
+    /// Warns if the last run that changed these hosts stopped halfway: a new run skips what follows only from a change.
+    async fn unfinished(&self, plan: &Plan, origin: Option<&Origin>) -> Option<String> {
+        let inventory: Vec<String> = origin?.inventory.iter().map(ToString::to_string).collect();
+        let filter = Filter { runbook: Some(plan.runbook.name.value.clone()), limit: Some(50), ..Filter::real_runs() };
+        let mut runs = self.journal.list(&filter).await.ok()?;
+        runs.retain(|run| run.inventory == inventory && (!run.untouched || run.has_succeeded()));
+        let last =
+            runs.first().filter(|last| last.has_stopped() && !last.untouched && last.code != Some(Code::Undone))?;
+        self.journal.settlements(&runs, |_| ()).await.ok()?.is_open(last).then_some(())?;
+        let state = self.journal.summary(&last.run).await.ok()?.state;
+        // a failure that its run has undone leaves nothing to finish
+        (state.standing().next().is_some() || state.open_units().next().is_some()).then_some(())?;
+        let retry = if last.is_cut_off() { "" } else { " --retry-failed" };
+        Some(format!(
+            "the last run of this runbook stopped halfway ({}), and this one does not finish it; to do that instead: refloat resume {}{retry}",
+            last.state, last.run
+        ))
     }
 
     /// Starts a dry run. It takes no locks, but reports those that would refuse a run.

@@ -29,6 +29,10 @@ impl Fleet for Surface<'_> {
         self.at.scope.resolve(selector)
     }
 
+    fn nobody(&self, hosts: &Selector) -> Option<String> {
+        self.at.scope.nobody(hosts)
+    }
+
     fn scope<'a>(&'a self, host: Option<&'a str>, result: Option<Value>) -> Box<dyn Scope + Send + Sync + 'a> {
         Box::new(View::new(&self.at.scope, host, result))
     }

@@ -2,6 +2,7 @@
 
 pub(super) mod fleet;
 mod give_up;
+pub(super) mod partial;
 pub(super) mod symptom;
 pub(super) mod wait;
 
@@ -172,10 +173,14 @@ impl<'a> Guards<'a> {
         let judgements = self.judge(at, guards, step, hosts).await?;
         self.write_judgements(&step.path, &judgements).await?;
         self.note_silent(&judgements);
-        match failures(&judgements, unmet_code(step), self.clock.now()) {
-            None => Ok(()),
-            Some(why) => Err(Stop::of(StopKind::Refused, why).on(against(&judgements)).into()),
+        let Some(why) = failures(&judgements, unmet_code(step), self.clock.now()) else { return Ok(()) };
+        let mut stop = Stop::of(StopKind::Refused, why).on(against(&judgements));
+        if let Some((sick, others)) = partial::split(&judgements).filter(|_| unmet_code(step) == Code::SymptomAbsent) {
+            stop.reason.text = format!("the symptom is present only on {}: {}", sick.join(", "), stop.reason.text);
+            stop = stop
+                .next(self.log.with_state(|state| partial::advice(self.plan, state.header(), step, &sick, &others)));
         }
+        Err(stop.into())
     }
 
     /// Remembers silent hosts, so that the next question to the operator names them.

@@ -4,7 +4,7 @@
 
 use indexmap::IndexMap;
 
-use crate::action::check::{Makes, Missing};
+use crate::action::check::{Makes, MayCreate, Missing};
 use crate::action::fleet::Placement;
 use crate::action::transfer::Source;
 use crate::base::digest::Digest;
@@ -21,6 +21,8 @@ pub struct Change {
     pub blocked: bool,
     /// The step's `when` is still unknown.
     pub perhaps: bool,
+    /// The undecided conditions and selectors under which it runs in an outage.
+    pub only_if: Vec<String>,
     /// The step runs as root, so it can add users.
     pub root: bool,
 }
@@ -65,12 +67,21 @@ impl Changes {
         self.providing(host, missing).filter(move |change| change.makes.may_mend(missing, own))
     }
 
-    /// The obstacle, if an earlier step removes what an action needs, and none after it may bring that back.
-    pub fn removal(&self, host: &str, own: &Makes) -> Option<Reason<String>> {
-        let path = own.needs.as_deref()?;
-        let last = self.providing(host, Missing::Path(path)).next()?;
-        let why = format!("{path} is gone after `{}`", last.step);
-        (!last.perhaps && last.makes.takes_away(path)).then(|| own.blocked(Missing::Other, why))
+    /// The obstacle, if an earlier step removes the path or stops the service that an action needs, and none after it may
+    /// bring that back. `given` are the conditions under which the action runs.
+    pub fn removal(&self, host: &str, own: &Makes, given: &[String]) -> Option<Reason<String>> {
+        let is_sure = |change: &&Change| !change.perhaps && change.only_if.iter().all(|one| given.contains(one));
+        let why = if own.reloads {
+            let may_start = |change: &&Change| change.makes.thing == own.thing || change.makes.may_start_services();
+            let last = self.on(host).find(may_start).filter(is_sure)?;
+            let name = own.service_name().filter(|_| last.makes.brings == MayCreate::Nothing)?;
+            format!("{name} cannot be reloaded: `{}` has stopped it", last.step)
+        } else {
+            let path = own.needs.as_deref()?;
+            let last = self.providing(host, Missing::Path(path)).next().filter(is_sure)?;
+            last.makes.takes_away(path).then(|| format!("{path} is gone after `{}`", last.step))?
+        };
+        Some(own.blocked(Missing::Other, why))
     }
 
     /// Returns the changes that may write the source of a copy.

@@ -8,49 +8,23 @@ use std::collections::HashMap;
 use futures_util::future::join_all;
 use indexmap::{IndexMap, IndexSet};
 
-use crate::action::check::{Affects, Depth, Missing, Prediction};
+use crate::action::check::{Depth, Prediction};
 use crate::action::{ActionError, Ready};
 use crate::base::reason::{Code, Reason};
 use crate::exec::steps::agreement::collision;
 use crate::exec::walk::halt::{Halt, Stop, StopKind};
 use crate::exec::walk::place::Place;
 use crate::exec::walk::progress::changes;
-use crate::plan::{self, Choice, PlacedStep};
-use crate::runbook::Step;
+use crate::plan::{self, Choice, PlacedStep, RunScope};
+use crate::runbook::{OnFailure, Step};
 use crate::transport::{LinkError, Ticket};
 
 use super::Preflight;
-use super::changes::{Change, Changes};
-use super::requirements::{Said, missing};
+use super::lack::{Answers, Lack, Unless, lacks};
+use super::requirements::Said;
 
 /// Suffix of a note about a step that may not run on that host.
 const IF_IT_RUNS: &str = "; it matters only if the step runs there";
-
-/// An obstacle to a step on a host.
-struct Lack<'a> {
-    of: &'a PlacedStep<'a>,
-    why: Reason<String>,
-    unless: Unless,
-}
-
-/// Whether an earlier step may remove an obstacle.
-enum Unless {
-    No,
-    /// This step may remove it as a side effect.
-    Perhaps(String),
-    /// An earlier step names the missing path.
-    Expected,
-}
-
-/// Judges the earlier changes that may provide something that is missing at these paths.
-fn unless<'a>(providing: impl Iterator<Item = &'a Change>, at: &[String]) -> Unless {
-    let mut all = providing.peekable();
-    match all.peek().copied() {
-        None => Unless::No,
-        Some(_) if all.any(|change| change.makes.names(at)) => Unless::Expected,
-        Some(last) => Unless::Perhaps(last.step.clone()),
-    }
-}
 
 impl Preflight<'_> {
     /// Refuses the run before its first change if a later step cannot work. A second call checks only the steps that have become
@@ -64,6 +38,7 @@ impl Preflight<'_> {
         let mut scope = at.scope.ahead();
         let coming = plan::coming(&self.plan.runbook.steps, &mut scope, &|step| self.is_over(at, step));
         let new: Vec<bool> = coming.iter().map(|one| looked_at.insert(name(one))).collect();
+        let unasked = self.unasked(at, &scope);
         let found = self.find_obstacles(&Place::start(scope), &coming, &new, lock).await;
         *self.looked_at.lock() = Some(looked_at);
         let (against, notes) = found?;
@@ -74,9 +49,33 @@ impl Preflight<'_> {
             }
             self.log.note(None, note).await?;
         }
-        let Some(why) = Reason::join(against) else { return Ok(()) };
+        let Some(why) = Reason::join(against.into_iter().chain(unasked)) else { return Ok(()) };
         let next = "to see everything that is missing: `refloat check` with the same arguments";
         Err(Stop::of(StopKind::Unready, why.prefixed("not ready")).next(next).into())
+    }
+
+    /// The guards that are certain to come, and to have no host to ask.
+    fn unasked(&self, at: &Place, scope: &RunScope) -> Vec<Reason<String>> {
+        fn certain<'s>(steps: &'s [Step], all: &mut Vec<&'s Step>) {
+            for step in steps.iter().filter(|step| {
+                step.when.is_empty()
+                    && step.done_when.is_empty()
+                    && step.on_failure.as_ref().is_none_or(|it| it.value != OnFailure::Continue)
+            }) {
+                all.push(step);
+                certain(if step.hosts.is_none() && !step.flow.has_items() { step.members() } else { &[] }, all);
+            }
+        }
+        let mut steps = Vec::new();
+        certain(&self.plan.runbook.steps, &mut steps);
+        let of = |step: &Step| {
+            let scope = scope.around(&step.path);
+            let judged =
+                step.own_guards().iter().filter_map(|guard| guard.kind.judged()).filter(|_| step.hosts.is_none());
+            let why = scope.unasked(step).or_else(|| judged.into_iter().find_map(|hosts| scope.nobody(hosts)))?;
+            Some(Reason::new(Code::GuardUnknown, why).prefixed(&step.path))
+        };
+        steps.into_iter().filter(|step| !self.is_over(at, step)).filter_map(of).collect()
     }
 
     /// Checks the steps that are `new`. Returns the certain obstacles, then the possible ones.
@@ -88,48 +87,18 @@ impl Preflight<'_> {
         lock: Option<&Ticket>,
     ) -> Result<(Vec<Reason<String>>, IndexSet<String>), Halt> {
         let asked = || coming.iter().zip(new).enumerate().filter(|(_, (_, new))| **new).map(|(n, (one, _))| (n, one));
-        let Said { lacks, notes, silent } =
+        let Said { lacks: mut unmet, notes, silent } =
             self.check_requirements(plan::needs(self.plan, asked().map(|(_, one)| one)), lock).await?;
-        let mut verdicts = self.predict(asked()).await?;
-        let mut before = Changes::default();
-        let mut found: Vec<Lack<'_>> = self.collisions(coming).collect();
-        for (n, one) in coming.iter().enumerate() {
-            let (path, on) = (one.step.path.as_str(), one.placement.executor.as_str());
-            let own = one.action.as_ref().map(|action| action.makes()).unwrap_or_default();
-            let needs = lacks.get(&(path.to_owned(), on.to_owned())).filter(|_| new[n] && !silent.contains(on));
-            for (need, why) in needs.into_iter().flatten().filter(|(need, _)| one.needs.contains(need)) {
-                let unless = missing(need).map_or(Unless::No, |missing| {
-                    let at = if let Missing::Path(path) = missing { vec![path.to_owned()] } else { Vec::new() };
-                    unless(before.providing(on, missing), &at)
-                });
-                found.push(Lack { of: one, why: why.clone(), unless });
-            }
-            if let Some(why) = one.unsendable.clone().filter(|_| new[n] && self.hosts.link(on).is_some()) {
-                found.push(Lack { of: one, why: Reason::new(Code::Unsendable, why), unless: Unless::No });
-            }
-            if let Some(why) = before.removal(on, &own).filter(|_| new[n]) {
-                found.push(Lack { of: one, why, unless: Unless::No });
-            } else if let Some(Prediction::Blocked(why, missing)) = verdicts.remove(&n) {
-                let at = if let Affects::Paths(paths) = &own.reach { paths.clone() } else { Vec::new() };
-                let mut mended = unless(before.mending(on, missing, &own), &at);
-                // an earlier step may create the source, or change its size
-                if let (Unless::No, Missing::Source | Missing::Room, Some(source)) =
-                    (&mended, missing, one.action.as_ref().and_then(|action| action.source()))
-                {
-                    mended = unless(before.feeding(source), std::slice::from_ref(&source.path));
-                }
-                found.push(Lack { of: one, why: own.blocked(missing, why), unless: mended });
-            }
-            if !one.reads {
-                let root = self.is_root(one.user.as_deref(), on);
-                let (step, perhaps) = (path.to_owned(), !one.certain || !one.unless.is_empty());
-                before.add(&one.placement, &Change { step, makes: own, perhaps, root, ..Change::default() });
-            }
-        }
+        unmet.retain(|(_, on), _| !silent.contains(on));
+        let is_root = |one: &PlacedStep<'_>| self.is_root(one.user.as_deref(), &one.placement.executor);
+        let verdicts = self.predict(asked()).await?;
+        let is_new = |(n, lack): &(usize, Lack<'_>)| new[*n] && self.hosts.link(&lack.of.placement.executor).is_some();
+        let found = lacks(coming, Answers { unmet: &unmet, verdicts, is_root: &is_root }).into_iter().filter(is_new);
+        let found: Vec<Lack<'_>> = self.collisions(coming).chain(found.map(|(_, lack)| lack)).collect();
         let (mut against, mut perhaps) = (IndexMap::new(), notes);
         let mut done: IndexMap<(&str, &str, Option<u32>), bool> = IndexMap::new();
         let mut candidates: IndexMap<&Choice, IndexMap<&str, Reason<String>>> = IndexMap::new();
-        for Lack { of, why, unless } in found {
+        for Lack { of, why, unless, .. } in found {
             let key =
                 (of.step.path.as_str(), of.placement.subject.as_str(), of.items.as_ref().map(|items| items.index));
             let is_done = match done.get(&key) {
@@ -145,6 +114,8 @@ impl Preflight<'_> {
                 Unless::Expected => {}
                 // a run often makes the file that it fetches
                 Unless::Perhaps(_) if of.reads && of.action.is_some() => {}
+                // a step often installs the program that proves it
+                Unless::Perhaps(step) if step == of.step.path => {}
                 Unless::Perhaps(step) => drop(perhaps.insert(format!("{why}; `{step}` may change that"))),
                 Unless::No if of.certain => drop(against.insert(why.to_string(), why)),
                 Unless::No => {
@@ -176,19 +147,19 @@ impl Preflight<'_> {
     fn collisions<'a>(&self, coming: &'a [PlacedStep<'a>]) -> impl Iterator<Item = Lack<'a>> {
         let item = |one: &PlacedStep<'_>| one.items.as_ref().map(|items| items.index);
         coming.chunk_by(move |a, b| a.step.path == b.step.path && item(a) == item(b)).filter_map(|all| {
-            let of = all.iter().find(|one| one.certain && one.unless.is_empty())?;
+            let of = all.iter().find(|one| one.certain && one.unless.is_empty() && one.is_own())?;
             let is_rolling = |step: &Step| step.flow.rolling.is_some();
             if is_rolling(of.step) || self.plan.runbook.around(of.step).into_iter().any(is_rolling) {
                 return None;
             }
             let certain = all.iter().filter(|one| one.certain);
             let ready: Vec<_> = certain.filter_map(|one| Some((&one.placement, one.action.as_deref()?))).collect();
-            Some(Lack { of, why: collision(&ready)?, unless: Unless::No })
+            Some(Lack { of, why: collision(&ready)?, missing: None, unless: Unless::No })
         })
     }
 
     /// Predicts each fully rendered action whose host answers, by its index.
-    async fn predict<'a>(
+    pub(crate) async fn predict<'a>(
         &self,
         coming: impl Iterator<Item = (usize, &'a PlacedStep<'a>)>,
     ) -> Result<HashMap<usize, Prediction>, Stop> {

@@ -2,6 +2,7 @@
 //! ([`requirements`], [`look_ahead`]), and the work of earlier processes ([`super::units::host_records`]).
 
 pub(super) mod changes;
+pub(super) mod lack;
 pub(super) mod look_ahead;
 pub(super) mod privilege;
 pub(super) mod requirements;

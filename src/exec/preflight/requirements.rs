@@ -136,7 +136,7 @@ impl Preflight<'_> {
 
 fn unmet(need: &Needed, text: &str) -> Reason<String> {
     let (code, subject) = match need {
-        Needed::Program(name) => (Code::MissingProgram, Some(name)),
+        Needed::Program(name) | Needed::ProgramIn(name, _) => (Code::MissingProgram, Some(name)),
         Needed::Folder(path) => (Code::MissingFolder, Some(path)),
         Needed::Log(LogSource::File(name) | LogSource::Journal(name)) => (Code::LogUnreadable, Some(name)),
         Needed::Log(LogSource::Container(_)) | Needed::Evidence(_) => (Code::LogUnreadable, None),
@@ -153,7 +153,7 @@ fn unmet(need: &Needed, text: &str) -> Reason<String> {
 pub(crate) fn missing(need: &Needed) -> Option<Missing<'_>> {
     Some(match need {
         Needed::Program(path) if path.contains('/') => Missing::Path(path),
-        Needed::Program(name) => Missing::Program(name),
+        Needed::Program(name) | Needed::ProgramIn(name, _) => Missing::Program(name),
         Needed::Folder(path) | Needed::Log(LogSource::File(path)) | Needed::Evidence(LogSource::File(path)) => {
             Missing::Path(path)
         }
@@ -193,7 +193,11 @@ async fn no_session(link: &dyn Link, user: Option<String>) -> Option<String> {
 
 fn question(user: Option<String>, needs: &IndexMap<Needed, Vec<String>>) -> Command {
     let words = needs.keys().flat_map(|need| {
-        let address = if let Needed::Address(address) = need { address.to_string() } else { String::new() };
+        let joined = match need {
+            Needed::Address(address) => address.to_string(),
+            Needed::ProgramIn(name, path) => format!("{name}/{path}"),
+            _ => String::new(),
+        };
         let (kind, value) = match need {
             Needed::User => ("user", "."),
             Needed::Spool => ("spool", "."),
@@ -207,7 +211,8 @@ fn question(user: Option<String>, needs: &IndexMap<Needed, Vec<String>>) -> Comm
                 LogSource::Container(_) => ("container", "."),
             },
             Needed::Session => ("session", "."),
-            Needed::Address(_) => ("address", address.as_str()),
+            Needed::Address(_) => ("address", joined.as_str()),
+            Needed::ProgramIn(..) => ("program-in", joined.as_str()),
             Needed::Unrecorded(user) => ("unrecorded", user.as_str()),
         };
         [kind.to_owned(), value.to_owned()]

@@ -18,9 +18,7 @@ impl Undoer<'_> {
         let mut all = Vec::new();
         for back in backs {
             let at = &self.loops.place_of(at, back.step, back.item);
-            all.extend(
-                back.placements.keys().filter_map(|placement| self.manual_step(at, state, back.step, placement)),
-            );
+            all.extend(back.placements.keys().filter_map(|placement| self.manual_step(at, state, back, placement)));
         }
         all
     }
@@ -75,9 +73,10 @@ impl Undoer<'_> {
         &self,
         at: &Place,
         state: &RunState,
-        step: &Step,
+        back: &UndoBatch<'_>,
         placement: &Placement,
     ) -> Option<String> {
+        let step = back.step;
         let Undo::List(entries) = &step.undo else { return None };
         let units = state.step(&step.path, Phase::Apply)?.units.iter().filter_map(|key| state.unit(key));
         let here =
@@ -85,9 +84,9 @@ impl Undoer<'_> {
         let applied: Vec<&UnitState> = units.filter(here).collect();
         let keys: Vec<UnitKey> = applied.iter().map(|unit| unit.start.key).collect();
         // skip undone entries: their backup is gone, so the instruction would remove a restored file
-        let open = numbered(entries).filter(|(number, _)| !self.is_undone(at, step, placement, *number, &keys));
+        let open = numbered(entries).filter(|(number, _)| !self.is_undone(at, back, placement, *number, &keys));
         let lines = open.filter_map(|(_, entry)| match entry {
-            UndoEntry::Auto => self.manual_action(at, applied.last()?, step, placement),
+            UndoEntry::Auto => self.manual_action(at, applied.last()?, back, placement),
             UndoEntry::Step(entry) => match &entry.body {
                 Body::Action(action) => {
                     Some(at.prepare(&**action, entry, std::slice::from_ref(placement)).ok()?.pop()?.summary())
@@ -100,13 +99,20 @@ impl Undoer<'_> {
     }
 
     /// The instruction that replaces the action's own undo.
-    fn manual_action(&self, at: &Place, unit: &UnitState, step: &Step, placement: &Placement) -> Option<String> {
+    fn manual_action(
+        &self,
+        at: &Place,
+        unit: &UnitState,
+        back: &UndoBatch<'_>,
+        placement: &Placement,
+    ) -> Option<String> {
+        let step = back.step;
         let Body::Action(action) = &step.body else { return None };
         let none = serde_json::Value::Null;
         let outputs = unit.end.as_ref().map_or(&none, |end| end.outputs.as_value());
         let login = at.login(step, placement).ok()?.user.unwrap_or_default();
         let kept = format!("~{login}/.refloat/{}/{}.kept", self.log.run(), unit.start.key);
-        let ready = at.prepare(&**action, step, std::slice::from_ref(placement)).ok()?.pop()?;
+        let ready = back.for_undo(at.prepare(&**action, step, std::slice::from_ref(placement)).ok()?.pop()?);
         let by_hand = ready.undo_by_hand(outputs, &kept);
         let by_hand = by_hand.filter(|text| !self.bare.lock().contains(&placement.subject) || !text.contains(&kept));
         Some(by_hand.unwrap_or_else(|| format!("revert this: {}", ready.summary())))

@@ -24,7 +24,7 @@ use crate::base::secret::RedactedJson;
 use crate::event::{EventKind, Outcome, Phase, RunState, StepOutcome, Unit, UnitStart, UnitState};
 use crate::journal::{JournalError, RunLog};
 use crate::plan::Plan;
-use crate::runbook::{Body, Step, Undo, UndoEntry};
+use crate::runbook::{Body, Risk, Step, Undo, UndoEntry};
 use crate::transport::HostWriter;
 
 use super::guards::Guards;
@@ -125,7 +125,7 @@ impl Undoer<'_> {
             Box::pin(self.undo_step(&place.undoing(), back, &mut left)).instrument(span).await?;
             drop(secret);
             for placement in back.placements.keys().filter(|placement| left.contains_key(&placement.subject)) {
-                by_hand.extend(self.manual_step(&place, &state, back.step, placement));
+                by_hand.extend(self.manual_step(&place, &state, back, placement));
             }
             let past = self.recheck_no_return(at, back).await?;
             if !past.is_empty() {
@@ -144,9 +144,11 @@ impl Undoer<'_> {
                 let (steps, hosts) = named(&backs);
                 told.push(format!("{steps} undone on {hosts}"));
             }
-            if !kept.is_empty() {
+            let (needless, kept): (Vec<_>, Vec<_>) =
+                kept.into_iter().partition(|back| self.needs_no_undo(back, &backs));
+            for (kept, words) in [(needless, "needed no undo"), (kept, "not undone (`undo: none`)")] {
                 let (steps, hosts) = named(&kept);
-                told.push(format!("{steps} on {hosts} not undone (`undo: none`)"));
+                told.extend((!kept.is_empty()).then(|| format!("{steps} on {hosts} {words}")));
             }
             return Ok(told.into_iter().fold(stop, Stop::next));
         }
@@ -157,6 +159,17 @@ impl Undoer<'_> {
         stop.next.push("or by hand, in this order:".to_owned());
         stop.next.extend(by_hand);
         Ok(stop)
+    }
+
+    /// Whether a step with `undo: none` leaves nothing behind. A reversible runbook says so, but that is not true of a
+    /// restart whose files are restored while none of the `undone` steps repeats it.
+    fn needs_no_undo(&self, back: &UndoBatch<'_>, undone: &[&UndoBatch<'_>]) -> bool {
+        let repeats = |step: &Step| step.writes_files() && step.undo.steps().next().is_some();
+        let mut earlier = self.plan.runbook.all_steps().into_iter().take_while(|step| step.path != back.step.path);
+        let is_restart = back.step.restarts_service() || earlier.any(repeats);
+        let is_repeated = |host: &str| undone.iter().any(|other| repeats(other.step) && other.hosts().contains(host));
+        let is_outdated = back.follows_files && is_restart && !back.hosts().into_iter().all(is_repeated);
+        self.plan.runbook.risk.value == Risk::Reversible && !is_outdated
     }
 
     /// Whether `refloat undo` would undo something, as far as that is known without trying.
@@ -202,7 +215,7 @@ impl Undoer<'_> {
         let outcome = match &step.undo {
             Undo::None => Skip::NoUndo(step.why.clone().unwrap_or_default()).outcome(self.log.redactor()),
             Undo::List(entries) => {
-                self.undo_list(at, step, entries, placements, left).await?;
+                self.undo_list(at, back, entries, placements, left).await?;
                 StepOutcome::Changed
             }
         };
@@ -222,16 +235,16 @@ impl Undoer<'_> {
         &self,
         at: &Place,
         action: &dyn Action,
-        step: &Step,
+        back: &UndoBatch<'_>,
         placements: &[(Placement, Vec<UnitKey>)],
         left: &mut Left,
     ) -> Result<(), JournalError> {
-        let (mut ready, mut starts) = (Vec::new(), Vec::new());
+        let (step, mut ready, mut starts) = (back.step, Vec::new(), Vec::new());
         for (placement, keys) in placements {
-            if self.is_undone(at, step, placement, at.entry, keys) {
+            if self.is_undone(at, back, placement, at.entry, keys) {
                 continue;
             }
-            match self.prepare(at, action, step, placement, keys) {
+            match self.prepare(at, action, back, placement, keys) {
                 Ok((one, what)) => {
                     let unit = self.units.next_attempt(at, step, placement).unit;
                     let body = Digest::of_parts(["undo", &one.body()]);
@@ -277,11 +290,12 @@ impl Undoer<'_> {
     async fn undo_list(
         &self,
         at: &Place,
-        step: &Step,
+        back: &UndoBatch<'_>,
         entries: &[UndoEntry],
         mut placements: Vec<(Placement, Vec<UnitKey>)>,
         left: &mut Left,
     ) -> Result<(), JournalError> {
+        let step = back.step;
         for (number, entry) in numbered(entries) {
             let at = &at.at_entry(number);
             placements.retain(|(placement, _)| !left.contains_key(&placement.subject));
@@ -291,13 +305,13 @@ impl Undoer<'_> {
             let entry = match (entry, &step.body) {
                 (UndoEntry::Step(entry), _) => entry,
                 (UndoEntry::Auto, Body::Action(action)) => {
-                    self.undo_action(at, &**action, step, &placements, left).await?;
+                    self.undo_action(at, &**action, back, &placements, left).await?;
                     continue;
                 }
                 (UndoEntry::Auto, _) => continue,
             };
             let hosts = abouts(placements.iter().map(|(placement, _)| placement));
-            let open = placements.iter().filter(|(one, keys)| !self.is_undone(at, entry, one, number, keys));
+            let open = placements.iter().filter(|(one, keys)| !self.is_undone(at, back, one, number, keys));
             let open: Vec<Placement> = open.map(|(placement, _)| placement.clone()).collect();
             let done = match &entry.body {
                 Body::Action(_) if open.is_empty() => Ok(()),
@@ -336,16 +350,27 @@ impl Undoer<'_> {
     }
 
     /// Whether this entry of an undo has succeeded since the units in `since`.
-    pub(super) fn is_undone(
+    fn is_undone(
         &self,
         at: &Place,
-        step: &Step,
+        back: &UndoBatch<'_>,
         placement: &Placement,
         entry: Option<u32>,
         since: &[UnitKey],
     ) -> bool {
-        let first = Unit { phase: Phase::Undo, entry, ..at.unit(self.log.run(), step, placement) };
-        self.log.with_state(|state| state.is_done_since(&first, since))
+        let first = Unit { phase: Phase::Undo, entry, ..at.unit(self.log.run(), back.step, placement) };
+        self.log.with_state(|state| {
+            // a repeat counts only if no file was restored after it
+            let is_outdated = || {
+                let files = self.plan.runbook.all_steps().into_iter().take_while(|step| step.path != back.step.path);
+                let files =
+                    files.filter(|step| step.writes_files()).filter_map(|step| state.step(&step.path, Phase::Undo));
+                let keys = files.flat_map(|step| &step.units).copied();
+                let here = keys.filter(|key| state.unit(key).is_some_and(|unit| unit.start.unit.on == first.on));
+                !state.is_done_since(&first, &here.collect::<Vec<_>>())
+            };
+            state.is_done_since(&first, since) && !(back.repeats() && is_outdated())
+        })
     }
 }
 

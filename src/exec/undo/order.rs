@@ -2,28 +2,41 @@
 //!
 //! Each host is undone newest first. A step that hosts ran at different times, as in batches, is undone in as many parts. A
 //! host's part is undone if it may have had an effect and was not undone since. Units that were skipped, changed nothing or never
-//! started are left alone.
+//! started are left alone. A restart or reload is repeated after the files that were written before it are restored.
 
 use std::collections::HashMap;
 
 use indexmap::{IndexMap, IndexSet};
 
+use crate::action::Ready;
 use crate::action::fleet::Placement;
 use crate::base::ids::UnitKey;
 use crate::event::{Phase, RunState, UnitState};
 use crate::exec::walk::place::is_within;
-use crate::runbook::{Body, Step};
+use crate::runbook::{Body, Step, Undo};
 
 /// A step to undo for one item, on hosts that ran it consecutively.
 #[derive(Debug)]
 pub(super) struct UndoBatch<'a> {
     pub(super) step: &'a Step,
     pub(super) item: Option<u32>,
+    /// Whether files that were written before it are restored, so that a service must read them again.
+    pub(super) follows_files: bool,
     /// The attempts to undo at each placement, oldest first.
     pub(super) placements: IndexMap<Placement, Vec<UnitKey>>,
 }
 
 impl UndoBatch<'_> {
+    /// Whether its undo restarts or reloads a service again.
+    pub(super) fn repeats(&self) -> bool {
+        self.follows_files && self.step.is_repeated()
+    }
+
+    /// Its action as the undo carries it out.
+    pub(super) fn for_undo(&self, action: Box<dyn Ready>) -> Box<dyn Ready> {
+        action.with_repeat().filter(|_| self.repeats()).unwrap_or(action)
+    }
+
     pub(super) fn hosts(&self) -> IndexSet<&str> {
         self.placements.keys().map(|placement| placement.subject.as_str()).collect()
     }
@@ -40,24 +53,108 @@ pub(super) fn undone<'a>(state: &RunState, steps: &[&'a Step], only: Option<&[St
 }
 
 fn going_back<'a>(state: &RunState, steps: &[&'a Step], only: Option<&[String]>, undone: bool) -> Vec<UndoBatch<'a>> {
-    let order: HashMap<UnitKey, usize> = state.units().enumerate().map(|(n, unit)| (unit.start.key, n)).collect();
+    let order: Order = state.units().enumerate().map(|(n, unit)| (unit.start.key, n)).collect();
     let mut parts: Vec<Part<'a>> =
         leaves(steps).into_iter().flat_map(|step| parts(state, step, only, undone)).collect();
     let newest = |part: &Part<'_>| part.keys.iter().filter_map(|key| order.get(key).copied()).max();
+    let restored = if undone { Vec::new() } else { restored(state, steps, only) };
+    parts.extend(outdated(state, steps, only, (&parts, &restored), &order).into_iter().filter(|_| !undone));
     parts.sort_by_cached_key(|part| std::cmp::Reverse(newest(part)));
     let mut backs: Vec<UndoBatch<'a>> = Vec::new();
-    for Part { step, item, placement, keys } in parts {
+    for (Part { step, item, placement, keys }, follows_files) in behind_files(state, parts, &restored, &order) {
         // hosts that took turns at one file are undone in turns
         let writes = matches!(&step.body, Body::Action(action) if action.writes_files());
         let shares =
             |back: &UndoBatch<'_>| writes && back.placements.keys().any(|other| other.executor == placement.executor);
-        match backs.last_mut().filter(|back| std::ptr::eq(back.step, step) && back.item == item && !shares(back)) {
+        match backs.last_mut().filter(|back| {
+            std::ptr::eq(back.step, step) && (back.item, back.follows_files) == (item, follows_files) && !shares(back)
+        }) {
             // keep placements in the order in which they ran
             Some(back) => drop(back.placements.shift_insert(0, placement, keys)),
-            None => backs.push(UndoBatch { step, item, placements: IndexMap::from([(placement, keys)]) }),
+            None => {
+                backs.push(UndoBatch { step, item, follows_files, placements: IndexMap::from([(placement, keys)]) })
+            }
         }
     }
     backs
+}
+
+/// The position of each unit in the run.
+type Order = HashMap<UnitKey, usize>;
+
+/// Whether the undo of a step restores files, and does nothing to make a service read them.
+fn only_restores(step: &Step) -> bool {
+    step.writes_files() && step.undo.is_auto()
+}
+
+/// The parts whose files are restored already.
+fn restored<'a>(state: &RunState, steps: &[&'a Step], only: Option<&[String]>) -> Vec<Part<'a>> {
+    leaves(steps)
+        .into_iter()
+        .filter(|step| only_restores(step))
+        .flat_map(|step| parts(state, step, only, true))
+        .collect()
+}
+
+/// The restarts that were undone before files that they had read: those are `pending`, or were `restored` since.
+fn outdated<'a>(
+    state: &RunState,
+    steps: &[&'a Step],
+    only: Option<&[String]>,
+    (pending, restored): (&[Part<'a>], &[Part<'a>]),
+    order: &Order,
+) -> Vec<Part<'a>> {
+    let undone_at = |part: &Part<'_>| {
+        let units = part.keys.iter().filter_map(|key| state.unit(key));
+        units.filter_map(|unit| order.get(&state.last_undo(&unit.start.unit)?)).max()
+    };
+    let is_outdated = |restart: &Part<'a>| {
+        let is_pending = |other: &Part<'_>| {
+            std::ptr::eq(other.step, restart.step)
+                && (other.item, &other.placement) == (restart.item, &restart.placement)
+        };
+        let restored = restored.iter().filter(|file| undone_at(file) > undone_at(restart));
+        let mut files = pending.iter().filter(|part| only_restores(part.step)).chain(restored);
+        !pending.iter().any(is_pending) && restart.ran_before(state) && files.any(|file| file.precedes(restart, order))
+    };
+    let restarts = leaves(steps).into_iter().filter(|step| step.is_repeated());
+    restarts.flat_map(|step| parts(state, step, only, true)).filter(is_outdated).collect()
+}
+
+/// Moves each restart behind the files that were written before it on its host, but not past another step on its service.
+/// `parts` are newest first. Returns each with whether files precede it.
+fn behind_files<'a>(
+    state: &RunState,
+    parts: Vec<Part<'a>>,
+    restored: &[Part<'a>],
+    order: &Order,
+) -> Vec<(Part<'a>, bool)> {
+    let mut on: HashMap<&str, Vec<usize>> = HashMap::new();
+    for (n, part) in parts.iter().enumerate() {
+        on.entry(&part.placement.executor).or_default().push(n);
+    }
+    let place = |(n, part): (usize, &Part<'a>)| {
+        let may_restart = part.step.is_repeated() || matches!(part.step.undo, Undo::None);
+        if !may_restart || !part.ran_before(state) {
+            return ((n, 0), false);
+        }
+        let older = on[part.placement.executor.as_str()].iter().copied().filter(|&other| other > n);
+        let service = part.service(state);
+        let older = older.take_while(|&other| service.is_none() || parts[other].service(state) != service);
+        let file = older.filter(|&other| only_restores(parts[other].step)).last();
+        let follows = file.is_some() || restored.iter().any(|file| file.precedes(part, order));
+        // behind the same step on the other hosts too; restarts keep the order in which they ran
+        let last =
+            |file: usize| (file..parts.len()).take_while(|&it| std::ptr::eq(parts[it].step, parts[file].step)).last();
+        match file.and_then(last).filter(|_| part.step.is_repeated()) {
+            Some(file) => ((file, parts.len() - n), true),
+            None => ((n, 0), follows),
+        }
+    };
+    let places: Vec<_> = parts.iter().enumerate().map(place).collect();
+    let mut all: Vec<_> = parts.into_iter().zip(places).collect();
+    all.sort_by_key(|(_, (place, _))| *place);
+    all.into_iter().map(|(part, (_, follows))| (part, follows)).collect()
 }
 
 /// Lists the distinct step IDs and hosts of batches.
@@ -106,6 +203,26 @@ struct Part<'a> {
     item: Option<u32>,
     placement: Placement,
     keys: Vec<UnitKey>,
+}
+
+impl Part<'_> {
+    /// Whether it began before another part on the same host.
+    fn precedes(&self, other: &Self, order: &Order) -> bool {
+        let began = |part: &Self| part.keys.first().and_then(|key| order.get(key));
+        self.placement.executor == other.placement.executor && began(self) < began(other)
+    }
+
+    /// The name of the service that it manages: the first word of its summary.
+    fn service<'s>(&self, state: &'s RunState) -> Option<&'s str> {
+        let unit = state.unit(self.keys.first()?).filter(|_| self.step.body.key() == "service")?;
+        unit.start.summary.as_str().split(' ').next()
+    }
+
+    /// Whether it is no restart of a service that was stopped. Its undo stops that one, before any file is restored.
+    fn ran_before(&self, state: &RunState) -> bool {
+        let end = self.keys.first().and_then(|key| state.unit(key)?.end.as_ref());
+        self.step.is_undone_by_itself() || end.is_none_or(|end| end.outputs.as_value()["before"] != "stopped")
+    }
 }
 
 fn parts<'a>(state: &RunState, step: &'a Step, only: Option<&[String]>, undone: bool) -> Vec<Part<'a>> {

@@ -53,15 +53,23 @@ pub(super) fn open(state: &RunState) -> impl Iterator<Item = &UnitState> {
 
 impl Undoer<'_> {
     /// Describes the remaining undo entries at a placement; `None` if the step stays as it is.
-    pub(super) fn describe(&self, at: &Place, step: &Step, placement: &Placement, since: &[UnitKey]) -> Option<String> {
+    pub(super) fn describe(
+        &self,
+        at: &Place,
+        back: &UndoBatch<'_>,
+        placement: &Placement,
+        since: &[UnitKey],
+    ) -> Option<String> {
+        let step = back.step;
         let Undo::List(entries) = &step.undo else { return None };
         let ready = |step: &Step| match &step.body {
             Body::Action(action) => at.prepare(&**action, step, std::slice::from_ref(placement)).ok()?.pop(),
             _ => None,
         };
-        let open = numbered(entries).filter(|(number, _)| !self.is_undone(at, step, placement, *number, since));
+        let open = numbered(entries)
+            .filter(|(number, _)| back.repeats() || !self.is_undone(at, back, placement, *number, since));
         let lines = open.filter_map(|(_, entry)| match entry {
-            UndoEntry::Auto => ready(step)?.undoes(),
+            UndoEntry::Auto => back.for_undo(ready(step)?).undoes(),
             UndoEntry::Step(entry) => Some(ready(entry)?.summary()),
         });
         let lines: Vec<String> = lines.collect();
@@ -73,16 +81,16 @@ impl Undoer<'_> {
         &self,
         at: &Place,
         action: &dyn Action,
-        step: &Step,
+        back: &UndoBatch<'_>,
         placement: &Placement,
         keys: &[UnitKey],
     ) -> Result<(Box<dyn Ready>, String), UndoError> {
         if let Some(Err(error)) = self.hosts.links.get(&placement.executor) {
             return Err(error.clone().into());
         }
-        let prepared = at.prepare(action, step, std::slice::from_ref(placement));
+        let prepared = at.prepare(action, back.step, std::slice::from_ref(placement));
         let ready = match prepared.map(|mut all| all.pop()) {
-            Ok(Some(ready)) => ready,
+            Ok(Some(ready)) => back.for_undo(ready),
             Ok(None) => return Err(UndoError::Unprepared),
             Err(Halt::Stop(stop)) => return Err(UndoError::Render(stop.reason.text)),
             Err(Halt::Journal(error)) => return Err(error.into()),
@@ -101,7 +109,7 @@ impl Undoer<'_> {
     /// The hosts on which something cannot be undone, and why.
     pub(super) async fn obstacles(&self, at: &Place, backs: &[UndoBatch<'_>]) -> Left {
         let mut left = Left::new();
-        for UndoBatch { step, item, placements, .. } in backs {
+        for back @ UndoBatch { step, item, placements, .. } in backs {
             let (step, at) = (*step, &self.loops.place_of(at, step, *item));
             let mut copies = Vec::new();
             for (placement, keys) in placements {
@@ -110,10 +118,10 @@ impl Undoer<'_> {
                 let why = match &step.body {
                     // check the backup only if an interrupted undo has not yet used it
                     Body::Action(action)
-                        if auto.is_some_and(|(n, _)| !self.is_undone(at, step, placement, n, keys)) =>
+                        if auto.is_some_and(|(n, _)| !self.is_undone(at, back, placement, n, keys)) =>
                     {
                         copies.push((placement, keys));
-                        self.prepare(at, &**action, step, placement, keys).err()
+                        self.prepare(at, &**action, back, placement, keys).err()
                     }
                     _ => match self.hosts.links.get(&placement.executor) {
                         Some(Err(error)) => Some(error.clone().into()),

@@ -258,15 +258,18 @@ impl UndoRequest<'_> {
 
     fn question(&self, at: &Place, state: &RunState, backs: &[UndoBatch<'_>], left: &Left) -> Question {
         let mut lines = vec!["This is undone, newest first:".to_owned()];
-        let mut stays = Vec::new();
+        let (mut stays, mut needless, all) = (Vec::new(), Vec::new(), backs.iter().collect::<Vec<_>>());
         for back in backs {
             let at = &self.undoer.loops.place_of(at, back.step, back.item);
             let mut what: IndexMap<String, Vec<String>> = IndexMap::new();
             for (placement, keys) in
                 back.placements.iter().filter(|(placement, _)| !left.contains_key(&placement.subject))
             {
-                match self.undoer.describe(at, back.step, placement, keys) {
+                match self.undoer.describe(at, back, placement, keys) {
                     Some(text) => what.entry(text).or_default().push(placement.to_string()),
+                    None if self.undoer.needs_no_undo(back, &all) => {
+                        needless.push(format!("{} on {placement}", back.step.path))
+                    }
                     None => stays.push(format!("{} on {placement}", back.step.path)),
                 }
             }
@@ -275,8 +278,8 @@ impl UndoRequest<'_> {
             };
             lines.extend(what.into_iter().map(line));
         }
-        if !stays.is_empty() {
-            lines.push(format!("Not undone (`undo: none`): {}", stays.join(", ")));
+        for (words, steps) in [("Needs no undo", needless), ("Not undone (`undo: none`)", stays)] {
+            lines.extend((!steps.is_empty()).then(|| format!("{words}: {}", steps.join(", "))));
         }
         let open: Vec<String> = super::preflight::open(state)
             .filter(|unit| !left.contains_key(unit.start.unit.host()))

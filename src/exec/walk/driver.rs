@@ -56,6 +56,11 @@ pub(crate) trait Driver: Send + Sync {
         None
     }
 
+    /// Whether only an outage gives a step its hosts, as the first of a `pick` that has chosen none. A dry run skips it.
+    fn awaits_outage(&self, _run: &Run, _at: &Place, _step: &Step) -> bool {
+        false
+    }
+
     /// Whether the steps of a group with `parallel_steps` run at the same time. A forecast keeps the written order.
     fn overlaps(&self) -> bool {
         false
@@ -142,6 +147,13 @@ pub(crate) trait Driver: Send + Sync {
         _open: &'a [String],
     ) -> BoxFuture<'a, Result<(), Halt>> {
         Box::pin(async { Ok(()) })
+    }
+
+    /// Called after the last step.
+    fn finish<'a>(&'a self, run: &'a Run, at: &'a Place) -> BoxFuture<'a, Result<(), Failed>> {
+        Box::pin(
+            async move { run.reached_nobody(at).map_or(Ok(()), |(step, stop)| Err((step.path.clone(), stop.into()))) },
+        )
     }
 
     /// Builds the last event of a completed walk.

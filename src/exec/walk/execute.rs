@@ -103,6 +103,7 @@ impl Run {
         let went_on = std::mem::take(&mut *self.progress.went_on.lock());
         let ended = match (ended, Stop::after_all(went_on)) {
             (Ok(()), Some((path, stop))) => Err((path, stop.into())),
+            (Ok(()), None) => self.driver.finish(self, at).await,
             (ended, _) => ended,
         };
         match ended {

@@ -85,6 +85,7 @@ impl Run {
             return Ok(Ended::Skipped(Skip::WhenFalse));
         };
         if step.hosts.is_some() && meant.is_empty() {
+            super::nobody::require_hosts(at, step).map_err(|stop| here(stop.into()))?;
             return Ok(Ended::Skipped(Skip::NoHostsForPart));
         }
         let Before::Todo { done, open } = self.before_first(at, step, &meant).await.map_err(here)? else {

@@ -9,6 +9,7 @@ pub(super) mod driver;
 pub(super) mod execute;
 pub(super) mod group;
 pub(super) mod halt;
+pub(super) mod nobody;
 pub(super) mod parallel;
 pub(super) mod place;
 pub(super) mod progress;
@@ -67,11 +68,11 @@ impl Run {
 
     pub(super) async fn step(&self, at: &Place, step: &Step) -> Result<(), Failed> {
         let here = |halt: Halt| (step.path.clone(), halt);
-        let failed = |why: String| here(Stop::bad_expression(why).into());
         let picked_later = self.driver.picked_later(at, step).is_some();
         let hosts = step.hosts.as_ref().filter(|_| !picked_later).map(|hosts| at.scope.subjects(hosts));
-        let mut hosts = hosts.transpose().map_err(|why| failed(why.message))?.unwrap_or_default();
-        hosts.retain(|host| at.includes(host));
+        let unresolved = hosts.as_ref().and_then(|hosts| Some(hosts.as_ref().err()?.message.clone()));
+        let mut hosts = hosts.and_then(Result::ok).unwrap_or_default();
+        hosts.retain(|host| at.includes(host) || self.asks_anyway(at, step, host));
         let memory = self.memory.as_ref();
         if let Some(memory) = memory.filter(|memory| memory.stands(at, step, &hosts) && !self.is_needed_again(at, step))
         {
@@ -108,6 +109,8 @@ impl Run {
             _ if picked_later => {
                 Err(here(Stop::new(StopKind::Refused, Code::BadExpression, "its hosts are picked later").into()))
             }
+            _ if unresolved.is_some() && self.driver.awaits_outage(self, at, step) => Ok(Ended::Skipped(Skip::NoHosts)),
+            _ if let Some(why) = unresolved => Err(here(Stop::bad_expression(why).into())),
             (Err(halt), ..) => Err(here(halt)),
             (_, _, Err(none)) => Err(here(Stop::bad_expression(none.to_string()).on(none.host).into())),
             (Ok(()), None, Ok(lists)) => {
@@ -350,6 +353,7 @@ impl Run {
             return Ok(if self.when(at, step, None)? { Wanted::Yes(hosts) } else { Wanted::No(Skip::WhenFalse) });
         }
         if hosts.is_empty() {
+            nobody::require_hosts(at, step)?;
             return Ok(Wanted::No(Skip::NoHosts));
         }
         let meant = self.filter_by_when(at, step, hosts)?;

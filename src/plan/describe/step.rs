@@ -291,6 +291,7 @@ fn undo(step: &Step, lines: &mut Vec<Line>) {
         return;
     }
     match &step.undo {
+        _ if step.is_undone_by_itself() => lines.push(say("An undo runs it again, after it has restored the files.")),
         Undo::List(entries) if !step.undo.is_auto() => {
             lines.push(say("Undo:"));
             for entry in entries {

@@ -1,16 +1,16 @@
 //! Warns about valid constructs that are probably mistakes. Each lint can be allowed in place by name.
 
 use std::collections::HashSet;
-use std::sync::LazyLock;
+use std::sync::{Arc, LazyLock};
 
 use regex::Regex;
 
-use crate::action::Effect;
 use crate::action::guard::{Guard, GuardKind};
 use crate::action::probe::{Probe, ProbeKind};
+use crate::action::{Action, Effect};
 use crate::base::diag::Diagnostics;
 use crate::base::span::Sources;
-use crate::runbook::{Body, Risk, Runbook, Step};
+use crate::runbook::{Body, Risk, Runbook, Step, Undo};
 use crate::template::{AnyText, Compiled, Context, Expr, ShellScript};
 use crate::text;
 
@@ -22,6 +22,9 @@ pub(super) fn check(runbook: &Runbook, part: bool, sources: &Sources, diags: &Di
         lints.shown_secret(step);
         lints.old_evidence(runbook, step);
         lints.early_restart(runbook, step);
+        lints.missing_restart(runbook, step);
+        lints.without_auto(step);
+        lints.wider_guard(runbook, step);
         if runbook.risk.value == Risk::Reversible {
             lints.undo(runbook, step);
         }
@@ -41,7 +44,8 @@ struct Lints<'a> {
 impl Lints<'_> {
     /// `sudo` and pipes in commands.
     fn habits(&self, step: &Step) {
-        for body in std::iter::once(&step.body).chain(step.undo.steps().map(|entry| &entry.body)) {
+        let entries = step.undo.steps().filter(|_| !step.is_undone_by_itself());
+        for body in std::iter::once(&step.body).chain(entries.map(|entry| &entry.body)) {
             match body {
                 Body::Action(action) => {
                     action.texts(&mut |text| self.shell(text, false));
@@ -155,38 +159,93 @@ impl Lints<'_> {
             .help(super::undo::how_to_add(step));
     }
 
-    /// Undo runs newest first, so undoing a restart restarts the service before an earlier step has restored its files. Without
-    /// a restart, the service keeps the configuration that it has loaded.
+    /// The earlier steps that write files on the hosts of a step, and restore them in an undo.
+    fn files_before<'r>(&self, runbook: &'r Runbook, step: &Step) -> Vec<&'r Step> {
+        let earlier = runbook.own_steps().into_iter().take_while(|other| other.id != step.id);
+        earlier
+            .filter(|other| other.writes_files() && other.undo.has_auto() && self.hosts(other) == self.hosts(step))
+            .collect()
+    }
+
+    /// Undo runs newest first, so a restart in an `undo` list comes before earlier steps have restored their files.
     fn early_restart(&self, runbook: &Runbook, step: &Step) {
-        let again = |body: &Body| matches!(body, Body::Action(a) if a.key() == "service" && a.effect() == Effect::Once);
-        let restart = step.undo.steps().find(|entry| again(&entry.body));
-        if !again(&step.body) || (restart.is_none() && !step.undo.is_auto()) {
-            return;
-        }
-        let steps = runbook.own_steps();
-        let earlier = steps.iter().take_while(|other| other.id != step.id);
-        let mut read = earlier.filter(|other| {
-            let file = matches!(&other.body, Body::Action(a) if a.writes_files());
-            file && other.undo.is_auto() && self.hosts(other) == self.hosts(step)
-        });
-        let Some(changed) = read.next() else { return };
-        let id = &changed.id.value;
-        let Some(restart) = restart else {
-            let message = format!("undoing `{id}` does not restart the service that reads it");
-            self.diags
-                .warning("undo-unread", step.id.span, message)
-                .label("undoing this does not restart the service")
-                .and(changed.id.span, "undone automatically")
-                .help(format!(
-                    "set `undo: [ auto, {{ service: … }} ]` on `{id}`: it undoes the change, then restarts the service"
-                ));
+        let restart = step.undo.steps().find(|entry| entry.restarts_service());
+        let Some(restart) = restart.filter(|_| step.restarts_service() && !step.is_undone_by_itself()) else { return };
+        let Some(changed) = self.files_before(runbook, step).into_iter().find(|other| other.undo.is_auto()) else {
             return;
         };
         self.diags
-            .warning("undo-too-early", restart.span, format!("this runs before `{id}` is undone"))
+            .warning("undo-too-early", restart.span, format!("this runs before `{}` is undone", changed.id.value))
             .label("steps are undone in reverse order")
             .and(changed.id.span, "undone after it")
-            .help(format!("set `undo: [ auto, {{ service: … }} ]` on `{id}`, and `undo: none` with a `why` here"));
+            .help("remove this `undo`: the restart is then repeated after the files are restored");
+    }
+
+    /// A restart in the `undo` of one file is left out where that file has not changed, though another one has.
+    fn missing_restart(&self, runbook: &Runbook, step: &Step) {
+        let (files, Undo::None, Body::Action(action)) = (self.files_before(runbook, step), &step.undo, &step.body)
+        else {
+            return;
+        };
+        let repeats = |file: &&&Step| {
+            let is_same = |other: &Arc<dyn Action>| {
+                other.describe().text == action.describe().text && other.describe().what == action.describe().what
+            };
+            file.undo.steps().any(|entry| matches!(&entry.body, Body::Action(other) if is_same(other)))
+        };
+        let (Some(first), Some(other)) = (files.iter().find(repeats), files.iter().find(|file| file.undo.is_auto()))
+        else {
+            return;
+        };
+        let (first, here) =
+            (&first.id.value, if step.restarts_service() { "remove `undo: none`" } else { "write `undo: again`" });
+        self.diags
+            .warning("undo-unread", step.id.span, format!("undoing `{}` may not repeat this step", other.id.value))
+            .label(format!("repeated only where `{first}` has changed something"))
+            .and(other.id.span, "undone automatically")
+            .help(format!("{here} here, and remove the `undo` of `{first}`"));
+    }
+
+    /// An `undo` list replaces the action's own undo. One that names the same path or service does that on purpose.
+    fn without_auto(&self, step: &Step) {
+        let (Body::Action(action), Some(first)) = (&step.body, step.undo.steps().next()) else { return };
+        if !action.undoes_itself() || step.undo.has_auto() || step.is_undone_by_itself() {
+            return;
+        }
+        let mut subjects = Vec::new();
+        action.texts(&mut |text| subjects.push(text.source().value.as_str()));
+        let mut is_named = false;
+        for entry in step.undo.steps() {
+            let Body::Action(other) = &entry.body else { continue };
+            // `/etc/web.conf` in `cp /etc/web.conf.old /etc/web.conf`, but not in `web reload /etc/web.conf.d`
+            let names = |text: &str| subjects.first().is_some_and(|subject| has_word(text, subject));
+            other.texts(&mut |text| is_named |= names(text.source()));
+        }
+        if !is_named && !self.diags.has_errors_within(step.span) {
+            self.diags
+                .warning(
+                    "undo-without-auto",
+                    first.span,
+                    format!("this list does not undo what `{}` did", action.key()),
+                )
+                .label("a list replaces the automatic undo")
+                .help("put `auto` first in the list");
+        }
+    }
+
+    /// A guard with `hosts` asks all of them, also in a batch of the same hosts.
+    fn wider_guard(&self, runbook: &Runbook, step: &Step) {
+        let Some(hosts) = step.hosts.as_ref().filter(|_| step.names_hosts && !step.own_guards().is_empty()) else {
+            return;
+        };
+        let is_same = |group: &&Step| group.hosts.as_ref().is_some_and(|own| own.text() == hosts.text());
+        let mut around = runbook.around(step).into_iter().filter(is_same);
+        if let Some(group) = around.find(|group| group.flow.rolling.is_some() || !group.when.is_empty()) {
+            self.diags
+                .warning("guard-on-all", hosts.span(), format!("this asks all of `{}`", hosts.text()))
+                .and(group.id.span, "works on some of them at a time")
+                .help("remove `hosts` to ask only the hosts that the group works on; to ask all, use `every`");
+        }
     }
 
     /// Whom a step is about and who does it, as it is written.
@@ -236,6 +295,12 @@ impl Lints<'_> {
             return;
         }
     }
+}
+
+/// Whether a text has these characters, and they are not the beginning of a longer name.
+fn has_word(text: &str, word: &str) -> bool {
+    let goes_on = |c: char| c.is_alphanumeric() || "._-".contains(c);
+    text.match_indices(word).any(|(at, _)| !text[at + word.len()..].starts_with(goes_on))
 }
 
 /// Whether a script is one pipe whose last command is a `grep` that must find something.

@@ -10,6 +10,7 @@ mod lints;
 mod names;
 mod nulls;
 mod parallel;
+mod results;
 mod scripts;
 mod selectors;
 mod settings;
@@ -80,7 +81,7 @@ fn whole(
 ) {
     let mut check = Check {
         known: Known::new(runbook),
-        texts: Texts { sources, diags },
+        texts: Texts { sources, diags, reader: String::new() },
         selectors: inventory.map(|inventory| selectors::Selectors::new(runbook, inventory, sources, diags)),
         templates,
         part,
@@ -140,6 +141,7 @@ impl Check<'_> {
     }
 
     fn step(&mut self, step: &Step) {
+        let around = std::mem::replace(&mut self.texts.reader, step.path.clone());
         let place = match step.hosts.as_ref().map(Selector::single_name) {
             Some(Some(HostName::CONTROLLER)) => NameScope::controller(),
             Some(_) => NameScope::host(),
@@ -188,6 +190,7 @@ impl Check<'_> {
         self.undo_list(step, &place);
         self.guards(&step.no_return, &place);
         self.known.leave_each(outside);
+        self.texts.reader = around;
     }
 
     /// Steps that run at the same time: none knows what another finds.

@@ -1,6 +1,9 @@
 //! Checks one template or expression: its own problems, and every path that it reads.
 
 use std::ops::Range;
+use std::sync::LazyLock;
+
+use regex::Regex;
 
 use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::span::{SourceId, Sources, Span};
@@ -8,12 +11,14 @@ use crate::template::{AnyText, Compiled, Context, EvalErrorKind, Expr, Problem, 
 use crate::text::{self, MAX_FINDINGS, Sp};
 
 use super::names::{Known, NameScope, Wrong};
-use super::{kinds, values};
+use super::{kinds, results, values};
 use crate::runbook::params::ValueType;
 
 pub(super) struct Texts<'a> {
     pub(super) sources: &'a Sources,
     pub(super) diags: &'a Diagnostics,
+    /// The path of the step that is being checked; empty outside of steps.
+    pub(super) reader: String,
 }
 
 impl Texts<'_> {
@@ -24,6 +29,9 @@ impl Texts<'_> {
             return;
         }
         self.all(text.problems(), text.references(), text.context(), known, place, |range| self.locate(source, range));
+        if text.context().is_some() {
+            self.jinja(source, |range| self.locate(source, range));
+        }
         // what is wrong already would only be found again
         if !self.diags.has_errors_within(source.span) {
             self.try_out(text, known, place);
@@ -165,7 +173,7 @@ impl Texts<'_> {
             rest = after.split_once("}}").map_or("", |(_, behind)| behind);
         }
         pattern.push_str(rest);
-        if let Err(error) = regex::Regex::new(&pattern) {
+        if let Err(error) = Regex::new(&pattern) {
             self.diags.error("bad-regex", source.span, crate::template::regex_words(&error));
         }
     }
@@ -180,6 +188,26 @@ impl Texts<'_> {
     ) {
         let context = Some(compiled.context());
         self.all(compiled.problems(), compiled.references(), context, known, place, |range| self.locate(source, range));
+        self.jinja(source, |range| self.locate(source, range));
+    }
+
+    /// Reports the first of Jinja's blocks in a text. One that reads none of our names may be meant for another tool.
+    fn jinja(&self, text: &str, locate: impl Fn(Range<usize>) -> Span) {
+        static BLOCK: LazyLock<Regex> = LazyLock::new(|| {
+            let words = "if|elif|else|endif|for|endfor|set|include|extends|block|macro|raw|import|from|with|filter";
+            Regex::new(&format!(r"\{{%[-+]?\s*({words})\b[^\n]*?%\}}")).expect("a valid pattern")
+        });
+        static OURS: LazyLock<Regex> =
+            LazyLock::new(|| Regex::new(r"[^\w.](params|vars|outputs|outcomes|targets)\.").expect("a valid pattern"));
+        let blocks: Vec<_> = if text.contains("{%") { BLOCK.find_iter(text).collect() } else { Vec::new() };
+        let ours = blocks.iter().find(|block| OURS.is_match(block.as_str()));
+        let Some(block) = ours.or(blocks.first()) else { return };
+        let (at, message) = (locate(block.range()), "this block of Jinja would reach the host as text");
+        let help = "write `{{#if …}} … {{else}} … {{/if}}` or `{{#each …}} … {{/each}}`";
+        match ours {
+            Some(_) => self.diags.push_slip(Diagnostic::error("jinja-block", at, message).help(help)),
+            None => self.diags.push(Diagnostic::warning("jinja-text", at, message).help(help)),
+        }
     }
 
     pub(super) fn check_file(&self, source: SourceId, context: Context, known: &Known<'_>, place: &NameScope) {
@@ -187,6 +215,7 @@ impl Texts<'_> {
         let compiled = Compiled::of_file(&self.sources.get(source).text, context);
         let locate = |range| Span::new(source, range);
         self.all(compiled.problems(), compiled.references(), Some(context), known, place, locate);
+        self.jinja(compiled.source(), locate);
     }
 
     pub(super) fn locate(&self, source: &Sp<String>, range: Range<usize>) -> Span {
@@ -229,9 +258,12 @@ impl Texts<'_> {
                 }
                 RefBase::HostsOf(_) | RefBase::Local => Ok(()),
             };
-            if let Err(wrong) = checked.and_then(|()| values::can_be_equal(reference, known, place))
-                && !push(wrong.at(locate(reference.range.clone())))
-            {
+            let at = || locate(reference.range.clone());
+            let finding = match checked.and_then(|()| values::can_be_equal(reference, known, place)) {
+                Err(wrong) => Some(wrong.at(at())),
+                Ok(()) => results::slip(reference, known.runbook(), &self.reader, at),
+            };
+            if finding.is_some_and(|finding| !push(finding)) {
                 return;
             }
         }

@@ -40,7 +40,7 @@ pub(super) fn how_to_add(step: &Step) -> &'static str {
     if step.show && step.body.key() == "run" {
         "if the command only reads, write `gather: { out: { command: … } }` and keep `show: true`; else add `undo:` with a list of actions, or `undo: none` and a `why`"
     } else {
-        "add `undo:` with a list of actions, or `undo: none` and a `why`"
+        "add `undo:` with a list of actions, `undo: again` for a reload, or `undo: none` and a `why`"
     }
 }
 
@@ -85,7 +85,8 @@ fn check_step(step: &Step, scope: Option<Span>, runbook: &Runbook, diags: &Diagn
 impl super::Check<'_> {
     /// Checks an `undo` list in the scope of its step.
     pub(super) fn undo_list(&mut self, step: &Step, place: &super::NameScope) {
-        for body in step.undo.steps().flat_map(|entry| std::iter::once(&entry.body).chain(&entry.besides)) {
+        let entries = step.undo.steps().filter(|_| !step.is_undone_by_itself());
+        for body in entries.flat_map(|entry| std::iter::once(&entry.body).chain(&entry.besides)) {
             self.body(body, place);
         }
     }

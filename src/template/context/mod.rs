@@ -11,6 +11,7 @@ mod machine;
 mod regex;
 mod shell;
 mod shell_bash;
+mod shell_calls;
 mod shell_habits;
 mod shell_pasted;
 mod shell_script;
@@ -25,6 +26,7 @@ use super::problem::Problem;
 
 pub use escape::percent;
 pub(super) use escape::{Escape, apply};
+pub use shell_calls::{Call, Need};
 pub use shell_pasted::leftovers_of_argument;
 pub use shell_script::ShellScript;
 pub use shell_session::{SessionLine, is_command, is_for_another_program, session};

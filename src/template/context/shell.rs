@@ -4,6 +4,7 @@
 use std::ops::Range;
 
 use super::interpreter;
+use super::shell_calls::Read;
 use super::shell_script::Simple;
 use super::shell_words::{Command, Delimiter, Heredoc, Piece};
 use super::word::{HOLE, Word};
@@ -93,6 +94,8 @@ pub(super) struct Lexer {
     pub(super) habits: Vec<Problem>,
     /// The commands so far, each when it has ended.
     pub(super) simple: Vec<Simple>,
+    /// The same with all their words and operators.
+    pub(super) read: Vec<Read>,
     pub(super) comments: Vec<Range<usize>>,
     /// The places that are read outside of quotes, comments and here-documents, in order.
     pub(super) bare: Vec<usize>,

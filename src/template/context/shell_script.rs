@@ -4,6 +4,7 @@ use std::ops::Range;
 use std::sync::{Arc, LazyLock, OnceLock};
 
 use super::shell::{Item, Lexer, Until};
+use super::shell_calls::{Call, Read};
 use super::shell_words::Command;
 use super::word::Word;
 use crate::base::memo::Memo;
@@ -82,6 +83,8 @@ impl Lexer {
             next if next.starts_with(')') => End::Close,
             _ => End::Line,
         };
+        let (words, targets) = (command.words.clone(), command.targets.clone());
+        self.read.push(Read { words, targets, next: self.ahead(2), is_nested: self.depth > 1 });
         self.simple.push(Simple { words: command.words(), end, is_asked: command.is_condition() || self.depth > 1 });
     }
 
@@ -97,6 +100,7 @@ impl Lexer {
 pub struct ShellScript {
     pub(super) source: String,
     pub(super) commands: Vec<Simple>,
+    pub(super) read: Vec<Read>,
     pub(super) habits: Vec<Problem>,
     pub(super) bash: Vec<(Range<usize>, String)>,
     pub(super) comments: Vec<Range<usize>>,
@@ -104,6 +108,7 @@ pub struct ShellScript {
     pub(super) quotes: Vec<Range<usize>>,
     /// Found on first use.
     pub(super) leftovers: OnceLock<Vec<Problem>>,
+    pub(super) all_calls: OnceLock<Vec<Call>>,
 }
 
 impl ShellScript {
@@ -134,9 +139,10 @@ impl ShellScript {
             }
         }
         lexer.commands(Until::End);
-        let Lexer { simple, habits, bash, comments, bare, quotes, .. } = lexer;
+        let Lexer { simple, read, habits, bash, comments, bare, quotes, .. } = lexer;
         let (source, commands) = (source.to_owned(), without_patterns(simple));
-        Self { source, commands, habits, bash, comments, bare, quotes, leftovers: OnceLock::new() }
+        let (leftovers, all_calls) = (OnceLock::new(), OnceLock::new());
+        Self { source, commands, read, habits, bash, comments, bare, quotes, leftovers, all_calls }
     }
 
     /// Whether it has nothing but comments.

@@ -26,7 +26,8 @@ pub(super) enum Delimiter {
 }
 
 /// Words that are followed by a command.
-const RESERVED: [&str; 12] = ["if", "then", "else", "elif", "do", "while", "until", "!", "{", "time", "coproc", "in"];
+pub(super) const RESERVED: [&str; 12] =
+    ["if", "then", "else", "elif", "do", "while", "until", "!", "{", "time", "coproc", "in"];
 
 #[derive(Default)]
 struct Current {
@@ -73,7 +74,9 @@ enum Expect {
 /// One command while it is read.
 #[derive(Default)]
 pub(super) struct Command {
-    words: Vec<Word>,
+    pub(super) words: Vec<Word>,
+    /// The files that it redirects to or from.
+    pub(super) targets: Vec<String>,
     current: Option<Current>,
     expect: Expect,
     /// Values of the commands whose output it reads.
@@ -143,7 +146,10 @@ impl Command {
         let bare = word.harmless && delimiter != Delimiter::Odd && (expect == Expect::Target || !beginning);
         let heredoc = match expect {
             Expect::Heredoc { strip_tabs } => Some(Heredoc { delimiter: word.text, strip_tabs, quoted: word.quoted }),
-            Expect::Target => None,
+            Expect::Target => {
+                self.targets.push(word.text);
+                None
+            }
             Expect::Word => {
                 self.words.push(Word { text: word.text, holes: word.holes, quoted: word.quoted, at: word.at });
                 None

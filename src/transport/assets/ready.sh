@@ -45,6 +45,8 @@ rf_ready() {
       elif [ -d "$2" ]; then echo "$(id -un) cannot enter $2, where the step runs"
       else echo "the folder $2, where the step runs, does not exist"; fi ;;
     program) if command -v "$2" >/dev/null 2>&1; then echo ok; else echo "no program $2 for $(id -un)"; fi ;;
+    program-in) # a name, a slash and a PATH
+      if (PATH=${2#*/}; command -v "${2%%/*}") >/dev/null 2>&1; then echo ok; else echo "no program ${2%%/*} in ${2#*/}"; fi ;;
     log) rf_log "$2" ;;
     journal)
       if rf_said=$(journalctl -q -n 0 -u "$2" 2>&1); then echo ok

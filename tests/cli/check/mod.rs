@@ -4,6 +4,8 @@ mod ahead;
 mod ended;
 mod known;
 mod night;
+mod outage;
+mod partial;
 mod ready;
 mod shipped;
 mod symptom;

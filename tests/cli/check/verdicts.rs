@@ -158,7 +158,7 @@ fn what_stands_in_the_way_is_named_with_its_step_and_host() {
   - { id: safe, require: { that: 'false', message: it is not safe } }
   - { id: gone, hosts: a, run: no-such-program --now | sort, undo: none, why: counted }
   - { id: other, hosts: a, move: { from: OUT/none, to: OUT/there } }
-  - { id: install, hosts: a, run: 'if true; then true; fi', undo: none, why: counted }
+  - { id: install, hosts: a, run: '$SHELL -c true', undo: none, why: counted }
   - { id: behind, hosts: a, run: no-such-program --now, undo: none, why: counted }
   - { id: clean, hosts: a, wait: { until: { command: test -e OUT/flag }, within: 5s } }
 ",

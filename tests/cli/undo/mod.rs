@@ -1,6 +1,7 @@
 //! `refloat undo`: undoes a run later, however it ended, across any number of processes.
 
 mod no_return;
+mod restarts;
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -107,7 +108,7 @@ fn a_run_that_ended_well_is_put_back_newest_first_after_a_person_agreed() {
     undo.shows("each on a: echo no y >> ");
     undo.shows("shift on a: ");
     undo.shows("conf on a: ");
-    undo.shows("Not undone (`undo: none`): told on a, told on b");
+    undo.shows("Needs no undo: told on a, told on b");
     undo.shows("Type undo to continue, or no to stop: ");
     undo.types("undo");
     let (code, screen) = undo.end();

@@ -41,14 +41,9 @@ steps:
     steps:
       - id: switch
         link: { path: "{{vars.current}}", to: "{{params.release}}" }
-        undo:                  # newest first: the link, then a restart that reads it
-          - auto
-          - service: { name: "{{vars.service}}", state: restarted }
 
-      - id: restart
-        why: It has no undo of its own; that of `switch` restarts the service.
+      - id: restart            # an undo repeats it, after the link is back
         service: { name: "{{vars.service}}", state: restarted }
-        undo: none
 
       # The proof that it helped.
       - id: is-healthy

@@ -27,7 +27,7 @@ cases:
 
   - name: the other release is broken too, and the first host returns to the old one
     world: { @hosts@: { after: { restart: { http: { "http://127.0.0.1:8080/healthz": *broken } } } } }
-    expect: { outcome: failed, step: is-healthy, undone: [ switch ], unchanged: [ @host@-2 ] }
+    expect: { outcome: failed, step: is-healthy, undone: [ switch, restart ], unchanged: [ @host@-2 ] }
 
   - name: the nightly check is ready, with nothing to recover
     mode: check

@@ -1,0 +1,86 @@
+//! Finds what steps lack on their hosts, and whether an earlier step may provide it. Pure.
+
+use std::collections::HashMap;
+
+use crate::action::check::{Affects, Missing, Prediction};
+use crate::base::reason::Reason;
+use crate::plan::{Needed, PlacedStep};
+
+use super::changes::{Change, Changes};
+use super::requirements::{Lacks, missing};
+
+/// An obstacle to a step on a host.
+pub(crate) struct Lack<'a> {
+    pub(crate) of: &'a PlacedStep<'a>,
+    pub(crate) why: Reason<String>,
+    /// What is missing, if a step could provide it.
+    pub(crate) missing: Option<Missing<'a>>,
+    pub(crate) unless: Unless,
+}
+
+/// Whether an earlier step may remove an obstacle.
+pub(crate) enum Unless {
+    No,
+    /// This step may remove it as a side effect.
+    Perhaps(String),
+    /// An earlier step names the missing path.
+    Expected,
+}
+
+/// Judges the earlier changes that may provide something that is missing at these paths.
+fn unless<'a>(providing: impl Iterator<Item = &'a Change>, at: &[String]) -> Unless {
+    let mut all = providing.peekable();
+    match all.peek().copied() {
+        None => Unless::No,
+        Some(_) if all.any(|change| change.makes.names(at)) => Unless::Expected,
+        Some(last) => Unless::Perhaps(last.step.clone()),
+    }
+}
+
+/// The answers of the hosts.
+pub(crate) struct Answers<'a> {
+    pub(crate) unmet: &'a Lacks,
+    /// The predictions of actions, by their index.
+    pub(crate) verdicts: HashMap<usize, Prediction>,
+    /// Whether a step runs as root.
+    pub(crate) is_root: &'a dyn Fn(&PlacedStep<'_>) -> bool,
+}
+
+/// The obstacles of these steps, each with the index of its step.
+pub(crate) fn lacks<'a>(coming: &'a [PlacedStep<'a>], mut answers: Answers<'_>) -> Vec<(usize, Lack<'a>)> {
+    let (mut before, mut all) = (Changes::default(), Vec::new());
+    for (n, of) in coming.iter().enumerate() {
+        let (path, on) = (of.step.path.as_str(), of.placement.executor.as_str());
+        let own = of.action.as_ref().map(|action| action.makes()).unwrap_or_default();
+        let mut found = |why, missing, unless| all.push((n, Lack { of, why, missing, unless }));
+        let unmet = answers.unmet.get(&(path.to_owned(), on.to_owned()));
+        let unmet = |need: &'a Needed| Some((missing(need), unmet?.get(need)?.clone()));
+        for (missing, why) in of.needs.iter().filter_map(unmet) {
+            let at = if let Some(Missing::Path(path)) = missing { vec![path.to_owned()] } else { Vec::new() };
+            found(why, missing, missing.map_or(Unless::No, |missing| unless(before.providing(on, missing), &at)));
+        }
+        if let Some(why) = of.unsendable.clone() {
+            found(why, None, Unless::No);
+        }
+        if let Some(why) = before.removal(on, &own, &of.only_if).filter(|_| of.is_own()) {
+            found(why, None, Unless::No);
+        } else if let Some(Prediction::Blocked(why, missing)) = answers.verdicts.remove(&n) {
+            let at = if let Affects::Paths(paths) = &own.reach { paths.clone() } else { Vec::new() };
+            let mut mended = unless(before.mending(on, missing, &own), &at);
+            // an earlier step may create the source, or change its size
+            if let (Unless::No, Missing::Source | Missing::Room, Some(source)) =
+                (&mended, missing, of.action.as_ref().and_then(|action| action.source()))
+            {
+                mended = unless(before.feeding(source), std::slice::from_ref(&source.path));
+            }
+            found(own.blocked(missing, why), Some(missing), mended);
+        }
+        if !of.reads {
+            let (step, perhaps) = (path.to_owned(), !of.certain || !of.unless.is_empty());
+            let (root, only_if) = ((answers.is_root)(of), of.only_if.clone());
+            let makes = if of.action.is_some() { own } else { of.unrendered() };
+            before.add(&of.placement, &Change { step, makes, perhaps, only_if, root, ..Change::default() });
+        }
+    }
+    all
+}

@@ -1,0 +1,82 @@
+//! Keeps a guard, and a whole run, from passing without the hosts that it names.
+
+use crate::base::reason::{Code, Reason};
+use crate::event::{Phase, RunState, SkipReason};
+use crate::exec::run::Run;
+use crate::inventory::HostName;
+use crate::runbook::{Reach, Risk, Step};
+
+use super::halt::{Stop, StopKind};
+use super::place::Place;
+
+/// Stops at a step without hosts if it only asks, unless the runbook allows none.
+pub(super) fn require_hosts(at: &Place, step: &Step) -> Result<(), Stop> {
+    at.scope.unasked(step).map_or(Ok(()), |why| {
+        Err(Stop::of(
+            StopKind::Refused,
+            Reason::new(Code::GuardUnknown, format!("cannot tell: {why}")).about(&step.path),
+        ))
+    })
+}
+
+impl Run {
+    /// Whether a guard asks a host that its batch or the `when` of its group leaves out. One that has failed stays out.
+    pub(super) fn asks_anyway(&self, at: &Place, step: &Step, host: &str) -> bool {
+        let names_it = step.names_hosts && !step.own_guards().is_empty() && !at.late && step.reach != Reach::Later;
+        names_it && !self.log.with_state(|state| state.left().iter().any(|left| left.host == host))
+    }
+
+    /// The first step that lacked its hosts, if the run has reached no host and has nothing to show for that.
+    pub(crate) fn reached_nobody(&self, at: &Place) -> Option<(&Step, Stop)> {
+        let is_host = |host: &&String| *host != HostName::CONTROLLER;
+        // to a survey, silence is a finding
+        let is_survey = self.plan.runbook.risk.value == Risk::ReadOnly && !self.plan.runbook.outputs.is_empty();
+        if is_survey || self.hosts.links.keys().filter(is_host).any(|host| self.hosts.link(host).is_some()) {
+            return None;
+        }
+        let skipped = |state: &RunState, step: &Step| Some(state.step(&step.path, Phase::Apply)?.stage.skipped()?.0);
+        let lacks_hosts = |step: &&Step| {
+            let asks = step.and_inside().iter().any(|one| one.touches_hosts());
+            asks && matches!(
+                self.log.with_state(|state| skipped(state, step)),
+                Some(SkipReason::NoHosts | SkipReason::Unreachable)
+            )
+        };
+        let steps: Vec<&Step> = self.plan.runbook.all_steps().into_iter().filter(lacks_hosts).collect();
+        // the controller may act in the place of hosts, and a duty waits for them
+        let has_worked = self.log.with_state(|state| {
+            let is_about_host = |about: &Option<String>| about.as_ref().is_some_and(|host| is_host(&host));
+            let foreseen = state.forecasts().iter().filter(|one| one.unit.on.as_deref() == Some(HostName::CONTROLLER));
+            state.open_duties().next().is_some()
+                || state
+                    .units()
+                    .map(|unit| &unit.start.unit)
+                    .filter(|unit| unit.on.is_some())
+                    .chain(foreseen.map(|one| &one.unit))
+                    .any(|unit| is_about_host(&unit.about))
+        });
+        let unreachable = self.hosts.unreachable();
+        if unreachable.is_empty() {
+            let vacant = |step: &'_ Step| {
+                step.hosts
+                    .as_ref()
+                    .filter(|hosts| at.scope.around(&step.path).nobody(hosts).is_some())
+                    .map(crate::inventory::Selector::text)
+            };
+            let (step, hosts) =
+                steps.into_iter().find_map(|step| Some((step, vacant(step)?))).filter(|_| !has_worked)?;
+            let why = format!("no host was reached: `{hosts}` has none; check the inventory");
+            return Some((step, Stop::new(StopKind::Refused, Code::NoHosts, why)));
+        }
+        let is_owed = steps.iter().any(|step| step.reach == Reach::Later);
+        let acts_here = |step: &Step| {
+            step.changes_hosts() && step.hosts.as_ref().is_some_and(|on| on.single_name() == Some(HostName::CONTROLLER))
+        };
+        let step = steps
+            .first()
+            .filter(|_| !has_worked && !is_owed && !self.plan.runbook.all_steps().into_iter().any(acts_here))?;
+        let why =
+            Reason::new(Code::Unreachable, format!("no host was reached: unreachable: {}", unreachable.join(", ")));
+        Some((step, Stop::of(StopKind::Unreachable, Reason { unreachable, ..why })))
+    }
+}

@@ -1,0 +1,74 @@
+//! Finds guards that would ask no host. They are unknown, unless the runbook allows none.
+
+use crate::inventory::Selector;
+use crate::runbook::{Body, HOSTS, Step};
+
+use super::RunScope;
+use super::condition::{Condition, condition};
+use super::part::default_hosts;
+
+impl RunScope {
+    /// Why a guard on these hosts would ask nobody; `None` if there are some, or if the runbook allows none.
+    pub fn nobody(&self, selector: &Selector) -> Option<String> {
+        let is_vacant = self.resolve(selector).is_ok_and(|hosts| hosts.is_empty()) && !self.may_be_empty(selector);
+        let fix = "if that is right, choose its hosts with `pick` and `at_least: 0`";
+        is_vacant.then(|| format!("`{}` has no hosts, so nobody was asked; {fix}", selector.text()))
+    }
+
+    /// The same for a step: a guard, or a group or part that only asks. A `wait` for a change on the same hosts needs none.
+    pub fn unasked(&self, step: &Step) -> Option<String> {
+        let (hosts, inside) = (step.hosts.as_ref()?, step.and_inside());
+        let why = self.nobody(hosts)?;
+        let asks = inside.iter().any(|one| !one.own_guards().is_empty());
+        let has_change =
+            |other: &&Step| other.hosts.as_ref().is_some_and(|own| own.text() == hosts.text()) && other.changes_hosts();
+        let mut earlier = self.book().own_steps().into_iter().take_while(|other| other.path != step.path);
+        let follows_change = matches!(step.body, Body::Wait(_)) && earlier.any(|other| has_change(&other));
+        let is_wanted = !matches!(condition(step, None, self), Condition::Fails(_));
+        (asks && is_wanted && !follows_change && !inside.iter().any(|one| one.changes_hosts())).then_some(why)
+    }
+
+    /// Whether a selector depends on a choice that may be none, and on no empty group of the inventory.
+    pub fn may_be_empty(&self, selector: &Selector) -> bool {
+        let names = selector.names();
+        let allowed: Vec<Option<bool>> = names.iter().map(|name| self.allows_none(name)).collect();
+        selector.text().is_empty() || allowed.contains(&Some(true)) && !allowed.contains(&Some(false))
+    }
+
+    /// Whether the runbook allows a name to have no hosts; `None` if the name says nothing about that.
+    fn allows_none(&self, name: &str) -> Option<bool> {
+        let book = self.book();
+        let hosts = self.target(name).and_then(Result::ok);
+        let is_empty = hosts.as_ref().is_some_and(Vec::is_empty);
+        // a name that has hosts is not the cause of an empty selector, but another outage may leave it none
+        let through = |scope: &Self, selector: &Selector| {
+            if scope.may_be_empty(selector) { Some(true) } else { is_empty.then_some(false) }
+        };
+        if let Some((_, pick)) = book.picks().find(|(_, pick)| pick.name.value == name) {
+            return (is_empty || pick.amount.holds(0, 1)).then_some(true);
+        }
+        let param = book.params.get(name).filter(|param| param.limits.kind.value.is_target());
+        if param.is_some_and(|param| param.limits.optional || param.limits.min == Some(0.0)) {
+            return Some(true);
+        }
+        if let Some((step, uses, _)) = self.plan().runbook.parts().find(|(step, ..)| step.path == self.part) {
+            let given = uses.hosts.and(step.hosts.as_ref()).filter(|_| name == HOSTS);
+            if let Some(selector) = given.or_else(|| uses.params.get(name)?.hosts.as_ref()) {
+                return through(&self.around(&step.path), selector);
+            }
+        }
+        match (param, book.targets.get(name)) {
+            // the operator has given none, unless the default is an empty group
+            (Some(param), _) => {
+                let is_empty_group =
+                    |name: &str| self.plan().inventory.group(name).is_some_and(|it| it.hosts.is_empty());
+                let default = default_hosts(param).map(|default| default.names()).unwrap_or_default();
+                is_empty.then(|| !default.iter().any(|name| is_empty_group(name)))
+            }
+            (None, Some(target)) if target.selector.names().iter().all(|own| own.value != name) => {
+                through(self, &target.selector)
+            }
+            _ => self.plan().inventory.group(name).filter(|group| group.hosts.is_empty()).map(|_| false),
+        }
+    }
+}

@@ -1,0 +1,87 @@
+//! Warns of reading the outputs or the outcome of a step in a way that does not give what the author expects.
+
+use crate::action::Effect;
+use crate::base::diag::Diagnostic;
+use crate::base::span::Span;
+use crate::runbook::{Body, OnFailure, Runbook, Step};
+use crate::template::{Expr, RefBase, Reference};
+
+/// Checks one reference of the step at the path `reader`.
+pub(super) fn slip(reference: &Reference, book: &Runbook, reader: &str, at: impl Fn() -> Span) -> Option<Diagnostic> {
+    let [root, id, ..] = reference.path.as_slice() else { return None };
+    let step = || book.step(id);
+    match root.as_str() {
+        "outcomes" if !reference.equals.is_empty() => never(reference, step()?, book, at),
+        "outputs" if reference.base == RefBase::Root => shared(step()?, book, reader),
+        _ => None,
+    }
+}
+
+/// A comparison with an outcome that the step cannot have when a later step reads it.
+fn never(reference: &Reference, step: &Step, book: &Runbook, at: impl Fn() -> Span) -> Option<Diagnostic> {
+    let possible = outcomes(step, book)?;
+    let literal = reference.equals.iter().find(|literal| !possible.contains(&literal.as_str()))?;
+    // a list such as `["ok", "changed"]` can still match
+    if reference.equals.iter().any(|other| possible.contains(&other.as_str())) {
+        return None;
+    }
+    let id = &step.id.value;
+    let help = match literal.as_str() {
+        "ok" => format!("`{id}` acts each time, so it is \"changed\" when it has succeeded"),
+        "changed" => format!("`{id}` changes nothing, so it is \"ok\" when it has succeeded"),
+        "skipped" => format!("a host that skips `{id}` has no outcome: write `empty(outcomes.{id})`"),
+        "failed" => format!("a failure of `{id}` ends the run; set `on_failure: continue` on it"),
+        _ => "every failure on a host is \"failed\"".to_owned(),
+    };
+    let message = format!("`{}` is never \"{literal}\" here", reference.dotted());
+    Some(Diagnostic::warning("never-outcome", at(), message).help(help))
+}
+
+/// The outcomes that an action or a `gather` can have on a host.
+fn outcomes(step: &Step, book: &Runbook) -> Option<Vec<&'static str>> {
+    let effect = match &step.body {
+        Body::Action(action) => action.effect(),
+        Body::Gather(_) => Effect::Reads,
+        _ => return None,
+    };
+    // `run` reports a change whenever it runs
+    let always_acts = (effect == Effect::Once || step.body.key() == "run") && step.done_when.is_empty();
+    let goes_on = |step: &Step| {
+        step.flow.tolerate.is_some()
+            || !step.flow.always.is_empty()
+            || step.on_failure.as_ref().is_some_and(|on_failure| on_failure.value != OnFailure::Stop)
+    };
+    let may_fail = goes_on(step) || book.on_failure != OnFailure::Stop || book.around(step).into_iter().any(goes_on);
+    let all = [("ok", !always_acts), ("changed", effect != Effect::Reads), ("failed", may_fail)];
+    Some(all.into_iter().filter(|(_, can)| *can).map(|(word, _)| word).collect())
+}
+
+/// Any host reads the outputs of a step that ran on one host. Under a `when`, that depends on the day.
+fn shared(step: &Step, book: &Runbook, reader: &str) -> Option<Diagnostic> {
+    let steps = book.own_steps();
+    let reader = steps.iter().find(|other| other.path == reader)?;
+    let with_groups = |inner: &Step| {
+        let path = inner.path.clone();
+        steps.iter().filter(move |other| other.path == path || other.encloses(&path))
+    };
+    // the `when` of a leaf leaves its other hosts without outputs, and shares nothing
+    let narrows = |other: &&&Step| {
+        other.names_hosts
+            && matches!(other.body, Body::Group(_) | Body::Use(_))
+            && other.hosts.as_ref().is_some_and(|hosts| !hosts.is_one() && step.hosts.as_ref() == Some(hosts))
+    };
+    let is_own = |when: &&Expr| with_groups(reader).any(|other| other.when.contains(when));
+    let decides =
+        |group: &&Step| group.when.iter().find(|when| is_of_host(when) && !is_own(when)).map(|when| when.source().span);
+    let (group, when) = with_groups(step).filter(narrows).find_map(|group| Some((&group.id.value, decides(group)?)))?;
+    let message = format!("`{}` may read the outputs that `{group}` has on another host", reader.id.value);
+    let warning = Diagnostic::warning("shared-by-when", reader.id.span, message)
+        .and(when, "if just one host passes, all hosts read its outputs")
+        .help("to share them, choose that host with `pick`; else move the `when` to the steps inside, or add it here");
+    Some(warning)
+}
+
+fn is_of_host(when: &Expr) -> bool {
+    let roots = when.references().iter().filter(|read| read.base == RefBase::Root).filter_map(|read| read.path.first());
+    roots.into_iter().any(|root| matches!(root.as_str(), "vars" | "host" | "outputs" | "outcomes"))
+}

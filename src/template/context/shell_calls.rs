@@ -1,0 +1,165 @@
+//! The programs that a shell script calls, and whether it is certain to need each of them.
+
+use super::shell_script::{ShellScript, is_among};
+use super::shell_words::RESERVED;
+use super::word::Word;
+
+/// A command as the lexer has read it. Those inside of `$( )` come before the command around them.
+#[derive(Debug)]
+pub(super) struct Read {
+    /// With `if`, `then` and their kin.
+    pub words: Vec<Word>,
+    /// The files that it redirects to or from.
+    pub targets: Vec<String>,
+    /// The two characters behind it.
+    pub next: String,
+    pub is_nested: bool,
+}
+
+/// One simple command.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Call {
+    /// Its program, and those that a wrapper such as `timeout` starts. Empty for a function, or an assignment.
+    pub programs: Vec<String>,
+    /// Whether a program comes from a variable, or the command changes where the shell finds later ones.
+    pub is_obscure: bool,
+    /// All its words, and the files that it redirects.
+    pub words: Vec<String>,
+    pub need: Need,
+}
+
+/// How much a script depends on the program of a call.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Need {
+    /// It has a fallback behind `||`.
+    None,
+    /// It is in a branch, a loop or a function, or behind an `exit 0`.
+    Possible,
+    Certain,
+}
+
+/// Wrapper programs, and the number of their arguments before the wrapped program. `sudo` has its own `PATH`.
+const WRAPPERS: [(&str, usize); 5] = [("env", 0), ("nice", 0), ("nohup", 0), ("setsid", 0), ("timeout", 1)];
+
+/// Words that stand in the place of a program, and are none.
+const SYNTAX: &str = ": [ [[ ]] } case done esac fi for function select";
+
+/// The programs of a command, and whether another one comes from a variable.
+fn programs(words: &[Word]) -> (Vec<String>, bool) {
+    let (mut names, mut own) = (Vec::new(), 0);
+    for word in words.iter().filter(|word| !word.is_assignment() && word.text != "exec").map(|word| word.text.as_str())
+    {
+        if word.starts_with('-') || is_among(SYNTAX, word) {
+            break;
+        } else if own > 0 {
+            own -= 1;
+            continue;
+        } else if word.is_empty() || !word.chars().all(|c| c.is_alphanumeric() || "_-./+".contains(c)) {
+            return (names, true);
+        }
+        names.push(word.to_owned());
+        let Some((_, words)) = WRAPPERS.iter().find(|(wrapper, _)| *wrapper == word) else { return (names, false) };
+        own = *words;
+    }
+    // a wrapper with options hides its program
+    let is_hidden = !names.is_empty();
+    (names, is_hidden)
+}
+
+/// The state of the walk over a script.
+#[derive(Default)]
+struct Walk {
+    calls: Vec<Call>,
+    functions: Vec<String>,
+    /// The open branches, loops, braces and parentheses.
+    open: usize,
+    /// The first call of the current pipeline, and of the current command with what is nested in it.
+    pipeline: usize,
+    command: usize,
+    /// Whether the pipeline follows `&&` or `||`.
+    is_chained: bool,
+    /// Whether the script may have ended well before.
+    may_be_over: bool,
+    /// Whether the next words are a pattern of `case`, or the items of an array.
+    is_data: bool,
+}
+
+impl Walk {
+    fn lower(&mut self, from: usize, need: Need) {
+        self.calls[from..].iter_mut().for_each(|call| call.need = call.need.min(need));
+    }
+
+    fn read(&mut self, read: &Read) {
+        let is_reserved = |word: &&Word| !word.quoted && RESERVED.contains(&word.text.as_str());
+        let (reserved, words) = read.words.split_at(read.words.iter().take_while(is_reserved).count());
+        let name = words.iter().find(|word| !word.is_assignment()).map_or("", |word| &word.text);
+        if self.is_data && name != "esac" {
+            self.is_data = !read.next.starts_with(')');
+            return;
+        }
+        let is_array = read.next.starts_with('(') && words.last().is_some_and(|word| word.text.ends_with('='));
+        let defines = name == "function" || read.next.starts_with('(') && !name.is_empty() && !is_array;
+        self.functions
+            .extend(words.get(usize::from(name == "function")).filter(|_| defines).map(|word| word.text.clone()));
+        self.open += reserved.iter().filter(|word| is_among("if while until {", &word.text)).count()
+            + usize::from(
+                is_among("case for select", name) || name == "function" && words.iter().any(|word| word.text == "{"),
+            );
+        if !defines && (!words.is_empty() || !read.targets.is_empty()) {
+            self.call(read, words, name);
+        }
+        self.is_data = is_array || read.next == ";;" || name == "case" && !read.next.starts_with(')');
+        self.may_be_over |=
+            name == "exit" && words.get(1).is_none_or(|code| code.text == "0" || code.text.contains('$'));
+        let closes = read.next.starts_with(')') && !read.is_nested && name != "case";
+        let opens = read.next.starts_with('(') && !is_array && !read.is_nested;
+        self.open = (self.open + usize::from(opens))
+            .saturating_sub(usize::from(is_among("fi done esac }", name)) + usize::from(closes));
+        self.end(read, words.is_empty());
+    }
+
+    fn call(&mut self, read: &Read, words: &[Word], name: &str) {
+        let (programs, is_hidden) = programs(words);
+        let sets_path = words.iter().any(|word| word.text.starts_with("PATH="));
+        let is_obscure = is_hidden || sets_path || is_among(". alias eval source", name);
+        let is_quiet = read.is_nested && read.targets.iter().any(|target| target == "/dev/null");
+        let is_certain = self.open == 0 && !self.is_chained && !self.may_be_over && !is_quiet;
+        let need = if is_certain { Need::Certain } else { Need::Possible };
+        if !read.is_nested {
+            // the shell ignores a failure inside of an argument
+            self.lower(self.command, if name.is_empty() { need } else { Need::Possible });
+        }
+        let words = words.iter().map(|word| word.text.clone()).chain(read.targets.iter().cloned()).collect();
+        self.calls.push(Call { programs, is_obscure, words, need });
+    }
+
+    /// Follows the operator behind a command. The lexer reports `&&` and `||` twice, the second time without words.
+    fn end(&mut self, read: &Read, is_empty: bool) {
+        if read.next == "||" {
+            self.lower(if read.is_nested { self.command } else { self.pipeline }, Need::None);
+        }
+        let is_chain = read.next == "||" || read.next == "&&";
+        if read.is_nested {
+            self.is_chained |= is_chain;
+        } else if !is_empty || is_chain {
+            self.command = self.calls.len();
+            if is_chain || !read.next.starts_with('|') {
+                (self.pipeline, self.is_chained) = (self.calls.len(), is_chain);
+            }
+        }
+    }
+}
+
+impl ShellScript {
+    /// Its simple commands, in order.
+    pub fn all_calls(&self) -> &[Call] {
+        self.all_calls.get_or_init(|| {
+            let mut walk = Walk::default();
+            self.read.iter().for_each(|read| walk.read(read));
+            for call in &mut walk.calls {
+                call.programs.retain(|name| !walk.functions.contains(name));
+            }
+            walk.calls
+        })
+    }
+}
