@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use indexmap::IndexMap;
 
-use crate::template::{AnyText, EvalError, Scope, Value};
+use crate::template::{AnyText, Data, EvalError, Scope, Value};
 
 use super::Description;
 
@@ -18,6 +18,10 @@ pub trait ControllerAction: Debug + Send + Sync {
     fn texts<'a>(&'a self, visit: &mut dyn FnMut(&'a dyn AnyText));
     fn outputs(&self) -> Vec<&str> {
         Vec::new()
+    }
+    /// An output as it is written.
+    fn data(&self, _name: &str) -> Option<&Data> {
+        None
     }
     /// Describes the unrendered action for a reader new to refloat.
     fn describe(&self) -> Description;

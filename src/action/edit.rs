@@ -18,7 +18,7 @@ use super::file::Target;
 use super::leaf::{Decode, Entry};
 use super::masking::masked;
 use super::{Action, Cx, Description, Effect, Holes, Ready, written};
-use model::{Assignment, Change, Dialect, KeyPath, NewText, NewValue, Syntax};
+use model::{Assignment, Change, Dialect, Grammar, KeyPath, NewText, NewValue, Syntax};
 
 mod bytes;
 mod dialect;
@@ -304,7 +304,7 @@ impl Edit {
                     (true, Some(pattern)) => format!("delete the line that matches `{pattern}`"),
                 };
                 let (dialect, line) = (Dialect::of_path(path), line.filter(|_| !absent));
-                Ok((Change::Line { dialect, section, line, find }, words, secret))
+                Ok((Change::Line { dialect, grammar: Grammar::of_path(path), section, line, find }, words, secret))
             }
             What::Key { key, listed, value, number, format } => {
                 let parts = key.iter().map(|part| cx.render(part)).collect::<Result<Vec<_>, _>>()?;

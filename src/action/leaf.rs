@@ -115,7 +115,7 @@ impl Cx<'_> {
 
     /// Renders a command, a word of one, or a path. No empty value may shorten a path in it.
     pub(super) fn command<C: InContext>(&self, text: &Text<C>) -> Result<String, EvalError> {
-        let rendered = text.render(self.scope)?.with_whole_paths()?;
+        let rendered = text.render_paths(self.scope)?.with_empty_variables(&self.login.empty).with_whole_paths()?;
         words::visible(if self.holes == Holes::Anywhere { rendered.shown() } else { rendered })
     }
 

@@ -15,6 +15,8 @@ pub struct Login {
     pub user: Option<String>,
     /// The values are treated as secrets everywhere.
     pub env: BTreeMap<String, SecretString>,
+    /// The variables of `env` that are empty by surprise, each with its expression as written.
+    pub empty: Vec<(String, String)>,
     /// The working directory; `/` by default.
     pub cwd: Option<String>,
     /// Replaces `/` as the default for the author's commands: the project's folder, on the controller.

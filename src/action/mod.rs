@@ -72,6 +72,7 @@ pub use login::{Login, Script};
 pub use output::Output;
 pub use programs::Programs;
 pub use script_file::{MAX_SCRIPT_FILE, ScriptFile, Shebang, Source, typed};
+pub use service::Service;
 pub use service::started::{ServiceChange, StartedService};
 pub use words::{absolute, clip, invalid, is_relative, known, seconds};
 

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use crate::base::words::last_segment;
 use crate::template::{Call, Need, Plain, Shell, ShellScript, Text};
 
 use super::check::MayCreate;
@@ -15,7 +16,7 @@ pub struct Programs {
     pub certain: Vec<String>,
     /// It starts these in some cases, without testing for them.
     pub possible: Vec<String>,
-    /// Whether it may start others too.
+    /// Whether it may need others too, or a script, a service or a user.
     pub has_more: bool,
 }
 
@@ -32,10 +33,12 @@ impl Programs {
         let is_tested =
             |name: &String| script.all_calls().iter().filter(tests).any(|call| call.words[1..].contains(name));
         let (mut all, mut has_moved) = (Self::default(), false);
-        for call in script.all_calls() {
+        for (n, call) in script.all_calls().iter().enumerate() {
             let changes_lookup = call.words.iter().any(|word| word.starts_with("PATH="))
                 || call.programs.first().is_some_and(|name| among(". alias eval source", name));
-            all.has_more |= call.is_obscure;
+            all.has_more |= call.is_obscure
+                || call.programs.iter().any(|name| among(INDIRECT, last_segment(name).trim_end_matches(is_of_version)))
+                || call.words.iter().any(|word| among("-exec -execdir", word));
             if changes_lookup {
                 break;
             }
@@ -43,9 +46,12 @@ impl Programs {
                 match call.need {
                     // after `cd`, a relative path starts from another folder
                     _ if has_moved && name.find('/').is_some_and(|at| at > 0) => all.has_more = true,
+                    _ if script.all_calls()[..n].iter().any(|earlier| may_install(earlier, name)) => {
+                        all.has_more = true;
+                    }
                     Need::Certain if !all.certain.contains(name) => all.certain.push(name.clone()),
                     Need::Possible if !all.possible.contains(name) && !is_tested(name) => {
-                        all.possible.push(name.clone())
+                        all.possible.push(name.clone());
                     }
                     _ => {}
                 }
@@ -60,6 +66,21 @@ impl Programs {
     pub(super) fn of_text(text: &Text<Shell>) -> Self {
         Self::of(&masked(text))
     }
+}
+
+/// Whether a call may put a program into place.
+fn may_install(call: &Call, program: &str) -> bool {
+    let folder = program.rsplit_once('/').map(|(folder, _)| folder);
+    let names_it = |word: &String| {
+        word.contains('/') && last_segment(word) == last_segment(program) || Some(word.trim_end_matches('/')) == folder
+    };
+    call.programs
+        .iter()
+        .any(|name| among(INSTALLING, name) || call.words[1..].iter().any(names_it) && among(WRITING, name))
+}
+
+fn is_of_version(c: char) -> bool {
+    c.is_ascii_digit() || c == '.'
 }
 
 /// A text in which each value is a variable.
@@ -115,6 +136,16 @@ const LOOSE: &str = "chmod cp gunzip gzip install ln mv rm rmdir truncate";
 
 /// Programs that may put a program or a unit file into place.
 const PLACING: &str = "cp curl gunzip install ln mv tee wget";
+
+/// Programs that may install a program that they do not name by its path.
+const INSTALLING: &str = "apk apt apt-get dnf dpkg gem make npm pacman pip pip3 rpm snap unzip yum zypper";
+
+/// Programs that may write the path that they name.
+const WRITING: &str = "cat chmod cp curl echo gunzip install ln mv printf tar tee wget";
+
+/// Programs whose arguments name another program, a script, a service or a user.
+const INDIRECT: &str = "bash chgrp chown chroot dash doas docker flock ionice node nsenter perl php podman python rc-service \
+    ruby runuser service sh ssh stdbuf su sudo sv systemctl xargs zsh";
 
 /// Programs that change at most files, processes and services. They install nothing, and create no users.
 const TAME: &str = "awk bao cd consul curl etcd etcdctl etcdutl find hostname journalctl kill logger nomad pg_basebackup \
@@ -198,6 +229,9 @@ mod tests {
             ("", ""),
             ("a 'b", "a"),
             ("a; test -e x || exit 0; b", "a"),
+            ("cp a /opt/b; /opt/b; /c", "cp /c"),
+            ("a; apt-get install b; b", "a apt-get"),
+            ("sv stop a; a", "sv a"),
             ("./a; cd /srv; ./b; /c; d", "./a cd /c d"),
         ] {
             assert_eq!(Programs::of_text(&text.into()).certain.join(" "), wanted, "{text}");
@@ -212,6 +246,9 @@ mod tests {
             ("if command -v a; then a; fi", "command", false),
             ("for x in 1 2; do \"$TOOL\" $x; done", "", true),
             (". /etc/web.env; a", "", true),
+            ("sudo -u web a", "", true),
+            ("/usr/bin/python3.11 /a.py", "", true),
+            ("find /srv -exec a {} +", "", true),
         ] {
             let found = Programs::of(text);
             assert_eq!((found.possible.join(" ").as_str(), found.has_more), (wanted, has_more), "{text}");

@@ -93,6 +93,12 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
     Some(Box::new(Service { name, state: state.map(|s| s.value), wait, kill_after, enabled, masked }))
 }
 
+impl Service {
+    pub fn started(name: Text<Plain>) -> Self {
+        Self { name, state: Some(Wanted::Started), wait: true, kill_after: None, enabled: None, masked: None }
+    }
+}
+
 impl Action for Service {
     fn key(&self) -> &'static str {
         "service"

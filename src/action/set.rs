@@ -55,6 +55,10 @@ impl ControllerAction for Set {
         self.0.keys().map(String::as_str).collect()
     }
 
+    fn data(&self, name: &str) -> Option<&Data> {
+        self.0.get(name)
+    }
+
     fn describe(&self) -> Description {
         let names: Vec<String> = self.0.keys().map(|name| format!("`{name}`")).collect();
         Description::new(format!("computes {} for later steps", names.join(", ")))

@@ -59,7 +59,7 @@ impl Gap {
             Self::RuledOut => "no host can run it with these params and vars",
             Self::Unreachable => "the host cannot be asked",
             Self::UnknownValues => "its values are known only in a run",
-            Self::UnknownPrograms => "its text does not show all the programs that it starts",
+            Self::UnknownPrograms => "its command may need more than the programs that were checked",
             Self::InDoubt => "something is missing today",
         }
     }

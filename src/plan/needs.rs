@@ -82,7 +82,7 @@ pub struct PlacedStep<'a> {
     /// Whether an outage may give its action other values.
     pub varies: bool,
     pub role: Role,
-    /// The reason why it cannot be sent to any host.
+    /// The reason why it cannot be sent to any host, or has none to go to.
     pub unsendable: Option<Reason<String>>,
     /// The steps whose `done_when` can skip it.
     pub unless: Vec<&'a Step>,

@@ -1,18 +1,53 @@
 //! Finds guards that would ask no host. They are unknown, unless the runbook allows none.
 
+use crate::action::guard::GuardKind;
 use crate::inventory::Selector;
 use crate::runbook::{Body, HOSTS, Step};
+use crate::template::Expr;
 
 use super::RunScope;
 use super::condition::{Condition, condition};
 use super::part::default_hosts;
 
+fn vacant(hosts: &str) -> String {
+    format!(
+        "`{hosts}` has no hosts, so nobody was asked; if that is right, choose its hosts with `pick` and `at_least: 0`"
+    )
+}
+
+/// The group or target to which an expression narrows a guard: `"backup" in host.groups`, or `targets.backup.all(…)`.
+fn hosts_of(expression: &str) -> Option<&str> {
+    let group = expression.trim().strip_suffix(" in host.groups").map(|name| name.trim_matches(['"', '\'']));
+    group.or_else(|| Some(expression.trim().strip_prefix("targets.")?.split_once(".all(")?.0))
+}
+
 impl RunScope {
     /// Why a guard on these hosts would ask nobody; `None` if there are some, or if the runbook allows none.
     pub fn nobody(&self, selector: &Selector) -> Option<String> {
         let is_vacant = self.resolve(selector).is_ok_and(|hosts| hosts.is_empty()) && !self.may_be_empty(selector);
-        let fix = "if that is right, choose its hosts with `pick` and `at_least: 0`";
-        is_vacant.then(|| format!("`{}` has no hosts, so nobody was asked; {fix}", selector.text()))
+        is_vacant.then(|| vacant(&selector.text()))
+    }
+
+    /// The same for the hosts that a step's guards name in any other way than by its `hosts`.
+    pub fn nobody_inside(&self, step: &Step) -> Option<String> {
+        let mut selectors = step.own_guards().iter().filter_map(|guard| guard.kind.judged()).chain(&step.flow.run_on);
+        selectors.find_map(|hosts| self.nobody(hosts)).or_else(|| self.nobody_named(step))
+    }
+
+    /// The same for the hosts that a guard names in an expression.
+    pub fn nobody_named(&self, step: &Step) -> Option<String> {
+        let guards = step.own_guards();
+        let each = step.flow.for_each.iter().flat_map(Expr::references).filter_map(|read| match read.path.as_slice() {
+            [root, name] if root == "targets" => Some(name.as_str()),
+            _ => None,
+        });
+        let said = guards.iter().flat_map(|guard| match &guard.kind {
+            GuardKind::That(all) | GuardKind::Every(_, all) => all.as_slice(),
+            _ => &[],
+        });
+        let mut names = each.chain(said.chain(&step.when).filter_map(|one| hosts_of(one.source())));
+        let name = names.find(|name| !guards.is_empty() && self.allows_none(name) == Some(false))?;
+        (!matches!(condition(step, None, self), Condition::Fails(_))).then(|| vacant(name))
     }
 
     /// The same for a step: a guard, or a group or part that only asks. A `wait` for a change on the same hosts needs none.

@@ -10,8 +10,10 @@ use indexmap::{IndexMap, IndexSet};
 use regex::Regex;
 
 use crate::action::fleet::Placement;
-use crate::action::probe::Probe;
-use crate::action::{Holes, Ready};
+use crate::action::guard::GuardKind;
+use crate::action::probe::{Probe, ProbeKind};
+use crate::action::{Holes, Ready, Service};
+use crate::base::reason::{Code, Reason};
 use crate::inventory::{HostName, Inventory, Selector};
 use crate::runbook::{Body, HOSTS, Pick, Step, Use};
 use crate::template::{Expr, Reference, Value};
@@ -185,6 +187,11 @@ impl<'a> Walk<'a, '_> {
             here.conditions.extend(new.map(|one| (*one).clone()).collect::<Vec<_>>());
             undecided.is_some()
         });
+        let inside = || self.steady.nobody_inside(step).filter(|_| !places.is_empty());
+        if let Some(why) = self.steady.unasked(step).or_else(inside) {
+            let one = PlacedStep::new(step, Placement::at(HostName::CONTROLLER), &self.today);
+            self.all.push(PlacedStep { unsendable: Some(Reason::new(Code::GuardUnknown, why)), ..one });
+        }
         if places.is_empty() {
             step.picks().iter().for_each(|pick| self.names.define(&pick.name.value, Vec::new(), false));
             return self.steady.settle(step);
@@ -279,6 +286,7 @@ impl<'a> Walk<'a, '_> {
                     all.extend([PlacedStep { role: Role::Branch, needs: one.may_need.0.clone(), ..branches }, one]);
                 }
                 all.extend(placed_after(step, &placement, &self.today));
+                all.extend(self.services(step, &placement));
                 let entries = step.undo.steps().filter(|_| !step.is_undone_by_itself());
                 all.extend(entries.map(|entry| PlacedStep {
                     role: Role::Undo,
@@ -294,6 +302,21 @@ impl<'a> Walk<'a, '_> {
         self.all.extend(all.into_iter().map(given));
     }
 
+    /// The services that a step's guards expect to run, each as an action that starts it.
+    fn services(&self, step: &'a Step, placement: &Placement) -> Vec<PlacedStep<'a>> {
+        let guards = step.own_guards().iter().chain(&step.verify);
+        let actions = guards.filter_map(|guard| match &guard.kind {
+            GuardKind::Here(Probe { kind: ProbeKind::Service(name), from: None, optional: false, .. }, that)
+                if that.is_empty() =>
+            {
+                prepare(&Service::started(name.clone()), step, placement, &self.today, Holes::No).ok()
+            }
+            _ => None,
+        });
+        let one = || PlacedStep { role: Role::Guards, ..PlacedStep::new(step, placement.clone(), &self.today) };
+        actions.map(|action| PlacedStep { action: Some(action), ..one() }).collect()
+    }
+
     fn one(&self, step: &'a Step, placement: &Placement, around: &Around<'a>) -> PlacedStep<'a> {
         let Body::Action(action) = &step.body else { return placed(step, placement.clone(), &self.today, false) };
         let steady: Option<Box<dyn Ready>> = prepare(&**action, step, placement, &self.steady, Holes::Contents).ok();
@@ -302,7 +325,7 @@ impl<'a> Walk<'a, '_> {
             around.conditions.iter().flat_map(Expr::references).filter_map(output).collect();
         let mut is_decided = false;
         action.texts(&mut |text| {
-            is_decided |= text.references().iter().filter_map(output).any(|it| deciding.contains(it))
+            is_decided |= text.references().iter().filter_map(output).any(|it| deciding.contains(it));
         });
         let mut one = placed(step, placement.clone(), &self.today, !is_decided);
         if one.action.is_none() && !is_decided {
@@ -329,7 +352,7 @@ fn is_steady(probe: &Probe) -> bool {
     let is_path = probe.kind.key() == "path";
     probe.texts(&mut |text| {
         is_steady |= STEADY.is_match(text.source())
-            && (is_path || !text.source().starts_with('/') || text.source().starts_with("/etc/"))
+            && (is_path || !text.source().starts_with('/') || text.source().starts_with("/etc/"));
     });
     is_steady
 }

@@ -69,14 +69,15 @@ pub fn surroundings(step: &Step, placement: &Placement, scope: &RunScope) -> Res
         None => default_user(placement, scope),
     };
     let mut login = Login { user, ..Login::default() };
-    for (name, value) in &written.env {
-        if let Some(value) = value.render_unless_null(&view)? {
+    for (name, template) in &written.env {
+        if let Some(value) = template.render_unless_null(&view)? {
             let is_path = value.text.starts_with('/') && step.changes_hosts();
-            let value = if is_path { value.with_whole_paths()? } else { value };
+            let value = if is_path { template.render_paths(&view)?.with_whole_paths()? } else { value };
+            login.empty.extend(value.only_empty().map(|written| (name.clone(), written.to_owned())));
             login.env.insert(name.clone(), SecretString::from(known(value)?));
         }
     }
-    let cwd = written.cwd.as_ref().map(|cwd| known(cwd.render(&view)?.with_whole_paths()?)).transpose()?;
+    let cwd = written.cwd.as_ref().map(|cwd| known(cwd.render_paths(&view)?.with_whole_paths()?)).transpose()?;
     login.cwd = cwd.map(|cwd| below(project_folder(placement, None, scope).as_deref(), cwd));
     login.folder = project_folder(placement, login.user.as_deref(), scope);
     if let Some(host) = scope.plan().inventory.host(&placement.executor) {

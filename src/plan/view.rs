@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use crate::runbook::VarValue;
-use crate::template::{Base, Read, ReadError, Scope, Value};
+use crate::runbook::{Body, VarValue};
+use crate::template::{Base, Data, Read, ReadError, Rendered, Scope, Value};
 use crate::text::Sp;
 
 use super::RunScope;
@@ -155,6 +155,39 @@ impl Scope for View<'_> {
             _ => None,
         };
         default == Some("")
+    }
+
+    fn composed(&self, path: &[String]) -> Option<Rendered> {
+        let (key, scope) = (path.join("."), self.scope);
+        let reader = Reader { host: "", name: &key, around: self.reader };
+        if std::iter::successors(self.reader, |reader| reader.around).any(|other| other.name == key) {
+            return None;
+        }
+        let render = |data: &Data, scope: &RunScope| match data {
+            Data::Text(text) if !text.is_literal() && text.source().contains('/') => {
+                text.render_paths(&View { reader: Some(&reader), ..View::new(scope, self.host, None) }).ok()
+            }
+            _ => None,
+        };
+        match path {
+            [root, name] if root == "vars" => {
+                let written = scope.plan().inventory.host(self.host?).and_then(|host| host.vars.value(name));
+                let (written, var) = (written.map(|tree| VarValue::new(&tree)), scope.book().vars.get(name)?);
+                let VarValue::Data(data) = written.as_ref().or(var.default.as_ref().map(|it| &it.value))? else {
+                    return None;
+                };
+                render(data, scope)
+            }
+            [root, name] if root == "params" => {
+                let (step, uses, _) = scope.plan().runbook.parts().find(|(step, ..)| step.path == scope.part)?;
+                render(&uses.params.get(name)?.data, &scope.around(&step.path))
+            }
+            [root, id, name] if root == "outputs" => match &scope.book().step(id)?.body {
+                Body::Controller(action) => render(action.data(name)?, scope),
+                _ => None,
+            },
+            _ => None,
+        }
     }
 
     fn read(&self, base: Base<'_>, path: &[&str]) -> Result<Read, ReadError> {

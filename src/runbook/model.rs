@@ -385,6 +385,15 @@ impl Step {
         matches!(&self.body, Body::Action(action) if action.key() == "service" && action.effect() == Effect::Once)
     }
 
+    /// The same, also for a command that reads like a restart or a reload.
+    pub fn may_restart(&self) -> bool {
+        let Body::Action(action) = &self.body else { return false };
+        let is_order = |word: &str| ["reload", "restart", "HUP", "SIGHUP"].contains(&word);
+        let mut says_so = false;
+        action.texts(&mut |text| says_so |= text.source().split([' ', '-', '\n', ';']).any(is_order));
+        self.restarts_service() || says_so && action.key() == "run"
+    }
+
     /// Whether it writes files that a service may read.
     pub fn writes_files(&self) -> bool {
         matches!(&self.body, Body::Action(action) if action.writes_files())

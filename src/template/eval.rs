@@ -87,6 +87,21 @@ impl<'a> Evaluator<'a> {
         if value.as_str().is_some_and(|text| text.trim().is_empty()) && !self.may_be_empty(ex) {
             self.out.empty.push((start..self.out.text.len(), self.written(&ex.range)));
         }
+        if let (ExKind::Call(call), Some(path)) = (&ex.kind, value.as_str().filter(|text| text.contains('/')))
+            && call.helper.name == "concat"
+        {
+            let mut inner = Rendered::default();
+            for arg in &call.args {
+                let (part, end) = (self.eval(arg, false)?.to_text().unwrap_or_default(), inner.text.len());
+                inner
+                    .empty
+                    .extend((part.is_empty() && !self.may_be_empty(arg)).then(|| (end..end, self.written(&arg.range))));
+                inner.text.push_str(&part);
+            }
+            if inner.text == path && !inner.empty.is_empty() {
+                self.out.inherit(&inner);
+            }
+        }
         Ok(())
     }
 

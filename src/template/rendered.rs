@@ -33,10 +33,53 @@ impl Rendered {
     }
 
     /// Refuses a command or a path in which an empty value turns a path into the folder above it, or into `/`.
-    pub fn with_whole_paths(self) -> Result<Self, EvalError> {
-        match self.empty.iter().find(|(at, _)| shortens(&self.text[..at.start], &self.text[at.end..])) {
+    /// A command that tests the value itself is left to do so.
+    pub fn with_whole_paths(mut self) -> Result<Self, EvalError> {
+        for (at, written) in self.empty.clone() {
+            if let Some(name) = assigned(&self.text[..at.start], &self.text[at.end..]).map(str::to_owned) {
+                self.add_uses(&name, &written, 1);
+            }
+        }
+        let is_tested =
+            |written: &String| self.empty.iter().any(|(at, other)| other == written && tests(&self.text[..at.start]));
+        let mut short = self.empty.iter().filter(|(at, _)| shortens(&self.text[..at.start], &self.text[at.end..]));
+        match short.find(|(_, written)| !is_tested(written)) {
             Some((_, written)) => Err(EvalError::new(0..0, EvalErrorKind::EmptyInPath { written: written.clone() })),
             None => Ok(self),
+        }
+    }
+
+    /// Adds the uses of empty variables of the environment, each given with its expression as written.
+    pub fn with_empty_variables(mut self, all: &[(String, String)]) -> Self {
+        for (name, written) in all {
+            self.add_uses(name, written, 0);
+        }
+        self
+    }
+
+    /// The expression of an empty value, if the text is nothing else.
+    pub fn only_empty(&self) -> Option<&str> {
+        self.empty.first().filter(|_| self.text.trim().is_empty()).map(|(_, written)| written.as_str())
+    }
+
+    /// Adds the uses of an empty variable, unless the text gives it a default or more than the `known` assignments.
+    fn add_uses(&mut self, name: &str, written: &str, known: usize) {
+        let has_default = [':', '-', '?', '='].iter().any(|sign| self.text.contains(&format!("${{{name}{sign}")));
+        if has_default || self.text.matches(&format!("{name}=")).count() > known {
+            return;
+        }
+        for form in [format!("${name}"), format!("${{{name}}}")] {
+            let all = self.text.match_indices(&form).map(|(at, _)| at..at + form.len());
+            let whole = all.filter(|at| form.ends_with('}') || !self.text[at.end..].starts_with(is_of_name));
+            self.empty.extend(whole.map(|at| (at, written.to_owned())));
+        }
+    }
+
+    /// Adds the empty values of a text wherever that was inserted.
+    pub(super) fn inherit(&mut self, inner: &Self) {
+        for (start, _) in self.text.match_indices(&inner.text).filter(|_| !inner.text.is_empty()) {
+            self.empty
+                .extend(inner.empty.iter().map(|(at, written)| (start + at.start..start + at.end, written.clone())));
         }
     }
 
@@ -46,10 +89,34 @@ impl Rendered {
     }
 }
 
+const QUOTES: [char; 2] = ['"', '\''];
+
+fn is_gap(c: char) -> bool {
+    c.is_whitespace() || ";|&()<>".contains(c)
+}
+
+fn is_of_name(c: char) -> bool {
+    c.is_ascii_alphanumeric() || c == '_'
+}
+
+/// The shell variable whose whole value is the place between two texts.
+fn assigned<'t>(before: &'t str, after: &str) -> Option<&'t str> {
+    let name = before.trim_end_matches(QUOTES).strip_suffix('=')?.rsplit(is_gap).next()?;
+    let is_whole = after.trim_start_matches(QUOTES).chars().next().is_none_or(is_gap);
+    (is_whole && !name.is_empty() && name.chars().all(is_of_name)).then_some(name)
+}
+
+/// Whether the place behind a text is the operand of a test for an empty string.
+fn tests(before: &str) -> bool {
+    let words = before.trim_end_matches(QUOTES).strip_suffix(' ').unwrap_or_default().split_whitespace().rev();
+    words
+        .take(3)
+        .find(|word| !["-n", "-z", "!"].contains(word))
+        .is_some_and(|word| ["[", "[[", "test", "case"].contains(&word))
+}
+
 /// Whether the place between two texts is a whole segment of a path, stands beside a `*`, or is the folder of `cd`.
 fn shortens(before: &str, after: &str) -> bool {
-    const QUOTES: [char; 2] = ['"', '\''];
-    let is_gap = |c: char| c.is_whitespace() || ";|&()<>".contains(c);
     let command = before.rsplit(['\n', ';', '|', '&', '(', '>']).next().unwrap_or_default().replace(QUOTES, "");
     let word = command.rsplit(is_gap).next().unwrap_or_default();
     let program = command.split_whitespace().next().unwrap_or_default();
@@ -79,11 +146,18 @@ impl std::fmt::Debug for Rendered {
 
 #[cfg(test)]
 mod tests {
-    use super::shortens;
+    use super::Rendered;
+
+    /// Whether a text is refused in which each `@` is the same empty value, as is the variable `EMPTY`.
+    fn is_short(text: &str) -> bool {
+        let empty =
+            text.match_indices('@').enumerate().map(|(n, (at, _))| (at - n..at - n, "old".to_owned())).collect();
+        let rendered = Rendered { text: text.replace('@', ""), empty, ..Rendered::default() };
+        rendered.with_empty_variables(&[("EMPTY".to_owned(), "old".to_owned())]).with_whole_paths().is_err()
+    }
 
     #[test]
     fn empty_value_may_shorten_a_path() {
-        let is_short = |text: &str| text.split_once('@').is_some_and(|(before, after)| shortens(before, after));
         for text in [
             "rm -rf releases/@",
             "rm -rf \"releases/@\" && sync",
@@ -95,6 +169,10 @@ mod tests {
             "cd @; rm -rf ./*",
             "tool --data=@/raft",
             "echo x >/etc/@",
+            "old=@; rm -rf releases/$old",
+            "old=\"@\"\nrm -rf \"${old}/data\"",
+            "rm -rf releases/\"$EMPTY\"",
+            "[ -d releases/@ ] && rm -rf releases/@",
         ] {
             assert!(is_short(text), "{text}");
         }
@@ -107,6 +185,11 @@ mod tests {
             "sed -i 's/old/@/' /etc/web.conf",
             "echo a/@",
             "cd /srv; tool @",
+            "if [ -n \"@\" ]; then rm -rf releases/@; fi",
+            "test -z \"$EMPTY\" || rm -rf releases/$EMPTY",
+            "rm -rf releases/${EMPTY:?} releases/$EMPTY",
+            "rm -rf releases/$EMPTY_TOO",
+            "old=@; old=1; rm -rf releases/$old",
         ] {
             assert!(!is_short(text), "{text}");
         }

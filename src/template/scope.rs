@@ -45,6 +45,11 @@ pub trait Scope: Sync {
         false
     }
 
+    /// Renders again the template behind a name, if the runbook builds a path with it.
+    fn composed(&self, _path: &[String]) -> Option<super::Rendered> {
+        None
+    }
+
     /// Something was made of a secret: it is to be hidden wherever it comes up.
     fn derived(&self, _value: &Value) {}
 

@@ -96,6 +96,14 @@ impl<C: InContext> Text<C> {
         }
     }
 
+    /// As [`Text::render`], and also finds the empty values inside of the paths that it inserts.
+    pub fn render_paths(&self, scope: &dyn Scope) -> Result<Rendered, EvalError> {
+        let mut rendered = self.render(scope)?;
+        let reads = self.references().iter().filter(|read| read.base == super::RefBase::Root);
+        reads.filter_map(|read| scope.composed(&read.path)).for_each(|inner| rendered.inherit(&inner));
+        Ok(rendered)
+    }
+
     /// As [`Text::render`]; `None` when the text is one expression and nothing else, and that is null. For places that
     /// can do without a text: a variable of the environment, a header.
     pub fn render_unless_null(&self, scope: &dyn Scope) -> Result<Option<Rendered>, EvalError> {

@@ -331,7 +331,7 @@ impl RunView {
         let answers = self
             .answers
             .iter()
-            .map(|answer| (answer.name, [answer.words.to_owned()].into_iter().chain(answer.why.clone()).collect()));
+            .map(|answer| (answer.name, [answer.words.clone()].into_iter().chain(answer.why.clone()).collect()));
         let lists: [(_, Vec<String>); 5] = [
             ("may have run", of(HostState::MayHaveRun)),
             ("open duties", of(HostState::Duty)),

@@ -4,6 +4,7 @@ mod approvers;
 mod choices;
 mod counts;
 mod damaged_journal;
+mod empty;
 mod encodings;
 mod full_disk;
 mod full_host_disk;

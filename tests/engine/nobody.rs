@@ -41,6 +41,20 @@ fn guard_without_hosts_refuses_before_the_first_change() {
 }
 
 #[test]
+fn guard_that_narrows_to_an_empty_group_is_unknown() {
+    for guard in [
+        "hosts: pair, when: '\"backup\" in host.groups', require: { path: /etc }",
+        "hosts: a-1, for_each: targets.copies, require: { path: /etc }",
+        "require: { every: { hosts: pair, when: '\"backup\" in host.groups', path: /etc } }",
+        "require: { that: 'targets.copies.all(h => h.name != \"\")' }",
+    ] {
+        let (env, said) = run(&format!("  - {{ id: ask, {guard} }}\n{WIPE}"));
+        said.is(4, "has no hosts");
+        assert!(!env.path("wiped").exists(), "{guard}");
+    }
+}
+
+#[test]
 fn runbook_may_allow_no_hosts() {
     let pick = "  - { id: choose, pick: { some: { from: backup, at_least: 0 } } }";
     for steps in [

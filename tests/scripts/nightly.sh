@@ -73,6 +73,7 @@ programs() { # PIECE
         pods-*) set -- kubernetes etcd-3.5 vault-2.0 ;;
         outages-past) set -- nomad postgresql-18 vault-2.0 ;;
         *-etcd | outages-red-*) set -- etcd-3.5 ;;
+        needs) set -- etcd-3.5 nomad vault-2.0 ;;
         *-nomad | labs) set -- nomad ;;
         *-postgres) set -- postgresql-18 ;;
         *-vault) set -- vault-2.0 ;;

@@ -31,7 +31,7 @@ pub fn edit(file: &[u8], change: &Change) -> Result<Edited, Refusal> {
     };
     let mut assigned = None;
     let after = match change {
-        Change::Line { dialect, section, line, find } => {
+        Change::Line { dialect, grammar, section, line, find } => {
             let dialect = dialect.or_of_text(&before);
             // without a section, every line counts
             let all =
@@ -45,7 +45,10 @@ pub fn edit(file: &[u8], change: &Change) -> Result<Edited, Refusal> {
                     return Err(Refusal::AfterXml);
                 }
             }
-            Ok(after)
+            match grammar {
+                Some(grammar) if grammar.accepts(&before) && !grammar.accepts(&after) => Err(Refusal::Breaks(grammar.name())),
+                _ => Ok(after),
+            }
         }
         Change::Setting(wanted) => {
             let wanted = Assignment { dialect: wanted.dialect.or_of_text(&before), ..wanted.clone() };

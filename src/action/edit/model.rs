@@ -8,6 +8,7 @@ pub enum Change {
     /// A whole line, found by a pattern or else by its text.
     Line {
         dialect: Dialect,
+        grammar: Option<Grammar>,
         section: Option<String>,
         line: Option<String>,
         find: regex::Regex,
@@ -78,6 +79,13 @@ pub enum Syntax {
     Yaml,
 }
 
+/// The language that a file has by its name. JSON is told by its content.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Grammar {
+    Yaml,
+    Toml,
+}
+
 /// The keys from the top of a document down.
 #[derive(Debug)]
 pub struct KeyPath {
@@ -142,10 +150,12 @@ pub enum Refusal {
     Mixed,
     #[error("it is no list of settings; for JSON or YAML add `format`, else use `line` and `matches`")]
     Document,
-    #[error("it has nested keys; if it is YAML, add `format: yaml`, else write the `line`")]
+    #[error("it has nested keys; write the `line`, with `matches`, or if it is YAML, add `format: yaml`")]
     Nested,
     #[error("it is JSON, and would no longer be; use `key` and `value`, with `format: json`")]
     BreaksJson,
+    #[error("it is {0}, and would no longer be; use `key` and `value`, or name the old line with `matches`")]
+    Breaks(&'static str),
     #[error("it is XML, and a new line would follow its last element; replace a line with `matches`, or use `file`")]
     AfterXml,
     #[error("the old value is a list or a map, and the new one is not; write the whole `line`, with `matches`")]

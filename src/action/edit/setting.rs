@@ -71,7 +71,7 @@ pub fn assign(text: &[u8], end: &str, wanted: &Assignment) -> Result<Vec<u8>, Re
         (Some((n, old)), Some(value)) => Ok(lines.replace(n, &file.with(&old, value)?)),
         (None, Some(value)) => {
             let [indent, separator, tail] = file.style();
-            let head = [indent, wanted.key.as_bytes()].concat();
+            let head = [indent, if file.exports_all() { b"export " } else { b"" }, wanted.key.as_bytes()].concat();
             let added = file.add(&file.with(&Setting { head: &head, separator, value: b"", tail }, value)?)?;
             if file.is_mixed(separator) { Err(Refusal::Mixed) } else { Ok(added) }
         }
@@ -107,6 +107,12 @@ impl<'a> Settings<'a> {
             Some(old) => old.separator == b"=" && (is_upper || DECLARED.is_match(old.head.trim_ascii_start())),
             None => is_upper && (self.style()[1] == b"=" || syntax::is_shell(self.lines.text)),
         }
+    }
+
+    /// Whether the file has variables of a shell, and exports each of them.
+    fn exports_all(&self) -> bool {
+        let mut all = (0..self.lines.count()).map(|n| self.lines.get(n)).filter(|line| sign(line) == Some(b'=')).peekable();
+        self.dialect == Dialect::Shell && all.peek().is_some() && all.all(|line| line.trim_ascii().starts_with(b"export "))
     }
 
     /// The setting in a line, if it is that of the key.
@@ -208,7 +214,7 @@ impl<'a> Settings<'a> {
             },
             [] => {
                 let mut backwards = content(lines.count()).rev();
-                let is_closing = |n: usize| lines.get(n).trim_ascii() == b"}" && self.style()[1] == b" ";
+                let is_closing = |n: usize| matches!(lines.get(n).trim_ascii(), b"}" | b"};") && self.style()[1] == b" ";
                 let is_inner = backwards.next().is_some_and(|last| !lines.indent(last).is_empty() || is_closing(last));
                 let is_block = is_inner && backwards.any(|n| lines.indent(n).is_empty());
                 if is_block && self.dialect.is_generic() {

@@ -3,8 +3,10 @@
 use std::sync::LazyLock;
 
 use regex::bytes::Regex;
+use serde_yaml::granit_parser::Parser;
 
 use super::dialect::pattern;
+use super::model::Grammar;
 
 /// A line that only a shell has.
 static SHELL: LazyLock<Regex> = LazyLock::new(|| {
@@ -38,6 +40,32 @@ static COLLECTION: LazyLock<Regex> = LazyLock::new(|| {
 static HCL_VALUE: LazyLock<Regex> = LazyLock::new(|| {
     pattern(r#"^(?:["\[{]|(?:-?\d+(?:\.\d+)?|true|false|null)$|(?:var|local|data|module|each)\.|\w+\()"#)
 });
+
+impl Grammar {
+    pub fn of_path(path: &str) -> Option<Self> {
+        match path.rsplit('.').next()? {
+            "yaml" | "yml" => Some(Self::Yaml),
+            "toml" => Some(Self::Toml),
+            _ => None,
+        }
+    }
+
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Yaml => "YAML",
+            Self::Toml => "TOML",
+        }
+    }
+
+    /// Whether a text parses. YAML may repeat a key, since many programs take the last one.
+    pub fn accepts(self, text: &[u8]) -> bool {
+        let text = String::from_utf8_lossy(text);
+        match self {
+            Self::Yaml => Parser::new_from_str(&text).all(|event| event.is_ok()),
+            Self::Toml => text.parse::<toml_edit::DocumentMut>().is_ok(),
+        }
+    }
+}
 
 pub fn is_shell(text: &[u8]) -> bool {
     SHELL.is_match(text)

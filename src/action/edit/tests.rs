@@ -7,7 +7,7 @@ use crate::action::masking;
 use crate::base::secret::MASK;
 
 use super::bytes::edit;
-use super::model::{Assignment, Change, Dialect, KeyPath, NewText, NewValue, Refusal, Syntax};
+use super::model::{Assignment, Change, Dialect, Grammar, KeyPath, NewText, NewValue, Refusal, Syntax};
 use super::overrides::{self, Rivals};
 
 /// Applies the change, and asserts that applying it again changes nothing.
@@ -36,7 +36,7 @@ fn all<'a>(rows: impl IntoIterator<Item = (&'a str, Change, &'a str)>) {
 
 fn line(pattern: &str, line: Option<&str>) -> Change {
     let find = regex::Regex::new(pattern).expect("a pattern");
-    Change::Line { dialect: Dialect::Unknown, section: None, line: line.map(str::to_owned), find }
+    Change::Line { dialect: Dialect::Unknown, grammar: None, section: None, line: line.map(str::to_owned), find }
 }
 
 /// `key` may begin with a section and a `/`. A value that begins with `<` is inserted, and the others are the author's.
@@ -458,6 +458,7 @@ fn a_shell_is_told_by_its_commands() {
         (file, set("WORKERS", "8"), &*format!("{file}WORKERS=8\n")),
         ("#!/bin/sh\numask 022\n", set("A", "b c"), "#!/bin/sh\numask 022\nA=\"b c\"\n"),
         ("ulimit -n 9\na=1\n", set("b", "2"), "ulimit -n 9\na=1\nb=2\n"),
+        ("export A=1\n", set("B", "2"), "export A=1\nexport B=2\n"),
         ("UMASK 022\n", set("UID_MIN", "9"), "UMASK 022\nUID_MIN 9\n"),
     ]);
     refused([
@@ -472,6 +473,7 @@ fn a_new_key_needs_lines_of_one_style() {
         ("A=1\numask 022\n", set("B", "2"), Refusal::Mixed),
         ("a = 1\ninclude /b\n", set("c", "2"), Refusal::Mixed),
         ("a = 1\nall: b\n", set("c", "2"), Refusal::Mixed),
+        ("options {\n  recursion no;\n};\n", set("notify", "yes"), Refusal::InBlock),
     ]);
     all([
         ("include /b\nflag\na = 1\n", set("c", "2"), "include /b\nflag\na = 1\nc = 2\n"),
@@ -494,10 +496,32 @@ fn json_stays_json() {
         (file, line("\"b\"", None), Refusal::BreaksJson),
     ]);
     let find = regex::Regex::new("^$").expect("a pattern");
-    let record = Change::Line { dialect: Dialect::of_path("/a.jsonl"), section: None, line: Some("{}".into()), find };
+    let record = Change::Line { dialect: Dialect::of_path("/a.jsonl"), grammar: None, section: None, line: Some("{}".into()), find };
     all([
         (file, line("\"b\"", Some("  \"b\": 3")), "{\n  \"a\": 1,\n  \"b\": 3\n}\n"),
         ("{\"a\": 1}\n", record, "{\"a\": 1}\n{}\n"),
+    ]);
+}
+
+#[test]
+fn a_line_keeps_yaml_and_toml_valid() {
+    let add = |path, line: &str| Change::Line {
+        dialect: Dialect::Unknown,
+        grammar: Grammar::of_path(path),
+        section: None,
+        line: Some(line.to_owned()),
+        find: regex::Regex::new(&regex::escape(line)).expect("a pattern"),
+    };
+    refused([
+        ("a: 1\n", add("/a.yml", "WORKERS 8"), Refusal::Breaks("YAML")),
+        ("a: 1\n", add("/a.yaml", "- b"), Refusal::Breaks("YAML")),
+        ("a = 1\n", add("/a.toml", "a = 2"), Refusal::Breaks("TOML")),
+        ("a = 1\n", add("/a.toml", "b = bare"), Refusal::Breaks("TOML")),
+    ]);
+    all([
+        ("a: !t 1\n---\nb: 1\n", add("/a.yml", "b: 2"), "a: !t 1\n---\nb: 1\nb: 2\n"),
+        ("{% if a %}\nb: 1\n", add("/a.yml", "{% endif %}"), "{% if a %}\nb: 1\n{% endif %}\n"),
+        ("a = 1\n", add("/a.toml", "b = 2"), "a = 1\nb = 2\n"),
     ]);
 }
 

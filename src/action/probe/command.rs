@@ -59,7 +59,8 @@ pub(super) async fn ask(
 }
 
 /// Commands whose exit code is part of their answer, as the words that begin them. `*` is any word.
-const ANSWER_BY_EXIT: [&str; 10] = [
+const ANSWER_BY_EXIT: [&str; 11] = [
+    "diff",
     "systemctl is-active",
     "systemctl is-enabled",
     "systemctl is-failed",

@@ -16,8 +16,9 @@ by_arguments() {
   while IFS= read -r a; do
     case $at:$a in
       *:'==> /proc/'*'/cmdline <==') d=${a#*/proc/}; at=program;;
-      program:*) at=script; [ "${a##*/}" != "$1" ] || { at=; echo "${d%%/*}"; };;
+      program:*|value:*) at=script; [ "${a##*/}" != "$1" ] || { at=; echo "${d%%/*}"; };;
       script:-[cms]|script:-[a-z]c|script:-[a-z][a-z]c) at=;;
+      script:-[IWXor]) at=value;;
       script:-*) ;;
       script:*) at=; [ "${a##*/}" != "$1" ] || echo "${d%%/*}";;
     esac
@@ -85,7 +86,7 @@ mod tests {
         let name = format!("a long-named worker-{}.sh", std::process::id());
         let script = folder.path().join(&name).display().to_string();
         std::fs::write(&script, "echo; read -r line").unwrap();
-        let workers = [start(&["sh", &script]), start(&["sh", "-u", &script, "more"])];
+        let workers = [start(&["sh", &script]), start(&["sh", "-u", "-o", "noglob", &script, "more"])];
         let other = start(&["sh", "-c", "echo; read -r line", &script]);
         let said = process::blocking("sh").args(["-c", super::SCRIPT, "sh", &name]).output().unwrap();
         let mut found: Vec<u32> =

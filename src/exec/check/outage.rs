@@ -108,10 +108,12 @@ impl Check<'_> {
         needs.retain(|need| {
             !matches!(need.what, Needed::Unlocked | Needed::Address(_) | Needed::Unrecorded(_) | Needed::Evidence(_))
         });
-        let key = |one: &PlacedStep<'_>| Some(subject(&one.placement.executor, one.action.as_deref()?));
+        let key = |one: &PlacedStep<'_>| {
+            Some((subject(&one.placement.executor, one.action.as_deref()?), one.role == Role::Guards))
+        };
         let mut first = IndexMap::new();
         for (n, one) in all.iter().enumerate() {
-            if let Some(key) = key(one).filter(|key| !self.dry.known().passed.contains(key)) {
+            if let Some(key) = key(one).filter(|(key, _)| !self.dry.known().passed.contains(key)) {
                 first.entry(key).or_insert(n);
             }
         }
@@ -121,7 +123,9 @@ impl Check<'_> {
         let (_, verdicts) = (asked?, verdicts?);
         let verdict = |(n, one)| Some((n, verdicts.get(first.get(&key(one)?)?)?.clone()));
         let verdicts = all.iter().enumerate().filter_map(verdict);
-        let verdicts = verdicts.filter(|(_, verdict)| matches!(verdict, Prediction::Blocked(..))).collect();
+        // a guard needs its service to exist, and no right to start it
+        let counts = |(n, verdict): &(usize, Prediction)| matches!(verdict, Prediction::Blocked(_, missing) if all[*n].role != Role::Guards || *missing == Missing::Service);
+        let verdicts = verdicts.filter(counts).collect();
         let is_root = |one: &PlacedStep<'_>| preflight.is_root(one.user.as_deref(), &one.placement.executor);
         let found = lacks(all, Answers { unmet: &self.dry.known().lacks, verdicts, is_root: &is_root });
         Ok(found.into_iter().map(|(_, lack)| lack).collect())

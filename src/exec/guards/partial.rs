@@ -4,6 +4,7 @@ use indexmap::IndexSet;
 
 use crate::action::guard::{Judgement, Truth};
 use crate::base::secret::MASK;
+use crate::base::secret::Redacted;
 use crate::event::Opened;
 use crate::plan::{self, Plan};
 use crate::runbook::Step;
@@ -39,12 +40,8 @@ fn command(plan: &Plan, header: &Opened, step: &Step, sick: &[String], others: &
     let is_own = plan.runbook.own_steps().iter().any(|own| own.path == step.path);
     let param = step.hosts.as_ref()?.single_name().filter(|name| is_own && plan.runbook.params.contains_key(*name));
     let is_kept = |given: &&str| !given.contains(MASK) && given.split_once('=').map(|(name, _)| name) != param;
-    line = origin
-        .params
-        .iter()
-        .map(|given| given.as_str())
-        .filter(is_kept)
-        .fold(line, |line, given| line.with(&["-p", given]));
+    line =
+        origin.params.iter().map(Redacted::as_str).filter(is_kept).fold(line, |line, given| line.with(&["-p", given]));
     match param {
         Some(name) => {
             let line = origin.limit.iter().fold(line, |line, limit| line.with(&["--limit", limit]));

@@ -57,7 +57,14 @@ pub(crate) fn lacks<'a>(coming: &'a [PlacedStep<'a>], mut answers: Answers<'_>) 
         let unmet = |need: &'a Needed| Some((missing(need), unmet?.get(need)?.clone()));
         for (missing, why) in of.needs.iter().filter_map(unmet) {
             let at = if let Some(Missing::Path(path)) = missing { vec![path.to_owned()] } else { Vec::new() };
-            found(why, missing, missing.map_or(Unless::No, |missing| unless(before.providing(on, missing), &at)));
+            // a step that runs here for several hosts does not install its own program
+            let is_other =
+                |change: &&Change| change.step != path || !of.is_own() || !matches!(missing, Some(Missing::Program(_)));
+            found(
+                why,
+                missing,
+                missing.map_or(Unless::No, |missing| unless(before.providing(on, missing).filter(is_other), &at)),
+            );
         }
         if let Some(why) = of.unsendable.clone() {
             found(why, None, Unless::No);

@@ -70,9 +70,7 @@ impl Preflight<'_> {
         certain(&self.plan.runbook.steps, &mut steps);
         let of = |step: &Step| {
             let scope = scope.around(&step.path);
-            let judged =
-                step.own_guards().iter().filter_map(|guard| guard.kind.judged()).filter(|_| step.hosts.is_none());
-            let why = scope.unasked(step).or_else(|| judged.into_iter().find_map(|hosts| scope.nobody(hosts)))?;
+            let why = scope.unasked(step).or_else(|| scope.nobody_inside(step).filter(|_| step.hosts.is_none()))?;
             Some(Reason::new(Code::GuardUnknown, why).prefixed(&step.path))
         };
         steps.into_iter().filter(|step| !self.is_over(at, step)).filter_map(of).collect()

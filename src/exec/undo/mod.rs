@@ -166,7 +166,7 @@ impl Undoer<'_> {
     fn needs_no_undo(&self, back: &UndoBatch<'_>, undone: &[&UndoBatch<'_>]) -> bool {
         let repeats = |step: &Step| step.writes_files() && step.undo.steps().next().is_some();
         let mut earlier = self.plan.runbook.all_steps().into_iter().take_while(|step| step.path != back.step.path);
-        let is_restart = back.step.restarts_service() || earlier.any(repeats);
+        let is_restart = back.step.may_restart() || earlier.any(repeats);
         let is_repeated = |host: &str| undone.iter().any(|other| repeats(other.step) && other.hosts().contains(host));
         let is_outdated = back.follows_files && is_restart && !back.hosts().into_iter().all(is_repeated);
         self.plan.runbook.risk.value == Risk::Reversible && !is_outdated

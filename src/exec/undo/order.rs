@@ -72,7 +72,7 @@ fn going_back<'a>(state: &RunState, steps: &[&'a Step], only: Option<&[String]>,
             // keep placements in the order in which they ran
             Some(back) => drop(back.placements.shift_insert(0, placement, keys)),
             None => {
-                backs.push(UndoBatch { step, item, follows_files, placements: IndexMap::from([(placement, keys)]) })
+                backs.push(UndoBatch { step, item, follows_files, placements: IndexMap::from([(placement, keys)]) });
             }
         }
     }
@@ -134,19 +134,22 @@ fn behind_files<'a>(
         on.entry(&part.placement.executor).or_default().push(n);
     }
     let place = |(n, part): (usize, &Part<'a>)| {
-        let may_restart = part.step.is_repeated() || matches!(part.step.undo, Undo::None);
-        if !may_restart || !part.ran_before(state) {
+        let (here, service) = (&on[part.placement.executor.as_str()], part.service(state));
+        // a stop with a later start is a restart, and its undo starts the service
+        let is_started =
+            || here.iter().take_while(|&&other| other < n).any(|&other| parts[other].service(state) == service);
+        let moves = part.step.is_repeated() || service.is_some() && part.step.undo.is_auto() && is_started();
+        if !moves && !matches!(part.step.undo, Undo::None) || !part.ran_before(state) {
             return ((n, 0), false);
         }
-        let older = on[part.placement.executor.as_str()].iter().copied().filter(|&other| other > n);
-        let service = part.service(state);
+        let older = here.iter().copied().filter(|&other| other > n);
         let older = older.take_while(|&other| service.is_none() || parts[other].service(state) != service);
         let file = older.filter(|&other| only_restores(parts[other].step)).last();
         let follows = file.is_some() || restored.iter().any(|file| file.precedes(part, order));
         // behind the same step on the other hosts too; restarts keep the order in which they ran
         let last =
             |file: usize| (file..parts.len()).take_while(|&it| std::ptr::eq(parts[it].step, parts[file].step)).last();
-        match file.and_then(last).filter(|_| part.step.is_repeated()) {
+        match file.and_then(last).filter(|_| moves) {
             Some(file) => ((file, parts.len() - n), true),
             None => ((n, 0), follows),
         }

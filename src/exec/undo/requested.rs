@@ -268,7 +268,7 @@ impl UndoRequest<'_> {
                 match self.undoer.describe(at, back, placement, keys) {
                     Some(text) => what.entry(text).or_default().push(placement.to_string()),
                     None if self.undoer.needs_no_undo(back, &all) => {
-                        needless.push(format!("{} on {placement}", back.step.path))
+                        needless.push(format!("{} on {placement}", back.step.path));
                     }
                     None => stays.push(format!("{} on {placement}", back.step.path)),
                 }

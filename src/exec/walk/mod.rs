@@ -112,6 +112,7 @@ impl Run {
             _ if unresolved.is_some() && self.driver.awaits_outage(self, at, step) => Ok(Ended::Skipped(Skip::NoHosts)),
             _ if let Some(why) = unresolved => Err(here(Stop::bad_expression(why).into())),
             (Err(halt), ..) => Err(here(halt)),
+            _ if let Err(stop) = nobody::require_named(at, step, &hosts) => Err(here(stop.into())),
             (_, _, Err(none)) => Err(here(Stop::bad_expression(none.to_string()).on(none.host).into())),
             (Ok(()), None, Ok(lists)) => {
                 let _secret = step.sensitive.then(|| self.log.conceal());

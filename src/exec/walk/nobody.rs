@@ -11,7 +11,16 @@ use super::place::Place;
 
 /// Stops at a step without hosts if it only asks, unless the runbook allows none.
 pub(super) fn require_hosts(at: &Place, step: &Step) -> Result<(), Stop> {
-    at.scope.unasked(step).map_or(Ok(()), |why| {
+    refuse(step, at.scope.unasked(step))
+}
+
+/// Stops at a guard that narrows its hosts to an empty group.
+pub(super) fn require_named(at: &Place, step: &Step, hosts: &[String]) -> Result<(), Stop> {
+    refuse(step, at.scope.nobody_named(step).filter(|_| step.hosts.is_none() || !hosts.is_empty()))
+}
+
+fn refuse(step: &Step, why: Option<String>) -> Result<(), Stop> {
+    why.map_or(Ok(()), |why| {
         Err(Stop::of(
             StopKind::Refused,
             Reason::new(Code::GuardUnknown, format!("cannot tell: {why}")).about(&step.path),

@@ -169,8 +169,8 @@ impl Lints<'_> {
 
     /// Undo runs newest first, so a restart in an `undo` list comes before earlier steps have restored their files.
     fn early_restart(&self, runbook: &Runbook, step: &Step) {
-        let restart = step.undo.steps().find(|entry| entry.restarts_service());
-        let Some(restart) = restart.filter(|_| step.restarts_service() && !step.is_undone_by_itself()) else { return };
+        let restart = step.undo.steps().find(|entry| entry.may_restart());
+        let Some(restart) = restart.filter(|_| step.may_restart() && !step.is_undone_by_itself()) else { return };
         let Some(changed) = self.files_before(runbook, step).into_iter().find(|other| other.undo.is_auto()) else {
             return;
         };
@@ -178,7 +178,11 @@ impl Lints<'_> {
             .warning("undo-too-early", restart.span, format!("this runs before `{}` is undone", changed.id.value))
             .label("steps are undone in reverse order")
             .and(changed.id.span, "undone after it")
-            .help("remove this `undo`: the restart is then repeated after the files are restored");
+            .help(if step.restarts_service() {
+                "remove this `undo`: the restart is then repeated after the files are restored"
+            } else {
+                "write `undo: again`: the command is then repeated after the files are restored"
+            });
     }
 
     /// A restart in the `undo` of one file is left out where that file has not changed, though another one has.

@@ -11,8 +11,11 @@ pub(super) fn slip(reference: &Reference, book: &Runbook, reader: &str, at: impl
     let [root, id, ..] = reference.path.as_slice() else { return None };
     let step = || book.step(id);
     match root.as_str() {
-        "outcomes" if !reference.equals.is_empty() => never(reference, step()?, book, at),
-        "outputs" if reference.base == RefBase::Root => shared(step()?, book, reader),
+        "outcomes" if let Some(slip) = never(reference, step()?, book, at) => Some(slip),
+        "outcomes" | "outputs" if reference.base == RefBase::Root => {
+            let reader = book.own_steps().into_iter().find(|other| other.path == reader)?;
+            shared(step()?, book, reader).or_else(|| shared_by_pick(step()?, book, reader))
+        }
         _ => None,
     }
 }
@@ -57,17 +60,15 @@ fn outcomes(step: &Step, book: &Runbook) -> Option<Vec<&'static str>> {
 }
 
 /// Any host reads the outputs of a step that ran on one host. Under a `when`, that depends on the day.
-fn shared(step: &Step, book: &Runbook, reader: &str) -> Option<Diagnostic> {
+fn shared(step: &Step, book: &Runbook, reader: &Step) -> Option<Diagnostic> {
     let steps = book.own_steps();
-    let reader = steps.iter().find(|other| other.path == reader)?;
     let with_groups = |inner: &Step| {
         let path = inner.path.clone();
         steps.iter().filter(move |other| other.path == path || other.encloses(&path))
     };
     // the `when` of a leaf leaves its other hosts without outputs, and shares nothing
     let narrows = |other: &&&Step| {
-        other.names_hosts
-            && matches!(other.body, Body::Group(_) | Body::Use(_))
+        matches!(other.body, Body::Group(_) | Body::Use(_))
             && other.hosts.as_ref().is_some_and(|hosts| !hosts.is_one() && step.hosts.as_ref() == Some(hosts))
     };
     let is_own = |when: &&Expr| with_groups(reader).any(|other| other.when.contains(when));
@@ -78,6 +79,23 @@ fn shared(step: &Step, book: &Runbook, reader: &str) -> Option<Diagnostic> {
     let warning = Diagnostic::warning("shared-by-when", reader.id.span, message)
         .and(when, "if just one host passes, all hosts read its outputs")
         .help("to share them, choose that host with `pick`; else move the `when` to the steps inside, or add it here");
+    Some(warning)
+}
+
+/// The same for a `pick` that may choose one host or several, and a reader on all its candidates.
+fn shared_by_pick(step: &Step, book: &Runbook, reader: &Step) -> Option<Diagnostic> {
+    let name = step.hosts.as_ref()?.single_name()?;
+    let (_, pick) = book.picks().find(|(_, pick)| pick.name.value == name && pick.amount.holds(2, 3))?;
+    let when = pick.r#where.iter().find(|when| is_of_host(when))?;
+    let around = book.around(reader);
+    let is_narrowed = around.into_iter().chain([reader]).any(|one| one.when.contains(when));
+    if is_narrowed || reader.hosts.as_ref()?.text() != pick.from.text() {
+        return None;
+    }
+    let message = format!("`{}` may read the results that `{}` has on another host", reader.id.value, step.id.value);
+    let warning = Diagnostic::warning("shared-by-when", reader.id.span, message)
+        .and(when.source().span, "if just one host is picked, all hosts read its results")
+        .help(format!("write `hosts: {name}` here; to share them, pick with `exactly: 1`"));
     Some(warning)
 }
 

@@ -45,7 +45,12 @@ fn check(steps: &str) -> (TestEnv, Value) {
     };
     let other = format!("via: exec, command: [ env, 'HOME={here}/other-home' ]");
     let hosts = format!("a-1: {}, a-2: {}", host("via: local", "first"), host(&other, "none"));
-    env.write("i.yaml", &format!("inventory: here\nhosts: {{ {hosts} }}\ngroups: {{ pair: {{ hosts: 'a-*' }} }}\n"));
+    env.write(
+        "i.yaml",
+        &format!(
+            "inventory: here\nhosts: {{ {hosts} }}\ngroups: {{ pair: {{ hosts: 'a-*' }}, spare: {{ hosts: [] }} }}\n"
+        ),
+    );
     let said = env.line("check r.yaml -i i.yaml --output json").capture();
     let document: Value = serde_json::from_str(&said.out).unwrap_or_else(|error| panic!("{error}: {said:?}"));
     let check = document["checks"][0]["check"].clone();
@@ -91,6 +96,11 @@ fn each_need_of_a_skipped_step_counts() {
         (&format!("{file}, undo: [ auto, {{ run: gone }} ]"), "for its undo: no program gone"),
         (&format!("{file}, undo: [ auto, {{ service: {{ name: wbe, state: started }} }} ]"), "for its undo: wbe"),
         ("require: { command: gone --ready }", "no program gone"),
+        ("run: 'true', verify: { service: wbe }", "for its guards: wbe"),
+        ("wait: { within: 1s, until: { service: wbe } }", "wbe: unknown to the service manager"),
+        ("steps: [ { id: ask, hosts: spare, require: { path: /etc } } ]", "`spare` has no hosts"),
+        ("require: { every: { hosts: spare, path: /etc } }", "`spare` has no hosts"),
+        ("run_on: spare, run: 'true'", "`spare` has no hosts"),
         ("steps: [ { id: a, run: rm -f HERE/x }, { id: b, run: gone } ]", "no program gone"),
         (
             "steps: [ { id: a, service: { name: web, state: stopped } }, { id: b, service: { name: web, state: reloaded } } ]",
@@ -126,6 +136,8 @@ fn what_depends_on_the_outage_is_unchecked_and_ready() {
         ("for_each: outputs.see.stuck, service: { name: '{{item}}', state: started }", "unknown-values"),
         (&format!("{SICK}, run: 'if true; then gone; fi'"), "in-doubt"),
         (&format!("{SICK}, run: '$TOOL --now'"), "unknown-programs"),
+        (&format!("{SICK}, run: 'echo a | xargs gone'"), "unknown-programs"),
+        (&format!("{SICK}, run: 'cp /bin/true HERE/new; HERE/new'"), "unknown-programs"),
         (&format!("{SICK}, move: {{ from: HERE/core, to: HERE/core.old }}"), "in-doubt"),
         ("when: outputs.see.lock, edit: { path: HERE/app/lock, line: b }", "in-doubt"),
         (&format!("{SICK}, run: tool --install, verify: {{ command: gone }}"), "in-doubt"),

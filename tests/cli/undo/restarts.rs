@@ -59,6 +59,21 @@ fn restart_that_was_undone_first_is_repeated_too() {
 }
 
 #[test]
+fn stop_and_start_are_undone_like_a_restart() {
+    let env = env(&format!("{CERT}, {}, {}", service("stopped").replace("load", "halt"), service("started")));
+    env.ends(0, "run r.yaml -i i.yaml");
+    env.ends(0, "undo @1 --yes");
+    assert_eq!((&*env.read("served"), &*env.read("orders")), ("key old", "-\nstop\nstart\nstop\nstart\n"));
+}
+
+#[test]
+fn reload_by_a_command_is_not_called_needless() {
+    let load = "{ id: load, run: systemctl reload web, undo: none, why: A test. }";
+    let env = env(&format!("{{ id: all, on_failure: undo, steps: [ {CERT}, {load}, {FAILS} ] }}"));
+    env.ends(1, "run r.yaml -i i.yaml").is(1, "load on a not undone");
+}
+
+#[test]
 fn service_that_was_stopped_stays_stopped() {
     let env = env(&format!("{CERT}, {}", service("restarted")));
     env.write("active", "inactive");
