@@ -1,5 +1,6 @@
 //! Finds the programs that a command needs, and what it may create on its host.
 
+use std::collections::HashSet;
 use std::sync::Arc;
 
 use crate::base::words::last_segment;
@@ -32,8 +33,8 @@ impl Programs {
         let tests = |call: &&Call| call.words.iter().any(|word| among("-v -x hash type which", word));
         let is_tested =
             |name: &String| script.all_calls().iter().filter(tests).any(|call| call.words[1..].contains(name));
-        let (mut all, mut has_moved) = (Self::default(), false);
-        for (n, call) in script.all_calls().iter().enumerate() {
+        let (mut all, mut placed, mut has_moved) = (Self::default(), Placed::default(), false);
+        for call in script.all_calls() {
             let changes_lookup = call.words.iter().any(|word| word.starts_with("PATH="))
                 || call.programs.first().is_some_and(|name| among(". alias eval source", name));
             all.has_more |= call.is_obscure
@@ -46,9 +47,7 @@ impl Programs {
                 match call.need {
                     // after `cd`, a relative path starts from another folder
                     _ if has_moved && name.find('/').is_some_and(|at| at > 0) => all.has_more = true,
-                    _ if script.all_calls()[..n].iter().any(|earlier| may_install(earlier, name)) => {
-                        all.has_more = true;
-                    }
+                    _ if placed.may_have(name) => all.has_more = true,
                     Need::Certain if !all.certain.contains(name) => all.certain.push(name.clone()),
                     Need::Possible if !all.possible.contains(name) && !is_tested(name) => {
                         all.possible.push(name.clone());
@@ -57,6 +56,7 @@ impl Programs {
                 }
                 has_moved |= name == "cd";
             }
+            placed.add(call);
         }
         all.possible.retain(|name| !all.certain.contains(name));
         all
@@ -68,15 +68,27 @@ impl Programs {
     }
 }
 
-/// Whether a call may put a program into place.
-fn may_install(call: &Call, program: &str) -> bool {
-    let folder = program.rsplit_once('/').map(|(folder, _)| folder);
-    let names_it = |word: &String| {
-        word.contains('/') && last_segment(word) == last_segment(program) || Some(word.trim_end_matches('/')) == folder
-    };
-    call.programs
-        .iter()
-        .any(|name| among(INSTALLING, name) || call.words[1..].iter().any(names_it) && among(WRITING, name))
+/// What the earlier calls of a script may have put into place.
+#[derive(Default)]
+struct Placed<'a> {
+    anything: bool,
+    /// The paths that they may have written, and the bare names of those in a `bin` folder.
+    names: HashSet<&'a str>,
+}
+
+impl<'a> Placed<'a> {
+    fn add(&mut self, call: &'a Call) {
+        self.anything |= call.programs.iter().any(|name| among(INSTALLING, name));
+        if call.programs.iter().any(|name| among(WRITING, name)) {
+            let paths = call.words.iter().filter(|word| word.contains('/')).map(|word| word.trim_end_matches('/'));
+            self.names.extend(paths.flat_map(|path| [path, path.rsplit_once("bin/").map_or(path, |(_, name)| name)]));
+        }
+    }
+
+    fn may_have(&self, program: &str) -> bool {
+        let folder = program.rsplit_once('/').map_or(program, |(folder, _)| folder);
+        self.anything || self.names.contains(program) || self.names.contains(folder)
+    }
 }
 
 fn is_of_version(c: char) -> bool {

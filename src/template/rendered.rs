@@ -77,7 +77,10 @@ impl Rendered {
 
     /// Adds the empty values of a text wherever that was inserted.
     pub(super) fn inherit(&mut self, inner: &Self) {
-        for (start, _) in self.text.match_indices(&inner.text).filter(|_| !inner.text.is_empty()) {
+        if inner.empty.is_empty() || inner.text.is_empty() {
+            return;
+        }
+        for (start, _) in self.text.match_indices(&inner.text) {
             self.empty
                 .extend(inner.empty.iter().map(|(at, written)| (start + at.start..start + at.end, written.clone())));
         }

@@ -69,7 +69,7 @@ fn remove(tree: &mut Value, id: &str, need: Need) -> bool {
     let Some(Value::String(text)) = text else { return false };
     let renamed =
         Regex::new(PROGRAMS).expect("a pattern").replace_all(&format!("{text} "), "${1}removed-$2$3").into_owned();
-    *text = renamed.strip_suffix(' ').unwrap_or(&renamed).to_owned();
+    renamed.strip_suffix(' ').unwrap_or(&renamed).clone_into(text);
     text.contains("removed-")
 }
 

@@ -9,15 +9,17 @@ use crate::template::{Expr, RefBase, Reference};
 /// Checks one reference of the step at the path `reader`.
 pub(super) fn slip(reference: &Reference, book: &Runbook, reader: &str, at: impl Fn() -> Span) -> Option<Diagnostic> {
     let [root, id, ..] = reference.path.as_slice() else { return None };
-    let step = || book.step(id);
-    match root.as_str() {
-        "outcomes" if let Some(slip) = never(reference, step()?, book, at) => Some(slip),
-        "outcomes" | "outputs" if reference.base == RefBase::Root => {
-            let reader = book.own_steps().into_iter().find(|other| other.path == reader)?;
-            shared(step()?, book, reader).or_else(|| shared_by_pick(step()?, book, reader))
-        }
-        _ => None,
+    if root != "outcomes" && root != "outputs" {
+        return None;
     }
+    let steps = book.own_steps();
+    let step = steps.iter().find(|step| step.id.value == *id)?;
+    let dead = if root == "outcomes" { never(reference, step, book, at) } else { None };
+    dead.or_else(|| {
+        let is_of_hosts = reference.base == RefBase::Root && step.hosts.is_some();
+        let reader = steps.iter().find(|other| is_of_hosts && other.path == reader)?;
+        shared(step, &steps, reader).or_else(|| shared_by_pick(step, &steps, reader))
+    })
 }
 
 /// A comparison with an outcome that the step cannot have when a later step reads it.
@@ -60,11 +62,10 @@ fn outcomes(step: &Step, book: &Runbook) -> Option<Vec<&'static str>> {
 }
 
 /// Any host reads the outputs of a step that ran on one host. Under a `when`, that depends on the day.
-fn shared(step: &Step, book: &Runbook, reader: &Step) -> Option<Diagnostic> {
-    let steps = book.own_steps();
+fn shared(step: &Step, steps: &[&Step], reader: &Step) -> Option<Diagnostic> {
     let with_groups = |inner: &Step| {
         let path = inner.path.clone();
-        steps.iter().filter(move |other| other.path == path || other.encloses(&path))
+        steps.iter().filter(move |other| !other.when.is_empty() && (other.path == path || other.encloses(&path)))
     };
     // the `when` of a leaf leaves its other hosts without outputs, and shares nothing
     let narrows = |other: &&&Step| {
@@ -83,12 +84,13 @@ fn shared(step: &Step, book: &Runbook, reader: &Step) -> Option<Diagnostic> {
 }
 
 /// The same for a `pick` that may choose one host or several, and a reader on all its candidates.
-fn shared_by_pick(step: &Step, book: &Runbook, reader: &Step) -> Option<Diagnostic> {
+fn shared_by_pick(step: &Step, steps: &[&Step], reader: &Step) -> Option<Diagnostic> {
     let name = step.hosts.as_ref()?.single_name()?;
-    let (_, pick) = book.picks().find(|(_, pick)| pick.name.value == name && pick.amount.holds(2, 3))?;
+    let pick =
+        steps.iter().flat_map(|one| one.picks()).find(|pick| pick.name.value == name && pick.amount.holds(2, 3))?;
     let when = pick.r#where.iter().find(|when| is_of_host(when))?;
-    let around = book.around(reader);
-    let is_narrowed = around.into_iter().chain([reader]).any(|one| one.when.contains(when));
+    let mut around = steps.iter().filter(|one| one.path == reader.path || one.encloses(&reader.path));
+    let is_narrowed = around.any(|one| one.when.contains(when));
     if is_narrowed || reader.hosts.as_ref()?.text() != pick.from.text() {
         return None;
     }
