@@ -1,8 +1,9 @@
 //! Finds the programs that a command needs, and what it may create on its host.
 
 use std::collections::HashSet;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
+use crate::base::memo::Memo;
 use crate::base::words::last_segment;
 use crate::template::{Call, Need, Plain, Shell, ShellScript, Text};
 
@@ -27,8 +28,13 @@ impl Programs {
         Self { certain: word.map(str::to_owned).into_iter().collect(), has_more: word.is_none(), ..Self::default() }
     }
 
-    /// The programs of a shell script.
+    /// The programs of a shell script. Each look at a step asks again, so the answer is kept.
     pub(super) fn of(text: &str) -> Self {
+        static READ: LazyLock<Memo<String, Programs>> = LazyLock::new(|| Memo::new(1024));
+        Self::clone(&READ.get(text, || Self::read(text)))
+    }
+
+    fn read(text: &str) -> Self {
         let script = ShellScript::new(text);
         let tests = |call: &&Call| call.words.iter().any(|word| among("-v -x hash type which", word));
         let is_tested =

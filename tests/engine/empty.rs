@@ -21,9 +21,13 @@ steps: [ { id: delete, hosts: a-1, run: 'rm -rf {{params.folder}}' } ]
 fn left(step: &str, answer: &str, code: i32) -> [bool; 2] {
     let env = TestEnv::with_runbook("");
     let book = format!("{HEAD}  - {{ id: clean, {step} }}\n").replace("HERE", &env.root().display().to_string());
-    for (name, text) in
-        [("r.yaml", &*book), ("delete.yaml", PART), ("answer", answer), ("releases/1/x", ""), ("releases/2/x", "")]
-    {
+    for (name, text) in [
+        ("r.yaml", &*book),
+        ("runbooks/web/delete.yaml", PART),
+        ("answer", answer),
+        ("releases/1/x", ""),
+        ("releases/2/x", ""),
+    ] {
         env.write(name, text);
     }
     env.ends(code, "run r.yaml -i i.yaml").is(code, if code == 0 { "" } else { "`outputs.see.old` is empty" });
@@ -41,7 +45,7 @@ fn empty_value_is_refused_on_each_way_into_a_path() {
         "run: 'old={{outputs.see.old}}; rm -rf HERE/releases/$old'",
         "env: { OLD: '{{outputs.see.old}}' }, run: 'rm -rf HERE/releases/\"$OLD\"'",
         "env: { OLD: '{{vars.old}}' }, run: 'rm -rf \"$OLD\"'",
-        "use: ./delete.yaml, params: { folder: 'HERE/releases/{{outputs.see.old}}' }",
+        "use: { runbook: web/delete, params: { folder: 'HERE/releases/{{outputs.see.old}}' } }",
     ] {
         assert_eq!(left(step, "1", 0), [false, true], "{step}");
         assert_eq!(left(step, "", 4), [true, true], "{step}");
