@@ -76,7 +76,7 @@ fn remove(tree: &mut Value, id: &str, need: Need) -> bool {
 /// A copy of the built-in runbooks beside a healthy lab.
 struct Bench<'a> {
     env: Controller<'a>,
-    /// The YAML files of one area, by their path in the project.
+    /// The YAML files of one area and the shared parts, by their path in the project.
     books: Vec<(String, Value)>,
 }
 
@@ -87,7 +87,8 @@ impl<'a> Bench<'a> {
             let name = file.strip_prefix(&root).expect("a file of the project").display().to_string();
             let text = fs::read_to_string(&file).expect("a text");
             env.write(&format!("here/{name}"), &text);
-            if name.starts_with(&format!("runbooks/{area}/")) && file.extension().is_some_and(|end| end == "yaml") {
+            let is_used = [area, "raft"].iter().any(|area| name.starts_with(&format!("runbooks/{area}/")));
+            if is_used && file.extension().is_some_and(|end| end == "yaml") {
                 books.push((name, serde_yaml::from_str(&text).expect("YAML")));
             }
         }
