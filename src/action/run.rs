@@ -19,7 +19,9 @@ use crate::transport::{Done, HostReader, HostWriter, LinkError, Started, Work};
 use super::check::{Makes, Prediction};
 use super::command::inline_script;
 use super::leaf::{Decode, Entry};
-use super::{Action, ActionError, Applied, Cx, Description, Effect, Invoked, Logs, Output, Program, Programs, Ready, errexit};
+use super::{
+    Action, ActionError, Applied, Cx, Description, Effect, Invoked, Logs, Output, Program, Programs, Ready, errexit,
+};
 
 /// A command: shell text, or a program and its arguments.
 #[derive(Debug)]
@@ -277,7 +279,9 @@ impl Ready for Invocation {
     fn programs(&self) -> Option<Programs> {
         match (&self.name, &self.work.argv) {
             (None, Some(words)) => Some(Programs::first(words.first().map(String::as_str))),
-            (None, None) if self.work.shell.is_none() && self.shebang.is_none() => Some(Programs::of(&self.work.script)),
+            (None, None) if self.work.shell.is_none() && self.shebang.is_none() => {
+                Some(Programs::of(&self.work.script))
+            }
             _ => None,
         }
     }

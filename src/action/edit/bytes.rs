@@ -46,7 +46,9 @@ pub fn edit(file: &[u8], change: &Change) -> Result<Edited, Refusal> {
                 }
             }
             match grammar {
-                Some(grammar) if grammar.accepts(&before) && !grammar.accepts(&after) => Err(Refusal::Breaks(grammar.name())),
+                Some(grammar) if grammar.accepts(&before) && !grammar.accepts(&after) => {
+                    Err(Refusal::Breaks(grammar.name()))
+                }
                 _ => Ok(after),
             }
         }

@@ -39,7 +39,8 @@ static EVIDENCE: LazyLock<Vec<(Dialect, Regex)>> = LazyLock::new(|| {
     let ssh =
         "(?:password|pubkey|kbdinteractive)authentication|permitrootlogin|usepam|x11forwarding|authorizedkeysfile";
     let postgresql = "listen_addresses|shared_buffers|wal_level|max_wal_senders|primary_conninfo|hot_standby";
-    let redis = "appendonly|appendfsync|client-output-buffer-limit|dbfilename|maxmemory|maxmemory-policy|protected-mode";
+    let redis =
+        "appendonly|appendfsync|client-output-buffer-limit|dbfilename|maxmemory|maxmemory-policy|protected-mode";
     table([
         (Dialect::Mysql, r"(?mi)^\[(mysql[a-z_]*|mariadbd?|galera|client-server)\]"),
         (Dialect::Systemd, r"(?m)^\[(Unit|Service|Install)\]"),

@@ -91,7 +91,8 @@ impl<'a> Settings<'a> {
     pub fn new(lines: &'a Lines<'a>, wanted: &'a Assignment) -> Self {
         let mut file = Self { lines, key: &wanted.key, dialect: wanted.dialect, script: Script::default() };
         // the name `redis.conf` may also be that of a service's variables
-        if matches!(file.dialect, Dialect::Unknown | Dialect::Redis) && lines.headings.is_empty() && file.is_variable() {
+        if matches!(file.dialect, Dialect::Unknown | Dialect::Redis) && lines.headings.is_empty() && file.is_variable()
+        {
             file.dialect = Dialect::Shell;
         }
         if file.dialect == Dialect::Shell || file.dialect == Dialect::Unknown && syntax::is_shell(lines.text) {
@@ -111,8 +112,11 @@ impl<'a> Settings<'a> {
 
     /// Whether the file has variables of a shell, and exports each of them.
     fn exports_all(&self) -> bool {
-        let mut all = (0..self.lines.count()).map(|n| self.lines.get(n)).filter(|line| sign(line) == Some(b'=')).peekable();
-        self.dialect == Dialect::Shell && all.peek().is_some() && all.all(|line| line.trim_ascii().starts_with(b"export "))
+        let mut all =
+            (0..self.lines.count()).map(|n| self.lines.get(n)).filter(|line| sign(line) == Some(b'=')).peekable();
+        self.dialect == Dialect::Shell
+            && all.peek().is_some()
+            && all.all(|line| line.trim_ascii().starts_with(b"export "))
     }
 
     /// The setting in a line, if it is that of the key.
@@ -214,14 +218,11 @@ impl<'a> Settings<'a> {
             },
             [] => {
                 let mut backwards = content(lines.count()).rev();
-                let is_closing = |n: usize| matches!(lines.get(n).trim_ascii(), b"}" | b"};") && self.style()[1] == b" ";
+                let is_closing =
+                    |n: usize| matches!(lines.get(n).trim_ascii(), b"}" | b"};") && self.style()[1] == b" ";
                 let is_inner = backwards.next().is_some_and(|last| !lines.indent(last).is_empty() || is_closing(last));
                 let is_block = is_inner && backwards.any(|n| lines.indent(n).is_empty());
-                if is_block && self.dialect.is_generic() {
-                    Err(Refusal::InBlock)
-                } else {
-                    Ok(lines.append(line))
-                }
+                if is_block && self.dialect.is_generic() { Err(Refusal::InBlock) } else { Ok(lines.append(line)) }
             }
         }
     }

@@ -10,8 +10,11 @@ use super::model::Grammar;
 
 /// A line that only a shell has.
 static SHELL: LazyLock<Regex> = LazyLock::new(|| {
-    let commands = r"export \w+(?:=|\s*$)|\. +[/$\x22]|ulimit -|set -[aeux]+\s*$|alias \w+=|\[\[? .* \]\]? *(?:&&|\|\|)";
-    pattern(&format!(r"\A#![^\n]*[/ ](?:ba|da|k|z)?sh\b|(?m-s:^[ \t]*(?:fi|esac)\s*$|^(?:{commands})|^[^#\n]*; *(?:then|do)\s*$)"))
+    let commands =
+        r"export \w+(?:=|\s*$)|\. +[/$\x22]|ulimit -|set -[aeux]+\s*$|alias \w+=|\[\[? .* \]\]? *(?:&&|\|\|)";
+    pattern(&format!(
+        r"\A#![^\n]*[/ ](?:ba|da|k|z)?sh\b|(?m-s:^[ \t]*(?:fi|esac)\s*$|^(?:{commands})|^[^#\n]*; *(?:then|do)\s*$)"
+    ))
 });
 
 /// A sign of XML that the blocks of Apache and Fluentd lack: a declaration, a comment, or an element in one line.
@@ -20,8 +23,9 @@ static MARKUP: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 /// The start of a document or a program, after its comments: a map, a list or PHP.
-static OPENING: LazyLock<Regex> =
-    LazyLock::new(|| pattern(r"\A(?:\s|(?:[#;%]|//|---)[^\n]*\n|/\*.*?\*/)*(?:\{[^{%#]|\[\s*\{|\[[ \t\r]*\n|- |<\?php)"));
+static OPENING: LazyLock<Regex> = LazyLock::new(|| {
+    pattern(r"\A(?:\s|(?:[#;%]|//|---)[^\n]*\n|/\*.*?\*/)*(?:\{[^{%#]|\[\s*\{|\[[ \t\r]*\n|- |<\?php)")
+});
 
 /// A key of YAML at the top, with a map below it.
 static PARENT: LazyLock<Regex> =
@@ -33,7 +37,9 @@ static DOTTED: LazyLock<Regex> = LazyLock::new(|| pattern(r"(?m)^[\w-]+\.[\w.-]+
 /// The start of a list, a map or a tuple. `[::1]`, `[mail.example.org]` and `{SHA}` are none.
 static COLLECTION: LazyLock<Regex> = LazyLock::new(|| {
     let item = r#"["']|[\w./:-]+\s*,"#;
-    pattern(&format!(r"^(?:\[\s*(?:[\]\[{{]|\d+\s*\]|{item})|\(\s*(?:\)|{item})|\{{\s*(?:[}}\x22']|[\w.-]+\s*(?:=|:\s)))"))
+    pattern(&format!(
+        r"^(?:\[\s*(?:[\]\[{{]|\d+\s*\]|{item})|\(\s*(?:\)|{item})|\{{\s*(?:[}}\x22']|[\w.-]+\s*(?:=|:\s)))"
+    ))
 });
 
 /// A value of HCL: a string, a list, a map, a number, a keyword, a reference or a call.
@@ -99,7 +105,8 @@ pub fn only_nests(text: &[u8]) -> bool {
 
 /// Whether the value after a separator is a list, a map or an array of a shell.
 pub fn is_collection(separator: &[u8], value: &[u8]) -> bool {
-    let is_flow = separator.contains(&b':') && value.starts_with(b"[") && value.ends_with(b"]") && !value.contains(&b':');
+    let is_flow =
+        separator.contains(&b':') && value.starts_with(b"[") && value.ends_with(b"]") && !value.contains(&b':');
     is_flow || separator == b"=" && value.starts_with(b"(") || COLLECTION.is_match(value)
 }
 

@@ -496,7 +496,13 @@ fn json_stays_json() {
         (file, line("\"b\"", None), Refusal::BreaksJson),
     ]);
     let find = regex::Regex::new("^$").expect("a pattern");
-    let record = Change::Line { dialect: Dialect::of_path("/a.jsonl"), grammar: None, section: None, line: Some("{}".into()), find };
+    let record = Change::Line {
+        dialect: Dialect::of_path("/a.jsonl"),
+        grammar: None,
+        section: None,
+        line: Some("{}".into()),
+        find,
+    };
     all([
         (file, line("\"b\"", Some("  \"b\": 3")), "{\n  \"a\": 1,\n  \"b\": 3\n}\n"),
         ("{\"a\": 1}\n", record, "{\"a\": 1}\n{}\n"),
