@@ -79,8 +79,9 @@ impl RunScope {
         let through = |scope: &Self, selector: &Selector| {
             if scope.may_be_empty(selector) { Some(true) } else { is_empty.then_some(false) }
         };
-        if let Some((_, pick)) = book.picks().find(|(_, pick)| pick.name.value == name) {
-            return (is_empty || pick.amount.holds(0, 1)).then_some(true);
+        // a pick may choose none, or leave none over, as in `members:!up`
+        if book.picks().any(|(_, pick)| pick.name.value == name) {
+            return Some(true);
         }
         let param = book.params.get(name).filter(|param| param.limits.kind.value.is_target());
         if param.is_some_and(|param| param.limits.optional || param.limits.min == Some(0.0)) {
