@@ -74,7 +74,7 @@ impl Programs {
     }
 }
 
-/// What the earlier calls of a script may have put into place.
+/// The programs that earlier calls of a script may have installed.
 #[derive(Default)]
 struct Placed<'a> {
     anything: bool,
@@ -129,7 +129,7 @@ impl Invoked<'_> {
         all
     }
 
-    /// What it may create, whatever its values are.
+    /// The resources that it may create with any values.
     pub fn brings(&self) -> MayCreate {
         if let Program::Inline(text) = self.program { brings(&masked(text), "") } else { MayCreate::Everything }
     }

@@ -1,4 +1,4 @@
-//! What a dry run records besides its forecasts: the hosts that have a symptom, and the steps that it could not look at.
+//! The findings of a dry run: the hosts that have a symptom, and the unchecked steps.
 
 use indexmap::IndexSet;
 use schemars::JsonSchema;

@@ -35,7 +35,7 @@ pub enum Note {
     Shown(Shown),
     /// A round of a `repeat` ended, and how for each host (`""`: of a step without hosts). The first has the index 0.
     RoundEnded { index: u32, hosts: BTreeMap<String, RoundEnd> },
-    /// What a check found on the hosts of a `symptom` step, unless all of them lack it.
+    /// The result of a `symptom` step in a check, unless all its hosts lack the symptom.
     Symptom(SymptomHosts),
     /// The steps that a check could not look at, among so many that change hosts.
     Unchecked { steps: Vec<Unchecked>, changing: usize },

@@ -135,7 +135,7 @@ impl<'a> PlacedStep<'a> {
         self.role == Role::Step
     }
 
-    /// What its action may change if the outage decides its values.
+    /// The possible changes of an action whose values depend on the outage.
     pub fn unrendered(&self) -> Makes {
         let (Body::Action(action), true) = (&self.step.body, self.varies) else { return Makes::default() };
         let brings = match action.invoked() {

@@ -93,7 +93,7 @@ impl Candidates<'_> {
     }
 }
 
-/// What the enclosing steps have decided.
+/// The conditions inherited from enclosing steps.
 #[derive(Clone, Default)]
 struct Around<'a> {
     /// The hosts that a steady condition rules out.

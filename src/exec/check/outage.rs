@@ -1,6 +1,6 @@
 //! Looks at the steps that an outage would run, after the walk has looked at those that would run today.
 //!
-//! What a host lacks whatever the outage is blocks the run. Anything else leaves the step unchecked, with the reason.
+//! An obstacle that every outage would meet blocks the run. Any other leaves the step unchecked, with the reason.
 
 use std::collections::{HashMap, HashSet};
 
@@ -27,7 +27,7 @@ pub(super) fn subject(host: &str, action: &dyn Ready) -> (String, String) {
     (host.to_owned(), service.unwrap_or_else(|| Digest::of(action.body()).to_string()))
 }
 
-/// What the walk has found for a step on a host.
+/// The walk's forecast for a step on a host.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Today {
     Runs,

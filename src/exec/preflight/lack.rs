@@ -13,7 +13,7 @@ use super::requirements::{Lacks, missing};
 pub(crate) struct Lack<'a> {
     pub(crate) of: &'a PlacedStep<'a>,
     pub(crate) why: Reason<String>,
-    /// What is missing, if a step could provide it.
+    /// The missing resource, if a step could provide it.
     pub(crate) missing: Option<Missing<'a>>,
     pub(crate) unless: Unless,
 }
