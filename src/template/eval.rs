@@ -84,7 +84,8 @@ impl<'a> Evaluator<'a> {
         self.out.secret |= value.holds_secret();
         let start = self.out.text.len();
         self.out.text.push_str(&text);
-        if value.as_str().is_some_and(|text| text.trim().is_empty()) && !self.may_be_empty(ex) {
+        let has_no_words = matches!(escape, Escape::ShellWords) && text.is_empty();
+        if has_no_words || value.as_str().is_some_and(|text| text.trim().is_empty()) && !self.may_be_empty(ex) {
             self.out.empty.push((start..self.out.text.len(), self.written(&ex.range)));
         }
         if let (ExKind::Call(call), Some(path)) = (&ex.kind, value.as_str().filter(|text| text.contains('/')))

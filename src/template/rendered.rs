@@ -118,7 +118,7 @@ fn tests(before: &str) -> bool {
         .is_some_and(|word| ["[", "[[", "test", "case"].contains(&word))
 }
 
-/// Whether the place between two texts is a whole segment of a path, stands beside a `*`, or is the folder of `cd`.
+/// Whether the place between two texts is a whole segment of a path, stands beside a `*`, or is the folder of `cd` or `find`.
 fn shortens(before: &str, after: &str) -> bool {
     let command = before.rsplit(['\n', ';', '|', '&', '(', '>']).next().unwrap_or_default().replace(QUOTES, "");
     let word = command.rsplit(is_gap).next().unwrap_or_default();
@@ -135,6 +135,7 @@ fn shortens(before: &str, after: &str) -> bool {
         (None | Some('/' | '*'), Some('*' | '/')) => true,
         (Some('/' | '*'), next) => next.is_none_or(is_gap),
         (Some('=' | ':'), next) => next == Some('/'),
+        (None, _) if command.trim() == "find" => after.trim_start().starts_with('-'),
         (None, next) => command.trim() == "cd" && next.is_none_or(is_gap),
         (Some(_), next) => next == Some('*') && word.contains('/'),
     }
@@ -170,6 +171,7 @@ mod tests {
             "rm @*",
             "find /srv -name '*@' -delete",
             "cd @; rm -rf ./*",
+            "find @ -type f -delete",
             "tool --data=@/raft",
             "echo x >/etc/@",
             "old=@; rm -rf releases/$old",
@@ -188,6 +190,7 @@ mod tests {
             "sed -i 's/old/@/' /etc/web.conf",
             "echo a/@",
             "cd /srv; tool @",
+            "find @ /srv -delete",
             "if [ -n \"@\" ]; then rm -rf releases/@; fi",
             "test -z \"$EMPTY\" || rm -rf releases/$EMPTY",
             "rm -rf releases/${EMPTY:?} releases/$EMPTY",

@@ -30,7 +30,7 @@ fn left(step: &str, answer: &str, code: i32) -> [bool; 2] {
     ] {
         env.write(name, text);
     }
-    env.ends(code, "run r.yaml -i i.yaml").is(code, if code == 0 { "" } else { "`outputs.see.old` is empty" });
+    env.ends(code, "run r.yaml -i i.yaml").is(code, if code == 0 { "" } else { "` is empty" });
     ["releases/1", "releases/2"].map(|name| env.path(name).exists())
 }
 
@@ -50,6 +50,13 @@ fn empty_value_is_refused_on_each_way_into_a_path() {
         assert_eq!(left(step, "1", 0), [false, true], "{step}");
         assert_eq!(left(step, "", 4), [true, true], "{step}");
     }
+}
+
+#[test]
+fn find_without_a_folder_is_refused() {
+    let step = "cwd: HERE/releases, run: 'find {{words([outputs.see.old].minus([\"\"]))}} -mindepth 0 -delete'";
+    assert_eq!(left(step, "1", 0), [false, true]);
+    assert_eq!(left(step, "", 4), [true, true]);
 }
 
 #[test]

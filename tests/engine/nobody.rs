@@ -60,6 +60,7 @@ fn runbook_may_allow_no_hosts() {
     for steps in [
         &format!("{pick}\n  - {{ id: ask, hosts: some, require: {{ path: /etc }} }}"),
         &format!("{pick}\n  - {{ id: ask, require: {{ every: {{ hosts: some, path: /etc }} }} }}"),
+        "  - { id: choose, pick: { up: { from: pair, reachable: true } } }\n  - { id: ask, require: { down: { hosts: 'pair:!up', ports: [ 1 ] } } }",
         "  - { id: ask, hosts: extra, require: { path: /etc } }",
         "  - { id: ask, hosts: copies, when: not empty(targets.copies), require: { path: /etc } }",
         "  - { id: ask, require: { count: { hosts: backup, path: /etc, at_least: 0 } } }",

@@ -22,7 +22,11 @@ labs                tests labs
 recoveries          tests recoveries
 load                tests load
 mutants             tests mutants
-needs               tests needs
+needs-consul        tests needs-consul
+needs-etcd          tests needs-etcd
+needs-nomad         tests needs-nomad
+needs-postgres      tests needs-postgres
+needs-vault         tests needs-vault
 drills-consul-1     drills consul 1 4
 drills-consul-2     drills consul 2 4
 drills-consul-3     drills consul 3 4
@@ -73,7 +77,6 @@ programs() { # PIECE
         pods-*) set -- kubernetes etcd-3.5 vault-2.0 ;;
         outages-past) set -- nomad postgresql-18 vault-2.0 ;;
         *-etcd | outages-red-*) set -- etcd-3.5 ;;
-        needs) set -- etcd-3.5 nomad vault-2.0 ;;
         *-nomad | labs) set -- nomad ;;
         *-postgres) set -- postgresql-18 ;;
         *-vault) set -- vault-2.0 ;;

@@ -132,7 +132,10 @@ impl Check<'_> {
     }
 
     fn in_words(&self, lack: &Lack<'_>) -> Reason<String> {
-        let why = lack.why.redact(self.run.redactor()).draft();
+        let mut why = lack.why.redact(self.run.redactor()).draft();
+        if lack.of.placement.executor != lack.of.placement.subject {
+            why = why.prefixed(format!("on {}", lack.of.placement.executor));
+        }
         match lack.of.role {
             Role::Step | Role::Branch => why,
             Role::Guards => why.prefixed("for its guards"),

@@ -176,7 +176,7 @@ impl<'a> Guards<'a> {
         let Some(why) = failures(&judgements, unmet_code(step), self.clock.now()) else { return Ok(()) };
         let mut stop = Stop::of(StopKind::Refused, why).on(against(&judgements));
         if let Some((sick, others)) = partial::split(&judgements).filter(|_| unmet_code(step) == Code::SymptomAbsent) {
-            stop.reason.text = format!("the symptom is present only on {}: {}", sick.join(", "), stop.reason.text);
+            stop.reason.text = format!("the symptom is present only on {} ({})", sick.join(", "), stop.reason.text);
             stop = stop
                 .next(self.log.with_state(|state| partial::advice(self.plan, state.header(), step, &sick, &others)));
         }

@@ -195,15 +195,17 @@ impl Texts<'_> {
     fn jinja(&self, text: &str, locate: impl Fn(Range<usize>) -> Span) {
         static BLOCK: LazyLock<Regex> = LazyLock::new(|| {
             let words = "if|elif|else|endif|for|endfor|set|include|extends|block|macro|raw|import|from|with|filter";
-            Regex::new(&format!(r"\{{%[-+]?\s*({words})\b[^\n]*?%\}}")).expect("a valid pattern")
+            let comment = r"(?m:^|[ \t])\{#-?\s(?s:.*?)\s-?#\}";
+            Regex::new(&format!(r"\{{%[-+]?\s*({words})\b[^\n]*?%\}}|{comment}")).expect("a valid pattern")
         });
         static OURS: LazyLock<Regex> =
             LazyLock::new(|| Regex::new(r"[^\w.](params|vars|outputs|outcomes|targets)\.").expect("a valid pattern"));
-        let blocks: Vec<_> = if text.contains("{%") { BLOCK.find_iter(text).collect() } else { Vec::new() };
-        let ours = blocks.iter().find(|block| OURS.is_match(block.as_str()));
+        let may_have = text.contains("{%") || text.contains("#}");
+        let blocks: Vec<_> = if may_have { BLOCK.find_iter(text).collect() } else { Vec::new() };
+        let ours = blocks.iter().find(|block| block.as_str().ends_with("%}") && OURS.is_match(block.as_str()));
         let Some(block) = ours.or(blocks.first()) else { return };
         let (at, message) = (locate(block.range()), "this block of Jinja would reach the host as text");
-        let help = "write `{{#if …}} … {{else}} … {{/if}}` or `{{#each …}} … {{/each}}`";
+        let help = "write `{{#if …}} … {{else}} … {{/if}}`, `{{#each …}} … {{/each}}` or `{{! a comment }}`";
         match ours {
             Some(_) => self.diags.push_slip(Diagnostic::error("jinja-block", at, message).help(help)),
             None => self.diags.push(Diagnostic::warning("jinja-text", at, message).help(help)),

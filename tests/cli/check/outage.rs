@@ -100,6 +100,7 @@ fn each_need_of_a_skipped_step_counts() {
         ("wait: { within: 1s, until: { service: wbe } }", "wbe: unknown to the service manager"),
         ("steps: [ { id: ask, hosts: spare, require: { path: /etc } } ]", "`spare` has no hosts"),
         ("require: { every: { hosts: spare, path: /etc } }", "`spare` has no hosts"),
+        ("run_on: a-2, run: tool", "on a-2: no program tool"),
         ("run_on: spare, run: 'true'", "`spare` has no hosts"),
         ("steps: [ { id: a, run: rm -f HERE/x }, { id: b, run: gone } ]", "no program gone"),
         (
