@@ -26,7 +26,7 @@ containers: build ## seven outages of Vault in pods, Consul under podman and kub
 quorums: ## checks the advice on quorums against a model, on up to five servers; PIECES='4:2:1' for servers:faults:complications
 	@sh tests/scripts/quorums.sh
 
-quorums-red: ## plants thirteen mistakes in a copy of that reasoning, one at a time; the model must go red for each
+quorums-red: ## plants mistakes in a copy of that reasoning, one at a time; the model must go red for each
 	@sh tests/scripts/quorums.sh red
 
 worlds: ## the recoveries of Consul on hosts as real fleets have them; ONLY=NAME,..., JOBS=N labs at once

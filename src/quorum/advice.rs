@@ -48,21 +48,19 @@ pub struct Advice {
     /// Restore a backup.
     pub restore: Way,
     pub fence: Fence,
+    /// The hosts whose writes each way may lose, by its name.
+    pub at_risk: BTreeMap<&'static str, Vec<String>>,
 }
+
+/// The names of the ways, mildest first.
+pub const WAYS: [&str; 8] = ["ask", "readdress", "start", "join", "replace", "remove", "force", "restore"];
 
 impl Advice {
     /// The ways with their names, mildest first.
     pub fn ways(&self) -> [(&'static str, &Way); 8] {
-        [
-            ("ask", &self.ask),
-            ("readdress", &self.readdress),
-            ("start", &self.start),
-            ("join", &self.join),
-            ("replace", &self.replace),
-            ("remove", &self.remove),
-            ("force", &self.force),
-            ("restore", &self.restore),
-        ]
+        let Self { ask, readdress, start, join, replace, remove, force, restore, .. } = self;
+        let ways = [ask, readdress, start, join, replace, remove, force, restore];
+        std::array::from_fn(|n| (WAYS[n], ways[n]))
     }
 }
 
@@ -90,7 +88,7 @@ pub struct Way {
     pub loses: Vec<String>,
     /// Those of them that can be reached and are newer, of another history, or unknown.
     pub gives_up: Vec<String>,
-    /// The members that an election leaves out. They may have the last writes if other disks went back in time.
+    /// The servers that an election leaves out, since they cannot be reached or read. They may have the last writes if other disks went back in time.
     pub silent: Vec<String>,
     /// `loses` and `silent` in words; empty if nothing is lost.
     pub warning: String,

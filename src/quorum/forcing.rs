@@ -23,8 +23,7 @@ impl<'a> View<'a> {
         };
         let lost = self.those(|server| !survivors.contains(&server) && !self.is_observer(server));
         // without a majority, a damaged copy that does not show its last entry may be the only one with a write
-        let is_blind = |copy: &Reading| copy.kind() == Kind::Damaged && copy.position().is_none();
-        let worst = |copy: &Reading| if is_blind(copy) { Fit::Unknown } else { self.fit(copy) };
+        let worst = |copy: &Reading| if copy.is_blind() { Fit::Unknown } else { self.fit(copy) };
         let overruled: Vec<_> = self.servers.iter().map(|copy| (*copy, worst(copy))).collect();
         let mut way = Way { refused: self.refusal(&survivors, mild), ..Way::new(&survivors, &[], &overruled) };
         // a voter whose disk was wiped may have had the only copy of a write
@@ -123,7 +122,9 @@ impl<'a> View<'a> {
         }
         let overruled: Vec<_> = self.servers.iter().map(|copy| (*copy, self.fit(copy))).collect();
         let way = Way::new(&self.those(Reading::is_able), &[], &overruled);
-        Way { warning: "all writes since the backup".to_owned(), ..way }
+        let holders =
+            if way.loses.is_empty() { String::new() } else { format!(", which {} may have", way.loses.join(", ")) };
+        Way { warning: format!("all writes since the backup{holders}"), ..way }
     }
 
     /// The fence of the lost servers that can be reached, as the cluster is now.

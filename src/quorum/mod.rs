@@ -8,11 +8,13 @@ mod election;
 mod findings;
 mod forcing;
 mod history;
+mod promise;
 mod reading;
 mod starting;
 mod view;
 
-pub use advice::{Advice, Fence, Groups, Health, Refusal, Row, Way};
+pub use advice::{Advice, Fence, Groups, Health, Refusal, Row, WAYS, Way};
+pub use promise::{Due, due};
 pub use reading::{Cluster, Kind, Log, Member, MovedVotes, Note, Ports, Position, Reading, Role, Serves, State};
 
 use serde_json::Value as Json;
@@ -50,9 +52,17 @@ pub fn advise(cluster: &Cluster) -> Advice {
         force: force.way,
         restore,
         fence: view.fence(),
+        at_risk: [].into(),
     };
     let next = advice.ways().into_iter().find(|(_, way)| !way.hosts.is_empty()).map(|(name, _)| name);
-    Advice { next, ..advice }
+    let at_risk = |(name, way): (&'static str, &Way)| {
+        // the copies that are asked first may turn out to disagree
+        let asked = if name == "start" { &advice.ask.hosts[..] } else { &[] };
+        let is_named =
+            |server: &Reading| [&way.loses[..], &way.silent, asked].iter().any(|all| all.contains(&server.name));
+        (name, names(&view.those(is_named)))
+    };
+    Advice { next, at_risk: advice.ways().map(at_risk).into(), ..advice }
 }
 
 /// Why readings cannot be used.

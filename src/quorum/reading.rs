@@ -217,6 +217,11 @@ impl Reading {
         self.kind() == Kind::Read
     }
 
+    /// Whether its copy is damaged, and does not even show its last entry.
+    pub(super) fn is_blind(&self) -> bool {
+        self.kind() == Kind::Damaged && self.position().is_none()
+    }
+
     pub(super) fn position(&self) -> Option<Position> {
         let is_told = self.state != State::Silent && self.log.state != Some(Kind::Unknown);
         Some(Position { term: self.log.term?, index: self.log.index? }).filter(|_| is_told)

@@ -98,6 +98,7 @@ impl<'a> View<'a> {
         let rivals = self.those(|it| it != moved && it.runs() && (may_win(it, &running) || it.kind() == Kind::Unknown));
         let overruled = if self.led.is_empty() { self.at_stake(Some(moved), &[]) } else { Vec::new() };
         let readdress = Way { stop: names(&rivals), ..Way::new(&[moved], &[], &overruled) };
+        let readdress = if self.led.is_empty() { readdress.without(self.left_out()) } else { readdress };
         Some(MildWays { readdress, ..MildWays::default() })
     }
 
@@ -131,9 +132,13 @@ impl<'a> View<'a> {
         if ways.start.hosts.is_empty() && ways.electors.is_empty() {
             return ways;
         }
-        let silent = self.those(|it| !it.is_reachable() && it.role == Role::Server && self.entry(it).is_some());
+        MildWays { start: ways.start.without(self.left_out()), ..ways }
+    }
+
+    /// The servers whose copies an election cannot compare. A disk that went back in time may not list them as members.
+    fn left_out(&self) -> Vec<String> {
         let unlisted = self.unlisted().filter(|member| member.voter).map(|member| member.address.clone());
-        MildWays { start: ways.start.without(names(&silent).into_iter().chain(unlisted).collect()), ..ways }
+        names(&self.those(|it| !it.is_reachable() || it.is_blind())).into_iter().chain(unlisted).collect()
     }
 
     /// Starts the servers so that no copy but the winner's can be elected: first no more than leave it so, then the rest.
@@ -266,7 +271,8 @@ impl<'a> View<'a> {
             let running = self.those(|it| it.runs() || self.is_alive(it) || first.contains(&it));
             let overruled = self.at_stake(self.best, &running);
             let is_safe = !first.is_empty() && ahead.is_empty() && !Self::may_lead_apart(best, &running);
-            let start = if is_safe { Way::new(&first, &later, &overruled) } else { Way::default() };
+            let start =
+                if is_safe { Way::new(&first, &later, &overruled).without(self.left_out()) } else { Way::default() };
             return MildWays { start, readdress, ..MildWays::default() };
         }
         let start = way(&first, &later);

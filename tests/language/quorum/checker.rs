@@ -3,14 +3,30 @@
 use std::collections::{BTreeMap, HashSet};
 use std::fmt::Write;
 
-use refloat::quorum::{Advice, Cluster, Health, Note, Position, Way, advise};
+use refloat::quorum::{Advice, Cluster, Health, Note, Position, Refusal, Way, advise};
 
 use super::judge::{self, Verdict, require};
 use super::log::{Set, each, subsets, those};
+use super::outputs::facts;
 use super::person::mend;
 use super::readings::{names, number, position, set};
-use super::runbooks::follow;
+use super::runbooks::{follow, start_together};
 use super::world::{Detail, World};
+
+const REFUSALS: [Refusal; 12] = [
+    Refusal::Leader,
+    Refusal::NoLeader,
+    Refusal::Needed,
+    Refusal::NoData,
+    Refusal::Unread,
+    Refusal::TwoHistories,
+    Refusal::MayRun,
+    Refusal::Milder,
+    Refusal::Obstacle,
+    Refusal::Partition,
+    Refusal::Damaged,
+    Refusal::OlderMayWin,
+];
 
 /// More steps than any recovery of five servers needs.
 const PATIENCE: usize = 24;
@@ -27,6 +43,8 @@ pub struct Checker {
     states: u64,
     /// The number of cases and the first of them, by the broken rule.
     faults: BTreeMap<String, (u64, String)>,
+    /// The number of cases of each of [`REFUSALS`].
+    refusals: [u64; REFUSALS.len()],
     done: HashSet<World>,
 }
 
@@ -59,9 +77,17 @@ impl Checker {
             for only in self.forms(&world, subsets(world.reachable() & !world.up)) {
                 self.guard_start(&world, only);
             }
-            for lost in self.forms(&world, subsets(world.all)) {
+            for lost in self.forms(&world, subsets(world.all).chain([0])) {
                 self.guard_force(&world, lost);
             }
+        }
+    }
+
+    /// Checks only the forced quorums of a cluster, but for each choice of lost servers.
+    pub fn check_forces(&mut self, world: &World) {
+        self.clusters += 1;
+        for lost in subsets(world.all).chain([0]) {
+            self.guard_force(world, lost);
         }
     }
 
@@ -78,7 +104,19 @@ impl Checker {
 
     fn advise(&mut self, cluster: &Cluster) -> Advice {
         self.states += 1;
-        advise(cluster)
+        let advice = advise(cluster);
+        for refusal in advice.force.refused.into_iter().chain(advice.fence.refused.filter(|_| cluster.lost.is_some())) {
+            self.refusals[REFUSALS.iter().position(|it| *it == refusal).expect("a listed refusal")] += 1;
+        }
+        advice
+    }
+
+    /// Prints the number of cases of each refusal, and fails if one has none.
+    pub fn count_refusals(&self) {
+        let counts: Vec<_> = REFUSALS.iter().zip(self.refusals).map(|(it, count)| format!("{it:?} {count}")).collect();
+        std::io::Write::write_all(&mut std::io::stderr(), format!("refusals: {}\n", counts.join(", ")).as_bytes())
+            .expect("stderr");
+        assert!(!self.refusals.contains(&0), "\nbroken: a refusal has no case");
     }
 
     fn note(&mut self, verdict: Verdict, step: &str, case: impl Fn() -> String) -> bool {
@@ -99,7 +137,7 @@ impl Checker {
         }
         let advice = self.advise(&world.read());
         let case = || format!("{world}{}", gist(&advice));
-        self.note(judge::claims(&world, &advice), "diagnosis", case);
+        self.note(judge::claims(&world, &advice).and(facts(&world, &advice, 0)), "diagnosis", case);
         let mut next = Vec::new();
         for (name, way) in advice.ways().into_iter().filter(|(_, way)| !way.hosts.is_empty()) {
             let ends = self.try_way(&world, &advice, (name, way), name, 0);
@@ -133,7 +171,7 @@ impl Checker {
         let must_lead = name == "force" || step == "start" && world.unread() == 0 && world.leaders == [None; 5];
         ends.retain(|end| {
             let leads = require(!must_lead || world.stalled != 0 || end.writers() != 0, "no leader comes");
-            self.note(judge::outcome(world, end, name, way).and(leads), step, || format!("{}\n{end}", case()))
+            self.note(judge::outcome(world, end, way).and(leads), step, || format!("{}\n{end}", case()))
         });
         if name == "force" {
             self.roll_back(world, advice);
@@ -174,6 +212,7 @@ impl Checker {
             world.logs[leader] = Some(log.grow(log.term, log.index + 1));
             world.lead(leader);
         }
+        self.late_leader(at_recovery, pending, kept);
         for back in subsets(pending) {
             let returned = World { silent: world.silent & !back, up: world.up | back, far: 0, ..world };
             // they may name the leader of the survivors before they store any of its entries
@@ -197,6 +236,22 @@ impl Checker {
         }
     }
 
+    /// Lets the lost servers elect a leader on their own, and brings one back alone. Its log may be shorter than the kept one.
+    fn late_leader(&mut self, at_recovery: World, pending: Set, kept: Position) {
+        for mut apart in start_together(World { silent: 0, far: pending, ..at_recovery }, pending) {
+            apart.stop(pending);
+            for back in each(pending).map(|it| 1 << it) {
+                let now = World { silent: at_recovery.silent & !back, far: 0, ..apart };
+                let advice =
+                    self.advise(&Cluster { lost: Some(names(pending)), recovered_at: Some(kept), ..now.read() });
+                let mut fenced = now;
+                fenced.wipe(set(&advice.fence.hosts));
+                let verdict = fence(&at_recovery, &now, &fenced.replicate(), back, &advice);
+                self.note(verdict, "duty", || format!("{at_recovery}\n{now}  {:?}", advice.fence));
+            }
+        }
+    }
+
     fn guard_start(&mut self, world: &World, only: Set) {
         let advice = self.advise(&Cluster { only: Some(names(only)), ..world.read() });
         for (name, way) in advice.ways().into_iter().take(5).filter(|(_, way)| !way.hosts.is_empty()) {
@@ -211,7 +266,7 @@ impl Checker {
     fn guard_force(&mut self, world: &World, lost: Set) {
         let advice = self.advise(&Cluster { lost: Some(names(lost)), ..world.read() });
         let case = || format!("{world}  lost: {:?}\n{}\n  {:?}", names(lost), gist(&advice), advice.fence);
-        self.note(judge::spares_others(world, &advice), "force with lost", case);
+        self.note(judge::spares_others(world, &advice).and(facts(world, &advice, lost)), "force with lost", case);
         if !advice.force.hosts.is_empty() {
             self.note(require(set(&advice.force.hosts) & lost == 0, "a lost server survives"), "force with lost", case);
             self.try_way(world, &advice, ("force", &advice.force), "force with lost", lost);

@@ -5,7 +5,7 @@ use super::pasts::{Past, pasts};
 use super::world::{Dialling, World};
 
 /// The conditions of a server: it runs, is stopped or is dead; then the faults; then the complications.
-const CONDITIONS: [fn(&mut World, Set); 19] = [
+pub const CONDITIONS: [fn(&mut World, Set); 21] = [
     |w, it| w.up |= it,
     |_, _| {},
     |w, it| w.silent |= it,
@@ -24,8 +24,11 @@ const CONDITIONS: [fn(&mut World, Set); 19] = [
     |w, it| (w.up, w.stalled) = (w.up | it, w.stalled | it),
     |w, it| (w.up, w.moved) = (w.up | it, w.moved | it),
     |w, it| w.far |= it,
+    |w, it| (w.up, w.deaf) = (w.up | it, w.deaf | it),
+    |w, it| w.deaf |= it,
     |w, it| (w.damaged, w.torn) = (w.damaged | it, w.torn | it),
 ];
+const STOPPED: usize = 1;
 const FIRST_FAULT: usize = 3;
 const FIRST_COMPLICATION: usize = 11;
 
@@ -103,6 +106,18 @@ fn choose(
     }
 }
 
+/// Visits the clusters of three servers with one history, in which each server is stopped or has this one condition.
+pub fn with_condition(condition: usize, visit: &mut dyn FnMut(World)) {
+    let past = &pasts(3)[0];
+    let own = |server| {
+        let mut all = choices(past, server);
+        all.retain(|(_, other)| [STOPPED, condition].contains(other));
+        (all, is_twin(past, server))
+    };
+    let limits = Limits { faults: 3, complications: 3 };
+    choose(&[0, 1, 2].map(own), 0, limits, &mut Vec::new(), &mut |chosen| variants(build(past, chosen), visit));
+}
+
 /// Visits the clusters of so many random choices. Half of their servers may have any condition.
 pub fn sample(size: usize, count: usize, mut seed: u64, visit: &mut dyn FnMut(World)) {
     let mut below = |limit: usize| {
@@ -122,7 +137,7 @@ pub fn sample(size: usize, count: usize, mut seed: u64, visit: &mut dyn FnMut(Wo
 
 /// Visits a cluster with each kind of product that makes a difference to it.
 fn variants(world: World, visit: &mut dyn FnMut(World)) {
-    if world.damaged & !world.with_data() != 0 || world.far == world.all {
+    if world.damaged & !world.with_data() != 0 || world.far == world.all || world.all == 1 && world.deaf != 0 {
         return;
     }
     let last = world.logs.iter().flatten().copied().max_by_key(|log| log.last());
@@ -156,8 +171,8 @@ fn with_leaders(world: World, visit: &mut dyn FnMut(World)) {
         // a leader has the last entry of its term, and nobody has led a forced configuration before an election
         let is_last = world.logs.iter().flatten().all(|it| *it == log || it.term != log.term || !it.holds(log));
         let alike = |set: Set| if has(set, server) { set } else { !set };
-        let World { up, hung, stalled, full, silent, far, blocked, damaged, hidden, moved, .. } = world;
-        let traits = [up, hung, stalled, full, silent, far, blocked, damaged, hidden, moved, log.config.voters];
+        let World { up, hung, stalled, full, silent, far, deaf, blocked, damaged, hidden, moved, .. } = world;
+        let traits = [up, hung, stalled, full, silent, far, deaf, blocked, damaged, hidden, moved, log.config.voters];
         let equals = traits.into_iter().fold(with_log(log), |equals, set| equals & alike(set));
         has(log.config.voters, server)
             && is_last

@@ -97,8 +97,9 @@ fn a_start_warns_of_silent_members() {
     let (three, five, others) = (["a", "b", "c"], ["a", "b", "c", "d", "e"], ["b", "c", "d"]);
     let warning = json!("writes that only a may have, if another disk was restored from a backup or an image");
     assert_eq!(start(&three, &three), (json!(["a"]), warning.clone()));
-    assert_eq!(start(&five, &five), (json!(["a"]), warning));
-    assert_eq!(start(&five[..4], &others), (json!([]), json!("")));
+    assert_eq!(start(&five, &five), (json!(["a"]), warning.clone()));
+    // the disks of the others may be from before it joined
+    assert_eq!(start(&five[..4], &others), (json!(["a"]), warning));
     // a member that the inventory lacks is named by its address
     assert_eq!(start(&others[..2], &others).0.as_array().map(Vec::len), Some(1));
 }

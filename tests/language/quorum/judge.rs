@@ -19,14 +19,22 @@ impl World {
         self.leader().is_some_and(|leader| {
             let config = self.log(leader).config;
             self.followers(leader) & self.answering() & self.storing() == self.all
+                && self.deaf == 0
                 && (config.members, config.voters | self.observers, config.moved) == (self.all, self.all, self.moved)
         })
     }
 
     /// Whether a majority has its data, and nothing is wrong but servers that are stopped, dead, empty or behind.
     fn is_plain(&self) -> bool {
-        let odd =
-            self.hung | self.stalled | self.full | self.far | self.blocked | self.damaged | self.hidden | self.moved;
+        let odd = self.hung
+            | self.stalled
+            | self.full
+            | self.far
+            | self.deaf
+            | self.blocked
+            | self.damaged
+            | self.hidden
+            | self.moved;
         let copies = self.with_data() & self.reachable();
         let is_newest = |newest: Log| {
             let config = newest.config;
@@ -90,7 +98,7 @@ pub fn choice(world: &World, name: &str, way: &Way, given_up: Set) -> Verdict {
                     && each(set(&way.hosts) & intact).any(|kept| is_fork(world.log(it), world.log(kept)))
             };
             let up = those(intact, |it| is_chosen(it) && !has_applied_others(it));
-            let mended = World { up, hung: 0, full: 0, stalled: 0, far: 0, leaders: [None; 5], ..*world };
+            let mended = World { up, hung: 0, full: 0, stalled: 0, far: 0, deaf: 0, leaders: [None; 5], ..*world };
             let keeps_all = |it| each(set(&way.hosts) & intact).all(|kept| world.log(it).covers(world.log(kept)));
             require(those(mended.must_win(), keeps_all) == 0, "a quorum is forced though a start would do")
         }
@@ -99,27 +107,28 @@ pub fn choice(world: &World, name: &str, way: &Way, given_up: Set) -> Verdict {
 }
 
 /// Checks one end of a way.
-pub fn outcome(before: &World, after: &World, name: &str, way: &Way) -> Verdict {
+pub fn outcome(before: &World, after: &World, way: &Way) -> Verdict {
     let (had, has_now) = (before.writers() & before.in_sight(), after.writers() & after.in_sight());
-    // a member whose copy is unknown is taken to have no cluster of its own
-    let is_listed = |it: usize| each(has_now & !(1 << it)).any(|other| has(after.log(other).config.members, it));
-    let sides = has_now & !those(before.silent | before.unread(), is_listed);
+    let named = set(&way.loses) | set(&way.silent);
+    let sides = has_now & !((before.silent | before.unread()) & named);
     require(sides.count_ones() <= had.count_ones().max(1), "two sides take writes")?;
     require(before.leader().is_none() || after.leader().is_some(), "a working cluster is interrupted")?;
     let is_continued = |log: Log| each(before.writers()).any(|it| log.covers(before.log(it)));
     let new_leaders = those(has_now, |it| !is_continued(after.log(it)));
-    // only a forced quorum answers for copies that cannot be reached or read at all
-    let counted = if name == "force" { before.all } else { before.reachable() & !before.torn };
-    for server in each(counted & before.with_data()) {
+    for server in each(before.with_data()) {
         for write in before.log(server).writes() {
             let lacking = if has_now & after.holding(write) == 0 { new_leaders } else { 0 };
-            let is_erased = after.holding(write) & counted == 0;
+            let is_erased = after.holding(write) == 0;
             if lacking == 0 && !is_erased {
                 break;
             }
+            // clients lacked it before, and the backup keeps the damaged copy that had it
+            if lacking == 0 && has(before.torn & set(&way.backup), server) {
+                continue;
+            }
             let winner = each(lacking).next().or(after.leaders[server]).or(after.leader());
             let kept = winner.and_then(|leader| as_read(before, after.log(leader)));
-            announced(before, before.holding(write) & counted, kept, way)?;
+            announced(before, before.holding(write), kept, way)?;
         }
     }
     let overwritten = those(before.torn, |it| after.logs[it] != before.logs[it]);
@@ -137,8 +146,9 @@ fn announced(world: &World, holders: Set, kept: Option<Log>, way: &Way) -> Verdi
     require(reachable == 0 || reachable & set(&way.backup) != 0, "a write is lost without a backup")?;
     let (term, index) = kept.map(Log::last).unwrap_or_default();
     let is_outgrown = |it| world.log(it).term < term && world.log(it).index < index;
-    // terms show every fork but one in the same term
+    // Raft compares logs by term and index, so nothing else tells a fork from a log that lags
     let has_twin = |it| kept.is_some_and(|kept| kept.writes().any(|write| write.last() == world.log(it).last()));
     let outgrown = those(reachable, |it| is_outgrown(it) && (world.detail == Detail::LastEntry || has_twin(it)));
-    require(holders & set(&way.loses) | outgrown & set(&way.backup) != 0, "a write is lost without a word")
+    let named = set(&way.loses) | set(&way.silent);
+    require(holders & named | outgrown & set(&way.backup) != 0, "a write is lost without a word")
 }

@@ -7,6 +7,7 @@ mod clusters;
 mod examples;
 mod judge;
 mod log;
+mod outputs;
 mod pasts;
 mod person;
 mod raft;
@@ -27,6 +28,17 @@ fn advice_holds_on_small_clusters() {
         clusters::every(size, Limits { faults, complications: faults }, |_| true, &mut |world| checker.check(world));
     }
     checker.finish("up to 3 servers without faults");
+}
+
+#[test]
+fn advice_holds_with_each_refusal() {
+    let mut checker = Checker::default();
+    for condition in 0..clusters::CONDITIONS.len() {
+        clusters::with_condition(condition, &mut |world| checker.check_forces(&world));
+    }
+    clusters::every(2, Limits { faults: 0, complications: 0 }, |_| true, &mut |world| checker.check_forces(&world));
+    checker.finish("each condition, with any servers lost");
+    checker.count_refusals();
 }
 
 #[test]

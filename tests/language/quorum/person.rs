@@ -45,7 +45,7 @@ fn remedies(mut world: World, code: &str, hosts: Set) -> Vec<World> {
         }
         "disk_full" => world.full &= !hosts,
         "no_answer" => world.stop(hosts & world.hung),
-        "partition" => world.far = 0,
+        "partition" => (world.far, world.deaf) = (0, 0),
         "unread" => world.hidden &= !hosts,
         "two_leaders" => {
             let without = |leader| {

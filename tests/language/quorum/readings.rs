@@ -96,7 +96,11 @@ impl World {
 
     /// The end of a consistent read, which needs a majority and no room on a disk.
     pub fn serves(&self, server: usize) -> Serves {
-        let works = |leader| self.leads_with(leader, !self.stalled) && has(self.followers(leader), server);
+        let works = |leader| {
+            self.leads_with(leader, !self.stalled)
+                && has(self.followers(leader), server)
+                && has(self.side(server), leader)
+        };
         match self.leaders[server] {
             None => Serves::Refused,
             Some(leader) if works(leader) && !has(self.stalled, server) => Serves::Ok,

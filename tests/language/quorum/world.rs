@@ -40,6 +40,8 @@ pub struct World {
     pub silent: Set,
     /// They are on the other side of a partition.
     pub far: Set,
+    /// They reach the others, and nobody reaches them.
+    pub deaf: Set,
     /// They have an obstacle, and do not start.
     pub blocked: Set,
     /// Their copies are corrupt, and they do not start.
@@ -95,9 +97,9 @@ impl World {
         self.snapshot.filter(|write| self.log(server).holds(*write)).map_or(0, |write| write.index)
     }
 
-    /// The servers on the same side of the partition.
+    /// The servers that one can call, with itself.
     pub fn side(&self, server: usize) -> Set {
-        self.all & if has(self.far, server) { self.far } else { !self.far }
+        self.all & !self.deaf & if has(self.far, server) { self.far } else { !self.far } | 1 << server
     }
 
     /// The servers of which a host that can be reached sees at least the port.
@@ -143,6 +145,7 @@ impl fmt::Display for World {
             (self.full, "full"),
             (self.silent, "silent"),
             (self.far, "far"),
+            (self.deaf, "deaf"),
             (self.blocked, "blocked"),
             (self.damaged, "damaged"),
             (self.torn, "torn"),
