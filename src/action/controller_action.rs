@@ -23,6 +23,10 @@ pub trait ControllerAction: Debug + Send + Sync {
     fn data(&self, _name: &str) -> Option<&Data> {
         None
     }
+    /// The ways that it follows, each with the ID of its `quorum` step.
+    fn ways(&self) -> Vec<(&str, &str)> {
+        Vec::new()
+    }
     /// Describes the unrendered action for a reader new to refloat.
     fn describe(&self) -> Description;
     /// Renders the action, without side effects.

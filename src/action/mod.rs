@@ -48,6 +48,7 @@ actions! {
     download,
     edit,
     file,
+    follow,
     http,
     link,
     r#move,

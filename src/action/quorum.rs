@@ -50,7 +50,7 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 /// The fields of [`crate::quorum::Advice`].
-const OUTPUTS: [&str; 23] = [
+const OUTPUTS: [&str; 24] = [
     "state",
     "summary",
     "leads",
@@ -74,6 +74,7 @@ const OUTPUTS: [&str; 23] = [
     "force",
     "restore",
     "fence",
+    "at_risk",
 ];
 
 fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn ControllerAction>> {

@@ -32,6 +32,7 @@ const fn warning(name: &'static str, meaning: &'static str) -> Code {
 }
 
 pub const CODES: &[Code] = &[
+    warning("advice-not-followed", "a runbook changes hosts after a `quorum` step, and has no step `follow`"),
     error("allow-without-reason", "a warning is allowed without a reason"),
     warning("always-holds", "a guard with `optional` has no condition"),
     error("ambiguous-name", "a name is both a host and a group"),

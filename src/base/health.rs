@@ -69,6 +69,9 @@ pub struct Advised<T = String> {
     pub does: T,
     /// The loss that the recovery causes; null if there is none.
     pub loses: Option<T>,
+    /// The hosts whose writes may be lost.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub loses_hosts: Vec<String>,
 }
 
 impl<T> Diagnosed<T> {
@@ -79,6 +82,7 @@ impl<T> Diagnosed<T> {
             params: one.params.iter().map(|(name, value)| (name.clone(), text(value))).collect(),
             does: text(&one.does),
             loses: one.loses.as_ref().map(&text),
+            loses_hosts: one.loses_hosts.clone(),
         };
         Diagnosed {
             survey: self.survey.clone(),

@@ -28,6 +28,8 @@ pub enum Code {
     VerifyFailed,
     /// A gate or an approver said no, or nobody answered.
     GateRefused,
+    /// A way of `quorum` lacks a backup, or a question about a loss.
+    AdviceUnmet,
     /// A `pick` cannot choose its hosts.
     PickFailed,
     /// The steps of the runbook have no hosts.

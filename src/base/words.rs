@@ -25,6 +25,15 @@ pub fn count(count: usize, noun: &str) -> String {
     format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }
 
+/// Whether a text has the name of a host as a word of its own.
+pub fn names(text: &str, host: &str) -> bool {
+    let is_of_name = |c: char| c.is_alphanumeric() || "-_.".contains(c);
+    text.match_indices(host).any(|(at, _)| {
+        let after = &text[at + host.len()..];
+        !text[..at].ends_with(is_of_name) && !after.strip_prefix('.').unwrap_or(after).starts_with(is_of_name)
+    })
+}
+
 /// The end of a path after its last `/`: the name of a file, or the ID of a step.
 pub fn last_segment(path: &str) -> &str {
     path.rsplit('/').next().unwrap_or(path)

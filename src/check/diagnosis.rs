@@ -236,6 +236,7 @@ impl Fit {
             params,
             does: self.proposed.does.clone(),
             loses: self.proposed.loses.clone(),
+            loses_hosts: self.proposed.loses_hosts.clone(),
             command,
         }
     }

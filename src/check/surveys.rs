@@ -91,8 +91,8 @@ fn recovery(file: &Path, planned: &Result<Planned, Exit>, occasion: Occasion) ->
 /// The findings that a check stores. Those of a healthy system are short, since every check stores them.
 fn diagnosed(found: &Findings, fits: &[&Fit], proposed: bool, inventory: &[String]) -> Diagnosed {
     let advised = |fit: &&Fit| {
-        let Recommendation { params, does, loses, .. } = fit.recommendation(inventory);
-        Advised { runbook: fit.recovery.book.name.value.clone(), params, does, loses }
+        let Recommendation { params, does, loses, loses_hosts, .. } = fit.recommendation(inventory);
+        Advised { runbook: fit.recovery.book.name.value.clone(), params, does, loses, loses_hosts }
     };
     let is_wrong = found.state != Health::Healthy;
     Diagnosed {

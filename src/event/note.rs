@@ -35,6 +35,10 @@ pub enum Note {
     Shown(Shown),
     /// A round of a `repeat` ended, and how for each host (`""`: of a step without hosts). The first has the index 0.
     RoundEnded { index: u32, hosts: BTreeMap<String, RoundEnd> },
+    /// A person has agreed that writes which only these hosts have may be lost.
+    LossAccepted { hosts: Vec<String> },
+    /// These hosts have the backup that a way of `quorum` asks for.
+    BackedUp { hosts: Vec<String> },
     /// The result of a `symptom` step in a check, unless all its hosts lack the symptom.
     Symptom(SymptomHosts),
     /// The steps that a check could not look at, among so many that change hosts.

@@ -87,6 +87,10 @@ pub struct RunState {
     pub(super) not_locked: IndexSet<String>,
     /// The hosts that have deleted what they kept for an undo.
     pub(super) discarded: IndexSet<String>,
+    /// The hosts whose writes a person has given up.
+    given_up: IndexSet<String>,
+    /// The hosts whose backups were seen since the last undo.
+    backed_up: IndexSet<String>,
     /// Set once the run has recovered.
     pub(super) recovery: Option<Box<Recovery>>,
     /// The number of units when it last ended, other than by detaching.
@@ -130,6 +134,8 @@ impl RunState {
             over: IndexSet::new(),
             not_locked: IndexSet::new(),
             discarded: IndexSet::new(),
+            given_up: IndexSet::new(),
+            backed_up: IndexSet::new(),
             recovery: None,
             settled: 0,
         })
@@ -143,6 +149,15 @@ impl RunState {
             state.apply(event)?;
         }
         Ok(state)
+    }
+
+    /// Whether a person has agreed to lose the writes that only this host has.
+    pub fn accepts_loss(&self, host: &str) -> bool {
+        self.given_up.contains(host)
+    }
+
+    pub fn has_backup(&self, host: &str) -> bool {
+        self.backed_up.contains(host)
     }
 
     /// The next event. A refused one leaves the state as it was.
@@ -204,6 +219,7 @@ impl RunState {
                 let by_a_person = self.sessions.last().is_some_and(|(_, session)| session.verb == Resumed::UNDO);
                 self.undone = *phase == Phase::Undo && (self.undone || by_a_person);
                 self.recovery.take_if(|_| self.undone);
+                self.backed_up.retain(|_| *phase != Phase::Undo);
             }
             EventKind::UnitsStarted { units } => self.start_units(at, units)?,
             EventKind::CursorTaken { key, log, cursor } => {
@@ -308,6 +324,8 @@ impl RunState {
                     Some(Note::TakenOver { run }) => self.over.extend([run.clone()]),
                     Some(Note::NotLocked { hosts }) => self.not_locked.extend(hosts.iter().cloned()),
                     Some(Note::Discarded { hosts }) => self.discarded.extend(hosts.iter().cloned()),
+                    Some(Note::LossAccepted { hosts }) => self.given_up.extend(hosts.iter().cloned()),
+                    Some(Note::BackedUp { hosts }) => self.backed_up.extend(hosts.iter().cloned()),
                     _ => {}
                 }
                 if let (None, Some(opening)) = (by, step.as_ref().and_then(|step| self.open_now(step))) {

@@ -413,6 +413,11 @@ impl RunScope {
         }
     }
 
+    /// All outputs of a step without hosts.
+    pub fn outputs(&self, step: &str) -> Value {
+        self.read_output(step, None, None)
+    }
+
     /// Reads an outcome as seen by a host.
     pub(super) fn read_outcome(&self, step: &str, host: Option<&str>) -> Value {
         if let Some(unknown) = self.left_out(step, host) {

@@ -206,6 +206,7 @@ fn fields(step: &Step) -> Vec<(&'static str, bool, Option<&'static str>)> {
         ("outputs", action, outputs(body)),
         ("undo", action || (group && step.undo.is_auto()), None),
         ("no_return", action || group || part, Some("set it on the action that cannot be undone")),
+        ("backed_up", action, Some("set it on the action that makes the backup")),
         ("sensitive", !group && !part, None),
         (
             "reach",

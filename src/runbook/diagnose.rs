@@ -29,6 +29,8 @@ pub struct Proposal {
     pub does: Text<Plain>,
     /// What it may lose.
     pub loses: Option<Text<Plain>>,
+    /// An expression for the hosts whose writes it may lose.
+    pub loses_hosts: Option<Expr>,
     /// Why the runbook cannot apply to this system, so that a check of several runbooks leaves it out; empty if it can.
     pub left_out: Option<Text<Plain>>,
 }
@@ -57,6 +59,7 @@ pub struct Proposed {
     pub params: Vec<(String, String)>,
     pub does: String,
     pub loses: Option<String>,
+    pub loses_hosts: Vec<String>,
 }
 
 /// Why a proposal cannot be judged.
@@ -100,7 +103,8 @@ impl Proposal {
         }
         let (does, loses) =
             (scope.sentence(Some(&self.does))?.unwrap_or_default(), scope.sentence(self.loses.as_ref())?);
-        Ok(Some(Proposed { params: params.into_iter().collect(), does, loses }))
+        let loses_hosts = self.loses_hosts.as_ref().map_or(Ok(Vec::new()), |hosts| hosts.host_names(&scope))?;
+        Ok(Some(Proposed { params: params.into_iter().collect(), does, loses, loses_hosts }))
     }
 
     /// Why its runbook cannot apply to the surveyed system. None if it can, or if that is not known.

@@ -8,7 +8,7 @@ use serde::Deserialize;
 
 use crate::action::invalid;
 use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::template::{AnyText, Data, EvalError, Plain, Scope, Text, Value};
+use crate::template::{AnyText, Data, EvalError, Expr, Plain, Scope, Text, Value};
 use crate::text::{self, Dur, Node, Sp, Tree};
 
 use super::approvers::Approvers;
@@ -25,6 +25,8 @@ pub struct Gate {
     pub approvers: Option<Box<Approvers>>,
     /// Whether a run without a person at a terminal skips it.
     pub optional: bool,
+    /// The hosts whose writes a `confirm` gives up.
+    pub loses: Option<Expr>,
 }
 
 /// The input that opens a gate.
@@ -148,6 +150,8 @@ pub(super) struct ConfirmFields {
     message: Text<Plain>,
     /// What to type; default: `yes`.
     r#type: Option<Text<Plain>>,
+    /// An expression for the hosts whose writes may be lost. The question names each of them.
+    loses: Option<Expr>,
     /// Ask only at a terminal; an unattended run continues.
     optional: Option<Sp<bool>>,
     /// How many other people must approve with `refloat approve`, and who may.
@@ -203,7 +207,7 @@ impl Gate {
     }
 
     pub(super) fn decode(key: &str, tree: &Tree, diags: &Diagnostics) -> Option<Self> {
-        let mut optional = None;
+        let (mut optional, mut loses) = (None, None);
         let (message, wants, deadline, approvers) = match key {
             "ask" => {
                 let fields: AskFields = text::decode(tree, diags)?;
@@ -217,7 +221,7 @@ impl Gate {
             }
             _ => {
                 let fields: ConfirmFields = text::decode(tree, diags)?;
-                optional = fields.optional.filter(|optional| optional.value);
+                (optional, loses) = (fields.optional.filter(|optional| optional.value), fields.loses);
                 (fields.message, Wants::Consent(fields.r#type), fields.deadline, fields.approvers)
             }
         };
@@ -227,7 +231,7 @@ impl Gate {
         }
         let approvers = approvers.and_then(|tree| Approvers::decode(&tree, diags)).map(Box::new);
         let deadline = deadline.map(|deadline| deadline.value.0);
-        Some(Self { message, wants, deadline, approvers, optional: optional.is_some() })
+        Some(Self { message, wants, deadline, approvers, optional: optional.is_some(), loses })
     }
 
     /// Appends to `expected` who else must approve, or that it is optional.

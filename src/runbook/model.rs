@@ -173,6 +173,8 @@ pub struct Step {
     pub verify: Vec<Guard>,
     /// Guards that hold where there is no way back: asked when an undo is about to begin.
     pub no_return: Vec<Guard>,
+    /// Guards that hold where its backup is there: asked before a way of `quorum` overrules that copy.
+    pub backed_up: Vec<Guard>,
     /// Surplus actions beside the body: validated, but never run.
     pub besides: Vec<Body>,
     pub undo: Undo,
@@ -369,7 +371,13 @@ impl Step {
     /// Every guard around what it does: before it, beside it, after it, and before it is undone.
     pub fn guards(&self) -> impl Iterator<Item = &Guard> {
         let until = self.watch.iter().filter_map(|watch| watch.until.as_ref()).flat_map(|wait| &wait.until);
-        self.done_when.iter().chain(until).chain(&self.verify).chain(self.flow.until()).chain(&self.no_return)
+        let after = self.verify.iter().chain(self.flow.until()).chain(&self.no_return).chain(&self.backed_up);
+        self.done_when.iter().chain(until).chain(after)
+    }
+
+    /// The ways that a step `follow` names, each with the ID of its `quorum` step.
+    pub fn ways(&self) -> Vec<(&str, &str)> {
+        if let Body::Controller(action) = &self.body { action.ways() } else { Vec::new() }
     }
 
     /// The guards that are its body: of `require`, `symptom` or `wait`.

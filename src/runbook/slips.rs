@@ -5,8 +5,8 @@ use crate::base::span::{Sources, Span};
 use crate::text::{Node, Sp, Tree};
 
 /// Keys that limit or check a step. Without a value they would be like no key at all.
-const LIMITS: &str = "approvers at_least at_most command cwd disk done_when exactly expect for_each from groups highest \
-    hold hosts http line lowest matches never no_return parallel path port process reachable read repeat revoked_by \
+const LIMITS: &str = "approvers at_least at_most backed_up command cwd disk done_when exactly expect for_each from groups \
+    highest hold hosts http line lowest matches never no_return parallel path port process reachable read repeat revoked_by \
     rolling run_on service settle still that type until users validate verify watch when where";
 
 /// Those of them that an empty list or string makes useless.

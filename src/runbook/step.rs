@@ -73,6 +73,9 @@ pub(super) struct Fields {
     /// step has started. If they hold or are unknown, nothing is undone.
     #[schemars(with = "Option<crate::action::schema::Guards>")]
     no_return: Option<Tree>,
+    /// Guards that hold on a host where this step has kept a copy of the data. A run that follows a way of `quorum` needs them.
+    #[schemars(with = "Option<crate::action::schema::Guards>")]
+    backed_up: Option<Tree>,
     /// How to undo the step: `auto`, `again`, `none`, or a list of actions. In a list, `auto` undoes what the step did.
     #[schemars(with = "Option<super::schema::UndoForm>")]
     undo: Option<Tree>,
@@ -227,6 +230,7 @@ impl Decoder<'_> {
             watch: fields.watch.as_ref().and_then(|tree| Watch::decode(tree, diags)),
             verify: guards(&fields.verify),
             no_return: guards(&fields.no_return),
+            backed_up: guards(&fields.backed_up),
             besides,
             undo,
             on_failure: fields.on_failure,

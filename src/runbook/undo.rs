@@ -115,6 +115,7 @@ fn entry(tree: &Tree, id: &Sp<String>, body: Body, besides: Vec<Body>, inner: &O
         watch: None,
         verify: Vec::new(),
         no_return: Vec::new(),
+        backed_up: Vec::new(),
         besides,
         undo: Undo::None,
         on_failure: None,

@@ -5,7 +5,7 @@ use std::sync::{Arc, LazyLock};
 use super::compiled::{CompiledExpr, refuse_invalid};
 use super::context::Context;
 use super::data::Data;
-use super::error::EvalError;
+use super::error::{EvalError, EvalErrorKind};
 use super::eval::Evaluator;
 use super::finding::{Finding, Inspection};
 use super::problem::Problem;
@@ -93,6 +93,24 @@ impl Expr {
         }
         refuse_invalid(self.problems())?;
         self.compiled.ex.as_ref().map_or(Ok(Value::Null), |ex| Evaluator::new(scope, &self.source).eval(ex, false))
+    }
+
+    /// Evaluates to a list of hosts or of their names. Null is an empty one.
+    pub fn host_names(&self, scope: &dyn Scope) -> Result<Vec<String>, EvalError> {
+        let value = self.eval(scope)?;
+        if let Some(gap) = value.gap() {
+            return Err(EvalError::unknown(0..0, gap));
+        }
+        let name = |one: &Value| {
+            if let Value::Host(name) = one { Some(name.to_string()) } else { one.as_str().map(str::to_owned) }
+        };
+        let names = if value.is_null() {
+            Some(Vec::new())
+        } else {
+            value.as_list().and_then(|all| all.iter().map(name).collect())
+        };
+        let reason = || format!("`{}` is no list of hosts", self.words());
+        names.ok_or_else(|| EvalError::new(0..0, EvalErrorKind::Convert { reason: reason() }))
     }
 
     /// Evaluates to a list, and follows `path` from each item.

@@ -107,6 +107,8 @@ pub struct Recommendation {
     pub params: IndexMap<String, String>,
     pub does: String,
     pub loses: Option<String>,
+    /// The hosts whose writes may be lost.
+    pub loses_hosts: Vec<String>,
     pub command: CommandLine,
 }
 

@@ -1,5 +1,6 @@
 //! Behaviour common to every run, whichever verb starts it: journals, locks, gates, secrets, watches and notifications.
 
+mod advice;
 mod approvers;
 mod choices;
 mod counts;

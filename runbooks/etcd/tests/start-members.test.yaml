@@ -155,13 +155,43 @@ cases:
   - name: two older copies cannot outvote the newest
     world:
       etcd:
-        commands: { state.sh *: *idle, for old in *: {} }
+        commands: { state.sh *: *idle, "*cp -a *": &copies { files: { "/data/member.before-{{run.id}}/snap/db": old } } }
         facts: { settings etcd: *stopped }
         services: { etcd: stopped }
       etcd-3:
         facts:
           etcd_log *: { cluster: c1, member: a3, term: 3, index: 90, commit: 90, members: *members }
     expect: { outcome: ok, changed: [ back-up, start, start-later ], skipped: [ accept-loss ] }
+
+  - name: a member that runs is backed up before a later term overrules it
+    world:
+      etcd-1:
+        commands:
+          state.sh *:
+            stdout: >-
+              { "answers": true, "works": false, "leader": "", "denied": false, "barred": false, "closed": false,
+              "frozen": false, "serves": "", "why": "", "revision": 50, "db_size": 100, "alarms": [], "members": [] }
+          "*cp -a *": *copies
+      etcd-2:
+        commands: { state.sh *: *idle }
+        facts:
+          settings etcd: *stopped
+          etcd_log *: { cluster: c1, member: a2, term: 3, index: 90, commit: 90, members: *members }
+        services: { etcd: stopped }
+      etcd-3:
+        facts:
+          etcd_log *: { cluster: c1, member: a3, term: 3, index: 90, commit: 90, members: *members }
+    expect: { outcome: ok, files: { etcd-1: { "/data/member.before-{{run.id}}/snap/db": old } } }
+
+  - name: a silent member may have the last writes, and the person says no
+    answers: { accept-silent: "no" }
+    world:
+      etcd-1: { unreachable: true }
+      etcd-2:
+        commands: { state.sh *: *idle }
+        facts: { settings etcd: *stopped }
+        services: { etcd: stopped }
+    expect: { outcome: refused, step: accept-silent, changed: [] }
 
   - name: a copy that cannot be read starts only after a question
     answers: { accept-loss: "no" }

@@ -93,6 +93,20 @@ cases:
       nomad-3: { unreachable: true }
     expect: { outcome: refused, step: agree, changed: [] }
 
+  - name: a silent voter may have the last writes, and the person says no
+    answers: { agree: "yes", accept-silent: "no" }
+    world:
+      nomad-3: { unreachable: true }
+    expect: { outcome: refused, step: accept-silent, changed: [] }
+
+  - name: a server that runs is backed up before a later term overrules it
+    params: { stopped: "nomad-[2:3]" }
+    world:
+      nomad_servers: { http: { "http://127.0.0.1:4646/v1/agent/join?address=10.0.0.2%3A4648": {} } }
+      nomad-1: { commands: { "umask 077*": { files: &backup { "/d.before-{{run.id}}.tar.gz": backup } } } }
+      "nomad-[2:3]": { facts: { raft_log *: { term: 3, index: 40, servers: *servers } } }
+    expect: { outcome: ok, files: { nomad-1: *backup } }
+
   - name: the leader has a later term and lacks its last writes, and the person says no
     answers: { accept-loss: "no" }
     world:

@@ -106,9 +106,19 @@ cases:
     expect: { outcome: refused, step: safe, message: has gone on without }
 
   - name: the survivor is unsealed, and the lost majority is not
-    world: { vault-1: *recovered }
+    world:
+      vault-1: *recovered
+      "vault-[2:3]": { commands: { "umask 077*": { files: &backup { "/data.before-{{run.id}}.tar.gz": backup } } } }
     answers: { accept-loss: "yes" }
-    expect: { outcome: ok, outputs: { unsealed: [ vault-1 ], still_sealed: [ vault-2, vault-3 ] } }
+    expect:
+      outcome: ok
+      outputs: { unsealed: [ vault-1 ], still_sealed: [ vault-2, vault-3 ] }
+      files: { vault-2: *backup, vault-3: *backup }
+
+  - name: a silent server may have the last writes, and the person says no
+    world: { vault-1: { unreachable: true } }
+    answers: { no-recovery: "yes", accept-silent: "no" }
+    expect: { outcome: refused, step: accept-silent, changed: [] }
 
   - name: the lost majority is active already
     world:

@@ -99,7 +99,7 @@ impl Check<'_> {
 
     pub(super) async fn check_gate(&self, gate: &Gate, step: &Step, hosts: &[String]) -> Result<(), Halt> {
         let opened = self.run.guards().done_on_all(self.at, step, hosts).await?;
-        let question = self.run.gates().question(self.at, gate, step, Holes::Anywhere);
+        let question = self.run.gates().question(self.at, gate, step, hosts, Holes::Anywhere);
         let question = question.map_err(|why| super::stop(why.to_string()))?;
         if !gate.optional {
             self.run.progress.silent.lock().clear();

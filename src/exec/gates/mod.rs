@@ -12,7 +12,8 @@ use indexmap::IndexSet;
 use crate::action::guard::Judgement;
 use crate::action::{ControllerOutcome, Holes};
 use crate::base::reason::Code;
-use crate::event::{Answer, EventKind, QuestionKind};
+use crate::base::words::names;
+use crate::event::{Answer, EventKind, Note, QuestionKind};
 use crate::journal::RunLog;
 use crate::plan::View;
 use crate::runbook::{ANSWER, Approvers, Gate, Step, Wants, as_typed};
@@ -97,7 +98,7 @@ impl Gates<'_> {
         if done.is_none() {
             self.guards.recheck_still(at, step).await?;
         }
-        let question = self.question(at, gate, step, Holes::No);
+        let question = self.question(at, gate, step, hosts, Holes::No);
         let question = question.map_err(|why| Stop::new(StopKind::Failed, Code::BadExpression, why.to_string()))?;
         let deadline = gate.deadline.and_then(|deadline| tokio::time::Instant::now().checked_add(deadline));
         let Accepted { text, value, itself } = match done {
@@ -113,6 +114,13 @@ impl Gates<'_> {
             approved?;
         }
         self.record_answer(at, step, hosts, &text, value).await?;
+        // `question` has evaluated the same
+        let lost = given_up(at, gate, hosts).unwrap_or_default();
+        if !itself && !lost.is_empty() {
+            let text =
+                self.log.redactor().redact(format!("agreed to lose writes that only {} may have", lost.join(", ")));
+            self.log.write([Note::LossAccepted { hosts: lost }.in_step(Some(&step.path), text)]).await?;
+        }
         if !itself && !step.done_when.is_empty() {
             self.guards.wait_until_done(at, step, hosts).await?;
         }
@@ -303,11 +311,26 @@ impl Gates<'_> {
     }
 
     /// Renders the question of a gate.
-    pub(super) fn question(&self, at: &Place, gate: &Gate, step: &Step, holes: Holes) -> Result<Question, EvalError> {
+    pub(super) fn question(
+        &self,
+        at: &Place,
+        gate: &Gate,
+        step: &Step,
+        hosts: &[String],
+        holes: Holes,
+    ) -> Result<Question, EvalError> {
         let view = View::new(&at.scope, None, None);
         let render = |text: &crate::template::Text| text.render(&view);
         let known = |text: Rendered| crate::action::known(if holes == Holes::No { text } else { text.shown() });
         let mut message = known(render(&gate.message)?.told())?;
+        let mut unnamed = match given_up(at, gate, hosts) {
+            Err(error) if holes != Holes::No && error.waits_for().is_some() => Vec::new(),
+            all => all?,
+        };
+        unnamed.retain(|host| !names(&message, host));
+        if !unnamed.is_empty() {
+            message = format!("{}\nMay lose: writes that only {} may have.", message.trim_end(), unnamed.join(", "));
+        }
         let silent: Vec<String> = self.silent.lock().iter().cloned().collect();
         let asks_consent = matches!(gate.wants, Wants::Consent(_)) || gate.approvers.is_some();
         let blast = asks_consent.then(|| at.scope.blast_after(&step.path));
@@ -337,6 +360,16 @@ impl Gates<'_> {
         };
         Ok(Question { step: step.path.clone(), kind: QuestionKind::Gate, values, message, expects })
     }
+}
+
+/// The hosts whose writes a confirmation about these hosts gives up.
+fn given_up(at: &Place, gate: &Gate, hosts: &[String]) -> Result<Vec<String>, EvalError> {
+    let places = hosts.iter().map(|host| Some(host.as_str())).chain(hosts.is_empty().then_some(None));
+    let mut all = IndexSet::new();
+    for (loses, host) in places.filter_map(|host| Some((gate.loses.as_ref()?, host))) {
+        all.extend(loses.host_names(&View::new(&at.scope, host, None))?);
+    }
+    Ok(all.into_iter().collect())
 }
 
 fn decide(question: &Question, opened: Opened) -> Decided {

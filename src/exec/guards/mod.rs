@@ -1,5 +1,6 @@
 //! Judges guards, records each judgement, and describes failures.
 
+mod advice;
 pub(super) mod fleet;
 mod give_up;
 pub(super) mod partial;

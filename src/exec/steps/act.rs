@@ -123,7 +123,7 @@ impl Run {
         Ok(if changed { Ended::Changed } else { ended })
     }
 
-    /// Locks the hosts and rechecks `still`. Returns whether each `asked` attempt has started on its host.
+    /// Checks the advice, locks the hosts and rechecks `still`. Returns whether each `asked` attempt has started on its host.
     async fn before_it_acts(
         &self,
         at: &Place,
@@ -134,6 +134,8 @@ impl Run {
     ) -> Result<Vec<bool>, Halt> {
         let acts = !fresh.is_empty() || !asked.is_empty();
         if acts && action.effect() != Effect::Reads {
+            let hosts: Vec<String> = fresh.iter().chain(asked).map(|it| it.placement.subject.clone()).collect();
+            Box::pin(self.guards().keep_advice(at, step, &hosts)).await?;
             self.locks().acquire(at, &step.path).await?;
             self.units().check_marked_attempts(at, step, fresh).await?;
         }

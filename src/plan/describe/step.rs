@@ -114,6 +114,7 @@ fn lines(step: &Step, group: Option<&Step>, targets: &dyn TargetResolver<'_>) ->
     }
     lines.extend(step.flow.parallel_steps.then(|| say("Its steps run at the same time.")));
     lines.extend(ends(step, group).map(say));
+    guards("The copy counts as a backup where:", &step.backed_up, &mut lines);
     undo(step, &mut lines);
     guards("Point of no return, on a host where it has started:", &step.no_return, &mut lines);
     lines

@@ -96,8 +96,8 @@ fn each_text(proposal: &Proposal, visit: &mut dyn FnMut(&dyn AnyText)) {
             visit(text);
         }
     };
-    for condition in &proposal.when {
-        written(condition);
+    for expression in proposal.when.iter().chain(&proposal.loses_hosts) {
+        written(expression);
     }
     for tree in proposal.params.values() {
         Data::as_written(tree).texts(&mut |text| written(text));

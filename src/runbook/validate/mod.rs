@@ -1,6 +1,7 @@
 //! Checks that need the whole runbook: ids and their order, references, selectors, and the hosts of each step. Opens no
 //! connection and renders nothing.
 
+mod advice;
 mod diagnose;
 mod guards;
 mod host_vars;
@@ -106,6 +107,7 @@ fn whole(
         check.texts.check(expression, &check.known, &place);
     }
     diagnose::check(runbook, &check.texts);
+    advice::check(runbook, diags);
     undo::check(runbook, diags);
     parallel::check(&runbook.steps, diags);
     lints::check(runbook, part.is_some(), sources, diags);
@@ -189,6 +191,7 @@ impl Check<'_> {
         self.guards(step.flow.until(), &place);
         self.undo_list(step, &place);
         self.guards(&step.no_return, &place);
+        self.guards(&step.backed_up, &place);
         self.known.leave_each(outside);
         self.texts.reader = around;
     }
@@ -255,6 +258,7 @@ impl Check<'_> {
             Body::Watch => {}
             // one person is asked once, whatever hosts the step is about
             Body::Gate(gate) => {
+                gate.loses.iter().for_each(|hosts| self.texts.check(hosts, &self.known, place));
                 let place = if gate.list().is_some() { NameScope::choices() } else { NameScope::once() };
                 gate.texts(&mut |text| self.texts.check(text, &self.known, &place));
                 gate.list().into_iter().for_each(|list| self.texts.list(list, &self.known, &place));

@@ -140,7 +140,7 @@ steps:
     on_failure: undo           # newest first
     steps:
       - include: raft/stop
-      - { include: raft/backup, hosts: newest }
+      - include: raft/keep-copies
       - include: raft/write-peers
       - id: start
         hosts: survivors

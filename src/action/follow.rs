@@ -1,0 +1,68 @@
+//! `follow`: names the ways of a `quorum` step that the later steps carry out. The engine holds them to that advice.
+
+use crate::base::diag::Diagnostics;
+use crate::template::{AnyText, EvalError, Expr, Scope};
+use crate::text::{self, OneOrMany, Tree};
+
+use super::Description;
+use super::controller_action::{ControllerAction, ControllerOutcome};
+use super::leaf::{Decode, Entry};
+
+#[derive(Debug)]
+pub struct Follow(Vec<Expr>);
+
+pub(super) const ENTRY: Entry = Entry {
+    key: "follow",
+    about: "Stops each later change until the backups and the questions that a way of `quorum` asks for are there.",
+    effect: "changes nothing",
+    example: "id: start\nsteps:\n  - { id: advice, quorum: { servers: [ { name: web1, state: silent } ] } }\n  \
+              - { id: follow, follow: outputs.advice.start }\n",
+    schema: |g| g.subschema_for::<OneOrMany<Expr>>(),
+    decode: Decode::Controller(decode),
+    simulated: &[],
+};
+
+/// The ID of the step and the name of the way in `outputs.STEP.WAY`.
+fn way(written: &Expr) -> Option<(&str, &str)> {
+    let (step, way) = written.source().trim().strip_prefix("outputs.")?.split_once('.')?;
+    crate::quorum::WAYS.contains(&way).then_some((step, way))
+}
+
+fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn ControllerAction>> {
+    let OneOrMany(ways): OneOrMany<Expr> = text::decode(tree, diags)?;
+    for wrong in ways.iter().filter(|one| way(one).is_none()).map(Expr::source) {
+        diags
+            .error("wrong-value", wrong.span, format!("`{}` is no way of a `quorum` step", wrong.value))
+            .help(format!("write `outputs.STEP.WAY`; the ways are {}", crate::quorum::WAYS.join(", ")));
+    }
+    Some(Box::new(Follow(ways)))
+}
+
+impl ControllerAction for Follow {
+    fn key(&self) -> &'static str {
+        "follow"
+    }
+
+    fn texts<'a>(&'a self, visit: &mut dyn FnMut(&'a dyn AnyText)) {
+        for way in &self.0 {
+            visit(way);
+        }
+    }
+
+    fn ways(&self) -> Vec<(&str, &str)> {
+        self.0.iter().filter_map(way).collect()
+    }
+
+    fn describe(&self) -> Description {
+        let names: Vec<&str> = self.ways().into_iter().map(|(_, way)| way).collect();
+        let ways = names.join(" or ");
+        Description::new(format!(
+            "lets no later step overrule a copy without the backups and questions that a {ways} needs"
+        ))
+    }
+
+    fn render(&self, _scope: &dyn Scope) -> Result<ControllerOutcome, EvalError> {
+        let names: Vec<&str> = self.ways().into_iter().map(|(_, way)| way).collect();
+        Ok(ControllerOutcome { summary: format!("follows {}", names.join(", ")), ..ControllerOutcome::default() })
+    }
+}
