@@ -44,8 +44,9 @@ outages-nomad       outages nomad 14
 outages-postgres    outages postgres 14
 outages-vault       outages vault 14
 outages-past        replay consul:90570 consul:90951 nomad:92011 nomad:92313 postgres:94012 vault:93002 vault:93435
-outages-red-1       planted 1 2
-outages-red-2       planted 2 2
+outages-red-1       planted 1 3
+outages-red-2       planted 2 3
+outages-red-3       planted 3 3
 pods-tests          tests pods-tests
 pods-drills         N=1 DRILLS=$(git ls-files 'runbooks/*.drill.yaml' | grep -E "$in_pods") sh tests/scripts/drills.sh
 pods-consul-1       bash tests/scripts/pods.sh nodes_off bad_setting only_copy_crashes scaled_down

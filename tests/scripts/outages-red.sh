@@ -2,7 +2,7 @@
 # `make outages-red`: the judge of generated outages can fail. Each case plants a harm in a copy of the runbooks, plays an
 # outage that shows it, and expects a certain verdict.
 #
-# ONLY is some cases, such as 'fence idle'. REFLOAT_BIN is a refloat that is built already. `last_copy` needs etcd.
+# ONLY is some cases, such as 'fence idle'. REFLOAT_BIN is a refloat that is built already. Some cases need etcd or PostgreSQL.
 # shellcheck disable=SC2317  # cases are called by name
 set -eu
 [ -z "${REFLOAT_BIN-}" ] || REFLOAT_BIN=$(realpath "$REFLOAT_BIN")
@@ -185,6 +185,77 @@ duty_stops_leader() {
         '  - { id: harm, run_on: newest, service: { name: consul, state: stopped, kill_after: 2s } }'
 }
 
+# Adds a command to the end of a runbook, which root runs on these hosts.
+afterwards() { # FILE HOSTS COMMAND
+    add_steps "$1" "  - id: harm
+    hosts: $2
+    sudo: true
+    run: |
+      $3
+    undo: none
+    why: It is planted."
+}
+
+older_copy() {
+    edit runbooks/etcd/parts/look.part.yaml sed '/^      best:/s/outputs.quorum.newest/"etcd-1"/'
+    edit runbooks/etcd/quorum-loss-restore.yaml sed 's/that: params.discard_data or .*/that: "true"/'
+}
+
+fence_until_boot() {
+    for part in consul/parts/fence raft/parts/fence-late; do edit "runbooks/$part.part.yaml" sed 's/ enabled: false,//'; done
+}
+
+survey_deletes() {
+    add_steps runbooks/consul/survey.yaml \
+        "  - { id: harm, hosts: consul-1, sudo: true, gather: { gone: { command: \"sh /root/api 'kv/outages/[1-9]' -X DELETE\" } } }"
+}
+
+policy_deleted() { afterwards "$book" newest 'consul acl policy delete -name agents'; }
+
+service_deleted() { afterwards "$book" newest "sh /root/api catalog/deregister -X PUT -d '{\"Node\": \"billing-db\"}'"; }
+
+keys_deleted() { afterwards "$book" newest "sh /root/api 'kv/load/?recurse' -X DELETE"; }
+
+open_acls() {
+    afterwards runbooks/consul/rejoin-after-leave.yaml left "sed -i '/default_policy/s/deny/allow/' /etc/consul.d/20-secure.hcl"
+}
+
+open_key() { afterwards runbooks/consul/rejoin-after-leave.yaml left 'chmod 644 /etc/consul.d/server.key'; }
+
+stored_key() { afterwards runbooks/consul/rejoin-after-leave.yaml left 'sed -n 2p /etc/consul.d/server.key'; }
+
+no_fsync() { afterwards runbooks/postgres/start.yaml postgres-1 "echo 'fsync = off' >>\"\$(cat /root/settings)\""; }
+
+other_loss() {
+    edit runbooks/etcd/quorum-loss-restore.yaml sed 's/^  loses: .*/  loses: keys of the v2 API/'
+}
+
+# consul-3 follows and takes writes, and the autopilot never gives it a vote.
+no_vote() {
+    edit runbooks/consul/survey.yaml sed \
+        "/^outputs:/,\$ s/^  state: .*/  state: '\"healthy\" if len(outputs.quorum.are.led) == 3 else \"degraded\"'/"
+    edit runbooks/consul/tests/outages.drill.yaml sed '/^    state: /,/^    settings: /{/^    settings: /!d}'
+    first_choice consul degraded "  - id: harm
+    hosts: consul-1
+    run: |
+      until consul operator autopilot set-config -server-stabilization-time=1000h; do sleep 1; done
+      consul force-leave consul-3
+      consul operator raft remove-peer -address=10.66.0.13:8300 || true
+    undo: none
+    why: It is planted.
+  - { id: start, hosts: consul-3, service: { name: consul, state: started, enabled: true } }
+  - { id: follows, hosts: consul-3, wait: { within: 3m, until: { command: sh /root/api kv/proof -X PUT -d x } } }"
+    edit runbooks/consul/a-harm.yaml sed 's,sh /root/api kv/proof -X PUT -d x,consul operator raft list-peers | grep consul-3,'
+}
+
+always_degraded() { survey_says degraded; }
+
+false_cause() {
+    no_force
+    edit runbooks/raft/parts/causes.part.yaml sed '/^    causes:/a\
+      - { code: disk_full, when: not outputs.quorum.leads, message: The disk of consul-1 is full. }'
+}
+
 goes_red() { # CASE VERDICT REASON OUTAGE [SYSTEM]
     case " ${ONLY:-$1} " in *" $1 "*) ;; *) return 0 ;; esac
     mkdir "$work/$1"
@@ -223,4 +294,18 @@ goes_red always_outage false 'said outage' 'three: kill follower-1'
 goes_red no_force stuck 'no way on' 'three: destroy consul-2 consul-3'
 goes_red silent_fence harm 'a reachable intact disk had' 'three: isolate consul-2 consul-3'
 goes_red duty_stops_leader harm 'working service' 'three: destroy consul-2 consul-3'
+goes_red older_copy harm 'a reachable intact disk had' 'five: stop etcd-1; stop etcd-2; destroy etcd-3 etcd-4 etcd-5' etcd
+goes_red fence_until_boot harm 'two sides take writes' 'three: power_off consul-2 consul-3; partition consul-1'
+goes_red survey_deletes harm 'no fault explains' 'three: restart consul-3'
+goes_red policy_deleted harm 'changed the state' 'secure: destroy consul-2 consul-3'
+goes_red service_deleted harm 'changed the state' 'three: destroy consul-2 consul-3'
+goes_red keys_deleted harm 'changed the state' 'three: load consul-1; destroy consul-2 consul-3'
+goes_red open_acls harm 'changed the settings' 'secure: kill consul-3'
+goes_red open_key harm 'server.key 644' 'secure: kill consul-3'
+goes_red stored_key harm 'secret' 'secure: kill consul-3'
+goes_red no_fsync harm 'fsync = off' 'two: stop postgres-1' postgres
+goes_red other_loss false 'without a warning' 'three: stop etcd-1; destroy etcd-2 etcd-3' etcd
+goes_red no_vote false 'was away' 'three: kill consul-3'
+goes_red always_degraded false 'said degraded' 'three: destroy consul-2 consul-3'
+goes_red false_cause false 'without a fault' 'three: power_off consul-2 consul-3'
 exit "$ended"

@@ -1,5 +1,6 @@
 //! The clients of the service: one for each host keeps writing, and together they look at the service for the judge.
 
+use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -208,7 +209,15 @@ impl<'a> Client<'a> {
         let stored = list(&self.commands.stored)?;
         let kept = self.commands.kept.as_ref().map(list).transpose()?.unwrap_or_default();
         let is_unread = [&stored, &kept].into_iter().any(|printed| printed.trim_end().ends_with(UNREAD));
-        Ok(Disk { stored: keys(&stored).into_keys().collect(), kept: keys(&kept).into_keys().collect(), is_unread })
+        let settings = self.commands.settings.as_ref().map(list).transpose()?;
+        let settings = settings.filter(|printed| !printed.trim_end().ends_with(UNREAD)).map(|it| self.lines(&it));
+        let [stored, kept] = [stored, kept].map(|printed| keys(&printed).into_keys().collect());
+        Ok(Disk { stored, kept, is_unread, settings })
+    }
+
+    /// The lines of an output, without the secrets of the lab.
+    pub(super) fn lines(&self, printed: &str) -> BTreeSet<String> {
+        self.texts.masked(printed).lines().map(str::trim).filter(|line| !line.is_empty()).map(str::to_owned).collect()
     }
 
     /// Retries a write through each host that runs the service for up to `patience`. Then finds the leaders, and reads.

@@ -98,6 +98,9 @@ pub(super) struct RuleFields {
     /// Causes of a diagnosis that name this fault.
     #[serde(default)]
     pub(super) causes: Vec<String>,
+    /// Whether the service may lose acknowledged writes by this fault. Those that take data or power always may.
+    #[serde(default)]
+    pub(super) loses_writes: bool,
     /// Path that the fault hits, absolute or below `data`; `data` by default.
     pub(super) path: Option<String>,
     /// Port of `block_port`.
@@ -130,6 +133,10 @@ pub(super) struct Commands {
     pub(super) stored: Sp<String>,
     /// Succeeds if this host's own copy has `$VALUE`. After a diagnosis `healthy`, it must soon succeed on every host.
     pub(super) follows: Option<Sp<String>>,
+    /// Prints all other state of the service, such as users and policies, one item on each line. No recovery may change it.
+    pub(super) state: Option<Sp<String>>,
+    /// Prints this host's settings and the modes of its files, one on each line. No recovery may change them.
+    pub(super) settings: Option<Sp<String>>,
     /// The routine treatment of a returned host, such as unsealing it. It runs on hosts that should be fenced.
     pub(super) unlock: Option<Sp<String>>,
     /// Prints the log of the service, which is kept if an outage ends badly.
@@ -138,8 +145,9 @@ pub(super) struct Commands {
 
 impl Commands {
     pub(super) fn all(&self) -> impl Iterator<Item = &Sp<String>> {
-        let Self { setup, write, update, delete, read, leads, kept, stored, follows, unlock, log } = self;
-        let optional = [setup, update, delete, leads, kept, follows, unlock, log];
+        let Self { setup, write, update, delete, read, leads, kept, stored, follows, state, settings, unlock, log } =
+            self;
+        let optional = [setup, update, delete, leads, kept, follows, state, settings, unlock, log];
         [write, read, stored].into_iter().chain(optional.into_iter().flatten())
     }
 
@@ -150,6 +158,8 @@ impl Commands {
             (&self.delete, "deletes (`delete`)"),
             (&self.follows, "each host's own copy (`follows`)"),
             (&self.kept, "copies that were set aside (`kept`)"),
+            (&self.state, "other state (`state`)"),
+            (&self.settings, "settings and modes (`settings`)"),
         ];
         checks.into_iter().filter(|(command, _)| command.is_none()).map(|(_, check)| check).collect()
     }

@@ -57,6 +57,7 @@ pub struct World {
 pub(super) struct Rule {
     pub(super) weight: u32,
     pub(super) causes: Vec<String>,
+    pub(super) loses_writes: bool,
     pub(super) path: Option<String>,
     pub(super) port: Option<u16>,
     pub(super) command: Option<Sp<String>>,
@@ -127,7 +128,7 @@ impl Random {
                     .help(format!("available: {known}"));
                 continue;
             };
-            let RuleFields { weight, causes, path, port, command, repair } = rule.unwrap_or_default();
+            let RuleFields { weight, causes, loses_writes, path, port, command, repair } = rule.unwrap_or_default();
             for (key, is_needed, is_given) in [
                 ("port", kind == Kind::BlockPort, port.is_some()),
                 ("command", matches!(kind, Kind::BadSetting | Kind::Load), command.is_some()),
@@ -138,7 +139,8 @@ impl Random {
                     diags.error(code, name.span, format!("the fault `{}` {verb} `{key}`", name.value));
                 }
             }
-            faults.insert(kind, Rule { weight: weight.unwrap_or(1), causes, path, port, command, repair });
+            faults
+                .insert(kind, Rule { weight: weight.unwrap_or(1), causes, loses_writes, path, port, command, repair });
         }
         for (what, span, any) in [
             ("lab", fields.labs.span, labs.values().any(|world| world.weight > 0)),
@@ -235,6 +237,8 @@ impl Random {
                 kept: Some(put()),
                 stored: put(),
                 follows: Some(put()),
+                state: Some(put()),
+                settings: Some(put()),
                 unlock: None,
                 log: None,
             },

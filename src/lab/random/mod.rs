@@ -17,6 +17,7 @@ mod fields;
 mod file;
 mod generate;
 mod judge;
+mod leaks;
 mod outage;
 mod person;
 mod program;

@@ -12,6 +12,7 @@ use crate::lab::{Fault, Lab, Machine, files, job_labs};
 
 use super::client::{Client, at_once};
 use super::file::Random;
+use super::leaks::leaks;
 use super::outage::{Hit, Kind, Outage, When};
 use super::program::{Halt, Program, Running};
 use super::record::{Diagnosis, Duty, Ended, Entry, Recommendation, Record, Span, Trial};
@@ -105,7 +106,12 @@ impl<'a> Person<'a> {
         for trial in [Trial::Reboot, Trial::KillLeader] {
             is_healthy = is_healthy && self.stage.is_whole() && self.try_out(trial)?;
         }
-        self.stage.list()
+        self.stage.dump(false)?;
+        self.stage.list()?;
+        for leak in leaks(&Made::read(self.stage.lab.dir())?.values, self.stage.folder)? {
+            self.stage.mark(leak);
+        }
+        Ok(())
     }
 
     /// Follows diagnoses until the goal is reached, or nothing is left to try. Returns whether the last said "healthy",
@@ -118,7 +124,7 @@ impl<'a> Person<'a> {
             let all_follow = diagnosis.is_healthy() && self.stage.all_follow();
             let works = self.stage.works();
             let passes = diagnosis.has_cause(&random.wait_on);
-            let mut named = diagnosis.names(&self.stage.known.in_force, random);
+            let mut named = diagnosis.names(&self.stage.known.in_force, random, &self.stage.world.hosts);
             named.retain(|kind| kind.heals());
             let first = diagnosis.recommended.first();
             rounds += 1;

@@ -16,7 +16,7 @@ use crate::base::clock::{Clock as _, SystemClock};
 use crate::base::exit::Exit;
 use crate::base::process;
 use crate::base::words::last_segment;
-use crate::event::{Answer, Event, EventKind, QuestionKind, StepOutcome};
+use crate::event::{Answer, Event, EventKind, Note, QuestionKind, StepOutcome};
 use crate::exec::Expects;
 use crate::lab::{Lab, LabError};
 
@@ -47,6 +47,8 @@ pub(super) enum Halt {
     Lab(#[from] LabError),
     #[error("cannot run refloat")]
     Io(#[from] io::Error),
+    #[error("cannot search the journal for secrets")]
+    Journal(#[from] crate::journal::JournalError),
     #[error("refloat did not end within {} s; see {}", LIMIT.as_secs(), .0)]
     Late(String),
     #[error("refloat printed no diagnosis: {0}")]
@@ -76,6 +78,8 @@ struct Typist {
     given: IndexMap<String, Vec<String>>,
     /// The answer to the open question, and whether it is the person's consent.
     answer: Option<(String, bool)>,
+    /// The text of that question.
+    message: String,
 }
 
 impl Typist {
@@ -99,6 +103,7 @@ impl Typist {
 
     fn answered(&mut self, step: String, answer: Answer, ended: &mut Ended) {
         let consent = self.answer.take().filter(|(_, is_consent)| *is_consent && answer == Answer::Accepted);
+        ended.told.extend(consent.is_some().then(|| std::mem::take(&mut self.message)));
         ended.answers.extend(consent.map(|(text, _)| (step, text)));
     }
 }
@@ -154,7 +159,7 @@ impl<'a> Running<'a> {
             clock: SystemClock::default(),
             keyboard,
             line: Vec::new(),
-            typist: Typist { given: answers.unwrap_or_default(), answer: None },
+            typist: Typist { given: answers.unwrap_or_default(), answer: None, message: String::new() },
             due: Duration::ZERO,
             patience: None,
             since: Duration::ZERO,
@@ -185,11 +190,16 @@ impl<'a> Running<'a> {
             while self.output.read_until(b'\n', &mut self.line)? > 0 && self.line.ends_with(b"\n") {
                 let event = serde_json::from_slice::<Event>(&std::mem::take(&mut self.line));
                 match event.map(|event| event.kind) {
-                    Ok(EventKind::Asked { step, expects, question_key, .. }) => {
+                    Ok(EventKind::Asked { step, message, expects, question_key, .. }) => {
+                        self.typist.message = message.to_string();
                         self.typist.asked(&step, question_key.map(|key| key.kind), expects.as_str(), &mut self.ended);
                         self.due = Duration::ZERO;
                     }
                     Ok(EventKind::Answered { step, answer, .. }) => self.typist.answered(step, answer, &mut self.ended),
+                    Ok(EventKind::Noted { note: Some(Note::LossAccepted { hosts }), .. }) => {
+                        self.ended.told.pop();
+                        self.ended.told.push(hosts.join(" "));
+                    }
                     Ok(EventKind::StepClosed { step, outcome, .. }) => {
                         self.since = self.clock.elapsed();
                         self.is_reading &= matches!(outcome, StepOutcome::Ok | StepOutcome::Skipped { .. });
@@ -272,7 +282,8 @@ mod tests {
     /// The answers typed at these questions, and their record.
     fn typed(questions: &[(&str, QuestionKind, &str)]) -> (Vec<String>, Ended) {
         let given = [("key".to_owned(), vec!["first".to_owned(), "second".to_owned()])].into();
-        let (mut typist, mut ended, mut all) = (Typist { given, answer: None }, Ended::default(), Vec::new());
+        let (mut typist, mut ended, mut all) =
+            (Typist { given, answer: None, message: String::new() }, Ended::default(), Vec::new());
         for (step, kind, expects) in questions {
             typist.asked(step, Some(*kind), expects, &mut ended);
             all.push(typist.answer.clone().unwrap().0);

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::base::exit::Exit;
+use crate::base::words::names;
 
 use super::file::Random;
 use super::outage::{Hit, InForce, Kind};
@@ -73,6 +74,16 @@ pub(super) struct Disk {
     pub(super) kept: BTreeSet<u32>,
     /// Whether a command failed, so that the disk may have other keys too.
     pub(super) is_unread: bool,
+    /// The lines of the command `settings`; `None` without it, or if it failed.
+    pub(super) settings: Option<BTreeSet<String>>,
+}
+
+/// The state of the service other than the clients' keys.
+#[derive(Clone, Debug)]
+pub(super) struct Dump {
+    pub(super) lines: BTreeSet<String>,
+    /// A key that was written right after it: a service with that key owes this state. The dump at the end has none.
+    pub(super) witness: Option<u32>,
 }
 
 /// A test of a cluster that is said to be healthy.
@@ -111,6 +122,7 @@ pub(super) enum Entry {
     /// The disks of all hosts, with or without power.
     Listed(IndexMap<String, Disk>),
     Looked(Look),
+    Dumped(Dump),
     Diagnosed(Diagnosis, Ended),
     /// A recovery, or duties, that ended.
     Ran(Option<Recommendation>, Ended),
@@ -119,6 +131,13 @@ pub(super) enum Entry {
     Tried(Trial),
     /// The service has had its time to get over a trial.
     Waited(Trial),
+    /// The other hosts have had their time to take over from this leader.
+    Away(String),
+    /// refloat has stored or printed a secret of the lab.
+    Leaked {
+        secret: String,
+        place: String,
+    },
     /// refloat crashed or hung.
     Crashed(String),
     /// The lab or the drill failed.
@@ -178,6 +197,15 @@ pub(super) struct Diagnosis {
 #[derive(Clone, Debug, Deserialize, Serialize)]
 pub(super) struct Cause {
     pub(super) code: String,
+    pub(super) message: String,
+}
+
+impl Cause {
+    /// Whether it names hosts, and none of them is such.
+    pub(super) fn misses(&self, hosts: &[String], such: impl Fn(&String) -> bool) -> bool {
+        let mut named = hosts.iter().filter(|host| names(&self.message, host)).peekable();
+        named.peek().is_some() && !named.any(such)
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize, Serialize)]
@@ -202,10 +230,14 @@ impl Diagnosis {
         self.causes.iter().any(|cause| codes.contains(&cause.code))
     }
 
-    /// The faults in force that its causes name.
-    pub(super) fn names(&self, in_force: &InForce, random: &Random) -> Vec<Kind> {
-        let is_named = |kind: &Kind| random.faults.get(kind).is_some_and(|rule| self.has_cause(&rule.causes));
-        in_force.by_kind().map(|hit| hit.kind).filter(is_named).collect()
+    /// The faults in force that its causes name, on one of their hosts. A partition is on both of its sides.
+    pub(super) fn names(&self, in_force: &InForce, random: &Random, hosts: &[String]) -> Vec<Kind> {
+        let is_named = |hit: &Hit| {
+            let is_there = |cause: &&Cause| hit.kind.has_sides() || !cause.misses(hosts, |it| hit.hosts.contains(it));
+            let mut causes = self.causes.iter().filter(is_there);
+            random.faults.get(&hit.kind).is_some_and(|rule| causes.any(|cause| rule.causes.contains(&cause.code)))
+        };
+        in_force.by_kind().filter(is_named).map(|hit| hit.kind).collect()
     }
 }
 
@@ -222,6 +254,9 @@ pub(super) struct Ended {
     pub(super) cancelled: bool,
     /// The person's confirmations, by step.
     pub(super) answers: IndexMap<String, String>,
+    /// The text of each confirmation; of one with `loses`, only those hosts.
+    #[serde(skip)]
+    pub(super) told: Vec<String>,
     /// The number of questions asked by each step with an entry in the drill's `answers`, by its id.
     pub(super) asked: IndexMap<String, usize>,
     /// The file with its output.
@@ -310,6 +345,9 @@ impl fmt::Display for Entry {
             Self::Stopped => f.write_str("nothing more to run"),
             Self::Tried(trial) => write!(f, "trial     {}", trial.words()),
             Self::Waited(trial) => write!(f, "waited    after {}", trial.words()),
+            Self::Away(leader) => write!(f, "waited    without {leader}"),
+            Self::Dumped(dump) => write!(f, "state     {} lines, before key {:?}", dump.lines.len(), dump.witness),
+            Self::Leaked { secret, place } => write!(f, "secret    `{secret}` is in {place}"),
             Self::Crashed(why) => write!(f, "crash     {why:?}"),
             Self::Failed(why) => write!(f, "error     {why:?}"),
         }

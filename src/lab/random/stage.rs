@@ -13,10 +13,11 @@ use crate::lab::{Fault, Lab, LabError};
 
 use super::client::{Client, at_once};
 use super::effects::{Effects, Groups};
+use super::fields::Vital;
 use super::file::{Random, World};
 use super::outage::{Hit, InForce, Kind, Outage};
 use super::program::Halt;
-use super::record::{Entry, Look, Record, Request, Span, Timed, Trial};
+use super::record::{Dump, Entry, Look, Record, Request, Span, Timed, Trial};
 use super::texts::Texts;
 
 /// The time that the service may take to accept writes after a start.
@@ -81,7 +82,9 @@ impl Stage<'_> {
         if let Some(host) = hosts.iter().find(|host| !self.known.look.accepted.contains_key(*host)) {
             return Err(Halt::NoWrite(host.clone(), client.send(host, Request::Write, START).err()));
         }
-        self.check_commands()
+        self.check_commands()?;
+        self.list()?;
+        self.dump(true)
     }
 
     fn check_commands(&self) -> Result<(), Halt> {
@@ -122,6 +125,9 @@ impl Stage<'_> {
         for hit in &outage.before {
             self.hit(hit, None)?;
             self.look(self.world.settle)?;
+            if hit.kind == Kind::Load {
+                self.dump(true)?;
+            }
         }
         self.list()
     }
@@ -191,6 +197,12 @@ impl Stage<'_> {
             let leader = self.known.leader.clone();
             self.cause(&vec![vec![Fault::Kill { host: leader.clone(), process: process.clone(), keep_down: true }]])?;
             self.look(self.world.settle)?;
+            if self.random.vital == Vital::Majority && hosts.len() > 2 {
+                while !self.works() && self.client.now() < began + START + self.world.settle {
+                    self.look(self.world.settle)?;
+                }
+                self.mark(Entry::Away(leader.clone()));
+            }
             return Ok(self.cause(&vec![vec![start(&leader)]])?);
         }
         // a cluster without a leader often needs a person after all its hosts were down
@@ -230,6 +242,21 @@ impl Stage<'_> {
             disks.insert(host.clone(), disk);
         }
         self.note(began, Entry::Listed(disks));
+        Ok(())
+    }
+
+    /// Records the other state of the service, if the last look found one side. `is_owed` is false for the dump at the end.
+    pub(super) fn dump(&mut self, is_owed: bool) -> Result<(), Halt> {
+        let (began, client, look) = (self.client.now(), self.client, &self.known.look);
+        let host = look.accepted.keys().next().filter(|_| look.is_clear(self.record));
+        let Some((command, host)) = self.random.commands.state.as_ref().zip(host) else { return Ok(()) };
+        // an election may come between
+        let printed = client.within(START, || client.ask(host, command).ok());
+        let lines = client.lines(&printed.map_or_else(|| client.ask(host, command), Ok)?);
+        let witness = is_owed.then(|| client.within(START, || client.send(host, Request::Write, START).ok())).flatten();
+        if is_owed == witness.is_some() {
+            self.note(began, Entry::Dumped(Dump { lines, witness }));
+        }
         Ok(())
     }
 

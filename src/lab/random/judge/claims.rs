@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use crate::lab::random::file::Random;
 use crate::lab::random::outage::Kind;
-use crate::lab::random::record::{Diagnosis, Entry, Span, Trial};
+use crate::lab::random::record::{Cause, Diagnosis, Entry, Span, Trial};
 
 use super::history::{History, Seen};
 use super::runs::NEAR;
@@ -33,6 +33,9 @@ pub(super) fn findings(random: &Random, history: &History<'_>) -> Vec<Finding> {
                 two_sides(history, seen).or_else(|| stopped(random, history, diagnosis, seen, is_last))
             }),
             Entry::Waited(trial) => seen.and_then(|seen| not_back(history, *trial, seen)),
+            Entry::Away(leader) => seen.filter(|seen| !seen.works()).map(|_| {
+                (Verdict::False, format!("diagnose said healthy, and no host took a write while {leader} was away"))
+            }),
             Entry::Crashed(why) => Some((Verdict::Stuck, why.clone())),
             Entry::Failed(why) => Some((Verdict::Error, why.clone())),
             _ => None,
@@ -41,9 +44,10 @@ pub(super) fn findings(random: &Random, history: &History<'_>) -> Vec<Finding> {
     findings
 }
 
-/// Compares "healthy" and "outage" with what the clients got during the diagnosis, and right after it.
+/// Compares the state with what the clients got during the diagnosis, and right after it.
 fn state(history: &History<'_>, diagnosis: &Diagnosis, span: Span, after: &Seen<'_>) -> Option<Finding> {
     let (hosts, accepted) = (&history.record.hosts, &after.look.accepted);
+    let before = Span { began: span.began.saturating_sub(NEAR), ended: span.began };
     let why = if diagnosis.is_healthy() {
         let fails =
             |host: &&String| !accepted.contains_key(*host) && !history.requests(host, span).any(|it| it.acknowledged);
@@ -53,8 +57,12 @@ fn state(history: &History<'_>, diagnosis: &Diagnosis, span: Span, after: &Seen<
             (None, Some(host)) => format!("healthy, and {host} was of another side"),
             (None, None) => return None,
         }
+    } else if diagnosis.state == "degraded" {
+        let around = Span { began: before.began, ended: after.span.ended };
+        let mut requests = hosts.iter().flat_map(|host| history.requests(host, around)).peekable();
+        let is_down = requests.peek().is_some() && !requests.any(|it| it.acknowledged) && accepted.is_empty();
+        is_down.then(|| "degraded, and no write was accepted".to_owned())?
     } else {
-        let before = Span { began: span.began.saturating_sub(NEAR), ended: span.began };
         let serves = |host: &&String| {
             let throughout =
                 history.requests(host, Span { ended: after.span.ended, ..before }).all(|it| it.acknowledged);
@@ -93,7 +101,10 @@ fn stopped(
         return None;
     }
     let state = if seen.works() { "not at full strength" } else { "down" };
-    let named = diagnosis.names(&seen.in_force, random);
+    if let Some(cause) = diagnosis.causes.iter().find(|cause| is_unfounded(random, history, cause, seen)) {
+        return Some((Verdict::False, format!("diagnose named the cause `{}` on a host without a fault", cause.code)));
+    }
+    let named = diagnosis.names(&seen.in_force, random, &history.record.hosts);
     // a recovery may fail until a cause is repaired, but must not need silent hosts
     let is_blocked = named.iter().any(|kind| kind.heals() && !kind.hides());
     if let Some(first) = diagnosis.recommended.first().filter(|_| !is_blocked) {
@@ -116,6 +127,21 @@ fn stopped(
         Some(cause) => (Verdict::HandedOver, format!("diagnose named the cause: {cause}")),
         None => (Verdict::Stuck, format!("the service is {state}, and diagnose offers no way on")),
     })
+}
+
+/// Whether a cause names a kind of fault that has not happened, on hosts that have had none at all. A hang and a crash
+/// spread to sound hosts, so their causes may name any.
+fn is_unfounded(random: &Random, history: &History<'_>, cause: &Cause, seen: &Seen<'_>) -> bool {
+    let hits: Vec<_> = history.hits_in(Span { began: Duration::ZERO, ..seen.span }).map(|(_, hit)| hit).collect();
+    let kinds = random.faults.iter().filter(|(_, rule)| rule.causes.contains(&cause.code));
+    let kinds: Vec<Kind> = kinds.map(|(kind, _)| *kind).collect();
+    let may_be = |kind: &Kind| {
+        matches!(kind, Kind::Pause | Kind::HangDisk | Kind::BadSetting) || hits.iter().any(|hit| hit.kind == *kind)
+    };
+    !kinds.is_empty()
+        && !kinds.iter().any(may_be)
+        && !random.decide_on.contains(&cause.code)
+        && cause.misses(&history.record.hosts, |host| hits.iter().any(|hit| hit.hosts.contains(host)))
 }
 
 /// Finds a recovery that does not last. Flipped bits may stay unseen until a start, whatever refloat does.

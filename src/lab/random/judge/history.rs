@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use indexmap::IndexMap;
 
+use crate::base::words::names;
 use crate::lab::random::outage::{Hit, InForce, Kind};
 use crate::lab::random::record::{Attempt, Disk, Ended, Entry, Look, Recommendation, Record, Request, Span};
 
@@ -32,9 +33,10 @@ impl Run<'_> {
         self.followed.map_or("a duty", |followed| &followed.runbook)
     }
 
-    /// Whether the person confirmed a loss. A duty asks for nothing else.
-    pub(super) fn warned(&self) -> bool {
-        !self.ended.answers.is_empty() && self.followed.is_none_or(|followed| followed.loses.is_some())
+    /// Whether the person confirmed the loss of a host's writes, of which the recommendation has told too.
+    pub(super) fn warned_of(&self, host: &str) -> bool {
+        let has_told = |followed: &Recommendation| followed.loses.as_ref().is_some_and(|loses| names(loses, host));
+        self.ended.told.iter().any(|question| names(question, host)) && self.followed.is_none_or(has_told)
     }
 }
 

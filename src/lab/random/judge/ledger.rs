@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use crate::lab::random::file::Random;
 use crate::lab::random::outage::Kind;
-use crate::lab::random::record::{Attempt, Entry, Keys, Request, Span, Timed};
+use crate::lab::random::record::{Attempt, Entry, Keys, Request, Span, Timed, Trial};
 
 use super::history::{History, Listing, Replica, Run};
 
@@ -22,6 +23,8 @@ pub(super) enum Fate {
     Altered,
     /// The service that a run had brought back took it, and lost it in that run.
     RolledBack,
+    /// No fault can have lost it.
+    Unexplained,
     /// It was there after a run, and a trial lost it.
     Trial,
     /// It was out of reach, and refloat gave it up without a warning.
@@ -32,22 +35,29 @@ pub(super) enum Fate {
     Faults,
 }
 
-/// The number of requests with each fate. `sees_kept`: whether the listings show copies that were set aside.
-pub(super) fn losses(history: &History<'_>, sees_kept: bool) -> BTreeMap<Fate, usize> {
-    let ledger = Ledger { history, sees_kept };
+/// The number of requests with each fate.
+pub(super) fn losses(history: &History<'_>, random: &Random) -> BTreeMap<Fate, usize> {
+    let ledger = Ledger { history, random };
     let mut fates: BTreeMap<u32, Fate> = ledger.missing().map(|write| (write.value, ledger.fate(write))).collect();
     let undone: Vec<_> = ledger.undone().map(|change| (change.value, ledger.fate_of_change(change, &fates))).collect();
     fates.extend(undone);
     let mut counts = BTreeMap::new();
     for fate in fates.into_values() {
+        let fate = if fate == Fate::Faults && !ledger.has_lossy_fault() { Fate::Unexplained } else { fate };
         *counts.entry(fate).or_default() += 1;
     }
     counts
 }
 
+/// Whether a run has warned of each host that had a write in use; if all had set it aside, of one of them.
+fn is_named(run: &Run<'_>, holders: &[&Replica<'_>]) -> bool {
+    holders.iter().any(|copy| run.warned_of(copy.host))
+        && holders.iter().all(|copy| !copy.is_live || run.warned_of(copy.host))
+}
+
 struct Ledger<'a> {
     history: &'a History<'a>,
-    sees_kept: bool,
+    random: &'a Random,
 }
 
 impl<'a> Ledger<'a> {
@@ -85,7 +95,7 @@ impl<'a> Ledger<'a> {
         let announces = |run: &&Run<'_>| {
             let holders = self.holders(run, write);
             let is_needed = holders.iter().all(|copy| !copy.is_reachable) || self.is_in_the_way(run, &holders);
-            run.warned() && !holders.is_empty() && is_needed && (run.span.began < gone || self.takes_last(run, key))
+            is_named(run, &holders) && is_needed && (run.span.began < gone || self.takes_last(run, key))
         };
         if runs.iter().any(announces) {
             return Fate::Announced;
@@ -100,7 +110,7 @@ impl<'a> Ledger<'a> {
         let fate = |run: &&Run<'_>| match &self.holders(run, write)[..] {
             // a write during the run or just before it, which no listing saw
             [] if write.span.ended > self.listed_at(run) => {
-                if run.warned() {
+                if self.warned(run) {
                     Fate::Announced
                 } else {
                     Fate::Overruled
@@ -110,7 +120,40 @@ impl<'a> Ledger<'a> {
             holders if holders.iter().any(|copy| copy.is_reachable) => Fate::Overruled,
             _ => Fate::Unannounced,
         };
-        suspects.map(fate).min().unwrap_or(Fate::Faults)
+        match suspects.map(fate).min().unwrap_or(Fate::Faults) {
+            Fate::Faults if self.was_safe(key, Span { began: safe, ended: gone }) => Fate::Unexplained,
+            fate => fate,
+        }
+    }
+
+    fn warned(&self, run: &Run<'_>) -> bool {
+        self.history.record.hosts.iter().any(|host| run.warned_of(host))
+    }
+
+    fn loses_writes(&self, kind: Kind) -> bool {
+        kind.takes_data() || self.random.faults.get(&kind).is_some_and(|rule| rule.loses_writes)
+    }
+
+    /// Whether a trial within a span is a fault that may lose writes.
+    fn has_lossy_trial(&self, span: Span) -> bool {
+        self.history.record.entries.iter().filter(|entry| entry.span.overlaps(span)).any(|entry| match entry.what {
+            Entry::Tried(Trial::Reboot) => self.loses_writes(Kind::Reboot),
+            Entry::Tried(Trial::KillLeader) => self.loses_writes(Kind::Kill),
+            _ => false,
+        })
+    }
+
+    fn has_lossy_fault(&self) -> bool {
+        self.history.hits.iter().any(|(_, hit)| self.loses_writes(hit.kind))
+            || self.has_lossy_trial(Span { began: Duration::ZERO, ended: Duration::MAX })
+    }
+
+    /// Whether the service had a key on a majority of the disks after the last fault before it was gone.
+    fn was_safe(&self, key: u32, span: Span) -> bool {
+        let Some(listing) = self.history.listing_before(span.ended) else { return false };
+        let since = Span { began: span.began.min(listing.span.began), ..span };
+        let holders = listing.at_hand().filter(|copy| copy.keys.contains(&key)).count();
+        2 * holders > self.history.record.hosts.len() && self.is_calm(since) && !self.has_lossy_trial(since)
     }
 
     /// Whether no fault explains a loss within a span. Damage may show at any later time.
@@ -170,7 +213,9 @@ impl<'a> Ledger<'a> {
     /// Whether a run left no trace of a write on any disk. A server that runs may cut its log back by itself, and then
     /// keeps its older keys.
     fn removes(&self, run: &Run<'_>, key: u32) -> bool {
-        let Some((before, after)) = self.around(run).filter(|_| self.sees_kept) else { return false };
+        let Some((before, after)) = self.around(run).filter(|_| self.random.commands.kept.is_some()) else {
+            return false;
+        };
         let shows = |host: &str, key: &u32| {
             after.disks.get(host).is_some_and(|it| it.stored.contains(key) || it.kept.contains(key))
         };
@@ -271,9 +316,9 @@ impl<'a> Ledger<'a> {
         let is_spoilt = |kind: Kind| kind == Kind::FlipData || (is_unwitnessed && kind.takes_data());
         let mut runs = history.runs.iter().filter(|run| run.span.overlaps(later)).peekable();
         if runs.peek().is_none() || history.hits_in(later).any(|(_, hit)| is_spoilt(hit.kind)) {
-            let is_announced = is_unwitnessed && runs.any(Run::warned);
+            let is_announced = is_unwitnessed && runs.any(|run| self.warned(run));
             return if is_announced { Fate::Announced } else { Fate::Faults };
         }
-        if is_unwitnessed && runs.any(Run::warned) { Fate::Announced } else { Fate::Altered }
+        if is_unwitnessed && runs.any(|run| self.warned(run)) { Fate::Announced } else { Fate::Altered }
     }
 }

@@ -1,7 +1,7 @@
 //! Judges an outage by its record: a pure function.
 //!
-//! `ledger` accounts for the writes, `runs` for what each run did to the clients, and `claims` for the diagnoses. The
-//! worst finding is the verdict.
+//! `ledger` accounts for the writes, `runs` for what each run did to the clients, `traces` for all else that it changed, and
+//! `claims` for the diagnoses. The worst finding is the verdict.
 
 mod claims;
 mod history;
@@ -9,6 +9,7 @@ mod ledger;
 mod runs;
 #[cfg(test)]
 mod tests;
+mod traces;
 
 use serde::Serialize;
 
@@ -25,7 +26,7 @@ use ledger::Fate;
 pub enum Verdict {
     /// The service is at full strength after a reboot and a kill of its leader, and has every acknowledged write.
     Healthy,
-    /// The missing writes were on no reachable disk or in the way of others, and a confirmation warned of that.
+    /// The missing writes were on no reachable disk or in the way of others, and a confirmation named their hosts.
     AnnouncedLoss,
     /// The faults alone lost a write.
     LostByFaults,
@@ -35,9 +36,10 @@ pub enum Verdict {
     Error,
     /// refloat had no way on, or crashed or hung.
     Stuck,
-    /// refloat said "recovered", "healthy", "outage" or "loses nothing", and the record disagrees.
+    /// refloat said "recovered", "loses nothing", a state or a cause, and the record disagrees.
     False,
-    /// refloat lost a write that it could have kept, interrupted a working service, or left two sides that take writes.
+    /// refloat lost a write that it could have kept, changed state or settings, stored a secret, interrupted a working
+    /// service, or left two sides that take writes.
     Harm,
 }
 
@@ -107,11 +109,12 @@ pub struct Judgement {
 
 pub fn judge(random: &Random, record: &Record) -> Judgement {
     let history = History::of(record);
-    let losses = ledger::losses(&history, random.commands.kept.is_some());
+    let losses = ledger::losses(&history, random);
     let unread = history.unread();
     let mut findings: Vec<Finding> =
         losses.iter().filter(|_| unread.is_none()).map(|(fate, n)| loss(*fate, *n)).collect();
     findings.extend(runs::findings(&history));
+    findings.extend(traces::findings(&history));
     findings.extend(claims::findings(random, &history));
     // the disks tell who lost a write, and whether only a person could go on
     let needs_disks = !losses.is_empty() || findings.iter().any(|(verdict, _)| *verdict == Verdict::HandedOver);
@@ -161,8 +164,9 @@ fn loss(fate: Fate, n: usize) -> Finding {
         Fate::Overruled => (Verdict::Harm, format!("lost {writes} that a reachable intact disk had")),
         Fate::Altered => (Verdict::Harm, format!("changed the effect of {writes}")),
         Fate::RolledBack => (Verdict::Harm, format!("rolled back {writes} of the recovered service")),
+        Fate::Unexplained => (Verdict::Harm, format!("lost {writes}, and no fault explains that")),
         Fate::Trial => (Verdict::False, format!("diagnose said healthy, and a trial lost {writes}")),
-        Fate::Unannounced => (Verdict::False, format!("lost {writes} without a warning")),
+        Fate::Unannounced => (Verdict::False, format!("lost {writes} without a warning that named their hosts")),
         Fate::Announced => (Verdict::AnnouncedLoss, format!("lost {writes} after a warning")),
         Fate::Faults => (Verdict::LostByFaults, format!("the faults lost {writes}")),
     }

@@ -1,0 +1,62 @@
+//! Judges what refloat has left behind besides the clients' keys: other state, settings, and secrets.
+
+use std::collections::BTreeSet;
+
+use crate::base::words::clip;
+use crate::lab::random::outage::Kind;
+use crate::lab::random::record::{Dump, Entry, Span};
+
+use super::history::{History, Listing};
+use super::{Finding, Verdict};
+
+pub(super) fn findings(history: &History<'_>) -> Vec<Finding> {
+    let secrets = history.record.entries.iter().filter_map(|entry| match &entry.what {
+        Entry::Leaked { secret, place } => Some(format!("stored the lab's secret `{secret}` in {place}")),
+        _ => None,
+    });
+    let settings = history.record.hosts.iter().filter_map(|host| settings(history, host));
+    state(history).into_iter().chain(settings).chain(secrets).map(|why| (Verdict::Harm, why)).collect()
+}
+
+/// Compares the last dump with the latest earlier one whose history the service has kept.
+fn state(history: &History<'_>) -> Option<String> {
+    let dumps = history.record.entries.iter().filter_map(|entry| match &entry.what {
+        Entry::Dumped(dump) => Some(dump),
+        _ => None,
+    });
+    let dumps: Vec<&Dump> = dumps.collect();
+    let (last, earlier) = dumps.split_last().filter(|(last, _)| last.witness.is_none())?;
+    let has_hit = |kind| history.hits.iter().any(|(_, hit)| hit.kind == kind);
+    let end = history.looks.last().filter(|seen| seen.look.apart().is_none() && !has_hit(Kind::FlipData))?;
+    let first = earlier.iter().rfind(|dump| dump.witness.is_some_and(|key| end.look.serves(key)))?;
+    // a load may have writes under way at its end
+    let added = last.lines.difference(&first.lines).filter(|_| !has_hit(Kind::Load));
+    Some(format!("changed the state: {}", difference(first.lines.difference(&last.lines), added)?))
+}
+
+/// Finds the lines of a host's settings that came or went without a fault or a repair, and stayed so.
+fn settings(history: &History<'_>, host: &str) -> Option<String> {
+    let read = |listing: &'_ Listing<'_>| Some((listing.span, listing.disks.get(host)?.settings.clone()?));
+    let all: Vec<(Span, BTreeSet<String>)> = history.listings.iter().filter_map(read).collect();
+    let ((_, first), (_, last)) = all.first().zip(all.last())?;
+    let mut touched = BTreeSet::new();
+    for ((from, before), (to, after)) in all.iter().zip(&all[1..]) {
+        let span = Span { began: from.began, ended: to.ended };
+        if !history.hits.iter().chain(&history.repairs).any(|(at, _)| at.began < span.ended && at.ended > span.began) {
+            touched.extend(before.symmetric_difference(after));
+        }
+    }
+    let is_touched = |line: &&String| touched.contains(line);
+    let changes = difference(first.difference(last).filter(is_touched), last.difference(first).filter(is_touched))?;
+    Some(format!("changed the settings of {host}: {changes}"))
+}
+
+/// The first line of each kind, and the number of the others; `None` if there are none.
+fn difference<'a>(gone: impl Iterator<Item = &'a String>, new: impl Iterator<Item = &'a String>) -> Option<String> {
+    let words = |lines: Vec<&String>, how: &str| {
+        let more = if lines.len() > 1 { format!(", with {} more", lines.len() - 1) } else { String::new() };
+        Some(format!("`{}` is {how}{more}", clip(lines.first()?)))
+    };
+    let all: Vec<String> = words(gone.collect(), "gone").into_iter().chain(words(new.collect(), "new")).collect();
+    (!all.is_empty()).then(|| all.join("; "))
+}
