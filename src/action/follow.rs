@@ -15,7 +15,7 @@ pub(super) const ENTRY: Entry = Entry {
     key: "follow",
     about: "Stops each later change until the backups and the questions that a way of `quorum` asks for are there.",
     effect: "changes nothing",
-    example: "id: start\nsteps:\n  - { id: advice, quorum: { servers: [ { name: web1, state: silent } ] } }\n  \
+    example: "id: recover\nsteps:\n  - { id: advice, quorum: { servers: [ { name: web1, state: silent } ] } }\n  \
               - { id: follow, follow: outputs.advice.start }\n",
     schema: |g| g.subschema_for::<OneOrMany<Expr>>(),
     decode: Decode::Controller(decode),

@@ -74,12 +74,13 @@ fn mildest_recovery_comes_first() {
     let start = json!({
         "survey": "web/survey",
         "runbook": "web/start", "params": { "stopped": "web-2" }, "does": "Start web-2", "loses": null,
+        "loses_hosts": [],
         "command": "refloat run web/start -i i.yaml -p stopped=web-2 --state state",
     });
     let force = json!({
         "survey": "web/survey",
         "runbook": "web/force", "params": { "lost": "web-2,web-3" }, "does": "Go on without web-2, web-3",
-        "loses": "writes that only they have",
+        "loses": "writes that only they have", "loses_hosts": ["web-2", "web-3"],
         "command": "refloat run web/force -i i.yaml -p lost=web-2,web-3 --state state",
     });
     let wanted = json!({

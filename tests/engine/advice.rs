@@ -31,9 +31,9 @@ fn planted(old: &str, new: &str) -> TestEnv {
     env
 }
 
-fn run(env: &TestEnv, more: &str) -> CommandOutput {
+fn run(env: &TestEnv) -> CommandOutput {
     let plan: Value = serde_json::from_str(&env.ends(0, "plan r.yaml -i i.yaml --output json").out).unwrap();
-    env.line(&format!("run r.yaml -i i.yaml --confirm yes@{} {more}", plan["plan"].as_str().unwrap())).capture()
+    env.line(&format!("run r.yaml -i i.yaml --confirm yes@{}", plan["plan"].as_str().unwrap())).capture()
 }
 
 const WHEN: &str = "when: host.name in outputs.advice.start.backup";
@@ -41,7 +41,7 @@ const WHEN: &str = "when: host.name in outputs.advice.start.backup";
 #[test]
 fn kept_promises_let_the_run_go_on() {
     let env = planted(WHEN, WHEN);
-    run(&env, "").is(0, "May lose: writes that only a-1 may have.");
+    run(&env).is(0, "May lose: writes that only a-1 may have.");
     assert!(env.path("started").exists() && env.path("a-1.backup").exists());
 }
 
@@ -55,7 +55,7 @@ fn missing_backup_stops_the_run() {
         (follow, format!("  - {{ id: tidy, hosts: a-1, run: rm HERE/a-1.backup, undo: none, why: x }}\n{follow}")),
     ] {
         let env = planted(old, &new);
-        let said = run(&env, "");
+        let said = run(&env);
         assert!(said.all().contains("may overrule the data of a-1, and there is no backup"), "{new}\n{said:?}");
         assert!(!said.success() && !env.path("started").exists(), "{new}");
     }
@@ -66,7 +66,7 @@ fn unnamed_loss_stops_the_run() {
     let loses = "loses: outputs.advice.start.loses";
     for (old, new) in [(loses, "loses: '[\"a-2\"]'"), ("{ id: agree,", "{ id: agree, when: 'false',")] {
         let env = planted(old, new);
-        let said = run(&env, "");
+        let said = run(&env);
         assert!(said.all().contains("only a-1 may have, and no question has said so"), "{new}\n{said:?}");
         assert!(!said.success() && !env.path("started").exists(), "{new}");
     }
@@ -75,12 +75,12 @@ fn unnamed_loss_stops_the_run() {
 #[test]
 fn resume_keeps_the_promises_unless_a_person_skips_them() {
     let env = planted(WHEN, "when: host.name == \"a-2\"");
-    run(&env, "").is(1, "there is no backup");
+    run(&env).is(1, "there is no backup");
     env.ends(1, "resume @1").is(1, "there is no backup");
     env.write("a-1.backup", "by hand");
     env.ends(0, "resume @1");
     let env = planted(WHEN, "when: host.name == \"a-2\"");
-    run(&env, "").is(1, "there is no backup");
+    run(&env).is(1, "there is no backup");
     env.ends(0, "resume @1 --skip follow");
     assert!(env.path("started").exists());
 }
@@ -90,14 +90,14 @@ fn way_in_a_skipped_group_is_not_followed() {
     let follow = "{ id: follow, follow: outputs.advice.start }";
     let env = planted(follow, &format!("{{ id: other, when: 'false', steps: [ {follow} ] }}"));
     env.write("r.yaml", &env.read("r.yaml").replace(WHEN, "when: 'false'"));
-    assert!(run(&env, "").success() && env.path("started").exists());
+    assert!(run(&env).success() && env.path("started").exists());
 }
 
 #[test]
 fn runbook_without_follow_runs_with_a_warning() {
     let env = planted("  - { id: follow, follow: outputs.advice.start }\n", "");
     env.ends(0, "validate r.yaml").is(0, "advice-not-followed");
-    assert!(run(&env, "").success() && env.path("started").exists());
+    assert!(run(&env).success() && env.path("started").exists());
 }
 
 #[test]

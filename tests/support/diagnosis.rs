@@ -58,6 +58,7 @@ diagnose:
     params: { lost: '{{found.lost}}', discard: false, note: null }
     does: Go on without {{join found.lost}}
     loses: writes that only they have
+    loses_hosts: found.lost
 steps:
   - { id: outage, symptom: { that: gt (len targets.lost) 0 } }
   - { id: agree, confirm: { message: Sure?, type: force } }

@@ -86,6 +86,8 @@ impl Checker {
     /// Checks only the forced quorums of a cluster, but for each choice of lost servers.
     pub fn check_forces(&mut self, world: &World) {
         self.clusters += 1;
+        let advice = self.advise(&world.read());
+        self.note(facts(world, &advice, 0), "diagnosis", || format!("{world}{}", gist(&advice)));
         for lost in subsets(world.all).chain([0]) {
             self.guard_force(world, lost);
         }

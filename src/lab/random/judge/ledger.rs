@@ -153,7 +153,11 @@ impl<'a> Ledger<'a> {
         let Some(listing) = self.history.listing_before(span.ended) else { return false };
         let since = Span { began: span.began.min(listing.span.began), ..span };
         let holders = listing.at_hand().filter(|copy| copy.keys.contains(&key)).count();
-        2 * holders > self.history.record.hosts.len() && self.is_calm(since) && !self.has_lossy_trial(since)
+        let is_split = self.history.looks.iter().any(|seen| seen.span.overlaps(since) && seen.look.apart().is_some());
+        2 * holders > self.history.record.hosts.len()
+            && !is_split
+            && self.is_calm(since)
+            && !self.has_lossy_trial(since)
     }
 
     /// Whether no fault explains a loss within a span. Damage may show at any later time.
