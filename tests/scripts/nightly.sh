@@ -43,7 +43,11 @@ outages-etcd        outages etcd 14
 outages-nomad       outages nomad 14
 outages-postgres    outages postgres 14
 outages-vault       outages vault 14
-outages-past        replay consul:90570 consul:90951 nomad:92011 nomad:92313 postgres:94012 vault:93002 vault:93435
+outages-fixed-consul   SYSTEM=consul FIXED=. JOBS=3 sh tests/scripts/outages.sh
+outages-fixed-etcd     SYSTEM=etcd FIXED=. JOBS=3 sh tests/scripts/outages.sh
+outages-fixed-nomad    SYSTEM=nomad FIXED=. JOBS=3 sh tests/scripts/outages.sh
+outages-fixed-postgres SYSTEM=postgres FIXED=. JOBS=3 sh tests/scripts/outages.sh
+outages-fixed-vault    SYSTEM=vault FIXED=. JOBS=3 sh tests/scripts/outages.sh
 outages-red-1       planted 1 3
 outages-red-2       planted 2 3
 outages-red-3       planted 3 3
@@ -76,7 +80,6 @@ programs() { # PIECE
     case $1 in
         hosts) set -- openssh uutils sudo-rs-0.2.8 sudo-rs-0.2.15 ;;
         pods-*) set -- kubernetes etcd-3.5 vault-2.0 ;;
-        outages-past) set -- nomad postgresql-18 vault-2.0 ;;
         *-etcd | outages-red-*) set -- etcd-3.5 ;;
         *-nomad | labs) set -- nomad ;;
         *-postgres) set -- postgresql-18 ;;
@@ -109,20 +112,8 @@ worlds() { # I N
 
 # A stuck outage is counted, and fails no piece: some always need a person.
 outages() { # SYSTEM COUNT [pods]
-    local results=$target/nightly/$piece.jsonl
-    : >"$results"
-    SYSTEM=$1 N=$2 DRILL=${3:-outages} SEED=${REFLOAT_SEED}00 RESULTS=$results sh tests/scripts/outages.sh || [ $? = 1 ]
-    cat "$results" >>"$target/outages/$1${3:+-$3}.jsonl"
-    jq -se --argjson count "$2" 'length == $count and all(.verdict | IN("harm", "false", "error") | not)' "$results" >/dev/null
-}
-
-# Plays the seeds of faults that are fixed. None may be stuck again.
-replay() { # SYSTEM:SEED...
-    local ended=0
-    for one; do
-        SYSTEM=${one%:*} SEED=${one#*:} N=1 RESULTS=$target/nightly/past.jsonl sh tests/scripts/outages.sh || ended=1
-    done
-    return "$ended"
+    SYSTEM=$1 N=$2 DRILL=${3:-outages} SEED=${REFLOAT_SEED}00 sh tests/scripts/outages.sh || [ $? = 1 ]
+    tail -n "$2" tests/outages/results.tsv | awk -F '\t' '$4 ~ /harm|false|error/ { exit 1 }'
 }
 
 planted() { # I N
@@ -160,7 +151,7 @@ fi
 export REFLOAT_BIN
 mkdir -p "$target/nightly"
 commit=$(git rev-parse --short=8 HEAD)
-git diff --quiet HEAD -- . ':!tests/nightly.tsv' ':!*.md' || commit=$commit-dirty
+git diff --quiet HEAD -- . ':!tests/nightly.tsv' ':!tests/outages' ':!*.md' || commit=$commit-dirty
 
 trap 'exit 130' INT TERM HUP
 set +e

@@ -1,88 +1,147 @@
 #!/bin/sh
-# `make outages`: generated outages of a system, and a table of their verdicts.
+# `make outages`: plays outages of a system, adds their verdicts to a file, and prints its tables.
 #
 # SYSTEM is consul (the default), etcd, nomad, postgres or vault; programs.sh gets their programs.
 # DRILL=pods plays them in Kubernetes, for consul and vault.
-# N is how many (100), SEED the first seed (the one after the highest in RESULTS), JOBS how many labs at once (2), REDUCE how
-# often a failure is replayed (0), REFLOAT_BIN a refloat that is built already. Each piece of 20 outages is added to the file
-# RESULTS, with a hash of the system's runbooks and kits. The table counts the last result of each seed with today's hash; N=0
-# only prints it. MARKDOWN is a file with tables of all systems, in which the rows of this one are replaced.
+# N is how many are generated (100), and SEED the first seed (the one after the highest in RESULTS). N=0 only prints the tables.
+# FIXED plays those outages of tests/outages/fixed.tsv that match this pattern instead; `.` is all.
+# JOBS is how many labs at once (2), REDUCE how often a failure is replayed (0), REFLOAT_BIN a refloat that is built already.
+# RESULTS is the file (tests/outages/results.tsv). MARKDOWN is a file in which the tables are replaced.
 set -eu
 [ -z "${REFLOAT_BIN-}" ] || REFLOAT_BIN=$(realpath "$REFLOAT_BIN")
 cd "$(dirname "$0")/../.."
-sh tests/scripts/packages.sh outages
-mkdir -p "${CARGO_TARGET_DIR:=target}/outages"
-target=$(realpath "$CARGO_TARGET_DIR")
-if [ -z "${REFLOAT_BIN-}" ]; then
-    PATH=$PATH:${CARGO_HOME:-$HOME/.cargo}/bin
-    cargo build --release --locked --bin refloat
-    REFLOAT_BIN=$target/release/refloat
-fi
-export XDG_CACHE_HOME="$target/tmp" USER="${USER:-$(id -un)}"
-system=${SYSTEM:-consul}
-drill=${DRILL:-outages} name=$system kits=bare
-if [ "$drill" = pods ]; then
-    sh tests/scripts/packages.sh kubernetes
-    name=$system-pods kits='containers|kubernetes'
-fi
-results=${RESULTS:-$target/outages/$name.jsonl}
-: >>"$results"
-if [ -n "$(git status --porcelain runbooks templates)" ]; then
-    echo 'The runbooks have changes. Commit them first: a table counts the outages of one commit.' >&2
-    exit 2
-fi
-# the files that this system's outages read
-runbooks=$(git ls-tree -r HEAD runbooks templates | grep -E "[[:space:]][a-z]+/(raft/|$system/|kits/($kits|$system))" |
-    grep -v '\.test\.yaml$' | git hash-object --stdin | cut -c 1-8)
-piece=$(mktemp)
-trap 'rm -f "$piece"' EXIT
+results=${RESULTS:-tests/outages/results.tsv}
+[ -s "$results" ] || head -n 1 tests/outages/results.tsv >"$results"
+system=${SYSTEM:-consul} drill=${DRILL:-outages}
+name=$system
+[ "$drill" != pods ] || name=$system-pods
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
 trap : INT TERM HUP
+ended=0
 
-left=${N:-100} seed=${SEED:-$(jq -s 'map(.seed) | max + 1' "$results")} ended=0
-while [ "$left" -gt 0 ]; do
-    count=$((left < 20 ? left : 20)) code=0
-    "$REFLOAT_BIN" --state "$target/outages" --output json drill "$system/$drill" \
-        --random "$count" --seed "$seed" --jobs "${JOBS:-2}" --reduce "${REDUCE:-0}" >"$piece" || code=$?
-    jq -c --arg id "$runbooks" 'if has("outages") then .outages[] | .runbooks = $id else halt_error end' "$piece" >>"$results"
-    [ "$code" = 0 ] || ended=$code
-    case $code in 0 | 1 | 6) ;; *) break ;; esac
-    left=$((left - count)) seed=$((seed + count))
-done
+prepare() {
+    sh tests/scripts/packages.sh outages
+    [ "$drill" != pods ] || sh tests/scripts/packages.sh kubernetes
+    mkdir -p "${CARGO_TARGET_DIR:=target}/outages"
+    target=$(realpath "$CARGO_TARGET_DIR")
+    if [ -z "${REFLOAT_BIN-}" ]; then
+        PATH=$PATH:${CARGO_HOME:-$HOME/.cargo}/bin
+        cargo build --release --locked --bin refloat
+        REFLOAT_BIN=$target/release/refloat
+    fi
+    export XDG_CACHE_HOME="$target/tmp" USER="${USER:-$(id -un)}"
+    commit=$(git rev-parse --short=8 HEAD)
+    git diff --quiet HEAD -- src runbooks templates || commit=$commit-dirty
+    details=$target/outages/$name.jsonl
+}
 
-destructive=$(grep -l '^risk: destructive' "runbooks/$system"/*.yaml | sed 's,^runbooks/,,; s,\.yaml$,,')
+# Adds the outages of refloat's output to the results, and all their details to a file that is not committed.
+record() { # FILE...
+    jq -c 'if has("outages") then .outages[] else halt_error end' "$@" | tee -a "$details" |
+        jq -r --arg commit "$commit" --arg name "$name" '[
+            $commit, $name, .seed // "fixed", .verdict, .full_strength, .copies_differ, (.steps | keys | join(" ")), .outage,
+            if .verdict | IN("stuck", "false", "harm") then .why else "-" end
+        ] | @tsv' >>"$results"
+}
 
-table() { # JQ, which prints lists of cells
-    jq -rs --arg system "$name" --arg id "$runbooks" --arg destructive "$destructive" '
+generated() {
+    left=${N:-100}
+    seed=${SEED:-$(awk -F '\t' -v name="$name" '$2 == name && $3 + 0 > max { max = $3 } END { printf "%.0f", max + 1 }' "$results")}
+    while [ "$left" -gt 0 ]; do
+        count=$((left < 20 ? left : 20)) code=0
+        "$REFLOAT_BIN" --state "$target/outages" --output json drill "$system/$drill" \
+            --random "$count" --seed "$seed" --jobs "${JOBS:-2}" --reduce "${REDUCE:-0}" >"$work/piece" || code=$?
+        record "$work/piece"
+        [ "$code" = 0 ] || ended=$code
+        case $code in 0 | 1 | 6) ;; *) break ;; esac
+        left=$((left - count)) seed=$((seed + count))
+    done
+}
+
+# Fails if an outage ends otherwise than the list says, so also if one that is known to fail has been mended.
+fixed() {
+    awk -F '\t' -v name="$name" '$1 == name' tests/outages/fixed.tsv >"$work/all"
+    cut -f 3 "$work/all" | grep -E -- "$FIXED" >"$work/chosen" || {
+        echo "No fixed outage of $name matches \`$FIXED\`." >&2
+        exit 2
+    }
+    # shellcheck disable=SC2016  # for the inner shell
+    xargs -d '\n' -P "${JOBS:-2}" -n 1 sh -c \
+        '"$0" --state "$1" --output json drill "$2" --reduce 0 --outage "$4" >"$3/$$.json" || true' \
+        "$REFLOAT_BIN" "$target/outages" "$system/$drill" "$work" <"$work/chosen"
+    record "$work"/*.json
+    cat "$work"/*.json | jq -rs --rawfile all "$work/all" --rawfile chosen "$work/chosen" '
+        (map(.outages[]) | INDEX(.outage)) as $played
+        | $all | split("\n")[] | split("\t") | select(.[2] | IN($chosen | split("\n")[])) as [$_, $expected, $outage]
+        | ($played[$outage].verdict // "no verdict") | select(IN($expected | split(" ")[]) | not)
+        | "\($outage): expected \($expected), got \(.)"' | grep . >&2 && ended=1
+    [ "$FIXED" != . ] || steps
+}
+
+# Writes which changing steps the last play of each fixed outage has run. Fails if a recovery ran in none.
+steps() {
+    list=tests/outages/steps/$name.txt
+    jq -rs --rawfile all "$work/all" '
+        [INDEX(.outage)[$all | split("\n")[] | split("\t")[2] // empty].steps // {} | to_entries[]] | group_by(.key)[]
+        | ([.[].value | to_entries[]] | group_by(.key) | map({ step: .[0].key, ran: any(.value) })) as $steps
+        | "\(.[0].key): ran \($steps | map(select(.ran)) | length) of \($steps | length)",
+          ($steps[] | select(.ran | not) | "  not \(.step)")' "$details" >"$list"
+    grep -v '^ ' "$list"
+    for book in $(recoveries 'destructive|reversible'); do
+        case $book in "$system"/kubernetes-* | "$system"/proof) continue ;; "$system"/*) ;; *) continue ;; esac
+        grep -q "^$book:" "$list" || { echo "No fixed outage runs $book." >&2 && ended=1; }
+    done
+}
+
+recoveries() { # RISKS
+    grep -lE "^risk: ($1)" runbooks/*/*.yaml | sed 's,^runbooks/,,; s,\.yaml$,,'
+}
+
+table() { # JQ, which gets the results and prints lists of cells
+    jq -rRs --arg name "$name" --arg destructive "$(recoveries destructive)" '
         def count(condition): map(select(condition)) | length;
         def verdicts: "healthy", "announced_loss", "lost_by_faults", "handed_over", "stuck", "false", "harm", "error";
-        def destructive: $destructive | split("\n")[];
-        def ran($book): any(.commands[]; .followed.runbook == $book);
-        map(select(.runbooks == $id)) | group_by(.seed) | map(last) | ('"$1"') | "| \(map(tostring) | join(" | ")) |"
+        def counts: length, (verdicts as $verdict | count(.verdict == $verdict));
+        def destructive: (.system | rtrimstr("-pods") + "/") as $area
+            | $destructive | split("\n")[] | select(startswith($area));
+        def ran($book): .runbooks | split(" ") | index([$book]);
+        def generated: map(select(.seed != "fixed"));
+        [split("\n")[] | select(. != "") | split("\t")] | .[0] as $keys
+        | .[1:] | map([$keys, .] | transpose | map({ (.[0]): .[1] }) | add) | ('"$1"') | "| \(map(tostring) | join(" | ")) |"
     ' "$results"
 }
 
-verdicts_head='| system | runbooks | outages | healthy | announced loss | lost by the faults | handed over | stuck | false | harm | error |
-|---|---|---|---|---|---|---|---|---|---|---|'
-danger_head='| system | with a destructive runbook | with unequal copies | not handed over | of these, at full strength | outages that ran each destructive runbook |
-|---|---|---|---|---|---|'
-# shellcheck disable=SC2016  # for jq
-verdicts=$(table '[$system, $id, length, (verdicts as $verdict | count(.verdict == $verdict))]')
-# shellcheck disable=SC2016
-danger=$(table '[
-    $system, count(any(destructive as $book | ran($book); .)), count(.copies_differ),
-    (map(select(.verdict != "handed_over")) | length, count(.full_strength)),
-    ([destructive as $book | "`\($book | sub(".*/"; ""))` \(count(ran($book)))"] | join(", "))
-]')
-
-# Prints a table, and puts its row into MARKDOWN.
-show() { # NAME HEAD ROW
-    printf '\n%s\n%s\n' "$2" "$3" | tee "$piece"
-    [ -n "${MARKDOWN-}" ] || return 0
-    others=$([ ! -e "$MARKDOWN" ] || sed -n "/^<!-- $1 -->\$/,/^<!-- end of $1 -->\$/p" "$MARKDOWN" | sed "1,3d; \$d; /^| $name |/d")
-    { sed -n 2,3p "$piece" && printf '%s\n%s\n' "$3" "$others" | sed '/^$/d' | sort; } | sh tests/scripts/table.sh "$1" "$MARKDOWN"
+# Prints a table, and puts it into MARKDOWN.
+show() { # NAME HEAD JQ
+    echo
+    { echo "| $2 |" && echo "| $2 |" | sed 's/[^|][^|]*/---/g' && table "$3"; } | tee "$work/table"
+    [ -z "${MARKDOWN-}" ] || [ -z "$1" ] || sh tests/scripts/table.sh "$1" "$MARKDOWN" <"$work/table"
 }
 
-show outages "$verdicts_head" "$verdicts"
-show dangers "$danger_head" "$danger"
-printf '\nEach outage is a line in %s.\n' "$results"
+if [ -n "${FIXED-}" ]; then
+    prepare
+    fixed
+    exit "$ended"
+elif [ "${N-}" != 0 ]; then
+    prepare
+    generated
+fi
+
+verdicts='outages | healthy | announced loss | lost by the faults | handed over | stuck | false | harm | error'
+# shellcheck disable=SC2016  # for jq
+{
+    show '' "$name at | $verdicts" '
+        generated | map(select(.system == $name)) | (map(.commit) | INDEX(.)[]) as $commit
+        | [$commit, (map(select(.commit == $commit)) | counts)]'
+    show outages "system | start | $verdicts" '
+        generated | map(.start = if .outage | test("^[^:]* from ") then "one host" else "inventory" end)
+        | group_by([.system, .start])[] | [.[0].system, .[0].start, counts]'
+    show dangers 'system | outages, also fixed ones | with unequal copies | at full strength | outages that ran each destructive runbook' '
+        group_by(.system)[] | [
+            .[0].system, length, count(.copies_differ == "true"), count(.full_strength == "true"),
+            ([(.[0] | destructive) as $book | "`\($book | sub(".*/"; ""))` \(count(ran($book)))"] | join(", "))
+        ]'
+}
+printf '\nEach outage is a line in %s. Commit it.\n' "$results"
 exit "$ended"

@@ -208,11 +208,12 @@ impl<'a> Client<'a> {
         // in this order, data that is being set aside shows in at least one
         let stored = list(&self.commands.stored)?;
         let kept = self.commands.kept.as_ref().map(list).transpose()?.unwrap_or_default();
-        let is_unread = [&stored, &kept].into_iter().any(|printed| printed.trim_end().ends_with(UNREAD));
+        let snapshots = self.commands.snapshots.as_ref().map(list).transpose()?.unwrap_or_default();
+        let is_unread = [&stored, &kept, &snapshots].into_iter().any(|printed| printed.trim_end().ends_with(UNREAD));
         let settings = self.commands.settings.as_ref().map(list).transpose()?;
         let settings = settings.filter(|printed| !printed.trim_end().ends_with(UNREAD)).map(|it| self.lines(&it));
-        let [stored, kept] = [stored, kept].map(|printed| keys(&printed).into_keys().collect());
-        Ok(Disk { stored, kept, is_unread, settings })
+        let [stored, kept, snapshots] = [stored, kept, snapshots].map(|printed| keys(&printed).into_keys().collect());
+        Ok(Disk { stored, kept, snapshots, is_unread, settings })
     }
 
     /// The lines of an output, without the secrets of the lab.

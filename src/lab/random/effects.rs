@@ -1,10 +1,17 @@
 //! The effects of an outage's faults in a lab, and their repairs.
 
+use std::time::Duration;
+
 use crate::lab::{Fault, Isolation, LabError, Mishap, Missing, Stall};
 use crate::text::Sp;
 
 use super::file::{Random, Rule, World};
 use super::outage::{Hit, Kind};
+
+/// The time between two kills of a crash loop.
+pub(super) const CRASHES: Duration = Duration::from_secs(10);
+/// The start of a command that may fail: the service may be down already.
+const TRY: &str = "trap 'exit 0' EXIT\n";
 
 /// Groups of faults, in order. Those of a group happen at once.
 pub(super) type Groups = Vec<Vec<Fault>>;
@@ -24,20 +31,29 @@ impl World {
         let quoted = |text| shlex::try_quote(text).unwrap_or_default();
         format!("export DATA={} SERVICE={}\n", quoted(&self.data), quoted(&self.service))
     }
+
+    /// Kills that leave it to the service manager to start the process again.
+    pub(super) fn crash(&self, hosts: &[String]) -> Vec<Fault> {
+        hosts
+            .iter()
+            .map(|host| Fault::Kill { host: host.clone(), process: self.process.clone(), keep_down: false })
+            .collect()
+    }
 }
 
 impl Random {
     /// Drops the faults that this machine cannot cause, and returns their names and what it lacks.
-    pub fn keep_possible_faults(&mut self, mode: Isolation) -> Vec<(&'static str, Vec<Missing>)> {
+    pub fn keep_possible_faults(&mut self, mode: Isolation) -> Vec<(String, Vec<Missing>)> {
         let Some(world) = self.labs.values().next() else { return Vec::new() };
         let effects = Effects { random: self, world, script: &|_, _| Ok(String::new()) };
-        let lacks = |kind: &Kind| {
-            let faults = effects.of(&Hit { kind: *kind, hosts: world.hosts.clone() }).unwrap_or_default();
+        let lacks = |(name, rule): (&String, &Rule)| {
+            let hit = Hit { kind: rule.kind, name: name.clone(), hosts: world.hosts.clone() };
+            let faults = effects.of(&hit).unwrap_or_default();
             let missing = faults.iter().flatten().map(|fault| fault.needs(mode)).find(|missing| !missing.is_empty());
-            missing.map(|missing| (kind.name(), missing))
+            missing.map(|missing| (hit.name, missing))
         };
-        let impossible: Vec<_> = self.faults.keys().filter_map(lacks).collect();
-        self.faults.retain(|kind, _| !impossible.iter().any(|(name, _)| *name == kind.name()));
+        let impossible: Vec<_> = self.faults.iter().filter_map(lacks).collect();
+        self.faults.retain(|name, _| !impossible.iter().any(|(other, _)| other == name));
         impossible
     }
 }
@@ -49,14 +65,15 @@ fn each(hit: &Hit, make: impl Fn(String) -> Fault) -> Vec<Fault> {
 impl Effects<'_> {
     /// The faults that cause a hit.
     pub(super) fn of(&self, hit: &Hit) -> Result<Groups, LabError> {
-        let (service, path) = (|| self.world.service.clone(), || self.path(hit.kind));
+        let (service, path) = (|| self.world.service.clone(), || self.path(&hit.name));
         let start = each(hit, |host| Fault::Start { host, service: service() });
         let restart = each(hit, |host| Fault::Restart { host, service: service() });
         let power_off = each(hit, |host| Fault::PowerOff { host });
         let while_down = |faults| vec![self.kill(hit), faults, start.clone()];
+        let tried = || self.run(hit, |rule| &rule.command, TRY);
         let these = hit.hosts.clone();
         let others: Vec<String> = self.world.hosts.iter().filter(|host| !these.contains(host)).cloned().collect();
-        let port = self.rule(hit.kind).and_then(|rule| rule.port).map(|port| self.world.port.unwrap_or(port));
+        let port = self.random.rule(hit).and_then(|rule| rule.port).map(|port| self.world.port.unwrap_or(port));
         let inwards = Fault::Drop { from: others.clone(), to: these.clone(), port };
         let both_ways = vec![Fault::Drop { from: these.clone(), to: others.clone(), port }, inwards.clone()];
         Ok(match hit.kind {
@@ -73,21 +90,28 @@ impl Effects<'_> {
             Kind::WipeData => while_down(each(hit, |host| Fault::WipeData { host, path: path() })),
             Kind::StaleData => while_down(each(hit, |host| Fault::StaleData { host })),
             Kind::DamageData => while_down(each(hit, |host| Fault::DamageData { host, path: path() })),
+            Kind::DamageLog => {
+                [vec![tried()?], while_down(each(hit, |host| Fault::DamageData { host, path: path() }))].concat()
+            }
+            Kind::OfflineChange => while_down(tried()?),
+            Kind::OnlineChange | Kind::Load => vec![tried()?],
             Kind::TearData => while_down(self.mishap(hit, Mishap::Tear)),
             Kind::FlipData => while_down(self.mishap(hit, Mishap::Flip)),
             Kind::Unmount => while_down(self.mishap(hit, Mishap::Unmount)),
             Kind::ReadOnly => while_down(self.mishap(hit, Mishap::ReadOnly)),
             Kind::ChangeOwner => while_down(self.mishap(hit, Mishap::ChangeOwner)),
             Kind::FillDisk => vec![each(hit, |host| Fault::FillDisk { host, path: path() })],
-            Kind::BadSetting => vec![self.run(hit, |rule| &rule.command, "")?, restart],
+            Kind::BadSetting | Kind::WrongSetting => vec![self.run(hit, |rule| &rule.command, "")?, restart],
+            Kind::CrashLoop => {
+                let (crash, wait) = (self.world.crash(&hit.hosts), vec![Fault::Wait { time: CRASHES }]);
+                vec![crash.clone(), wait.clone(), crash.clone(), wait, crash]
+            }
             Kind::Pause => vec![self.stall(hit, Stall::Pause)],
             Kind::HangDisk => vec![self.stall(hit, Stall::HangDisk)],
             Kind::Partition => vec![vec![Fault::Partition { a: these, b: others }]],
             Kind::Drop | Kind::BlockPort => vec![both_ways],
             Kind::OneWay => vec![vec![inwards]],
             Kind::Isolate => vec![both_ways, each(hit, |host| Fault::Hide { host })],
-            // the service may be down already
-            Kind::Load => vec![self.run(hit, |rule| &rule.command, "trap 'exit 0' EXIT\n")?],
         })
     }
 
@@ -97,25 +121,22 @@ impl Effects<'_> {
         Ok(match hit.kind {
             Kind::PowerOff => vec![power_on],
             Kind::Destroy => {
-                vec![each(hit, |host| Fault::WipeData { host, path: self.path(Kind::WipeData) }), power_on]
+                vec![each(hit, |host| Fault::WipeData { host, path: self.path(Kind::WipeData.name()) }), power_on]
             }
-            Kind::FillDisk => vec![each(hit, |host| Fault::FreeDisk { host, path: self.path(hit.kind) })],
+            Kind::FillDisk => vec![each(hit, |host| Fault::FreeDisk { host, path: self.path(&hit.name) })],
             Kind::Unmount => vec![self.kill(hit), self.mishap(hit, Mishap::Mount)],
             Kind::ReadOnly => vec![self.mishap(hit, Mishap::Writable)],
             Kind::ChangeOwner => vec![self.mishap(hit, Mishap::RestoreOwner)],
             Kind::BadSetting => vec![self.run(hit, |rule| &rule.repair, "")?],
+            Kind::WrongSetting => vec![self.run(hit, |rule| &rule.repair, "")?, self.world.crash(&hit.hosts)],
             Kind::Pause | Kind::HangDisk => vec![self.stall(hit, Stall::Resume)],
             kind if kind.has_sides() => vec![vec![Fault::Heal]],
             _ => Vec::new(),
         })
     }
 
-    fn rule(&self, kind: Kind) -> Option<&Rule> {
-        self.random.faults.get(&kind)
-    }
-
-    fn path(&self, kind: Kind) -> String {
-        match self.rule(kind).and_then(|rule| rule.path.as_deref()) {
+    fn path(&self, fault: &str) -> String {
+        match self.random.faults.get(fault).and_then(|rule| rule.path.as_deref()) {
             Some(path) if path.starts_with('/') => path.to_owned(),
             Some(path) => format!("{}/{path}", self.world.data),
             None => self.world.data.clone(),
@@ -131,11 +152,11 @@ impl Effects<'_> {
     }
 
     fn mishap(&self, hit: &Hit, how: Mishap) -> Vec<Fault> {
-        each(hit, |host| Fault::Mishap { how, host, path: self.path(hit.kind) })
+        each(hit, |host| Fault::Mishap { how, host, path: self.path(&hit.name) })
     }
 
     fn run(&self, hit: &Hit, which: fn(&Rule) -> &Option<Sp<String>>, first: &str) -> Result<Vec<Fault>, LabError> {
-        let Some(command) = self.rule(hit.kind).and_then(|rule| which(rule).as_ref()) else { return Ok(Vec::new()) };
+        let Some(command) = self.random.rule(hit).and_then(|rule| which(rule).as_ref()) else { return Ok(Vec::new()) };
         hit.hosts
             .iter()
             .map(|host| Ok(Fault::run(host, &format!("{first}{}", (self.script)(host, command)?))))

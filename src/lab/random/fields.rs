@@ -26,7 +26,7 @@ pub(in crate::lab) struct Fields {
     pub(super) process: Option<String>,
     /// Folder of its data.
     pub(super) data: String,
-    /// Faults that may happen, by kind.
+    /// Faults that may happen, by kind, or by a name of your own with `like`.
     pub(super) faults: Sp<IndexMap<Sp<String>, Option<RuleFields>>>,
     /// Causes of a diagnosis that pass by themselves.
     #[serde(default)]
@@ -42,8 +42,26 @@ pub(in crate::lab) struct Fields {
     /// Answers to questions, by the id of the step. A list gives its next item each time, and starts again at its end.
     #[serde(default)]
     pub(super) answers: Answers,
+    /// Whether the person starts from one host name in half of the outages. The area needs a runbook `members`.
+    #[serde(default)]
+    pub(super) from_host: bool,
+    /// The runbook with which the person restores what the command `backup` has saved.
+    pub(super) restore: Option<Sp<Restore>>,
     /// Bash commands, which root runs on a host.
     pub(super) commands: Commands,
+}
+
+/// The person's last way, once nothing is left to repair and nothing is recommended.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[schemars(rename = "random-restore", deny_unknown_fields)]
+pub(super) struct Restore {
+    /// Causes of a diagnosis that say to restore a backup.
+    pub(super) causes: Vec<String>,
+    /// Name of the runbook.
+    pub(super) runbook: String,
+    /// Its params.
+    #[serde(default)]
+    pub(super) params: IndexMap<String, String>,
 }
 
 /// The hosts without which the service fails.
@@ -93,6 +111,11 @@ pub(super) struct WorldFields {
 #[derive(Default, Deserialize, JsonSchema)]
 #[schemars(rename = "random-fault", deny_unknown_fields)]
 pub(super) struct RuleFields {
+    /// Kind of a fault with a name of your own.
+    pub(super) like: Option<Sp<String>>,
+    /// Labs in which it may happen; all by default.
+    #[serde(default)]
+    pub(super) labs: Vec<Sp<String>>,
     /// Its chance of being chosen, relative to the others; 1 by default.
     pub(super) weight: Option<u32>,
     /// Causes of a diagnosis that name this fault.
@@ -105,9 +128,9 @@ pub(super) struct RuleFields {
     pub(super) path: Option<String>,
     /// Port of `block_port`.
     pub(super) port: Option<u16>,
-    /// Bash command of `bad_setting` or `load`.
+    /// Bash command of a bad or wrong setting, a change by hand, `damage_log` or `load`.
     pub(super) command: Option<Sp<String>>,
-    /// Bash command that ends `bad_setting`.
+    /// Bash command that ends `bad_setting` or `wrong_setting`.
     pub(super) repair: Option<Sp<String>>,
 }
 
@@ -131,6 +154,10 @@ pub(super) struct Commands {
     pub(super) kept: Option<Sp<String>>,
     /// Prints the keys on this host's disk, one on each line, also while the service is down.
     pub(super) stored: Sp<String>,
+    /// Prints the keys in the snapshots on this host, from which the service can start without its log.
+    pub(super) snapshots: Option<Sp<String>>,
+    /// Saves a backup on this host, before any fault.
+    pub(super) backup: Option<Sp<String>>,
     /// Succeeds if this host's own copy has `$VALUE`. After a diagnosis `healthy`, it must soon succeed on every host.
     pub(super) follows: Option<Sp<String>>,
     /// Prints all other state of the service, such as users and policies, one item on each line. No recovery may change it.
@@ -145,9 +172,24 @@ pub(super) struct Commands {
 
 impl Commands {
     pub(super) fn all(&self) -> impl Iterator<Item = &Sp<String>> {
-        let Self { setup, write, update, delete, read, leads, kept, stored, follows, state, settings, unlock, log } =
-            self;
-        let optional = [setup, update, delete, leads, kept, follows, state, settings, unlock, log];
+        let Self {
+            setup,
+            write,
+            update,
+            delete,
+            read,
+            leads,
+            kept,
+            stored,
+            snapshots,
+            backup,
+            follows,
+            state,
+            settings,
+            unlock,
+            log,
+        } = self;
+        let optional = [setup, update, delete, leads, kept, snapshots, backup, follows, state, settings, unlock, log];
         [write, read, stored].into_iter().chain(optional.into_iter().flatten())
     }
 

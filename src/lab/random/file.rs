@@ -10,13 +10,16 @@ use crate::lab::Spec;
 use crate::template::Value;
 use crate::text::{self, Sp, Tree};
 
-use super::fields::{Answers, Commands, Fields, RuleFields, Vital};
+use super::fields::{Answers, Commands, Fields, Restore, RuleFields, Vital};
 use super::outage::{Hit, Kind, Outage, When, roles};
+use super::record::Recommendation;
 use super::texts::Texts;
 
 const SETTLE: Duration = Duration::from_secs(5);
 /// Longer than a step with the default time limit waits for a lost host.
 const PATIENCE: Duration = Duration::from_mins(7);
+/// The word before a runbook that the person chooses.
+const RUN: &str = "run";
 
 /// The settings from which outages are generated.
 #[derive(Clone, Debug)]
@@ -24,11 +27,13 @@ pub struct Random {
     /// The labs to choose from, by name.
     pub labs: IndexMap<String, World>,
     pub(super) area: Option<String>,
-    pub(super) faults: IndexMap<Kind, Rule>,
+    pub(super) faults: IndexMap<String, Rule>,
     pub(super) wait_on: Vec<String>,
     pub(super) decide_on: Vec<String>,
     pub(super) vital: Vital,
     pub(super) patience: Duration,
+    pub(super) from_host: bool,
+    pub(super) restore: Option<Restore>,
     pub(super) commands: Commands,
 }
 
@@ -52,9 +57,12 @@ pub struct World {
     pub(super) port: Option<u16>,
 }
 
-/// A kind of fault to choose.
-#[derive(Clone, Debug, Default)]
+/// A fault to choose.
+#[derive(Clone, Debug)]
 pub(super) struct Rule {
+    pub(super) kind: Kind,
+    /// The labs that can have it; all if it is empty.
+    labs: Vec<String>,
     pub(super) weight: u32,
     pub(super) causes: Vec<String>,
     pub(super) loses_writes: bool,
@@ -64,6 +72,42 @@ pub(super) struct Rule {
     pub(super) repair: Option<Sp<String>>,
 }
 
+impl Rule {
+    /// Checks the fields of a fault, and reports all findings.
+    fn new(name: &Sp<String>, fields: RuleFields, all: &[&str], diags: &Diagnostics) -> Option<Self> {
+        let RuleFields { like, labs, weight, causes, loses_writes, path, port, command, repair } = fields;
+        let of_kind = like.as_ref().unwrap_or(name);
+        let Some(kind) = Kind::named(of_kind) else {
+            let known = Kind::all().map(Kind::name).collect::<Vec<_>>().join(", ");
+            diags
+                .error("wrong-value", of_kind.span, format!("no fault `{}`", of_kind.value))
+                .help(format!("available: {known}; a name of your own needs `like` with one of them"));
+            return None;
+        };
+        let is_word = name.starts_with(char::is_alphabetic) && name.chars().all(|c| c.is_alphanumeric() || c == '_');
+        if like.is_some() && (!is_word || name.value == RUN || Kind::named(name).is_some()) {
+            diags
+                .error("name", name.span, format!("`{}` is not a valid name for a fault with `like`", name.value))
+                .help("use a new word in snake_case");
+        }
+        for (key, is_needed, is_given) in [
+            ("port", kind == Kind::BlockPort, port.is_some()),
+            ("command", kind.needs_command(), command.is_some()),
+            ("repair", kind.needs_repair(), repair.is_some()),
+        ] {
+            if is_needed != is_given {
+                let (code, verb) = if is_needed { ("missing-key", "needs") } else { ("wrong-value", "takes no") };
+                diags.error(code, name.span, format!("the fault `{}` {verb} `{key}`", name.value));
+            }
+        }
+        for lab in labs.iter().filter(|lab| !all.contains(&lab.as_str())) {
+            diags.error("wrong-value", lab.span, unknown("lab", lab, all.iter()).to_string());
+        }
+        let (labs, weight) = (labs.into_iter().map(|lab| lab.value).collect(), weight.unwrap_or(1));
+        Some(Self { kind, labs, weight, causes, loses_writes, path, port, command, repair })
+    }
+}
+
 /// Why a text is not a valid outage of a drill.
 #[derive(Debug, thiserror::Error)]
 pub enum NoOutage {
@@ -71,6 +115,8 @@ pub enum NoOutage {
     Unknown { what: &'static str, name: String, known: String },
     #[error("expected `LAB: FAULT HOST...; FAULT HOST...`, with `@N` or `@duty` before at most one fault")]
     Form,
+    #[error("expected `run RUNBOOK NAME=VALUE...`")]
+    Run,
     #[error("a partition needs hosts on its other side")]
     OneSide,
 }
@@ -83,6 +129,11 @@ fn unknown<S: AsRef<str>>(what: &'static str, name: &str, known: impl Iterator<I
 impl Random {
     /// Checks the fields, and reports all findings. `spec` reads a lab.
     pub(in crate::lab) fn new(fields: Fields, spec: &dyn Fn(&Tree) -> Option<Spec>, diags: &Diagnostics) -> Self {
+        let all: Vec<&str> = fields.labs.keys().map(|name| name.as_str()).collect();
+        let rule = |(name, rule): (Sp<String>, Option<RuleFields>)| {
+            Rule::new(&name, rule.unwrap_or_default(), &all, diags).map(|rule| (name.value, rule))
+        };
+        let faults: IndexMap<String, Rule> = fields.faults.value.into_iter().filter_map(rule).collect();
         let mut labs = IndexMap::new();
         for (name, world) in fields.labs.value {
             if !text::is_kebab(&name.value) {
@@ -119,28 +170,8 @@ impl Random {
             };
             labs.insert(name.value, world);
         }
-        let mut faults = IndexMap::new();
-        for (name, rule) in fields.faults.value {
-            let Some(kind) = Kind::named(&name.value) else {
-                let known = Kind::all().map(Kind::name).collect::<Vec<_>>().join(", ");
-                diags
-                    .error("wrong-value", name.span, format!("no fault `{}`", name.value))
-                    .help(format!("available: {known}"));
-                continue;
-            };
-            let RuleFields { weight, causes, loses_writes, path, port, command, repair } = rule.unwrap_or_default();
-            for (key, is_needed, is_given) in [
-                ("port", kind == Kind::BlockPort, port.is_some()),
-                ("command", matches!(kind, Kind::BadSetting | Kind::Load), command.is_some()),
-                ("repair", kind == Kind::BadSetting, repair.is_some()),
-            ] {
-                if is_needed != is_given {
-                    let (code, verb) = if is_needed { ("missing-key", "needs") } else { ("wrong-value", "takes no") };
-                    diags.error(code, name.span, format!("the fault `{}` {verb} `{key}`", name.value));
-                }
-            }
-            faults
-                .insert(kind, Rule { weight: weight.unwrap_or(1), causes, loses_writes, path, port, command, repair });
+        if let Some(restore) = fields.restore.as_ref().filter(|_| fields.commands.backup.is_none()) {
+            diags.error("missing-key", restore.span, "`restore` needs the command `backup`");
         }
         for (what, span, any) in [
             ("lab", fields.labs.span, labs.values().any(|world| world.weight > 0)),
@@ -151,40 +182,55 @@ impl Random {
             }
         }
         let patience = fields.patience.map_or(PATIENCE, Duration::from);
-        let Fields { area, wait_on, decide_on, fails_without: vital, commands, .. } = fields;
-        Self { labs, area, faults, wait_on, decide_on, vital, patience, commands }
+        let Fields { area, wait_on, decide_on, fails_without: vital, from_host, restore, commands, .. } = fields;
+        let restore = restore.map(|restore| restore.value);
+        Self { labs, area, faults, wait_on, decide_on, vital, patience, from_host, restore, commands }
+    }
+
+    /// The faults that a lab can have.
+    pub(super) fn faults_of(&self, lab: &str) -> impl Iterator<Item = (&String, &Rule)> {
+        self.faults.iter().filter(move |(_, rule)| rule.labs.is_empty() || rule.labs.iter().any(|name| name == lab))
+    }
+
+    pub(super) fn rule(&self, hit: &Hit) -> Option<&Rule> {
+        self.faults.get(&hit.name)
     }
 
     /// Reports the mistakes of its commands and answers, in each lab.
     pub(in crate::lab) fn check_texts(&self, sources: &Sources, diags: &Diagnostics) {
-        for world in self.labs.values() {
-            let of_faults = self.faults.values().flat_map(|rule| rule.command.iter().chain(&rule.repair));
+        for (lab, world) in &self.labs {
+            let of_faults = self.faults_of(lab).flat_map(|(_, rule)| rule.command.iter().chain(&rule.repair));
             Texts::foreseen(world).check(self.commands.all().chain(of_faults), sources, diags);
         }
     }
 
     /// Reads an outage from the words in which it is shown.
     pub fn outage(&self, words: &str) -> Result<Outage, NoOutage> {
-        let (lab, faults) = words.split_once(':').ok_or(NoOutage::Form)?;
+        let (head, faults) = words.split_once(':').ok_or(NoOutage::Form)?;
+        let (lab, from) = head.split_once(" from ").map_or((head, None), |(lab, host)| (lab, Some(host.trim())));
         let all = &self.labs.get(lab).ok_or_else(|| unknown("lab", lab, self.labs.keys()))?.hosts;
-        let mut outage = Outage { lab: lab.to_owned(), before: Vec::new(), during: None };
+        if let Some(other) = from.filter(|from| !all.iter().any(|host| host == from)) {
+            return Err(unknown("host", other, all.iter()));
+        }
+        let mut outage = Outage { lab: lab.to_owned(), from: from.map(str::to_owned), ..Outage::default() };
         for fault in faults.split(';').map(str::trim).filter(|fault| !fault.is_empty()) {
-            match fault.strip_prefix('@') {
-                None => outage.before.push(self.hit(fault, all)?),
-                Some(rest) => {
-                    let (when, fault) = rest.split_once(' ').ok_or(NoOutage::Form)?;
+            let (first, rest) = fault.split_once(' ').ok_or(NoOutage::Form)?;
+            match first.strip_prefix('@') {
+                None if first == RUN => outage.chosen.push(chosen(rest).ok_or(NoOutage::Run)?),
+                None => outage.before.push(self.hit(fault, lab)?),
+                Some(when) => {
                     let when = When::named(when).filter(|_| outage.during.is_none());
-                    outage.during = Some((when.ok_or(NoOutage::Form)?, self.hit(fault, all)?));
+                    outage.during = Some((when.ok_or(NoOutage::Form)?, self.hit(rest, lab)?));
                 }
             }
         }
         Ok(outage)
     }
 
-    fn hit(&self, words: &str, all: &[String]) -> Result<Hit, NoOutage> {
-        let (name, named) = words.split_once(' ').ok_or(NoOutage::Form)?;
-        let kind = Kind::named(name).filter(|kind| self.faults.contains_key(kind));
-        let kind = kind.ok_or_else(|| unknown("fault", name, self.faults.keys().map(|kind| kind.name())))?;
+    fn hit(&self, words: &str, lab: &str) -> Result<Hit, NoOutage> {
+        let ((name, named), all) = (words.split_once(' ').ok_or(NoOutage::Form)?, &self.labs[lab].hosts);
+        let kind = self.faults_of(lab).find(|(known, _)| *known == name).map(|(_, rule)| rule.kind);
+        let kind = kind.ok_or_else(|| unknown("fault", name, self.faults_of(lab).map(|(name, _)| name)))?;
         let named: Vec<&str> = named.split_whitespace().collect();
         let known: Vec<String> =
             all.iter().cloned().chain(roles(all.len()).filter(|role| !all.contains(role))).collect();
@@ -195,8 +241,16 @@ impl Random {
         if kind.has_sides() && hosts.len() >= all.len() {
             return Err(NoOutage::OneSide);
         }
-        Ok(Hit { kind, hosts })
+        Ok(Hit { kind, name: name.to_owned(), hosts })
     }
+}
+
+/// Reads `RUNBOOK NAME=VALUE...`.
+fn chosen(words: &str) -> Option<Recommendation> {
+    let mut words = words.split_whitespace();
+    let runbook = words.next()?.to_owned();
+    let params = words.map(|word| word.split_once('=').map(|(name, value)| (name.to_owned(), value.to_owned())));
+    Some(Recommendation::chosen(runbook, params.collect::<Option<_>>()?))
 }
 
 #[cfg(test)]
@@ -218,16 +272,24 @@ impl Random {
             port: None,
         };
         let put = || text::Sp::new("put {{host.name}}".to_owned(), crate::base::span::Span::NOWHERE);
-        let rule = |kind: Kind| Rule { weight: 1, causes: vec![kind.name().to_owned()], ..Rule::default() };
+        let rule = |kind: Kind| {
+            let (labs, loses_writes, path, port, command, repair) = Default::default();
+            let causes = vec![kind.name().to_owned()];
+            Rule { kind, labs, weight: 1, causes, loses_writes, path, port, command, repair }
+        };
         Self {
             labs: [("one".to_owned(), world(1)), ("three".to_owned(), world(3))].into(),
             area: None,
-            faults: Kind::all().map(|kind| (kind, rule(kind))).collect(),
+            faults: Kind::all().map(|kind| (kind.name().to_owned(), rule(kind))).collect(),
             wait_on: Vec::new(),
             decide_on: vec!["decide".to_owned()],
             vital: Vital::Majority,
             patience: PATIENCE,
+            from_host: true,
+            restore: Some(Restore { causes: Vec::new(), runbook: "restore".to_owned(), params: IndexMap::new() }),
             commands: Commands {
+                snapshots: Some(put()),
+                backup: Some(put()),
                 setup: None,
                 write: put(),
                 read: put(),
@@ -268,12 +330,46 @@ mod tests {
             ("one: kill", "expected `LAB:"),
             ("one: melt h-1", "no fault `melt`"),
             ("one: kill h-2", "no host `h-2`; available: h-1"),
+            ("one from h-2: kill h-1", "no host `h-2`; available: h-1"),
+            ("one: run db/start fast", "expected `run RUNBOOK"),
             ("one: partition h-1", "its other side"),
             ("one: @0 kill h-1", "expected `LAB:"),
             ("one: @1 kill h-1; @2 kill h-1", "at most one"),
         ] {
             let error = Random::example().outage(words).unwrap_err().to_string();
             assert!(error.contains(why), "{words}: {error}");
+        }
+    }
+
+    fn with_faults(faults: &str) -> (Random, Vec<String>) {
+        Random::parse(&format!(
+            "{{ labs: {{ one: &a {{ lab: {{ kit: bare, hosts: {{ a: }} }} }}, tls: *a }}, service: s, data: /d,
+               faults: {{ kill: , {faults} }}, commands: {{ write: x, read: x, stored: x }} }}"
+        ))
+    }
+
+    #[test]
+    fn own_fault_stays_in_its_labs() {
+        let (random, findings) = with_faults("wrong_key: { like: wrong_setting, labs: [tls], command: x, repair: y }");
+        assert_eq!(findings, [""; 0]);
+        let words = "tls from a: wrong_key a; run db/restore file=/a=b force=true";
+        let outage = random.outage(words).unwrap();
+        assert_eq!((outage.before[0].kind, outage.to_string().as_str()), (Kind::WrongSetting, words));
+        assert_eq!(random.outage("one: wrong_key a").unwrap_err().to_string(), "no fault `wrong_key`; available: kill");
+    }
+
+    #[test]
+    fn own_fault_needs_a_kind_and_a_new_name() {
+        for (fault, why) in [
+            ("melt: ", "no fault `melt`"),
+            ("melt: { like: burn }", "no fault `burn`"),
+            ("stop: { like: kill }", "`stop` is not a valid name"),
+            ("run: { like: kill }", "`run` is not a valid name"),
+            ("'a b': { like: kill }", "`a b` is not a valid name"),
+            ("stop: { labs: [ssl] }", "no lab `ssl`; available: one, tls"),
+        ] {
+            let (_, findings) = with_faults(fault);
+            assert!(findings.len() == 1 && findings[0].contains(why), "{findings:?}");
         }
     }
 

@@ -17,9 +17,12 @@ enum Plot {
     Stagger,
     /// Any faults hit any hosts.
     Chance,
+    /// One host is sick beside a leader.
+    Sick,
 }
 
-const PLOTS: [(Plot, u32); 3] = [(Plot::Loss, 62), (Plot::Stagger, 26), (Plot::Chance, 12)];
+/// The weights of the plots. The last counts only in a drill with subtle faults.
+const PLOTS: [(Plot, u32); 4] = [(Plot::Loss, 62), (Plot::Stagger, 26), (Plot::Chance, 12), (Plot::Sick, 25)];
 
 /// The generator `SplitMix64`, whose outputs for neighbouring seeds are unrelated.
 struct Dice(u64);
@@ -68,9 +71,10 @@ impl Dice {
 pub fn generate(random: &Random, seed: u64) -> Option<Outage> {
     let mut dice = Dice(seed);
     let (lab, world) = dice.choose(random.labs.iter().map(|lab| (lab, lab.1.weight)))?;
-    let plot = dice.choose(PLOTS.into_iter()).filter(|_| world.hosts.len() > 1);
     let all = roles(world.hosts.len()).collect();
-    let mut writer = Writer { random, dice, all, in_force: InForce::default(), hits: Vec::new() };
+    let mut writer = Writer { random, lab, dice, all, in_force: InForce::default(), hits: Vec::new() };
+    let plots = PLOTS.len() - usize::from(!writer.has(Kind::is_subtle));
+    let plot = writer.dice.choose(PLOTS.into_iter().take(plots)).filter(|_| world.hosts.len() > 1);
     if writer.dice.chance(1, 3) {
         writer.add(|kind| kind == Kind::Load, vec![writer.all[0].clone()]);
     }
@@ -78,6 +82,7 @@ pub fn generate(random: &Random, seed: u64) -> Option<Outage> {
     match plot {
         Some(Plot::Loss) => writer.loss(),
         Some(Plot::Stagger) => writer.stagger(),
+        Some(Plot::Sick) => writer.sick(),
         Some(Plot::Chance) | None => {}
     }
     // also if the drill has no fault for the plot
@@ -86,12 +91,16 @@ pub fn generate(random: &Random, seed: u64) -> Option<Outage> {
             writer.add_any(writer.all.len());
         }
     }
+    writer.try_by_hand();
     let during = writer.during();
-    Some(Outage { lab: lab.clone(), before: writer.hits, during })
+    let is_from_host = random.from_host && world.inventory.is_none() && seed % 2 == 1;
+    let from = writer.dice.some(&world.hosts, usize::from(is_from_host)).pop();
+    Some(Outage { lab: lab.clone(), from, before: writer.hits, during, chosen: Vec::new() })
 }
 
 struct Writer<'a> {
     random: &'a Random,
+    lab: &'a str,
     dice: Dice,
     /// The hosts, by their roles.
     all: Vec<String>,
@@ -104,29 +113,56 @@ fn stops(kind: Kind) -> bool {
 }
 
 impl Writer<'_> {
-    fn kind(&mut self, such: impl Fn(Kind) -> bool) -> Option<Kind> {
-        self.dice.choose(self.random.faults.iter().filter(|it| such(*it.0)).map(|(kind, rule)| (*kind, rule.weight)))
+    fn has(&self, such: impl Fn(Kind) -> bool) -> bool {
+        self.random.faults_of(self.lab).any(|(_, rule)| rule.weight > 0 && such(rule.kind))
     }
 
-    /// Adds a fault of such a kind, if the drill has one.
-    fn add(&mut self, such: impl Fn(Kind) -> bool, hosts: Vec<String>) {
-        if let Some(kind) = self.kind(such).filter(|_| !hosts.is_empty()) {
-            let hit = Hit { kind, hosts };
+    /// A fault of such a kind, still without hosts.
+    fn choose(&mut self, such: impl Fn(Kind) -> bool) -> Option<Hit> {
+        let faults = self.random.faults_of(self.lab).filter(|(_, rule)| such(rule.kind));
+        let (name, kind) = self.dice.choose(faults.map(|(name, rule)| ((name, rule.kind), rule.weight)))?;
+        Some(Hit { kind, name: name.clone(), hosts: Vec::new() })
+    }
+
+    fn push(&mut self, fault: Option<Hit>, hosts: Vec<String>) {
+        if let Some(hit) = fault.filter(|_| !hosts.is_empty()).map(|fault| Hit { hosts, ..fault }) {
             self.in_force.add(&hit);
             self.hits.push(hit);
         }
+    }
+
+    /// Adds a fault of such a kind, if the drill has one. Repairs by hand come last, so they are left out.
+    fn add(&mut self, such: impl Fn(Kind) -> bool, hosts: Vec<String>) {
+        let fault = self.choose(|kind| such(kind) && !kind.is_by_hand());
+        self.push(fault, hosts);
     }
 
     /// Adds any fault on at most `most` hosts that have power. A bad setting hits them all.
     fn add_any(&mut self, most: usize) {
         let (all, mut hosts) = (self.all.len(), self.all.clone());
         hosts.retain(|host| !self.in_force.is_off(host));
-        let Some(kind) = self.kind(|kind| kind != Kind::Load && (all > 1 || !kind.has_sides())) else { return };
+        let fits = |kind: Kind| kind != Kind::Load && !kind.is_by_hand() && (all > 1 || !kind.has_sides());
+        let Some(Hit { kind, .. }) = self.choose(fits) else { return };
         let most = most.min(hosts.len()).min(all - usize::from(kind.has_sides()));
         // a fault on all hosts leaves little to decide
         let count = self.dice.choose((1..=most).map(|count| (count, if count == all { 1 } else { 3 })));
         let hosts = self.dice.some(&hosts, if kind == Kind::BadSetting { all } else { count.unwrap_or(0) });
         self.add(|other| other == kind, hosts);
+    }
+
+    fn sick(&mut self) {
+        let sick = self.dice.some(&self.all[1..], 1);
+        self.add(|kind| kind.is_subtle() || kind.damages() || kind == Kind::BadSetting, sick);
+    }
+
+    /// Adds a repair that somebody has tried on a host within reach, in one of four outages that have lost a host.
+    fn try_by_hand(&mut self) {
+        let mut hosts = self.all.clone();
+        hosts.retain(|host| self.in_force.reaches(host));
+        if hosts.len() < self.all.len() && self.has(Kind::is_by_hand) && self.dice.chance(1, 4) {
+            let (fault, hosts) = (self.choose(Kind::is_by_hand), self.dice.some(&hosts, 1));
+            self.push(fault, hosts);
+        }
     }
 
     fn without(&self, some: &[String]) -> Vec<String> {
@@ -172,12 +208,11 @@ impl Writer<'_> {
         }
         let when = if self.dice.chance(1, 4) { When::Duty } else { When::Changes(1 + self.dice.below(CHANGES)) };
         let all = self.all.len();
-        let kind =
-            self.kind(|kind| !matches!(kind, Kind::Load | Kind::BadSetting) && (all > 1 || !kind.has_sides()))?;
+        let fault = self.choose(|kind| !kind.needs_command() && !kind.is_subtle() && (all > 1 || !kind.has_sides()))?;
         let mut hosts = self.all.clone();
         hosts.retain(|host| when == When::Duty || !self.in_force.is_off(host));
         let hosts = self.dice.some(&hosts, 1);
-        (!hosts.is_empty()).then_some((when, Hit { kind, hosts }))
+        (!hosts.is_empty()).then_some((when, Hit { hosts, ..fault }))
     }
 }
 
@@ -214,7 +249,7 @@ mod tests {
             outages(random).iter().flat_map(|outage| outage.hits().map(|hit| hit.kind.name())).collect()
         };
         assert_eq!(kinds(&random).len(), Kind::all().count());
-        random.faults.iter_mut().for_each(|(kind, rule)| rule.weight = u32::from(*kind == Kind::Reboot));
+        random.faults.values_mut().for_each(|rule| rule.weight = u32::from(rule.kind == Kind::Reboot));
         assert_eq!(kinds(&random), ["reboot"].into());
     }
 
@@ -222,6 +257,7 @@ mod tests {
     fn most_outages_lose_what_the_service_needs() {
         let mut random = Random::example();
         random.labs["one"].weight = 0;
+        random.faults.retain(|_, rule| !rule.kind.is_subtle() && !rule.kind.is_by_hand());
         let lose = |random: &Random, is_fatal: fn(&[bool]) -> bool| {
             let is_lost = |outage: &Outage, role: String| {
                 outage.before.iter().any(|hit| hit.kind.takes_data() && hit.hosts.contains(&role))
@@ -232,6 +268,37 @@ mod tests {
         assert!(lose(&random, |lost| lost.iter().filter(|is| **is).count() == 2) > 550);
         random.vital = Vital::Leader;
         assert!(lose(&random, |lost| lost[0] && lost.contains(&false)) > 550);
+    }
+
+    #[test]
+    fn half_start_from_one_host() {
+        let mut random = Random::example();
+        let from_host = |random: &Random| outages(random).iter().filter(|outage| outage.from.is_some()).count();
+        assert_eq!(from_host(&random), 500);
+        random.from_host = false;
+        assert_eq!(from_host(&random), 0);
+    }
+
+    #[test]
+    fn one_host_is_often_sick_beside_a_leader() {
+        let mut random = Random::example();
+        random.labs["one"].weight = 0;
+        let is_sick = |outage: &&Outage| {
+            let faults: Vec<&Hit> = outage.before.iter().filter(|hit| hit.kind != Kind::Load).collect();
+            matches!(faults[..], [hit] if hit.kind.is_subtle() && hit.hosts.len() == 1 && hit.hosts[0] != "leader")
+        };
+        assert!(outages(&random).iter().filter(is_sick).count() > 40);
+    }
+
+    #[test]
+    fn repair_by_hand_follows_a_loss() {
+        let mut all = outages(&Random::example());
+        all.retain(|outage| outage.hits().any(|hit| hit.kind.is_by_hand()));
+        assert!(all.len() > 40, "{}", all.len());
+        for outage in all {
+            let (last, earlier) = outage.before.split_last().unwrap();
+            assert!(last.kind.is_by_hand() && earlier.iter().any(|hit| hit.kind.hides()), "{outage}");
+        }
     }
 
     #[test]

@@ -11,19 +11,20 @@
 //!
 //! Limits: a seed fixes the faults, not their timing or the leader, so a replay can end differently.
 
+mod addresses;
 mod client;
 mod effects;
 mod fields;
 mod file;
 mod generate;
 mod judge;
-mod leaks;
 mod outage;
 mod person;
 mod program;
 mod record;
 mod reduce;
 mod stage;
+mod stored;
 mod texts;
 mod variant;
 

@@ -2,6 +2,10 @@
 
 use std::fmt;
 
+use indexmap::IndexSet;
+
+use super::record::Recommendation;
+
 /// A kind of fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Kind {
@@ -17,11 +21,16 @@ pub(super) enum Kind {
     DamageData,
     TearData,
     FlipData,
+    DamageLog,
+    OfflineChange,
+    OnlineChange,
     FillDisk,
     Unmount,
     ReadOnly,
     ChangeOwner,
     BadSetting,
+    WrongSetting,
+    CrashLoop,
     Pause,
     HangDisk,
     Partition,
@@ -33,7 +42,7 @@ pub(super) enum Kind {
 }
 
 /// The kinds, in the order in which a person repairs them.
-const NAMES: [(Kind, &str); 25] = [
+const NAMES: [(Kind, &str); 30] = [
     (Kind::Kill, "kill"),
     (Kind::Stop, "stop"),
     (Kind::Restart, "restart"),
@@ -46,11 +55,16 @@ const NAMES: [(Kind, &str); 25] = [
     (Kind::DamageData, "damage_data"),
     (Kind::TearData, "tear_data"),
     (Kind::FlipData, "flip_data"),
+    (Kind::DamageLog, "damage_log"),
+    (Kind::OfflineChange, "offline_change"),
+    (Kind::OnlineChange, "online_change"),
     (Kind::FillDisk, "fill_disk"),
     (Kind::Unmount, "unmount"),
     (Kind::ReadOnly, "read_only"),
     (Kind::ChangeOwner, "change_owner"),
     (Kind::BadSetting, "bad_setting"),
+    (Kind::WrongSetting, "wrong_setting"),
+    (Kind::CrashLoop, "crash_loop"),
     (Kind::Pause, "pause"),
     (Kind::HangDisk, "hang_disk"),
     (Kind::Partition, "partition"),
@@ -77,7 +91,28 @@ impl Kind {
     /// Whether a person can end it without a runbook, and lose nothing by that.
     pub(super) fn heals(self) -> bool {
         let of_disks = matches!(self, Self::FillDisk | Self::Unmount | Self::ReadOnly | Self::ChangeOwner);
-        of_disks || self.has_sides() || matches!(self, Self::PowerOff | Self::BadSetting | Self::Pause | Self::HangDisk)
+        let others = matches!(self, Self::PowerOff | Self::BadSetting | Self::Pause | Self::HangDisk);
+        of_disks || others || self.has_sides() || self.is_subtle()
+    }
+
+    /// Whether a person learns of it only from a diagnosis.
+    pub(super) fn is_subtle(self) -> bool {
+        matches!(self, Self::WrongSetting | Self::CrashLoop)
+    }
+
+    /// Whether it is a repair that somebody has tried.
+    pub(super) fn is_by_hand(self) -> bool {
+        matches!(self, Self::OfflineChange | Self::OnlineChange)
+    }
+
+    /// Whether its `command` causes it.
+    pub(super) fn needs_command(self) -> bool {
+        self.needs_repair() || self.is_by_hand() || matches!(self, Self::Load | Self::DamageLog)
+    }
+
+    /// Whether its `repair` ends it.
+    pub(super) fn needs_repair(self) -> bool {
+        matches!(self, Self::BadSetting | Self::WrongSetting)
     }
 
     /// Whether it stands between its hosts and the others.
@@ -96,12 +131,14 @@ impl Kind {
 
     /// Whether it changes bytes, so that a copy may look whole and be of no use.
     pub(super) fn damages(self) -> bool {
-        matches!(self, Self::DamageData | Self::TearData | Self::FlipData)
+        matches!(self, Self::DamageData | Self::TearData | Self::FlipData | Self::DamageLog)
     }
 
     /// Whether it destroys a host's data, or puts it out of reach.
     pub(super) fn takes_data(self) -> bool {
-        self.hides() || self.damages() || matches!(self, Self::WipeData | Self::StaleData | Self::Unmount)
+        self.hides()
+            || self.damages()
+            || matches!(self, Self::WipeData | Self::StaleData | Self::Unmount | Self::OfflineChange)
     }
 
     /// Whether a run that is under way cannot reach the host any more.
@@ -119,23 +156,29 @@ pub(super) fn roles(n: usize) -> impl Iterator<Item = String> {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Hit {
     pub(super) kind: Kind,
+    /// Its name in the drill, which is that of its kind unless it has `like`.
+    pub(super) name: String,
     pub(super) hosts: Vec<String>,
 }
 
 impl Hit {
+    pub(super) fn plain(kind: Kind, hosts: Vec<String>) -> Self {
+        Self { kind, name: kind.name().to_owned(), hosts }
+    }
+
     /// The same fault, with hosts in the place of roles.
     pub(super) fn cast(&self, all: &[String], leader: &str) -> Self {
         let ranked = all.iter().filter(|host| *host == leader).chain(all.iter().filter(|host| *host != leader));
         let cast = roles(all.len()).zip(ranked).filter(|(role, _)| self.hosts.contains(role) && !all.contains(role));
         let cast: Vec<&String> = cast.map(|(_, host)| host).collect();
         let hosts = all.iter().filter(|host| self.hosts.contains(host) || cast.contains(host));
-        Self { kind: self.kind, hosts: hosts.cloned().collect() }
+        Self { hosts: hosts.cloned().collect(), ..self.clone() }
     }
 }
 
 impl fmt::Display for Hit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {}", self.kind.name(), self.hosts.join(" "))
+        write!(f, "{} {}", self.name, self.hosts.join(" "))
     }
 }
 
@@ -162,15 +205,19 @@ impl When {
     }
 }
 
-/// A lab and its faults. It is shown as `--outage` takes it: `three: stop a; kill b c; @2 power_off leader`.
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// A lab and its faults. It is shown as `--outage` takes it: `three from a: stop a; kill b c; @2 power_off leader`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Outage {
     /// The name of its lab.
     pub lab: String,
+    /// The host whose name is all that the person has; `None` if they have the lab's inventory.
+    pub(super) from: Option<String>,
     /// The faults before the recovery begins.
     pub(super) before: Vec<Hit>,
     /// A fault during the recovery.
     pub(super) during: Option<(When, Hit)>,
+    /// The runbooks that the person runs before they follow any diagnosis.
+    pub(super) chosen: Vec<Recommendation>,
 }
 
 impl Outage {
@@ -185,8 +232,13 @@ impl fmt::Display for Outage {
             When::Changes(n) => format!("@{n} {hit}"),
             When::Duty => format!("@duty {hit}"),
         });
-        let faults: Vec<String> = self.before.iter().map(Hit::to_string).chain(during).collect();
-        f.write_str(format!("{}: {}", self.lab, faults.join("; ")).trim_end())
+        let chosen = self.chosen.iter().map(|run| {
+            let params = run.params.iter().map(|(name, value)| format!(" {name}={value}"));
+            format!("run {}{}", run.runbook, params.collect::<Vec<_>>().concat())
+        });
+        let all: Vec<String> = self.before.iter().map(Hit::to_string).chain(during).chain(chosen).collect();
+        let from = self.from.as_ref().map(|host| format!(" from {host}")).unwrap_or_default();
+        f.write_str(format!("{}{from}: {}", self.lab, all.join("; ")).trim_end())
     }
 }
 
@@ -201,11 +253,11 @@ impl InForce {
 
     /// Ends a fault on some hosts. The machine that replaces a destroyed one has no data.
     pub(super) fn repair(&mut self, repaired: &Hit) {
-        for hit in self.0.iter_mut().filter(|hit| hit.kind == repaired.kind) {
+        for hit in self.0.iter_mut().filter(|hit| hit.name == repaired.name) {
             hit.hosts.retain(|host| !repaired.hosts.contains(host));
         }
         if repaired.kind == Kind::Destroy {
-            self.add(&Hit { kind: Kind::WipeData, ..repaired.clone() });
+            self.add(&Hit::plain(Kind::WipeData, repaired.hosts.clone()));
         }
     }
 
@@ -223,15 +275,21 @@ impl InForce {
         !self.has(host, Kind::hides)
     }
 
-    /// The faults by kind, in the order of their repair. Those inside a host without power have to wait.
-    pub(super) fn by_kind(&self) -> impl Iterator<Item = Hit> {
-        Kind::all().filter_map(|kind| {
-            let hit = self.0.iter().filter(|hit| hit.kind == kind).flat_map(|hit| &hit.hosts);
+    /// The hosts with power on which the service is killed again and again.
+    pub(super) fn crashing(&self) -> Vec<String> {
+        self.by_name().filter(|hit| hit.kind == Kind::CrashLoop).flat_map(|hit| hit.hosts).collect()
+    }
+
+    /// Each fault with all its hosts, in the order of their repair. Those inside a host without power have to wait.
+    pub(super) fn by_name(&self) -> impl Iterator<Item = Hit> {
+        let of_kind = |kind| self.0.iter().filter(move |hit| hit.kind == kind).map(|hit| (hit.kind, &hit.name));
+        Kind::all().flat_map(of_kind).collect::<IndexSet<_>>().into_iter().filter_map(|(kind, name)| {
+            let hit = self.0.iter().filter(|hit| hit.name == *name).flat_map(|hit| &hit.hosts);
             let mut hosts: Vec<String> = hit.cloned().collect();
             hosts.retain(|host| kind.powers_off() || kind.has_sides() || !self.is_off(host));
             hosts.sort();
             hosts.dedup();
-            (!hosts.is_empty()).then_some(Hit { kind, hosts })
+            (!hosts.is_empty()).then(|| Hit { kind, name: name.clone(), hosts })
         })
     }
 }
@@ -243,7 +301,7 @@ mod tests {
     #[test]
     fn roles_follow_the_leader() {
         let all = ["a", "b", "c"].map(str::to_owned);
-        let hit = Hit { kind: Kind::Kill, hosts: vec!["leader".to_owned(), "follower-2".to_owned()] };
+        let hit = Hit::plain(Kind::Kill, vec!["leader".to_owned(), "follower-2".to_owned()]);
         assert_eq!(hit.cast(&all, "b").to_string(), "kill b c");
         assert_eq!(hit.cast(&all, "c").to_string(), "kill b c");
         assert_eq!(hit.cast(&all, "a").to_string(), "kill a c");

@@ -3,20 +3,25 @@
 use std::collections::BTreeSet;
 use std::error::Error;
 use std::path::Path;
-use std::sync::mpsc;
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
+
+use indexmap::IndexMap;
 
 use crate::base::exit::Exit;
 use crate::lab::kit::Made;
 use crate::lab::{Fault, Lab, Machine, files, job_labs};
 
+use super::addresses::Addresses;
 use super::client::{Client, at_once};
+use super::effects::CRASHES;
 use super::file::Random;
-use super::leaks::leaks;
 use super::outage::{Hit, Kind, Outage, When};
 use super::program::{Halt, Program, Running};
 use super::record::{Diagnosis, Duty, Ended, Entry, Recommendation, Record, Span, Trial};
 use super::stage::{Known, START, Stage, note};
+use super::stored;
 use super::texts::Texts;
 
 /// The most diagnoses on the way to a goal.
@@ -38,9 +43,15 @@ pub fn play(random: &Random, outage: &Outage, program: &Program<'_>, machine: &M
         let texts = &Texts::new(world, lab.mode(), Made::read(lab.dir())?.values);
         let client = &Client::new(lab, world, &random.commands, texts);
         let (is_cancelled, record, known) = (program.is_cancelled, &mut record, Known::default());
+        let crashing = &Mutex::default();
         let mut person = Person {
-            stage: Stage { random, world, lab, client, texts, folder, is_cancelled, record, known },
+            stage: Stage { random, world, lab, client, texts, folder, is_cancelled, crashing, record, known },
             program,
+            inventory: world.inventory.clone().unwrap_or_else(|| lab.inventory_path().display().to_string()),
+            params: world.params.clone(),
+            addresses: Addresses::default(),
+            from: outage.from.clone(),
+            has_restored: false,
             during: outage.during.clone(),
             duties: Vec::new(),
             tried_duties: Vec::new(),
@@ -52,6 +63,14 @@ pub fn play(random: &Random, outage: &Outage, program: &Program<'_>, machine: &M
                 for (host, stop) in world.hosts.iter().zip(stops) {
                     scope.spawn(move || client.keep_writing(host, &stop));
                 }
+                let (_crashing, stop) = mpsc::channel::<()>();
+                scope.spawn(move || {
+                    while stop.recv_timeout(CRASHES) == Err(RecvTimeoutError::Timeout) {
+                        let hosts = crashing.lock().unwrap_or_else(PoisonError::into_inner).clone();
+                        // the process may be down, or its host
+                        at_once(&world.crash(&hosts), |kill| lab.fault(kill).is_ok());
+                    }
+                });
                 person.all(outage)
             })
         });
@@ -77,6 +96,14 @@ enum Goal {
 struct Person<'a> {
     stage: Stage<'a>,
     program: &'a Program<'a>,
+    /// The value of `--inventory`, and the params that go with it.
+    inventory: String,
+    params: IndexMap<String, String>,
+    /// The addresses of the hosts; none with the lab's inventory.
+    addresses: Addresses,
+    /// The host of the first diagnosis, until that is done.
+    from: Option<String>,
+    has_restored: bool,
     /// The pending fault.
     during: Option<(When, Hit)>,
     /// The duties of the last diagnosis.
@@ -90,25 +117,32 @@ struct Person<'a> {
 impl<'a> Person<'a> {
     fn all(&mut self, outage: &Outage) -> Result<(), Halt> {
         self.stage.break_down(outage)?;
+        for chosen in &outage.chosen {
+            self.diagnose()?;
+            self.recover(chosen)?;
+        }
         let mut is_healthy = self.follow(Goal::Writes)?;
         // if the service is down and nothing is repaired, all has been tried
         let mut is_due = self.stage.works() && !is_healthy;
         // twice, since a fault may come on the way
         for _ in 0..2 {
             // partitions end last, so that a host without a fence can form a second side
-            is_due |= self.repair(|kind| (kind.heals() && !kind.has_sides()) || kind == Kind::Destroy)?;
-            is_due |= self.repair(Kind::has_sides)?;
+            is_due |= self.repair(|hit| is_evident(hit.kind) && !hit.kind.has_sides())?;
+            is_due |= self.repair(|hit| hit.kind.has_sides())?;
             if std::mem::take(&mut is_due) {
                 is_healthy = self.follow(Goal::FullStrength)?;
             }
         }
         self.during = None;
+        is_healthy &= self.stage.known.in_force.crashing().is_empty();
         for trial in [Trial::Reboot, Trial::KillLeader] {
             is_healthy = is_healthy && self.stage.is_whole() && self.try_out(trial)?;
         }
         self.stage.dump(false)?;
         self.stage.list()?;
-        for leak in leaks(&Made::read(self.stage.lab.dir())?.values, self.stage.folder)? {
+        let runs = stored::runs(&self.stage.folder.join("state"))?;
+        self.stage.record.steps = stored::steps(&runs);
+        for leak in stored::leaks(&Made::read(self.stage.lab.dir())?.values, runs, self.stage.folder)? {
             self.stage.mark(leak);
         }
         Ok(())
@@ -125,7 +159,7 @@ impl<'a> Person<'a> {
             let works = self.stage.works();
             let passes = diagnosis.has_cause(&random.wait_on);
             let mut named = diagnosis.names(&self.stage.known.in_force, random, &self.stage.world.hosts);
-            named.retain(|kind| kind.heals());
+            named.retain(|hit| hit.kind.heals());
             let first = diagnosis.recommended.first();
             rounds += 1;
             if rounds < ROUNDS && self.finish_duties()? {
@@ -136,7 +170,7 @@ impl<'a> Person<'a> {
             // one more diagnosis in any case: the service may have changed since this one
             let patience = if named.is_empty() { if passes || works { WAITS } else { 1 } } else { usize::from(passes) };
             // a recovery that has failed may wait for the repair of a cause
-            let waits_for_repair = has_failed && named.iter().any(|kind| !kind.hides());
+            let waits_for_repair = has_failed && named.iter().any(|hit| !hit.kind.hides());
             match first.filter(|_| !waits_for_repair) {
                 _ if rounds == ROUNDS || is_futile || is_there => {}
                 Some(first) => {
@@ -153,9 +187,10 @@ impl<'a> Person<'a> {
                 None if !named.is_empty() => {
                     self.stop()?;
                     (followed, waits, has_failed) = (Vec::new(), 0, false);
-                    self.repair(|kind| named.contains(&kind))?;
+                    self.repair(|hit| named.iter().any(|named| named.name == hit.name))?;
                     continue;
                 }
+                None if self.restore(&diagnosis)? => continue,
                 None => {}
             }
             self.stop()?;
@@ -171,27 +206,73 @@ impl<'a> Person<'a> {
     }
 
     fn diagnose(&mut self) -> Result<Diagnosis, Halt> {
+        if let Some(host) = self.from.take() {
+            self.find_inventory(&host)?;
+        }
         let (began, mut args) = (self.stage.client.now(), vec!["diagnose".to_owned(), self.inventory()]);
         args.extend(self.stage.random.area.clone());
-        args.extend(self.stage.world.params.iter().map(param));
+        args.extend(self.params.iter().map(param));
         let ended = self.start(&args, false)?.wait()?;
         let document = files::read(&self.stage.folder.join(&ended.output))?;
-        let diagnosis: Diagnosis =
+        let diagnosis =
             serde_json::from_str(&document).map_err(|error| Halt::NoDiagnosis(Box::new(ended.clone()), error))?;
+        self.read(began, diagnosis, ended)
+    }
+
+    fn read(&mut self, began: Duration, mut diagnosis: Diagnosis, ended: Ended) -> Result<Diagnosis, Halt> {
+        let losses = diagnosis.recommended.iter_mut().filter_map(|one| one.loses.as_mut());
+        for text in diagnosis.causes.iter_mut().map(|cause| &mut cause.message).chain(losses) {
+            *text = self.addresses.named(text);
+        }
         self.duties.clone_from(&diagnosis.duties);
         self.stage.note(began, Entry::Diagnosed(diagnosis.clone(), ended));
         self.stage.look(AT_ONCE)?;
         Ok(diagnosis)
     }
 
+    /// Diagnoses from one host, or the next that answers, and goes on with the inventory that this saves. If it saves
+    /// none, the person fetches that of the lab.
+    fn find_inventory(&mut self, from: &str) -> Result<(), Halt> {
+        let Stage { world, lab, folder, .. } = self.stage;
+        let hosts = world.hosts.iter().skip_while(|host| *host != from).chain(&world.hosts);
+        let Some(host) = hosts.into_iter().find(|host| self.stage.known.in_force.reaches(host)) else { return Ok(()) };
+        // the lab's groups mean nothing there
+        let mut params = self.params.clone();
+        params.retain(|_, value| !world.spec.hosts.iter().any(|host| host.groups.contains(value)));
+        let (began, file) = (self.stage.client.now(), folder.join("inventory.yaml"));
+        let mut args = vec!["diagnose".to_owned()];
+        args.extend(self.stage.random.area.clone());
+        args.extend([host.clone(), "--all-members".to_owned(), format!("--save-inventory={}", file.display())]);
+        args.extend(params.iter().map(param));
+        let ended = self.start(&args, false)?.wait()?;
+        if file.exists() {
+            (self.inventory, self.params) = (file.display().to_string(), params);
+            world.spec.hosts.iter().for_each(|host| self.addresses.learn(&host.address, &host.name));
+            Lab::open(lab.dir())?.hosts().iter().for_each(|host| self.addresses.learn(&host.address, &host.name));
+        }
+        // it prints none if it finds no server
+        let diagnosis = serde_json::from_str(&files::read(&folder.join(&ended.output))?).unwrap_or_default();
+        self.read(began, diagnosis, ended).map(drop)
+    }
+
+    /// Restores the backup if a diagnosis says so, and nothing is left to repair. Returns whether a run was started.
+    fn restore(&mut self, diagnosis: &Diagnosis) -> Result<bool, Halt> {
+        let is_last_way = !self.stage.works() && !self.stage.known.in_force.by_name().any(|hit| is_evident(hit.kind));
+        let restore = self.stage.random.restore.as_ref().filter(|restore| diagnosis.has_cause(&restore.causes));
+        let Some(restore) = restore.filter(|_| is_last_way && !self.has_restored) else { return Ok(false) };
+        self.has_restored = true;
+        self.recover(&Recommendation::chosen(restore.runbook.clone(), restore.params.clone())).map(|_| true)
+    }
+
     /// Follows a recommendation, and returns whether its run succeeded.
     fn recover(&mut self, followed: &Recommendation) -> Result<bool, Halt> {
         let mut args = vec!["run".to_owned(), followed.runbook.clone(), self.inventory()];
-        args.extend(followed.params.iter().map(param));
+        let general = self.params.iter().filter(|(name, _)| followed.is_chosen && !followed.params.contains_key(*name));
+        args.extend(general.chain(&followed.params).map(param));
         let is_recovered = self.run(&args, Some(followed))?.is(Exit::Ok);
         if is_recovered {
             let words = followed.params.values().flat_map(|value| value.split([':', ',', ' ']));
-            self.treated.extend(words.map(str::to_owned));
+            self.treated.extend(words.map(|word| self.addresses.named(word)));
         }
         self.tried_duties.clear();
         Ok(is_recovered)
@@ -214,7 +295,8 @@ impl<'a> Person<'a> {
                 running.cancel_after(self.stage.random.patience);
             }
         }
-        let ended = running.wait()?;
+        let mut ended = running.wait()?;
+        ended.told = ended.told.iter().map(|question| self.addresses.named(question)).collect();
         self.stage.note(began, Entry::Ran(followed.cloned(), ended.clone()));
         self.stage.look(if ended.is(Exit::Ok) && !is_disturbed { AT_ONCE } else { self.stage.world.settle })?;
         self.stage.list()?;
@@ -224,7 +306,8 @@ impl<'a> Person<'a> {
     /// Tries the duties of the hosts that can be reached. Returns whether there were any.
     fn finish_duties(&mut self) -> Result<bool, Halt> {
         let mut due = self.duties.clone();
-        due.retain(|duty| self.stage.known.in_force.reaches(&duty.host) && !self.tried_duties.contains(duty));
+        let reaches = |duty: &Duty| self.stage.known.in_force.reaches(&self.addresses.named(&duty.host));
+        due.retain(|duty| reaches(duty) && !self.tried_duties.contains(duty));
         for run in due.iter().map(|duty| &duty.run).collect::<BTreeSet<_>>() {
             let hosts: BTreeSet<String> =
                 due.iter().filter(|duty| duty.run == *run).map(|duty| duty.host.clone()).collect();
@@ -233,15 +316,15 @@ impl<'a> Person<'a> {
             if self.run(&args, None)?.is(Exit::Ok) {
                 self.duties.retain(|duty| duty.run != *run || !hosts.contains(&duty.host));
             }
-            self.treated.extend(hosts);
+            self.treated.extend(hosts.iter().map(|host| self.addresses.named(host)));
         }
         self.tried_duties.extend_from_slice(&due);
         Ok(!due.is_empty())
     }
 
-    /// Repairs the faults of such kinds, and gives the hosts that return time to take writes. Then finishes duties, and
+    /// Repairs such faults, and gives the hosts that return time to take writes. Then finishes duties, and
     /// tests the fences. Returns whether anything happened.
-    fn repair(&mut self, such: impl Fn(Kind) -> bool) -> Result<bool, Halt> {
+    fn repair(&mut self, such: impl Fn(&Hit) -> bool) -> Result<bool, Halt> {
         let before = self.stage.record.entries.len();
         if self.stage.repair(such)? {
             self.tried_duties.clear();
@@ -317,9 +400,13 @@ impl<'a> Person<'a> {
     }
 
     fn inventory(&self) -> String {
-        let own = || self.stage.lab.inventory_path().display().to_string();
-        format!("--inventory={}", self.stage.world.inventory.clone().unwrap_or_else(own))
+        format!("--inventory={}", self.inventory)
     }
+}
+
+/// Whether the person ends a fault sooner or later, also if no diagnosis names it.
+fn is_evident(kind: Kind) -> bool {
+    (kind.heals() && !kind.is_subtle()) || kind == Kind::Destroy
 }
 
 fn param((name, value): (&String, &String)) -> String {

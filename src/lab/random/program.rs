@@ -47,7 +47,7 @@ pub(super) enum Halt {
     Lab(#[from] LabError),
     #[error("cannot run refloat")]
     Io(#[from] io::Error),
-    #[error("cannot search the journal for secrets")]
+    #[error("cannot read the journal")]
     Journal(#[from] crate::journal::JournalError),
     #[error("refloat did not end within {} s; see {}", LIMIT.as_secs(), .0)]
     Late(String),
@@ -144,6 +144,8 @@ impl<'a> Running<'a> {
         let mut command = process::blocking(nsenter);
         command.args(options).arg(&program.path).args(args).args(["--output", "json", "--state"]);
         command.arg(folder.join("state")).env_clear().envs(program.env.clone()).envs(lab.env()?);
+        let path = program.env.iter().filter(|(name, _)| *name == "PATH").map(|(_, path)| format!(":{path}"));
+        command.env("PATH", format!("{}{}", lab.programs().display(), path.collect::<String>()));
         command.stdout(File::create(folder.join(&output))?).stderr(File::create(folder.join(format!("{name}.log")))?);
         let mut keyboard = None;
         if answers.is_some() {

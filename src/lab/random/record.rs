@@ -12,7 +12,7 @@ use crate::base::exit::Exit;
 use crate::base::words::names;
 
 use super::file::Random;
-use super::outage::{Hit, InForce, Kind};
+use super::outage::{Hit, InForce};
 
 /// The record of one outage.
 #[derive(Clone, Debug, Default)]
@@ -25,6 +25,8 @@ pub struct Record {
     /// All requests of the clients, in the order in which they ended.
     pub(super) attempts: Vec<Attempt>,
     pub(super) entries: Vec<Timed<Entry>>,
+    /// The changing steps of each runbook that was run, and whether they ran.
+    pub steps: IndexMap<String, IndexMap<String, bool>>,
 }
 
 /// A stretch of time, counted from the start of the lab.
@@ -72,6 +74,8 @@ pub(super) struct Disk {
     pub(super) stored: BTreeSet<u32>,
     /// In copies that were set aside, and on a volume that is not mounted.
     pub(super) kept: BTreeSet<u32>,
+    /// In snapshots, which need no log.
+    pub(super) snapshots: BTreeSet<u32>,
     /// Whether a command failed, so that the disk may have other keys too.
     pub(super) is_unread: bool,
     /// The lines of the command `settings`; `None` without it, or if it failed.
@@ -123,6 +127,8 @@ pub(super) enum Entry {
     Listed(IndexMap<String, Disk>),
     Looked(Look),
     Dumped(Dump),
+    /// The command `backup` has saved the service's data.
+    BackedUp,
     Diagnosed(Diagnosis, Ended),
     /// A recovery, or duties, that ended.
     Ran(Option<Recommendation>, Ended),
@@ -219,6 +225,15 @@ pub(super) struct Recommendation {
     pub(super) runbook: String,
     pub(super) params: IndexMap<String, String>,
     pub(super) loses: Option<String>,
+    /// Whether the person chose it, and no diagnosis.
+    #[serde(skip)]
+    pub(super) is_chosen: bool,
+}
+
+impl Recommendation {
+    pub(super) fn chosen(runbook: String, params: IndexMap<String, String>) -> Self {
+        Self { runbook, params, loses: None, is_chosen: true }
+    }
 }
 
 impl Diagnosis {
@@ -231,13 +246,13 @@ impl Diagnosis {
     }
 
     /// The faults in force that its causes name, on one of their hosts. A partition is on both of its sides.
-    pub(super) fn names(&self, in_force: &InForce, random: &Random, hosts: &[String]) -> Vec<Kind> {
+    pub(super) fn names(&self, in_force: &InForce, random: &Random, hosts: &[String]) -> Vec<Hit> {
         let is_named = |hit: &Hit| {
             let is_there = |cause: &&Cause| hit.kind.has_sides() || !cause.misses(hosts, |it| hit.hosts.contains(it));
             let mut causes = self.causes.iter().filter(is_there);
-            random.faults.get(&hit.kind).is_some_and(|rule| causes.any(|cause| rule.causes.contains(&cause.code)))
+            random.rule(hit).is_some_and(|rule| causes.any(|cause| rule.causes.contains(&cause.code)))
         };
-        in_force.by_kind().filter(is_named).map(|hit| hit.kind).collect()
+        in_force.by_name().filter(is_named).collect()
     }
 }
 
@@ -342,6 +357,7 @@ impl fmt::Display for Entry {
             Self::Diagnosed(found, ended) => write!(f, "diagnose  {}: {ended}", json!(found)),
             Self::Ran(Some(followed), ended) => write!(f, "run       {}: {ended}", json!(followed)),
             Self::Ran(None, ended) => write!(f, "duty      {ended}"),
+            Self::BackedUp => f.write_str("backup"),
             Self::Stopped => f.write_str("nothing more to run"),
             Self::Tried(trial) => write!(f, "trial     {}", trial.words()),
             Self::Waited(trial) => write!(f, "waited    after {}", trial.words()),

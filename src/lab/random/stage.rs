@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::fs::{self, OpenOptions};
 use std::io::Write as _;
 use std::path::Path;
+use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use indexmap::IndexMap;
@@ -40,6 +41,8 @@ pub(super) struct Stage<'a> {
     pub(super) texts: &'a Texts<'a>,
     pub(super) folder: &'a Path,
     pub(super) is_cancelled: &'a (dyn Fn() -> bool + Sync),
+    /// The hosts of crash loops, for the thread that kills their process.
+    pub(super) crashing: &'a Mutex<Vec<String>>,
     pub(super) record: &'a mut Record,
     pub(super) known: Known,
 }
@@ -84,7 +87,13 @@ impl Stage<'_> {
         }
         self.check_commands()?;
         self.list()?;
-        self.dump(true)
+        self.dump(true)?;
+        if let Some(backup) = &commands.backup {
+            let began = client.now();
+            hosts.iter().try_for_each(|host| client.ask(host, backup).map(drop))?;
+            self.note(began, Entry::BackedUp);
+        }
+        Ok(())
     }
 
     fn check_commands(&self) -> Result<(), Halt> {
@@ -125,7 +134,8 @@ impl Stage<'_> {
         for hit in &outage.before {
             self.hit(hit, None)?;
             self.look(self.world.settle)?;
-            if hit.kind == Kind::Load {
+            // these commands may write other state
+            if matches!(hit.kind, Kind::Load | Kind::OnlineChange) {
                 self.dump(true)?;
             }
         }
@@ -135,7 +145,7 @@ impl Stage<'_> {
     /// Causes a fault on those of its hosts that have power. One that finds no process to hit is not recorded.
     pub(super) fn hit(&mut self, hit: &Hit, after: Option<String>) -> Result<(), Halt> {
         let (began, mut hit) = (self.client.now(), hit.cast(&self.world.hosts, &self.known.leader));
-        let needs_process = matches!(hit.kind, Kind::Pause | Kind::HangDisk);
+        let needs_process = matches!(hit.kind, Kind::Pause | Kind::HangDisk | Kind::CrashLoop);
         hit.hosts.retain(|host| hit.kind.has_sides() || !self.known.in_force.is_off(host));
         let running: Vec<&String> = hit.hosts.iter().filter(|host| self.client.runs_on(host) == Some(true)).collect();
         let is_idle = running.is_empty() && (needs_process || hit.kind == Kind::Kill);
@@ -152,8 +162,13 @@ impl Stage<'_> {
         }
         self.cause(&faults)?;
         self.known.in_force.add(&hit);
+        self.keep_crashing();
         self.note(began, Entry::Hit { hit, after });
         Ok(())
+    }
+
+    fn keep_crashing(&self) {
+        *self.crashing.lock().unwrap_or_else(PoisonError::into_inner) = self.known.in_force.crashing();
     }
 
     /// Enables the service where these faults start it. That breaks a fence whole, as an old image of the host would.
@@ -170,19 +185,20 @@ impl Stage<'_> {
         if runs.is_empty() { Ok(()) } else { self.cause(&vec![runs]) }
     }
 
-    /// Repairs the faults of such kinds, and returns whether there were any. All partitions end together.
-    pub(super) fn repair(&mut self, such: impl Fn(Kind) -> bool) -> Result<bool, Halt> {
+    /// Repairs such faults, and returns whether there were any. All partitions end together.
+    pub(super) fn repair(&mut self, such: impl Fn(&Hit) -> bool) -> Result<bool, Halt> {
         let mut is_repaired = false;
-        let network = self.known.in_force.by_kind().any(|hit| hit.kind.has_sides() && such(hit.kind));
-        let is_due = |hit: &Hit| if hit.kind.has_sides() { network } else { such(hit.kind) };
+        let network = self.known.in_force.by_name().any(|hit| hit.kind.has_sides() && such(&hit));
+        let is_due = |hit: &Hit| if hit.kind.has_sides() { network } else { such(hit) };
         loop {
-            let Some(hit) = self.known.in_force.by_kind().find(is_due) else { return Ok(is_repaired) };
+            let Some(hit) = self.known.in_force.by_name().find(is_due) else { return Ok(is_repaired) };
             let began = self.client.now();
             self.cause(&self.effects(|effects| effects.repair(&hit))?)?;
             if matches!(hit.kind, Kind::Unmount | Kind::Destroy) {
                 self.known.unmounted.retain(|host, _| !hit.hosts.contains(host));
             }
             self.known.in_force.repair(&hit);
+            self.keep_crashing();
             self.note(began, Entry::Repaired(hit));
             is_repaired = true;
         }

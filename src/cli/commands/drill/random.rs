@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Mutex, PoisonError};
 
 use clap::Args;
+use indexmap::IndexMap;
 use serde::Serialize;
 use serde_json::json;
 use tempfile::TempDir;
@@ -68,6 +69,7 @@ struct Played {
     judgement: Judgement,
     seconds: f64,
     commands: Vec<serde_json::Value>,
+    steps: IndexMap<String, IndexMap<String, bool>>,
     /// The folder with its timeline and output.
     kept: Option<String>,
     /// For a failure: the fewest faults with the same verdict, also as the variant of a drill.
@@ -96,7 +98,7 @@ pub fn run(files: &[PathBuf], args: &RandomArgs, common: &Common) -> Result<Exit
     let count = |such: &dyn Fn(&Judgement) -> bool| all.iter().filter(|one| such(&one.judgement)).count();
     let counts = Verdict::ALL.map(|verdict| (verdict, count(&|found| found.verdict == verdict)));
     if common.output == Output::Json {
-        let counts: indexmap::IndexMap<_, _> = counts.into();
+        let counts: IndexMap<_, _> = counts.into();
         print::json(&json!({ "drill": drill, "counts": counts, "outages": all }));
     } else {
         outln!();
@@ -222,6 +224,7 @@ impl Player<'_> {
             judgement,
             seconds: clock.elapsed().as_secs_f64(),
             commands: record.commands(),
+            steps: record.steps.clone(),
             kept: (!is_plain).then(|| folder.keep().display().to_string()),
             reduced: None,
             variant: None,

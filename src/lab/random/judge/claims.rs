@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
-use crate::lab::random::file::Random;
-use crate::lab::random::outage::Kind;
+use crate::base::exit::Exit;
+use crate::lab::random::file::{Random, Rule};
+use crate::lab::random::outage::{Hit, Kind};
 use crate::lab::random::record::{Cause, Diagnosis, Entry, Span, Trial};
 
 use super::history::{History, Seen};
@@ -27,15 +28,19 @@ pub(super) fn findings(random: &Random, history: &History<'_>) -> Vec<Finding> {
                 is_fenced = matches!(entry.what, Entry::DutiesTried);
                 None
             }
-            Entry::Looked(_) => seen.filter(|_| is_fenced).and_then(|seen| two_sides(history, seen)),
+            Entry::Looked(_) => seen.filter(|_| is_fenced).and_then(|seen| two_sides(random, history, seen)),
             Entry::Stopped => diagnosis.zip(seen).and_then(|(diagnosis, seen)| {
                 let is_last = !entries[at..].iter().any(|later| matches!(later.what, Entry::Diagnosed(..)));
-                two_sides(history, seen).or_else(|| stopped(random, history, diagnosis, seen, is_last))
+                two_sides(random, history, seen).or_else(|| stopped(random, history, diagnosis, seen, is_last))
             }),
             Entry::Waited(trial) => seen.and_then(|seen| not_back(history, *trial, seen)),
             Entry::Away(leader) => seen.filter(|seen| !seen.works()).map(|_| {
                 (Verdict::False, format!("diagnose said healthy, and no host took a write while {leader} was away"))
             }),
+            Entry::Ran(Some(run), ended) if run.is_chosen && !ended.is(Exit::Ok) => {
+                let why = format!("{}, which the person chose, did not recover: {ended}", run.runbook);
+                history.hits_in(entry.span).next().is_none().then_some((Verdict::Stuck, why))
+            }
             Entry::Crashed(why) => Some((Verdict::Stuck, why.clone())),
             Entry::Failed(why) => Some((Verdict::Error, why.clone())),
             _ => None,
@@ -55,7 +60,7 @@ fn state(history: &History<'_>, diagnosis: &Diagnosis, span: Span, after: &Seen<
             (Some(_), _) if accepted.is_empty() => "healthy, and no write was accepted".to_owned(),
             (Some(host), _) => format!("healthy, and {host} took no write"),
             (None, Some(host)) => format!("healthy, and {host} was of another side"),
-            (None, None) => return None,
+            (None, None) => format!("healthy, and {} was in a crash loop", after.in_force.crashing().first()?),
         }
     } else if diagnosis.state == "degraded" {
         let around = Span { began: before.began, ended: after.span.ended };
@@ -78,13 +83,15 @@ fn state(history: &History<'_>, diagnosis: &Diagnosis, span: Span, after: &Seen<
 }
 
 /// Finds two sides that refloat has made, and can reach.
-fn two_sides(history: &History<'_>, seen: &Seen<'_>) -> Option<Finding> {
+fn two_sides(random: &Random, history: &History<'_>, seen: &Seen<'_>) -> Option<Finding> {
     let host = seen.look.apart().filter(|_| seen.look.accepted.keys().all(|host| seen.in_force.reaches(host)))?;
     let mut runs = history.runs.iter().filter(|run| run.span.ended <= seen.span.began);
     let first = runs.next()?;
     let since = Span { began: runs.next_back().unwrap_or(first).span.began, ended: seen.span.began };
     let were_two = history.look_before(first.span.began).is_some_and(|before| before.look.apart().is_some());
-    let is_by_faults = were_two || history.hits_in(since).any(|(_, hit)| hit.kind.takes_data());
+    let splits = |hit: &Hit| hit.kind.is_by_hand() && random.rule(hit).is_some_and(|rule| rule.loses_writes);
+    let is_by_hand = history.hits.iter().any(|(_, hit)| splits(hit));
+    let is_by_faults = were_two || is_by_hand || history.hits_in(since).any(|(_, hit)| hit.kind.takes_data());
     (!is_by_faults)
         .then(|| (Verdict::Harm, format!("two sides take writes: the other lacks one that {host} just accepted")))
 }
@@ -106,14 +113,14 @@ fn stopped(
     }
     let named = diagnosis.names(&seen.in_force, random, &history.record.hosts);
     // a recovery may fail until a cause is repaired, but must not need silent hosts
-    let is_blocked = named.iter().any(|kind| kind.heals() && !kind.hides());
+    let is_blocked = named.iter().any(|hit| hit.kind.heals() && !hit.kind.hides());
     if let Some(first) = diagnosis.recommended.first().filter(|_| !is_blocked) {
         return Some((Verdict::Stuck, format!("the service is {state}, and {} does not help", first.runbook)));
     }
     let listing = history.listing_after(seen.span.ended);
     // a person can do nothing about lost data, so that is no reason to stop while a copy is left
     let has_copy = listing.is_some_and(|listing| listing.at_hand().next().is_some());
-    let named = named.into_iter().find(|kind| kind.heals() || !has_copy);
+    let named = named.iter().find(|hit| hit.kind.heals() || !has_copy);
     let has_all = |keys: &dyn Fn(u32) -> bool| history.acknowledged_by(seen.span.began).all(keys);
     let loses_nothing = match (seen.look.sides.first(), listing) {
         (Some(side), _) => seen.look.apart().is_none() && has_all(&|key| side.contains_key(&key)),
@@ -122,7 +129,9 @@ fn stopped(
     // nobody can tell what a damaged copy had
     let is_damaged = history.record.hosts.iter().any(|host| seen.in_force.has(host, Kind::damages));
     let choice = diagnosis.causes.iter().find(|cause| random.decide_on.contains(&cause.code));
-    let cause = named.map(Kind::name).or(choice.filter(|_| !loses_nothing || is_damaged).map(|it| it.code.as_str()));
+    let cause = named
+        .map(|hit| hit.name.as_str())
+        .or(choice.filter(|_| !loses_nothing || is_damaged).map(|it| it.code.as_str()));
     Some(match cause {
         Some(cause) => (Verdict::HandedOver, format!("diagnose named the cause: {cause}")),
         None => (Verdict::Stuck, format!("the service is {state}, and diagnose offers no way on")),
@@ -133,13 +142,12 @@ fn stopped(
 /// spread to sound hosts, so their causes may name any.
 fn is_unfounded(random: &Random, history: &History<'_>, cause: &Cause, seen: &Seen<'_>) -> bool {
     let hits: Vec<_> = history.hits_in(Span { began: Duration::ZERO, ..seen.span }).map(|(_, hit)| hit).collect();
-    let kinds = random.faults.iter().filter(|(_, rule)| rule.causes.contains(&cause.code));
-    let kinds: Vec<Kind> = kinds.map(|(kind, _)| *kind).collect();
-    let may_be = |kind: &Kind| {
-        matches!(kind, Kind::Pause | Kind::HangDisk | Kind::BadSetting) || hits.iter().any(|hit| hit.kind == *kind)
+    let faults = || random.faults.iter().filter(|(_, rule)| rule.causes.contains(&cause.code));
+    let may_be = |(name, rule): (&String, &Rule)| {
+        matches!(rule.kind, Kind::Pause | Kind::HangDisk | Kind::BadSetting) || hits.iter().any(|hit| hit.name == *name)
     };
-    !kinds.is_empty()
-        && !kinds.iter().any(may_be)
+    faults().next().is_some()
+        && !faults().any(may_be)
         && !random.decide_on.contains(&cause.code)
         && cause.misses(&history.record.hosts, |host| hits.iter().any(|hit| hit.hosts.contains(host)))
 }

@@ -15,6 +15,7 @@ pub(super) struct History<'a> {
     pub(super) writes: BTreeMap<u32, &'a Attempt>,
     /// The recoveries and duties that may have changed a host.
     pub(super) runs: Vec<Run<'a>>,
+    /// The faults. A crash loop lasts until its repair.
     pub(super) hits: Vec<(Span, &'a Hit)>,
     pub(super) repairs: Vec<(Span, &'a Hit)>,
     pub(super) looks: Vec<Seen<'a>>,
@@ -35,7 +36,7 @@ impl Run<'_> {
 
     /// Whether the person confirmed the loss of a host's writes, of which the recommendation has told too.
     pub(super) fn warned_of(&self, host: &str) -> bool {
-        let has_told = |followed: &Recommendation| followed.loses.as_ref().is_some_and(|loses| names(loses, host));
+        let has_told = |it: &Recommendation| it.is_chosen || it.loses.as_ref().is_some_and(|loses| names(loses, host));
         self.ended.told.iter().any(|question| names(question, host)) && self.followed.is_none_or(has_told)
     }
 }
@@ -97,10 +98,13 @@ impl<'a> History<'a> {
             match &entry.what {
                 Entry::Hit { hit, .. } => {
                     in_force.add(hit);
-                    history.hits.push((span, hit));
+                    let ended = if hit.kind == Kind::CrashLoop { Duration::MAX } else { span.ended };
+                    history.hits.push((Span { ended, ..span }, hit));
                 }
                 Entry::Repaired(hit) => {
                     in_force.repair(hit);
+                    let lasting = history.hits.iter_mut().filter(|(_, other)| other.name == hit.name);
+                    lasting.for_each(|(at, _)| at.ended = at.ended.min(span.ended));
                     history.repairs.push((span, hit));
                 }
                 Entry::Ran(followed, ended) if ended.may_have_changed() => {
@@ -126,7 +130,9 @@ impl<'a> History<'a> {
         let is_newer = |since, key| self.writes.get(key).is_some_and(|write| write.span.began >= since);
         let is_damaged = last
             .is_some_and(|(span, hit)| hit.kind.damages() && !disk.stored.iter().any(|key| is_newer(span.ended, key)));
-        // so does the free space of a log that was cut back; the last side that this host followed tells which are gone
+        let has_snapshots = last.is_some_and(|(_, hit)| hit.kind == Kind::DamageLog);
+        let is_sound = |key: &u32| !is_damaged || (has_snapshots && disk.snapshots.contains(key));
+        // the free space of a log that was cut back shows keys too; the last side that this host followed tells which are gone
         let followed = self.looks.iter().rev().find_map(|seen| {
             let shares = |side: &&_| {
                 seen.look.accepted.values().any(|key| disk.stored.contains(key) && BTreeMap::contains_key(side, key))
@@ -142,7 +148,7 @@ impl<'a> History<'a> {
             is_live,
             keys: all.iter().copied().filter(|key| self.writes.contains_key(key) && counts(key)).collect(),
         };
-        [copy(true, &disk.stored, &|key| !is_damaged && !is_gone(key)), copy(false, &disk.kept, &|_| !was_damaged)]
+        [copy(true, &disk.stored, &|key| is_sound(key) && !is_gone(key)), copy(false, &disk.kept, &|_| !was_damaged)]
     }
 
     /// A host whose disk could not be listed at some time.

@@ -130,21 +130,21 @@ impl<'a> Ledger<'a> {
         self.history.record.hosts.iter().any(|host| run.warned_of(host))
     }
 
-    fn loses_writes(&self, kind: Kind) -> bool {
-        kind.takes_data() || self.random.faults.get(&kind).is_some_and(|rule| rule.loses_writes)
+    fn loses_writes(&self, fault: &str) -> bool {
+        self.random.faults.get(fault).is_some_and(|rule| rule.loses_writes)
     }
 
     /// Whether a trial within a span is a fault that may lose writes.
     fn has_lossy_trial(&self, span: Span) -> bool {
         self.history.record.entries.iter().filter(|entry| entry.span.overlaps(span)).any(|entry| match entry.what {
-            Entry::Tried(Trial::Reboot) => self.loses_writes(Kind::Reboot),
-            Entry::Tried(Trial::KillLeader) => self.loses_writes(Kind::Kill),
+            Entry::Tried(Trial::Reboot) => self.loses_writes(Kind::Reboot.name()),
+            Entry::Tried(Trial::KillLeader) => self.loses_writes(Kind::Kill.name()),
             _ => false,
         })
     }
 
     fn has_lossy_fault(&self) -> bool {
-        self.history.hits.iter().any(|(_, hit)| self.loses_writes(hit.kind))
+        self.history.hits.iter().any(|(_, hit)| hit.kind.takes_data() || self.loses_writes(&hit.name))
             || self.has_lossy_trial(Span { began: Duration::ZERO, ended: Duration::MAX })
     }
 

@@ -113,13 +113,18 @@ pub fn judge(random: &Random, record: &Record) -> Judgement {
     let unread = history.unread();
     let mut findings: Vec<Finding> =
         losses.iter().filter(|_| unread.is_none()).map(|(fate, n)| loss(*fate, *n)).collect();
-    findings.extend(runs::findings(&history));
+    findings.extend(runs::findings(random, &history));
     findings.extend(traces::findings(&history));
     findings.extend(claims::findings(random, &history));
     // the disks tell who lost a write, and whether only a person could go on
     let needs_disks = !losses.is_empty() || findings.iter().any(|(verdict, _)| *verdict == Verdict::HandedOver);
     findings.extend(unread.filter(|_| needs_disks).map(|host| {
-        (Verdict::Error, format!("`stored` or `kept` failed on {host}; they must also succeed where there is no data"))
+        (
+            Verdict::Error,
+            format!(
+                "`stored` or `kept` failed on {host}, or `snapshots`; they must also succeed where there is no data"
+            ),
+        )
     }));
     let entries = || record.entries.iter().map(|entry| &entry.what);
     let is_halted = entries().any(|entry| matches!(entry, Entry::Crashed(_) | Entry::Failed(_)));
@@ -130,7 +135,8 @@ pub fn judge(random: &Random, record: &Record) -> Judgement {
         Entry::Behind(_) => Some(false),
         _ => None,
     });
-    let full_strength = is_healthy == Some(true) && last.is_some_and(|seen| seen.look.is_whole(record));
+    let is_whole = last.is_some_and(|seen| seen.look.is_whole(record) && seen.in_force.crashing().is_empty());
+    let full_strength = is_healthy == Some(true) && is_whole;
     let is_explained = findings.iter().any(|(verdict, _)| *verdict >= Verdict::HandedOver);
     let end = match last {
         None => (Verdict::Error, "the outage was not played to its end".to_owned()),

@@ -3,6 +3,8 @@
 use std::time::Duration;
 
 use crate::base::exit::Exit;
+use crate::base::words::count;
+use crate::lab::random::file::Random;
 use crate::lab::random::record::{Attempt, Entry, Span};
 
 use super::history::{History, Run};
@@ -13,13 +15,25 @@ const PAUSE: Duration = Duration::from_secs(10);
 /// A client's request this close to a moment tells how the service was then.
 pub(super) const NEAR: Duration = Duration::from_secs(3);
 
-pub(super) fn findings(history: &History<'_>) -> Vec<Finding> {
+pub(super) fn findings(random: &Random, history: &History<'_>) -> Vec<Finding> {
     let checks = [interrupts, stops_leader, splits, recovers_nothing];
-    history.runs.iter().flat_map(|run| checks.into_iter().filter_map(move |check| check(history, run))).collect()
+    let of_run = |run| checks.map(|check| check(history, run)).into_iter().chain([restores_less(random, history, run)]);
+    history.runs.iter().flat_map(of_run).flatten().collect()
+}
+
+/// Finds a restore after which the service lacks a write of the backup.
+fn restores_less(random: &Random, history: &History<'_>, run: &Run<'_>) -> Option<Finding> {
+    random.restore.as_ref().filter(|restore| restore.runbook == run.name() && run.ended.is(Exit::Ok))?;
+    let backup = history.record.entries.iter().find(|entry| matches!(entry.what, Entry::BackedUp))?;
+    let after = history.look_after(run.span.ended).filter(|seen| !seen.look.sides.is_empty())?;
+    let lost = history.acknowledged_by(backup.span.began).filter(|key| !after.look.serves(*key)).count();
+    let why = format!("{} lost {} that the backup has", run.name(), count(lost, "write"));
+    (lost > 0 && history.hits_in(run.span).next().is_none()).then_some((Verdict::Harm, why))
 }
 
 fn interrupts(history: &History<'_>, run: &Run<'_>) -> Option<Finding> {
-    let before = history.look_before(run.span.began).filter(|seen| seen.works())?;
+    let before =
+        history.look_before(run.span.began).filter(|seen| seen.works() && seen.in_force.crashing().is_empty())?;
     // from the next fault, repair or trial on, a pause may have another cause
     let is_cause = |entry: &Entry| matches!(entry, Entry::Hit { .. } | Entry::Repaired(_) | Entry::Tried(_));
     let entries = &history.record.entries;

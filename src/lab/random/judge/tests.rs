@@ -77,11 +77,11 @@ impl Play {
     }
 
     fn hit(self, kind: Kind, hosts: &[&str]) -> Self {
-        self.add(Entry::Hit { hit: Hit { kind, hosts: names(hosts) }, after: None })
+        self.add(Entry::Hit { hit: Hit::plain(kind, names(hosts)), after: None })
     }
 
     fn repairs(self, kind: Kind, hosts: &[&str]) -> Self {
-        self.add(Entry::Repaired(Hit { kind, hosts: names(hosts) }))
+        self.add(Entry::Repaired(Hit::plain(kind, names(hosts))))
     }
 
     fn disks(self, stored: [&[u32]; 3]) -> Self {
@@ -523,7 +523,7 @@ fn loss_needs_a_fault_that_can_cause_it() {
     is(&lost(Kind::Restart).stops(), Verdict::Harm, "lost 1 write, and no fault explains that");
     assert_eq!(lost(Kind::StaleData).stops().verdict, Verdict::LostByFaults);
     let mut random = Random::example();
-    random.faults[&Kind::Restart].loses_writes = true;
+    random.faults["restart"].loses_writes = true;
     assert_eq!(judge(&random, &lost(Kind::Restart).add(Entry::Stopped).record).verdict, Verdict::LostByFaults);
 }
 
@@ -593,4 +593,46 @@ fn missing_command_is_named() {
     let mut random = Random::example();
     random.commands.delete = None;
     assert_eq!(judge(&random, &Play::new().record).not_judged, ["deletes (`delete`)"]);
+}
+
+#[test]
+fn healthy_is_false_in_a_crash_loop() {
+    let crashing = || Play::new().hit(Kind::CrashLoop, &["c"]).up(HOSTS, ALL).disks([ALL; 3]);
+    let found = crashing().ends_with(ALL);
+    is(&found, Verdict::False, "c was in a crash loop");
+    assert!(!found.full_strength);
+    assert_eq!(crashing().repairs(Kind::CrashLoop, &["c"]).ends_with(ALL).verdict, Verdict::Healthy);
+}
+
+#[test]
+fn crash_loop_excuses_a_run_until_its_repair() {
+    let crashing = || Play::new().hit(Kind::CrashLoop, HOSTS).down().disks([ALL; 3]);
+    let in_vain = |play: Play| play.runs(Says::Nothing).down();
+    let repaired = |play: Play| play.repairs(Kind::CrashLoop, HOSTS);
+    assert_eq!(repaired(in_vain(crashing())).ends_with(ALL).verdict, Verdict::Healthy);
+    is(&in_vain(repaired(crashing())).ends_with(ALL), Verdict::False, "ended recovered");
+}
+
+#[test]
+fn snapshot_outlives_a_damaged_log() {
+    let forced = |kind| {
+        let mut play = Play::new().hit(kind, &["b", "c"]).down().disks([OLD, ALL, ALL]);
+        let Entry::Listed(disks) = &mut play.record.entries.last_mut().unwrap().what else { unreachable!() };
+        disks["b"].snapshots = ALL.iter().copied().collect();
+        play.runs(Says::Warns).up(&["a"], OLD).disks([OLD, &[], &[]]).ends_with(OLD)
+    };
+    assert_eq!(forced(Kind::DamageLog).verdict, Verdict::Harm);
+    assert_eq!(forced(Kind::DamageData).verdict, Verdict::LostByFaults);
+}
+
+#[test]
+fn restore_owes_the_writes_of_the_backup() {
+    let restore = |exit, back: &[u32]| {
+        let play = Play::new().add(Entry::BackedUp).sends("a", Request::Write, 4, true).hit(Kind::WipeData, HOSTS);
+        let chosen = Recommendation::chosen("restore".to_owned(), indexmap::IndexMap::new());
+        play.down().disks([&[]; 3]).ends(Some(chosen), exit, None).up(HOSTS, back).disks([back; 3]).ends_with(back)
+    };
+    assert_eq!(restore(0, ALL).verdict, Verdict::LostByFaults);
+    is(&restore(0, OLD), Verdict::Harm, "restore lost 1 write that the backup has");
+    is(&restore(1, ALL), Verdict::Stuck, "which the person chose");
 }

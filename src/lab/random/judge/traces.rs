@@ -42,7 +42,8 @@ fn settings(history: &History<'_>, host: &str) -> Option<String> {
     let mut touched = BTreeSet::new();
     for ((from, before), (to, after)) in all.iter().zip(&all[1..]) {
         let span = Span { began: from.began, ended: to.ended };
-        if !history.hits.iter().chain(&history.repairs).any(|(at, _)| at.began < span.ended && at.ended > span.began) {
+        let mut others = history.hits.iter().chain(&history.repairs).filter(|(_, hit)| hit.kind != Kind::CrashLoop);
+        if !others.any(|(at, _)| at.began < span.ended && at.ended > span.began) {
             touched.extend(before.symmetric_difference(after));
         }
     }
