@@ -25,6 +25,9 @@ impl<'a> View<'a> {
         let has_room = !self.led.iter().any(|server| server.full);
         let lacks_votes = leaders.len() == 1 && !self.commits() && has_room && mild.start.hosts.is_empty();
         let is_bare = !restore.warning.is_empty();
+        // a snapshot beside a damaged log may be newer than any backup
+        let with_snapshot = self.those(|server| is_bare && server.is_blind() && server.log.applied > Some(0));
+        let is_bare = is_bare && with_snapshot.is_empty();
         let against_force = |servers| if force.refused == Some(Refusal::Obstacle) { servers } else { Vec::new() };
         let found = [
             ("silent", self.those(|server| !server.is_reachable())),
@@ -37,7 +40,7 @@ impl<'a> View<'a> {
             ("unread", self.those(is_hidden)),
             ("newer_data", ahead(&|_| is_led)),
             ("two_histories", ahead(&|server| !is_led && self.fit(server) == Fit::Forked)),
-            ("damaged", ahead(&|server| !is_led && server.kind() == Kind::Damaged)),
+            ("damaged", [ahead(&|server| !is_led && server.kind() == Kind::Damaged), with_snapshot].concat()),
             ("rolled_back", against_force(self.rolled_back())),
             ("unread_note", against_force(self.with_unread_note())),
             ("no_data", self.those(|server| is_bare && server.is_reachable())),

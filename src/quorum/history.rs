@@ -23,6 +23,8 @@ pub(super) fn fit(copy: &Reading, kept: &Reading) -> Fit {
     let (own, ours) = match (copy.kind(), copy.position(), kept.position()) {
         _ if copy == kept => return Fit::Covered,
         (Kind::Empty, ..) => return Fit::Covered,
+        // a sound snapshot beside the damaged log has committed entries that the kept copy lacks
+        (Kind::Damaged, None, Some(ours)) if copy.log.applied > Some(ours.index) => return Fit::Newer,
         (Kind::Damaged, None, _) => return Fit::Stale,
         (Kind::Read | Kind::Damaged, Some(own), Some(ours)) => (own, ours),
         _ => return Fit::Unknown,

@@ -334,3 +334,27 @@ fn overrun_survivor_has_newer_data() {
     // Raft replaces entries that were not committed
     assert_eq!(found(18)[1], json!([]));
 }
+
+fn with_snapshot(name: &str, index: u64) -> Json {
+    server(name, "stopped", &json!({ "state": "damaged", "applied": index }))
+}
+
+#[test]
+fn newer_snapshot_beside_a_damaged_log_stops_a_force() {
+    let found = |index| {
+        let advice = advice(&[with_snapshot("a", index), with_snapshot("b", 3), stopped("c", 2, 31)]);
+        json!([advice["force"]["refused"], advice["causes"]["damaged"]])
+    };
+    assert_eq!(found(32), json!(["damaged", ["a"]]));
+    assert_eq!(found(31), json!([null, []]));
+}
+
+#[test]
+fn snapshot_beside_a_damaged_log_is_data() {
+    let found = |index| {
+        let advice = advice(&[with_snapshot("a", index)]);
+        json!([advice["causes"]["damaged"], advice["causes"]["no_data"]])
+    };
+    assert_eq!(found(52), json!([["a"], []]));
+    assert_eq!(found(0), json!([[], ["a"]]));
+}
