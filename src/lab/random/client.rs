@@ -11,9 +11,9 @@ use crate::lab::{Lab, LabError, files, power, scripts};
 use crate::text::Sp;
 
 use super::fields::Commands;
-use super::file::World;
 use super::record::{Attempt, Disk, Keys, Look, Request, Span};
 use super::texts::Texts;
+use super::world::World;
 
 /// The pause between the writes of one client.
 const PACE: Duration = Duration::from_millis(2500);

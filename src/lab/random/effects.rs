@@ -5,8 +5,9 @@ use std::time::Duration;
 use crate::lab::{Fault, Isolation, LabError, Mishap, Missing, Stall};
 use crate::text::Sp;
 
-use super::file::{Random, Rule, World};
+use super::file::{Random, Rule};
 use super::outage::{Hit, Kind};
+use super::world::World;
 
 /// The time between two kills of a crash loop.
 pub(super) const CRASHES: Duration = Duration::from_secs(10);
@@ -23,22 +24,6 @@ pub(super) struct Effects<'a> {
     pub(super) world: &'a World,
     /// Renders a command of the drill for a host.
     pub(super) script: &'a Script<'a>,
-}
-
-impl World {
-    /// The line that precedes each command of the drill.
-    pub(super) fn variables(&self) -> String {
-        let quoted = |text| shlex::try_quote(text).unwrap_or_default();
-        format!("export DATA={} SERVICE={}\n", quoted(&self.data), quoted(&self.service))
-    }
-
-    /// Kills that leave it to the service manager to start the process again.
-    pub(super) fn crash(&self, hosts: &[String]) -> Vec<Fault> {
-        hosts
-            .iter()
-            .map(|host| Fault::Kill { host: host.clone(), process: self.process.clone(), keep_down: false })
-            .collect()
-    }
 }
 
 impl Random {

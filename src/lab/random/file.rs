@@ -10,10 +10,11 @@ use crate::lab::Spec;
 use crate::template::Value;
 use crate::text::{self, Sp, Tree};
 
-use super::fields::{Answers, Commands, Fields, Restore, RuleFields, Vital};
+use super::fields::{Commands, Fields, Restore, RuleFields, Vital};
 use super::outage::{Hit, Kind, Outage, When, roles};
 use super::record::Recommendation;
 use super::texts::Texts;
+use super::world::World;
 
 const SETTLE: Duration = Duration::from_secs(5);
 /// Longer than a step with the default time limit waits for a lost host.
@@ -35,26 +36,6 @@ pub struct Random {
     pub(super) from_host: bool,
     pub(super) restore: Option<Restore>,
     pub(super) commands: Commands,
-}
-
-/// A lab to choose.
-#[derive(Clone, Debug)]
-pub struct World {
-    /// Its hosts.
-    pub spec: Spec,
-    /// The hosts as written in the file.
-    pub(super) written: serde_json::Value,
-    /// The hosts that run the service. Faults and commands leave the others alone.
-    pub(super) hosts: Vec<String>,
-    pub(super) weight: u32,
-    pub(super) settle: Duration,
-    pub(super) answers: Answers,
-    pub(super) params: IndexMap<String, String>,
-    pub(super) inventory: Option<String>,
-    pub(super) service: String,
-    pub(super) process: String,
-    pub(super) data: String,
-    pub(super) port: Option<u16>,
 }
 
 /// A fault to choose.
@@ -263,7 +244,7 @@ impl Random {
             hosts: (1..=n).map(|n| format!("h-{n}")).collect(),
             weight: 1,
             settle: SETTLE,
-            answers: Answers::new(),
+            answers: IndexMap::new(),
             params: IndexMap::new(),
             inventory: None,
             service: "db".to_owned(),

@@ -27,9 +27,10 @@ mod stage;
 mod stored;
 mod texts;
 mod variant;
+mod world;
 
 pub(super) use fields::Fields;
-pub use file::{NoOutage, Random, World};
+pub use file::{NoOutage, Random};
 pub use generate::generate;
 pub use judge::{Judgement, Verdict, judge};
 pub use outage::Outage;
@@ -38,3 +39,4 @@ pub use program::Program;
 pub use record::Record;
 pub use reduce::reduce;
 pub use variant::variant;
+pub use world::World;

@@ -15,11 +15,12 @@ use crate::lab::{Fault, Lab, LabError};
 use super::client::{Client, at_once};
 use super::effects::{Effects, Groups};
 use super::fields::Vital;
-use super::file::{Random, World};
+use super::file::Random;
 use super::outage::{Hit, InForce, Kind, Outage};
 use super::program::Halt;
 use super::record::{Dump, Entry, Look, Record, Request, Span, Timed, Trial};
 use super::texts::Texts;
+use super::world::World;
 
 /// The time that the service may take to accept writes after a start.
 pub(super) const START: Duration = Duration::from_mins(1);

@@ -14,7 +14,7 @@ use crate::lab::{Endpoint, Isolation, LabError};
 use crate::template::{Shell, Text, Value};
 use crate::text::Sp;
 
-use super::file::World;
+use super::world::World;
 
 /// Braces without one of these names are text, such as a format for `docker inspect`.
 static READS: LazyLock<Regex> = LazyLock::new(|| {
