@@ -30,6 +30,9 @@ fn way(written: &Expr) -> Option<(&str, &str)> {
 
 fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn ControllerAction>> {
     let OneOrMany(ways): OneOrMany<Expr> = text::decode(tree, diags)?;
+    if ways.is_empty() {
+        diags.error("wrong-value", tree.span, "`follow` needs a way").help("write `outputs.STEP.WAY`");
+    }
     for wrong in ways.iter().filter(|one| way(one).is_none()).map(Expr::source) {
         diags
             .error("wrong-value", wrong.span, format!("`{}` is no way of a `quorum` step", wrong.value))

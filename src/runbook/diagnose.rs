@@ -101,9 +101,12 @@ impl Proposal {
                 params.insert(name.value.clone(), text);
             }
         }
-        let (does, loses) =
-            (scope.sentence(Some(&self.does))?.unwrap_or_default(), scope.sentence(self.loses.as_ref())?);
+        let does = scope.sentence(Some(&self.does))?.unwrap_or_default();
         let loses_hosts = self.loses_hosts.as_ref().map_or(Ok(Vec::new()), |hosts| hosts.host_names(&scope))?;
+        let loses = match &self.loses {
+            None if !loses_hosts.is_empty() => Some(format!("writes that only {} may have", loses_hosts.join(", "))),
+            written => scope.sentence(written.as_ref())?,
+        };
         Ok(Some(Proposed { params: params.into_iter().collect(), does, loses, loses_hosts }))
     }
 

@@ -92,6 +92,15 @@ fn mildest_recovery_comes_first() {
 }
 
 #[test]
+fn hosts_at_risk_warn_without_a_sentence() {
+    let env = env();
+    lose(&env, &["web-2"]);
+    let book = "runbooks/web/force.yaml";
+    env.write(book, &env.read(book).replace("    loses: writes that only they have\n", ""));
+    env.ends(1, "diagnose web -i i.yaml").is(1, "May lose: writes that only web-2 may have");
+}
+
+#[test]
 fn params_are_passed_on() {
     let env = env();
     lose(&env, &["web-2"]);

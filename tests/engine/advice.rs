@@ -62,6 +62,43 @@ fn missing_backup_stops_the_run() {
 }
 
 #[test]
+fn failed_backup_does_not_count() {
+    let whole = r#"file: { path: &copy "HERE/{{host.name}}.backup", content: data }
+    backed_up: { path: *copy }"#;
+    let half = "run: touch HERE/half; exit 2\n    backed_up: { path: HERE/half }\n    undo: none\n    why: x";
+    for goes_on in ["on_failure: continue", "tolerate: 1"] {
+        let env = planted(whole, &format!("{half}\n    {goes_on}"));
+        let said = run(&env);
+        assert!(said.all().contains("a-1, and there is no backup"), "{goes_on}\n{said:?}");
+        assert!(env.path("half").exists() && !env.path("started").exists(), "{goes_on}");
+    }
+}
+
+#[test]
+fn refusal_names_all_that_a_skip_would_waive() {
+    let env = planted("{ id: agree,", "{ id: agree, when: 'false',");
+    env.write("r.yaml", &env.read("r.yaml").replace(WHEN, "when: 'false'"));
+    let said = run(&env).all().split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(said.contains("no question has said so; it may overrule the data of a-1"), "{said}");
+}
+
+#[test]
+fn follow_after_the_last_change_gets_the_warning() {
+    let follow = "  - { id: follow, follow: outputs.advice.start }\n";
+    let env = planted(follow, "");
+    env.write("r.yaml", &(env.read("r.yaml") + follow));
+    env.ends(0, "validate r.yaml").is(0, "advice-not-followed");
+}
+
+#[test]
+fn follow_is_refused_among_parallel_steps() {
+    let follow = "{ id: follow, follow: outputs.advice.start }";
+    let env =
+        planted(follow, &format!("{{ id: both, parallel_steps: true, steps: [ {follow}, {{ id: say, note: x }} ] }}"));
+    env.ends(3, "validate r.yaml").is(3, "`follow` cannot be used inside `parallel_steps`");
+}
+
+#[test]
 fn unnamed_loss_stops_the_run() {
     let loses = "loses: outputs.advice.start.loses";
     for (old, new) in [(loses, "loses: '[\"a-2\"]'"), ("{ id: agree,", "{ id: agree, when: 'false',")] {
@@ -102,7 +139,9 @@ fn runbook_without_follow_runs_with_a_warning() {
 
 #[test]
 fn follow_needs_a_way_of_a_quorum_step() {
-    for (way, why) in [("outputs.advice.table", "is no way of"), ("outputs.agree.start", "`agree` is none")] {
+    for (way, why) in
+        [("[]", "needs a way"), ("outputs.advice.table", "is no way of"), ("outputs.agree.start", "`agree` is none")]
+    {
         planted("follow: outputs.advice.start", &format!("follow: {way}")).ends(3, "validate r.yaml").is(3, why);
     }
 }

@@ -1,5 +1,7 @@
 //! Holds a run to the advice that it follows: no change after a step `follow` without the way's backups and questions.
 
+use std::collections::BTreeMap;
+
 use crate::action::guard::Truth;
 use crate::base::reason::Code;
 use crate::event::{Note, Phase, RunState, SkipReason, Stage, StepOutcome};
@@ -18,6 +20,37 @@ fn has_passed(state: &RunState, step: &Step) -> bool {
     matches!(outcome, StepOutcome::Ok | StepOutcome::Skipped { code: SkipReason::BeforeStart, .. })
 }
 
+/// Whether the last attempt of a step has failed on a host, for any item. What it left there may be half of a backup.
+fn has_failed(state: &RunState, step: &Step, host: &str) -> bool {
+    let keys = state.step(&step.path, Phase::Apply).into_iter().flat_map(|known| &known.units);
+    let there = keys.filter_map(|key| state.unit(key)).filter(|it| it.start.unit.about.as_deref() == Some(host));
+    let last: BTreeMap<_, _> = there.map(|it| (it.start.unit.item, &it.end)).collect();
+    last.into_values().flatten().any(|end| end.outcome.failure().is_some())
+}
+
+fn refuse(why: String) -> Stop {
+    Stop::new(StopKind::Refused, Code::AdviceUnmet, why)
+}
+
+/// The refusal for the hosts that lack a question or a backup. It names both, since `--skip` waives both.
+fn unmet(id: &str, way: &str, unasked: &[String], lacking: &[String]) -> Option<Stop> {
+    let mut all = Vec::new();
+    if !unasked.is_empty() {
+        all.push((
+            format!("may lose writes that only {} may have, and no question has said so", unasked.join(", ")),
+            format!("a `confirm` with `loses: outputs.{id}.{way}.loses` must be answered with yes"),
+        ));
+    }
+    if !lacking.is_empty() {
+        all.push((
+            format!("may overrule the data of {}, and there is no backup", lacking.join(", ")),
+            format!("on each host of `outputs.{id}.{way}.backup`, an earlier step's `backed_up` must hold"),
+        ));
+    }
+    let (why, next): (Vec<String>, Vec<String>) = all.into_iter().unzip();
+    (!why.is_empty()).then(|| next.into_iter().fold(refuse(format!("this step {}", why.join("; it "))), Stop::next))
+}
+
 impl Guards<'_> {
     /// Refuses a change on these hosts unless the promises of each way that the run follows are kept.
     pub(crate) async fn keep_advice(&self, at: &Place, step: &Step, hosts: &[String]) -> Result<(), Halt> {
@@ -30,33 +63,22 @@ impl Guards<'_> {
             let there = at.with(at.scope.around(&follow.path));
             for (id, way) in follow.ways() {
                 let anyway = format!("to take the risk: refloat resume {} --skip {}", self.log.run(), follow.path);
-                let refuse = |why: String| Stop::new(StopKind::Refused, Code::AdviceUnmet, why).next(&anyway);
                 let Due { backup, mut loses } =
                     quorum::due(&there.scope.outputs(id).to_json(), way, hosts).map_err(|_| {
-                        refuse(format!("`{id}` has given no advice, so nobody knows what the {way} overrules"))
+                        refuse(format!("`{id}` has given no advice, so nobody knows what `{way}` overrules"))
+                            .next(&anyway)
                     })?;
                 self.log.with_state(|state| loses.retain(|host| !state.accepts_loss(host)));
-                if !loses.is_empty() {
-                    let names = loses.join(", ");
-                    let why =
-                        format!("the {way} may lose writes that only {names} may have, and no question has said so");
-                    return Err(refuse(why)
-                        .next(format!("add a `confirm` with `loses: outputs.{id}.{way}.loses`"))
-                        .into());
-                }
                 let lacking = self.without_backup(at, step, &earlier, backup).await?;
-                if !lacking.is_empty() {
-                    let why =
-                        format!("the {way} may overrule the data of {}, and there is no backup", lacking.join(", "));
-                    let next = format!("back up each host of `outputs.{id}.{way}.backup` in a step with `backed_up`");
-                    return Err(refuse(why).next(next).into());
+                if let Some(stop) = unmet(id, way, &loses, &lacking) {
+                    return Err(stop.next(anyway).into());
                 }
             }
         }
         Ok(())
     }
 
-    /// The hosts on which the `backed_up` of no earlier step holds. One that cannot tell has no backup.
+    /// The hosts on which the `backed_up` of no earlier step holds. A step that failed there does not count.
     async fn without_backup(
         &self,
         at: &Place,
@@ -67,7 +89,11 @@ impl Guards<'_> {
         self.log.with_state(|state| hosts.retain(|host| !state.has_backup(host)));
         let (mut kept, mut lacking) = (Vec::new(), Vec::new());
         'hosts: for host in hosts {
-            for backup in earlier.iter().filter(|other| !other.backed_up.is_empty()) {
+            let may_count = |other: &Step| {
+                !other.backed_up.is_empty() && !self.log.with_state(|state| has_failed(state, other, &host))
+            };
+            let backups: Vec<&Step> = earlier.iter().copied().filter(|other| may_count(other)).collect();
+            for backup in backups {
                 let there = at.with(at.scope.around(&backup.path));
                 let judged = self.judge_once(&there, &backup.backed_up, backup, std::slice::from_ref(&host)).await?;
                 if judged.iter().all(|one| one.verdict == Truth::Holds) {

@@ -94,8 +94,12 @@ impl Rule {
 pub enum NoOutage {
     #[error("no {what} `{name}`; available: {known}")]
     Unknown { what: &'static str, name: String, known: String },
-    #[error("expected `LAB: FAULT HOST...; FAULT HOST...`, with `@N` or `@duty` before at most one fault")]
+    #[error("expected `LAB: FAULT HOST...; FAULT HOST...` or `LAB from HOST: ...`")]
     Form,
+    #[error("the fault `{0}` needs hosts, or roles such as `leader`")]
+    NoHosts(String),
+    #[error("expected `@N` from 1 on, or `@duty`, before at most one fault; found `@{0}`")]
+    When(String),
     #[error("expected `run RUNBOOK NAME=VALUE...`")]
     Run,
     #[error("a partition needs hosts on its other side")]
@@ -195,13 +199,13 @@ impl Random {
         }
         let mut outage = Outage { lab: lab.to_owned(), from: from.map(str::to_owned), ..Outage::default() };
         for fault in faults.split(';').map(str::trim).filter(|fault| !fault.is_empty()) {
-            let (first, rest) = fault.split_once(' ').ok_or(NoOutage::Form)?;
+            let (first, rest) = fault.split_once(' ').unwrap_or((fault, ""));
             match first.strip_prefix('@') {
                 None if first == RUN => outage.chosen.push(chosen(rest).ok_or(NoOutage::Run)?),
                 None => outage.before.push(self.hit(fault, lab)?),
-                Some(when) => {
-                    let when = When::named(when).filter(|_| outage.during.is_none());
-                    outage.during = Some((when.ok_or(NoOutage::Form)?, self.hit(rest, lab)?));
+                Some(word) => {
+                    let when = When::named(word).filter(|_| outage.during.is_none());
+                    outage.during = Some((when.ok_or_else(|| NoOutage::When(word.to_owned()))?, self.hit(rest, lab)?));
                 }
             }
         }
@@ -209,10 +213,13 @@ impl Random {
     }
 
     fn hit(&self, words: &str, lab: &str) -> Result<Hit, NoOutage> {
-        let ((name, named), all) = (words.split_once(' ').ok_or(NoOutage::Form)?, &self.labs[lab].hosts);
+        let ((name, named), all) = (words.split_once(' ').unwrap_or((words, "")), &self.labs[lab].hosts);
         let kind = self.faults_of(lab).find(|(known, _)| *known == name).map(|(_, rule)| rule.kind);
         let kind = kind.ok_or_else(|| unknown("fault", name, self.faults_of(lab).map(|(name, _)| name)))?;
         let named: Vec<&str> = named.split_whitespace().collect();
+        if named.is_empty() {
+            return Err(NoOutage::NoHosts(name.to_owned()));
+        }
         let known: Vec<String> =
             all.iter().cloned().chain(roles(all.len()).filter(|role| !all.contains(role))).collect();
         if let Some(other) = named.iter().find(|name| !known.iter().any(|host| host == **name)) {
@@ -308,13 +315,13 @@ mod tests {
         for (words, why) in [
             ("three", "expected `LAB:"),
             ("two: kill h-1", "no lab `two`; available: one, three"),
-            ("one: kill", "expected `LAB:"),
+            ("one: kill", "the fault `kill` needs hosts"),
             ("one: melt h-1", "no fault `melt`"),
             ("one: kill h-2", "no host `h-2`; available: h-1"),
             ("one from h-2: kill h-1", "no host `h-2`; available: h-1"),
             ("one: run db/start fast", "expected `run RUNBOOK"),
             ("one: partition h-1", "its other side"),
-            ("one: @0 kill h-1", "expected `LAB:"),
+            ("one: @0 kill h-1", "expected `@N` from 1 on"),
             ("one: @1 kill h-1; @2 kill h-1", "at most one"),
         ] {
             let error = Random::example().outage(words).unwrap_err().to_string();

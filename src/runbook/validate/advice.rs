@@ -1,7 +1,7 @@
 //! Checks that a runbook which changes hosts says which advice of `quorum` it follows.
 
 use crate::base::diag::Diagnostics;
-use crate::runbook::{Reach, Runbook, Step};
+use crate::runbook::{Body, Reach, Runbook, Step};
 
 pub(super) fn check(runbook: &Runbook, diags: &Diagnostics) {
     let steps = runbook.own_steps();
@@ -14,7 +14,8 @@ pub(super) fn check(runbook: &Runbook, diags: &Diagnostics) {
         }
     }
     let advice = steps.iter().rfind(|step| step.body.key() == "quorum" && step.reach != Reach::Later);
-    let follows = steps.iter().any(|step| step.body.key() == "follow");
+    let mut held = steps.iter().skip_while(|step| step.body.key() != "follow");
+    let follows = held.any(|step| step.changes_hosts() || matches!(step.body, Body::Use(_)));
     if let Some(advice) = advice.filter(|_| !follows && steps.iter().any(|step| step.changes_hosts())) {
         let id = &advice.id.value;
         diags
@@ -25,7 +26,7 @@ pub(super) fn check(runbook: &Runbook, diags: &Diagnostics) {
             )
             .label("may overrule a copy without its backup or a question")
             .help(format!(
-                "add a step such as `follow: outputs.{id}.start` after the backups; see `refloat help quorum`"
+                "add a step `follow: outputs.{id}.WAY` between the backups and the change; see `refloat help quorum`"
             ));
     }
 }
