@@ -9,7 +9,7 @@ demo: ## breaks a real cluster on this machine and recovers it; leaves nothing b
 drills: ## every drill five times in a row, timed; N=20 for more, MARKDOWN=FILE for the table
 	@sh tests/scripts/drills.sh
 
-outages: ## 100 generated outages, counted by verdict; SYSTEM= (consul), DRILL=pods, N=, SEED=, JOBS=, MARKDOWN=FILE for the table
+outages: ## 100 generated outages, counted by verdict; SYSTEM= (consul), DRILL=pods, N=, SEED=, JOBS=, FIXED=PATTERN, MARKDOWN=FILE
 	@sh tests/scripts/outages.sh
 
 outages-red: ## plants harms in the runbooks, one at a time; an outage must go red for each; ONLY='NAME ...'

@@ -117,7 +117,7 @@ $works" ', loses: writes'
 }
 
 no_warning() {
-    edit "$book" awk '/^([a-z]|  [a-z])/ { skip = /^  loses:/ } !skip'
+    edit "$book" awk '/^([a-z]|  [a-z])/ { skip = /^  loses(_hosts)?:/ } !skip'
 }
 
 idle() {
@@ -146,8 +146,9 @@ rollback() {
     undo: none'
 }
 
-# Leaves a watch, which deletes keys at the next start.
+# Leaves a watch, which deletes keys at the next start. The judge must see that without the settings.
 delete_at_start() {
+    edit runbooks/consul/tests/outages.drill.yaml sed '/^    settings: /,/^    log: /{/^    log: /!d}'
     add_steps runbooks/consul/rejoin-after-leave.yaml '  - id: harm
     hosts: servers
     sudo: true
@@ -199,10 +200,12 @@ afterwards() { # FILE HOSTS COMMAND
 older_copy() {
     edit runbooks/etcd/parts/look.part.yaml sed '/^      best:/s/outputs.quorum.newest/"etcd-1"/'
     edit runbooks/etcd/quorum-loss-restore.yaml sed 's/that: params.discard_data or .*/that: "true"/'
+    without_step etcd/salvage still-newest
 }
 
 fence_until_boot() {
     for part in consul/parts/fence raft/parts/fence-late; do edit "runbooks/$part.part.yaml" sed 's/ enabled: false,//'; done
+    without_step raft/fence-late late-data
 }
 
 survey_deletes() {

@@ -22,7 +22,7 @@ cp -R src/quorum "$work/src"
 cp -R tests/language/quorum "$work/tests"
 cp Cargo.lock "$work"
 {
-    printf '[package]\nname = "refloat"\nedition = "2024"\n[profile.dev]\ndebug = false\n[dependencies]\n'
+    printf '[package]\nname = "refloat"\nedition = "2024"\n[profile.dev]\ndebug = false\nopt-level = 1\n[dependencies]\n'
     grep -E '^(serde|serde_json|thiserror) =' Cargo.toml
 } >"$work/Cargo.toml"
 echo 'pub mod quorum;' >"$work/src/lib.rs"
@@ -55,7 +55,9 @@ goes_red() { # MISTAKE FILE SED
         echo "src/quorum/$2 has changed, so this no longer applies: $3" >&2
         exit 2
     fi
-    cargo test -q --test all advice_holds >result 2>&1 || :
+    for check in on_small_clusters with_each_refusal on_sampled_clusters; do
+        cargo test -q --test all "advice_holds_$check" >result 2>&1 || break
+    done
     if rule=$(grep -m 1 '^broken: ' result); then
         echo "$1: $rule"
     else
