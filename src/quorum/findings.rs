@@ -90,7 +90,10 @@ impl<'a> View<'a> {
     /// Whether a majority serves, and has stored every entry of the leader. A store on a full disk may have room in its file.
     fn stores_so_far(&self) -> bool {
         let Some(last) = self.leader().and_then(Reading::position) else { return false };
-        let keeps_up = |it: &Reading| it.serves == Some(Serves::Ok) && (!it.full || it.position() >= Some(last));
+        let serves = |it: &Reading| it.serves == Some(Serves::Ok);
+        // over a one-way link, a voter gets the entries of the leader and cannot pass requests on
+        let is_reached = |it: &Reading| serves(it) || self.leader().is_some_and(|to| serves(to) && it.misses(to));
+        let keeps_up = |it: &Reading| is_reached(it) && (!it.full || it.position() >= Some(last));
         self.led.iter().filter(|it| self.is_voter(it) && keeps_up(it)).count() >= self.majority()
     }
 

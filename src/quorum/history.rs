@@ -32,7 +32,8 @@ pub(super) fn fit(copy: &Reading, kept: &Reading) -> Fit {
     let is_same_line = own.term == ours.term && copy.has_members_of(kept);
     // a forced quorum leaves the old majority unknown to the new cluster
     let was_left_out = has_majority_apart(copy, kept);
-    let was_forced = copy.is_read() && (has_majority_apart(kept, copy) || is_alone(copy) && !is_alone(kept));
+    let went_alone = is_alone(copy) && !is_alone(kept) && !copy.has_members_of(kept);
+    let was_forced = copy.is_read() && (has_majority_apart(kept, copy) || went_alone);
     let has_lost_commits = has_other_commits(copy, kept.log.terms.iter().chain([&ours]));
     // two logs with the same term at an index agree up to it; below its first known entry, only that term proves it
     let theirs = kept.log.terms.iter().rfind(|it| it.index <= own.index).or(kept.log.terms.first());

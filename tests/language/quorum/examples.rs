@@ -358,3 +358,18 @@ fn snapshot_beside_a_damaged_log_is_data() {
     assert_eq!(found(52), json!([["a"], []]));
     assert_eq!(found(0), json!([[], ["a"]]));
 }
+
+#[test]
+fn equal_copy_of_a_lone_voter_is_no_second_history() {
+    let same = log(1, 1, &["a"]);
+    let found = advice(&[server("a", "hung", &same), server("b", "running", &same)]);
+    assert_eq!([&found["are"]["ahead"], &found["causes"]["two_histories"]], [&json!([]), &json!([])]);
+}
+
+#[test]
+fn one_way_link_beside_a_full_disk_is_no_proved_outage() {
+    let same = log(1, 1, &["a", "b", "c"]);
+    let (mut cut, mut full) = (led("a", "c", "hung", &same), led("b", "c", "hung", &same));
+    (cut["ports"], full["full"]) = (json!({ "silent": ["c:1"] }), true.into());
+    assert_eq!(advice(&[cut, full, led("c", "c", "ok", &same)])["state"], "unknown");
+}

@@ -155,7 +155,10 @@ fn force(world: &World, advice: &Advice, lost: Set) -> Verdict {
         Some(Refusal::MayRun) => world.hung | world.silent & world.up != 0,
         Some(Refusal::Milder) => advice.next.is_some() || !advice.are.electors.is_empty(),
         Some(Refusal::Obstacle) => {
-            world.blocked | world.full != 0 || newest.is_some_and(|it| world.log(it).config.voters == 1 << it)
+            let config = newest.map(|it| (it, world.log(it).config));
+            // a majority needs no force, but its start waits for a server that hangs or cannot be read
+            let waits = world.hung | world.unread() != 0 && config.is_some_and(|(_, it)| it.is_quorum(copies & kept));
+            world.blocked | world.full != 0 || waits || config.is_some_and(|(own, it)| it.voters == 1 << own)
         }
         Some(Refusal::Partition) => world.far | world.deaf != 0,
         Some(Refusal::Damaged) => world.damaged & kept != 0,
