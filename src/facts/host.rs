@@ -1,6 +1,6 @@
 //! The host that facts are read from, and the ways in which a reading fails.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use crate::base::BoxFuture;
@@ -50,7 +50,7 @@ pub enum Fault {
 }
 
 /// The kind of answer that a reading of a Raft log gives.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum LogState {
     /// It has entries, and the last one is known.

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::{Host, Unread};
 
@@ -13,7 +13,8 @@ pub const LEAST_BYTES: u64 = 1 << 20;
 const LEAST_INODES: u64 = 10;
 
 /// The worst of the file systems that hold a path and the targets of its links.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Volume {
     pub error: Option<String>,
     pub exists: Option<bool>,

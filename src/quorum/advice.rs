@@ -9,7 +9,7 @@ use super::reading::Member;
 /// The servers that each cause is about, by its code.
 pub(super) type Causes = BTreeMap<String, Vec<String>>;
 
-#[derive(Clone, Debug, Serialize)]
+#[derive(Clone, Debug, Default, Serialize)]
 pub struct Advice {
     pub state: Health,
     pub summary: String,
@@ -56,6 +56,11 @@ pub struct Advice {
 pub const WAYS: [&str; 8] = ["ask", "readdress", "start", "join", "replace", "remove", "force", "restore"];
 
 impl Advice {
+    /// The servers that a cause is about.
+    pub fn cause(&self, code: &str) -> &[String] {
+        self.causes.get(code).map_or(&[], Vec::as_slice)
+    }
+
     /// The ways with their names, mildest first.
     pub fn ways(&self) -> [(&'static str, &Way); 8] {
         let Self { ask, readdress, start, join, replace, remove, force, restore, .. } = self;
@@ -64,12 +69,13 @@ impl Advice {
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Health {
     Healthy,
     Degraded,
     Outage,
+    #[default]
     Unknown,
 }
 

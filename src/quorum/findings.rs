@@ -120,8 +120,8 @@ impl<'a> View<'a> {
         let mut found = causes.iter().filter(|(_, hosts)| !hosts.is_empty()).map(|(code, _)| code).peekable();
         match (self.best, is_whole && self.unlisted().next().is_none(), found.peek().is_none()) {
             (None, ..) => Health::Unknown,
-            (_, true, true) => Health::Healthy,
-            (_, true, false) if found.all(|code| is_doubt(code)) => Health::Unknown,
+            (_, true, true) if !self.cluster.other_is_down => Health::Healthy,
+            (_, true, _) if found.all(|code| is_doubt(code)) => Health::Unknown,
             _ => Health::Degraded,
         }
     }

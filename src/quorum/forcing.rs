@@ -93,8 +93,21 @@ impl<'a> View<'a> {
             (kept.iter().any(|it| is_damaged(it)), Refusal::Damaged),
             (elect(false) || survivors.iter().any(|it| survivors.iter().any(|to| it.misses(to))), Refusal::Partition),
             (older_may_win(survivors, best), Refusal::OlderMayWin),
+            (self.is_impractical(survivors, best), Refusal::Obstacle),
         ];
         reasons.into_iter().find(|(holds, _)| *holds).map(|(_, refusal)| refusal)
+    }
+
+    /// Whether peers.json would lack an address, a fence would fail, or disks that nobody has given up can be brought back.
+    fn is_impractical(&self, survivors: &[&Reading], best: &Reading) -> bool {
+        let is_stuck = |it: &&Reading| it.unfenceable && !survivors.contains(it) && !self.is_observer(it);
+        // a server that was made anew accounts for one member that is gone
+        let lacks_voters =
+            self.gone().iter().filter(|it| it.voter).count() > self.those(|it| self.entry(it).is_none()).len();
+        let may_return = self.servers.iter().any(|it| it.parked) || self.cluster.scaled_down && lacks_voters;
+        best.address_guessed && self.has_moved(best)
+            || self.servers.iter().any(is_stuck)
+            || may_return && self.cluster.lost.is_none()
     }
 
     /// The servers that had entries, when an earlier recovery read them, which no copy in use has now. That recovery may

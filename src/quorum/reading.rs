@@ -24,6 +24,10 @@ pub struct Cluster {
     pub recovered_at: Option<Position>,
     /// The checksums of that copy.
     pub recovered_checksums: Vec<Checksums>,
+    /// Whether disks of members that are no host of the readings are known to exist.
+    pub scaled_down: bool,
+    /// Whether an outsider has no leader, and may be of the cluster that a person means.
+    pub other_is_down: bool,
 }
 
 /// Whether a server takes part in elections from a new address.
@@ -39,8 +43,9 @@ pub enum MovedVotes {
 }
 
 /// The reading of one host.
-#[derive(Clone, Debug, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(deny_unknown_fields)]
+#[expect(clippy::struct_excessive_bools, reason = "they are keys of the language")]
 pub struct Reading {
     pub name: String,
     pub state: State,
@@ -76,9 +81,18 @@ pub struct Reading {
     pub ports: Ports,
     /// The result of a consistent read through it, asked as a client would.
     pub serves: Option<Serves>,
+    /// Whether `address` is only what the inventory or the others say.
+    #[serde(default)]
+    pub address_guessed: bool,
+    /// Whether its data cannot be moved aside, as on a disk that hangs or is read-only.
+    #[serde(default)]
+    pub unfenceable: bool,
+    /// Whether it is silent though its disk is known to exist, as a stopped pod on a node that works.
+    #[serde(default)]
+    pub parked: bool,
 }
 
-#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, Deserialize, Serialize, PartialEq, Eq)]
 #[serde(rename_all = "snake_case")]
 pub enum State {
     /// It answers.
@@ -88,10 +102,11 @@ pub enum State {
     /// Its process runs and does not answer, so it may still vote.
     Hung,
     /// Its host cannot be reached.
+    #[default]
     Silent,
 }
 
-#[derive(Clone, Copy, Debug, Default, Deserialize, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, Deserialize, Serialize, PartialEq, Eq)]
 #[serde(rename_all = "snake_case")]
 pub enum Role {
     #[default]
@@ -102,7 +117,7 @@ pub enum Role {
     Outsider,
 }
 
-#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Deserialize, Serialize, PartialEq, Eq)]
 #[serde(rename_all = "snake_case")]
 pub enum Serves {
     Ok,
@@ -112,7 +127,7 @@ pub enum Serves {
 }
 
 /// A server's Raft log. It takes the result of the probe `raft_log`, and ignores other keys.
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(default)]
 pub struct Log {
     /// Without it, a log with an index was read.
@@ -129,7 +144,7 @@ pub struct Log {
     pub servers: Vec<Member>,
 }
 
-#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Deserialize, Serialize, PartialEq, Eq)]
 #[serde(rename_all = "snake_case")]
 pub enum Kind {
     Read,
@@ -139,14 +154,14 @@ pub enum Kind {
 }
 
 /// The last entry of a log. Raft compares logs in this order.
-#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Deserialize, Serialize, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Position {
     pub term: u64,
     pub index: u64,
 }
 
 /// The checksums of the entries of one term, from `index` on.
-#[derive(Clone, Debug, Deserialize)]
+#[derive(Clone, Debug, Deserialize, Serialize)]
 pub struct Checksums {
     pub term: u64,
     pub index: u64,
@@ -154,12 +169,16 @@ pub struct Checksums {
 }
 
 /// The note that a recovery has left on a server.
-#[derive(Clone, Copy, Debug, Deserialize)]
+#[derive(Clone, Copy, Debug, Deserialize, Serialize)]
 #[serde(untagged)]
 pub enum Note {
     Entry(Position),
     /// There is a note, and it tells no entry.
-    Unread(serde::de::IgnoredAny),
+    Unread(#[serde(serialize_with = "unread")] serde::de::IgnoredAny),
+}
+
+fn unread<S: serde::Serializer>(_: &impl Sized, to: S) -> Result<S::Ok, S::Error> {
+    to.serialize_str("unread")
 }
 
 /// An entry of a Raft configuration.
@@ -173,7 +192,7 @@ pub struct Member {
 }
 
 /// The Raft addresses that a host has tried, by their answer.
-#[derive(Clone, Debug, Default, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Ports {
     pub open: Vec<String>,

@@ -2,7 +2,7 @@
 
 use std::fmt::Write as _;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::members::{ADD_LEARNER, Attributes, Change, REMOVE};
 use super::record::{self, CHAIN, ENTRY, METADATA, Record, SNAPSHOT, STATE};
@@ -19,7 +19,8 @@ const MAX_CHANGES: usize = 1 << 20;
 const MAX_TERMS: usize = 64;
 
 /// A place in the log. Raft compares the term first.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Point {
     pub term: u64,
     pub index: u64,

@@ -10,7 +10,8 @@ pub(super) const UPDATE: u64 = 2;
 pub(super) const ADD_LEARNER: u64 = 3;
 
 /// A member in the configuration. IDs are hexadecimal, as `etcdctl member list` prints them.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Member {
     pub id: String,
     pub name: String,

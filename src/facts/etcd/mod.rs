@@ -12,7 +12,7 @@ mod tests;
 mod verdict;
 mod wal;
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::disk::Disk;
 use super::{Fault, LogState};
@@ -25,7 +25,8 @@ pub use takeover::Takeover;
 const READINGS: usize = 4;
 
 /// One member's copy of the log.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct EtcdLog {
     pub state: LogState,
     /// Set exactly if the state is unknown.

@@ -4,14 +4,15 @@
 //! for a learner. So one record promotes this member, and one commits everything.
 
 use base64::Engine as _;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::log::{CHANGE, Log};
 use super::members::ADD;
 use super::record::{ENTRY, STATE, encode, message};
 
 /// Records that promote this member and commit its whole log, and their place in the WAL.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Takeover {
     /// The name of the segment.
     pub file: String,

@@ -1,9 +1,10 @@
 //! The fields of the fact.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 /// The last end of a service.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct LastExit {
     /// The reason why it is not known whether it failed.
     pub error: Option<String>,

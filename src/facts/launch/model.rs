@@ -1,7 +1,7 @@
 //! The server to look for, and what is found of it.
 
 use indexmap::IndexMap;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use crate::facts::Unread;
 
@@ -21,7 +21,8 @@ pub struct Subject {
 }
 
 /// The way in which one server is started.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Launch {
     /// The reason why some of this could not be read.
     pub error: Option<String>,

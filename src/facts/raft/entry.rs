@@ -2,7 +2,7 @@
 
 use rmpv::ValueRef;
 use rmpv::decode::read_value_ref_with_max_depth;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::frames::CRC;
 use crate::facts::protobuf::varint;
@@ -11,7 +11,8 @@ use crate::facts::protobuf::varint;
 pub(super) const MAX_RECORD: usize = 1 << 20;
 
 /// A server in a Raft configuration.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Server {
     pub id: String,
     pub address: String,

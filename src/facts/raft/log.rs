@@ -1,6 +1,6 @@
 //! The fact, and the verdict that leads to it.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::entry::{Applied, Server};
 use super::snapshots::Base;
@@ -9,7 +9,8 @@ use crate::facts::etcd::Point;
 use crate::facts::{Fault, LogState};
 
 /// One server's copy of the log.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct RaftLog {
     pub state: LogState,
     /// Set exactly if the state is unknown.
@@ -17,7 +18,7 @@ pub struct RaftLog {
     /// Set exactly if the state is damaged.
     pub damage: Option<String>,
     /// `raft.db` or `wal`.
-    pub store: Option<&'static str>,
+    pub store: Option<String>,
     /// The term of the last entry or snapshot; 0 if it is empty.
     pub term: Option<u64>,
     pub index: Option<u64>,

@@ -46,6 +46,6 @@ pub async fn read(disk: &dyn Disk, folder: &str, state_file: Option<&str>) -> Ra
         if let Some(servers) = log.servers.as_mut().filter(is_old) {
             servers.clear();
         }
-        return RaftLog { store: reading.store, pending: reading.pending, ..log };
+        return RaftLog { store: reading.store.map(Into::into), pending: reading.pending, ..log };
     }
 }

@@ -1,6 +1,6 @@
 //! The walk from the last entry back to a snapshot. A server reads the same entries when it starts.
 
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use super::entry::{Applied, Config, Entry, Kind};
 use crate::facts::etcd::Point;
@@ -14,7 +14,8 @@ const MAX_BELOW: usize = 1 << 20;
 const MAX_CHECKSUMS: usize = 2048;
 
 /// The checksums of the entries of one term, from `index` on.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Checksums {
     pub term: u64,
     pub index: u64,

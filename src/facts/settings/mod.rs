@@ -13,7 +13,7 @@ mod tree;
 mod values;
 
 use indexmap::IndexSet;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 pub use self::addresses::Address;
@@ -26,7 +26,8 @@ use super::{Host, Unread};
 const MAX_SHOWN: usize = 3;
 
 /// The settings that were asked for.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
 pub struct Settings {
     /// The reason why some source could not be read.
     pub error: Option<String>,

@@ -63,17 +63,7 @@ fn blank(server: usize, state: State, role: Role, moved: Set) -> Reading {
         id: None,
         address: Some(address(server, moved)),
         role,
-        leader: None,
-        log: quorum::Log::default(),
-        checksums: Vec::new(),
-        noted: None,
-        marks: [].into(),
-        obstacle: None,
-        why: None,
-        full: false,
-        too_old: false,
-        ports: Ports::default(),
-        serves: None,
+        ..Reading::default()
     }
 }
 

@@ -102,7 +102,7 @@ fn agrees_with_real_servers() {
         assert_eq!(log.applied, number("last_snapshot_index").or(log.index), "{name}");
         assert_eq!(log.terms.last().map(|first| first.term), log.term, "{name}");
         assert!(log.terms[0].index <= log.applied.unwrap().max(1), "{name}");
-        assert_eq!(log.store, Some(if name.contains("wal") { "wal" } else { "raft.db" }));
+        assert_eq!(log.store.as_deref(), Some(if name.contains("wal") { "wal" } else { "raft.db" }));
         assert_eq!((log.since, log.pending), (Some(1), Some(false)), "{name}");
         let [server] = &log.servers.unwrap()[..] else { panic!("{name}") };
         let listed = format!("[{{Suffrage:Voter ID:{} Address:{}}}]", server.id, server.address);
@@ -168,7 +168,7 @@ fn strange_formats_are_unknown() {
 fn raft_db_counts_among_leftovers() {
     let disk = with(wal(1, vec![(1, None, segment(1..=9, 2))]), DB, bolt(PAGE, "logs", &entries(1..=3, 1)));
     let log = log(&with(with(disk, "/data/raft/raft.db.old", "x"), "/data/raft/peers.json", "[]"));
-    assert_eq!((log.store, log.index, log.pending), (Some("raft.db"), Some(3), Some(true)));
+    assert_eq!((log.store.as_deref(), log.index, log.pending), (Some("raft.db"), Some(3), Some(true)));
 }
 
 #[test]
@@ -187,7 +187,7 @@ fn latest_configuration_counts() {
 fn snapshot_may_be_last() {
     for (disk, store) in [(Memory::default(), None), (db(&entries(1..=1, 1)), Some("raft.db"))] {
         let log = log(&snapshot(snapshot(snapshot(disk, "1", 9, ""), "1", 10, ""), "1.tmp", 11, ""));
-        assert_eq!((log.state, log.index, log.applied, log.store), (Read, Some(10), Some(10), store));
+        assert_eq!((log.state, log.index, log.applied, log.store.as_deref()), (Read, Some(10), Some(10), store));
         assert_eq!(log.servers.unwrap()[0].id, "kept");
     }
 }
