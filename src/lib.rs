@@ -26,6 +26,7 @@ pub mod quorum;
 pub mod report;
 pub mod runbook;
 pub mod serve;
+pub mod systems;
 pub mod template;
 pub mod text;
 pub mod transport;

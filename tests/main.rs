@@ -9,4 +9,5 @@ mod language;
 mod project;
 mod serve;
 mod support;
+mod systems;
 mod transport;

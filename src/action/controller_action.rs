@@ -27,6 +27,14 @@ pub trait ControllerAction: Debug + Send + Sync {
     fn ways(&self) -> Vec<(&str, &str)> {
         Vec::new()
     }
+    /// The inspection that it is. The executor asks the hosts for that, instead of rendering it.
+    fn inspection(&self) -> Option<&super::inspect::Inspect> {
+        None
+    }
+    /// Whether the hosts of its step must be reachable.
+    fn needs_link(&self) -> bool {
+        true
+    }
     /// Describes the unrendered action for a reader new to refloat.
     fn describe(&self) -> Description;
     /// Renders the action, without side effects.

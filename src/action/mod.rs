@@ -14,6 +14,7 @@ mod ended;
 mod errexit;
 pub mod fleet;
 pub mod guard;
+pub mod inspect;
 mod leaf;
 mod login;
 mod masking;

@@ -79,7 +79,7 @@ done
 "#;
 
 /// The prefix of a first line that names the script's file.
-const NAMED: &str = "# refloat: ";
+pub(super) const NAMED: &str = "# refloat: ";
 
 /// A command as a user would type it: its text or script name, then its arguments. Simulated hosts match commands by this.
 pub fn typed<'a>(script: &str, words: impl IntoIterator<Item = &'a str>) -> String {

@@ -252,6 +252,11 @@ impl<'a> Walk<'a> {
                 self.container_logs = true;
             }
         }
+        if let Some(inspect) = step.inspection() {
+            let hosts = self.resolve(&inspect.servers);
+            self.needs("inspection", step.id.span, &hosts);
+            self.found.touched.extend(hosts);
+        }
         self.guards(step.guards());
         step.undo.steps().for_each(|entry| self.step(entry));
         match &step.body {

@@ -221,6 +221,7 @@ pub(super) fn what(step: &Step, host: Option<&str>, scope: &RunScope) -> Result<
             let placement = host.map(|host| first_placement(step, host, scope));
             ready(&**action, step, placement.as_ref(), &Login::default(), scope, Holes::No)?.summary()
         }
+        Body::Controller(_) if let Some(inspect) = step.inspection() => format!("reads {}", inspect.system.name()),
         Body::Controller(action) => action.render(&view)?.summary,
         Body::Gather(probes) => format!("reads {}", probes.keys().cloned().collect::<Vec<_>>().join(", ")),
         Body::Pick(picks) => {

@@ -187,7 +187,7 @@ fn fields(step: &Step) -> Vec<(&'static str, bool, Option<&'static str>)> {
     let goes_over_hosts = action || matches!(body, Body::Gather(_) | Body::Judge(..) | Body::Wait(_)) || group;
     let in_group = |what: &'static str| part.then_some(what);
     vec![
-        ("sudo", surrounded, None),
+        ("sudo", surrounded || step.inspection().is_some(), None),
         ("env", surrounded, None),
         ("cwd", surrounded, None),
         ("timeout", action || gate || group, time(body)),
@@ -207,7 +207,7 @@ fn fields(step: &Step) -> Vec<(&'static str, bool, Option<&'static str>)> {
         ("undo", action || (group && step.undo.is_auto()), None),
         ("no_return", action || group || part, Some("set it on the action that cannot be undone")),
         ("backed_up", action, Some("set it on the action that makes the backup")),
-        ("sensitive", !group && !part, None),
+        ("sensitive", !group && !part && step.inspection().is_none(), None),
         (
             "reach",
             action || asks || group || gate,
@@ -219,7 +219,7 @@ fn fields(step: &Step) -> Vec<(&'static str, bool, Option<&'static str>)> {
         ("tolerate", goes_over_hosts, in_group("put this step into a group, and set `hosts` and `tolerate` there")),
         (
             "for_each",
-            !part && !matches!(body, Body::Pick(_)),
+            !part && !matches!(body, Body::Pick(_)) && step.inspection().is_none(),
             Some(if part {
                 "pass the list as a param of type `list`, and loop in the used runbook"
             } else {

@@ -5,6 +5,7 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use super::inspect;
 use crate::base::diag::Diagnostics;
 use crate::base::span::{SourceId, Sources, Span};
 use crate::inventory::Selector;
@@ -81,11 +82,15 @@ impl Needs {
     fn unmet(&self, runbook: &Tree) -> Vec<(&'static str, &Sp<String>)> {
         let steps = all_steps(runbook);
         let has = |tree: &Tree, key: &str, name: &str| tree.get(key).is_some_and(|map| map.get(name).is_some());
-        let is_step = |name: &str| steps.iter().any(|step| step.get("id").and_then(|id| id.text()) == Some(name));
+        let is_step = |name: &str| {
+            steps
+                .iter()
+                .any(|step| step.get("id").and_then(|id| id.text()) == Some(name) || inspect::gives(step, "as", name))
+        };
         let is_target = |name: &str| {
             has(runbook, "targets", name)
                 || has(runbook, "params", name)
-                || steps.iter().any(|step| has(step, "pick", name))
+                || steps.iter().any(|step| has(step, "pick", name) || inspect::gives(step, "pick", name))
         };
         let steps = self.steps.iter().filter(|name| !is_step(name)).map(|name| ("step", name));
         let params = self.params.iter().filter(|name| !has(runbook, "params", name)).map(|name| ("param", name));

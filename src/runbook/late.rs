@@ -39,6 +39,7 @@ impl Runbook {
             }
             match &step.body {
                 Body::Gather(_) => gathered = true,
+                _ if step.inspection().is_some() => gathered = true,
                 Body::Judge(_, guards) if looks(guards) => return None,
                 Body::Wait(wait) if looks(&wait.until) => return None,
                 Body::Gate(gate) if !gate.optional => return None,

@@ -12,6 +12,7 @@ mod diagnose;
 mod flow;
 mod gate;
 mod include;
+mod inspect;
 mod late;
 mod link;
 mod log;

@@ -6,7 +6,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde_json::{Value, json};
 
 use super::{ValueType, flow, gate, pick, rolling, step, uses, wait, watch};
-use crate::action::{registry, schema as actions};
+use crate::action::{inspect, registry, schema as actions};
 use crate::text::schema::{self, forms};
 
 /// One thing that a step can do, for people.
@@ -64,6 +64,13 @@ const OWN: &[About] = &[
         effect: "a gate: nothing is touched",
         example: "id: power\nmanual: { instructions: \"Cut the power of {{targets.all_web}}.\", deadline: 30m }\n",
         schema: |g| json_schema!({ "anyOf": [{ "type": "string" }, g.subschema_for::<gate::ManualFields>()] }),
+    },
+    About {
+        key: "inspect",
+        about: "Read the servers of a built-in system, get the advice, and refuse a way that is not safe.",
+        effect: "reads",
+        example: "id: cluster\ninspect: { system: consul, servers: web }\n",
+        schema: |g| json_schema!({ "anyOf": [{ "type": "string" }, g.subschema_for::<inspect::Fields>()] }),
     },
     About {
         key: "pick",

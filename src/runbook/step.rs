@@ -1,12 +1,14 @@
 //! Decodes a step: its common fields, and exactly one action.
 
 use std::collections::HashSet;
+use std::sync::Arc;
 
 use indexmap::{IndexMap, IndexSet};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use crate::action::guard::Guard;
+use crate::action::inspect::Inspect;
 use crate::action::probe::{Parse, Probe};
 use crate::action::registry::{self, Leaf};
 use crate::base::diag::Diagnostics;
@@ -16,10 +18,11 @@ use crate::template::{Expr, Plain, Text};
 use crate::text::{self, Dur, Node, OneOrMany, Sp, Tree};
 
 use super::model::{Body, Broken, Flow, Judge, OnFailure, Reach, Step, Use};
-use super::{Gate, Pick, Surroundings, Wait, Watch, allowed_fields, default_hosts, flow, short_form};
+use super::{Gate, Pick, Surroundings, Wait, Watch, allowed_fields, default_hosts, flow, inspect, short_form};
 
 /// Step kinds other than the actions of the registry.
-const OWN: &[&str] = &["gather", "pick", "require", "symptom", "wait", "confirm", "ask", "manual", "use", "steps"];
+const OWN: &[&str] =
+    &["gather", "inspect", "pick", "require", "symptom", "wait", "confirm", "ask", "manual", "use", "steps"];
 
 /// A step: one action, and when, where and how it runs.
 #[derive(Deserialize, JsonSchema)]
@@ -110,8 +113,8 @@ pub(super) struct Outer {
 
 /// Decodes a list of steps. Names of what cannot be understood go to `broken`.
 pub(super) fn decode_all(trees: &[Tree], outer: &Outer, diags: &Diagnostics, broken: &mut Broken) -> Vec<Step> {
-    let mut decoder =
-        Decoder { diags, broken, ids: written_ids(trees).into_iter().collect(), on_default_hosts: HashSet::new() };
+    let ids = written_ids(trees).into_iter().collect();
+    let mut decoder = Decoder { diags, broken, ids, on_default_hosts: HashSet::new(), inspections: IndexMap::new() };
     decoder.steps(trees, outer)
 }
 
@@ -134,11 +137,25 @@ pub(super) struct Decoder<'a> {
     ids: IndexSet<String>,
     /// The ids of the steps so far that run on the `hosts` of `defaults`.
     on_default_hosts: HashSet<String>,
+    /// The `inspect` steps so far, by their ids.
+    inspections: IndexMap<String, Arc<Inspect>>,
 }
 
 impl Decoder<'_> {
     fn steps(&mut self, trees: &[Tree], outer: &Outer) -> Vec<Step> {
-        trees.iter().enumerate().filter_map(|(n, tree)| self.with_hosts(n, tree, outer)).collect()
+        let (mut steps, mut refusal) = (Vec::new(), None);
+        for (n, tree) in trees.iter().enumerate() {
+            let Some(mut step) = self.with_hosts(n, tree, outer) else { continue };
+            // an inspection refuses after the symptoms that follow it, so a healthy cluster has "no outage"
+            steps.extend(refusal.take_if(|_| step.body.key() != "symptom"));
+            let mut next = Vec::new();
+            if let Some(own) = step.inspection().and(self.inspections.get(&step.id.value)).cloned() {
+                self.on_default_hosts.extend(own.each.iter().map(|id| id.value.clone()));
+                (next, refusal) = inspect::followers(&mut step, tree, &own, &mut |tree| self.step(n, tree, outer));
+            }
+            steps.extend(std::iter::once(step).chain(next));
+        }
+        steps.into_iter().chain(refusal).collect()
     }
 
     /// A step, with the `hosts` of `defaults` if it has none and needs some.
@@ -321,6 +338,15 @@ impl Decoder<'_> {
                     }
                 }
                 Body::Gather(probes)
+            }
+            "inspect" => {
+                let Some(own) = Inspect::decode(id, tree, &self.inspections, diags).map(Arc::new) else {
+                    self.broken.steps.insert(tree.get("as").and_then(|id| id.text()).unwrap_or("server").to_owned());
+                    self.broken.sections.insert("targets");
+                    return None;
+                };
+                self.inspections.insert(id.to_owned(), Arc::clone(&own));
+                Body::Controller(own)
             }
             "pick" => {
                 let picks = Pick::decode_all(tree, diags).unwrap_or_default();

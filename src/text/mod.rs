@@ -34,4 +34,4 @@ pub use parse::{parse, parse_shared};
 pub use place::{folds, place};
 pub use scalar::{Age, Amount, Dur, FileMode, ScalarError, Size, is_kebab, is_snake, not_snake, slug};
 pub use shape::{OneOrMany, Shape, Shaped, shaped};
-pub use tree::{Node, Sp, Tree, head, is_slip, key_span, split};
+pub use tree::{Node, Sp, Tree, from_json, head, is_slip, key_span, split};

@@ -2,7 +2,7 @@
 
 use std::ops::Deref;
 
-use super::literal::Literal;
+use super::literal::{Literal, Scalar};
 use super::other_tools::meant;
 use crate::base::span::Span;
 
@@ -113,4 +113,20 @@ pub fn is_slip(tree: &Tree, key: &str, beside: &[&str]) -> bool {
 
 pub fn key_span(tree: &Tree, key: &str) -> Option<Span> {
     tree.entries().iter().find(|(k, _)| k.value == key).map(|(k, _)| k.span)
+}
+
+/// A tree that no file has. All its nodes are at `span`.
+pub fn from_json(json: &serde_json::Value, span: Span) -> Tree {
+    use serde_json::Value as Json;
+    let node = match json {
+        Json::Null => Node::Null,
+        Json::Bool(truth) => Node::Literal(Scalar::Bool(*truth).into()),
+        Json::Number(n) => n.as_i128().map_or(Node::Str(n.to_string()), |n| Node::Literal(Scalar::Int(n).into())),
+        Json::String(text) => Node::Str(text.clone()),
+        Json::Array(list) => Node::List(list.iter().map(|item| from_json(item, span)).collect()),
+        Json::Object(map) => {
+            Node::Map(map.iter().map(|(key, it)| (Sp::new(key.clone(), span), from_json(it, span))).collect())
+        }
+    };
+    Tree::new(node, span)
 }

@@ -13,6 +13,7 @@ mod tls;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+pub(in crate::action) use api::Product;
 pub use api::url_variables;
 pub(in crate::action) use error::{Unanswered, Why};
 pub use request::Asked;

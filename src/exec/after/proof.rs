@@ -75,7 +75,7 @@ fn only_reads(step: &Step) -> bool {
     step.reach != Reach::Later
         && match step.body {
             Body::Gather(_) | Body::Judge(Judge::Require, _) | Body::Wait(_) | Body::Group(_) | Body::Use(_) => true,
-            Body::Controller(_) => step.body.key() == "set",
+            Body::Controller(_) => ["set", "inspect"].contains(&step.body.key()),
             _ => false,
         }
 }

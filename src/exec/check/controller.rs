@@ -1,16 +1,20 @@
 //! Checks controller steps in a dry run: makes picks, evaluates controller actions, and shows gates without asking.
 
+use crate::action::check::Observes;
 use crate::action::fleet::Placement;
-use crate::action::{ControllerAction, Holes};
+use crate::action::inspect::Inspect;
+use crate::action::{ControllerAction, ControllerOutcome, Holes};
 use crate::base::reason::Code;
 use crate::event::{EventKind, Forecast};
 use crate::exec::evidence;
 use crate::exec::guards::NOT_SHOWN;
 use crate::exec::resume::outputs;
+use crate::exec::steps::inspect::Given;
 use crate::exec::walk::halt::Halt;
 use crate::inventory::HostName;
 use crate::plan::View;
 use crate::runbook::{Gate, Pick, Ranking, Step};
+use crate::template::{EvalError, UnknownReason};
 
 use super::Check;
 
@@ -72,7 +76,10 @@ impl Check<'_> {
         let places: Vec<Option<&str>> =
             if step.hosts.is_none() { vec![None] } else { hosts.iter().map(|host| Some(host.as_str())).collect() };
         for place in places {
-            let said = action.render(&View::new(&self.at.scope, place, None));
+            let said = match action.inspection() {
+                Some(inspect) => self.check_inspect(inspect, step, place).await?,
+                None => action.render(&View::new(&self.at.scope, place, None)),
+            };
             let (id, host) = (&step.id.value, place.unwrap_or_default());
             let forecast = match said {
                 Ok(said) => {
@@ -95,6 +102,35 @@ impl Check<'_> {
             self.foresee(step, place.map(Placement::at).as_ref(), forecast).await?;
         }
         Ok(())
+    }
+
+    /// Inspects now, unless an earlier step would change a server. A survey keeps the answers.
+    async fn check_inspect(
+        &self,
+        inspect: &Inspect,
+        step: &Step,
+        place: Option<&str>,
+    ) -> Result<Result<ControllerOutcome, EvalError>, Halt> {
+        let until = |step: String| Ok(Err(EvalError::unknown(0..0, &UnknownReason::Until(step.into()))));
+        let given = match (self.at.scope.waits_for(&inspect.servers), Given::of(self.at, inspect, place)) {
+            (Some(step), _) => return until(step),
+            (_, Err(error)) => return Ok(Err(error)),
+            (_, Ok(given)) => given,
+        };
+        if let Some(step) = self.decided_by(given.hosts.keys().map(String::as_str), Observes::Running) {
+            return until(step);
+        }
+        let found = self.run.inspect(self.at, inspect, step, given).await;
+        let (said, evidence) =
+            found.inspect_err(|_| self.at.scope.foresee(&step.id.value, place.unwrap_or_default()))?;
+        for (host, answers) in evidence.into_iter().filter(|_| self.dry.whole_values) {
+            let what = self.run.redactor().redact(format!("answers = {answers}"));
+            self.foresee(step, Some(&Placement::at(host)), Forecast::Known { what }).await?;
+        }
+        // the check of a recovery shows the settings that it would go by
+        let is_recovery = inspect.again.is_none() && inspect.way.as_ref().is_some_and(|way| way != "settings");
+        let note = said.outputs.get("overview").and_then(|text| text.as_str()).filter(|_| is_recovery).map(Into::into);
+        Ok(Ok(ControllerOutcome { note, ..said }))
     }
 
     pub(super) async fn check_gate(&self, gate: &Gate, step: &Step, hosts: &[String]) -> Result<(), Halt> {

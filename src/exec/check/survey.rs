@@ -64,10 +64,12 @@ pub async fn survey(plan: Arc<Plan>, transport: Arc<dyn Transport>, cancel: Canc
 }
 
 fn readings(state: &RunState) -> Vec<serde_json::Value> {
-    let is_probe = |step: &str| state.step(step, Phase::Apply).is_some_and(|step| step.action == "gather");
+    let is_probe = |step: &str| {
+        state.step(step, Phase::Apply).is_some_and(|step| ["gather", "inspect"].contains(&step.action.as_str()))
+    };
     let reading = |Foreseen { unit, forecast, .. }: &Foreseen| {
         let text = match forecast {
-            Forecast::Known { what } if is_probe(&unit.step) => what,
+            Forecast::Known { what } if is_probe(&unit.step) && unit.about.is_some() => what,
             Forecast::Blocked { reason } => &reason.text,
             _ => return None,
         };

@@ -1,4 +1,4 @@
-//! Runs the controller actions `set`, `note` and `pause`.
+//! Runs the controller actions such as `set`, `note` and `pause`.
 //!
 //! Values from `set` are recorded as a unit, so that a resumed run has the same values.
 
@@ -17,7 +17,9 @@ use crate::exec::walk::place::Place;
 use crate::journal::RunLog;
 use crate::plan::View;
 use crate::runbook::{Body, Step};
-use crate::template::Value;
+use crate::template::{EvalError, Value};
+
+use super::inspect::Given;
 
 impl Run {
     /// Runs a controller action once, or once for each host of its step.
@@ -30,10 +32,15 @@ impl Run {
     ) -> Result<(), Halt> {
         let mut all = Vec::new();
         for place in places(step, hosts) {
-            let said = action.render(&View::new(&at.scope, place, None)).map_err(|error| {
-                let why = place.map_or_else(|| error.to_string(), |host| format!("{host}: {error}"));
-                Stop::bad_expression(why)
-            })?;
+            let wrong = |error: EvalError| {
+                Stop::bad_expression(place.map_or_else(|| error.to_string(), |host| format!("{host}: {error}")))
+            };
+            let said = match action.inspection() {
+                Some(inspect) => {
+                    self.inspect(at, inspect, step, Given::of(at, inspect, place).map_err(wrong)?).await?.0
+                }
+                None => action.render(&View::new(&at.scope, place, None)).map_err(wrong)?,
+            };
             all.push((place, said));
         }
         set_outputs(&self.log, at, step, &all).await?;

@@ -4,6 +4,7 @@ pub(super) mod act;
 pub(crate) mod agreement;
 pub(super) mod controller;
 pub(super) mod gather;
+pub(crate) mod inspect;
 pub(super) mod live;
 pub(super) mod pick;
 pub(super) mod show;

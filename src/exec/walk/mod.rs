@@ -361,6 +361,9 @@ impl Run {
         if meant.is_empty() {
             return Ok(Wanted::No(Skip::WhenFalse));
         }
+        if matches!(&step.body, Body::Controller(action) if !action.needs_link()) {
+            return Ok(Wanted::Yes(meant));
+        }
         let mut missing = Unreachable::new();
         for placement in at.placements(step, &meant)? {
             if self.hosts.link(&placement.executor).is_none() {

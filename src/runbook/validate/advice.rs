@@ -5,7 +5,7 @@ use crate::runbook::{Body, Reach, Runbook, Step};
 
 pub(super) fn check(runbook: &Runbook, diags: &Diagnostics) {
     let steps = runbook.own_steps();
-    let is_advice = |step: &Step| step.body.key() == "quorum" && step.hosts.is_none();
+    let is_advice = |step: &Step| ["quorum", "inspect"].contains(&step.body.key()) && step.hosts.is_none();
     for follow in &steps {
         let named = follow.ways().into_iter().filter_map(|(id, _)| steps.iter().find(|step| step.id.value == id));
         for other in named.filter(|step| !is_advice(step)) {

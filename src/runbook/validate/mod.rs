@@ -150,7 +150,8 @@ impl Check<'_> {
             None => NameScope::nowhere(),
         };
         if let Some(selectors) = &self.selectors {
-            step.hosts.iter().chain(&step.flow.run_on).for_each(|selector| selectors.check(selector));
+            let servers = step.inspection().map(|inspect| &inspect.servers);
+            step.hosts.iter().chain(&step.flow.run_on).chain(servers).for_each(|selector| selectors.check(selector));
         }
         // the list itself is not yet of an item
         step.flow.for_each.iter().for_each(|e| self.texts.items(e, &self.known, &place));

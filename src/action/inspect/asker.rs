@@ -1,0 +1,161 @@
+//! Asks a host the questions of a product, and keeps the answers as evidence.
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use secrecy::ExposeSecret as _;
+use serde_json::{Value as Json, json};
+
+use crate::action::login::Login;
+use crate::action::probe::{Lack, Probe, ProbeError};
+use crate::action::reach::{self, Files, Product, Sending, To, Why};
+use crate::action::script_file::NAMED;
+use crate::action::words::seconds;
+use crate::base::BoxFuture;
+use crate::base::diag::Diagnostics;
+use crate::base::span::Span;
+use crate::systems::host::{Answer, Asker, Http, Manner, NoAnswer, Question};
+use crate::template::{Base, Read, ReadError, Scope, Value};
+use crate::text;
+use crate::transport::{Command, Link, LinkError};
+
+pub struct LinkAsker {
+    link: Arc<dyn Link>,
+    login: Login,
+    span: Span,
+    heard: Mutex<Heard>,
+}
+
+#[derive(Default)]
+struct Heard {
+    answers: Vec<Json>,
+    /// The failure of the link. It fails the step, whatever the product makes of it.
+    lost: Option<LinkError>,
+}
+
+/// A value as JSON, with its secrets in the clear and null for what is unknown.
+pub fn revealed(value: &Value) -> Json {
+    plain(value, true)
+}
+
+fn plain(value: &Value, with_secrets: bool) -> Json {
+    match value {
+        Value::Secret(secret) if with_secrets => secret.expose_secret().into(),
+        Value::Unknown(_) => Json::Null,
+        Value::List(list) => list.iter().map(|item| plain(item, with_secrets)).collect(),
+        Value::Map(map) => map.iter().map(|(key, item)| (key.clone(), plain(item, with_secrets))).collect(),
+        other => other.to_json(),
+    }
+}
+
+/// Texts that look like templates. They are inserted, so that they stay text.
+#[derive(Default)]
+struct Texts(Vec<Value>);
+
+impl Texts {
+    fn take(&mut self, json: &mut Json) {
+        match json {
+            Json::String(text) if text.contains("{{") => {
+                self.0.push(Value::str(std::mem::replace(text, format!("{{{{item[{}]}}}}", self.0.len()))));
+            }
+            Json::Array(list) => list.iter_mut().for_each(|item| self.take(item)),
+            Json::Object(map) => map.values_mut().for_each(|item| self.take(item)),
+            _ => {}
+        }
+    }
+}
+
+impl Scope for Texts {
+    fn read(&self, _base: Base<'_>, _path: &[&str]) -> Result<Read, ReadError> {
+        Ok(Read::new(self.0.clone(), 1))
+    }
+}
+
+impl LinkAsker {
+    pub fn new(link: Arc<dyn Link>, login: Login, span: Span) -> Self {
+        Self { link, login, span, heard: Mutex::default() }
+    }
+
+    fn heard(&self) -> MutexGuard<'_, Heard> {
+        self.heard.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Each question with its answer, unless the link has failed.
+    pub fn finish(&self) -> Result<Vec<Json>, LinkError> {
+        let Heard { answers, lost } = std::mem::take(&mut *self.heard());
+        lost.map_or(Ok(answers), Err)
+    }
+
+    fn decode(&self, mut written: Json) -> Result<(Probe, Texts), ProbeError> {
+        let (diags, mut texts) = (Diagnostics::new(), Texts::default());
+        texts.take(&mut written);
+        let probe = Probe::decode_whole(&text::from_json(&written, self.span), &diags).filter(|_| !diags.has_errors());
+        let wrong = || diags.sorted().into_iter().map(|it| it.message).collect::<Vec<_>>().join("; ");
+        Ok((probe.ok_or_else(|| ProbeError::Unasked(wrong()))?, texts))
+    }
+
+    async fn answer(&self, question: &Question<'_>, manner: &Manner) -> Result<Value, ProbeError> {
+        let mut login = Login { user: manner.user.clone().or(self.login.user.clone()), ..self.login.clone() };
+        login.env.extend(manner.env.iter().map(|(name, value)| (name.clone(), value.as_str().into())));
+        let (script, words) = match question {
+            Question::Probe(written) => {
+                let (probe, texts) = self.decode(written.clone())?;
+                let probe = Probe { timeout: manner.timeout, ..probe };
+                return Ok(probe.ask(self.link.look(), &login, &texts, &[]).await?.result);
+            }
+            Question::Http(request) => return self.request(request, &login, manner).await,
+            Question::Script(script, words) => (format!("{NAMED}{}\n{}", script.name, script.text), words),
+            Question::Program(words) => (String::new(), words),
+        };
+        let argv = Some(words.iter().map(|word| (*word).to_owned()).collect());
+        let command = Command { script, argv, secret: manner.secret, shell: None, ..login.command(manner.timeout) };
+        let answer = self.link.look().ask(&command).await?;
+        let [stdout, stderr] = [&answer.stdout, &answer.stderr].map(|bytes| String::from_utf8_lossy(bytes));
+        match answer.exit {
+            _ if answer.timed_out => Err(ProbeError::Unasked(format!("no answer within {}", seconds(manner.timeout)))),
+            _ if answer.cut_stdout => Err(ProbeError::Unasked("the host sent more than 16 MiB".to_owned())),
+            exit => Ok(Value::from_json(&json!({ "exit": exit, "stdout": stdout, "stderr": stderr }))),
+        }
+    }
+
+    async fn request(&self, request: &Http<'_>, login: &Login, manner: &Manner) -> Result<Value, ProbeError> {
+        let Http { api, path, headers, body, ca, cert, key, unverified, keep } = request.clone();
+        let to = api.and_then(Product::find).map_or(To::Url(path.to_owned()), |api| To::Api(api, path.to_owned()));
+        let files = Files { ca, cert, key, unverified, ..Files::default() };
+        let sending = Sending { method: if body.is_some() { "POST" } else { "GET" }, to, headers, body, files };
+        let answer = reach::send(&sending, self.link.look(), login, manner.timeout).await;
+        let mut answer = answer.map_err(|unanswered| match unanswered.why {
+            Why::Refused(why) => ProbeError::Absent(why),
+            Why::Unasked(why) => ProbeError::Unasked(why),
+            Why::Link(error) => error.into(),
+        })?;
+        if let (false, Ok(Json::Object(mut all))) = (keep.is_empty(), serde_json::from_slice(&answer.bytes)) {
+            all.retain(|key, _| keep.contains(&key.as_str()));
+            answer.body = Json::Object(all).to_string();
+        }
+        Ok(Value::from_json(&json!({ "status": answer.status, "body": answer.body })))
+    }
+}
+
+impl Asker for LinkAsker {
+    fn ask<'a>(&'a self, question: &'a Question<'a>, manner: &'a Manner) -> BoxFuture<'a, Answer<Json>> {
+        Box::pin(async move {
+            if let Some(error) = &self.heard().lost {
+                return Err(NoAnswer::Unknown(error.to_string()));
+            }
+            let answer = self.answer(question, manner).await.map_err(|error| match error {
+                // a user that the product has found may not exist, or be out of reach
+                ProbeError::Link(error) if manner.user.is_none() || matches!(error, LinkError::Lost { .. }) => {
+                    NoAnswer::Unknown(self.heard().lost.insert(error).to_string())
+                }
+                _ if error.lack() == Some(Lack::Absent) => NoAnswer::Absent(error.to_string()),
+                _ => NoAnswer::Unknown(error.to_string()),
+            });
+            let asked = question.to_string();
+            self.heard().answers.extend((!manner.secret).then(|| match &answer {
+                Ok(value) => json!({ "asked": asked, "answer": plain(value, false) }),
+                Err(why) => json!({ "asked": asked, "no_answer": why }),
+            }));
+            answer.map(|value| revealed(&value))
+        })
+    }
+}

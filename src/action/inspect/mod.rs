@@ -1,0 +1,179 @@
+//! `inspect`: reads the servers of a product of [`crate::systems`], and makes its picture the outputs.
+//!
+//! `runbook/inspect` adds the steps that follow from it, and `exec/steps/inspect` asks the hosts.
+
+mod asker;
+
+use std::fmt;
+use std::sync::Arc;
+
+use indexmap::IndexMap;
+use schemars::JsonSchema;
+use serde::Deserialize;
+
+pub use asker::{LinkAsker, revealed};
+
+use super::Description;
+use super::controller_action::{ControllerAction, ControllerOutcome};
+use crate::base::diag::Diagnostics;
+use crate::inventory::Selector;
+use crate::systems::system::{AnySystem, Names};
+use crate::template::{AnyText, Data, EvalError, Scope, UnknownReason, Value};
+use crate::text::{self, OneOrMany, Sp, Tree};
+
+/// Read the servers of a built-in system, and get its advice.
+#[derive(Deserialize, JsonSchema)]
+#[schemars(rename = "inspect", deny_unknown_fields)]
+pub struct Fields {
+    /// The product: `consul`, `etcd`, `nomad`, `postgres` or `vault`.
+    system: Option<Sp<String>>,
+    /// Instead of `system`: an earlier `inspect` step, to read its cluster as it is now.
+    again: Option<Sp<String>>,
+    /// All servers, also those that are down; default: `servers`.
+    #[schemars(with = "Option<Selector>")]
+    servers: Option<Tree>,
+    /// The way that the runbook takes. The run is refused unless it is safe.
+    require: Option<Sp<String>>,
+    /// The targets to pick.
+    #[serde(default)]
+    pick: OneOrMany<Sp<String>>,
+    /// The ID under which each server reads its own outputs; default: `server`, and none with `again`.
+    r#as: Option<Sp<String>>,
+    /// Values that replace the runbook's params of these names.
+    #[serde(default)]
+    params: IndexMap<Sp<String>, Tree>,
+}
+
+pub struct Inspect {
+    id: String,
+    pub system: &'static dyn AnySystem,
+    pub names: Names,
+    pub again: Option<String>,
+    pub servers: Selector,
+    pub way: Option<String>,
+    pub params: IndexMap<String, Data>,
+    pub pick: Vec<Sp<String>>,
+    pub each: Option<Sp<String>>,
+}
+
+impl fmt::Debug for Inspect {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "inspect {}", self.system.name())
+    }
+}
+
+/// Reports a name that is not among the known ones.
+fn is_known(kind: &str, name: &Sp<String>, known: &[impl AsRef<str>], diags: &Diagnostics) -> bool {
+    let known: Vec<&str> = known.iter().map(AsRef::as_ref).collect();
+    let is_known = known.contains(&name.value.as_str());
+    if !is_known {
+        diags
+            .error("wrong-value", name.span, format!("`inspect` knows no {kind} `{}`", name.value))
+            .maybe_help((!known.is_empty()).then(|| format!("write one of {}", known.join(", "))));
+    }
+    is_known
+}
+
+impl Inspect {
+    /// `earlier` has the inspections before it, by their IDs. A string stands for `system`.
+    pub fn decode(id: &str, tree: &Tree, earlier: &IndexMap<String, Arc<Self>>, diags: &Diagnostics) -> Option<Self> {
+        let long = tree.text().map(|name| text::from_json(&serde_json::json!({ "system": name }), tree.span));
+        let mut fields: Fields = text::decode(long.as_ref().unwrap_or(tree), diags)?;
+        let all = crate::systems::all();
+        let (system, before) = match (&fields.system, &fields.again) {
+            (Some(name), None) => {
+                is_known("system", name, &all.iter().map(|system| system.name()).collect::<Vec<_>>(), diags);
+                (*all.iter().find(|system| system.name() == name.value)?, None)
+            }
+            (None, Some(step)) => {
+                is_known("earlier `inspect` step", step, &earlier.keys().collect::<Vec<_>>(), diags);
+                earlier.get(&step.value).map(|before| (before.system, Some(before)))?
+            }
+            _ => {
+                diags.error("missing-key", tree.span, "`inspect` needs either `system` or `again`");
+                return None;
+            }
+        };
+        let names = system.names();
+        let way = fields.require.filter(|way| is_known("way", way, &names.ways, diags)).map(|way| way.value);
+        fields.pick.0.retain(|name| is_known("target", name, &names.targets.keys().collect::<Vec<_>>(), diags));
+        fields.params.retain(|name, _| is_known("param", name, &names.params, diags));
+        let mut params = before.map(|before| before.params.clone()).unwrap_or_default();
+        params.extend(fields.params.into_iter().map(|(name, value)| (name.value, Data::from_tree(&value))));
+        let servers = match (fields.servers, before) {
+            (None, Some(before)) => before.servers.clone(),
+            (hosts, _) => {
+                Selector::decode_anyway(&hosts.unwrap_or(text::from_json(&"servers".into(), tree.span)), diags)
+            }
+        };
+        let each = fields.r#as.or_else(|| before.is_none().then(|| Sp::new("server".to_owned(), tree.span)));
+        let again = fields.again.map(|step| step.value);
+        Some(Self { id: id.to_owned(), system, names, again, servers, way, params, pick: fields.pick.0, each })
+    }
+}
+
+impl ControllerAction for Inspect {
+    fn key(&self) -> &'static str {
+        "inspect"
+    }
+
+    fn texts<'a>(&'a self, visit: &mut dyn FnMut(&'a dyn AnyText)) {
+        self.params.values().for_each(|data| data.texts(visit));
+    }
+
+    fn outputs(&self) -> Vec<&str> {
+        self.names.cluster.iter().map(String::as_str).collect()
+    }
+
+    fn inspection(&self) -> Option<&Inspect> {
+        Some(self)
+    }
+
+    fn describe(&self) -> Description {
+        Description::new(format!("reads {} on {}, and compares the servers", self.system.name(), self.servers.text()))
+    }
+
+    /// Only the hosts can tell.
+    fn render(&self, _scope: &dyn Scope) -> Result<ControllerOutcome, EvalError> {
+        Err(EvalError::unknown(0..0, &UnknownReason::Until(self.id.as_str().into())))
+    }
+}
+
+/// Gives each server its own part of an inspection.
+#[derive(Debug)]
+pub struct Share {
+    pub of: Arc<Inspect>,
+    /// The map of its outputs.
+    pub own: Data,
+}
+
+impl ControllerAction for Share {
+    fn key(&self) -> &'static str {
+        "set"
+    }
+
+    fn texts<'a>(&'a self, visit: &mut dyn FnMut(&'a dyn AnyText)) {
+        self.own.texts(visit);
+    }
+
+    fn outputs(&self) -> Vec<&str> {
+        self.of.names.server.iter().map(String::as_str).collect()
+    }
+
+    fn needs_link(&self) -> bool {
+        false
+    }
+
+    fn describe(&self) -> Description {
+        Description::new("keeps what was read for later steps".to_owned())
+    }
+
+    fn render(&self, scope: &dyn Scope) -> Result<ControllerOutcome, EvalError> {
+        let outputs = match self.own.value(scope)? {
+            Value::Map(own) => IndexMap::clone(&own),
+            Value::Unknown(gap) => return Err(EvalError::unknown(0..0, &gap)),
+            _ => return Err(super::invalid(format!("`{}` has not read this host", self.of.id))),
+        };
+        Ok(ControllerOutcome { summary: "keeps what was read".to_owned(), outputs, ..ControllerOutcome::default() })
+    }
+}

@@ -1,0 +1,113 @@
+//! Carries out an `inspect`, in a run and in a dry run alike.
+
+use indexmap::IndexMap;
+use serde_json::{Map, Value as Json};
+
+use crate::action::fleet::{Fleet as _, Placement};
+use crate::action::inspect::{Inspect, LinkAsker, revealed};
+use crate::action::{ControllerOutcome, clip, invalid};
+use crate::base::reason::Reason;
+use crate::exec::run::Run;
+use crate::exec::walk::halt::{Stop, StopKind};
+use crate::exec::walk::place::Place;
+use crate::plan::View;
+use crate::runbook::Step;
+use crate::systems::host::{Asker, Host};
+use crate::systems::system::{Context, Input, Output};
+use crate::template::{Base, EvalError, Scope as _, Value};
+use crate::transport::LinkError;
+
+/// The values that a runbook gives to an inspection.
+pub(crate) struct Given {
+    /// The hosts, each with its vars.
+    pub(crate) hosts: IndexMap<String, Json>,
+    params: Json,
+    context: Context,
+}
+
+fn known(value: &Value) -> Result<Json, EvalError> {
+    value.gap().map_or_else(|| Ok(revealed(value)), |gap| Err(EvalError::unknown(0..0, gap)))
+}
+
+impl Given {
+    /// Takes the runbook's params and vars whose names the product knows. `subject` is the host of the step.
+    pub(crate) fn of(at: &Place, inspect: &Inspect, subject: Option<&str>) -> Result<Self, EvalError> {
+        let read = |host: Option<&str>, path: [&str; 2]| {
+            View::new(&at.scope, host, None).read(Base::Root, &path).map(|read| read.value).map_err(invalid)
+        };
+        let (book, mut params) = (at.scope.book(), Map::new());
+        for name in &inspect.names.params {
+            let value = match (inspect.params.get(name), book.params.get(name)) {
+                (Some(data), _) => data.value(&View::new(&at.scope, subject, None))?,
+                (_, Some(param)) if param.limits.kind.is_target() => read(None, ["targets", name])?,
+                (_, Some(_)) => read(None, ["params", name])?,
+                _ => continue,
+            };
+            params.insert(name.clone(), known(&value)?);
+        }
+        let (names, mut hosts) =
+            (at.scope.resolve(&inspect.servers).map_err(|why| invalid(why.message))?, IndexMap::new());
+        for host in names.iter().map(String::as_str).chain(subject) {
+            let mut vars = Map::new();
+            for (name, var) in book.vars.iter().filter(|(name, _)| inspect.names.vars.contains(name)) {
+                let value = read(Some(host), ["vars", name]).and_then(|value| known(&value));
+                // a default may be made of what this step finds
+                vars.insert(name.clone(), if var.default.is_some() { value.unwrap_or_default() } else { value? });
+            }
+            hosts.insert(host.to_owned(), vars.into());
+        }
+        let before = inspect.again.as_ref().map_or(Value::Null, |step| at.scope.outputs(step));
+        // a resumed run lacks only the parts that held a secret
+        let before = if matches!(before, Value::Map(_)) { revealed(&before) } else { known(&before)? };
+        let context = Context { run: at.scope.run().id.clone(), subject: subject.map(Into::into), before };
+        Ok(Self { hosts, params: params.into(), context })
+    }
+}
+
+impl Run {
+    /// Returns the outputs, and the answers of each host.
+    pub(crate) async fn inspect(
+        &self,
+        at: &Place,
+        inspect: &Inspect,
+        step: &Step,
+        given: Given,
+    ) -> Result<(ControllerOutcome, Vec<(String, Json)>), Stop> {
+        let (fleet, mut all) = (self.guards().surface(at, step), Vec::new());
+        for (name, vars) in given.hosts {
+            let login =
+                fleet.login(&Placement::at(&name)).map_err(|why| Stop::bad_expression(format!("{name}: {why}")))?;
+            let asker = fleet.link(&name).ok().map(|link| LinkAsker::new(link, login, step.id.span));
+            all.push((fleet.address(&name).0, name, asker, vars));
+        }
+        let mut hosts = Vec::new();
+        for (address, name, asker, vars) in &all {
+            hosts.push((Host::new(name, address, asker.as_ref().map(|it| it as &dyn Asker)), vars.clone()));
+        }
+        let input = Input { hosts, way: inspect.way.as_deref(), params: given.params, context: given.context };
+        let found = self.cancel.unless_stopped(inspect.system.inspect(input)).await?;
+        let Output { outputs, needs } =
+            found.map_err(|why| Stop::bad_expression(format!("`inspect` cannot use a param or var: {why}")))?;
+        let (mut evidence, mut failed, mut kind) = (Vec::new(), IndexMap::new(), StopKind::Unreachable);
+        for (_, name, asker, _) in all {
+            match asker.map(|asker| asker.finish()) {
+                Some(Ok(answers)) => evidence.push((name, answers.into())),
+                Some(Err(error)) => {
+                    if !matches!(error, LinkError::Lost { .. } | LinkError::Unreachable { .. }) {
+                        kind = StopKind::Failed;
+                    }
+                    failed.insert(name, error.reason());
+                }
+                None => failed.extend(needs.contains(&name).then(|| (name.clone(), self.hosts.why_not(&name, &[])))),
+            }
+        }
+        if let Some(why) = Reason::join(failed.iter().map(|(host, why)| why.clone().prefixed(host))) {
+            let unreachable = failed.values().flat_map(|why| why.unreachable.clone()).collect();
+            return Err(Stop::of(kind, Reason { unreachable, ..why }).on(failed.keys()));
+        }
+        let summary = clip(outputs["summary"].as_str().filter(|it| !it.is_empty()).unwrap_or("reads the servers"));
+        let outputs =
+            inspect.names.cluster.iter().map(|name| (name.clone(), Value::from_json(&outputs[name]))).collect();
+        Ok((ControllerOutcome { summary, outputs, ..ControllerOutcome::default() }, evidence))
+    }
+}

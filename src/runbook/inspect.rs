@@ -1,0 +1,82 @@
+//! The steps that follow from an `inspect`: the outputs of each server, the targets, and the refusal.
+//!
+//! They are ordinary steps, so checks, `resume`, duties and reports need to know nothing more.
+
+use std::sync::Arc;
+
+use serde_json::{Map, Value as Json, json};
+
+use super::model::{Body, Reach, Step};
+use crate::action::inspect::{Inspect, Share};
+use crate::base::span::Span;
+use crate::template::Data;
+use crate::text::{self, Node, Sp, Tree};
+
+impl Step {
+    pub fn inspection(&self) -> Option<&Inspect> {
+        if let Body::Controller(action) = &self.body { action.inspection() } else { None }
+    }
+}
+
+/// The steps that come directly after `step`, and the guard that refuses. `tree` is the step as it is written.
+pub(super) fn followers(
+    step: &mut Step,
+    tree: &Tree,
+    inspect: &Arc<Inspect>,
+    decode: &mut dyn FnMut(&Tree) -> Option<Step>,
+) -> (Vec<Step>, Option<Step>) {
+    // variables are usually made of what it finds
+    step.surroundings.env.clear();
+    let (step, id) = (&*step, &step.id.value);
+    let mut like = |written: Json, span: Span| {
+        let mut own = text::from_json(&written, span);
+        if let Node::Map(keys) = &mut own.value {
+            keys.extend(tree.entries().iter().filter(|(key, _)| key.value == "when").cloned());
+        }
+        let (hosts, surroundings) = (step.hosts.clone(), step.surroundings.clone());
+        decode(&own).map(|new| Step { hosts, surroundings, ..new })
+    };
+    let mut next = Vec::new();
+    if let Some(Sp { value: name, span }) = &inspect.each {
+        let own = json!(format!("{{{{outputs.{id}.each[host.name]}}}}"));
+        let share = Share { of: Arc::clone(inspect), own: Data::from_tree(&text::from_json(&own, *span)) };
+        let new =
+            like(json!({ "id": name, "title": "Keep what is known of each server", "set": { "own": own } }), *span);
+        next.extend(new.map(|new| Step {
+            body: Body::Controller(Arc::new(share)),
+            hosts: step.hosts.clone().or(Some(inspect.servers.clone())),
+            reach: if step.hosts.is_some() { step.reach } else { Reach::BestEffort },
+            ..new
+        }));
+    }
+    let target = |Sp { value: name, .. }: &Sp<String>| {
+        let (is_one, mut pick) = (inspect.names.targets[name], json!({ "from": "all", "at_least": 0 }));
+        pick["where"] = format!("host.name {} outputs.{id}.targets.{name}", if is_one { "==" } else { "in" }).into();
+        if is_one {
+            pick["lowest"] = "host.name".into();
+        }
+        (name.clone(), pick)
+    };
+    let picks: Map<String, Json> = inspect.pick.iter().map(target).collect();
+    if !picks.is_empty()
+        && let Some(mut new) =
+            like(json!({ "id": format!("{id}-hosts"), "title": "Choose the hosts", "pick": picks }), step.id.span)
+        && let Body::Pick(picks) = &mut new.body
+    {
+        for (pick, name) in picks.iter_mut().zip(&inspect.pick) {
+            (pick.name.span, pick.from) = (name.span, inspect.servers.clone());
+        }
+        next.push(new);
+    }
+    let guard = json!({ "that": format!("outputs.{id}.safe"), "message": format!("{{{{outputs.{id}.refusal}}}}") });
+    (next, like(json!({ "id": format!("{id}-safe"), "title": "Is it safe to go on?", "require": guard }), step.id.span))
+}
+
+/// Whether a step, as it is written, is an `inspect` that gives a step or a target of this name.
+pub(super) fn gives(step: &Tree, key: &str, name: &str) -> bool {
+    step.get("inspect").is_some_and(|inspect| match inspect.get(key).map(|given| &given.value) {
+        Some(Node::List(names)) => names.iter().any(|given| given.text() == Some(name)),
+        Some(given) => given.text() == Some(name),
+        None => (key, name) == ("as", "server"),
+    })
+}

@@ -1,0 +1,303 @@
+//! Reads how Consul is set up on each host: from its process, service and files, and from its API where that answers.
+
+use futures_util::future::join_all;
+use serde::Deserialize;
+use serde_json::{Value as Json, json};
+
+use super::config::{Config, sources};
+use super::model::{Member, Params, Server, Vars, Way};
+use crate::facts::settings::Settings;
+use crate::systems::examine;
+use crate::systems::host::{Host, Http, NoAnswer, Printed, Response, Script, ask_if};
+use crate::systems::words::{place, split_place};
+
+const HOLDS: Script = Script { name: "holds.sh", text: include_str!("../../../runbooks/consul/scripts/holds.sh") };
+const PATH: Script = Script { name: "path.sh", text: r#"command -v consul >/dev/null || echo "$PATH:${1%/*}""# };
+/// Without a token, only what gossip has saved tells the addresses.
+const GOSSIP: Script = Script {
+    name: "gossip.sh",
+    text: r#"timeout 5 consul members -detailed | grep role=consul || grep -s '^alive: ' "$1/serf/local.snapshot""#,
+};
+
+/// The configuration of one host.
+struct Own<'a> {
+    host: &'a Host<'a>,
+    vars: &'a Vars,
+    settings: Settings,
+    config: Config,
+}
+
+/// The answer of `/v1/agent/self`.
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "PascalCase")]
+struct Agent {
+    config: Json,
+    member: Option<Member>,
+}
+
+/// A server as gossip knows it.
+struct Peer {
+    name: String,
+    ip: String,
+    serf_port: String,
+    rpc_port: Option<String>,
+}
+
+/// Reads lines of `consul members -detailed`, or of Serf's snapshot. The last line of a name counts.
+fn peers(text: &str) -> Vec<Peer> {
+    let peer = |line: &str| {
+        let mut words = line.trim_start_matches("alive: ").split_whitespace();
+        let (name, (ip, port)) = (words.next()?, split_place(words.next()?));
+        let rpc_port = line.split(',').find_map(|tag| tag.strip_prefix("port=")).map(|port| port.trim().to_owned());
+        Some((name.to_owned(), Peer { name: name.into(), ip: ip.into(), serf_port: port.into(), rpc_port }))
+    };
+    text.lines().filter_map(peer).collect::<indexmap::IndexMap<_, _>>().into_values().collect()
+}
+
+/// The first value that is given.
+fn first<const N: usize>(values: [&Option<String>; N]) -> Option<String> {
+    values.into_iter().flatten().next().cloned()
+}
+
+/// The first value of any server. It stands in where a host cannot be read, as for the fence of a lost one.
+fn usual(all: &[Own<'_>], value: impl Fn(&Own<'_>) -> Option<String>, otherwise: &str) -> String {
+    all.iter().find_map(value).unwrap_or_else(|| otherwise.to_owned())
+}
+
+impl Own<'_> {
+    fn is_whole(&self) -> bool {
+        self.settings.error.is_none()
+    }
+
+    /// A setting, or its default if all sources were read.
+    fn or(&self, value: Option<&String>, default: &str) -> Option<String> {
+        value.cloned().or_else(|| self.is_whole().then(|| default.to_owned()))
+    }
+
+    fn rpc_port(&self) -> Option<String> {
+        self.or(self.config.rpc_port.as_ref(), "8300")
+    }
+
+    fn serf_port(&self) -> Option<String> {
+        self.or(self.config.serf_port.as_ref(), "8301")
+    }
+
+    fn is_server(&self) -> Option<bool> {
+        self.config.server.or(self.is_whole().then_some(false))
+    }
+
+    /// The outputs that follow from the configuration and the inventory.
+    fn server(&self, all: &[Self], params: &Params) -> Server {
+        let Self { host, vars, settings: settings @ Settings { launch, .. }, config } = self;
+        let datacenter =
+            config.datacenter.clone().or(config.server.and(self.or(None, "dc1"))).map(|it| it.to_lowercase());
+        let data_dir = first([&vars.data_dir, &config.data_dir]);
+        let data_dir = data_dir.unwrap_or_else(|| usual(all, |it| it.config.data_dir.clone(), "/var/lib/consul"));
+        let tls = |var: &Option<String>, own: &Option<String>, needed: bool| {
+            var.clone().or(own.clone().filter(|_| needed && config.is_https()))
+        };
+        let needs_cert = [config.verify_incoming, config.verify_incoming_https].contains(&Some(true));
+        let (site, domain) = (datacenter.as_deref().unwrap_or("dc1"), config.domain.as_deref().unwrap_or("consul"));
+        let acls = config.acls == Some(true) || config.acl_datacenter.is_some();
+        let is_secondary = config.primary_datacenter.as_ref().is_some_and(|it| Some(it.to_lowercase()) != datacenter);
+        let in_pod = all.iter().any(|it| it.settings.launch.supervisor.as_deref() == Some("kubernetes"));
+        let mut pod = vars.pod.clone();
+        pod.pod_state = pod.pod_state.or(in_pod.then(|| "listed".to_owned()));
+        Server {
+            service: first([&vars.consul_service, &launch.service])
+                .unwrap_or_else(|| usual(all, |it| it.settings.launch.service.clone(), "consul")),
+            user: first([&vars.consul_user, &launch.user])
+                .unwrap_or_else(|| usual(all, |it| it.settings.launch.user.clone(), "consul")),
+            log: first([&vars.consul_log, &launch.log]).unwrap_or("journal:consul.service".into()),
+            config_dir: first([&vars.config_dir, &settings.folders.first().cloned()]).unwrap_or("/etc/consul.d".into()),
+            http_addr: first([&vars.http_addr, &config.api(host.address)]).unwrap_or("http://127.0.0.1:8500".into()),
+            ca: tls(&vars.ca, &config.ca, true),
+            ca_path: tls(&vars.ca_path, &config.ca_path, true),
+            cert: tls(&vars.cert, &config.cert, needs_cert),
+            key: tls(&vars.key, &config.key, needs_cert),
+            tls_server_name: tls(
+                &vars.tls_server_name,
+                &Some(format!("server.{site}.{domain}")),
+                config.verify_name == Some(true),
+            ),
+            unit_type: launch.unit_type.clone(),
+            pid: launch.pid,
+            age_seconds: launch.age_seconds,
+            program: launch.program.clone(),
+            raft_dir: format!("{data_dir}/raft"),
+            raft_files: vec![format!("{data_dir}/raft")],
+            settings_files: settings.files.clone(),
+            unread: settings.error.clone().filter(|_| host.is_up()),
+            observer: config.observer == Some(true),
+            rejoin_seconds: config.rejoin_seconds(),
+            log_level: config.log_level.as_deref().map(str::to_lowercase),
+            rpc_cert: config.rpc_cert.clone(),
+            rpc_ca: config.rpc_ca.clone(),
+            acls: host.is_up().then_some(acls),
+            acls_deny: config.acl_policy.as_deref() == Some("deny"),
+            secondary: host.is_up().then_some(is_secondary),
+            token: acls.then(|| config.token_kind(params.token.as_deref()).to_owned()),
+            bootstraps: config.bootstrap == Some(true) || config.bootstrap_expect.as_deref() == Some("1"),
+            stop_leaves: config.stop_leaves(launch, self.is_server()),
+            datacenter,
+            data_dir,
+            in_pod,
+            pod,
+            ..Server::default()
+        }
+    }
+
+    async fn read_program(&self, server: &mut Server) {
+        let (host, launch) = (self.host, &self.settings.launch);
+        let program = launch.program.as_deref().unwrap_or("consul");
+        let words = [program, "version"];
+        let (service, version, path) = tokio::join!(
+            host.service(&server.service),
+            host.program(&words),
+            ask_if(launch.program.is_some(), host.script(PATH, &words[..1]))
+        );
+        let (service, version) = (service.unwrap_or_default(), version.and_then(Printed::text).unwrap_or_default());
+        server.running = launch.running == Some(true) || service.state == "running";
+        (server.has_service, server.seen.service_pid) = (service.state != "absent", service.pid);
+        server.version =
+            version.split_once("Consul v").and_then(|(_, it)| it.split_whitespace().next()).map(Into::into);
+        server.path = path.and_then(|path| path.and_then(Printed::text).ok()).filter(|path| !path.is_empty());
+        server.installed = first([&server.version, &launch.program, &launch.container]).is_some();
+        server.expired = examine::expired(host, &[server.rpc_cert.as_deref(), server.rpc_ca.as_deref()]).await;
+        if let Some(tag) = &self.config.zone_tag {
+            let mut keys = sources(self.vars.consul_service.as_deref());
+            keys["switches"] = json!({ "server": ["-server", "server"] });
+            keys["keys"] = json!({ "zone": format!("node_meta.{tag}") });
+            server.seen.zone =
+                host.fact::<Json>(json!({ "settings": keys })).await["values"]["zone"].as_str().map(Into::into);
+        }
+    }
+
+    async fn read_data(&self, server: &mut Server) {
+        let (host, folder) = (self.host, &server.data_dir);
+        let path = async |name: &str| host.path(&format!("{folder}{name}")).await.ok();
+        let id = format!("{folder}/node-id");
+        let (id, volume, top, raft, bolt, wal) = tokio::join!(
+            host.read(&id),
+            examine::volume(host, folder, None),
+            path(""),
+            path("/raft"),
+            path("/raft/raft.db"),
+            path("/raft/wal/wal-meta.db")
+        );
+        let has_raft = raft.map(|raft| raft.exists);
+        let stores = [("raft.db", bolt), ("wal", wal)];
+        server.store = stores.into_iter().find_map(|(name, file)| (file?.size_bytes > 0).then(|| name.to_owned()));
+        server.node_id = self.config.node_id.as_deref().map(str::to_lowercase).or(id.ok());
+        let is_its_folder = self.config.data_dir.is_some() && self.is_whole()
+            || self.vars.data_dir.is_some()
+            || server.version.is_none() && self.settings.launch.found == Some(false);
+        let is_in_sight = first([&volume.unmounted, &volume.broken_link, &volume.error]).is_none();
+        server.has_data = has_raft.filter(|has_raft| *has_raft || is_its_folder && is_in_sight);
+        server.unmounted = first([&volume.unmounted, &volume.broken_link.clone().filter(|_| has_raft != Some(true))]);
+        server.has_folder = top.is_none_or(|folder| folder.exists);
+        let is_mount = volume.mount.is_some() && volume.mount == volume.path;
+        server.movable_data = if is_mount { server.raft_dir.clone() } else { folder.clone() };
+        (server.read_only, server.disk_full) = (volume.writable == Some(false), volume.full == Some(true));
+        (server.free_bytes, server.seen.volume) = (volume.free_bytes, volume);
+    }
+
+    async fn read(&self, all: &[Self], params: &Params, way: Option<Way>) -> (Server, Member, Vec<Peer>) {
+        let (mut server, config) = (self.server(all, params), &self.config);
+        (server.reading.name, server.seen.is_up) = (self.host.name.to_owned(), self.host.is_up());
+        self.read_program(&mut server).await;
+        let client = server.client(self.host, params);
+        // other requests may take long just after an outage, so a server that hangs gets none of them
+        let quick = client.within(5);
+        let (leader, ()) = tokio::join!(quick.get("consul", "/v1/status/leader"), self.read_data(&mut server));
+        server.mute = self.host.is_up() && matches!(leader, Err(NoAnswer::Unknown(_)));
+        server
+            .unknowns
+            .extend(leader.as_ref().err().filter(|_| server.mute).map(|why| format!("its API is mute: {why}")));
+        server.seen.leader = leader.and_then(Response::json).ok();
+        let about =
+            Http { api: Some("consul"), path: "/v1/agent/self", keep: &["Config", "Member"], ..Http::default() };
+        let agent = ask_if(!server.mute, client.http(about)).await.and_then(|it| it.and_then(Response::json).ok());
+        let Agent { config: told, member } = agent.unwrap_or_default();
+        let told = told["Datacenter"].as_str().map(str::to_owned);
+        server.seen.datacenter = first([&config.datacenter.as_deref().map(str::to_lowercase), &told]);
+        server.datacenter = first([&self.vars.consul_datacenter, &server.datacenter, &told]);
+        let is_client = match &member {
+            Some(member) => member.tags.get("role").is_some_and(|role| role == "node"),
+            // a lost server may come back as a client, beside its old data
+            None => {
+                self.is_server() == Some(false)
+                    && config.data_dir.is_some()
+                    && (server.has_data == Some(false) || way == Some(Way::Fence))
+            }
+        };
+        server.outsider = is_client.then(|| "a client agent".to_owned());
+        let member = member.unwrap_or_default();
+        server.raft_protocol = config.raft_protocol.clone().or(member.tags.get("raft_vsn").cloned());
+        server.seen.protocol =
+            server.raft_protocol.as_ref().and_then(|it| it.parse().ok()).or(params.raft_protocol).unwrap_or(3);
+        let slow = client.within(120);
+        if let Some(key) = params.canary_key.as_ref().filter(|_| !matches!(way, Some(Way::Fence | Way::Restore))) {
+            server.canary = slow.script(HOLDS, &[&server.raft_dir, "key", key]).await.and_then(Printed::text).ok();
+        }
+        if params.will_write(way) && server.token.as_deref() == Some("other") && server.secondary != Some(true) {
+            let held = slow.script(HOLDS, &[&server.raft_dir, "token"]).await.and_then(Printed::text);
+            server.seen.lacks_token = held.is_ok_and(|held| held == "no");
+        }
+        let can_tell = self.settings.launch.running == Some(true) && !server.mute;
+        let is_wanted = all.iter().any(|it| it.config.ip().is_none());
+        let gossip = ask_if(can_tell && is_wanted, client.script(GOSSIP, &[&server.data_dir])).await;
+        (server, member, peers(&gossip.and_then(|it| it.and_then(Printed::text).ok()).unwrap_or_default()))
+    }
+
+    /// Gives a server its name and addresses. The cluster tells those of a host that does not.
+    fn place(&self, all: &[Self], server: &mut Server, member: &Member, gossip: &[Peer]) {
+        let Self { host, vars, config, settings } = self;
+        let hostname = settings.hostname.clone().filter(|_| config.data_dir.is_some() && self.is_whole());
+        // Serf's snapshot has no Raft port, and does not tell servers from clients
+        let there: Vec<&Peer> = gossip.iter().filter(|it| it.ip == host.address && it.rpc_port.is_some()).collect();
+        let guess = if let [only] = there[..] { &only.name } else { host.name };
+        server.node_name = first([&vars.node_name, &config.node_name, &hostname, &member.name]).unwrap_or(guess.into());
+        let (peer, own) = (gossip.iter().find(|it| it.name == server.node_name), first([&config.ip(), &member.addr]));
+        let ip = first([&vars.consul_address, &own, &peer.map(|it| it.ip.clone())]).unwrap_or(host.address.into());
+        let rpc = self.rpc_port().or(peer.and_then(|it| it.rpc_port.clone()));
+        let serf = self.serf_port().or(peer.map(|it| it.serf_port.clone()));
+        let rpc = rpc.or_else(|| all.iter().find_map(Self::rpc_port)).unwrap_or("8300".into());
+        let serf = serf.or_else(|| all.iter().find_map(Self::serf_port)).unwrap_or("8301".into());
+        server.rpc_address = vars.rpc_address.clone().unwrap_or_else(|| place(&ip, &rpc));
+        server.serf_address = vars.serf_address.clone().unwrap_or_else(|| place(&ip, &serf));
+        let port = self.rpc_port().or(member.tags.get("port").cloned());
+        server.own_rpc_address =
+            own.map(|ip| place(&ip, port.as_deref().unwrap_or(split_place(&server.rpc_address).1)));
+    }
+}
+
+async fn own<'a>((host, vars): &'a (Host<'a>, Vars)) -> Own<'a> {
+    let (settings, config) = host.settings(sources(vars.consul_service.as_deref())).await;
+    Own { host, vars, settings, config }
+}
+
+/// Servers of another datacenter than `datacenter`, or else than that of most, are outsiders.
+pub(super) async fn read(
+    hosts: &[(Host<'_>, Vars)],
+    params: &Params,
+    way: Option<Way>,
+    datacenter: Option<&str>,
+) -> Vec<Server> {
+    let all = join_all(hosts.iter().map(own).collect::<Vec<_>>()).await;
+    let found = join_all(all.iter().map(|own| own.read(&all, params, way)).collect::<Vec<_>>()).await;
+    let gossip = found.iter().map(|(.., peers)| &peers[..]).find(|peers| !peers.is_empty()).unwrap_or_default();
+    let sites = found.iter().filter_map(|(it, ..)| it.datacenter.as_ref());
+    let is_named = |site: &str| datacenter.is_some_and(|named| named.eq_ignore_ascii_case(site));
+    let main = sites.clone().rev().max_by_key(|site| (is_named(site), sites.clone().filter(|it| it == site).count()));
+    let complete = |(own, (server, member, _)): (&Own<'_>, &(Server, Member, Vec<Peer>))| {
+        let mut server = server.clone();
+        own.place(&all, &mut server, member, gossip);
+        let other = server.datacenter.as_ref().filter(|site| Some(*site) != main);
+        server.outsider = other.map(|site| format!("of datacenter {site}")).or(server.outsider);
+        let zone = &server.seen.zone;
+        server.shares_zone = zone.is_some() && found.iter().filter(|(it, ..)| it.seen.zone == *zone).count() > 1;
+        server
+    };
+    all.iter().zip(&found).map(complete).collect()
+}

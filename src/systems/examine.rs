@@ -1,0 +1,291 @@
+//! The examination of a server, the same for every product: is it stopped, hung, crashing or sick, and why?
+//!
+//! [`signs`] asks the host, and [`examine`] is pure.
+
+use serde_json::json;
+
+use super::host::{Answer, Host, NoAnswer, Printed, Script, ask_if};
+use super::words::mentions;
+use crate::facts::LogState;
+use crate::facts::certificate::Certificate;
+use crate::facts::last_exit::LastExit;
+use crate::facts::volume::Volume;
+use crate::quorum::{Reading, State};
+
+/// A process of less than this age may be between two crashes.
+const YOUNG_SECONDS: u64 = 10;
+/// A file that changed this soon after a crash may have been written by the server itself.
+const SETTLE_SECONDS: u64 = 2;
+/// The room that a server needs after it has run out of space. A write-ahead log grows by this much at once.
+pub const SEGMENT_BYTES: u64 = 64 << 20;
+
+const BLOCKED: Script = Script { name: "blocked.sh", text: include_str!("blocked.sh") };
+/// Prints the seconds since any file below these paths has changed, also by chown or chmod.
+const UNCHANGED: Script = Script {
+    name: "unchanged.sh",
+    text: r#"last=$(find -H "$@" -exec stat -c %Z {} + | sort -n | tail -n 1); [ -n "$last" ] && echo $(($(date +%s) - last))"#,
+};
+
+/// A server, as its settings describe it.
+#[derive(Clone, Debug, Default)]
+pub struct Subject {
+    pub service: String,
+    /// `None` for the log of its supervisor.
+    pub log: Option<String>,
+    pub user: String,
+    pub data_dir: String,
+    /// The folder in which its user must be able to read every file: `data_dir`, or one in it.
+    pub store: String,
+    /// The files and folders of its settings.
+    pub settings: Vec<String>,
+    /// False only if it is shown to be missing.
+    pub installed: bool,
+    pub running: bool,
+    pub pid: Option<u32>,
+    pub age_seconds: Option<u64>,
+    /// The result of [`volume`] for its data.
+    pub volume: Volume,
+    /// The bytes that it needs on that volume, if more than any server.
+    pub needs_bytes: u64,
+}
+
+/// The answer of a server's API.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Api {
+    Answers,
+    /// It takes no part in the cluster yet, as a sealed Vault.
+    Idle,
+    #[default]
+    Silent,
+}
+
+/// The meaning of the error with which a server has ended.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Ending {
+    /// Its data is corrupt, in a way that no reading of the files shows.
+    Damage,
+    /// It may be about its data, and is over once that is gone.
+    Storage,
+    /// The product reads this cause anew, so the old error says nothing.
+    ReadAnew,
+    #[default]
+    Other,
+}
+
+/// The answers of a host about a server. `None` was not asked.
+#[derive(Clone, Debug, Default)]
+pub struct Signs {
+    pub reachable: bool,
+    /// `Silent` also for a server that answers between two crashes.
+    pub api: Api,
+    pub exit: Option<LastExit>,
+    /// A file in its store that its user cannot read.
+    pub denied: Option<Answer<Option<String>>>,
+    pub unchanged_seconds: Option<Answer<u64>>,
+    pub disk_hangs: Option<Answer<bool>>,
+}
+
+impl Signs {
+    /// The error of its last start, if that has failed.
+    pub fn failure(&self) -> Option<&str> {
+        let exit = self.exit.as_ref().filter(|exit| exit.failed == Some(true))?;
+        Some(exit.reason.as_deref().unwrap_or("its last start failed"))
+    }
+
+    pub fn disk_hangs(&self) -> bool {
+        self.disk_hangs == Some(Ok(true))
+    }
+
+    /// Whether somebody has changed its files since it ended.
+    fn has_changed(&self) -> bool {
+        let ended = self.exit.as_ref().and_then(|exit| exit.age_seconds);
+        matches!((&self.unchanged_seconds, ended), (Some(Ok(since)), Some(ended)) if since + SETTLE_SECONDS < ended)
+    }
+}
+
+pub async fn volume(host: &Host<'_>, path: &str, user: Option<&str>) -> Volume {
+    host.fact(json!({ "volume": { "path": path, "user": user } })).await
+}
+
+/// Says which of these certificate files has expired, and when.
+pub async fn expired(host: &Host<'_>, files: &[Option<&str>]) -> Option<String> {
+    for file in files.iter().flatten() {
+        let found: Certificate = host.fact(json!({ "certificate": file })).await;
+        if found.expired == Some(true) {
+            return Some(format!("{file} expired at {}", found.not_after.unwrap_or_default()));
+        }
+    }
+    None
+}
+
+pub async fn signs(host: &Host<'_>, subject: &Subject, api: Api) -> Signs {
+    if !host.is_up() {
+        return Signs::default();
+    }
+    let may_crash = api == Api::Silent || subject.age_seconds.unwrap_or(0) < YOUNG_SECONDS;
+    let last_exit = json!({ "last_exit": { "service": subject.service, "log": subject.log } });
+    let mut signs =
+        Signs { reachable: true, api, exit: ask_if(may_crash, host.fact(last_exit)).await, ..Signs::default() };
+    if signs.failure().is_some() {
+        let paths: Vec<&str> =
+            std::iter::once(&subject.data_dir).chain(&subject.settings).map(String::as_str).collect();
+        signs.unchanged_seconds = Some(host.script(UNCHANGED, &paths).await.and_then(Printed::json));
+        signs.api = Api::Silent;
+    } else if let Some(pid) = subject.pid {
+        signs.disk_hangs =
+            Some(host.script(BLOCKED, &[&pid.to_string(), &subject.data_dir]).await.and_then(Printed::json));
+    }
+    if signs.api != Api::Answers {
+        let Volume { denied, error, .. } = volume(host, &subject.store, Some(&subject.user)).await;
+        signs.denied = Some(error.filter(|_| denied.is_none()).map_or(Ok(denied), |why| Err(NoAnswer::Unknown(why))));
+    }
+    signs
+}
+
+/// The findings that only the product can make.
+#[derive(Clone, Debug, Default)]
+pub struct Findings {
+    pub copy: LogState,
+    /// Why the copy is damaged or unknown.
+    pub copy_why: Option<String>,
+    /// The meaning of [`Signs::failure`].
+    pub ending: Ending,
+    /// The result of [`expired`].
+    pub expired: Option<String>,
+    /// Whether a peers.json waits to be read.
+    pub interrupted: bool,
+    /// Why the product does not let it join with this data.
+    pub too_old: Option<String>,
+    /// A cause in its setup, with its code. It counts before damage.
+    pub setup: Option<(&'static str, String)>,
+    /// Any other cause of the product's own. It counts after a crash.
+    pub other: Option<(&'static str, String)>,
+}
+
+/// The result of the examination.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Condition {
+    pub state: State,
+    /// The code of the first cause.
+    pub cause: Option<&'static str>,
+    /// The evidence for that cause, or else why the copy is unknown.
+    pub why: Option<String>,
+    pub copy: LogState,
+    pub full: bool,
+    pub too_old: bool,
+    /// Whether its data cannot be moved aside.
+    pub unfenceable: bool,
+    /// The error of a crash that has not been mended.
+    pub crash: Option<String>,
+    /// The questions without an answer, each with its reason.
+    pub unknowns: Vec<String>,
+}
+
+impl Condition {
+    /// The cause, if a person must mend it. The advice has ways on for the others.
+    pub fn obstacle(&self) -> Option<&'static str> {
+        self.cause.filter(|code| !matches!(*code, "damaged" | "disk_full" | "too_old"))
+    }
+
+    /// The part of a reading that the examination decides.
+    pub fn reading(&self, name: &str) -> Reading {
+        let (obstacle, why) = (self.obstacle().map(Into::into), self.why.clone());
+        let Self { state, full, too_old, unfenceable, .. } = *self;
+        Reading { name: name.to_owned(), state, obstacle, why, full, too_old, unfenceable, ..Reading::default() }
+    }
+}
+
+/// Whether the reason of a crash is gone, or is read anew. If that cannot be told, the crash counts.
+fn is_mended(error: &str, subject: &Subject, signs: &Signs, findings: &Findings) -> bool {
+    let lower = error.to_lowercase();
+    let is_in = |folder: &str| error.contains(&format!("{folder}/"));
+    let is_of_volume = lower.contains("no space left")
+        || is_in(&subject.data_dir) && lower.contains("read-only file system")
+        || is_in(&subject.store) && lower.contains("permission denied") && matches!(signs.denied, Some(Ok(_)));
+    let is_of_data = matches!(findings.ending, Ending::Damage | Ending::Storage)
+        || !subject.running && mentions(&lower, &["panic", "fatal error"]);
+    findings.ending == Ending::ReadAnew
+        || is_of_volume && subject.volume.error.is_none()
+        || is_of_data && findings.copy == LogState::Empty && !lower.contains("permission denied")
+        || signs.has_changed()
+}
+
+pub fn examine(subject: &Subject, signs: &Signs, findings: &Findings) -> Condition {
+    if !signs.reachable {
+        return Condition::default();
+    }
+    let Subject { volume, data_dir, user, .. } = subject;
+    let (failure, answers) = (signs.failure(), signs.api == Api::Answers);
+    let crash = failure.filter(|error| !is_mended(error, subject, signs, findings)).map(str::to_owned);
+    let damage = match findings.copy {
+        LogState::Damaged => findings.copy_why.clone().or_else(|| Some("its data is damaged".to_owned())),
+        LogState::Read if findings.ending == Ending::Damage => crash.clone(),
+        _ => None,
+    };
+    let ran_out = failure.is_some_and(|error| error.to_lowercase().contains("no space left"));
+    let needs = subject.needs_bytes.max(if ran_out { SEGMENT_BYTES } else { 0 });
+    let full = volume.full == Some(true) || volume.free_bytes.is_some_and(|free| free < needs);
+    let is_missing = !subject.installed && !subject.running && signs.api == Api::Silent;
+    // a link to nothing in place of the data may lead to a volume that is not there
+    let link = volume.broken_link.as_ref().filter(|_| !answers && findings.copy != LogState::Read);
+    let hidden = volume.unmounted.as_ref().or(link);
+    let causes = [
+        hidden.map(|path| ("not_mounted", format!("{path} is not mounted"))),
+        findings.setup.clone(),
+        signs
+            .denied
+            .iter()
+            .flatten()
+            .flatten()
+            .next()
+            .map(|file| ("file_access", format!("{user} cannot read {file}"))),
+        (volume.writable == Some(false)).then(|| ("file_access", format!("{data_dir} is read-only"))),
+        damage.clone().map(|why| ("damaged", why)),
+        full.then(|| ("disk_full", format!("no space is left for {data_dir}"))),
+        findings.expired.clone().map(|why| ("certificate_expired", why)),
+        findings.interrupted.then(|| ("interrupted", failure.unwrap_or("raft/peers.json waits to be read").to_owned())),
+        findings.too_old.clone().map(|why| ("too_old", why)),
+        crash.clone().map(|why| ("crash", why)),
+        signs.disk_hangs().then(|| ("requests_hang", "its disk hangs".to_owned())),
+        findings.other.clone(),
+        is_missing.then(|| ("not_installed", "it is not installed".to_owned())),
+    ];
+    let (cause, why) = causes.into_iter().flatten().next().unzip();
+    let state = match signs.api {
+        Api::Answers => State::Running,
+        // a process may vote, unless it is shown to end after each start
+        Api::Silent if subject.running && failure.is_none() && damage.is_none() => State::Hung,
+        Api::Silent | Api::Idle => State::Stopped,
+    };
+    let copy = match findings.copy {
+        // a server that has started without its volume is empty, and its data is not
+        copy if hidden.is_some() && !(answers && copy == LogState::Read) => LogState::Unknown,
+        _ if damage.is_some() => LogState::Damaged,
+        copy => copy,
+    };
+    let (why, too_old) = (why.or_else(|| findings.copy_why.clone()), findings.too_old.is_some());
+    let unfenceable = volume.writable == Some(false) || signs.disk_hangs();
+    Condition {
+        state,
+        cause,
+        why,
+        copy,
+        full,
+        too_old,
+        unfenceable,
+        crash,
+        unknowns: unknowns(subject, signs, findings),
+    }
+}
+
+fn unknowns(subject: &Subject, signs: &Signs, findings: &Findings) -> Vec<String> {
+    let all = [
+        ("its data", findings.copy_why.clone().filter(|_| findings.copy == LogState::Unknown)),
+        ("its volume", subject.volume.error.clone()),
+        ("its last exit", signs.exit.as_ref().and_then(|exit| exit.error.clone())),
+        ("the access to its files", signs.denied.clone().and_then(Result::err).map(|why| why.to_string())),
+        ("the age of its files", signs.unchanged_seconds.clone().and_then(Result::err).map(|why| why.to_string())),
+        ("the state of its disk", signs.disk_hangs.clone().and_then(Result::err).map(|why| why.to_string())),
+    ];
+    all.into_iter().filter_map(|(what, why)| Some(format!("{what} is unknown: {}", why?))).collect()
+}

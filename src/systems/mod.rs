@@ -1,0 +1,15 @@
+//! The products that refloat knows. Each reads its servers through [`host`], judges them by [`examine`], and gets its
+//! advice from a pure function of [`crate::quorum`]. The step `inspect` gives the result to runbooks.
+
+pub mod consul;
+pub mod examine;
+pub mod host;
+pub mod raft;
+pub mod system;
+pub mod words;
+
+use system::AnySystem;
+
+pub fn all() -> &'static [&'static dyn AnySystem] {
+    &[&consul::Consul]
+}

@@ -1,0 +1,106 @@
+//! The sentences for the causes that every Raft service has.
+
+use super::node::{Node, Product, those};
+use crate::quorum::Advice;
+use crate::systems::words::{Messages, minus};
+
+/// The codes in the order in which they are shown. [`messages`] fills in the words in capitals.
+#[rustfmt::skip]
+const CAUSES: &[(&str, &str)] = &[
+    ("two_leaders", "Both LEADERS lead and take writes. Decide which side keeps its data, and stop PRODUCT on the \
+        other."),
+    ("silent", "HOSTS cannot be reached. If you can, bring THEM back: that loses nothing."),
+    ("pod_stopped", "The container of HOSTS does not run, and its volume cannot be read. Its node works, so its data \
+        may be the newest. Mend it: `kubectl describe pod` and `kubectl logs` say why it does not start."),
+    ("scaled_down", "The StatefulSet was scaled down, and Raft still counts the other servers. Their claims are \
+        there, so scaling up loses nothing: `HOSTS`"),
+    ("partition", "HOSTS and the other servers do not reach each other on the Raft port. Repair the network or the \
+        firewall."),
+    ("not_mounted", "The data volume is not mounted on HOSTS, and may have the newest data. Stop PRODUCT there if it \
+        runs, and mount it."),
+    ("file_access", "PRODUCT cannot use its files on HOSTS. Repair their owner, mode or volume: that loses nothing."),
+    ("disk_full", "The disk for PRODUCT's data is full on HOSTS. Free some space, but delete nothing in its folder."),
+    ("certificate_expired", "A certificate has expired on HOSTS. Renew it, and restart PRODUCT there."),
+    ("crash", "PRODUCT ends with an error on HOSTS. Correct what its log names, and start it."),
+    ("not_installed", "PRODUCT is not installed on HOSTS. Install and configure it, and do not start it."),
+    ("interrupted", "A raft/peers.json waits on HOSTS, and counts at the next start. If a run left it, resume or \
+        undo that: `refloat runs`. Otherwise remove it."),
+    ("no_answer", "PRODUCT runs on HOSTS and does not answer. Check the address of its API, or restart it."),
+    ("requests_hang", "Requests to HOSTS get no answer. If all do so, the leader's disk may hang: check it, and stop \
+        PRODUCT there so that another server leads."),
+    ("requests_fail", "Requests to HOSTS fail. Read the log there."),
+    ("not_asked", "refloat could not send a client's request to HOSTS, so it cannot tell whether clients are served."),
+    ("diverged", "The data of HOSTS differs from that of the others, so answers depend on the server. Decide which \
+        is right, and replace the other with REJOIN and discard_data=true."),
+    ("newer_data", "HOSTS may have writes that the cluster lacks, and must not start with them. To give them up, run \
+        REJOIN with discard_data=true."),
+    ("two_histories", "HOSTS and NEWEST have different histories, as after a recovery without a fence. Decide whose \
+        data stays, and name the others as `lost` of FORCE."),
+    ("damaged", "The data of HOSTS is damaged, and is the newest. Repair it: a snapshot beside a damaged log may be \
+        sound. Or give it up: run GIVE_UP."),
+    ("rolled_back", "HOSTS has lost writes since a recovery read its data. That run may have kept them beside the \
+        data, there as *.before-RUN or elsewhere as *.fenced-RUN: put the newest copy back. To give them up, \
+        delete *.last-entry.json beside the data folder."),
+    ("unread_note", "The file *.last-entry.json beside the data folder of HOSTS cannot be read, so a disk that has \
+        gone back in time would not show. Repair that file. If you cannot, check that no copy in *.before-RUN or \
+        *.fenced-RUN is newer than the data in use. Then delete only *.last-entry.json."),
+    ("unlisted", "HOSTS is in Raft and may still run, but the inventory lacks it. Add it to the group of servers."),
+    ("unasked", "Raft also has HOSTS, which the inventory lacks, so refloat has not asked there and cannot fence. If \
+        these servers still exist, add them and diagnose again: they may work without the others, or have newer \
+        data."),
+    ("unread", "The Raft log of HOSTS cannot be read, and may be the newest: WHY. Repair that if you can."),
+    ("no_data", "No reachable server has usable data. Is its disk mounted? An earlier recovery keeps copies beside \
+        the data, as *.fenced-RUN or *.before-RUN. If the data is gone, restore a backup with RESTORE."),
+    ("catching_up", "The leader has not yet given a vote to HOSTS at the current address. If this lasts, read the \
+        logs."),
+    ("election", "Enough servers run to elect a leader, so an election may be under way. If this lasts, read their \
+        logs."),
+];
+
+/// Whether Raft has voters that the inventory lacks. A server that was made anew accounts for one.
+fn lacks_voters(nodes: &[Node], advice: &Advice) -> bool {
+    let new = those(nodes, |node| !advice.are.members.contains(&node.name));
+    advice.gone.iter().filter(|member| member.voter).count() > new.len()
+}
+
+pub fn messages(product: &Product, nodes: &[Node], advice: &Advice) -> Messages {
+    let are = &advice.are;
+    let scale_up = nodes.first().and_then(|node| node.pod.scale_up.clone()).filter(|_| lacks_voters(nodes, advice));
+    let is_unasked = are.led.is_empty() && scale_up.is_none() && lacks_voters(nodes, advice);
+    let unread = advice.table.iter().find(|row| advice.cause("unread").contains(&row.server));
+    let discard = format!("{} with discard_data=true", product.force);
+    let words = [
+        ("PRODUCT", product.name),
+        ("REJOIN", product.rejoin),
+        ("FORCE", product.force),
+        ("RESTORE", product.restore),
+        ("GIVE_UP", if advice.newest.is_some() { &discard } else { product.restore }),
+        ("THEM", if are.silent.len() == 1 { "it" } else { "them" }),
+        ("LEADERS", &advice.cause("two_leaders").join(" and ")),
+        ("NEWEST", advice.newest.as_deref().unwrap_or_default()),
+        ("WHY", unread.map_or("", |row| &row.why)),
+    ];
+    let mut all = Messages::default();
+    for &(code, sentence) in CAUSES {
+        let hosts = match code {
+            "pod_stopped" => those(nodes, |node| node.pod.is_stopped() && are.silent.contains(&node.name)),
+            "scaled_down" => scale_up.iter().cloned().collect(),
+            "unasked" => advice.gone.iter().filter(|_| is_unasked).map(|member| member.address.clone()).collect(),
+            _ => advice.cause(code).to_vec(),
+        };
+        all.say(code, hosts, words.iter().fold(sentence.to_owned(), |text, (name, word)| text.replace(name, word)));
+    }
+    if !are.alive.is_empty() {
+        let (name, alive) = (product.name, are.alive.join(", "));
+        all.say(
+            "silent",
+            &are.silent,
+            format!("HOSTS cannot be reached, but {name} answers on {alive}: repair SSH there."),
+        );
+    } else if advice.leads && !minus(&are.silent, &are.members).is_empty() {
+        let sentence = "HOSTS cannot be reached. With data from before a recovery, a server may lead a second cluster: \
+            finish its open duty as soon as it is back.";
+        all.say("silent", &are.silent, sentence);
+    }
+    all
+}

@@ -1,0 +1,143 @@
+//! The late fence: decides on a lost server that has come back, as the cluster is now.
+
+use serde::Serialize;
+use serde_json::json;
+
+use super::node::{Node, Product};
+use crate::facts::raft::RaftLog;
+use crate::quorum::{self, Advice, Cluster, Member, Position, Refusal};
+use crate::systems::host::{Host, NoAnswer, typed};
+use crate::systems::system::{Context, Refusals};
+
+/// The output `late`.
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct Late {
+    /// Whether it must be fenced. A server that a later run has made a member stays.
+    pub due: bool,
+    /// The words on what the fence loses; empty if nothing.
+    pub question: String,
+    /// The product's client on the newest survivor, as `env` takes it. It is empty unless the product gives a returned
+    /// server its vote again.
+    pub client: Vec<String>,
+    /// The arguments of that client which take the server out of gossip.
+    pub forget: Vec<String>,
+    /// The arguments that take it out of Raft.
+    pub remove: Vec<String>,
+    /// Its ID in `operator raft list-peers`.
+    pub id: String,
+}
+
+/// The answers that only a late fence needs.
+#[derive(Clone, Debug, Default)]
+pub struct Read {
+    returned: RaftLog,
+    /// The run that has last joined the server.
+    joined: Option<Result<String, NoAnswer>>,
+    /// The log of the survivor that had the newest data.
+    pub kept: RaftLog,
+}
+
+pub(super) async fn log_with_checksums(host: &Host<'_>, node: &Node) -> RaftLog {
+    let mut keys = node.raft_log.clone();
+    keys["checksums"] = true.into();
+    host.within(120).fact(json!({ "raft_log": keys })).await
+}
+
+/// The survivor whose data the recovery has kept.
+pub fn newest(context: &Context) -> &str {
+    context.before["targets"]["newest"].as_str().unwrap_or_default()
+}
+
+/// `hosts` and `nodes` have the same order.
+pub async fn read(hosts: &[Host<'_>], nodes: &[Node], context: &Context) -> Read {
+    let mut read = Read::default();
+    for (host, node) in hosts.iter().zip(nodes) {
+        if context.subject.as_ref() == Some(&node.name) {
+            read.returned = log_with_checksums(host, node).await;
+            read.joined = Some(host.read(&format!("{}/refloat-joined", node.data_dir)).await);
+        } else if node.name == newest(context) {
+            read.kept = host.fact(json!({ "raft_log": node.raft_log })).await;
+        }
+    }
+    read
+}
+
+/// `cluster` has the readings of the survivors and of the returned server.
+pub fn judge(
+    product: &Product,
+    mut cluster: Cluster,
+    read: &Read,
+    context: &Context,
+    refusals: &mut Refusals,
+) -> (Advice, Late) {
+    let (name, forced) = (context.subject.clone().unwrap_or_default(), &context.before["forced"]);
+    let kept: Option<Position> = typed(forced["entries"][newest(context)].clone()).ok();
+    let survivor = cluster.servers.iter().find(|it| it.name == newest(context));
+    let members = survivor.map(|it| it.log.servers.clone()).unwrap_or_default();
+    let Some(returned) = cluster.servers.iter_mut().find(|server| server.name == name) else {
+        refusals.0.push("`require: fence` belongs in a step on the lost servers".to_owned());
+        return Default::default();
+    };
+    returned.checksums = typed(json!(read.returned.checksums)).unwrap_or_default();
+    // it may have joined at another address, and lead from there
+    let entry = members.iter().find(|member| returned.id.as_ref() == Some(&member.id));
+    returned.address = entry.map(|entry| entry.address.clone()).or(returned.address.take());
+    // one that was wiped since it joined is there under an earlier ID
+    let listed = members.iter().find(|it| returned.address.as_ref() == Some(&it.address)).map(|it| it.id.clone());
+    let (id, is_hidden) = (returned.id.clone(), returned.obstacle.as_deref() == Some("not_mounted"));
+    let counts = |members: &[Member]| members.iter().any(|member| id.as_ref() == Some(&member.id));
+    cluster.lost = Some(vec![name.clone()]);
+    cluster.recovered_at = kept;
+    cluster.recovered_checksums = typed(forced["checksums"].clone()).unwrap_or_default();
+    let advice = quorum::advise(&cluster);
+    match read.joined.as_ref().filter(|_| counts(&members)) {
+        Some(Ok(run)) if *run >= context.run => return (advice, Late::default()),
+        Some(Err(NoAnswer::Unknown(why))) => refusals.0.push(format!("cannot tell whether it has joined anew: {why}")),
+        _ => {}
+    }
+    let fence = &advice.fence;
+    refusals.when(
+        !fence.hosts.contains(&name),
+        "it is a client, a read replica or a server of another cluster, and needs no fence; close this duty",
+    );
+    let stop = format!("stop {} there, mount it, and try this duty again", product.name);
+    refusals.when(is_hidden, format!("the volume with its old data is not mounted; {stop}"));
+    let is_counted = counts(&typed::<Vec<Member>>(json!(read.kept.servers)).unwrap_or(members));
+    let has_joined_anew = read.kept.since.zip(kept).is_some_and(|(since, kept)| since > kept.index);
+    let why = match fence.refused {
+        Some(Refusal::NoLeader) => {
+            "the survivors have no leader, so this server may have the best copy of the data; recover the cluster first"
+        }
+        _ if advice.leader.as_ref() == Some(&name) => {
+            "it leads the survivors, so the old servers have taken over; see `refloat diagnose`, and close this duty"
+        }
+        Some(_) => {
+            "without it the cluster would lose its quorum; repair or remove the unhealthy servers first. If the old \
+             servers have taken over, see `refloat diagnose`, and close this duty"
+        }
+        None if is_counted && !has_joined_anew => {
+            "the cluster counts this server, and the survivor's log does not show that it has joined anew. If that log \
+             cannot be read, try again. Otherwise the recovery did not take place or was overrun: see `refloat \
+             diagnose`, and close this duty"
+        }
+        None => "",
+    };
+    refusals.when(!why.is_empty(), why);
+    let lines = [
+        (&fence.loses, format!("{name} has, or may have, writes that the recovered cluster lacks.")),
+        (
+            &fence.differ,
+            "An entry in its log differs from the one that the recovery kept. A disk has spoilt one.".into(),
+        ),
+    ];
+    let lines: Vec<String> = lines.into_iter().filter(|(hosts, _)| !hosts.is_empty()).map(|(_, line)| line).collect();
+    (
+        advice,
+        Late {
+            due: true,
+            id: listed.or(id).unwrap_or_else(|| "no ID".to_owned()),
+            question: lines.join(" "),
+            ..Late::default()
+        },
+    )
+}

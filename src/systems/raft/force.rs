@@ -1,0 +1,329 @@
+//! A forced quorum by peers.json: its guards, its hosts and its question. The part `raft/fence` acts on these.
+
+use futures_util::future::join_all;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value as Json, json};
+
+use super::node::{Node, Product, those};
+use super::read::ports;
+use crate::quorum::{Advice, Member, Refusal, State};
+use crate::systems::host::{Answer, Host, Printed, Script, typed};
+use crate::systems::system::Refusals;
+use crate::systems::words::{both, ip, minus, place, split_place, union};
+
+/// A folder that is partly unreadable still has a size.
+const SIZE: Script = Script { name: "du -sk", text: r#"du -sk "$1/" | cut -f1 | grep . || echo 0"# };
+
+/// The params of a forced quorum.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Params {
+    pub lost: Vec<String>,
+    pub unlisted: Vec<String>,
+    pub allow_outsider: bool,
+    pub discard_data: bool,
+}
+
+/// The output `forced`.
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct Forced {
+    pub needed: bool,
+    /// Why the survivors need no peers.json; otherwise empty.
+    pub needless: String,
+    /// A line for each server on what it may lose.
+    pub question: String,
+    /// The word that confirms it.
+    pub word: String,
+    /// The content of peers.json.
+    pub peers: Vec<Json>,
+    /// The Raft addresses of the survivors.
+    pub addresses: Vec<String>,
+    /// The Raft ports that only a server can try: those of lost pods, and `unlisted`.
+    pub inner_ports: Vec<String>,
+    /// The Raft port of each server as the controller can try it, by name.
+    pub ports: serde_json::Map<String, Json>,
+    /// The `term` and `index` of each copy that was read, by name.
+    pub entries: serde_json::Map<String, Json>,
+    /// The lost servers whose data is shown to be no newer.
+    pub behind: Vec<String>,
+    /// The checksums of the last entries of the newest copy, for the duties.
+    pub checksums: Json,
+    /// The size of that copy.
+    pub kib: u64,
+}
+
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct Targets {
+    pub newest: Option<String>,
+    /// The lost servers that can be reached.
+    pub fenceable: Vec<String>,
+    /// The lost servers that are pods.
+    pub in_pods: Vec<String>,
+    /// The copies that the way may overrule, and that no fence moves aside.
+    pub to_back_up: Vec<String>,
+}
+
+/// The answers that only a forced quorum needs.
+#[derive(Clone, Debug, Default)]
+pub struct Read {
+    forced: Forced,
+    targets: Targets,
+    /// The survivors that lack room for a backup, each with the reason.
+    cramped: Vec<String>,
+    /// The ports of servers that cannot be fenced, and are not shown to be down.
+    answering: Vec<String>,
+}
+
+/// The size of a copy in KiB, and the first folder that has no room for as much.
+async fn room(host: &Host<'_>, node: &Node) -> Answer<(u64, Option<String>)> {
+    let kib: u64 = host.script(SIZE, &[&node.data_dir]).await.and_then(Printed::json)?;
+    let copies = node.pod.copies_at(&node.data_dir);
+    // another disk, if the data folder is a mount point
+    let beside = copies.rsplit_once('/').map(|(folder, _)| folder).filter(|it| !it.is_empty()).unwrap_or("/");
+    for folder in [&node.data_dir, beside] {
+        if typed::<u64>(host.probe::<Json>(json!({ "disk": folder })).await?["free_bytes"].take())? <= kib << 10 {
+            return Ok((kib, Some(folder.to_owned())));
+        }
+    }
+    Ok((kib, None))
+}
+
+/// `hosts` and `nodes` have the same order.
+pub async fn read(hosts: &[Host<'_>], nodes: &[Node], advice: &Advice, params: &Params) -> Read {
+    let is_lost = |node: &Node| params.lost.contains(&node.name);
+    let kept = those(nodes, |node| !is_lost(node));
+    let newest = advice.newest.clone().filter(|name| kept.contains(name)).or_else(|| kept.first().cloned());
+    let fenceable = those(nodes, |node| is_lost(node) && node.state != State::Silent);
+    let to_back_up = minus(&union(&[newest.as_slice(), &advice.force.backup]), &fenceable);
+    let in_pods = those(nodes, |node| is_lost(node) && node.pod.pod_state.is_some());
+    let mut read = Read { targets: Targets { newest, fenceable, in_pods, to_back_up }, ..Read::default() };
+    let mut unfenced = params.unlisted.clone();
+    for (host, node) in hosts.iter().zip(nodes) {
+        // a name in Raft may resolve only on the servers, or no longer
+        let (name, port) = split_place(node.address.as_deref().unwrap_or_default());
+        let address = if ip(name).is_some() { name } else { host.address };
+        if read.targets.in_pods.contains(&node.name) && ip(address).is_some() {
+            read.forced.inner_ports.push(place(address, port));
+            unfenced.extend((!host.is_up()).then(|| place(address, port)));
+        }
+        read.forced.ports.insert(node.name.clone(), place(address, port).into());
+    }
+    read.forced.inner_ports.extend(params.unlisted.clone());
+    let survivors: Vec<_> = hosts.iter().zip(nodes).filter(|(_, node)| !is_lost(node)).collect();
+    let rooms: Vec<_> = survivors.iter().map(|(host, node)| room(host, node)).collect();
+    for ((host, node), room) in survivors.iter().zip(join_all(rooms).await) {
+        read.cramped.extend(match &room {
+            Ok((_, None)) => None,
+            Ok((_, Some(folder))) => Some(format!("{}: not enough disk space for the backup in {folder}", node.name)),
+            Err(why) => Some(format!("{}: cannot tell whether the backup has room: {why}", node.name)),
+        });
+        if read.targets.newest.as_ref() == Some(&node.name) {
+            read.forced.kib = room.map_or(0, |(kib, _)| kib);
+            read.answering = ports(host, "2", &unfenced).await.not_down;
+            // a server that comes back may have the only sound copy of an entry; without these, a duty compares positions
+            if params.lost.len() > read.targets.fenceable.len() {
+                read.forced.checksums = json!(super::fence::log_with_checksums(host, node).await.checksums);
+            }
+        }
+    }
+    read
+}
+
+/// A forced quorum as a person has asked for it.
+pub struct Force<'a> {
+    pub product: &'a Product,
+    pub nodes: &'a [Node],
+    pub advice: &'a Advice,
+    pub params: &'a Params,
+    /// The name of the cluster.
+    pub cluster: Option<&'a str>,
+}
+
+impl Force<'_> {
+    pub fn judge(&self, read: Read, refusals: &mut Refusals) -> (Forced, Targets) {
+        let Read { mut forced, targets, cramped, answering } = read;
+        let newest = targets.newest.as_deref().unwrap_or("no server");
+        self.check_members(newest, &targets, refusals);
+        refusals.0.extend(cramped);
+        let unlisted =
+            "a server in `unlisted` still answers, and cannot be fenced; add it to the inventory, or stop it";
+        refusals.on(both(&answering, &self.params.unlisted), unlisted);
+        refusals.on(minus(&answering, &self.params.unlisted), "a lost server still answers, and cannot be fenced");
+        // with a leader, logs grow while they are read
+        if self.advice.force.refused != Some(Refusal::Leader) {
+            self.check_data(newest, refusals);
+            forced.behind = minus(&targets.fenceable, &self.advice.force.gives_up);
+        }
+        forced.needless = match self.advice.force.refused {
+            Some(Refusal::Leader) => "there is still a leader".to_owned(),
+            Some(Refusal::Milder | Refusal::Partition) => format!(
+                "the survivors are a majority of the voters, so they need no peers.json: start those that are stopped \
+                 with {}, or find out why they do not reach each other",
+                self.product.start.0
+            ),
+            _ => String::new(),
+        };
+        forced.needed = forced.needless.is_empty();
+        let peer = |node: &Node| json!({ "id": node.id, "address": node.address, "non_voter": false });
+        let entry =
+            |node: &Node| (node.name.clone(), json!({ "term": node.log.term, "index": node.log.index.unwrap_or(0) }));
+        forced.peers = self.survivors().map(peer).collect();
+        forced.addresses = self.survivors().filter_map(|node| node.address.clone()).collect();
+        forced.entries = self.nodes.iter().map(entry).collect();
+        forced.word = self.cluster.unwrap_or("yes").into();
+        forced.question = self.question(newest);
+        (forced, targets)
+    }
+
+    fn survivors(&self) -> impl Iterator<Item = &Node> {
+        self.nodes.iter().filter(|node| !self.params.lost.contains(&node.name))
+    }
+
+    fn survivors_that(&self, holds: impl Fn(&Node) -> bool) -> Vec<String> {
+        self.survivors().filter(|node| holds(node)).map(|node| node.name.clone()).collect()
+    }
+
+    /// Refuses unless the survivors fit the Raft configuration.
+    fn check_members(&self, newest: &str, targets: &Targets, refusals: &mut Refusals) {
+        let Self { advice: Advice { are, members, gone, survivors, lost, .. }, product, params, .. } = self;
+        let voting = union(&[survivors, lost]);
+        refusals.on(
+            those(self.nodes, |node| !voting.contains(&node.name)),
+            format!("not meant to vote in this cluster, so name only the others: `-p servers={}`", voting.join(":")),
+        );
+        refusals.when(self.survivors().count() == 0, "no server survives: take one out of `lost`");
+        refusals.on(
+            self.survivors_that(|it| are.empty.contains(&it.name) || are.damaged.contains(&it.name)),
+            "a survivor's Raft log is empty or damaged, so there is nothing to recover from; name it in `lost`",
+        );
+        let is_twin = |node: &Node| self.survivors().any(|other| other.name != node.name && other.id == node.id);
+        refusals.on(self.survivors_that(is_twin), "two survivors have the same node-id");
+        if members.is_empty() {
+            return refusals.0.push(format!(
+                "no survivor could show its Raft configuration; start {} on one of them and run this again, but first \
+                 remove raft/peers.json there if an interrupted run left one",
+                product.name
+            ));
+        }
+        let addresses = |all: &[Member]| all.iter().map(|it| it.address.clone()).collect::<indexmap::IndexSet<_>>();
+        refusals.on(
+            self.survivors_that(|it| are.read.contains(&it.name) && addresses(&it.log.servers) != addresses(members)),
+            format!(
+                "the survivors have different Raft configurations; {newest} has the newest data, so name those \
+                that differ from it in `lost`"
+            ),
+        );
+        let fits = |node: &Node| {
+            let entry = members.iter().find(|member| node.id.as_ref() == Some(&member.id));
+            // only a lone survivor can move without joining anybody
+            let may_move = self.survivors().count() == 1 && !node.address_guessed;
+            entry.map_or(may_move && params.allow_outsider, |it| may_move || node.address.as_ref() == Some(&it.address))
+        };
+        refusals.on(
+            self.survivors_that(|node| !fits(node)),
+            "a survivor is not in the Raft configuration with this node-id and this rpc_address; give it its old ones \
+             back, or name it in `lost`. If it had left and is the only one with data, add `-p allow_outsider=true`",
+        );
+        let gone: Vec<String> = gone.iter().filter(|it| it.voter).map(|it| it.address.clone()).collect();
+        // Raft has a pod that was made anew under the ID and the address that it had before
+        let remade = minus(&targets.in_pods, &are.members).len();
+        if let Some(command) = self.nodes.iter().find_map(|node| node.pod.scale_up.as_ref()) {
+            let why = format!(
+                "the StatefulSet was scaled down, and the claims of its other servers are still there. Scale it up, \
+                 which loses nothing: `{command}`. To give up their data, add `-p discard_data=true`"
+            );
+            refusals.when(!params.discard_data && gone.len() > remade, why);
+        }
+        let why = format!(
+            "the Raft configuration has a server that is not in the inventory: {}. If it is gone, name that address in \
+             `unlisted`. Otherwise add it to `servers`; if it is there under another address, that host lacks this \
+             `rpc_address`",
+            gone.join(", ")
+        );
+        refusals.when(minus(&gone, &params.unlisted).len() > remade, why);
+    }
+
+    /// Refuses unless the newest data is kept.
+    fn check_data(&self, newest: &str, refusals: &mut Refusals) {
+        let Self { advice, product: Product { name, to_compare, start: (start, param), .. }, params, .. } = self;
+        refusals.0.extend(advice.force.refused.map(|refusal| match refusal {
+            Refusal::Unread => format!(
+                "the Raft log of a survivor cannot be read, so it cannot be compared: start {name} there, or see \
+                 `refloat diagnose`.{to_compare}"
+            ),
+            Refusal::TwoHistories => format!(
+                "{} and {newest} have different histories; decide whose data stays, and name the others in `lost`",
+                advice.cause("two_histories").join(", ")
+            ),
+            Refusal::OlderMayWin => format!(
+                "survivors with older data could elect one of their own, and the newest writes would be lost; {newest} \
+                 has those, so name the older ones in `lost`"
+            ),
+            _ => "a server must be repaired first, or may still run and cannot be asked; see `refloat diagnose`".into(),
+        }));
+        if params.discard_data {
+            return;
+        }
+        let newer = both(&advice.force.gives_up, &params.lost);
+        let why = format!(
+            "{} can be reached, and may have newer data than the survivors. To keep it, take them out of `lost`, or \
+             start them if they are stopped: `refloat run {start} -p {param}={}`.{to_compare} To give up that data, add \
+             `-p discard_data=true`",
+            newer.join(", "),
+            newer.join(":")
+        );
+        refusals.when(!newer.is_empty(), why);
+        refusals.on(
+            those(self.nodes, |it| params.lost.contains(&it.name) && it.state == State::Silent && it.pod.is_stopped()),
+            "a pod in `lost` is only stopped: its node works, and its volume cannot be read. Mend it; `refloat \
+             diagnose` says what is wrong. To give up its data, add `-p discard_data=true`",
+        );
+    }
+
+    fn question(&self, newest: &str) -> String {
+        let Advice { are, force, .. } = self.advice;
+        let index = self.nodes.iter().find(|node| node.name == newest).and_then(|node| node.log.index);
+        let mut lines = vec![
+            format!(
+                "{} will be all of {}.",
+                self.survivors_that(|_| true).join(", "),
+                self.cluster.unwrap_or("the cluster")
+            ),
+            format!("Newest data: {newest}, up to index {}.", index.map_or("?".to_owned(), |index| index.to_string())),
+        ];
+        for node in self.survivors() {
+            let name = &node.name;
+            if !are.members.contains(name) {
+                lines.push(format!("{name} had left the cluster: all writes since then are lost."));
+            } else if are.moved.contains(name) {
+                lines.push(format!("{name} moves to {}.", node.address.as_deref().unwrap_or("?")));
+            }
+            let overruled = "may have writes that the newest data lacks: they are lost. Its data is backed up first.";
+            lines.extend(force.loses.contains(name).then(|| format!("{name} {overruled}")));
+        }
+        let fates = [
+            (
+                &are.silent,
+                "cannot be reached: writes that only it has are lost. If it can be brought back, do that instead.",
+            ),
+            (&are.empty, "is fenced now. It has no data: writes that only it had are lost."),
+            (&force.loses, "is fenced now. Its data may be newer: writes that only it has are lost."),
+            (&self.params.lost, "is fenced now. It has no newer data."),
+        ];
+        for name in &self.params.lost {
+            lines
+                .extend(fates.iter().find(|(hosts, _)| hosts.contains(name)).map(|(_, fate)| format!("{name} {fate}")));
+        }
+        for address in &self.params.unlisted {
+            lines.push(format!(
+                "{address} is not in the inventory, so it is not fenced: writes that only it has are lost."
+            ));
+        }
+        let warning = "If the silent servers still run, fence them before they reach the survivors: they can overrule \
+            all new writes.";
+        lines.extend((!are.silent.is_empty()).then(|| warning.to_owned()));
+        let rejoin = self.product.rejoin;
+        lines.push(format!("The lost servers must never rejoin with their old data. {rejoin} adds them again, empty."));
+        lines.join("\n")
+    }
+}

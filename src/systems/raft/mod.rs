@@ -1,0 +1,9 @@
+//! The questions, causes and guards that the products with Raft share.
+
+pub mod causes;
+pub mod fence;
+pub mod force;
+mod node;
+pub mod read;
+
+pub use node::{Node, Pod, Product, those};

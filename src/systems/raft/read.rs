@@ -1,0 +1,130 @@
+//! Reads what a server knows of Raft: its figures, its log, the note of a recovery, and the ports of the others.
+
+use serde::Deserialize;
+
+use crate::facts::LogState;
+use crate::facts::raft::RaftLog;
+use crate::quorum::{Kind, Log, Member, Note, Ports, Position, Reading, Serves};
+use crate::systems::host::{Answer, Host, NoAnswer, Printed, Script, typed};
+
+const REACH: Script = Script { name: "reach.sh", text: include_str!("../../../runbooks/raft/scripts/reach.sh") };
+const AGENTS: Script = Script { name: "agents.sh", text: include_str!("../../../runbooks/raft/scripts/agents.sh") };
+
+/// The figures of the Raft library of Consul and Nomad in a running server.
+#[derive(Clone, Debug, Default, Deserialize)]
+pub struct Stats {
+    pub term: u64,
+    pub index: u64,
+    pub applied: Option<u64>,
+    #[serde(default)]
+    pub leader: String,
+    #[serde(default)]
+    pub servers: Vec<Member>,
+}
+
+impl Stats {
+    /// Runs shell text that prints them, such as `consul info`. A test describes it as `raft.sh`.
+    pub async fn ask(host: &Host<'_>, command: &'static str) -> Answer<Self> {
+        let text = host.script(Script { name: "raft.sh", text: command }, &[]).await?.text()?;
+        Self::parse(&text).ok_or_else(|| NoAnswer::Unknown("it does not tell its Raft state".to_owned()))
+    }
+
+    /// Reads `name = value` lines, or the JSON of a test.
+    pub fn parse(text: &str) -> Option<Self> {
+        if text.starts_with('{') {
+            return serde_json::from_str(text).ok();
+        }
+        let pairs = text.lines().filter_map(|line| line.split_once('='));
+        let value = |name: &str| pairs.clone().find(|(key, _)| key.trim() == name).map(|(_, value)| value.trim());
+        let number = |name: &str| value(name)?.parse::<u64>().ok();
+        // after a recovery, the whole log is in the snapshot
+        let last = if number("last_snapshot_index")? > number("last_log_index")? { "snapshot" } else { "log" };
+        let member = |text: &str| {
+            let (suffrage, rest) = text.split_once('}')?.0.split_once(" ID:")?;
+            let (id, address) = rest.split_once(" Address:")?;
+            Some(Member { id: id.to_owned(), address: address.to_owned(), voter: suffrage == "Voter" })
+        };
+        let members = value("latest_configuration").unwrap_or_default().split("{Suffrage:").skip(1);
+        Some(Self {
+            term: number(&format!("last_{last}_term"))?,
+            index: number(&format!("last_{last}_index"))?,
+            applied: number("applied_index"),
+            leader: value("leader_addr").unwrap_or_default().to_owned(),
+            servers: members.map(member).collect::<Option<_>>()?,
+        })
+    }
+
+    pub fn state(&self) -> LogState {
+        if self.index == 0 { LogState::Empty } else { LogState::Read }
+    }
+}
+
+/// The log of a reading. A running server's figures count more than its files, which alone tell the earlier terms.
+pub fn log(state: LogState, stats: Option<&Stats>, disk: &RaftLog) -> Log {
+    let on_disk: Log = typed(serde_json::json!(disk)).unwrap_or_default();
+    let log = match stats.cloned() {
+        Some(Stats { term, index, applied, servers, .. }) => {
+            Log { term: Some(term), index: Some(index), applied, servers, ..on_disk }
+        }
+        None => on_disk,
+    };
+    let servers = if state == LogState::Read { log.servers } else { Vec::new() };
+    Log { state: Some(kind(state)), servers, ..log }
+}
+
+pub fn kind(state: LogState) -> Kind {
+    match state {
+        LogState::Read => Kind::Read,
+        LogState::Empty => Kind::Empty,
+        LogState::Damaged => Kind::Damaged,
+        LogState::Unknown => Kind::Unknown,
+    }
+}
+
+/// The last entry that an earlier recovery has noted.
+pub async fn note(host: &Host<'_>, copies_at: &str) -> Option<Note> {
+    let text = match host.read(&format!("{copies_at}.last-entry.json")).await {
+        Err(NoAnswer::Absent(_)) => return None,
+        text => text.unwrap_or_default(),
+    };
+    let entry = serde_json::from_str::<Position>(&text);
+    host.is_up().then(|| entry.map_or(Note::Unread(serde::de::IgnoredAny), Note::Entry))
+}
+
+/// Tries ports from a host, each for so many seconds. Those that could not be tried are not down.
+pub async fn ports(host: &Host<'_>, seconds: &str, places: &[String]) -> Ports {
+    if places.is_empty() || !host.is_up() {
+        return Ports::default();
+    }
+    let tried = host.script(REACH, &[seconds, &places.join(" ")]).await.and_then(Printed::json);
+    tried.unwrap_or_else(|_| Ports { not_down: places.to_vec(), ..Ports::default() })
+}
+
+pub fn joined(one: Ports, other: Ports) -> Ports {
+    Ports {
+        open: [one.open, other.open].concat(),
+        silent: [one.silent, other.silent].concat(),
+        refused: [one.refused, other.refused].concat(),
+        not_down: [one.not_down, other.not_down].concat(),
+    }
+}
+
+/// The processes of a program and subcommand. With `holds`, only those that have a file open in that folder.
+pub async fn processes(host: &Host<'_>, program: &str, holds: Option<&str>) -> Answer<Vec<u32>> {
+    host.with_env(&[("RAFT_PROCESS", Some(program)), ("RAFT_HOLDS", holds)]).script(AGENTS, &[]).await?.json()
+}
+
+/// Marks requests as hung where no write ends, since the disks of the leader or of too many voters hang. Reads come
+/// from memory, so they do not show that.
+pub fn spread_hangs(readings: &mut [Reading], stuck: &[String]) {
+    let led = readings.iter().filter(|it| it.leader.is_some());
+    let (stuck, sound): (Vec<Reading>, Vec<Reading>) = led.cloned().partition(|it| stuck.contains(&it.name));
+    for reading in readings.iter_mut().filter(|it| it.serves.is_some() && !stuck.is_empty()) {
+        let voters = reading.log.servers.iter().filter(|member| member.voter);
+        let storing = voters.clone().filter(|voter| sound.iter().any(|it| it.address.as_ref() == Some(&voter.address)));
+        let is_held = stuck.iter().any(|it| it.name == reading.name || it.address == reading.leader);
+        if is_held || storing.count() <= voters.count() / 2 {
+            reading.serves = Some(Serves::Hung);
+        }
+    }
+}

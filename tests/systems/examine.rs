@@ -1,0 +1,84 @@
+//! The examination, on a table of cases.
+
+use refloat::facts::LogState;
+use refloat::facts::last_exit::LastExit;
+use refloat::quorum::State::{self, Hung, Running, Silent, Stopped};
+use refloat::systems::examine::{Api, Condition, Ending, Findings, Signs, Subject, examine};
+use refloat::systems::host::NoAnswer;
+
+struct Case {
+    subject: Subject,
+    signs: Signs,
+    findings: Findings,
+}
+
+/// Examines a stopped server with its data, whose last start has failed with `error` a minute ago.
+fn after(error: Option<&str>, change: fn(&mut Case)) -> Condition {
+    let reason = error.map(Into::into);
+    let exit = LastExit { failed: Some(error.is_some()), age_seconds: Some(60), reason, ..LastExit::default() };
+    let mut case = Case {
+        subject: Subject { data_dir: "/d".into(), store: "/d/raft".into(), installed: true, ..Subject::default() },
+        signs: Signs { reachable: true, exit: Some(exit), denied: Some(Ok(None)), ..Signs::default() },
+        findings: Findings { copy: LogState::Read, ..Findings::default() },
+    };
+    change(&mut case);
+    examine(&case.subject, &case.signs, &case.findings)
+}
+
+fn late<T>() -> Result<T, NoAnswer> {
+    Err(NoAnswer::Unknown("too late".into()))
+}
+
+#[test]
+fn states() {
+    let state = |error, change| -> State { after(error, change).state };
+    assert_eq!(state(None, |_| {}), Stopped);
+    assert_eq!(state(None, |it| it.signs.reachable = false), Silent);
+    assert_eq!(state(None, |it| it.signs.api = Api::Answers), Running);
+    assert_eq!(state(None, |it| it.subject.running = true), Hung);
+    assert_eq!(state(None, |it| (it.subject.running, it.subject.volume.full) = (true, Some(true))), Hung);
+    assert_eq!(state(None, |it| (it.subject.running, it.signs.api) = (true, Api::Idle)), Stopped);
+    assert_eq!(state(Some("bad key"), |it| it.subject.running = true), Stopped);
+}
+
+#[test]
+fn crash_counts_until_shown_mended() {
+    let counts = |error, change| after(Some(error), change).crash.is_some();
+    assert!(counts("bad key", |_| {}));
+    assert!(counts("bad key", |it| it.signs.unchanged_seconds = Some(Ok(58))));
+    assert!(counts("bad key", |it| it.signs.unchanged_seconds = Some(late())));
+    assert!(!counts("bad key", |it| it.signs.unchanged_seconds = Some(Ok(57))));
+    assert!(!counts("write: no space left", |_| {}));
+    assert!(counts("write: no space left", |it| it.subject.volume.error = Some("too late".into())));
+    assert!(!counts("open /d/raft/db: permission denied", |_| {}));
+    assert!(counts("open /d/raft/db: permission denied", |it| it.signs.denied = Some(late())));
+    assert!(counts("open /etc/key: permission denied", |_| {}));
+    assert!(!counts("panic: bad page", |it| it.findings.copy = LogState::Empty));
+    assert!(counts("panic: bad page", |it| it.findings.copy = LogState::Unknown));
+}
+
+#[test]
+fn first_cause_wins() {
+    let cause = |change| after(Some("bad key"), change).cause.unwrap();
+    assert_eq!(cause(|_| {}), "crash");
+    assert_eq!(cause(|it| it.findings.interrupted = true), "interrupted");
+    assert_eq!(cause(|it| (it.findings.interrupted, it.subject.volume.full) = (true, Some(true))), "disk_full");
+    assert_eq!(cause(|it| (it.findings.ending, it.subject.volume.full) = (Ending::Damage, Some(true))), "damaged");
+    assert_eq!(
+        cause(|it| (it.findings.ending, it.subject.volume.writable) = (Ending::Damage, Some(false))),
+        "file_access"
+    );
+}
+
+#[test]
+fn unmounted_copy_is_unknown() {
+    let found =
+        after(None, |it| (it.findings.copy, it.subject.volume.unmounted) = (LogState::Empty, Some("/d".into())));
+    assert_eq!((found.copy, found.obstacle()), (LogState::Unknown, Some("not_mounted")));
+}
+
+#[test]
+fn unknown_keeps_its_reason() {
+    let found = after(None, |it| it.signs.disk_hangs = Some(late()));
+    assert_eq!(found.unknowns, ["the state of its disk is unknown: too late"]);
+}

@@ -1,0 +1,5 @@
+//! The products of `src/systems`, on answers that `refloat diagnose --save` has recorded from the real programs.
+
+mod consul;
+mod examine;
+mod recording;

@@ -1,0 +1,87 @@
+//! Plays the answers of real hosts back to a product. `tests/scripts/answers.sh` makes a recording.
+
+use futures_util::FutureExt as _;
+use refloat::base::BoxFuture;
+use refloat::systems::host::{Answer, Asker, Host, Manner, NoAnswer, Question};
+use refloat::systems::system::{Context, Input};
+use serde_json::{Value as Json, json};
+
+/// The lines of one host: the first has its name and address, and each other a question. Without any, it is down.
+#[derive(Clone)]
+struct Recorded(Vec<Json>);
+
+impl Asker for Recorded {
+    fn ask<'a>(&'a self, question: &'a Question<'a>, _: &'a Manner) -> BoxFuture<'a, Answer<Json>> {
+        let answer = match self.0.iter().find(|line| line["asked"] == question.to_string()) {
+            Some(line) if line["answer"].is_null() => Err(serde_json::from_value(line["no_answer"].clone()).unwrap()),
+            Some(line) => Ok(line["answer"].clone()),
+            None => Err(NoAnswer::Unknown(format!("not recorded: {question}"))),
+        };
+        Box::pin(async { answer })
+    }
+}
+
+#[derive(Clone)]
+pub struct Recording {
+    system: String,
+    hosts: Vec<Recorded>,
+    pub context: Context,
+}
+
+impl Recording {
+    /// Reads `tests/fixtures/answers/SYSTEM-NAME.jsonl`.
+    pub fn of(system: &str, name: &str) -> Self {
+        let file = format!("{}/tests/fixtures/answers/{system}-{name}.jsonl", env!("CARGO_MANIFEST_DIR"));
+        let text = std::fs::read_to_string(file).unwrap();
+        let lines: Vec<Json> = text.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+        let hosts = lines.chunk_by(|_, next| next["host"].is_null()).map(|lines| Recorded(lines.to_vec())).collect();
+        Self { system: system.to_owned(), hosts, context: Context::default() }
+    }
+
+    fn lines(&mut self, host: &str) -> &mut Vec<Json> {
+        &mut self.hosts.iter_mut().find(|it| it.0[0]["host"] == host).expect("a recorded host").0
+    }
+
+    /// Changes the answers of a host to the questions that contain `words`. Null stands for a timeout.
+    pub fn change(mut self, host: &str, words: &str, change: impl Fn(&mut Json)) -> Self {
+        let is_meant = |line: &&mut Json| line["asked"].as_str().is_some_and(|asked| asked.contains(words));
+        let meant: Vec<&mut Json> = self.lines(host).iter_mut().filter(is_meant).collect();
+        assert!(!meant.is_empty(), "{host} was not asked for {words}");
+        for line in meant {
+            change(&mut line["answer"]);
+            line["no_answer"] = json!({ "unknown": "no answer in time" });
+        }
+        self
+    }
+
+    /// Adds the answer to a question that the survey has not asked.
+    pub fn add(mut self, host: &str, asked: &str, answer: &Json) -> Self {
+        self.lines(host).insert(1, json!({ "asked": asked, "answer": answer }));
+        self
+    }
+
+    /// The recording once for each answer, with a timeout in its place, and the name of that question.
+    pub fn with_each_timeout(&self) -> Vec<(String, Self)> {
+        let lines = self.hosts.iter().flat_map(|it| it.0[1..].iter().map(|line| [&it.0[0]["host"], &line["asked"]]));
+        let late = |[host, asked]: [&str; 2]| {
+            (format!("{host}: {asked}"), self.clone().change(host, asked, |it| *it = Json::Null))
+        };
+        lines.map(|names| late(names.map(|name| name.as_str().unwrap()))).collect()
+    }
+
+    pub fn survey(&self) -> Json {
+        self.inspect(None, json!({}))
+    }
+
+    /// The outputs of the step `inspect`.
+    pub fn inspect(&self, way: Option<&str>, params: Json) -> Json {
+        let hosts = self.hosts.iter().map(|it| {
+            let [name, address] = ["host", "address"].map(|key| it.0[0][key].as_str().unwrap());
+            let vars = it.0[0].get("vars").cloned().unwrap_or(json!({}));
+            (Host::new(name, address, (it.0.len() > 1).then_some(it as &dyn Asker)), vars)
+        });
+        let system = refloat::systems::all().iter().find(|system| system.name() == self.system).unwrap();
+        let input = Input { hosts: hosts.collect(), way, params, context: self.context.clone() };
+        system.inspect(input).now_or_never().expect("a recording never waits").unwrap().outputs
+    }
+}
