@@ -1,1 +1,0 @@
-../../raft/scripts/raft.sh
