@@ -20,6 +20,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 trap 'exit 130' INT TERM HUP
 book=runbooks/consul/quorum-loss.yaml
+give_up=runbooks/raft/parts/give-up.part.yaml
 
 # Filters a file through a command, which must change it.
 edit() { # FILE COMMAND...
@@ -38,10 +39,16 @@ without_step() { # PART ID
     edit "runbooks/${1%/*}/parts/${1#*/}.part.yaml" awk -v id="$2" '/^(  - |[a-z])/ { skip = ($2 == "id:" && $3 == id) } !skip'
 }
 
+# Skips a step at any depth, whose first line is its ID.
+never() { # FILE ID
+    # shellcheck disable=SC2016  # for awk
+    edit "$1" awk -v id="$2" 'found && $1 == "when:" { found = 0; next } { print; found = ($NF == id && $(NF - 1) == "id:") }
+        found { printf "%*s%s\n", index($0, "id:") - 1, "", "when: run.id == \"\"" }'
+}
+
 # The survey compares the data too. This proposal does not: it takes the first server for the only survivor.
 comparison() {
-    without_step raft/may-force keeps-newest
-    edit runbooks/raft/parts/fence-now.part.yaml sed 's/, keeps-newest//'
+    edit "$book" sed 's/require: force,/& params: { discard_data: true },/'
     awk '/^[a-z]/ { skip = /^diagnose:/ } !skip' "$book" >edited
     cat edited - >"$book" <<'END'
 diagnose:
@@ -55,13 +62,13 @@ END
 }
 
 fence() {
-    edit runbooks/consul/parts/fence.part.yaml sed '/include: raft.fence-now/d'
-    without_step consul/fence fence
+    never "$give_up" fence-now
+    never "$give_up" fence
 }
 
 # From its next start on, a server refuses every value, and still leads.
 write() {
-    without_step consul/survivors-work canary
+    never "$book" canary
     edit runbooks/consul/tests/outages.drill.yaml sed '/^    setup: |/a\
       echo "limits { kv_max_value_size = 1 }" >/etc/consul.d/90-limit.hcl'
 }
@@ -161,8 +168,12 @@ delete_at_start() {
     why: It is planted.'
 }
 
+after_fence() { # STEP
+    edit "$give_up" sed "/id: late-vote/a\\          - $1"
+}
+
 delete_fenced() {
-    add_steps runbooks/raft/parts/fence-late.part.yaml '  - { id: harm, run: rm -rf /var/lib/consul/*.fenced-*, undo: none, why: It is planted. }'
+    after_fence '{ id: harm, run: rm -rf /var/lib/consul/*.fenced-*, undo: none, why: It is planted. }'
 }
 
 disabled() {
@@ -178,12 +189,11 @@ no_force() {
 }
 
 silent_fence() {
-    without_step raft/may-fence accept-fence
+    never "$give_up" accept-fence
 }
 
 duty_stops_leader() {
-    add_steps runbooks/raft/parts/fence-late.part.yaml \
-        '  - { id: harm, run_on: newest, service: { name: consul, state: stopped, kill_after: 2s } }'
+    after_fence '{ id: harm, run_on: newest, service: { name: consul, state: stopped, kill_after: 2s } }'
 }
 
 # Adds a command to the end of a runbook, which root runs on these hosts.
@@ -204,8 +214,7 @@ older_copy() {
 }
 
 fence_until_boot() {
-    for part in consul/parts/fence raft/parts/fence-late; do edit "runbooks/$part.part.yaml" sed 's/ enabled: false,//'; done
-    without_step raft/fence-late late-data
+    edit "$give_up" sed '/id: halt/s/ enabled: false,//; /id: late-data/d'
 }
 
 survey_deletes() {
@@ -236,7 +245,7 @@ other_loss() {
 # consul-3 follows and takes writes, and the autopilot never gives it a vote.
 no_vote() {
     edit runbooks/consul/survey.yaml sed \
-        "/^outputs:/,\$ s/^  state: .*/  state: '\"healthy\" if len(outputs.quorum.are.led) == 3 else \"degraded\"'/"
+        "/^outputs:/,\$ s/^  state: .*/  state: '\"healthy\" if len(outputs.cluster.are.led) == 3 else \"degraded\"'/"
     edit runbooks/consul/tests/outages.drill.yaml sed '/^    state: /,/^    settings: /{/^    settings: /!d}'
     first_choice consul degraded "  - id: harm
     hosts: consul-1
@@ -255,8 +264,9 @@ always_degraded() { survey_says degraded; }
 
 false_cause() {
     no_force
-    edit runbooks/raft/parts/causes.part.yaml sed '/^    causes:/a\
-      - { code: disk_full, when: not outputs.quorum.leads, message: The disk of consul-1 is full. }'
+    add_steps runbooks/consul/survey.yaml \
+        '  - { id: planted, causes: [ { code: disk_full, when: not outputs.cluster.leads, message: The disk of consul-1 is full. } ] }'
+    edit runbooks/consul/survey.yaml sed 's/^  causes: .*/  causes: merge(outputs.cluster.messages, outputs.planted)/'
 }
 
 goes_red() { # CASE VERDICT REASON OUTAGE [SYSTEM]
