@@ -156,6 +156,7 @@ pub struct Groups {
     pub damaged: Vec<String>,
     pub unknown: Vec<String>,
     pub ahead: Vec<String>,
+    pub stale: Vec<String>,
     pub members: Vec<String>,
     pub voters: Vec<String>,
     pub moved: Vec<String>,

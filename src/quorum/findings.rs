@@ -3,6 +3,7 @@
 use super::advice::{Causes, Groups, Health, Refusal, Row, Way};
 use super::history::{Fit, differ};
 use super::reading::{Kind, Reading, Role, Serves, State};
+use super::stale::is_stale;
 use super::starting::MildWays;
 use super::view::{Servers, View, is_leader, names};
 
@@ -18,7 +19,7 @@ impl<'a> View<'a> {
         let ahead = |holds: &dyn Fn(&Reading) -> bool| self.those(|server| ahead.contains(&server) && holds(server));
         let serving = |serves| self.those(|server| self.led.contains(&server) && server.serves == Some(serves));
         let is_hidden = |server: &Reading| {
-            let counts = !self.led.contains(&server) || self.best.is_none();
+            let counts = (!self.led.contains(&server) || self.best.is_none()) && !self.cluster.stores_elsewhere;
             server.is_reachable() && server.kind() == Kind::Unknown && server.obstacle.is_none() && counts
         };
         let is_electing = mild.start.hosts.is_empty() && !mild.electors.is_empty();
@@ -69,11 +70,12 @@ impl<'a> View<'a> {
         causes.insert("two_leaders".to_owned(), two_leaders.collect());
         causes.insert("unlisted".to_owned(), self.strangers().iter().map(|member| member.address.clone()).collect());
         causes.extend(OBSTACLES.map(|code| (code.to_owned(), Vec::new())));
-        for server in &self.servers {
-            let Some(code) = &server.obstacle else { continue };
+        let obstacles = self.servers.iter().filter_map(|server| Some((server.obstacle.as_ref()?, &server.name)));
+        let concerns = self.cluster.concerns.iter().flat_map(|(code, hosts)| hosts.iter().map(move |it| (code, it)));
+        for (code, name) in obstacles.chain(concerns) {
             let hosts = causes.entry(code.clone()).or_default();
-            if !hosts.contains(&server.name) {
-                hosts.push(server.name.clone());
+            if !hosts.contains(name) {
+                hosts.push(name.clone());
             }
         }
         causes
@@ -98,6 +100,13 @@ impl<'a> View<'a> {
     }
 
     pub fn health(&self, causes: &Causes, mild: &MildWays<'_>) -> Health {
+        if self.cluster.opaque {
+            return Health::Unknown;
+        }
+        if let Some(old) = self.stale_leaders().first() {
+            let serves_alone = self.those(is_leader).len() == 1 && old.serves == Some(Serves::Ok);
+            return if serves_alone { Health::Degraded } else { Health::Outage };
+        }
         if self.led.is_empty() {
             // those that cannot be asked may have a leader among themselves, unless a voter that would know has none
             let witnesses = self.those(|it| it.state == State::Running && it.is_read() && self.is_voter(it));
@@ -119,6 +128,10 @@ impl<'a> View<'a> {
             self.servers.iter().all(|it| self.is_working(it) || self.is_alive(it) && self.entry(it).is_some());
         let mut found = causes.iter().filter(|(_, hosts)| !hosts.is_empty()).map(|(code, _)| code).peekable();
         match (self.best, is_whole && self.unlisted().next().is_none(), found.peek().is_none()) {
+            (.., is_clear) if self.cluster.stores_elsewhere => {
+                let all_serve = self.servers.iter().all(|it| it.serves == Some(Serves::Ok));
+                if is_clear && all_serve { Health::Healthy } else { Health::Degraded }
+            }
             (None, ..) => Health::Unknown,
             (_, true, true) if !self.cluster.other_is_down => Health::Healthy,
             (_, true, _) if found.all(|code| is_doubt(code)) => Health::Unknown,
@@ -131,6 +144,12 @@ impl<'a> View<'a> {
         let majority = self.majority();
         if !self.servers.iter().any(|server| server.is_reachable()) {
             return "No server can be reached.".to_owned();
+        }
+        if self.cluster.opaque {
+            return "refloat cannot survey this setup.".to_owned();
+        }
+        if !self.stale_leaders().is_empty() {
+            return "The servers belong to two clusters.".to_owned();
         }
         if self.led.is_empty() && health == Health::Unknown {
             return format!("Too few servers answer to tell whether {product} works.");
@@ -182,6 +201,7 @@ impl<'a> View<'a> {
             damaged: with(Kind::Damaged),
             unknown: with(Kind::Unknown),
             ahead: names(&self.ahead()),
+            stale: those(&|server| is_stale(server, self.cluster)),
             members: those(&|server| self.entry(server).is_some()),
             voters: those(&|server| self.is_voter(server)),
             moved: those(&|server| self.has_moved(server)),
@@ -198,6 +218,7 @@ impl<'a> View<'a> {
             _ if !server.is_reachable() => String::new(),
             (Some(why), ..) => why.clone(),
             _ if server.role == Role::Outsider => "not a server of this cluster".to_owned(),
+            _ if is_stale(server, self.cluster) => "the cluster has gone on without it".to_owned(),
             (_, Some(hub), _) if cut.contains(&server) => format!("cut off from {}", hub.name),
             _ if server.kind() == Kind::Empty => "no data".to_owned(),
             _ if diverged.contains(&server) => "its data differs".to_owned(),

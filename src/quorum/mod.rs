@@ -10,6 +10,7 @@ mod forcing;
 mod history;
 mod promise;
 mod reading;
+mod stale;
 mod starting;
 mod view;
 
@@ -23,11 +24,16 @@ use view::{View, names};
 /// Works out the state of a cluster and the ways on.
 pub fn advise(cluster: &Cluster) -> Advice {
     let view = View::new(cluster);
-    let ways = view.mild_ways();
-    let force = view.force(&ways);
+    let mut ways = view.mild_ways();
+    let mut force = view.force(&ways);
     let restore = view.restore();
     let causes = view.causes(&ways, &force.way, &restore);
     let state = view.health(&causes, &ways);
+    if cluster.halted || !view.stale_leaders().is_empty() {
+        ways = starting::MildWays { electors: ways.electors, ..Default::default() };
+        let refused = force.way.refused.or(Some(Refusal::Obstacle));
+        force.way = Way { hosts: Vec::new(), first: Vec::new(), refused, ..force.way };
+    }
     let advice = Advice {
         state,
         summary: view.summary(state),

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 /// All that is known of a cluster.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
+#[expect(clippy::struct_excessive_bools, reason = "they are keys of the language")]
 pub struct Cluster {
     pub servers: Vec<Reading>,
     /// The name of the product, for the summary.
@@ -28,6 +29,14 @@ pub struct Cluster {
     pub scaled_down: bool,
     /// Whether an outsider has no leader, and may be of the cluster that a person means.
     pub other_is_down: bool,
+    /// The servers of further causes, by code. These keep the cluster from being healthy, and block no way.
+    pub concerns: BTreeMap<String, Vec<String>>,
+    /// Whether no recovery but a restore would run until a person has acted.
+    pub halted: bool,
+    /// Whether the readings do not fit this setup, so that they tell no state.
+    pub opaque: bool,
+    /// Whether another service keeps the data. Then there are no copies, and one server is enough.
+    pub stores_elsewhere: bool,
 }
 
 /// Whether a server takes part in elections from a new address.
@@ -59,6 +68,8 @@ pub struct Reading {
     pub leader: Option<String>,
     #[serde(default)]
     pub log: Log,
+    /// The index of its latest configuration. With it, copies are found that the cluster has gone on without.
+    pub since: Option<u64>,
     /// The checksums of its last entries, for a duty.
     #[serde(default)]
     pub checksums: Vec<Checksums>,

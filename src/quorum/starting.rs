@@ -6,6 +6,7 @@ use super::advice::{Way, warning};
 use super::election::{may_win, unknown_may_win};
 use super::history::{Fit, fit, is_alone};
 use super::reading::{Kind, Log, MovedVotes, Reading, Role, Serves, State, majority};
+use super::stale::is_stale;
 use super::view::{Servers, View, names};
 
 #[derive(Default)]
@@ -54,6 +55,10 @@ impl Way {
 impl<'a> View<'a> {
     pub fn mild_ways(&self) -> MildWays<'a> {
         match self.leaders().len() {
+            _ if self.cluster.stores_elsewhere => {
+                let start = Way::new(&self.those(|it| !it.runs() && self.is_available(it)), &[], &[]);
+                MildWays { start, ..MildWays::default() }
+            }
             0 => self.without_leader(),
             1 => self.with_leader(),
             _ => MildWays::default(),
@@ -62,7 +67,8 @@ impl<'a> View<'a> {
 
     /// Whether it runs or may be started.
     fn is_available(&self, server: &Reading) -> bool {
-        let is_wanted = self.cluster.only.as_ref().is_none_or(|only| only.contains(&server.name));
+        let is_named = |only: &Vec<String>| only.contains(&server.name) && !is_stale(server, self.cluster);
+        let is_wanted = self.cluster.only.as_ref().is_none_or(is_named);
         server.is_able() && !self.is_lost(server) && (server.runs() || is_wanted)
     }
 
@@ -104,7 +110,7 @@ impl<'a> View<'a> {
 
     /// Whether the copies have two histories, and no person has chosen one.
     pub fn is_split(&self) -> bool {
-        self.cluster.history.is_none() && self.ahead().iter().any(|copy| self.fit(copy) == Fit::Forked)
+        self.history().is_none() && self.ahead().iter().any(|copy| self.fit(copy) == Fit::Forked)
     }
 
     fn without_leader(&self) -> MildWays<'a> {

@@ -2,6 +2,7 @@
 
 use super::history::{Fit, fit, has_other_commits};
 use super::reading::{Cluster, Kind, Member, Reading, Role, Serves, State, majority};
+use super::stale::{is_stale, successor};
 
 pub(super) type Servers<'a> = Vec<&'a Reading>;
 
@@ -79,8 +80,20 @@ impl<'a> View<'a> {
         self.servers.iter().copied().find(|server| server.name == name && server.is_reachable())
     }
 
+    /// The leaders that the cluster has gone on without.
+    pub fn stale_leaders(&self) -> Servers<'a> {
+        self.those(|server| is_stale(server, self.cluster) && is_leader(server))
+    }
+
+    /// The server whose history stays: by the choice of a person, or else by that of an earlier recovery.
+    pub fn history(&self) -> Option<&'a String> {
+        let stands = |_: &&Reading| self.cluster.lost.is_none() && self.stale_leaders().is_empty();
+        self.cluster.history.as_ref().or(successor(&self.servers, self.cluster).filter(stands).map(|it| &it.name))
+    }
+
     fn choose_best(&self) -> Option<&'a Reading> {
-        let chosen = |server: &&Reading| self.cluster.history.as_ref() == Some(&server.name) && server.is_read();
+        let history = self.history();
+        let chosen = |server: &&Reading| history == Some(&server.name) && server.is_read();
         let anchor = self.servers.iter().copied().find(chosen);
         let is_kin = |one: &Reading, other: &Reading| fit(one, other).max(fit(other, one)) != Fit::Forked;
         // a leader has settled the choice of a history; a follower with a full or hanging disk may still have another

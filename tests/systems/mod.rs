@@ -3,3 +3,4 @@
 mod consul;
 mod examine;
 mod recording;
+mod stale;
