@@ -36,6 +36,8 @@ steps:
       message: "{{outputs.cluster.forced.question}}"
       type: "{{outputs.cluster.forced.word}}"
 
+  - { id: anew, when: not empty(outputs.cluster.forced.behind), inspect: { again: cluster, require: force } }
+
   - stage: Fence the lost servers
     id: fence-now
     why: A returning majority elects its own leader. Both sides then take writes, and one side's are lost.
@@ -45,7 +47,7 @@ steps:
         when: outputs.server.has_service
         still: [ lost-quorum, keeps-newest ]   # a confirmation can take minutes
         service: { name: "{{outputs.server.service}}", state: stopped, enabled: false, kill_after: 2s }
-        verify: &ended { command: { script: agents.sh }, parse: json, that: empty(result.value), message: it still runs }
+        verify: &ended { command: { script: agents.sh }, parse: json, that: empty(result.value), message: it runs on }
       - &aside
         id: fence-data
         for_each: outputs.server.raft_files
@@ -65,13 +67,15 @@ steps:
           - { id: has-written, when: &loses not empty(outputs.now.fence.loses), note: "{{outputs.now.late.question}}" }
           - id: accept-fence
             when: *loses
-            confirm: { loses: outputs.now.fence.loses, message: The fence moves that data aside. Clients lose these writes. }
+            confirm: { loses: outputs.now.fence.loses, message: Fence it? Clients lose the writes that only it has. }
           - id: leave
             why: A returned server gets its vote again, even just after it has stopped. Then it has to run once more.
             when: [ &rejoins not empty(outputs.now.late.client), outputs.back.has_service ]
             repeat: { at_most: 4, delay: 100ms, until: { that: outputs.forget.value, message: it keeps its vote } }
             steps:
-              - { id: once-more, when: index > 0, service: { name: "{{outputs.back.service}}", state: started, wait: false } }
+              - id: once-more
+                when: index > 0
+                service: { name: &service "{{outputs.back.service}}", state: started, wait: false }
               - &remove
                 id: fence-vote
                 title: Take it out of Raft, since stopping a voter could cost the quorum
@@ -81,7 +85,7 @@ steps:
                 done_when:
                   command: env {{words(outputs.now.late.client)}} operator raft list-peers
                   that: not result.value.contains(outputs.now.late.id)
-              - { id: halt, service: &halt { name: "{{outputs.back.service}}", state: stopped, enabled: false, kill_after: 2s } }
+              - { id: halt, service: &halt { name: *service, state: stopped, enabled: false, kill_after: 2s } }
               - id: forget
                 title: Take it out of gossip, so that the leader does not add it again
                 run_on: newest
@@ -90,7 +94,8 @@ steps:
                   ask() { timeout 5 env {{words(outputs.now.late.client)}} "$@"; }
                   ask {{words(outputs.now.late.forget)}} >&2 || true
                   ask {{words(outputs.now.late.remove)}} >&2 || true
-                  peers=$(ask operator raft list-peers) && ! echo "$peers" | grep -qF {{outputs.now.late.id}} && echo true || echo false
+                  peers=$(ask operator raft list-peers) && ! echo "$peers" | grep -qF {{outputs.now.late.id}} &&
+                    echo true || echo false
           - { id: late-service, when: outputs.back.has_service, service: *halt, verify: *ended }
           - { <<: *aside, id: late-data, for_each: outputs.back.raft_files }
           - { <<: *remove, id: late-vote, when: *rejoins }
@@ -112,5 +117,8 @@ steps:
     hosts: survivors
     when: host.name in outputs.cluster.are.read
     still: [ lost-quorum ]
-    file: { path: "{{vars.copies_at}}.last-entry.json", json: "{{outputs.cluster.forced.entries[host.name]}}", mode: "0644" }
+    file:
+      path: "{{vars.copies_at}}.last-entry.json"
+      json: "{{outputs.cluster.forced.entries[host.name]}}"
+      mode: "0644"
     undo: none

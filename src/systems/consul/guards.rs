@@ -157,7 +157,7 @@ pub(super) async fn can_restart(hosts: &[Host<'_>], servers: &[Server], params: 
         }
         match host.path(&format!("{}/peers.info", server.raft_dir)).await {
             Ok(file) if survives && !file.exists => {
-                refuse("peers.info is missing, so Consul would delete peers.json without reading it")
+                refuse("peers.info is missing, so Consul would delete peers.json without reading it");
             }
             Err(why) if survives => refuse(&format!("cannot tell whether peers.info is there: {why}")),
             _ => {}

@@ -127,7 +127,7 @@ pub fn judge(
         (&fence.loses, format!("{name} has, or may have, writes that the recovered cluster lacks.")),
         (
             &fence.differ,
-            "An entry in its log differs from the one that the recovery kept. A disk has spoilt one.".into(),
+            "An entry in its log differs from the one that the recovery kept. A disk has spoilt one of the two.".into(),
         ),
     ];
     let lines: Vec<String> = lines.into_iter().filter(|(hosts, _)| !hosts.is_empty()).map(|(_, line)| line).collect();
