@@ -70,7 +70,7 @@ const OWN: &[About] = &[
         about: "Read the servers of a built-in system, get the advice, and refuse a way that is not safe.",
         effect: "reads",
         example: "id: cluster\ninspect: { system: consul, servers: web }\n",
-        schema: |g| json_schema!({ "anyOf": [{ "type": "string" }, g.subschema_for::<inspect::Fields>()] }),
+        schema: |g| g.subschema_for::<inspect::Fields>(),
     },
     About {
         key: "pick",

@@ -1,9 +1,8 @@
 part: raft/give-up
 description: Asks before a forced quorum, and fences the lost servers, now or when they come back.
-needs: { steps: [ cluster, server, lost-quorum ], targets: [ newest, fenceable, in_pods ] }
+needs: { steps: [ cluster, server, lost-quorum ], params: [ lost ], targets: [ newest, fenceable, in_pods ] }
 
 params:
-  lost: { type: hosts, of: servers, min: 0, description: Servers that failed for good and will never rejoin }
   unlisted: { type: list, default: [], description: The Raft addresses of lost servers that the inventory lacks }
   allow_outsider: { type: bool, default: false, description: Whether a lone survivor may have left the cluster }
   discard_data: { type: bool, default: false, description: Whether to fence lost servers whose data may be newer }

@@ -75,10 +75,9 @@ fn is_known(kind: &str, name: &Sp<String>, known: &[impl AsRef<str>], diags: &Di
 }
 
 impl Inspect {
-    /// `earlier` has the inspections before it, by their IDs. A string stands for `system`.
+    /// `earlier` has the inspections before it, by their IDs.
     pub fn decode(id: &str, tree: &Tree, earlier: &IndexMap<String, Arc<Self>>, diags: &Diagnostics) -> Option<Self> {
-        let long = tree.text().map(|name| text::from_json(&serde_json::json!({ "system": name }), tree.span));
-        let mut fields: Fields = text::decode(long.as_ref().unwrap_or(tree), diags)?;
+        let mut fields: Fields = text::decode(tree, diags)?;
         let all = crate::systems::all();
         let (system, before) = match (&fields.system, &fields.again) {
             (Some(name), None) => {
