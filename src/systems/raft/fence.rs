@@ -4,6 +4,7 @@ use serde::Serialize;
 use serde_json::json;
 
 use super::node::{Node, Product};
+use crate::facts::LogState;
 use crate::facts::raft::RaftLog;
 use crate::quorum::{self, Advice, Cluster, Member, Position, Refusal};
 use crate::systems::host::{Host, NoAnswer, typed};
@@ -35,6 +36,14 @@ pub struct Read {
     joined: Option<Result<String, NoAnswer>>,
     /// The log of the survivor that had the newest data.
     pub kept: RaftLog,
+    joins_only_empty: bool,
+}
+
+impl Read {
+    /// Marks a product that adds only servers without data. Its configuration then shows who has joined anew.
+    pub fn joining_only_empty(self) -> Self {
+        Self { joins_only_empty: true, ..self }
+    }
 }
 
 pub(super) async fn log_with_checksums(host: &Host<'_>, node: &Node) -> RaftLog {
@@ -86,6 +95,7 @@ pub fn judge(
     let listed = members.iter().find(|it| returned.address.as_ref() == Some(&it.address)).map(|it| it.id.clone());
     let (id, is_hidden) = (returned.id.clone(), returned.obstacle.as_deref() == Some("not_mounted"));
     let counts = |members: &[Member]| members.iter().any(|member| id.as_ref() == Some(&member.id));
+    let places = [json!(returned.address), context.before["each"][&name]["rpc_address"].clone()];
     cluster.lost = Some(vec![name.clone()]);
     cluster.recovered_at = kept;
     cluster.recovered_checksums = typed(forced["checksums"].clone()).unwrap_or_default();
@@ -104,7 +114,19 @@ pub fn judge(
     refusals.when(is_hidden, format!("the volume with its old data is not mounted; {stop}"));
     let is_counted = counts(&typed::<Vec<Member>>(json!(read.kept.servers)).unwrap_or(members));
     let has_joined_anew = read.kept.since.zip(kept).is_some_and(|(since, kept)| since > kept.index);
+    let is_placed = read.kept.servers.iter().flatten().any(|it| places.contains(&json!(it.address)));
+    let is_counted = is_counted || read.joins_only_empty && is_placed;
+    let is_unread = read.kept.state != LogState::Read || read.kept.servers.as_ref().is_none_or(Vec::is_empty);
     let why = match fence.refused {
+        _ if read.joins_only_empty && is_unread => {
+            "the survivor has no Raft data that can be read, so this server may have the best copy; run `refloat diagnose`"
+        }
+        _ if read.joins_only_empty && is_counted && has_joined_anew => return (advice, Late::default()),
+        _ if read.joins_only_empty && is_counted => {
+            "the survivor still has the old Raft configuration, which counts this server; run `refloat diagnose`, and \
+             close this duty if the old cluster is to stay. If that has taken over a survivor which had recovered, the \
+             survivor's data may mix both histories: let it rejoin with discard_data=true"
+        }
         Some(Refusal::NoLeader) => {
             "the survivors have no leader, so this server may have the best copy of the data; recover the cluster first"
         }

@@ -69,7 +69,7 @@ pub struct Read {
     forced: Forced,
     targets: Targets,
     /// The survivors that lack room for a backup, each with the reason.
-    cramped: Vec<String>,
+    pub cramped: Vec<String>,
     /// The ports of servers that cannot be fenced, and are not shown to be down.
     answering: Vec<String>,
 }
@@ -86,6 +86,25 @@ async fn room(host: &Host<'_>, node: &Node) -> Answer<(u64, Option<String>)> {
         }
     }
     Ok((kib, None))
+}
+
+fn lack_of_room(node: &Node, room: &Answer<(u64, Option<String>)>) -> Option<String> {
+    match room {
+        Ok((_, None)) => None,
+        Ok((_, Some(folder))) => Some(format!("{}: not enough disk space for the backup in {folder}", node.name)),
+        Err(why) => Some(format!("{}: cannot tell whether the backup has room: {why}", node.name)),
+    }
+}
+
+/// Reads only whether these servers have room for a backup.
+pub async fn read_room(hosts: &[Host<'_>], nodes: &[Node], names: &[String]) -> Read {
+    let mut read = Read::default();
+    for (host, node) in hosts.iter().zip(nodes) {
+        if names.contains(&node.name) {
+            read.cramped.extend(lack_of_room(node, &room(host, node).await));
+        }
+    }
+    read
 }
 
 /// `hosts` and `nodes` have the same order.
@@ -112,11 +131,7 @@ pub async fn read(hosts: &[Host<'_>], nodes: &[Node], advice: &Advice, params: &
     let survivors: Vec<_> = hosts.iter().zip(nodes).filter(|(_, node)| !is_lost(node)).collect();
     let rooms: Vec<_> = survivors.iter().map(|(host, node)| room(host, node)).collect();
     for ((host, node), room) in survivors.iter().zip(join_all(rooms).await) {
-        read.cramped.extend(match &room {
-            Ok((_, None)) => None,
-            Ok((_, Some(folder))) => Some(format!("{}: not enough disk space for the backup in {folder}", node.name)),
-            Err(why) => Some(format!("{}: cannot tell whether the backup has room: {why}", node.name)),
-        });
+        read.cramped.extend(lack_of_room(node, &room));
         if read.targets.newest.as_ref() == Some(&node.name) {
             read.forced.kib = room.map_or(0, |(kib, _)| kib);
             read.answering = ports(host, "2", &unfenced).await.not_down;
