@@ -103,6 +103,9 @@ impl<'a> View<'a> {
         if self.cluster.opaque {
             return Health::Unknown;
         }
+        if self.cluster.alarm.is_some() {
+            return Health::Outage;
+        }
         if let Some(old) = self.stale_leaders().first() {
             let serves_alone = self.those(is_leader).len() == 1 && old.serves == Some(Serves::Ok);
             return if serves_alone { Health::Degraded } else { Health::Outage };
@@ -147,6 +150,9 @@ impl<'a> View<'a> {
         }
         if self.cluster.opaque {
             return "refloat cannot survey this setup.".to_owned();
+        }
+        if let Some(alarm) = &self.cluster.alarm {
+            return alarm.clone();
         }
         if !self.stale_leaders().is_empty() {
             return "The servers belong to two clusters.".to_owned();

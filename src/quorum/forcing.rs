@@ -151,9 +151,12 @@ impl<'a> View<'a> {
         // a server names the leader before it stores any of its entries, and may never get past its own
         let term = |server: &Reading| server.position().map(|position| position.term);
         let has_our_log = |server: &Reading| term(server).is_some() && term(server) == self.best.and_then(term);
+        let is_anew =
+            |it: &Reading| self.cluster.recovered_marks.iter().any(|(key, mark)| it.marks.get(key) != Some(mark));
         let has_written = |server: &'a Reading| match (self.followed(server), server.kind()) {
             (Some(leader), _) if !ours.contains(&leader) => true,
             (_, Kind::Empty) => false,
+            _ if is_anew(server) => true,
             (Some(_), _) => !has_our_log(server),
             (None, _) => match (server.position(), self.cluster.recovered_at) {
                 (Some(own), Some(kept)) => own > kept || own.index > kept.index,

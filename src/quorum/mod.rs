@@ -10,6 +10,7 @@ mod forcing;
 mod history;
 mod promise;
 mod reading;
+mod rebuilding;
 mod stale;
 mod starting;
 mod view;
@@ -17,6 +18,7 @@ mod view;
 pub use advice::{Advice, Fence, Groups, Health, Refusal, Row, WAYS, Way};
 pub use promise::{Due, due};
 pub use reading::{Cluster, Kind, Log, Member, MovedVotes, Note, Ports, Position, Reading, Role, Serves, State};
+pub use rebuilding::{Copies, ORIGIN, Rebuild, copies};
 
 use serde_json::Value as Json;
 use view::{View, names};

@@ -25,6 +25,10 @@ pub struct Cluster {
     pub recovered_at: Option<Position>,
     /// The checksums of that copy.
     pub recovered_checksums: Vec<Checksums>,
+    /// Marks of that copy. A log that lacks one has begun anew, and may have other writes however short it is.
+    pub recovered_marks: BTreeMap<String, serde_json::Value>,
+    /// The summary of an alarm with which the product refuses all writes.
+    pub alarm: Option<String>,
     /// Whether disks of members that are no host of the readings are known to exist.
     pub scaled_down: bool,
     /// Whether an outsider has no leader, and may be of the cluster that a person means.

@@ -1,0 +1,88 @@
+//! The rules for a product that forces a quorum by making a new cluster of one copy, as etcd does. Every host may get that
+//! copy, and its own host need not stay.
+
+use std::collections::BTreeMap;
+
+use super::advice::Refusal;
+use super::history::Fit;
+use super::reading::{Cluster, Kind, Reading, Serves, State};
+use super::view::{View, names};
+
+/// The start of the names of marks that tell clusters apart. Other marks may also differ by damage.
+pub const ORIGIN: &str = "origin ";
+
+/// The input of [`copies`] beside the readings.
+#[derive(Clone, Debug, Default)]
+pub struct Rebuild {
+    /// The ID under which the cluster lists each host, by its name.
+    pub listed: BTreeMap<String, String>,
+    /// The hosts that may have data beside their log.
+    pub with_database: Vec<String>,
+    /// The hosts that a person leaves out of a new cluster.
+    pub left_out: Vec<String>,
+}
+
+/// The servers by the worth of their copies. An unknown copy is in no list, unless its server serves.
+#[derive(Clone, Debug, Default)]
+pub struct Copies {
+    /// Members with data of the history that counts.
+    pub intact: Vec<String>,
+    /// Copies of another cluster, or of one that began anew or was forced under the same ID.
+    pub foreign: Vec<String>,
+    /// Of these, all but those that a working cluster has left out, and that serve nobody.
+    pub rivals: Vec<String>,
+    /// Empty and damaged copies, and those of removed members.
+    pub broken: Vec<String>,
+    /// Of these, the ones that may have the last writes.
+    pub doubtful: Vec<String>,
+    /// Whether the intact copies that stay would elect a leader once their hosts are mended.
+    pub suffice: bool,
+}
+
+fn have_two_origins(one: &Reading, other: &Reading) -> bool {
+    let mut own = one.marks.iter().filter(|(name, _)| name.starts_with(ORIGIN));
+    own.any(|(name, mark)| other.marks.get(name).is_some_and(|theirs| theirs != mark))
+}
+
+fn would_elect(cluster: &Cluster, stays: impl Fn(&Reading) -> bool) -> bool {
+    let mended = |it: &Reading| Reading { state: State::Stopped, full: false, obstacle: None, ..it.clone() };
+    let mended = Cluster {
+        servers: cluster.servers.iter().map(mended).collect(),
+        lost: Some(cluster.servers.iter().filter(|it| !stays(it)).map(|it| it.name.clone()).collect()),
+        moved_votes: cluster.moved_votes,
+        ..Cluster::default()
+    };
+    let view = View::new(&mended);
+    matches!(view.force(&view.mild_ways()).way.refused, Some(Refusal::Milder | Refusal::Partition))
+}
+
+pub fn copies(cluster: &Cluster, Rebuild { listed, with_database, left_out }: &Rebuild) -> Copies {
+    let view = View::new(cluster);
+    let (ahead, leads) = (view.ahead(), view.commits());
+    let serves = |it: &Reading| it.serves == Some(Serves::Ok);
+    let is_copy = |it: &Reading| it.log.state == Some(Kind::Read);
+    // beside a leader, the log of a running server grows while it is read
+    let is_ahead = |it: &Reading| ahead.contains(&it) && !(leads && it.runs());
+    let is_apart =
+        |it: &Reading| view.best.is_some_and(|best| serves(it) && !serves(best) || have_two_origins(it, best));
+    let is_foreign = |it: &Reading| is_copy(it) && (is_ahead(it) || is_apart(it));
+    let is_intact =
+        |it: &Reading| is_copy(it) && !is_foreign(it) && listed.get(&it.name).is_some_and(|id| it.has_id(id));
+    let is_broken = |it: &Reading| match it.log.state {
+        Some(Kind::Read) => it.position().is_some() && !is_intact(it) && !is_foreign(it),
+        Some(Kind::Empty | Kind::Damaged) => true,
+        Some(Kind::Unknown) | None => false,
+    };
+    let may_be_newer = |it: &Reading| match it.position() {
+        Some(_) => view.fit(it) >= Fit::Unknown,
+        None => with_database.contains(&it.name),
+    };
+    Copies {
+        intact: names(&view.those(is_intact)),
+        foreign: names(&view.those(is_foreign)),
+        rivals: names(&view.those(|it| is_foreign(it) && (!leads || serves(it) || listed.contains_key(&it.name)))),
+        broken: names(&view.those(is_broken)),
+        doubtful: names(&view.those(|it| is_broken(it) && may_be_newer(it))),
+        suffice: would_elect(cluster, |it| is_intact(it) && !left_out.contains(&it.name)),
+    }
+}
