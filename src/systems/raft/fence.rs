@@ -117,7 +117,7 @@ pub fn judge(
     let is_placed = read.kept.servers.iter().flatten().any(|it| places.contains(&json!(it.address)));
     let is_counted = is_counted || read.joins_only_empty && is_placed;
     let is_unread = read.kept.state != LogState::Read || read.kept.servers.as_ref().is_none_or(Vec::is_empty);
-    let why = match fence.refused {
+    let why = match refusal(&advice, &name) {
         _ if read.joins_only_empty && is_unread => {
             "the survivor has no Raft data that can be read, so this server may have the best copy; run `refloat diagnose`"
         }
@@ -127,16 +127,7 @@ pub fn judge(
              close this duty if the old cluster is to stay. If that has taken over a survivor which had recovered, the \
              survivor's data may mix both histories: let it rejoin with discard_data=true"
         }
-        Some(Refusal::NoLeader) => {
-            "the survivors have no leader, so this server may have the best copy of the data; recover the cluster first"
-        }
-        _ if advice.leader.as_ref() == Some(&name) => {
-            "it leads the survivors, so the old servers have taken over; see `refloat diagnose`, and close this duty"
-        }
-        Some(_) => {
-            "without it the cluster would lose its quorum; repair or remove the unhealthy servers first. If the old \
-             servers have taken over, see `refloat diagnose`, and close this duty"
-        }
+        Some(why) => why,
         None if is_counted && !has_joined_anew => {
             "the cluster counts this server, and the survivor's log does not show that it has joined anew. If that log \
              cannot be read, try again. Otherwise the recovery did not take place or was overrun: see `refloat \
@@ -162,4 +153,21 @@ pub fn judge(
             ..Late::default()
         },
     )
+}
+
+/// The reason why the advice allows no fence of this server.
+pub fn refusal(advice: &Advice, name: &str) -> Option<&'static str> {
+    Some(match advice.fence.refused {
+        Some(Refusal::NoLeader) => {
+            "the survivors have no leader, so this server may have the best copy of the data; recover the cluster first"
+        }
+        _ if advice.leader.as_deref() == Some(name) => {
+            "it leads the survivors, so the old servers have taken over; see `refloat diagnose`, and close this duty"
+        }
+        Some(_) => {
+            "without it the cluster would lose its quorum; repair or remove the unhealthy servers first. If the old \
+             servers have taken over, see `refloat diagnose`, and close this duty"
+        }
+        None => return None,
+    })
 }

@@ -5,7 +5,7 @@ use serde::Deserialize;
 use crate::facts::LogState;
 use crate::facts::raft::RaftLog;
 use crate::quorum::{Kind, Log, Member, Note, Ports, Position, Reading, Serves};
-use crate::systems::host::{Answer, Host, NoAnswer, Printed, Script, typed};
+use crate::systems::host::{Answer, Host, NoAnswer, Script, typed};
 
 const REACH: Script = Script { name: "reach.sh", text: include_str!("../../../runbooks/raft/scripts/reach.sh") };
 const AGENTS: Script = Script { name: "agents.sh", text: include_str!("../../../runbooks/raft/scripts/agents.sh") };
@@ -93,11 +93,15 @@ pub async fn note(host: &Host<'_>, copies_at: &str) -> Option<Note> {
 
 /// Tries ports from a host, each for so many seconds. Those that could not be tried are not down.
 pub async fn ports(host: &Host<'_>, seconds: &str, places: &[String]) -> Ports {
+    try_ports(host, seconds, places).await.unwrap_or_else(|_| Ports { not_down: places.to_vec(), ..Ports::default() })
+}
+
+/// The same for a guard that needs an answer.
+pub async fn try_ports(host: &Host<'_>, seconds: &str, places: &[String]) -> Answer<Ports> {
     if places.is_empty() || !host.is_up() {
-        return Ports::default();
+        return Ok(Ports::default());
     }
-    let tried = host.script(REACH, &[seconds, &places.join(" ")]).await.and_then(Printed::json);
-    tried.unwrap_or_else(|_| Ports { not_down: places.to_vec(), ..Ports::default() })
+    host.script(REACH, &[seconds, &places.join(" ")]).await?.json()
 }
 
 pub fn joined(one: Ports, other: Ports) -> Ports {
