@@ -19,7 +19,7 @@ for address; do
     number=$((number + 1))
     all="$all${all:+ }{Suffrage:Voter ID:$(id "$number") Address:$address:8300}"
 done
-printf '\tlast_log_index = 240\n\tlast_snapshot_index = 0\n\tlatest_configuration = [%s]\n' "$all" >/var/lib/played/info
+printf '\tlast_log_index = 240\n\tlast_log_term = 2\n\tlast_snapshot_index = 0\n\tlatest_configuration = [%s]\n' "$all" >/var/lib/played/info
 printf '#!/bin/sh\ncat /var/lib/played/info\n' >/usr/local/sbin/consul
 chmod 755 /usr/local/sbin/consul
 ln -sfn /bin/busybox /var/lib/played/consul

@@ -68,8 +68,18 @@ pub(super) fn followers(
         }
         next.push(new);
     }
-    let guard = json!({ "that": format!("outputs.{id}.safe"), "message": format!("{{{{outputs.{id}.refusal}}}}") });
-    (next, like(json!({ "id": format!("{id}-safe"), "title": "Is it safe to go on?", "require": guard }), step.id.span))
+    let (safe, fit, message) =
+        (format!("outputs.{id}.safe"), format!("outputs.{id}.fit"), format!("{{{{outputs.{id}.refusal}}}}"));
+    // a refusal that is about some servers fails on those
+    let guards = match step.hosts {
+        Some(_) => json!({ "that": safe, "message": message }),
+        None => json!([
+            { "every": { "hosts": inspect.servers.text(), "that": format!("{fit}[host.name]") }, "message": message },
+            { "that": format!("outputs.{id}.fit_as_whole"), "message": message },
+        ]),
+    };
+    let refusal = json!({ "id": format!("{id}-safe"), "title": "Is it safe to go on?", "require": guards });
+    (next, like(refusal, step.id.span))
 }
 
 /// Whether a step, as it is written, is an `inspect` that gives a step or a target of this name.

@@ -75,6 +75,11 @@ impl Refusals {
         self.0.extend(holds.then(|| why.into()));
     }
 
+    /// Whether a reason begins with this host, as those of [`Self::on`] do. A check lists the refusal under it.
+    fn name(&self, host: &str) -> bool {
+        self.0.iter().filter_map(|why| why.split_once(": ")).any(|(hosts, _)| hosts.split(", ").any(|it| it == host))
+    }
+
     /// Refuses if there are any such hosts, and names them.
     pub fn on(&mut self, hosts: impl AsRef<[String]>, why: impl AsRef<str>) {
         self.when(!hosts.as_ref().is_empty(), format!("{}: {}", hosts.as_ref().join(", "), why.as_ref()));
@@ -103,7 +108,7 @@ pub struct Input<'a> {
 
 /// A [`Picture`] in JSON.
 pub struct Output {
-    /// The outputs for the cluster, with `each`, `targets`, `safe` and `refusal`.
+    /// The outputs for the cluster, with those that every product has.
     pub outputs: Json,
     pub needs: Vec<String>,
 }
@@ -147,7 +152,7 @@ impl<S: System> AnySystem for S {
             server: keys::<S::Server>(),
             cluster: keys::<S::Cluster>()
                 .into_iter()
-                .chain(["each", "targets", "safe", "refusal"].map(Into::into))
+                .chain(["each", "targets", "safe", "refusal", "fit", "fit_as_whole"].map(Into::into))
                 .collect(),
             targets: fields::<S::Targets>().map(|(name, hosts)| (name, hosts.is_null())).collect(),
         }
@@ -167,6 +172,9 @@ impl<S: System> AnySystem for S {
             let mut outputs = json!(cluster);
             outputs["each"] = request.hosts.iter().zip(servers).map(|((host, _), it)| (host.name, json!(it))).collect();
             outputs["targets"] = json!(targets);
+            outputs["fit"] = request.hosts.iter().map(|(host, _)| (host.name, !refusals.name(host.name))).collect();
+            let is_of_hosts = request.hosts.iter().any(|(host, _)| refusals.name(host.name));
+            outputs["fit_as_whole"] = (refusals.0.is_empty() || is_of_hosts).into();
             outputs["safe"] = refusals.0.is_empty().into();
             outputs["refusal"] = refusals.0.join("\n").into();
             Ok(Output { outputs, needs })

@@ -76,3 +76,10 @@ pub fn closed(port: u16) -> (OwnedFd, u16) {
     let address = SocketAddr::try_from(getsockname(&socket).expect("an address")).expect("an address");
     (socket, address.port())
 }
+
+/// Copies the folder `runbooks` of the project into another one, with the parts that only built-in runbooks may include.
+pub fn copy_runbooks(into: &std::path::Path) {
+    std::fs::create_dir_all(into).expect("a folder");
+    let mut copy = std::process::Command::new("cp");
+    assert!(copy.arg("-R").arg(controller::project("runbooks")).arg(into).status().expect("cp").success());
+}

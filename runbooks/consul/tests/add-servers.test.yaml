@@ -51,23 +51,23 @@ cases:
 
   - name: nobody leads
     world: { "consul-[1:2]": { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } } }
-    expect: { outcome: refused, step: safe, message: could form a cluster of their own }
+    expect: { outcome: refused, step: cluster-safe, message: could form a cluster of their own }
 
   - name: the servers are of another datacenter
     params: { datacenter: dc2 }
-    expect: { outcome: refused, step: one-datacenter, message: not in datacenter dc2 }
+    expect: { outcome: refused, step: cluster-safe, message: not in datacenter dc2 }
 
   - name: its configuration names another datacenter
     world: { consul-3: { facts: { settings consul agent: { values: { datacenter: dc2 } } } } }
-    expect: { outcome: refused, step: one-datacenter, message: servers of datacenter dc1 and dc2 }
+    expect: { outcome: refused, step: cluster-safe, message: servers of datacenter dc1 and dc2 }
 
   - name: it would elect itself
     world: { consul-3: { facts: { settings consul agent: { values: { datacenter: dc1, bootstrap: true } } } } }
-    expect: { outcome: refused, step: safe, message: start a second cluster }
+    expect: { outcome: refused, step: cluster-safe, message: start a second cluster }
 
   - name: its Consul is older
     world: { consul-3: { commands: { consul version: { stdout: "Consul v1.8.6\n" } } } }
-    expect: { outcome: refused, step: safe, message: an older version of Consul }
+    expect: { outcome: refused, step: cluster-safe, message: an older version of Consul }
 
   - name: Consul does not accept its configuration
     world: { consul-3: { commands: { consul validate /etc/consul.d: { exit: 1, stdout: "Config validation failed: unknown key" } } } }
@@ -91,7 +91,7 @@ cases:
 
   - name: a server without its volume is not new
     world: { consul-3: { facts: { volume *: { unmounted: /var/lib/consul } } } }
-    expect: { outcome: refused, step: may-change, message: is not mounted }
+    expect: { outcome: refused, step: cluster-safe, message: is not mounted }
 
   - name: its new ID survives a loss of power
     expect: { outcome: ok, commands: { consul-3: [ "*sync */node-id" ] } }

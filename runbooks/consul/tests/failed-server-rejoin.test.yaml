@@ -58,7 +58,7 @@ cases:
       "consul-[1:2]":
         commands: { raft.sh: { stdout: '{ "term": 2, "index": 9, "leader": "10.66.0.11:8300", "servers": [ { "voter": true, "id": "id-1", "address": "10.66.0.11:8300" } ] }' } }
       consul-3: { facts: { raft_log *: { term: 3, index: 40, servers: [ { voter: true, id: id-3, address: "10.66.0.13:8300" } ] } } }
-    expect: { outcome: refused, step: safe, message: may have writes that the cluster lacks }
+    expect: { outcome: refused, step: cluster-safe, message: may have writes that the cluster lacks }
 
   - name: newer data is given up if the operator says so
     params: { discard_data: true }
@@ -67,11 +67,11 @@ cases:
 
   - name: it is a client agent
     world: { consul-3: { files: { /var/lib/consul/raft: null }, facts: { settings consul agent: { values: { server: false, data_dir: /var/lib/consul } } } } }
-    expect: { outcome: refused, step: may-change, message: a client agent }
+    expect: { outcome: refused, step: cluster-safe, message: a client agent }
 
   - name: its volume is not mounted
     world: { consul-3: { files: { /var/lib/consul/raft/raft.db: null }, facts: { volume *: { unmounted: /var/lib/consul } } } }
-    expect: { outcome: refused, step: may-change, message: is not mounted }
+    expect: { outcome: refused, step: cluster-safe, message: is not mounted }
 
   - name: the cluster knows it by its IPv6 address
     world:
@@ -86,7 +86,7 @@ cases:
   - name: without data it would elect itself
     params: { discard_data: true }
     world: { consul-3: { facts: { settings consul agent: { values: { datacenter: dc1, bootstrap: true } } } } }
-    expect: { outcome: refused, step: safe, message: start a second cluster }
+    expect: { outcome: refused, step: cluster-safe, message: start a second cluster }
 
   - name: it does not find the others by itself
     world:
@@ -111,16 +111,16 @@ cases:
 
   - name: the others know no leader
     world: { "consul-[1:2]": { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } } }
-    expect: { outcome: refused, step: safe, message: consul/rejoin-after-leave }
+    expect: { outcome: refused, step: cluster-safe, message: consul/rejoin-after-leave }
 
   - name: the others are of another datacenter
     params: { datacenter: dc2 }
-    expect: { outcome: refused, step: one-datacenter, message: not in datacenter dc2 }
+    expect: { outcome: refused, step: cluster-safe, message: not in datacenter dc2 }
 
   - name: it has another address than before
     world:
       "consul-[1:2]": { http: { "http://127.0.0.1:8500/v1/agent/members": { json: [ { Name: consul-3, Addr: 10.66.0.99, Tags: { id: id-3 } } ] } } }
-    expect: { outcome: refused, step: safe, message: under another address }
+    expect: { outcome: refused, step: cluster-safe, message: under another address }
 
   - name: it says itself that it has moved
     world:

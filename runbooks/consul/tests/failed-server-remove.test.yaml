@@ -60,7 +60,7 @@ cases:
       consul-1:
         facts: { settings consul agent: { launch: { running: true }, values: { datacenter: dc1 } } }
         commands:
-          "*consul members -detailed*": { stdout: "name ip serf_port rpc_port\nip-10-66-0-13 10.66.0.13 8301 8300\n" }
+          gossip.sh *: { stdout: "ip-10-66-0-13 10.66.0.13:8301 failed dc=dc1,port=8300,role=consul\n" }
           consul members: { stdout: "Node Status\nip-10-66-0-13 failed\n" }
     expect: { outcome: ok, commands: { consul-1: [ consul force-leave ip-10-66-0-13 ] } }
 
@@ -70,13 +70,13 @@ cases:
         http: { "http://127.0.0.1:8500/v1/status/peers": &elsewhere { json: [ "10.66.0.11:8300", "10.66.0.12:8300", "10.66.0.13:9300" ] } }
         facts: { settings consul agent: { launch: { running: true }, values: { datacenter: dc1 } } }
         commands:
-          "*consul members -detailed*": { stdout: "name ip serf_port rpc_port\nconsul-3 10.66.0.13 9301 9300\n" }
+          gossip.sh *: { stdout: "consul-3 10.66.0.13:9301 failed dc=dc1,port=9300,role=consul\n" }
           consul operator raft list-peers: { stdout: "Node Address\nconsul-3 10.66.0.13:9300\n" }
     expect: { outcome: ok, commands: { consul-1: [ "consul operator raft remove-peer -address=10.66.0.13:9300*" ] } }
 
   - name: the cluster knows neither its name nor its address
     world: { consul-1: { http: { "http://127.0.0.1:8500/v1/status/peers": *elsewhere } } }
-    expect: { outcome: refused, step: readable, message: "but has 10.66.0.13:9300" }
+    expect: { outcome: refused, step: cluster-safe, message: "but has 10.66.0.13:9300" }
 
   - name: nightly check of a datacenter that is well has nothing to recover
     mode: check
@@ -91,11 +91,11 @@ cases:
 
   - name: the others know no leader
     world: { "consul-[1:2]": { http: { "http://127.0.0.1:8500/v1/status/leader": { json: "" } } } }
-    expect: { outcome: refused, step: safe, message: see consul/quorum-loss }
+    expect: { outcome: refused, step: cluster-safe, message: see consul/quorum-loss }
 
   - name: the others are of another datacenter
     params: { datacenter: dc2 }
-    expect: { outcome: refused, step: one-datacenter, message: not in datacenter dc2 }
+    expect: { outcome: refused, step: cluster-safe, message: not in datacenter dc2 }
 
   - name: the others have not noticed yet
     world: { consul-1: { http: { "http://127.0.0.1:8500/v1/agent/members": { json: [ { Name: consul-3, Status: 1 } ] } } } }

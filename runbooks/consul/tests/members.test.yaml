@@ -9,7 +9,7 @@ world:
     services: { consul: running }
     commands:
       consul version: { stdout: "Consul v1.20.1\n" }
-      echo name ip*: { exit: 1 }
+      gossip.sh *: { exit: 1 }
       names.sh *: { stdout: "address name\n10.0.0.2:8300 two\n" }
     facts:
       settings *: { launch: &up { running: true }, values: { server: true, data_dir: /d } }

@@ -5,4 +5,4 @@ params: { servers: discovery, failed: consul-3 }
 
 cases:
   - name: the servers are in a group of another name
-    expect: { outcome: refused, step: safe, message: the other servers have no leader }
+    expect: { outcome: refused, step: cluster-safe, message: the other servers have no leader }

@@ -99,11 +99,11 @@ cases:
 
   - name: the other servers with data are stopped too
     world: { consul_servers: *leaderless, "consul-[1:2]": { services: { consul: stopped } } }
-    expect: { outcome: refused, step: safe, message: name it in `left` too }
+    expect: { outcome: refused, step: cluster-safe, message: name it in `left` too }
 
   - name: those that stayed have no leader and were recovered without it
     world: { "consul-[1:2]": { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody }, facts: { raft_log *: { term: 3, index: 12, servers: [ *one, *two ] } } } }
-    expect: { outcome: refused, step: safe, message: no longer count these }
+    expect: { outcome: refused, step: cluster-safe, message: no longer count these }
 
   - name: all have new addresses, and are told of each other
     params: { left: consul_servers }
@@ -125,7 +125,7 @@ cases:
   - name: a stopped server with newer data is not left out
     params: { left: "consul-[2:3]" }
     world: { consul_servers: *leaderless, consul-1: { services: { consul: stopped }, facts: *newer } }
-    expect: { outcome: refused, step: safe, message: name it in `left` too }
+    expect: { outcome: refused, step: cluster-safe, message: name it in `left` too }
 
   - name: newer data that cannot start is given up only if the operator agrees
     params: { left: "consul-[2:3]" }
@@ -137,7 +137,7 @@ cases:
 
   - name: it has newer data than the leader
     world: { consul-3: { facts: *newer } }
-    expect: { outcome: refused, step: safe, message: may have writes that the cluster lacks }
+    expect: { outcome: refused, step: cluster-safe, message: may have writes that the cluster lacks }
 
   - name: its last start failed, and the operator has mended that
     world: { consul-3: { facts: { last_exit consul: { failed: true, reason: Error parsing } } } }
@@ -156,7 +156,7 @@ cases:
 
   - name: a lone copy that was asked stays running for the next diagnosis
     world: { consul_servers: *unread, "consul-[1:2]": { unreachable: true } }
-    expect: { outcome: failed, step: safe, message: too few servers, changed: [ wake, rest, keep-running ] }
+    expect: { outcome: failed, step: give-up, message: too few servers, changed: [ wake, rest, keep-running ] }
 
   - name: all were off for over a week
     params: { left: consul_servers }
@@ -165,12 +165,12 @@ cases:
         <<: *leaderless
         services: { consul: stopped }
         files: { /var/lib/consul/server_metadata.json: old }
-        commands: { "seen=*": { stdout: "700000" } }
+        commands: { off.sh *: { stdout: "700000" } }
     expect: { outcome: ok, files: { consul-1: { /var/lib/consul/server_metadata.json: null } } }
 
   - name: its volume is not mounted
     world: { consul-3: { facts: { volume *: { unmounted: /var/lib/consul } } } }
-    expect: { outcome: refused, step: may-change, message: is not mounted }
+    expect: { outcome: refused, step: before-safe, message: is not mounted }
 
   - name: Consul does not start
     world: { consul-3: { after: { start: { log: [ { line: "==> Error starting agent" } ], http: { "http://127.0.0.1:8500/v1/status/leader": null } } } } }
@@ -178,20 +178,20 @@ cases:
 
   - name: it is too few for a leader
     world: { "consul-[1:2]": { unreachable: true } }
-    expect: { outcome: refused, step: safe, message: "too few servers run to elect a leader" }
+    expect: { outcome: refused, step: cluster-safe, message: "too few servers run to elect a leader" }
 
   - name: the canary key has a typo
     params: { canary_key: app/kye }
     world: { consul_servers: { commands: { holds.sh * key *: { stdout: "no" } } } }
-    expect: { outcome: refused, step: has-key, message: app/kye }
+    expect: { outcome: refused, step: before-safe, message: app/kye }
 
   - name: those that stayed are of another datacenter
     params: { datacenter: dc2 }
-    expect: { outcome: refused, step: one-datacenter, message: not in datacenter dc2 }
+    expect: { outcome: refused, step: before-safe, message: not in datacenter dc2 }
 
   - name: it has no data
     world: { consul-3: { files: { /var/lib/consul/raft/raft.db: null } } }
-    expect: { outcome: refused, step: safe, message: see consul/add-servers }
+    expect: { outcome: refused, step: cluster-safe, message: see consul/add-servers }
 
   - name: nobody leads when all have left
     params: { left: consul_servers }

@@ -66,7 +66,7 @@ cases:
 
   - name: a server has data, and nobody said that it is of no use
     world: *useless
-    expect: { outcome: refused, step: last-way, message: first try consul/quorum-loss }
+    expect: { outcome: refused, step: cluster-safe, message: first try consul/quorum-loss }
 
   - name: the snapshot is damaged
     params: { data_is_useless: true }
@@ -102,7 +102,7 @@ cases:
         http: { "http://127.0.0.1:8500/v1/status/leader": *nobody }
         facts: { settings consul agent: {} }
         after: { start: { files: { /var/lib/consul/raft/new: null } } }
-    expect: { outcome: refused, step: last-way, message: its folder is not known }
+    expect: { outcome: refused, step: cluster-safe, message: its folder is not known }
 
   - name: Consul starts with data from another folder, which the snapshot does not replace
     params: { data_is_useless: true }
@@ -112,7 +112,7 @@ cases:
   - name: the servers are of another datacenter
     params: { data_is_useless: true, datacenter: paris }
     world: *useless
-    expect: { outcome: refused, step: one-datacenter, message: not in datacenter paris }
+    expect: { outcome: refused, step: cluster-safe, message: not in datacenter paris }
 
   - name: the snapshot is of another datacenter
     params: { data_is_useless: true }
@@ -152,4 +152,4 @@ cases:
       consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": { json: "" } } }
       consul-3:
         http: { "http://127.0.0.1:8500/v1/agent/self": { json: { Config: { Datacenter: dc1 }, Member: { Addr: 10.66.0.13, Tags: { role: node } } } } }
-    expect: { outcome: refused, step: may-change, message: a client agent }
+    expect: { outcome: refused, step: cluster-safe, message: a client agent }

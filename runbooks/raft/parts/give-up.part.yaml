@@ -18,16 +18,6 @@ steps:
         from: [ controller, survivors ]
       message: a lost server still answers, and cannot be fenced
 
-  - id: keeps-newest
-    title: Are the lost servers still behind?
-    require:
-      every:
-        hosts: fenceable
-        when: host.name in outputs.cluster.forced.behind
-        raft_log: "{{outputs.server.raft_dir}}"
-        that: result.state != "read" or result.index <= outputs.cluster.forced.entries[host.name].index
-      message: a lost server has taken writes since its data was compared; run this again
-
   - stage: Confirm
     id: agree
     confirm:
@@ -36,6 +26,17 @@ steps:
       type: "{{outputs.cluster.forced.word}}"
 
   - { id: anew, when: not empty(outputs.cluster.forced.behind), inspect: { again: cluster, require: force } }
+  - id: keeps-newest
+    title: Are the lost servers still behind?
+    require:
+      every:
+        hosts: fenceable
+        when: host.name in outputs.cluster.forced.behind
+        raft_log: "{{outputs.server.raft_dir}}"
+        that:
+          - host.name not in outputs.anew.force.gives_up
+          - result.state != "read" or result.index <= outputs.cluster.forced.entries[host.name].index
+      message: a lost server has taken writes since its data was compared; run this again
 
   - stage: Fence the lost servers
     id: fence-now
@@ -115,7 +116,7 @@ steps:
     title: Note the last entry of each survivor, so that a later recovery sees a disk that went back in time
     hosts: survivors
     when: host.name in outputs.cluster.are.read
-    still: [ lost-quorum ]
+    still: [ lost-quorum, lost-is-down ]
     file:
       path: "{{vars.copies_at}}.last-entry.json"
       json: "{{outputs.cluster.forced.entries[host.name]}}"

@@ -14,7 +14,7 @@ use crate::exec::walk::halt::Halt;
 use crate::inventory::HostName;
 use crate::plan::View;
 use crate::runbook::{Gate, Pick, Ranking, Step};
-use crate::template::{EvalError, UnknownReason};
+use crate::template::{EvalError, UnknownReason, Value};
 
 use super::Check;
 
@@ -94,7 +94,14 @@ impl Check<'_> {
                     self.at.scope.foresee(id, host);
                     let reason = self.run.redactor().reason(Code::BadExpression, error.to_string());
                     match error.waits_for() {
-                        Some(step) => Forecast::UnknownUntil { step: step.to_string(), reason: reason.text },
+                        Some(until) => {
+                            // readers of an inspection wait for the step that it waits for
+                            let is_passed_on = action.inspection().is_some() || !action.needs_link();
+                            for name in action.outputs().into_iter().filter(|_| is_passed_on) {
+                                self.at.scope.output(id, host, name, &Value::unknown(until.clone()));
+                            }
+                            Forecast::UnknownUntil { step: until.to_string(), reason: reason.text }
+                        }
                         None => Forecast::Blocked { reason },
                     }
                 }

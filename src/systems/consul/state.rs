@@ -71,12 +71,11 @@ fn copy(server: &Server, disk: &RaftLog) -> (LogState, Option<String>) {
     }
 }
 
-async fn read_one(host: &Host<'_>, server: &mut Server, others_lead: bool) {
+async fn read_one(host: &Host<'_>, server: &mut Server, stats: Option<Stats>, others_lead: bool) {
     let (peers, copies) = (format!("{}/peers.json", server.raft_dir), server.pod.copies_at(&server.data_dir));
-    let (stats, peers, noted) =
-        tokio::join!(ask_if(!server.mute, Stats::ask(host, INFO)), host.path(&peers), read::note(host, &copies));
+    let (peers, noted) = tokio::join!(host.path(&peers), read::note(host, &copies));
     server.seen.pending = peers.is_ok_and(|file| file.exists);
-    let (stats, leader) = (stats.and_then(Result::ok), server.seen.leader.clone().filter(|_| server.running));
+    let leader = server.seen.leader.clone().filter(|_| server.running);
     let (subject, api) =
         (subject(server), if stats.is_some() || leader.is_some() { Api::Answers } else { Api::Silent });
     let signs = examine::signs(host, &subject, api).await;
@@ -162,8 +161,13 @@ async fn read_links(host: &Host<'_>, server: &mut Server, all: &[Server], as_cli
 }
 
 pub(super) async fn read(hosts: &[Host<'_>], servers: &mut [Server], way: Option<Way>) {
-    let leads = servers.iter().any(|it| it.seen.leader.as_ref().is_some_and(|leader| !leader.is_empty()));
-    join_all(hosts.iter().zip(&mut *servers).map(|(host, it)| read_one(host, it, leads)).collect::<Vec<_>>()).await;
+    let stats = join_all(
+        hosts.iter().zip(&*servers).map(|(host, it)| ask_if(!it.mute, Stats::ask(host, INFO))).collect::<Vec<_>>(),
+    );
+    let stats: Vec<Option<Stats>> = stats.await.into_iter().map(|answer| answer?.ok()).collect();
+    let leads = stats.iter().flatten().any(|it| !it.leader.is_empty());
+    let each = hosts.iter().zip(&mut *servers).zip(stats).map(|((host, it), stats)| read_one(host, it, stats, leads));
+    join_all(each.collect::<Vec<_>>()).await;
     let all = &servers.to_vec();
     let more =
         hosts.iter().zip(&mut *servers).filter(|(_, it)| it.outsider.is_none()).map(|(host, server)| async move {

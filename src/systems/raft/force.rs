@@ -6,7 +6,7 @@ use serde_json::{Value as Json, json};
 
 use super::node::{Node, Product, those};
 use super::read::ports;
-use crate::quorum::{Advice, Member, Refusal, State};
+use crate::quorum::{Advice, Member, Refusal, Role, State};
 use crate::systems::host::{Answer, Host, Printed, Script, typed};
 use crate::systems::system::Refusals;
 use crate::systems::words::{both, ip, minus, place, split_place, union};
@@ -170,7 +170,11 @@ impl Force<'_> {
             forced.behind = minus(&targets.fenceable, &self.advice.force.gives_up);
         }
         forced.needless = match self.advice.force.refused {
-            Some(Refusal::Leader) => "there is still a leader".to_owned(),
+            _ if self.nodes.iter().any(|it| it.leader.is_some() && it.role != Role::Outsider) => {
+                "there is still a leader".to_owned()
+            }
+            // a host that is not meant to vote is named first
+            _ if self.advice.survivors.len() + self.advice.lost.len() < self.nodes.len() => String::new(),
             Some(Refusal::Milder | Refusal::Partition) => format!(
                 "the survivors are a majority of the voters, so they need no peers.json: start those that are stopped \
                  with {}, or find out why they do not reach each other",

@@ -95,7 +95,7 @@ fn a_healthy_datacenter_is_ready_and_whatever_a_run_would_miss_is_named() {
     for host in ["consul-1", "consul-2", "consul-3"] {
         let id = lab.say(host, "sudo -n cat /var/lib/consul/node-id");
         peers.push(format!(
-            "{{ \"id\": \"{id}\", \"address\": \"10.66.0.1{}:8300\", \"non_voter\": false }}",
+            "{{\n+    \"id\": \"{id}\",\n+    \"address\": \"10.66.0.1{}:8300\",\n+    \"non_voter\": false\n+  }}",
             &host[7..]
         ));
     }
@@ -120,11 +120,11 @@ fn a_healthy_datacenter_is_ready_and_whatever_a_run_would_miss_is_named() {
 
     // one thing after the other is missing, is named, is mended
     lab.say("consul-3", "sudo -n sed -i 's/^ops/#ops/' /etc/sudoers");
-    night.lacks("server/read", "consul-3", "sudo refused");
+    night.lacks("cluster", "consul-3", "sudo refused");
     fault(&lab, "run consul-3 sed -i s/^#ops/ops/ /etc/sudoers");
     night.ready();
     fault(&lab, "fill-disk consul-2 /var/lib");
-    night.lacks("members", "consul-2", "not enough disk space for the backup");
+    night.lacks("cluster-safe", "consul-2", "not enough disk space for the backup");
     fault(&lab, "free-disk consul-2 /var/lib");
     // claims are kept in memory then
     fault(&lab, "fill-disk consul-1 /home");

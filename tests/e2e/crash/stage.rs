@@ -397,12 +397,7 @@ fn runbook(cast: Cast, folder: &Path) -> PathBuf {
     if cast == Cast::Consul {
         return root.join("runbooks/consul/quorum-loss.yaml");
     }
-    fs::create_dir_all(folder.join("runbooks/consul/scripts")).unwrap();
-    for script in
-        files(&root.join("runbooks/consul/scripts"), &|name| Path::new(name).extension().is_some_and(|end| end == "sh"))
-    {
-        fs::copy(&script, folder.join(script.strip_prefix(root).unwrap())).unwrap();
-    }
+    crate::support::copy_runbooks(folder);
     let shipped = fs::read_to_string(root.join("runbooks/consul/quorum-loss.yaml")).unwrap();
     let mut changed = 0;
     let lines = shipped.lines().map(|line| match line.split('#').next().unwrap_or_default().trim() {
@@ -414,7 +409,7 @@ fn runbook(cast: Cast, folder: &Path) -> PathBuf {
     });
     let text = lines.collect::<Vec<_>>().join("\n") + "\n";
     // nothing but this pause differs
-    assert_eq!((changed, text.replace("200ms", "3s")), (1, shipped));
+    assert_eq!((changed, text.replace("settle: 200ms", "settle: 3s")), (1, shipped));
     let path = folder.join("runbooks/consul/quorum-loss.yaml");
     fs::write(&path, text).unwrap();
     path

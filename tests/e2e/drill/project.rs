@@ -1,7 +1,6 @@
 //! The drills of this project. `make drills` runs all; these tests also look at what a drill leaves behind.
 
 use std::fs;
-use std::path::Path;
 
 use serde_json::json;
 
@@ -12,14 +11,7 @@ const FILE: &str = "quorum-loss.drill.yaml";
 
 /// The runbooks of this project, below the folder of a range.
 fn texts(range: &Range) {
-    let below = ["runbooks/consul/parts", "runbooks/consul/scripts", "runbooks/consul/tests"];
-    for folder in ["runbooks/consul", "templates/consul/raft"].into_iter().chain(below) {
-        let from = Path::new(env!("CARGO_MANIFEST_DIR")).join(folder);
-        for entry in fs::read_dir(from).expect("the project's texts").flatten().filter(|entry| !entry.path().is_dir()) {
-            let name = format!("{folder}/{}", entry.file_name().to_string_lossy());
-            range.write(&name, &fs::read_to_string(entry.path()).expect("a text"));
-        }
-    }
+    crate::support::copy_runbooks(&range.path("texts"));
 }
 
 #[test]
@@ -44,10 +36,10 @@ fn without_fencing_there_are_two_leaders_and_the_drill_is_red() {
     }
     let range = Range::new();
     texts(&range);
-    let path = range.path("texts/runbooks/consul/parts/fence.part.yaml");
+    let path = range.path("texts/runbooks/raft/parts/give-up.part.yaml");
     let text = fs::read_to_string(&path).expect("a text");
-    let (before, after) = text.split_once("  - include: raft/fence-now\n").expect("the part that fences");
-    fs::write(&path, format!("{before}{after}")).expect("a file");
+    let (before, after) = text.split_once("    id: fence-now\n").expect("the step that fences");
+    fs::write(&path, format!("{before}    id: fence-now\n    when: empty(run.id)\n{after}")).expect("a file");
     let drill = range.path("texts/runbooks/consul/tests").join(FILE);
     let text = fs::read_to_string(&drill).expect("a text");
     // what is expected of the fencing itself would be a wrong text now

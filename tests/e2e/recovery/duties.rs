@@ -180,7 +180,8 @@ fn a_dead_consul_server_is_fenced_when_it_comes_back() {
     assert_eq!(voters(&lab).len(), 2);
     is(&env.refloat(&["duty", run]), 0, "consul-2/fence: done");
     let report: Value = serde_json::from_str(&env.refloat(&["report", run, "--format", "json"]).out).expect("JSON");
-    let removals = report["done"].as_array().expect("rows").iter().filter(|row| row["step"] == "fence/old/fence-vote");
+    let removals =
+        report["done"].as_array().expect("rows").iter().filter(|row| row["step"] == "fence/old/leave/fence-vote");
     assert_eq!(removals.map(|row| &row["outcome"]).collect::<Vec<_>>(), ["changed", "changed"]);
     assert_eq!(owed(&env), Vec::<String>::new());
     for host in ["consul-2", "consul-3"] {

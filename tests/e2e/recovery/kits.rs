@@ -87,14 +87,14 @@ fn a_datacenter_that_trusts_nobody_is_recovered_and_its_token_stands_nowhere() {
     let look_at = "ACLs are on: export a management token as CONSUL_HTTP_TOKEN";
     let confirm = format!("dc1@{}", &outside.plan(&subject)[..8]);
     let confirmed = [&subject[..], &["--confirm", &confirm]].concat();
-    outside.run(&confirmed).ended(4, "server/may-write", look_at);
+    outside.run(&confirmed).ended(4, "cluster-safe", look_at);
     let (_, recovery) = lab.env().expect("variables").remove(0);
     assert_ne!(recovery, token);
     for (token, why) in [(&*recovery, "which cannot write"), ("5eed0000-0000-4000-8000-000000000000", "knows `token`")]
     {
         let env = Controller::at(&lab).env(&name, token);
         let confirm = format!("dc1@{}", &env.plan(&subject)[..8]);
-        env.run(&[&subject[..], &["--confirm", &confirm]].concat()).ended(4, "server/may-write", why);
+        env.run(&[&subject[..], &["--confirm", &confirm]].concat()).ended(4, "cluster-safe", why);
     }
     let text = std::fs::read_to_string(&inventory).expect("the inventory");
     assert!(text.contains("/etc/consul.d/ca.pem"), "{text}");

@@ -83,18 +83,13 @@ fn consul_cannot_parse_the_file_and_everything_is_put_back() {
     let mut outage = Outage::new(&lab);
     let before = SURVIVORS.map(|host| outage.state(host));
     assert!(before[0].contains("runs") && !before[0].contains("peers.json"), "{}", before[0]);
-    // the template names no voter, which is good JSON, and Consul does not take it
-    let template = std::fs::read_to_string(project("templates/consul/raft/peers.json.hbs")).unwrap();
-    let wrong = template.replace("\"non_voter\": false", "\"non_voter\": true");
-    assert_ne!(wrong, template);
-    std::fs::create_dir_all(outage.env.path("here/templates/consul/raft")).unwrap();
-    outage.env.write("here/templates/consul/raft/peers.json.hbs", &wrong);
+    // the file names no voter, which is good JSON, and Consul does not take it
     let right = std::mem::take(&mut outage.runbook);
-    outage.runbook = outage.env.write("here/wrong.yaml", &std::fs::read_to_string(&right).unwrap());
-    for script in ["agents.sh", "raft.sh", "reach.sh"] {
-        std::fs::copy(project(&format!("runbooks/consul/scripts/{script}")), outage.env.path("here").join(script))
-            .unwrap();
-    }
+    let no_voter = "[ { id: one, address: \"10.66.0.11:8300\", non_voter: true } ]";
+    let wrong = std::fs::read_to_string(&right).unwrap().replace("\"{{outputs.cluster.forced.peers}}\"", no_voter);
+    assert!(wrong.contains(no_voter));
+    crate::support::copy_runbooks(&outage.env.path("here"));
+    outage.runbook = outage.env.write("here/runbooks/consul/quorum-loss.yaml", &wrong);
     let ran = outage.run();
     ran.ended(1, "recover/start", "recovery failed to parse peers.json");
     assert_eq!(ran.closed()["verdict"], "failed");

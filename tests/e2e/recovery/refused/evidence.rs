@@ -20,15 +20,15 @@ pub(super) fn inventories(outage: &mut Outage<'_>) {
     assert!(given.contains(groups));
     let vars = |port: u16| format!("{groups}    vars: {{ rpc_address: \"{{{{host.address}}}}:{port}\" }}\n");
     outage.inventory = outage.env.write("gossip.yaml", &given.replace(groups, &vars(8301)));
-    outage.refused_by("the port of gossip", "safe", "8301", "found the gossip port 8301");
+    outage.refused("the port of gossip", "cluster-safe", "found the gossip port 8301");
     outage.inventory = outage.env.write("port.yaml", &given.replace(groups, &vars(8302)));
     let other = "Consul has another address than the inventory says";
-    outage.refused_by("another port than the cluster's", "safe", "outputs.server.own_rpc_address", other);
+    outage.refused("another port than the cluster's", "cluster-safe", other);
     let address = given.replace("address: 10.66.0.14", "address: 10.66.0.15").replace("consul-4", "other-4");
     outage.lost = "lost=consul-3:other-4";
     outage.inventory = outage.env.write("address.yaml", &address);
     let text = "the Raft configuration has a server that is not in the inventory";
-    outage.refused_by("another address than the cluster's", "members", "minus(params.unlisted)", text);
+    outage.refused("another address than the cluster's", "cluster-safe", text);
     outage.lost = "lost=consul-[3:4]";
     outage.inventory = lab_inventory;
 }
@@ -37,35 +37,35 @@ pub(super) fn inventories(outage: &mut Outage<'_>) {
 pub(super) fn parameters(outage: &mut Outage<'_>) {
     (outage.more, outage.datacenter) = (vec!["-p", "datacenter=dc2"], "dc2");
     let datacenter = "these servers are not in datacenter dc2, but in dc1";
-    outage.refused_by("another datacenter", "server/one-datacenter", "params.datacenter", datacenter);
+    outage.refused("another datacenter", "cluster-safe", datacenter);
     (outage.more, outage.datacenter) = (vec!["-p", "raft_protocol=2"], "dc1");
     let protocol = "a survivor does not use Raft protocol 2";
-    outage.refused_by("another Raft protocol", "safe", "outputs.peer.protocol ==", protocol);
+    outage.refused("another Raft protocol", "cluster-safe", protocol);
     outage.more.clear();
 }
 
 /// Files of a survivor that are not there, or another's.
 pub(super) fn files(outage: &Outage<'_>) {
     let lab = outage.env.lab;
-    let away = |file: &str, name, guard: &str, text: &str| {
+    let away = |file: &str, name, text: &str| {
         lab.say("consul-1", &format!("sudo -n mv {DATA}/raft/{file} {DATA}/kept"));
-        outage.refused_by(name, "safe", guard, text);
+        outage.refused(name, "cluster-safe", text);
         lab.say("consul-1", &format!("sudo -n mv {DATA}/kept {DATA}/raft/{file}"));
     };
     let unread = "peers.info is missing, so Consul would delete peers.json without reading it";
-    away("peers.info", "no peers.info", "every survivors: path", unread);
-    away("raft.db", "no raft.db", "outputs.server.store", "a survivor has neither raft.db nor raft/wal");
+    away("peers.info", "no peers.info", unread);
+    away("raft.db", "no raft.db", "a survivor has neither raft.db nor raft/wal");
 
     let ids = SURVIVORS.map(|host| lab.say(host, &format!("sudo -n cat {DATA}/node-id")));
     let write = |host: &str, id: &str| lab.say(host, &format!("printf %s {id} | sudo -n tee {DATA}/node-id"));
     write("consul-1", "00000000-0000-4000-8000-000000000000");
-    outage.refused_by("a node-id that the cluster does not know", "members", "outputs.reading.id", NOT_IN_IT);
+    outage.refused("a node-id that the cluster does not know", "cluster-safe", NOT_IN_IT);
     write("consul-1", "no-id-at-all");
-    outage.refused("a node-id that is none", "safe", "no valid node-id");
+    outage.refused("a node-id that is none", "cluster-safe", "no valid node-id");
     write("consul-1", &ids[1]);
-    outage.refused_by("one node-id twice", "members", "differ survivors", "two survivors have the same node-id");
+    outage.refused("one node-id twice", "cluster-safe", "two survivors have the same node-id");
     write("consul-2", &ids[0]);
-    outage.refused_by("node-ids swapped", "members", "outputs.reading.id", NOT_IN_IT);
+    outage.refused("node-ids swapped", "cluster-safe", NOT_IN_IT);
     for (host, id) in SURVIVORS.iter().zip(&ids) {
         write(host, id);
     }
@@ -74,10 +74,9 @@ pub(super) fn files(outage: &Outage<'_>) {
 /// There is no room for what the recovery writes.
 pub(super) fn disks(outage: &Outage<'_>) {
     fault(outage.env.lab, "fill-disk consul-2 /var/lib/consul");
-    let ran =
-        outage.refused_by("a full disk", "members", "every survivors: disk", "not enough disk space for the backup");
+    let ran = outage.refused("a full disk", "cluster-safe", "not enough disk space for the backup");
     let reason = ran.closed()["reason"].as_str().expect("a reason");
-    assert!(reason.contains("found 0 on consul-2)") && !reason.contains("on consul-1"), "{reason}");
+    assert!(reason.contains("consul-2: not enough") && !reason.contains("consul-1"), "{reason}");
     fault(outage.env.lab, "free-disk consul-2 /var/lib/consul");
 }
 
@@ -100,16 +99,16 @@ pub(super) fn servers(outage: &Outage<'_>) {
     let raft_2 = "sudo -n sed -i 's/^raft_protocol = 3/raft_protocol = 2/' /etc/consul.d/*";
     with_other_data(lab, raft_2, "'last_log_index = [1-9]'", || {
         let protocol = "a survivor does not use Raft protocol 3";
-        let ran = outage.refused_by("mixed Raft protocols", "safe", "outputs.peer.protocol ==", protocol);
+        let ran = outage.refused("mixed Raft protocols", "cluster-safe", protocol);
         let reason = ran.closed()["reason"].as_str().unwrap();
-        assert!(reason.contains("found 2 on consul-2)") && !reason.contains("on consul-1"), "{reason}");
+        assert!(reason.contains("consul-2: a survivor does not") && !reason.contains("consul-1"), "{reason}");
     });
     outage.nobody_leads();
 
     let empty = "sudo -n find /var/lib/consul -mindepth 1 -delete";
     with_other_data(lab, empty, "'last_log_index = 0'", || {
         let log = "a survivor's Raft log is empty or damaged, so there is nothing to recover from";
-        let ran = outage.refused_by("empty Raft data", "members", "outputs.quorum.are.empty", log);
+        let ran = outage.refused("empty Raft data", "cluster-safe", log);
         assert!(ran.closed()["reason"].as_str().unwrap().contains(NOT_IN_IT), "both at once: {:#}", ran.closed());
         outage.met("a survivor that is not in the Raft configuration");
     });
@@ -121,7 +120,7 @@ pub(super) fn servers(outage: &Outage<'_>) {
     let change = format!("echo '{peers}' | sudo -n tee {DATA}/raft/peers.json");
     with_other_data(lab, &change, "'num_peers = 1'", || {
         let text = "the survivors have different Raft configurations";
-        outage.refused_by("differing Raft configurations", "members", "outputs.reading.log.servers", text);
+        outage.refused("differing Raft configurations", "cluster-safe", text);
     });
     outage.nobody_leads();
 
@@ -129,7 +128,7 @@ pub(super) fn servers(outage: &Outage<'_>) {
     lab.say("consul-2", "sudo -n setsid sh /etc/sv/consul/run </dev/null >/dev/null 2>&1 &");
     outage.nobody_leads();
     let text = "a Consul runs outside the service manager";
-    outage.refused_by("a server outside the service manager", "safe", "outputs.see.consul_pids", text);
+    outage.refused("a server outside the service manager", "cluster-safe", text);
     lab.say("consul-2", "sudo -n pkill -KILL -x consul; while pgrep -x consul; do :; done");
 
     lab.say("consul-1", "sudo -n sv -w 20 force-stop consul");
@@ -138,7 +137,7 @@ pub(super) fn servers(outage: &Outage<'_>) {
         lab.say(host, &format!("sudo -n mkdir {DATA}/raft/other"));
     }
     let text = "no survivor could show its Raft configuration; start Consul on one of them";
-    outage.refused_by("nobody shows a Raft configuration", "members", "not empty(outputs.quorum.members)", text);
+    outage.refused("nobody shows a Raft configuration", "cluster-safe", text);
     for host in SURVIVORS {
         lab.say(host, &format!("sudo -n rmdir {DATA}/raft/other && sudo -n sv -w 20 start consul"));
     }

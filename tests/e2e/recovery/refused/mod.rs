@@ -18,23 +18,7 @@ const SURVIVORS: [&str; 2] = ["consul-1", "consul-2"];
 const SERVERS: [&str; 4] = ["consul-1", "consul-2", "consul-3", "consul-4"];
 
 /// The steps that only read or compute.
-const READS: [&str; 15] = [
-    "server/",
-    "young ",
-    "raft-stats ",
-    "raft-disk ",
-    "status ",
-    "signs ",
-    "hindrance ",
-    "state ",
-    "readings/",
-    "agent ",
-    "see ",
-    "peer ",
-    "about ",
-    "quorum ",
-    "kept-entries ",
-];
+const READS: [&str; 3] = ["cluster ", "server ", "anew "];
 
 fn has_only_read(name: &str, ran: &Ran) {
     let began = ran.began();
@@ -158,7 +142,12 @@ fn what_is_not_safe_is_refused_by_name_and_changes_nothing() {
     outage.nobody_leads();
     // with the stopped consul-3, the survivors are a majority
     outage.lost = "lost=consul-4";
-    outage.refused_by("quorum is not lost", "minority", "force.refused", "the survivors are a majority of the voters");
+    outage.refused_by(
+        "quorum is not lost",
+        "lost-quorum",
+        "forced.needed",
+        "the survivors are a majority of the voters",
+    );
     outage.lost = "lost=consul-[3:4]";
     people::mistakes(&outage);
     people::confirmations(&outage);
@@ -177,7 +166,7 @@ fn what_is_not_safe_is_refused_by_name_and_changes_nothing() {
     assert!(met >= 20, "{met}");
 
     outage.key = "canary_key=demo/never";
-    outage.refused("a canary key with a typo", "server/has-key", "no reachable server has the key demo/never");
+    outage.refused("a canary key with a typo", "cluster-safe", "no reachable server has the key demo/never");
 
     // and now for real, with a typo that is a part of a key: recovered, and it says what it did not find
     outage.key = "canary_key=demo/ol";

@@ -26,7 +26,7 @@ pub(super) fn a_survivor_that_cannot_be_reached(outage: &Outage<'_>) {
     let lab = outage.env.lab;
     fault(lab, "cut-link consul-1");
     let ran = outage.run();
-    ran.ended(6, "agent", "consul-1");
+    ran.ended(6, "cluster", "consul-1");
     assert_eq!(ran.closed()["verdict"], "unreachable");
     has_only_read("a survivor cannot be reached", &ran);
     fault(lab, "mend-link consul-1");

@@ -27,9 +27,10 @@ pub(super) fn mistakes(outage: &Outage<'_>) {
     wrong("an unknown param", &[&subject[..], &["-p", "datacentre=dc1"]].concat(), 3, "datacentre");
     let text = fs::read_to_string(&outage.runbook).expect("the runbook");
     let text = text.replace("still:", "stil:").replace("on_failure:", "stil:");
-    let file = env.write("wrong.yaml", &text);
+    crate::support::copy_runbooks(&env.path("wrong"));
+    let file = env.write("wrong/runbooks/consul/quorum-loss.yaml", &text);
     let said = wrong("a mistake in the runbook", &[&[&*file], &subject[1..]].concat(), 3, "`stil`");
-    assert_eq!(said.err.matches("`stil`").count(), 2, "all mistakes: {said:?}");
+    assert_eq!(said.err.matches("`stil`").count(), 3, "all mistakes: {said:?}");
     assert_eq!((runs(env), outage.state()), (made, before), "a run was made");
 }
 
