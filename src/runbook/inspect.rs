@@ -27,6 +27,8 @@ pub(super) fn followers(
 ) -> (Vec<Step>, Option<Step>) {
     // variables are usually made of what it finds
     step.surroundings.env.clear();
+    let title = if inspect.again.is_some() { "Read the servers again" } else { "Read and compare the servers" };
+    step.title.get_or_insert_with(|| title.to_owned());
     let (step, id) = (&*step, &step.id.value);
     let mut like = |written: Json, span: Span| {
         let mut own = text::from_json(&written, span);

@@ -1,1 +1,124 @@
-//! Consul 1.8.7.
+//! Consul 1.8.7. In the recordings, consul-3 gets a mistake in its settings, which is mended after consul-2 has lost its
+//! power. Then consul-3 loses its power too.
+
+use refloat::systems::consul::{Config, ending};
+use refloat::systems::examine::Ending;
+use refloat::systems::raft::read::Stats;
+use refloat::systems::system::Context;
+use serde_json::{Value as Json, json};
+
+use super::recording::Recording;
+
+fn recorded(name: &str) -> Recording {
+    Recording::of("consul", name)
+}
+
+fn has(text: &Json, words: &str) -> bool {
+    text.as_str().unwrap().contains(words)
+}
+
+fn printed(text: &str) -> Json {
+    json!({ "exit": 0, "stdout": text, "stderr": "" })
+}
+
+#[test]
+fn healthy_cluster() {
+    let found = recorded("healthy").survey();
+    assert_eq!([&found["state"], &found["leader"], &found["datacenter"]], ["healthy", "consul-3", "dc1"]);
+    let server = &found["each"]["consul-1"];
+    assert_eq!([&server["version"], &server["store"], &server["rpc_address"]], ["1.8.7", "raft.db", "10.66.0.11:8300"]);
+    assert_eq!(server["unknowns"], json!([]));
+}
+
+#[test]
+fn crash_is_quoted_until_mended() {
+    let found = recorded("crash-loop").survey();
+    assert_eq!(found["causes"]["crash"], json!(["consul-3"]));
+    assert!(has(&found["table"][2]["why"], "invalid config key log_levle"));
+    assert_eq!(recorded("mended").survey()["causes"]["crash"], json!([]));
+}
+
+#[test]
+fn timeout_never_flatters() {
+    for name in ["crash-loop", "mended", "lost-quorum"] {
+        for (question, late) in recorded(name).with_each_timeout() {
+            let found = late.survey();
+            assert_ne!(found["state"], "healthy", "{name}, {question}");
+            assert_eq!(found["are"]["empty"], json!([]), "{name}, {question}");
+        }
+    }
+}
+
+#[test]
+fn force_needs_a_fence_that_can_work() {
+    assert_eq!(recorded("mended").survey()["next"], "force");
+    let read_only = recorded("mended").change("consul-3", "volume", |it| it["writable"] = false.into());
+    assert_eq!(read_only.survey()["force"]["refused"], "obstacle");
+}
+
+#[test]
+fn force_is_refused_without_each_answer() {
+    let room = json!({ "free_bytes": 1 << 30 });
+    let answers = [
+        ("agents.sh", printed("[46]")),
+        ("du -sk /var/lib/consul", printed("80")),
+        (r#"{"disk":"/var/lib/consul"}"#, room.clone()),
+        (r#"{"disk":"/var/lib"}"#, room),
+        (r#"{"path":"/var/lib/consul/raft/peers.info"}"#, json!({ "exists": true })),
+        ("/opt/lab/bin/consul validate /etc/consul.d/10-server.hcl", printed("Configuration is valid!")),
+    ];
+    let whole = answers.iter().fold(recorded("lost-quorum"), |all, (asked, answer)| all.add("consul-1", asked, answer));
+    let force = |it: &Recording| it.inspect(Some("force"), json!({ "lost": ["consul-2", "consul-3"] }));
+    let found = force(&whole);
+    assert_eq!([&found["refusal"], &found["forced"]["peers"][0]["address"]], ["", "10.66.0.11:8300"]);
+    for (asked, _) in answers {
+        let found = force(&whole.clone().change("consul-1", asked, |it| *it = Json::Null));
+        assert!(has(&found["refusal"], "consul-1: cannot tell") && has(&found["refusal"], "in time"), "{asked}");
+    }
+}
+
+/// The duty for a server of the healthy cluster, after a recovery that kept consul-1 at index 5.
+fn fence(recording: Recording, host: &str, since: u64, joined: &str) -> Json {
+    let voter = |n: u8| json!({ "Address": format!("10.66.0.1{n}:8300"), "Voter": true, "Healthy": true });
+    let health = json!({ "status": 200, "body": json!({ "Servers": ([1, 2, 3].map(voter)) }).to_string() });
+    let mut recording = recording
+        .add("consul-1", "http /v1/operator/autopilot/health", &health)
+        .add("consul-1", r#"{"raft_log":{"path":"/var/lib/consul/raft"}}"#, &json!({ "state": "read", "since": since }))
+        .add(host, r#"{"read":"/var/lib/consul/refloat-joined"}"#, &json!({ "value": joined }));
+    let forced = json!({ "entries": { "consul-1": { "term": 1, "index": 5 } } });
+    let before = json!({ "targets": { "newest": "consul-1" }, "forced": forced });
+    recording.context = Context { run: "run-2".into(), subject: Some(host.into()), before };
+    recording.inspect(Some("fence"), json!({ "lost": [host] }))
+}
+
+#[test]
+fn fence_takes_only_an_old_follower() {
+    let found = fence(recorded("healthy"), "consul-2", 9, "run-1");
+    assert_eq!((&found["refusal"], &found["late"]["due"]), (&json!(""), &json!(true)));
+    assert_eq!(found["late"]["id"], found["each"]["consul-2"]["node_id"]);
+    assert_eq!(fence(recorded("healthy"), "consul-2", 9, "run-3")["late"]["due"], false);
+    assert!(has(&fence(recorded("healthy"), "consul-2", 1, "run-1")["refusal"], "the recovery did not take place"));
+}
+
+#[test]
+fn fence_spares_a_leader_at_a_new_address() {
+    let moved = recorded("healthy").change("consul-3", "settings", |it| it["values"]["address"] = "10.66.9.13".into());
+    assert!(has(&fence(moved, "consul-3", 9, "run-1")["refusal"], "it leads the survivors"));
+}
+
+#[test]
+fn stats_need_a_whole_position() {
+    let log = "last_log_index = 3\nlast_log_term = 1\n";
+    let stats = Stats::parse(&format!("{log}last_snapshot_index = 9\nlast_snapshot_term = 2")).unwrap();
+    assert_eq!((stats.term, stats.index), (2, 9));
+    assert!(Stats::parse(&format!("{log}last_snapshot_index = 9")).is_none());
+}
+
+#[test]
+fn settings_and_errors() {
+    let api = |given: &str| Config { http: Some(given.into()), ..Config::default() }.api("fd00::1").unwrap();
+    assert_eq!(api("10.0.0.1 0.0.0.0"), "http://127.0.0.1:8500");
+    assert_eq!(api("{{ GetPrivateIP }}"), "http://[fd00::1]:8500");
+    assert_eq!(Config { rejoin_age: Some("1h30m".into()), ..Config::default() }.rejoin_seconds(), 5400);
+    assert_eq!(ending("panic: failed to decode request: EOF"), Ending::Damage);
+}
