@@ -6,10 +6,11 @@ pub mod examine;
 pub mod host;
 pub mod raft;
 pub mod system;
+pub mod vault;
 pub mod words;
 
 use system::AnySystem;
 
 pub fn all() -> &'static [&'static dyn AnySystem] {
-    &[&consul::Consul]
+    &[&consul::Consul, &vault::Vault]
 }

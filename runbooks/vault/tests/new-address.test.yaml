@@ -32,7 +32,7 @@ world:
       reach.sh 3 *: *closed
       reach.sh 5 *: { stdout: '{ "not_down": [ "127.0.0.1:8200", "127.0.0.1:8100" ] }' }
       resolve.sh *: { stdout: address host short ip own }
-      stuck.sh *: { stdout: "false" }
+      blocked.sh *: { stdout: "false" }
       sync -f /data: {}
       "umask 077*tar -C*": { files: { "/data.before-{{run.id}}.tar.gz": backup } }
       "du -sk *": { stdout: "120" }

@@ -31,7 +31,7 @@ world:
       reach.sh 3 *: *closed
       reach.sh 5 *: { stdout: '{ "not_down": [ "127.0.0.1:8200", "127.0.0.1:8100" ] }' }
       resolve.sh *: { stdout: address host short ip own }
-      stuck.sh *: { stdout: "false" }
+      blocked.sh *: { stdout: "false" }
       sync -f /data: {}
   vault-1:
     facts:
@@ -78,18 +78,18 @@ cases:
 
   - name: no server is active
     world: { vault-1: { http: { https://127.0.0.1:8200/v1/sys/leader: { json: { is_self: false } } } } }
-    expect: { outcome: refused, step: safe, message: exactly one active server }
+    expect: { outcome: refused, step: cluster-safe, message: exactly one active server }
 
   - name: the cluster needs its vote
     params: { joining: vault-2, discard_data: true }
-    expect: { outcome: refused, step: safe, message: would lose its quorum }
+    expect: { outcome: refused, step: cluster-safe, message: would lose its quorum }
 
   - name: the third voter is sealed, and SSH does not reach it
     params: { joining: vault-2, discard_data: true }
     world:
       vault-1: { commands: { reach.sh 3 *: { stdout: '{ "open": [ "10.0.0.3:8200" ], "silent": [] }' } } }
       vault-3: { unreachable: true }
-    expect: { outcome: refused, step: safe, message: would lose its quorum }
+    expect: { outcome: refused, step: cluster-safe, message: would lose its quorum }
 
   - name: the active server was initialized anew, and the other has the real data
     params: { joining: vault-2 }
@@ -102,7 +102,7 @@ cases:
             since: 1
             servers:
               - { id: v1, address: "10.0.0.1:8201", voter: true }
-    expect: { outcome: refused, step: safe, message: may be newer }
+    expect: { outcome: refused, step: cluster-safe, message: may be newer }
 
   - name: it has the node ID of another server
     world:
@@ -111,7 +111,7 @@ cases:
           settings *:
             launch: { running: true, supervisor: systemd }
             values: { node_id: v2, cluster_addr: "https://10.0.0.3:8201", data_dir: /data }
-    expect: { outcome: refused, step: safe, message: the same node ID }
+    expect: { outcome: refused, step: cluster-safe, message: the same node ID }
 
   - name: the leader is lost while the person confirms
     world:

@@ -31,7 +31,7 @@ world:
       reach.sh 3 *: *closed
       reach.sh 5 *: { stdout: '{ "not_down": [ "127.0.0.1:8200", "127.0.0.1:8100" ] }' }
       resolve.sh *: { stdout: address host short ip own }
-      stuck.sh *: { stdout: "false" }
+      blocked.sh *: { stdout: "false" }
       sync -f /data: {}
   vault-1:
     facts:
@@ -81,4 +81,4 @@ cases:
 
   - name: there is no token
     params: { token: null }
-    expect: { outcome: refused, step: possible, message: VAULT_TOKEN }
+    expect: { outcome: refused, step: has-token, message: VAULT_TOKEN }

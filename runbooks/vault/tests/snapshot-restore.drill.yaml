@@ -69,7 +69,7 @@ variants:
     faults:
       - *stop
       - wipe_data: { hosts: vault-1, path: /var/lib/vault }
-    expect: { outcome: refused, step: last-way, message: vault/quorum-loss, unchanged: [ vault-1, vault-2 ] }
+    expect: { outcome: refused, step: cluster-safe, message: vault/quorum-loss, unchanged: [ vault-1, vault-2 ] }
     verify: []
 
   - name: the snapshot is cut short

@@ -21,7 +21,7 @@ world:
       reach.sh 3 *: *closed
       reach.sh 5 *: { stdout: '{ "not_down": [ "127.0.0.1:8200" ] }' }
       resolve.sh *: { stdout: address host short ip own }
-      stuck.sh *: { stdout: "false" }
+      blocked.sh *: { stdout: "false" }
       sync -f /data: {}
       agents.sh: { stdout: "[]" }
       snapshot.sh *:
@@ -82,20 +82,20 @@ cases:
 
   - name: a server has its data
     world: { vault-2: { facts: { raft_log *: *log }, http: { https://127.0.0.1:8200/v1/sys/seal-status: *open } } }
-    expect: { outcome: refused, step: last-way, message: vault-2 may have newer data }
+    expect: { outcome: refused, step: cluster-safe, message: vault-2 may have newer data }
 
   - name: a log that cannot be read is not empty
     world: { vault-2: { facts: { raft_log *: { error: input/output error } } } }
-    expect: { outcome: refused, step: last-way, message: discard_data=true }
+    expect: { outcome: refused, step: cluster-safe, message: discard_data=true }
 
   - name: a volume is not mounted
     params: { discard_data: true }
     world: { vault-2: { facts: { raft_log *: { unmounted: /data } } } }
-    expect: { outcome: refused, step: can-start, message: is not mounted }
+    expect: { outcome: refused, step: cluster-safe, message: is not mounted }
 
   - name: a silent server must be given up by name
     world: { vault-2: { unreachable: true } }
-    expect: { outcome: refused, step: last-way, message: "-p lost=vault-2" }
+    expect: { outcome: refused, step: cluster-safe, message: "-p lost=vault-2" }
 
   - name: a silent server that is lost is fenced later
     params: { lost: vault-2 }
@@ -107,7 +107,7 @@ cases:
     world:
       vault-1: { commands: { reach.sh 3 *: { stdout: '{ "open": [ "10.0.0.2:8200" ] }' } } }
       vault-2: { unreachable: true }
-    expect: { outcome: refused, step: last-way, message: repair SSH }
+    expect: { outcome: refused, step: cluster-safe, message: repair SSH }
 
   - name: the snapshot is damaged
     world: { vault-1: { commands: { snapshot.sh *: { stdout: '{ "error": "is damaged" }' } } } }

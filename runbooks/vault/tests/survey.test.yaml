@@ -29,7 +29,7 @@ world:
       reach.sh 3 *: *closed
       reach.sh 5 *: { stdout: '{ "not_down": [ "127.0.0.1:8200", "127.0.0.1:8100" ] }' }
       resolve.sh *: { stdout: address host short ip own }
-      stuck.sh *: { stdout: "false" }
+      blocked.sh *: { stdout: "false" }
       given.sh *: { stdout: hvs.seal-token }
   vault-1:
     facts:
@@ -226,12 +226,12 @@ cases:
     world:
       vault-2:
         facts: { settings *: *stopped, last_exit *: &denied { failed: true, reason: permission denied, age_seconds: 60 } }
-        commands: { last=*: { stdout: "5" } }
+        commands: { unchanged.sh *: { stdout: "5" } }
     expect: { outcome: ok, outputs: { to_unseal: [ vault-2 ], causes: { crash: "" } } }
 
   - name: nothing has changed since the last start failed
     world:
-      vault-2: { facts: { settings *: *stopped, last_exit *: *denied }, commands: { last=*: { stdout: "61" } } }
+      vault-2: { facts: { settings *: *stopped, last_exit *: *denied }, commands: { unchanged.sh *: { stdout: "61" } } }
     expect: { outcome: ok, outputs: { to_unseal: [], causes: { crash: "*vault-2*" } } }
 
   - name: it failed on a disk that has room again
@@ -297,7 +297,7 @@ cases:
           settings *:
             launch: { running: true, supervisor: systemd, pid: 7 }
             values: { node_id: v1, data_dir: /data }
-        commands: { stuck.sh *: { stdout: "true" } }
+        commands: { blocked.sh *: { stdout: "true" } }
     expect: { outcome: ok, outputs: { state: outage, causes: { requests_hang: "*vault-1*" } } }
 
   - name: a firewall drops the requests of other hosts
@@ -502,7 +502,7 @@ cases:
           settings *:
             launch: { running: true, supervisor: systemd, pid: 7 }
             values: { node_id: v1, data_dir: /data }
-        commands: { stuck.sh *: { stdout: "true" } }
+        commands: { blocked.sh *: { stdout: "true" } }
         http: { https://127.0.0.1:8200/v1/sys/leader: { json: { is_self: false } } }
       vault-2: *sealed
       vault-3: { http: { https://127.0.0.1:8200/v1/sys/internal/ui/mounts: { status: 503, json: {} } } }

@@ -108,7 +108,7 @@ variants:
     faults:
       - power_off: seal-1
       - stop: { hosts: vault-1, service: vault }
-    expect: { outcome: refused, step: safe, message: does not answer, unchanged: [ vault-1 ] }
+    expect: { outcome: refused, step: cluster-safe, message: does not answer, unchanged: [ vault-1 ] }
     verify: []
 
   - name: two servers come back from older disk images, and the holders make mistakes
@@ -148,4 +148,4 @@ variants:
             done
       - wait: { hosts: vault-1, until: vault-api secret/canary }
       - start: { hosts: "vault-[2:3]", service: vault }
-    expect: { outcome: refused, step: safe, message: has gone on without, unchanged: [ vault-2, vault-3 ] }
+    expect: { outcome: refused, step: cluster-safe, message: has gone on without, unchanged: [ vault-2, vault-3 ] }

@@ -30,7 +30,7 @@ world:
       reach.sh 3 *: *closed
       reach.sh 5 *: { stdout: '{ "not_down": [ "127.0.0.1:8200", "127.0.0.1:8100" ] }' }
       resolve.sh *: { stdout: address host short ip own }
-      stuck.sh *: { stdout: "false" }
+      blocked.sh *: { stdout: "false" }
       sync -f /data: {}
     after:
       submit:
@@ -103,7 +103,7 @@ cases:
             servers:
               - { id: v1, address: "10.0.0.1:8201", voter: true }
     params: { only: "vault-[2:3]" }
-    expect: { outcome: refused, step: safe, message: has gone on without }
+    expect: { outcome: refused, step: cluster-safe, message: has gone on without }
 
   - name: the survivor is unsealed, and the lost majority is not
     world:
@@ -127,7 +127,7 @@ cases:
         http:
           https://127.0.0.1:8200/v1/sys/seal-status: *unsealed
           https://127.0.0.1:8200/v1/sys/leader: { json: { is_self: true } }
-    expect: { outcome: refused, step: safe, message: active with old data }
+    expect: { outcome: refused, step: cluster-safe, message: active with old data }
 
   - name: the server that cannot be reached may have been recovered alone
     world: { vault-1: { unreachable: true } }
@@ -136,13 +136,13 @@ cases:
 
   - name: too few for an election
     world: { "vault-[2:3]": { unreachable: true } }
-    expect: { outcome: refused, step: safe, message: too few }
+    expect: { outcome: refused, step: cluster-safe, message: too few }
 
   - name: a peers.json would force a quorum
     world:
       vault-1: { facts: { raft_log *: { term: 3, index: 50, since: 40, servers: *three, pending: true } } }
     params: { only: vault_servers }
-    expect: { outcome: refused, step: safe, message: does not help vault-1 }
+    expect: { outcome: refused, step: cluster-safe, message: does not help vault-1 }
 
   - name: no write is accepted
     world: { vault-2: { http: { https://127.0.0.1:8200/v1/sys/internal/ui/mounts: { status: 500 } } } }
@@ -150,7 +150,7 @@ cases:
 
   - name: a kubelet is in charge
     world: { vault-1: { facts: { settings *: { launch: { running: true, container: kubernetes } } } } }
-    expect: { outcome: refused, step: supported, message: a kubelet is in charge }
+    expect: { outcome: refused, step: cluster-safe, message: a kubelet is in charge }
 
   - name: the storage is Consul
     world:
@@ -161,7 +161,7 @@ cases:
   - name: the storage is neither Raft nor Consul
     world:
       vault-1: { facts: { settings *: { launch: { running: true }, values: { storages: [ label: file ] } } } }
-    expect: { outcome: refused, step: supported, message: does not use Raft storage }
+    expect: { outcome: refused, step: cluster-safe, message: does not use Raft storage }
 
   - name: of two older copies, one waits until the newest has won
     world:

@@ -1,0 +1,113 @@
+//! The settings of Vault, and the addresses that follow from them. `bao` prefers its own variables to Vault's.
+
+use serde::{Deserialize, Serialize};
+
+use crate::settings;
+use crate::systems::words::{mentions, place, split_place};
+
+settings! {
+    pub struct Config {
+        node_id: Option<String> =
+            keys ["$BAO_RAFT_NODE_ID", "$VAULT_RAFT_NODE_ID", "storage.raft.node_id", "backend.raft.node_id"],
+        seal: Option<String> = keys ["$BAO_SEAL_TYPE", "$VAULT_SEAL_TYPE"],
+        observer: bool = switches ["$BAO_RAFT_RETRY_JOIN_AS_NON_VOTER", "$VAULT_RAFT_RETRY_JOIN_AS_NON_VOTER",
+            "storage.raft.retry_join_as_non_voter"],
+        data_dir: Option<String> = paths ["$BAO_RAFT_PATH", "$VAULT_RAFT_PATH", "storage.raft.path", "backend.raft.path"],
+        join_cert: Option<String> = paths "storage.raft.retry_join.leader_client_cert_file",
+        join_key: Option<String> = paths "storage.raft.retry_join.leader_client_key_file",
+        storages: Vec<Storage> = blocks { "at": ["storage.*", "backend.*"], "keys": ["address", "scheme"],
+            "paths": ["tls_cert_file", "tls_key_file"] },
+        seals: Vec<Seal> = blocks { "at": "seal.*", "switches": ["disabled"] },
+        listeners: Vec<Listener> = blocks { "at": "listener.tcp", "paths": ["tls_cert_file", "tls_key_file"],
+            "keys": ["address", "role", "proxy_protocol_behavior", "x_forwarded_for_hop_skips"],
+            "switches": ["tls_disable", "tls_require_and_verify_client_cert", "redact_addresses",
+                "x_forwarded_for_reject_not_present"] },
+    }
+}
+
+settings! {
+    /// These are read apart, since a start script often works them out, and Raft has the address too.
+    pub struct Advertised {
+        api_addr: Option<String> = keys ["$BAO_API_ADDR", "$VAULT_API_ADDR", "$BAO_REDIRECT_ADDR", "$VAULT_REDIRECT_ADDR",
+            "storage.raft.api_addr", "api_addr"],
+        cluster_addr: String =
+            keys ["$BAO_CLUSTER_ADDR", "$VAULT_CLUSTER_ADDR", "storage.raft.cluster_addr", "cluster_addr"],
+    }
+}
+
+#[derive(Clone, Deserialize, Serialize)]
+pub struct Storage {
+    pub label: String,
+    pub address: Option<String>,
+    pub scheme: Option<String>,
+    pub tls_cert_file: Option<String>,
+    pub tls_key_file: Option<String>,
+}
+
+#[derive(Clone, Deserialize)]
+pub struct Seal {
+    pub label: String,
+    pub disabled: Option<bool>,
+}
+
+#[derive(Clone, Default, Deserialize)]
+#[serde(default)]
+pub struct Listener {
+    address: Option<String>,
+    role: String,
+    proxy_protocol_behavior: String,
+    x_forwarded_for_hop_skips: String,
+    x_forwarded_for_reject_not_present: bool,
+    pub tls_disable: bool,
+    pub tls_require_and_verify_client_cert: bool,
+    pub redact_addresses: Option<bool>,
+    pub tls_cert_file: Option<String>,
+    pub tls_key_file: Option<String>,
+}
+
+/// Whether neither Vault nor a script has to work an address out.
+pub fn is_literal(address: &str) -> bool {
+    !mentions(address, &["{{", "$"])
+}
+
+impl Listener {
+    pub fn bound(&self) -> (&str, &str) {
+        split_place(self.address.as_deref().unwrap_or("127.0.0.1:8200"))
+    }
+
+    pub fn is_local(&self) -> bool {
+        self.bound().0.starts_with("127.") || matches!(self.bound().0, "localhost" | "::1")
+    }
+
+    /// Its place, with `any` for a wildcard and `own` for a template.
+    pub fn place(&self, any: &str, own: &str) -> String {
+        match self.bound() {
+            ("" | "0.0.0.0" | "::", port) => place(any, port),
+            (host, port) => place(if is_literal(host) { host } else { own }, port),
+        }
+    }
+
+    /// The header X-Forwarded-For, if it needs one.
+    pub fn forwarded_for(&self) -> Option<String> {
+        let hops = usize::from(self.x_forwarded_for_hop_skips.parse::<u8>().unwrap_or(0)) + 1;
+        self.x_forwarded_for_reject_not_present.then(|| vec!["127.0.0.1"; hops].join(","))
+    }
+}
+
+impl Config {
+    /// The listener that asks least of a client, and the one for other hosts.
+    pub fn listeners(&self) -> [Listener; 2] {
+        let all = || self.listeners.iter();
+        let usable = || all().filter(|it| it.role != "metrics_only" && it.proxy_protocol_behavior != "use_always");
+        let near = usable().min_by_key(|it| (it.forwarded_for().is_some(), it.tls_require_and_verify_client_cert));
+        let outer = all().find(|it| it.role != "metrics_only" && !it.is_local()).or(usable().next());
+        [near, outer].map(|it| it.or(all().next()).cloned().unwrap_or_default())
+    }
+}
+
+impl Advertised {
+    pub fn raft_place(&self) -> Option<String> {
+        let at = self.cluster_addr.rsplit("://").next().filter(|it| !it.is_empty())?.replace('/', "");
+        Some(if split_place(&at).1.parse::<u32>().is_ok() { at } else { format!("{at}:443") })
+    }
+}
