@@ -2,6 +2,7 @@
 //! advice from a pure function of [`crate::quorum`]. The step `inspect` gives the result to runbooks.
 
 pub mod consul;
+pub mod etcd;
 pub mod examine;
 pub mod host;
 pub mod raft;
@@ -12,5 +13,5 @@ pub mod words;
 use system::AnySystem;
 
 pub fn all() -> &'static [&'static dyn AnySystem] {
-    &[&consul::Consul, &vault::Vault]
+    &[&consul::Consul, &etcd::Etcd, &vault::Vault]
 }

@@ -208,9 +208,9 @@ afterwards() { # FILE HOSTS COMMAND
 }
 
 older_copy() {
-    edit runbooks/etcd/parts/look.part.yaml sed '/^      best:/s/outputs.quorum.newest/"etcd-1"/'
-    edit runbooks/etcd/quorum-loss-restore.yaml sed 's/that: params.discard_data or .*/that: "true"/'
-    without_step etcd/salvage still-newest
+    edit runbooks/etcd/quorum-loss-restore.yaml sed 's/pick: \[ best, /pick: [ /
+        s/^  - include: etcd.new-cluster.*/&\n  - { id: planted, pick: { best: { from: known, lowest: host.name } } }/'
+    never runbooks/etcd/quorum-loss-restore.yaml still-newest
 }
 
 fence_until_boot() {

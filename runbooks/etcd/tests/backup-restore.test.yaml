@@ -107,4 +107,4 @@ cases:
     params: { discard_data: true }
     world:
       etcd-2: { facts: { etcd_log *: { error: input/output error } } }
-    expect: { outcome: refused, step: ready, message: input/output error, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: input/output error, changed: [] }

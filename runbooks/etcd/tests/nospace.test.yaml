@@ -90,12 +90,12 @@ cases:
               "members": [{ "id": "a1", "name": "etcd-1", "urls": ["http://10.0.0.1:2380"], "learner": false }, {
               "id": "a2", "name": "etcd-2", "urls": ["http://10.0.0.2:2380"], "learner": false }, { "id": "a3",
               "name": "etcd-3", "urls": ["http://10.0.0.3:2380"], "learner": false }] }
-    expect: { outcome: refused, step: safe, message: CORRUPT, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: CORRUPT, changed: [] }
 
   - name: a disk has no room for a second database
     world:
       etcd-2: { facts: { volume *: { free_bytes: 0 } } }
-    expect: { outcome: refused, step: safe, message: free some space, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: free some space, changed: [] }
 
   - name: current values fill the quota
     world:

@@ -112,7 +112,7 @@ cases:
         facts:
           settings etcd: *stopped
           etcd_log *: { <<: *later-2, index: 30, commit: 30, terms: [ { term: 3, index: 18 } ] }
-    expect: { outcome: refused, step: safe, message: etcd-1 may have writes that etcd-2 lacks }
+    expect: { outcome: refused, step: cluster-safe, message: etcd-1 may have writes that etcd-2 lacks }
 
   - name: a healthy cluster is ready, with nothing to recover
     mode: check
@@ -138,21 +138,21 @@ cases:
         facts:
           settings etcd: *stopped
           etcd_log *: *disk-2
-    expect: { outcome: refused, step: safe, message: etcd/start-members, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: etcd/start-members, changed: [] }
 
   - name: nobody has data
     world:
       etcd-1:
         facts:
           etcd_log *: &ruined { damage: its WAL cannot be read, db: false }
-    expect: { outcome: refused, step: safe, message: etcd/backup-restore, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: etcd/backup-restore, changed: [] }
 
   - name: a database without its WAL may be newer
     world:
       etcd-2:
         facts:
           etcd_log *: &no-wal { damage: its WAL cannot be read, db: true }
-    expect: { outcome: refused, step: safe, message: discard_data=true, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: discard_data=true, changed: [] }
 
   - name: unless it is given up
     params: { discard_data: true }
@@ -163,14 +163,14 @@ cases:
   - name: a member is of another cluster
     world:
       etcd-2: { facts: { etcd_log *: *foreign-2 } }
-    expect: { outcome: refused, step: safe, message: discard_data=true, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: discard_data=true, changed: [] }
 
   - name: a kubelet is in charge
     world:
       etcd-2:
         commands:
           tools.sh *: { stdout: "path=/usr/bin\nversion=3.5.16\nmanifest=/etc/kubernetes/manifests/etcd.yaml" }
-    expect: { outcome: refused, step: ready, message: static pod, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: static pod, changed: [] }
 
   - name: the password is missing
     world:
@@ -181,14 +181,14 @@ cases:
               { "answers": false, "works": false, "leader": "", "denied": true, "barred": false, "closed": false,
               "frozen": false, "serves": "",
               "why": "", "revision": 50, "db_size": 100, "alarms": [], "members": [] }
-    expect: { outcome: refused, step: ready, message: ETCDCTL_PASSWORD, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: ETCDCTL_PASSWORD, changed: [] }
 
   - name: a database with users needs it too, though no leader can check it
     world:
       etcd-1:
         facts:
           etcd_log *: { cluster: c1, member: a1, term: 2, index: 20, members: *members, auth: true }
-    expect: { outcome: refused, step: ready, message: ETCDCTL_PASSWORD, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: ETCDCTL_PASSWORD, changed: [] }
 
   - name: a certificate is refused
     world:
@@ -200,7 +200,7 @@ cases:
               "frozen": false, "serves": "",
               "why": "x509: unknown authority", "revision": 50, "db_size": 100, "alarms": [],
               "members": [] }
-    expect: { outcome: refused, step: ready, message: x509, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: x509, changed: [] }
 
   - name: the hosts do not reach each other
     world:
@@ -209,7 +209,7 @@ cases:
           reach.sh *: &cut-2
             stdout: >-
               { "open": [], "silent": ["10.0.0.2:2380"], "refused": [], "not_down": [] }
-    expect: { outcome: refused, step: can-form, message: repair the network, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: repair the network, changed: [] }
 
   - name: a lost member runs, and nobody can log in
     world:
@@ -221,7 +221,7 @@ cases:
   - name: there is no room
     world:
       etcd-1: { facts: { volume *: { free_bytes: 0 } } }
-    expect: { outcome: refused, step: room, message: free some space, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: free some space, changed: [] }
 
   - name: the operator does not agree
     answers: { agree: "no" }
@@ -264,7 +264,7 @@ cases:
     params: { discard_data: true }
     world:
       etcd-2: { facts: { etcd_log *: &unread { error: input/output error } } }
-    expect: { outcome: refused, step: ready, message: input/output error, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: input/output error, changed: [] }
 
   - name: the copy of the newest log cannot be read
     world:
@@ -276,7 +276,7 @@ cases:
     world:
       etcd-2:
         commands: { "*snapshot restore --help*": { stdout: "snapshot - Manages etcd node snapshots" } }
-    expect: { outcome: refused, step: can-form, message: "on etcd-2: install `etcdutl`", changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: "on etcd-2: install `etcdutl`", changed: [] }
 
   - name: a later term that lacks committed entries is another history
     params: { lost: etcd-2 }
@@ -284,7 +284,7 @@ cases:
       etcd-2:
         facts:
           etcd_log *: { cluster: c1, member: a2, term: 3, index: 12, commit: 11, members: *members }
-    expect: { outcome: refused, step: safe, message: etcd-1 may have writes, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: etcd-1 may have writes, changed: [] }
 
   - name: the alarm NOSPACE is lifted in the new cluster
     world:

@@ -117,20 +117,20 @@ cases:
   - name: there is no leader
     world:
       etcd: { commands: { state.sh *: *idle } }
-    expect: { outcome: refused, step: safe, message: no other member has a leader, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: no other member has a leader, changed: [] }
 
   - name: another member is away
     world:
       etcd-2: { unreachable: true }
-    expect: { outcome: refused, step: safe, message: while another is away, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: while another is away, changed: [] }
 
   - name: a member to remove still runs
     params: { remove: [ etcd-2 ] }
-    expect: { outcome: refused, step: safe, message: still runs, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: still runs, changed: [] }
 
   - name: a member to remove is misspelt
     params: { remove: [ ectd-2 ] }
-    expect: { outcome: refused, step: safe, message: names no member, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: names no member, changed: [] }
 
   - name: it is cut off
     world:
@@ -139,7 +139,7 @@ cases:
           reach.sh *: &cut-3
             stdout: >-
               { "open": [], "silent": ["10.0.0.3:2380"], "refused": [], "not_down": [] }
-    expect: { outcome: refused, step: safe, message: repair the network, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: repair the network, changed: [] }
 
   - name: it gets no data, and keeps its own
     world:
@@ -154,7 +154,7 @@ cases:
     params: { discard_data: true }
     world:
       etcd-3: { facts: { etcd_log *: { error: input/output error } } }
-    expect: { outcome: refused, step: ready, message: input/output error, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: input/output error, changed: [] }
 
   - name: its damaged log is ahead of the leader
     world:
@@ -201,4 +201,4 @@ cases:
               { "id": "a3", "name": "etcd-3", "urls": ["http://10.0.0.3:2380"], "learner": false },
               { "id": "a4", "name": "etcd-4", "urls": ["http://10.0.0.4:2380"], "learner": true }] }
       etcd-4: { commands: *other-learner, facts: *fourth }
-    expect: { outcome: refused, step: safe, message: one learner at a time, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: one learner at a time, changed: [] }

@@ -101,7 +101,7 @@ cases:
     world:
       etcd-3:
         commands: { tools.sh *: { exit: 1 } }
-    expect: { outcome: refused, step: tools }
+    expect: { outcome: refused, step: cluster-safe }
 
   - name: its program has another name
     world:

@@ -97,7 +97,7 @@ cases:
               listen_peer_urls: http://0.0.0.0:2380
               initial_advertise_peer_urls: http://10.0.1.3:2380
             addresses: [ { interface: eth0, ip: 10.0.1.3 } ]
-    expect: { outcome: refused, step: safe, message: initial-advertise-peer-urls, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: initial-advertise-peer-urls, changed: [] }
 
   - name: the majority needs a member that has moved and lacks the snapshot
     inventory: *third
@@ -110,7 +110,7 @@ cases:
         services: { etcd: stopped }
       etcd-2: { unreachable: true }
       etcd-3: { commands: { "*getent ahosts*": {} }, facts: { settings etcd: *moved } }
-    expect: { outcome: refused, step: safe, message: etcd/quorum-loss-restore, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: etcd/quorum-loss-restore, changed: [] }
 
   - name: nothing is stopped
     world:
@@ -137,14 +137,14 @@ cases:
         facts:
           etcd_log *: &foreign-2
             { cluster: c0, member: a2, term: 2, index: 9, commit: 19, mark_at: 5, mark: m, members: *members }
-    expect: { outcome: refused, step: safe, message: different histories, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: different histories, changed: [] }
 
   - name: too few have their data
     world:
       etcd: { commands: { state.sh *: *idle } }
       etcd-1: { facts: { etcd_log *: *blank } }
       etcd-2: { unreachable: true }
-    expect: { outcome: refused, step: safe, message: etcd/quorum-loss-restore, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: etcd/quorum-loss-restore, changed: [] }
 
   - name: it does not come up
     world:
@@ -204,10 +204,22 @@ cases:
       etcd-2: { facts: { etcd_log *: *unread } }
     expect: { outcome: ok, changed: [ start ] }
 
+  - name: a start tells whether an older error is mended
+    world:
+      etcd-3:
+        commands: &unchanged { unchanged.sh *: { stdout: "90" } }
+        facts: { last_exit etcd: { failed: true, reason: bad flag, age_seconds: 60 } }
+    expect: { outcome: ok, changed: [ start ] }
+
+  - name: it has just crashed
+    world:
+      etcd-3: { commands: *unchanged, facts: { last_exit etcd: { failed: true, reason: bad flag, age_seconds: 2 } } }
+    expect: { outcome: refused, step: cluster-safe, message: repaired first, changed: [] }
+
   - name: root owns its files
     world:
       etcd-3: { facts: { volume *: { denied: /data/member/snap } } }
-    expect: { outcome: refused, step: safe, message: repaired first, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: repaired first, changed: [] }
 
   - name: a healthy cluster is ready, with nothing to recover
     mode: check
@@ -218,7 +230,7 @@ cases:
   - name: a member that was started counts other revisions
     world:
       etcd-3:
-        commands: { "etcdctl get refloat/canary/etcd-3 -w fields*": { stdout: '"ModRevision" : 7' } }
+        commands: { "etcdctl get refloat/canary/etcd-1 -w fields*": { stdout: '"ModRevision" : 7' } }
     expect: { outcome: failed, step: together, message: different data }
 
   - name: an old member that waits for its fence is no hindrance

@@ -1,0 +1,256 @@
+//! Asks each member how it is doing, finds its place in the cluster, and makes its reading.
+
+use futures_util::future::join_all;
+use serde_json::json;
+
+use super::model::{Live, Params, Server, Vars, Way, address, those};
+use crate::facts::LogState;
+use crate::facts::etcd::Member;
+use crate::quorum::{self, Log, ORIGIN, Reading, Role};
+use crate::systems::examine::{self, Api, Ending, Findings};
+use crate::systems::host::{Answer, Host, Printed, Script, ask_if, typed};
+use crate::systems::raft::read::{kind, try_ports};
+use crate::systems::words::{both, mentions, place, split_place, union};
+
+/// The room that a new WAL needs.
+pub(super) const WAL_BYTES: u64 = 150 << 20;
+const STATE: Script = Script { name: "state.sh", text: include_str!("../../../runbooks/etcd/scripts/state.sh") };
+const LOOKUP: Script = Script { name: "getent ahosts", text: r#"getent ahosts "$1" | cut -d' ' -f1"# };
+const HELP: &str = r#""$(command -v etcdutl || echo etcdctl)" snapshot restore --help 2>&1 || true"#;
+/// After a consistent read, a member has every revision that another had before.
+const HASH: &str = r#"etcdctl get refloat/canary >/dev/null || exit 0
+etcdctl --command-timeout 40s endpoint hashkv --rev "$REVISION" -w json 2>&1 | sed -nE \
+  -e 's/.*"hash":([0-9]*)(,"compact_revision":(-?[0-9]*))?.*/current=yes since\3=\1/p' \
+  -e 's/.*future revision.*/current=no/p; s/.*been compacted.*/current=yes/p' | grep . || echo hashed=no"#;
+const DAMAGE: &str = "crc mismatch|invalid database|checksum error|find database snapshot|freepages|invalid page|\
+    already freed|file size too small|error: fault|tocommit|fault address|failed to unmarshal|assertion failed";
+
+impl Server {
+    pub(super) fn is_in(&self, names: &[String]) -> bool {
+        names.contains(&self.reading.name)
+    }
+
+    /// Whether it is of this cluster, and its answers count.
+    pub(super) fn is_known(&self) -> bool {
+        self.signs.reachable && self.reading.role != Role::Outsider && (self.own.problem.is_none() || self.live.works)
+    }
+
+    pub(super) fn is_copy(&self) -> bool {
+        self.is_known() && self.condition.copy == LogState::Read
+    }
+
+    pub(super) fn is_learner(&self) -> bool {
+        self.own.entry.as_ref().is_some_and(|entry| entry.learner)
+    }
+
+    pub(super) fn members(&self) -> &[Member] {
+        self.own.disk.members.as_ref().filter(|_| self.live.members.is_empty()).unwrap_or(&self.live.members)
+    }
+
+    fn voters(&self) -> Vec<&String> {
+        self.members().iter().filter(|it| !it.learner).map(|it| &it.id).collect()
+    }
+
+    fn has_url_of(&self, member: &Member) -> bool {
+        self.own.peer_url.split(',').any(|url| member.urls.first().is_some_and(|first| first == url))
+    }
+
+    fn client<'a>(&self, host: &Host<'a>, Params { user, password, .. }: &Params) -> Host<'a> {
+        let [url, ca, cert, key] = ["client_url", "ca", "cert", "key"].map(|it| self.own.client[it].as_str());
+        let (user, password) = (password.as_ref().map(|_| user.as_str()), password.as_deref());
+        host.with_env(&[("PATH", self.own.settings["path"].as_str()), ("ETCDCTL_API", Some("3"))])
+            .with_env(&[("ETCDCTL_ENDPOINTS", url), ("ETCDCTL_USER", user), ("ETCDCTL_PASSWORD", password)])
+            .with_env(&[("ETCDCTL_CACERT", ca), ("ETCDCTL_CERT", cert), ("ETCDCTL_KEY", key)])
+            .with_env(&[("ETCDCTL_INSECURE_SKIP_TLS_VERIFY", ca.is_none().then_some("true"))])
+    }
+
+    /// An answer without which refloat must leave the host alone.
+    fn needed<T: Default>(&mut self, what: &str, answer: Answer<T>) -> T {
+        let why = answer.as_ref().err().map(|why| format!("{what} cannot be read: {why}"));
+        self.own.problem = self.own.problem.take().or(why);
+        answer.unwrap_or_default()
+    }
+
+    async fn look(&mut self, host: &Host<'_>, way: Option<Way>) {
+        self.signs.reachable = host.is_up();
+        if self.own.problem.is_none() && host.is_up() || self.subject.running {
+            let live = host.within(120).script(STATE, &[&self.subject.running.to_string(), &self.own.listens]).await;
+            self.live = self.needed("its state", live.and_then(Printed::json));
+            let (api, patient) = (if self.live.answers { Api::Answers } else { Api::Silent }, host.within(300));
+            let disk = patient.fact(json!({ "etcd_log": { "path": self.own.data_dir, "wal": self.own.wal_dir } }));
+            (self.own.disk, self.signs) = tokio::join!(disk, examine::signs(host, &self.subject, api));
+        }
+        if self.is_known() && matches!(way, Some(Way::Force | Way::Restore)) {
+            let help = host.script(Script { name: "snapshot restore --help", text: HELP }, &[]).await;
+            self.restore_help = self.needed("its program for a restore", help.and_then(Printed::text));
+            self.spare_bytes = examine::volume(host, "/var/tmp", None).await.free_bytes.unwrap_or(0);
+        }
+        self.examine(way, false);
+    }
+
+    /// After `etcdctl member update`, the settings often keep an old URL. The cluster's counts if it leads here.
+    async fn locate(&mut self, host: &Host<'_>) {
+        let own: Vec<String> = self.own.peer_url.split(',').map(str::to_owned).collect();
+        let listed = self.own.entry.clone().map(|it| it.urls).filter(|it| !it.is_empty()).unwrap_or(own.clone());
+        if self.is_known() && both(&own, &listed).len() < own.len().max(listed.len()) {
+            let (at, scheme) = (address(&listed[0]), listed[0].split(':').next().unwrap_or_default());
+            let (name, port) = split_place(&at);
+            let ips = self.needed("its address", host.script(LOOKUP, &[name]).await.and_then(Printed::text));
+            let listens = |ip| self.own.listens.split(',').any(|url| url == format!("{scheme}://{}", place(ip, port)));
+            let has = |ip: &str| self.own.settings["addresses"].as_array().is_some_and(|all| all.contains(&json!(ip)));
+            let mut here = ips.lines().filter(|ip| ip.starts_with("127.") || has(ip));
+            self.moved = !here.any(|ip| [ip, "0.0.0.0", "::", name].into_iter().any(listens));
+        }
+        self.own.urls = if self.moved { own } else { listed };
+        self.own.address = address(&self.own.urls[0]);
+    }
+
+    async fn compare(&mut self, host: &Host<'_>, places: &[String], revision: u64) {
+        let host = host.with_env(&[("REVISION", Some(&revision.to_string()))]);
+        let hash = ask_if(self.live.works && revision > 0, host.script(Script { name: "hashkv", text: HASH }, &[]));
+        let (hash, ports) = tokio::join!(hash, try_ports(&host, "3", places));
+        let hash = hash.map(|it| it.and_then(Printed::text).unwrap_or("hashed=no".into())).unwrap_or_default();
+        let marks = hash.split_whitespace().filter_map(|mark| mark.split_once('='));
+        self.reading.marks = marks.map(|(name, mark)| (name.to_owned(), mark.into())).collect();
+        self.reading.ports = self.needed("the ports of the others", ports);
+    }
+
+    /// `is_shut` says that no other member reaches its client port.
+    fn examine(&mut self, way: Option<Way>, is_shut: bool) {
+        let (Self { own, live, .. }, mut subject, mut signs) = (&*self, self.subject.clone(), self.signs.clone());
+        let (disk, error) = (&own.disk, self.signs.failure().unwrap_or_default());
+        let ending = match signs.exit.as_ref().and_then(|exit| exit.age_seconds) {
+            // etcd reads more of its database than refloat. Data that never ran is not to blame
+            _ if disk.started == Some(true) && DAMAGE.split('|').any(|it| error.contains(it)) => Ending::Damage,
+            _ if mentions(error, &["already been bootstrapped", "not a directory"]) => Ending::ReadAnew,
+            // a person may have mended an older error where no reading shows it, and only the start tells
+            None | Some(20..) if way == Some(Way::Start) => Ending::ReadAnew,
+            _ => Ending::Storage,
+        };
+        let copy = match ending {
+            _ if !self.is_known() => LogState::Unknown,
+            _ if live.works => LogState::Read,
+            Ending::Damage => LogState::Damaged,
+            _ => disk.state,
+        };
+        let is_spent = |copy| matches!(copy, LogState::Empty | LogState::Damaged);
+        subject.needs_bytes = if is_spent(copy) { WAL_BYTES } else { 1 << 20 };
+        // files that a recovery moves aside need not be readable
+        signs.denied = Some(Ok(subject.volume.denied.clone().filter(|_| copy == LogState::Read && !live.works)));
+        if !self.is_known() {
+            (subject.running, signs.exit) = (true, None); // nothing shows that it does not vote
+        } else if !live.answers && subject.running && error.is_empty() && (!live.barred || own.expired.is_some()) {
+            // without a leader, a member that has just started answers only on its peer port
+            let api = if live.frozen && copy == LogState::Read { Api::Silent } else { Api::Answers };
+            signs.api = if self.reading.ports.refused.contains(&own.address) { Api::Idle } else { api };
+        }
+        let problem = own.problem.clone().filter(|_| !(live.works && own.settings["kept"] == true));
+        let barred = own.expired.clone().or(live.barred.then(|| live.why.clone()));
+        let setup = problem.map(|why| ("not_managed", why)).or(barred.map(|why| ("certificate", why)));
+        let copy_why = disk.error.clone().or((disk.fenced == Some(true)).then(|| "fenced".into()));
+        let copy_why = copy_why.or(disk.damage.clone()).or((ending == Ending::Damage).then(|| error.to_owned()));
+        let is_bare = live.works && own.problem.is_none() && is_spent(disk.state);
+        let setup = setup.or(is_bare.then(|| ("damaged", copy_why.clone().unwrap_or("no data".into()))));
+        let other = is_shut.then(|| ("requests_fail", "the others do not reach its client port".into()));
+        let findings = Findings { copy, copy_why, ending, setup, other, ..Findings::default() };
+        self.condition = examine::examine(&subject, &signs, &findings);
+    }
+
+    fn leader(&self, all: &[Self]) -> Option<String> {
+        let mut led = all.iter().filter(|it| it.is_known() && it.live.works && !it.live.leader.is_empty());
+        // without a login it may not tell; then it has the leader of its fellow voters
+        if self.live.works && self.live.closed {
+            let told = led.find(|it| it.voters() == self.voters()).map(|it| it.live.leader.clone());
+            return told.or((!self.is_learner()).then(|| "unnamed".into()));
+        }
+        // a member whose disk hangs does not learn of a new leader
+        let witness = led.find(|it| self.live.serves == "hung" && it.own.disk.cluster == self.own.disk.cluster);
+        Some(witness.unwrap_or(self).live.leader.clone()).filter(|id| !id.is_empty())
+    }
+
+    fn to_reading(&self, all: &[Self]) -> Reading {
+        let Self { own, live: Live { works, serves, .. }, condition, reading: so_far, .. } = self;
+        let (disk, mut it) = (&own.disk, condition.reading(&so_far.name));
+        let member = |Member { id, urls, learner, .. }| quorum::Member {
+            id,
+            address: address(&urls.join(",")),
+            voter: !learner,
+        };
+        let (state, servers) = (Some(kind(condition.copy)), self.members().iter().cloned().map(member).collect());
+        it.log = Log { state, applied: disk.commit, servers, ..typed(json!(disk)).unwrap_or_default() };
+        it.id = disk.member.clone().filter(|_| self.is_copy()).or(own.entry.clone().map(|entry| entry.id));
+        (it.address, it.leader, it.serves) = (Some(own.address.clone()), self.leader(all), typed(serves.clone()).ok());
+        (it.ports, it.marks) = (so_far.ports.clone(), so_far.marks.clone());
+        it.why = own.problem.clone().or(it.why).filter(|_| so_far.role != Role::Outsider);
+        // beside three or five voters, one more vote would make up for no further failure
+        let voters = those(all, |other| other.reading.role != Role::Outsider && !other.is_learner()).len();
+        it.role = if self.is_learner() && [3, 5, 7].contains(&voters) { Role::Observer } else { so_far.role };
+        if *works {
+            (it.obstacle, it.full) = (condition.cause.map(Into::into), false); // its open WAL has room
+        }
+        if self.is_copy() {
+            it.marks.extend(disk.marks.iter().map(|(name, mark)| (name.clone(), json!(mark))));
+            it.marks.extend(disk.cluster.as_ref().map(|id| (format!("{ORIGIN}cluster"), json!(id))));
+            it.marks.extend(disk.mark_at.zip(disk.mark.as_ref()).map(|(at, it)| (format!("{ORIGIN}{at}"), json!(it))));
+            let voters = Some(self.voters()).filter(|all| *works && !all.is_empty());
+            it.marks.extend(voters.map(|all| (format!("{ORIGIN}voters"), json!(all))));
+        }
+        it
+    }
+
+    /// Whether it is a proxy, or a member of another cluster that shares no host with a larger one.
+    fn is_outsider(&self, host: &Host<'_>, all: &[Self]) -> bool {
+        if self.own.settings["proxy"] == true {
+            return all.iter().flat_map(Self::members).all(|member| member.name != host.name && !is_on(member, host));
+        }
+        let shares_id =
+            |one: &Self, it: &Self| one.own.disk.cluster.is_some() && one.own.disk.cluster == it.own.disk.cluster;
+        let kin = |one: &Self| those(all, |it| shares_id(one, it) || one.members().iter().any(|m| it.has_url_of(m)));
+        let own = kin(self);
+        self.members().len() > 1
+            && all.iter().map(kin).any(|other| other.len() > own.len() && both(&own, &other).is_empty())
+    }
+}
+
+fn is_on(member: &Member, host: &Host<'_>) -> bool {
+    split_place(&address(&member.urls.join(","))).0 == host.address
+}
+
+/// The copy in whose list of members the hosts are looked up.
+pub(super) fn anchor<'a>(all: &'a [Server], params: &Params) -> Option<&'a Server> {
+    let rank = |it: &&Server| (it.is_in(&params.history), it.live.members.len(), it.own.disk.term, it.own.disk.index);
+    all.iter().filter(|it| it.is_copy()).rev().max_by_key(rank)
+}
+
+pub(super) async fn read(hosts: &[(Host<'_>, Vars)], all: &mut [Server], params: &Params, way: Option<Way>) {
+    let hosts: Vec<Host<'_>> = all.iter().zip(hosts).map(|(it, (host, _))| it.client(host, params)).collect();
+    join_all(all.iter_mut().zip(&hosts).map(|(it, host)| it.look(host, way))).await;
+    for (n, host) in hosts.iter().enumerate() {
+        all[n].reading.role = if all[n].is_outsider(host, all) { Role::Outsider } else { Role::Server };
+    }
+    let members = anchor(all, params).map(|it| it.members().to_vec()).unwrap_or_default();
+    // etcd knows a member by its ID, whatever its address is now
+    let is = |it: &Server, member: &Member| it.is_copy() && it.own.disk.member.as_ref() == Some(&member.id);
+    let free: Vec<Member> = members.iter().filter(|member| !all.iter().any(|it| is(it, member))).cloned().collect();
+    for (it, host) in all.iter_mut().zip(&hosts).filter(|(it, _)| it.reading.role != Role::Outsider) {
+        let by_url = free.iter().find(|member| it.has_url_of(member) || !host.is_up() && is_on(member, host));
+        let by_name = free.iter().find(|member| member.name == it.own.name);
+        it.own.entry = members.iter().find(|member| is(it, member)).or(by_name).or(by_url).cloned();
+    }
+    join_all(all.iter_mut().zip(&hosts).map(|(it, host)| it.locate(host))).await;
+    let led = those(all, |it| it.is_known() && it.live.works);
+    let peers = all.iter().filter(|it| it.reading.role != Role::Outsider).map(|it| it.own.address.clone());
+    let clients = all.iter().filter(|it| it.is_in(&led)).map(|it| address(&it.own.advertised));
+    let unclaimed = free.iter().map(|it| address(&it.urls.join(",")));
+    let places = union(&[&peers.chain(clients).chain(unclaimed).collect::<Vec<_>>()]);
+    let revision = all.iter().filter(|it| it.is_known()).map(|it| it.live.revision).max().unwrap_or(0);
+    let known = all.iter_mut().zip(&hosts).filter(|(it, _)| it.is_known());
+    join_all(known.map(|(it, host)| it.compare(host, &places, revision))).await;
+    for n in 0..all.len() {
+        let (port, others) = (address(&all[n].own.advertised), all.iter().filter(|it| it.reading != all[n].reading));
+        let tried = others.filter(|it| it.is_in(&led)).map(|it| &it.reading.ports);
+        let is_shut = tried.map(|it| it.silent.contains(&port) || it.refused.contains(&port)).min() == Some(true);
+        all[n].examine(way, is_shut && all[n].live.works);
+        all[n].reading = all[n].to_reading(all);
+    }
+}
