@@ -230,6 +230,7 @@ impl Serialize for Server {
         });
         let mut own = Self::serialize(self, serde_json::value::Serializer).map_err(serde::ser::Error::custom)?;
         own["copy"]["error"] = json!(self.seen.copy_error);
+        own["copy"]["terms"] = json!((!ids.is_empty()).then_some(&self.copy.terms));
         to.collect_map([own, more].iter().filter_map(Json::as_object).flatten())
     }
 }
