@@ -4,3 +4,4 @@ mod consul;
 mod examine;
 mod recording;
 mod stale;
+mod vault;
