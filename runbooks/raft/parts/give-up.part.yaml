@@ -82,7 +82,7 @@ steps:
                 run_on: newest
                 retry: { attempts: 10, delay: 1s }   # it may join just after it was removed
                 run: timeout 10 env {{words(outputs.now.late.client)}} {{words(outputs.now.late.remove)}} || true
-                done_when:
+                done_when: &removed
                   command: env {{words(outputs.now.late.client)}} operator raft list-peers
                   that: not result.value.contains(outputs.now.late.id)
               - { id: halt, service: &halt { name: *service, state: stopped, enabled: false, kill_after: 2s } }
@@ -96,6 +96,8 @@ steps:
                   ask {{words(outputs.now.late.remove)}} >&2 || true
                   peers=$(ask operator raft list-peers) && ! echo "$peers" | grep -qF {{outputs.now.late.id}} &&
                     echo true || echo false
+          - { <<: *remove, id: vote-again, when: *rejoins }   # a duty that is tried again repeats no change
+          - { id: has-left, when: *rejoins, require: { <<: *removed, from: newest, message: take it out of Raft } }
           - { id: late-service, when: outputs.back.has_service, service: *halt, verify: *ended }
           - { <<: *aside, id: late-data, for_each: outputs.back.raft_files }
           - { <<: *remove, id: late-vote, when: *rejoins }
@@ -117,8 +119,6 @@ steps:
     hosts: survivors
     when: host.name in outputs.cluster.are.read
     still: [ lost-quorum, lost-is-down ]
-    file:
-      path: "{{vars.copies_at}}.last-entry.json"
-      json: "{{outputs.cluster.forced.entries[host.name]}}"
-      mode: "0644"
+    file: { path: "{{vars.copies_at}}.last-entry.json", json: "{{outputs.cluster.forced.entries[host.name]}}",
+      mode: "0644" }
     undo: none

@@ -1,7 +1,6 @@
 //! The refusals that follow from how Consul is set up, and not from the rules of Raft.
 
 use futures_util::future::join_all;
-use serde::Deserialize;
 use serde_json::{Value as Json, json};
 
 use super::model::{Cluster, Params, Server, Targets, Way, those};
@@ -204,15 +203,6 @@ pub(super) fn reads_peers(servers: &[Server], params: &Params, advice: &Advice, 
     protocol
 }
 
-/// A server in `/v1/operator/autopilot/health`.
-#[derive(Deserialize)]
-#[serde(rename_all = "PascalCase")]
-struct Health {
-    address: String,
-    voter: bool,
-    healthy: bool,
-}
-
 /// Refuses a fence unless the healthy voters that stay outnumber the unhealthy ones. Protocol 2 has no such health.
 pub(super) async fn stays_healthy(
     hosts: &[Host<'_>],
@@ -220,22 +210,9 @@ pub(super) async fn stays_healthy(
     params: &Params,
     context: &Context,
 ) -> Refusals {
-    let kept =
-        hosts.iter().zip(servers).find(|(host, it)| host.name == fence::newest(context) && it.seen.protocol == 3);
-    let Some((host, _)) = kept else { return Refusals::default() };
-    // it answers with 429 if a server is unhealthy
-    let answer = host.get("consul", "/v1/operator/autopilot/health").await.and_then(|it| match it.status {
-        429 => it.body::<Json>(),
-        _ => it.json(),
-    });
-    let is_lost =
-        |it: &Health| params.force.lost.iter().any(|name| context.before["each"][name]["rpc_address"] == it.address);
-    let weight = |it: &Health| if it.healthy { i32::from(!is_lost(it)) } else { -1 };
-    Refusals(match answer.and_then(|mut body| Ok(typed::<Vec<Health>>(body["Servers"].take())?)) {
-        Ok(all) if all.iter().filter(|it| it.voter).map(weight).sum::<i32>() > 0 => Vec::new(),
-        Ok(_) => {
-            vec!["without it the cluster would lose its quorum; repair or remove the unhealthy servers first".into()]
-        }
-        Err(why) => vec![format!("cannot tell whether the other voters are healthy: {why}")],
-    })
+    if !servers.iter().any(|it| it.name() == fence::newest(context) && it.seen.protocol == 3) {
+        return Refusals::default();
+    }
+    let is_lost = |at: &str| params.force.lost.iter().any(|name| context.before["each"][name]["rpc_address"] == at);
+    Refusals(fence::unhealthy(hosts, "consul", is_lost, context).await.into_iter().collect())
 }

@@ -1,7 +1,7 @@
 //! The late fence: decides on a lost server that has come back, as the cluster is now.
 
-use serde::Serialize;
-use serde_json::json;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value as Json, json};
 
 use super::node::{Node, Product};
 use crate::facts::LogState;
@@ -69,6 +69,39 @@ pub async fn read(hosts: &[Host<'_>], nodes: &[Node], context: &Context) -> Read
         }
     }
     read
+}
+
+/// A server in `/v1/operator/autopilot/health`.
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Health {
+    address: String,
+    voter: bool,
+    healthy: bool,
+}
+
+/// Asks the autopilot, which also knows the servers that have joined since the recovery. Gives a reason against the
+/// fence, unless the healthy voters that stay outnumber the unhealthy ones. `leaves` takes a Raft address.
+pub async fn unhealthy(
+    hosts: &[Host<'_>],
+    api: &str,
+    leaves: impl Fn(&str) -> bool,
+    context: &Context,
+) -> Option<String> {
+    let host = hosts.iter().find(|host| host.name == newest(context))?;
+    // it answers with 429 if a server is unhealthy
+    let answer = host.get(api, "/v1/operator/autopilot/health").await.and_then(|it| match it.status {
+        429 => it.body::<Json>(),
+        _ => it.json(),
+    });
+    let weight = |it: &Health| if it.healthy { i32::from(!leaves(&it.address)) } else { -1 };
+    match answer.and_then(|mut body| Ok(typed::<Vec<Health>>(body["Servers"].take())?)) {
+        Ok(all) if all.iter().filter(|it| it.voter).map(weight).sum::<i32>() > 0 => None,
+        Ok(_) => {
+            Some("without it the cluster would lose its quorum; repair or remove the unhealthy servers first".into())
+        }
+        Err(why) => Some(format!("cannot tell whether the other voters are healthy: {why}")),
+    }
 }
 
 /// `cluster` has the readings of the survivors and of the returned server.
