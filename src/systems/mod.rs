@@ -5,6 +5,7 @@ pub mod consul;
 pub mod etcd;
 pub mod examine;
 pub mod host;
+pub mod nomad;
 pub mod raft;
 pub mod system;
 pub mod vault;
@@ -13,5 +14,5 @@ pub mod words;
 use system::AnySystem;
 
 pub fn all() -> &'static [&'static dyn AnySystem] {
-    &[&consul::Consul, &etcd::Etcd, &vault::Vault]
+    &[&consul::Consul, &etcd::Etcd, &nomad::Nomad, &vault::Vault]
 }

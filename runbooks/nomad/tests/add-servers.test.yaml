@@ -14,12 +14,9 @@ world:
             { "voter": true, "id": "id-2", "address": "10.0.0.2:4647" } ] }
       reach.sh *: { stdout: '{ "open": [], "silent": [], "not_down": [] }' }
       agents.sh: { stdout: "[]" }
-      serves.sh *: { stdout: ok }
-      echo name ip*: { stdout: name ip }
       du -sk *: { stdout: "64" }
       sync -f *: {}
     facts:
-      launch *: {}
       raft_log *:
         term: 2
         index: 20
@@ -40,16 +37,12 @@ world:
             - { ID: id-3, Node: nomad-3, Address: "10.0.0.3:4647", Voter: true, Leader: false }
   nomad-1:
     files: { /d/node-id: id-1 }
-    commands:
-      cat /d/node-id *: { stdout: id-1 }
     facts:
       settings *:
         launch: { running: true, supervisor: systemd, program: nomad }
         values: { server: true, server_dir: /d, region: eu, gossip: "10.0.0.1" }
   nomad-2:
     files: { /d/node-id: id-2 }
-    commands:
-      cat /d/node-id *: { stdout: id-2 }
     facts:
       settings *:
         launch: { running: true, supervisor: systemd, program: nomad }
@@ -58,7 +51,6 @@ world:
     files: { /d/node-id: id-3 }
     services: { nomad: stopped }
     commands:
-      cat /d/node-id *: { stdout: id-3 }
       raft.sh: { stdout: "{}" }
     facts:
       settings *:
@@ -75,7 +67,7 @@ cases:
       nomad-3:
         facts:
           raft_log *: { term: 1, index: 5 }
-    expect: { outcome: refused, step: is-empty, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, changed: [] }
 
   - name: it is in another region
     world:
@@ -84,7 +76,7 @@ cases:
           settings *:
             launch: { running: false, supervisor: systemd }
             values: { server: true, server_dir: /d, region: us }
-    expect: { outcome: refused, step: can-start, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, changed: [] }
 
   - name: it is no server
     world:
@@ -92,7 +84,7 @@ cases:
         facts:
           settings *:
             launch: { running: false, supervisor: systemd }
-    expect: { outcome: refused, step: can-start, message: no service runs, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: no service runs, changed: [] }
 
   - name: there is no leader
     world:
@@ -103,4 +95,4 @@ cases:
               { "from": "api", "term": 2, "index": 20, "leader": "", "servers": [
                 { "voter": true, "id": "id-1", "address": "10.0.0.1:4647" },
                 { "voter": true, "id": "id-2", "address": "10.0.0.2:4647" } ] }
-    expect: { outcome: refused, step: leads, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, changed: [] }

@@ -5,12 +5,10 @@ params: { hosts: all }
 world:
   b: { unreachable: true }
   a:
+    files: { /d/server/node-id: id-1 }
     commands:
-      cat */node-id *: { stdout: id-1 }
-      echo name ip*: { stdout: name ip }
       names.sh *: { stdout: "address name\n10.0.0.2:4647 two.example.eu\n" }
     facts:
-      launch *: {}
       settings *: { launch: &up { running: true, supervisor: systemd }, values: { server: true, data_dir: /d } }
       raft_log *: { term: 2, index: 20, servers: [ { id: id-1, address: "10.0.0.1:4647", voter: true }, { id: id-2, address: "10.0.0.2:4647", voter: true } ] }
 

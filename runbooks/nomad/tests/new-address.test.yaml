@@ -13,12 +13,9 @@ world:
             { "voter": true, "id": "id-1", "address": "10.0.0.1:4647" } ] }
       reach.sh *: { stdout: '{ "open": [], "silent": [], "not_down": [] }' }
       agents.sh: { stdout: "[]" }
-      serves.sh *: { stdout: ok }
-      echo name ip*: { stdout: name ip }
       du -sk *: { stdout: "64" }
       sync -f *: {}
     facts:
-      launch *: {}
       raft_log *: { term: 2, index: 20, servers: [ { voter: true, id: id-1, address: "10.0.0.1:4647" } ] }
     http:
       http://127.0.0.1:4646/v1/status/leader?stale: { json: "" }
@@ -34,7 +31,6 @@ world:
     files: { /d/node-id: id-1 }
     after: { start: { files: { /d/raft/peers.json: null } } }
     commands:
-      cat /d/node-id *: { stdout: id-1 }
       "umask 077*": { files: { "/d.before-{{run.id}}.tar.gz": backup } }
     facts:
       settings *:

@@ -14,12 +14,9 @@ world:
             { "voter": true, "id": "id-3", "address": "10.0.0.3:4647" } ] }
       reach.sh *: { stdout: '{ "open": [], "silent": [], "not_down": [] }' }
       agents.sh: { stdout: "[]" }
-      serves.sh *: { stdout: ok }
-      echo name ip*: { stdout: name ip }
       du -sk *: { stdout: "64" }
       sync -f *: {}
     facts:
-      launch *: {}
       raft_log *:
         term: 2
         index: 20
@@ -41,24 +38,18 @@ world:
             - { ID: id-3, Node: nomad-3, Address: "10.0.0.3:4647", Voter: true, Leader: false }
   nomad-1:
     files: { /d/node-id: id-1 }
-    commands:
-      cat /d/node-id *: { stdout: id-1 }
     facts:
       settings *:
         launch: { running: true, supervisor: systemd, program: nomad }
         values: { server: true, server_dir: /d, region: eu, gossip: "10.0.0.1" }
   nomad-2:
     files: { /d/node-id: id-2 }
-    commands:
-      cat /d/node-id *: { stdout: id-2 }
     facts:
       settings *:
         launch: { running: true, supervisor: systemd, program: nomad }
         values: { server: true, server_dir: /d, region: eu, gossip: "10.0.0.2" }
   nomad-3:
     files: { /d/node-id: id-3 }
-    commands:
-      cat /d/node-id *: { stdout: id-3 }
     facts:
       settings *:
         launch: { running: true, supervisor: systemd, program: nomad }
@@ -83,4 +74,4 @@ cases:
                 { "voter": true, "id": "id-1", "address": "10.0.0.1:4647" },
                 { "voter": true, "id": "id-2", "address": "10.0.0.2:4647" },
                 { "voter": true, "id": "id-3", "address": "10.0.0.3:4647" } ] }
-    expect: { outcome: refused, step: leads, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, changed: [] }

@@ -16,12 +16,9 @@ world:
             { "voter": true, "id": "id-3", "address": "10.0.0.3:4647" } ] }
       reach.sh *: { stdout: '{ "open": [], "silent": [], "not_down": [] }' }
       agents.sh: { stdout: "[]" }
-      serves.sh *: { stdout: ok }
-      echo name ip*: { stdout: name ip }
       du -sk *: { stdout: "64" }
       sync -f *: {}
     facts:
-      launch *: {}
       raft_log *:
         term: 2
         index: 20
@@ -42,7 +39,6 @@ world:
   nomad-1:
     files: { /d/node-id: id-1 }
     commands:
-      cat /d/node-id *: { stdout: id-1 }
       "umask 077*": { files: { "/d.before-{{run.id}}.tar.gz": backup } }
     facts:
       settings *:
@@ -52,7 +48,6 @@ world:
     files: { /d/node-id: id-2 }
     services: { nomad: stopped }
     commands:
-      cat /d/node-id *: { stdout: id-2 }
       raft.sh: { stdout: "{}" }
     facts:
       settings *:
@@ -62,8 +57,6 @@ world:
   nomad-3:
     files: { /d/node-id: id-3 }
     unreachable: true
-    commands:
-      cat /d/node-id *: { stdout: id-3 }
     facts:
       settings *:
         launch: { running: true, supervisor: systemd, program: nomad }
@@ -86,7 +79,7 @@ cases:
 
   - name: the survivors are a majority
     params: { lost: nomad-3 }
-    expect: { outcome: refused, step: minority, message: nomad/start, changed: [] }
+    expect: { outcome: refused, step: lost-quorum, message: nomad/start, changed: [] }
 
   - name: a lost server has newer data
     world:
@@ -95,7 +88,7 @@ cases:
           raft.sh: { stdout: "{}" }
         facts:
           raft_log *: { term: 2, index: 21, servers: *servers }
-    expect: { outcome: refused, step: keeps-newest, message: stopped=nomad-2, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: stopped=nomad-2, changed: [] }
 
   - name: damaged data may be newer
     world:
@@ -104,7 +97,7 @@ cases:
           raft.sh: { stdout: "{}" }
         facts:
           raft_log *: { damage: raft.db is not a database }
-    expect: { outcome: refused, step: keeps-newest, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, changed: [] }
 
   - name: the survivor has no data
     world:
@@ -116,12 +109,12 @@ cases:
                 { "voter": true, "id": "id-1", "address": "10.0.0.1:4647" },
                 { "voter": true, "id": "id-2", "address": "10.0.0.2:4647" },
                 { "voter": true, "id": "id-3", "address": "10.0.0.3:4647" } ] }
-    expect: { outcome: refused, step: safe, message: no usable data, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: no usable data, changed: [] }
 
   - name: Nomad would delete peers.json unread
     world:
       nomad-1: { files: { /d/raft/peers.info: null } }
-    expect: { outcome: refused, step: safe, message: peers.info, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: peers.info, changed: [] }
 
   - name: the volume of a lost server is not mounted
     world:
@@ -133,18 +126,17 @@ cases:
             launch: { running: false, supervisor: systemd, program: nomad }
             values: { server: true, server_dir: /d, region: eu, gossip: "10.0.0.2" }
           raft_log *: { unmounted: /d }
-    expect: { outcome: refused, step: keeps-newest, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, changed: [] }
 
   - name: a lost server runs and does not say whether it leads
     world:
       nomad-2:
-        commands:
-          "timeout 15 *": { stdout: "null" }
+        http: { "http://127.0.0.1:4646/v1/status/leader?stale": { json: null } }
         facts:
           settings *:
             launch: { running: true, supervisor: systemd, program: nomad }
             values: { server: true, server_dir: /d, region: eu, gossip: "10.0.0.2" }
-    expect: { outcome: refused, step: safe, message: does not say, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: does not say, changed: [] }
 
   - name: a lost server answers and cannot be fenced
     world:
@@ -158,7 +150,7 @@ cases:
           settings *:
             launch: { running: false, supervisor: systemd, container: docker }
             error: its service starts a container that does not run
-    expect: { outcome: refused, step: in-charge, message: a container, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: a container, changed: [] }
 
   - name: without a token it gets a leader, and then asks for one
     world:
@@ -181,8 +173,8 @@ cases:
             values: { server: true, server_dir: /d, region: eu, gossip: "10.0.0.1", acls: true }
       nomad_servers:
         commands:
-          "* printenv *": { exit: 1 }
-    expect: { outcome: refused, step: may-write, message: no reachable server knows, changed: [] }
+          token.sh *: { exit: 1 }
+    expect: { outcome: refused, step: cluster-safe, message: no reachable server knows, changed: [] }
 
   - name: Nomad does not read peers.json, and all is as before
     expect: { outcome: failed, step: taken-in, undone: [ peers, stop ] }
@@ -204,7 +196,7 @@ cases:
   - name: the log of a lost server cannot be read
     world:
       nomad-2: { facts: { raft_log *: { error: an unknown format } } }
-    expect: { outcome: refused, step: keeps-newest, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, changed: [] }
 
   - name: the survivor would not start again with its settings
     world:
@@ -214,7 +206,7 @@ cases:
             error: typo.hcl, line 1
             launch: { running: true, supervisor: systemd }
             values: { server: true, server_dir: /d, region: eu, gossip: "10.0.0.1" }
-    expect: { outcome: refused, step: safe, message: may not start again, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: may not start again, changed: [] }
 
   - name: a client in the group is not fenced
     world:
@@ -229,13 +221,13 @@ cases:
               { "from": "api", "term": 2, "index": 20, "leader": "", "servers": [
                 { "voter": true, "id": "id-1", "address": "10.0.0.1:4647" },
                 { "voter": true, "id": "id-3", "address": "10.0.0.3:4647" } ] }
-    expect: { outcome: refused, step: roles, message: "servers=nomad-1:nomad-3", changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: "servers=nomad-1:nomad-3", changed: [] }
 
   - name: a survivor has lost writes since an earlier recovery
     world:
       nomad-1: { files: { /d.last-entry.json: '{ "term": 9, "index": 9000 }' } }
-    expect: { outcome: refused, step: keeps-newest, message: refloat diagnose, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: refloat diagnose, changed: [] }
 
   - name: the note of an earlier recovery is empty
     world: { nomad-1: { files: { /d.last-entry.json: "" } } }
-    expect: { outcome: refused, step: keeps-newest, message: refloat diagnose, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: refloat diagnose, changed: [] }

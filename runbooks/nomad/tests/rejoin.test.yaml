@@ -16,12 +16,9 @@ world:
             { "voter": true, "id": "id-3", "address": "10.0.0.3:4647" } ] }
       reach.sh *: { stdout: '{ "open": [], "silent": [], "not_down": [] }' }
       agents.sh: { stdout: "[]" }
-      serves.sh *: { stdout: ok }
-      echo name ip*: { stdout: name ip }
       du -sk *: { stdout: "64" }
       sync -f *: {}
     facts:
-      launch *: {}
       raft_log *:
         term: 2
         index: 20
@@ -44,16 +41,12 @@ world:
             - { ID: id-3, Node: nomad-3, Address: "10.0.0.3:4647", Voter: true, Leader: false }
   nomad-1:
     files: { /d/node-id: id-1 }
-    commands:
-      cat /d/node-id *: { stdout: id-1 }
     facts:
       settings *:
         launch: { running: true, supervisor: systemd, program: nomad }
         values: { server: true, server_dir: /d, region: eu, gossip: "10.0.0.1" }
   nomad-2:
     files: { /d/node-id: id-2 }
-    commands:
-      cat /d/node-id *: { stdout: id-2 }
     facts:
       settings *:
         launch: { running: true, supervisor: systemd, program: nomad }
@@ -62,7 +55,6 @@ world:
     files: { /d/node-id: id-3 }
     services: { nomad: stopped }
     commands:
-      cat /d/node-id *: { stdout: id-3 }
       raft.sh: { stdout: "{}" }
     facts:
       settings *:
@@ -105,8 +97,10 @@ cases:
     world:
       nomad-3: { unreachable: true }
       nomad-2:
-        commands:
-          cat /d/node-id *: { stdout: id-4 }
+        files: { /d/node-id: id-4 }
+        http:
+          http://127.0.0.1:4646/v1/operator/raft/configuration:
+            json: { Servers: [ { ID: id-4, Node: nomad-2, Address: "10.0.0.2:4647", Voter: true, Leader: true } ] }
         facts:
           settings *:
             launch: { running: true, supervisor: systemd, program: nomad }
@@ -136,7 +130,7 @@ cases:
           raft.sh: { stdout: "{}" }
         facts:
           raft_log *: { damage: raft.db is not a database }
-    expect: { outcome: refused, step: keeps-data, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, changed: [] }
 
   - name: its log is later than the leader's
     world:
@@ -145,7 +139,7 @@ cases:
           raft.sh: { stdout: "{}" }
         facts:
           raft_log *: { term: 2, index: 30, servers: *servers }
-    expect: { outcome: refused, step: keeps-data, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, changed: [] }
 
   - name: there is no leader
     world:
@@ -157,7 +151,7 @@ cases:
                 { "voter": true, "id": "id-1", "address": "10.0.0.1:4647" },
                 { "voter": true, "id": "id-2", "address": "10.0.0.2:4647" },
                 { "voter": true, "id": "id-3", "address": "10.0.0.3:4647" } ] }
-    expect: { outcome: refused, step: leads, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, changed: [] }
 
   - name: ACLs are on, and there is no token
     world:
@@ -166,7 +160,7 @@ cases:
           settings *:
             launch: { running: true, supervisor: systemd, program: nomad }
             values: { server: true, server_dir: /d, region: eu, gossip: "10.0.0.1", acls: true }
-    expect: { outcome: refused, step: may-write, message: ACLs are on, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: ACLs are on, changed: [] }
 
   - name: it is in the cluster
     params: { returning: nomad-2 }
@@ -182,14 +176,14 @@ cases:
             launch: { running: false, supervisor: systemd, program: nomad }
             values: { server: true, server_dir: /d, region: eu, gossip: "10.0.0.3", expect: "1" }
           raft_log *: { term: 0, index: 0, servers: [] }
-    expect: { outcome: refused, step: can-start, message: bootstrap_expect, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: bootstrap_expect, changed: [] }
 
   - name: it is cut off
     world:
       nomad-3:
         commands:
           reach.sh *: { stdout: '{ "silent": [ "10.0.0.1:4647" ], "not_down": [] }' }
-    expect: { outcome: refused, step: can-start, message: do not reach each other, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: do not reach each other, changed: [] }
 
   - name: it gets no vote
     world:
@@ -206,12 +200,11 @@ cases:
     params: { token: management }
     world:
       nomad-1:
-        commands: { "* printenv *": {} }
+        commands: { "*server join 10.0.0.3:4648*": {} }
         facts:
           settings *:
             launch: { running: true, supervisor: systemd }
             values: { server: true, server_dir: /d, region: eu, gossip: "10.0.0.1", acls: true }
-        http: { "http://127.0.0.1:4646/v1/agent/join?address=10.0.0.3%3A4648": {} }
       nomad-3: { http: { "http://127.0.0.1:4646/v1/agent/join?address=10.0.0.1%3A4648": { status: 403 } } }
     expect: { outcome: ok, changed: [ invite ] }
 
@@ -219,7 +212,7 @@ cases:
     params: { discard_data: true }
     world:
       nomad-3:
-        commands: { last=*: { stdout: "61" } }
+        commands: { unchanged.sh *: { stdout: "61" } }
         facts: { last_exit *: { failed: true, age_seconds: 60, reason: "panic: log not found" } }
       nomad-1:
         after:

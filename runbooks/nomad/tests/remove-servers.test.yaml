@@ -16,12 +16,9 @@ world:
             { "voter": true, "id": "id-3", "address": "10.0.0.3:4647" } ] }
       reach.sh *: { stdout: '{ "open": [], "silent": [], "not_down": [] }' }
       agents.sh: { stdout: "[]" }
-      serves.sh *: { stdout: ok }
-      echo name ip*: { stdout: name ip }
       du -sk *: { stdout: "64" }
       sync -f *: {}
     facts:
-      launch *: {}
       raft_log *:
         term: 2
         index: 20
@@ -53,16 +50,12 @@ world:
               Servers:
                 - { ID: id-1, Node: nomad-1, Address: "10.0.0.1:4647", Voter: true, Leader: true }
                 - { ID: id-2, Node: nomad-2, Address: "10.0.0.2:4647", Voter: true, Leader: false }
-    commands:
-      cat /d/node-id *: { stdout: id-1 }
     facts:
       settings *:
         launch: { running: true, supervisor: systemd, program: nomad }
         values: { server: true, server_dir: /d, region: eu, gossip: "10.0.0.1" }
   nomad-2:
     files: { /d/node-id: id-2 }
-    commands:
-      cat /d/node-id *: { stdout: id-2 }
     facts:
       settings *:
         launch: { running: true, supervisor: systemd, program: nomad }
@@ -71,7 +64,6 @@ world:
     files: { /d/node-id: id-3 }
     services: { nomad: stopped }
     commands:
-      cat /d/node-id *: { stdout: id-3 }
       raft.sh: { stdout: "{}" }
     facts:
       settings *:
@@ -109,4 +101,4 @@ cases:
                 { "voter": true, "id": "id-1", "address": "10.0.0.1:4647" },
                 { "voter": true, "id": "id-2", "address": "10.0.0.2:4647" },
                 { "voter": true, "id": "id-3", "address": "10.0.0.3:4647" } ] }
-    expect: { outcome: refused, step: leads, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, changed: [] }

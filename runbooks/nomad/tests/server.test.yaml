@@ -3,11 +3,10 @@ inventory: { "nomad-[1:2]": { groups: [nomad_servers], address: "192.168.0.{{n}}
 
 world:
   nomad_servers:
+    files: { /srv/server/node-id: ID-1 }
     commands:
-      cat */node-id *: { stdout: ID-1 }
-      echo name ip*: { stdout: "name ip\nnomad-2.eu 10.0.0.2\nnomad-2.us 10.9.0.2\nnomad-1.eu 10.0.0.1\n" }
+      gossip.sh *: { stdout: "nomad-2.eu 10.0.0.2:4648\nnomad-2.us 10.9.0.2:4648\nnomad-1.eu 10.0.0.1:4648\n" }
     facts:
-      launch *: {}
       raft_log *: { term: 2, index: 20 }
   nomad-1:
     facts:
@@ -33,7 +32,7 @@ cases:
       nomad-2:
         unreachable: false
         facts: { settings *: { launch: *runs, values: { server: true, data_dir: /srv, region: us } } }
-    expect: { outcome: refused, step: one-region }
+    expect: { outcome: refused, step: cluster-safe }
 
   - name: a later `false` switches nothing off
     params: { hosts: nomad-1 }
@@ -49,7 +48,7 @@ cases:
     params: { hosts: nomad-1 }
     world:
       nomad-1:
-        commands: { "*getent*": { stdout: "10.1.0.1,10.2.0.1," } }
+        commands: { getent nomad.example: { stdout: "10.2.0.1" } }
         facts:
           settings *:
             launch: *runs

@@ -81,5 +81,5 @@ variants:
   - name: the snapshot is cut short
     lab: *one
     faults: [ *down, *wiped, run: { hosts: nomad-1, command: truncate -s 1000 /var/tmp/drill.snap } ]
-    expect: { outcome: refused, step: usable, message: damaged, unchanged: [ nomad-1 ] }
+    expect: { outcome: refused, step: cluster-safe, message: damaged, unchanged: [ nomad-1 ] }
     verify: []

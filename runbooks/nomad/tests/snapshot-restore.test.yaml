@@ -11,12 +11,9 @@ world:
       raft.sh: { stdout: "{}" }
       reach.sh *: { stdout: '{ "open": [], "silent": [], "not_down": [] }' }
       agents.sh: { stdout: "[]" }
-      serves.sh *: { stdout: ok }
-      echo name ip*: { stdout: name ip }
       du -sk *: { stdout: "64" }
       sync -f *: {}
-      ls *.nks.json *: {}
-      ls -d *: {}
+      left.sh *: {}
       rm -f *: {}
       "*snapshot inspect*": {}
       "*snapshot restore*": {}
@@ -26,7 +23,6 @@ world:
           { "meta": { "ID": "2-20-1700000000000", "Index": 20 },
             "cluster": "c-1", "keys": "wrapped", "providers": [ "aead" ], "token": "absent" }
     facts:
-      launch *: {}
       raft_log *: { index: 0 }
     after:
       start:
@@ -50,14 +46,12 @@ world:
             - { ID: id-2, Node: nomad-2, Address: "10.0.0.2:4647", Voter: true, Leader: false }
   nomad-1:
     files: { /d/node-id: id-1 }
-    commands: { cat /d/node-id *: { stdout: id-1 } }
     facts:
       settings *:
         launch: &stopped { running: false, supervisor: systemd, program: nomad }
         values: &one { server: true, server_dir: /d, region: eu, gossip: "10.0.0.1", expect: "2" }
   nomad-2:
     files: { /d/node-id: id-2, /b/nomad.snap: saved }
-    commands: { cat /d/node-id *: { stdout: id-2 } }
     facts:
       settings *: { launch: *stopped, values: &two { <<: *one, gossip: "10.0.0.2" } }
 
@@ -75,7 +69,7 @@ cases:
       nomad-1:
         files: { /d/raft/raft.db: old }
         facts: { raft_log *: { term: 2, index: 30, servers: [ { voter: true, id: id-1, address: "10.0.0.1:4647" } ] } }
-    expect: { outcome: refused, step: last-way, message: nomad/quorum-loss, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: nomad/quorum-loss, changed: [] }
 
   - name: its data is given up, and stays on the host
     params: { discard_data: true }
@@ -86,26 +80,27 @@ cases:
 
   - name: damaged data may be newer
     world: { nomad-1: { facts: { raft_log *: { damage: raft.db is not a database } } } }
-    expect: { outcome: refused, step: last-way, message: discard_data, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: discard_data, changed: [] }
 
   - name: a log that cannot be read may be newer
     world: { nomad-1: { facts: { raft_log *: { error: an unknown format } } } }
-    expect: { outcome: refused, step: last-way, message: discard_data, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: discard_data, changed: [] }
 
   - name: a volume is not mounted
     params: { discard_data: true }
     world: { nomad-1: { facts: { raft_log *: { unmounted: /d } } } }
-    expect: { outcome: refused, step: will-elect, message: needs a repair, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: is not mounted, changed: [] }
 
   - name: a server is silent
     params: { discard_data: true }
     world: { nomad-1: { unreachable: true } }
-    expect: { outcome: refused, step: last-way, message: nomad-1 cannot be reached, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: "nomad-1: it cannot be reached", changed: [] }
 
   - name: the cluster of the snapshot has a leader
     params: { discard_data: true }
     world:
       nomad-1: &leads
+        facts: { settings *: { launch: { <<: *stopped, running: true }, values: *one } }
         commands: &led
           grep -rqaF *: { exit: 0 }
           raft.sh:
@@ -117,7 +112,7 @@ cases:
 
   - name: a new cluster has a leader
     world: &anew { nomad-1: { <<: *leads, commands: { <<: *led, grep -rqaF *: { exit: 1 } } } }
-    expect: { outcome: refused, step: last-way, message: another cluster, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: another cluster, changed: [] }
 
   - name: the new cluster is given up
     params: { discard_data: true }
@@ -130,7 +125,7 @@ cases:
 
   - name: the snapshot is damaged
     world: { nomad-2: { commands: { snapshot.sh *: { stdout: "{}" } } } }
-    expect: { outcome: refused, step: usable, message: damaged, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: damaged, changed: [] }
 
   - name: this Nomad cannot read it
     world: { nomad-1: { commands: { "*snapshot inspect*": { exit: 1 } } } }
@@ -139,10 +134,10 @@ cases:
   - name: the snapshot has no keys
     world: &no-keys
       nomad-2: { commands: &old { snapshot.sh *: { stdout: '{ "meta": { "Index": 20 }, "keys": "absent" }' } } }
-    expect: { outcome: refused, step: usable, message: server/keystore, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: server/keystore, changed: [] }
 
   - name: a server has them in its keystore
-    world: { nomad-2: { commands: { <<: *old, ls *.nks.json *: { stdout: /d/keystore/k.aead.nks.json } } } }
+    world: { nomad-2: { commands: { <<: *old, left.sh *: { stdout: /d/keystore/k.aead.nks.json } } } }
     expect: { outcome: ok, skipped: [ new-key ] }
 
   - name: the keys are given up
@@ -152,12 +147,12 @@ cases:
 
   - name: the snapshot is redacted
     world: { nomad-2: { commands: { snapshot.sh *: { stdout: '{ "meta": { "Index": 20 }, "keys": "redacted" }' } } } }
-    expect: { outcome: refused, step: usable, message: without_keys, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: without_keys, changed: [] }
 
   - name: the token is not in the snapshot
     params: { token: made-since-then }
     world: { nomad-1: { facts: &acls { settings *: { launch: *stopped, values: { <<: *one, acls: true } } } } }
-    expect: { outcome: refused, step: usable, message: management token, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: management token, changed: [] }
 
   - name: without a token it restores, and then asks for one
     world:
@@ -168,13 +163,13 @@ cases:
     world:
       nomad-1: { facts: { settings *: { launch: *stopped, values: { <<: *one, expect: "3" } } } }
       nomad-2: { facts: { settings *: { launch: *stopped, values: { <<: *two, expect: "3" } } } }
-    expect: { outcome: refused, step: will-elect, message: bootstrap_expect, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: bootstrap_expect, changed: [] }
 
   - name: each would form a cluster of its own
     world:
       nomad-1: { facts: { settings *: { launch: *stopped, values: { <<: *one, expect: "1" } } } }
       nomad-2: { facts: { settings *: { launch: *stopped, values: { <<: *two, expect: "1" } } } }
-    expect: { outcome: refused, step: will-elect, message: bootstrap_expect, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: bootstrap_expect, changed: [] }
 
   - name: they join a server that the inventory lacks
     world:

@@ -15,12 +15,9 @@ world:
             { "voter": true, "id": "id-3", "address": "10.0.0.3:4647" } ] }
       reach.sh *: { stdout: '{ "open": [], "silent": [], "not_down": [] }' }
       agents.sh: { stdout: "[]" }
-      serves.sh *: { stdout: ok }
-      echo name ip*: { stdout: name ip }
       du -sk *: { stdout: "64" }
       sync -f *: {}
     facts:
-      launch *: {}
       raft_log *:
         term: 2
         index: 20
@@ -42,8 +39,6 @@ world:
             - { ID: id-3, Node: nomad-3, Address: "10.0.0.3:4647", Voter: true, Leader: false }
   nomad-1:
     files: { /d/node-id: id-1 }
-    commands:
-      cat /d/node-id *: { stdout: id-1 }
     facts:
       settings *:
         launch: { running: true, supervisor: systemd, program: nomad }
@@ -52,7 +47,6 @@ world:
     files: { /d/node-id: id-2 }
     services: { nomad: stopped }
     commands:
-      cat /d/node-id *: { stdout: id-2 }
       raft.sh: { stdout: "{}" }
     facts:
       settings *:
@@ -63,7 +57,6 @@ world:
     files: { /d/node-id: id-3 }
     services: { nomad: stopped }
     commands:
-      cat /d/node-id *: { stdout: id-3 }
       raft.sh: { stdout: "{}" }
     facts:
       settings *:
@@ -134,8 +127,7 @@ cases:
         commands:
           "umask 077*": { files: { "/d.before-{{run.id}}.tar.gz": backup } }
       nomad-3:
-        commands:
-          cat /d/node-id *: { stdout: id-4 }
+        files: { /d/node-id: id-4 }
         facts:
           settings *:
             launch: { running: false, supervisor: systemd, program: nomad }
@@ -149,7 +141,7 @@ cases:
   - name: it has no data
     world:
       nomad-2: { facts: { raft_log *: { index: 0 } } }
-    expect: { outcome: refused, step: safe, message: no usable data, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: no usable data, changed: [] }
 
   - name: too few voters have data
     world:
@@ -160,7 +152,7 @@ cases:
               { "from": "api", "term": 0, "index": 0, "leader": "", "servers": [
                  ] }
       nomad-3: { unreachable: true }
-    expect: { outcome: refused, step: safe, message: nomad/quorum-loss, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: nomad/quorum-loss, changed: [] }
 
   - name: it has gone on alone since a recovery
     world:
@@ -177,24 +169,24 @@ cases:
           raft.sh: { stdout: "{}" }
         facts:
           raft_log *: { term: 3, index: 18, servers: [ { voter: true, id: id-2, address: "10.0.0.2:4647" } ] }
-    expect: { outcome: refused, step: safe, message: may have writes, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: may have writes, changed: [] }
 
   - name: a peers.json waits
     world:
       nomad-2: { files: { /d/raft/peers.json: "[]" } }
-    expect: { outcome: refused, step: can-start, message: peers.json, changed: [] }
+    expect: { outcome: refused, step: before-safe, message: peers.json, changed: [] }
 
   - name: its disk is full
     world:
       nomad-2:
         facts:
           volume *: { free_bytes: 0 }
-    expect: { outcome: refused, step: can-start, message: is full, changed: [] }
+    expect: { outcome: refused, step: before-safe, message: is full, changed: [] }
 
   - name: its user cannot read its files
     world:
       nomad-2: { facts: { volume *: { denied: /d/raft/raft.db } } }
-    expect: { outcome: refused, step: can-start, message: cannot use its files, changed: [] }
+    expect: { outcome: refused, step: before-safe, message: cannot use its files, changed: [] }
 
   - name: a log that cannot be read may be empty, and would start a cluster of its own
     world:
@@ -202,7 +194,7 @@ cases:
         facts:
           settings *: { launch: { supervisor: systemd }, values: { server: true, server_dir: /d, region: eu, expect: "1" } }
           raft_log *: { error: an unknown format }
-    expect: { outcome: refused, step: can-start, message: bootstrap_expect, changed: [] }
+    expect: { outcome: refused, step: before-safe, message: bootstrap_expect, changed: [] }
 
   - name: two servers are older than the third, so one of them starts after the election
     params: { stopped: "nomad-[2:3]" }
@@ -253,7 +245,7 @@ cases:
   - name: its last start failed, and the person has mended the cause
     world:
       nomad-2:
-        commands: { last=*: { stdout: "61" } }
+        commands: { unchanged.sh *: { stdout: "61" } }
         facts: { last_exit *: { failed: true, age_seconds: 60, reason: address already in use } }
     expect: { outcome: ok, changed: [ start ] }
 

@@ -14,11 +14,8 @@ world:
             { "voter": true, "id": "id-3", "address": "10.0.0.3:4647" } ] }
       reach.sh *: { stdout: '{ "open": [], "silent": [], "not_down": [] }' }
       agents.sh: { stdout: "[]" }
-      serves.sh *: { stdout: ok }
-      echo name ip*: { stdout: name ip }
       du -sk *: { stdout: "64" }
     facts:
-      launch *: {}
       raft_log *:
         term: 2
         index: 20
@@ -31,27 +28,21 @@ world:
       http://127.0.0.1:4646/v1/status/leader: { json: "10.0.0.1:4647" }
   nomad-1:
     files: { /d/node-id: id-1 }
-    commands:
-      cat /d/node-id *: { stdout: id-1 }
     facts:
       settings *:
-        launch: { running: true, supervisor: systemd, program: nomad }
+        launch: { running: true, pid: 7, supervisor: systemd, program: nomad }
         values: { server: true, server_dir: /d, region: eu, gossip: "10.0.0.1" }
   nomad-2:
     files: { /d/node-id: id-2 }
-    commands:
-      cat /d/node-id *: { stdout: id-2 }
     facts:
       settings *:
-        launch: { running: true, supervisor: systemd, program: nomad }
+        launch: { running: true, pid: 7, supervisor: systemd, program: nomad }
         values: { server: true, server_dir: /d, region: eu, gossip: "10.0.0.2" }
   nomad-3:
     files: { /d/node-id: id-3 }
-    commands:
-      cat /d/node-id *: { stdout: id-3 }
     facts:
       settings *:
-        launch: { running: true, supervisor: systemd, program: nomad }
+        launch: { running: true, pid: 7, supervisor: systemd, program: nomad }
         values: { server: true, server_dir: /d, region: eu, gossip: "10.0.0.3" }
 
 cases:
@@ -72,7 +63,7 @@ cases:
 
   - name: a follower refuses its clients
     world:
-      nomad-3: { commands: { serves.sh *: { stdout: refused No cluster leader } } }
+      nomad-3: { http: { "http://127.0.0.1:4646/v1/status/leader": { status: 500, body: No cluster leader } } }
     expect: { outcome: ok, outputs: { state: degraded, returning: [ nomad-3 ] } }
 
   - name: a disk is full
@@ -124,10 +115,9 @@ cases:
       nomad-1:
         commands:
           raft.sh: { stdout: "{}" }
-          "timeout 15 *": { stdout: '"10.0.0.1:4647"' }
         facts:
           settings *:
-            launch: { running: true, supervisor: systemd, program: nomad }
+            launch: { running: true, pid: 7, supervisor: systemd, program: nomad }
             values: { server: true, server_dir: /d, region: eu, gossip: "10.0.0.1", acls: true }
           raft_log *: { term: 2, index: 20, servers: *servers }
     expect: { outcome: ok, outputs: { state: unknown, causes: { token: "*refuses*" } } }
@@ -225,7 +215,7 @@ cases:
   - name: the log of a stopped server is a write-ahead log
     world:
       nomad-3:
-        commands: &quiet { raft.sh: { stdout: "{}" }, "timeout 15 *": { stdout: "null" }, last=*: { stdout: "61" } }
+        commands: &quiet { raft.sh: { stdout: "{}" }, unchanged.sh *: { stdout: "61" } }
         facts:
           settings *: &stopped
             launch: { running: false, supervisor: systemd, user: nomad }
@@ -273,7 +263,7 @@ cases:
 
   - name: its files have changed since the last start failed
     world:
-      nomad-3: { commands: { raft.sh: { stdout: "{}" }, last=*: { stdout: "5" } }, facts: *failed }
+      nomad-3: { commands: { raft.sh: { stdout: "{}" }, unchanged.sh *: { stdout: "5" } }, facts: *failed }
     expect: { outcome: ok, outputs: { to_start: [ nomad-3 ], causes: { crash: "" } } }
 
   - name: the disk has room again since the last start failed
@@ -308,7 +298,7 @@ cases:
     params: { servers: nomad-3 }
     world:
       nomad-3:
-        commands: *quiet
+        http: &mute { "http://127.0.0.1:4646/v1/status/leader?stale": { unasked: bad certificate } }
         facts:
           settings *:
             launch: { running: true, supervisor: systemd }
@@ -322,7 +312,7 @@ cases:
 
   - name: all certificates have expired, so no client is served
     world:
-      nomad_servers: { commands: *quiet, facts: { certificate *: { expired: true, not_after: "2026-01-01T00:00:00Z" } } }
+      nomad_servers: { http: *mute, facts: { certificate *: { expired: true, not_after: "2026-01-01T00:00:00Z" } } }
       nomad-1:
         facts:
           settings *:
@@ -344,17 +334,18 @@ cases:
 
   - name: the disk of the leader hangs
     world:
-      nomad-1: { commands: { serves.sh *: { stdout: disk it has waited for its disk } } }
+      nomad-1: { commands: { blocked.sh *: { stdout: "true" } } }
     expect: { outcome: ok, outputs: { state: outage, returning: [], causes: { requests_hang: "*nomad-3*" } } }
 
   - name: the disk of a follower hangs
     world:
-      nomad-3: { commands: { serves.sh *: { stdout: disk it has waited for its disk } } }
+      nomad-3: { commands: { blocked.sh *: { stdout: "true" } } }
     expect: { outcome: ok, outputs: { state: degraded, returning: [], causes: { requests_hang: "Requests to nomad-3 *" } } }
 
   - name: the keyring cannot be decrypted
     world:
-      nomad_servers: &locked { commands: { serves.sh *: { stdout: keyring root key not found } } }
+      nomad_servers: &locked
+        http: { "http://127.0.0.1:4646/.well-known/jwks.json": { status: 500, body: root key not found } }
     expect:
       outcome: ok
       outputs: { state: outage, returning: [], waits_for: [], causes: { requests_fail: "*keyring*", waits_for: "" } }
@@ -372,8 +363,8 @@ cases:
   - name: only the port for gossip is dropped
     world:
       nomad-3:
+        http: { "http://127.0.0.1:4646/v1/status/leader": { status: 500, body: No cluster leader } }
         commands:
-          serves.sh *: { stdout: refused No cluster leader }
           reach.sh *: { stdout: '{ "silent": [ "10.0.0.1:4648", "10.0.0.2:4648" ], "not_down": [] }' }
     expect: { outcome: ok, outputs: { state: degraded, returning: [], causes: { partition: "nomad-3 *4648*" } } }
 
@@ -421,7 +412,7 @@ cases:
 
   - name: the disks of both followers hang
     world:
-      "nomad-[2:3]": { commands: { serves.sh *: { stdout: disk it has waited for its disk } } }
+      "nomad-[2:3]": { commands: { blocked.sh *: { stdout: "true" } } }
     expect: { outcome: ok, outputs: { state: outage, force: false } }
 
   - name: a firewall drops the port of the API
@@ -433,7 +424,7 @@ cases:
     inventory: *four
     world:
       nomad-4:
-        commands: &us { cat /d/node-id *: { stdout: id-4 } }
+        files: &us { /d/node-id: id-4 }
         facts:
           settings *:
             launch: { running: true, supervisor: systemd }
@@ -444,7 +435,8 @@ cases:
     inventory: *four
     world:
       nomad-4:
-        commands: { <<: [ *us, *quiet ] }
+        files: *us
+        commands: *quiet
         facts: { settings *: { launch: { supervisor: systemd }, values: *us-values } }
       "nomad-[1:2]": { unreachable: true }
       nomad-3: { commands: *quiet, facts: { settings *: *stopped } }
@@ -455,20 +447,20 @@ cases:
   - name: no server starts, and the error is named without a leader too
     world:
       nomad_servers:
-        commands: { <<: *quiet, last=*: { stdout: "900" } }
+        commands: { <<: *quiet, unchanged.sh *: { stdout: "900" } }
         facts: { last_exit *: { failed: true, reason: Invalid encryption key, age_seconds: 1 } }
       nomad-3: { facts: { settings *: *stopped } }
     expect: { outcome: ok, outputs: { state: outage, causes: { crash: "*nomad-3*" } } }
 
   - name: requests that fail are named, also if the keyring is not the reason
     world:
-      nomad_servers: { commands: { serves.sh *: { stdout: refused rpc error } } }
+      nomad_servers: { http: { "http://127.0.0.1:4646/v1/status/leader": { status: 500, body: rpc error } } }
     expect: { outcome: ok, outputs: { state: outage, causes: { requests_fail: "*nomad-1*" } } }
 
   - name: the file with the bad setting was deleted since the last start failed
     world:
       nomad-3:
-        commands: { raft.sh: { stdout: "{}" }, "last=*/etc/nomad.d*": { stdout: "5" }, last=*: { stdout: "61" } }
+        commands: { raft.sh: { stdout: "{}" }, "unchanged.sh */etc/nomad.d*": { stdout: "5" }, unchanged.sh *: { stdout: "61" } }
         facts: { <<: *failed, settings *: { <<: *stopped, folders: [ /etc/nomad.d ] } }
     expect: { outcome: ok, outputs: { to_start: [ nomad-3 ], causes: { crash: "" } } }
 
@@ -505,7 +497,7 @@ cases:
     world:
       nomad-3:
         files: { /d/node-id: "" }
-        commands: { <<: *quiet, cat /d/node-id *: { stdout: "" } }
+        commands: *quiet
         facts:
           settings *: *stopped
           raft_log *: { index: 0 }
@@ -516,5 +508,5 @@ cases:
     world:
       nomad-3:
         facts: { last_exit *: { failed: true, reason: "panic: a bad entry" } }
-        commands: { last=$(find *: { stdout: "60" } }
+        commands: { unchanged.sh *: { stdout: "60" } }
     expect: { outputs: { state: degraded, causes: { crash: "*nomad-3*" } } }

@@ -1,0 +1,182 @@
+//! Reads how Nomad is set up on each host. A host that does not tell is taken to be like the others.
+
+use futures_util::future::join_all;
+use serde_json::{Value as Json, json};
+
+use super::model::{Config, Seen, Server, Vars};
+use crate::facts::{certificate::Certificate, launch::Launch, raft::RaftLog, settings::Settings};
+use crate::systems::examine;
+use crate::systems::host::{Host, Printed, Script, typed};
+use crate::systems::words::{ip, place, split_place, table};
+
+const RESOLVE: Script = Script { name: "getent", text: r#"getent ahostsv4 "$1" | sed 's/ .*//; q'"# };
+const GOSSIP: Script =
+    Script { name: "gossip.sh", text: r#"tac "$1/serf/snapshot" | awk '/^alive: / && !seen[$2]++ { print $2, $3 }'"# };
+
+/// Nomad ignores a later `false`, so any `true` counts.
+fn is_on(values: &[String]) -> bool {
+    values.iter().any(|it| it == "true" || it == "1")
+}
+
+/// The host and the port of an address that has both.
+fn with_port(text: &str) -> Option<(&str, &str)> {
+    Some(split_place(text)).filter(|(_, port)| ip(text).is_none() && port.parse::<u16>().is_ok())
+}
+
+/// The IP address of a setting, unless only Nomad can work it out.
+async fn resolve(host: &Host<'_>, settings: &Settings, value: Option<&str>) -> Option<String> {
+    let value = value.unwrap_or("0.0.0.0").trim();
+    if let Some(template) = value.strip_prefix("{{") {
+        let name = template.split_once("}}")?.0.trim().strip_prefix("GetInterfaceIP ")?.trim_matches([' ', '"', '`']);
+        let own = settings.addresses.iter().find(|it| it.interface == name).map(|it| it.ip.clone());
+        return if name == "lo" { Some("127.0.0.1".into()) } else { own };
+    }
+    let name = value.split(' ').next().map(|first| with_port(first).map_or(first, |(name, _)| name))?;
+    let found = if ip(name).is_some() { name.into() } else { host.script(RESOLVE, &[name]).await.ok()?.stdout };
+    Some(ip(&found)?.to_string())
+}
+
+/// Finds its address for Raft, which is that of gossip, and its API. Returns the URL of that.
+async fn locate(host: &Host<'_>, vars: &Vars, it: &mut Server, suffix: &str) -> String {
+    let Seen { ref settings, ref config, ref mut gossip, ref node_name, .. } = it.seen;
+    let noted = host.script(GOSSIP, &[&it.data_dir]).await.and_then(Printed::text).unwrap_or_default();
+    let noted = noted.lines().filter_map(|line| line.split_once(' ')).filter(|(name, _)| name.ends_with(suffix));
+    gossip.extend(noted.map(|(name, at)| (name.to_owned(), split_place(at).0.to_owned())));
+    let own = settings.addresses.iter().map(|it| &it.ip);
+    let last = gossip.iter().find(|(name, at)| name == node_name && own.clone().any(|own| own == at));
+    let ipv4: Vec<&String> = own.filter(|it| !it.contains(':')).collect();
+    let is_any = |at: &String| ip(at).is_some_and(|it| it.is_unspecified());
+    let bound = resolve(host, settings, config.gossip.as_deref()).await.filter(|at| !is_any(at));
+    it.seen.ip = bound.or(last.map(|(_, at)| at).or((ipv4.len() == 1).then(|| ipv4[0])).cloned());
+    let api = resolve(host, settings, config.api.as_deref()).await;
+    let port = config.http_port.as_deref().unwrap_or("4646");
+    if vars.nomad_addr.is_none() && api.as_ref().is_some_and(|at| is_any(at) || api == it.seen.ip) {
+        it.api_place =
+            Some(place(vars.nomad_address.as_deref().or(it.seen.ip.as_deref()).unwrap_or(host.address), port));
+    }
+    let at = api.as_deref().or(it.seen.ip.as_deref()).filter(|at| *at != "0.0.0.0").unwrap_or("127.0.0.1");
+    let scheme = if is_on(&config.https_on) { "https" } else { "http" };
+    format!("{scheme}://{}", place(if at == "::" { "::1" } else { at }, port))
+}
+
+async fn read_own(host: &Host<'_>, vars: &Vars) -> Server {
+    let service = vars.nomad_service.clone().unwrap_or("nomad".into());
+    // a host may also run a client
+    let mut sources = json!({ "service": service, "program": "nomad agent", "prefer": "server", "files": ["-config"] });
+    let (mut settings, mut config) = host.settings::<Config>(sources.clone()).await;
+    if settings.launch.found == Some(false) && settings.launch.error.is_none() {
+        // Nomad itself has no default; this is the folder of its packages
+        sources["default_files"] = json!(["/etc/nomad.d"]);
+        (settings, config) = host.settings(sources).await;
+    }
+    settings.error.take_if(|_| !host.is_up());
+    let (serves, is_whole) = (config.server == Some(true) || is_on(&config.server_on), settings.error.is_none());
+    let (mut it, region) = (Server { service, ..Server::default() }, config.region.as_deref().unwrap_or("global"));
+    let folder = config.server_dir.clone().or(config.data_dir.as_ref().map(|top| format!("{top}/server")));
+    (it.is_server, it.is_client) = (serves && folder.is_some(), !serves && is_whole && config.client == Some(true));
+    (it.acls, it.bootstraps) = (config.acls || is_on(&config.acls_on), config.expect.as_deref() == Some("1"));
+    it.uses_vault = config.keyrings.iter().any(|keyring| keyring["label"] == "transit");
+    it.data_dir = folder.filter(|_| serves).unwrap_or("/opt/nomad/data/server".into());
+    let node_name = format!("{}.{region}", config.name.as_deref().or(settings.hostname.as_deref()).unwrap_or_default());
+    it.seen = Seen { settings, config: config.clone(), node_name, pod: vars.pod.clone(), ..Seen::default() };
+    let has_tls = is_on(&config.https_on) || is_on(&config.tls_rpc_on);
+    let [ca, cert, key] = [config.ca, config.cert, config.key].map(|file| file.filter(|_| has_tls));
+    let mut name = (has_tls && is_on(&config.verify_name_on)).then(|| format!("server.{region}.nomad"));
+    let mut url = "http://127.0.0.1:4646".to_owned();
+    if it.is_server {
+        // settings that were read in part may lack the region
+        it.seen.region = (is_whole || config.region.is_some()).then(|| region.to_owned());
+        url = locate(host, vars, &mut it, &format!(".{region}")).await;
+        it.expired = examine::expired(host, &[cert.as_deref(), ca.as_deref()]).await;
+        it.reading.id = host.read(&format!("{}/node-id", it.data_dir)).await.ok().map(|id| id.to_lowercase());
+        it.reading.id.take_if(|id| id.is_empty());
+        if name.is_none() && cert.is_some() {
+            let names = host.fact::<Certificate>(json!({ "certificate": cert })).await.names;
+            name = names.iter().flatten().find(|it| ip(it).is_none()).map(|it| it.replace('*', "server"));
+        }
+    }
+    let names = ["NOMAD_ADDR", "NOMAD_CACERT", "NOMAD_CLIENT_CERT", "NOMAD_CLIENT_KEY", "NOMAD_TLS_SERVER_NAME"];
+    it.env = names.into_iter().zip([vars.nomad_addr.clone().or(Some(url)), ca, cert, key, name]).collect();
+    it.env.insert("PROGRAM", it.seen.settings.launch.program.clone().or(Some("nomad".into())));
+    it
+}
+
+fn in_charge(Launch { container, running, error, supervisor, parent, .. }: &Launch) -> Option<&str> {
+    let is_service = matches!(supervisor.as_deref(), Some("systemd" | "runit" | "openrc"));
+    let other = supervisor.as_deref().or(parent.as_deref()).unwrap_or("no service manager");
+    container
+        .as_ref()
+        .map(|_| "a container")
+        .or((*running == Some(true) && error.is_none() && !is_service).then_some(other))
+}
+
+/// Fills in from a `usual` server what a host does not tell, and reads its Raft log.
+async fn complete((host, vars): &(Host<'_>, Vars), own: &Server, usual: Option<&Server>) -> Server {
+    let (mut it, Seen { settings, config, .. }) = (own.clone(), &own.seen);
+    let (like, is_whole) = (usual.filter(|_| !own.is_server).unwrap_or(own), settings.error.is_none());
+    let launch = if own.is_server || !is_whole { settings.launch.clone() } else { Launch::default() };
+    let Seen { settings: theirs, gossip, .. } = usual.map(|it| it.seen.clone()).unwrap_or_default();
+    (it.in_charge, it.running) = (in_charge(&launch).map(Into::into), launch.running == Some(true));
+    it.service = launch.service.or(theirs.launch.service).unwrap_or(it.service);
+    it.user = launch.user.or(theirs.launch.user).unwrap_or("root".into());
+    (it.data_dir, it.raft_dir) = (like.data_dir.clone(), format!("{}/raft", like.data_dir));
+    (it.reading.name, it.raft_files) = (host.name.into(), vec![it.raft_dir.clone()]);
+    let noted = gossip.iter().find(|(name, _)| name.starts_with(&format!("{}.", host.name))).map(|(_, at)| at);
+    let at = vars.nomad_address.as_ref().or(own.seen.ip.as_ref()).or(noted).map_or(host.address, String::as_str);
+    let address = |advertised: &str, port: &str| place(at, with_port(advertised).map_or(port, |(_, port)| port));
+    let ports = &like.seen.config;
+    it.rpc_address = address(&ports.advertised_rpc, ports.rpc_port.as_deref().unwrap_or("4647"));
+    it.serf_address = address(&ports.advertised_serf, ports.serf_port.as_deref().unwrap_or("4648"));
+    let is_placed = vars.nomad_address.is_some() || is_whole && own.seen.ip.is_some();
+    it.own_rpc_address = is_placed.then(|| it.rpc_address.clone());
+    if host.is_up() {
+        let log: Json = host.within(120).fact(json!({ "raft_log": it.raft_dir })).await;
+        it.raft_log = json!(typed::<RaftLog>(log.clone()).unwrap_or_default());
+        it.raft_log["unmounted"] = log["unmounted"].clone();
+    }
+    let is_bare = settings.launch.found == Some(false) && settings.launch.program.is_none();
+    it.has_data = match it.raft_log["state"].as_str() {
+        Some("read" | "damaged") => Some(true),
+        Some("empty") if is_whole && (own.is_server || is_bare) => Some(false),
+        _ => None,
+    };
+    it.more = json!({
+        "is_observer": config.observer, "expects": config.expect.as_deref().unwrap_or("0"),
+        "pid": launch.pid, "age_seconds": launch.age_seconds, "program": settings.launch.program,
+        "log": launch.log.as_deref().unwrap_or("journal:nomad.service"),
+        "settings_error": settings.error, "config_files": settings.files, "config_folders": settings.folders,
+    });
+    it
+}
+
+/// Returns the servers and their region: the `known` one, or else that with most hosts, also silent ones.
+pub(super) async fn read(hosts: &[(Host<'_>, Vars)], known: Option<&str>) -> (Vec<Server>, Option<String>) {
+    let all = join_all(hosts.iter().map(|(host, vars)| read_own(host, vars)).collect::<Vec<_>>()).await;
+    let region = |it: &Server| it.seen.config.region.clone().unwrap_or("global".into());
+    let usual = all.iter().rev().filter(|it| it.is_server).max_by_key(|it| {
+        let has_met = |host: &Host<'_>| it.seen.gossip.iter().any(|(_, at)| at == host.address);
+        let silent = hosts.iter().filter(|(host, _)| !host.is_up() && has_met(host)).count();
+        (silent + all.iter().filter(|other| other.seen.region == Some(region(it))).count(), it.seen.gossip.len())
+    });
+    let region = known.map(Into::into).or(usual.map(region));
+    let mut all =
+        join_all(hosts.iter().zip(&all).map(|(host, it)| complete(host, it, usual)).collect::<Vec<_>>()).await;
+    for it in all.iter_mut().filter(|it| it.seen.region != region) {
+        it.other_region = it.seen.region.clone();
+    }
+    (all, region)
+}
+
+/// A sentence for a server whose settings were not all read.
+pub(super) fn unread(it: &Server) -> Option<String> {
+    Some(format!("The settings of {} cannot all be read: {}. ", it.reading.name, it.seen.settings.error.as_ref()?))
+}
+
+pub(super) fn overview(all: &[Server]) -> String {
+    let rows = all.iter().filter(|it| it.is_server).map(|it| {
+        let api = it.env["NOMAD_ADDR"].clone().unwrap_or_default();
+        [&it.reading.name, &it.service, &it.user, &it.rpc_address, &api, &it.data_dir].map(Clone::clone)
+    });
+    table(["server", "service", "user", "Raft", "API", "data"], rows)
+        + &all.iter().filter_map(unread).collect::<String>()
+}
