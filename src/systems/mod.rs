@@ -6,6 +6,7 @@ pub mod etcd;
 pub mod examine;
 pub mod host;
 pub mod nomad;
+pub mod postgres;
 pub mod raft;
 pub mod system;
 pub mod vault;
@@ -14,5 +15,5 @@ pub mod words;
 use system::AnySystem;
 
 pub fn all() -> &'static [&'static dyn AnySystem] {
-    &[&consul::Consul, &etcd::Etcd, &nomad::Nomad, &vault::Vault]
+    &[&consul::Consul, &etcd::Etcd, &nomad::Nomad, &postgres::Postgres, &vault::Vault]
 }

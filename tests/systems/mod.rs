@@ -4,4 +4,5 @@ mod consul;
 mod examine;
 mod recording;
 mod stale;
+mod timelines;
 mod vault;

@@ -8,7 +8,7 @@ world:
     services: { pg: stopped }
     files: { /srv/pg: { kind: directory } }
     commands:
-      postgres.sh leads: { stdout: "false" }
+      control.sh leads: { stdout: "false" }
       "* fence": {}
       "* unfence": {}
       "* catch_up *": { stdout: "true" }
@@ -16,33 +16,65 @@ world:
       "* copy": {}
       "* checkpoint": { stdout: "true" }
       "* slots db_1": {}
-      "* follow ''": {}
-      "* follow db_1": {}
+      "* standby ''": {}
+      "* standby db_1": {}
       "* rewind true": { stdout: "true" }
-      postgres.sh size: { stdout: "1000" }
-      postgres.sh conninfo: { stdout: password=hunter-two }
-      postgres.sh route: { stdout: '{ "reaches": true, "may_rewind": true }' }
+      control.sh size: { stdout: "1000" }
+      login.sh conninfo: { stdout: password=hunter-two }
+      login.sh try: { stdout: rewinder=dbname=postgres }
+      host.sh: {}
+      login.sh name: {}
+      names.sh *: {}
+      "* follow": {}
+      login.sh secret: { stdout: c2VjcmV0IGxvZ2lu }
+      wal.sh -n 1 -s 0/90000000 *: { stdout: "record=lsn: 0/90000000" }
+    facts: { settings postgres: { launch: { service: pg, program: /usr/bin/postgres }, values: { folder: /srv/pg } } }
   db-1:
     commands:
-      postgres.sh read:
-        stdout: >-
-          { "role": "fenced", "unit": "pg", "data": "/srv/pg", "system": "7", "timeline": 1, "last_record": 980,
-          "last_commit": 970, "rewindable": true }
+      files.sh:
+        stdout: |
+          user=postgres
+          data=/srv/pg
+          has=base
+          has=standby.signal
+          Database system identifier=7
+          wal_log_hints setting=on
+          listen_addresses=*
+      wal.sh: { stdout: "scan=000000010000000000000097\nrecord=lsn: 0/98000000\ncommit=lsn: 0/97000000" }
+      login.sh upstream: { stdout: "" }
   db-2:
     commands:
-      postgres.sh leads: { stdout: "true" }
-      postgres.sh read:
-        stdout: >-
-          { "role": "primary", "unit": "pg", "data": "/srv/pg", "system": "7", "timeline": 2, "last_record": 990,
-          "last_commit": 800, "running": true, "answers": true, "oldest": 500, "forks": [{"timeline": 1, "at": 950}],
-          "senders": ["s"] }
+      control.sh leads: { stdout: "true" }
+      files.sh: &running-primary
+        stdout: |
+          user=postgres
+          data=/srv/pg
+          has=base
+          Database system identifier=7
+          pid=10
+          listen_addresses=*
+      live.sh: { stdout: 'live={"senders": ["s"]}' }
+      wal.sh:
+        stdout: |
+          oldest=000000020000000000000050
+          scan=000000020000000000000080
+          record=lsn: 0/99000000
+          commit=lsn: 0/80000000
+          fork=1 0/95000000
   db-3:
     commands:
-      postgres.sh read:
-        stdout: >-
-          { "role": "standby", "unit": "pg", "data": "/srv/pg", "system": "7", "timeline": 2, "last_record": 900,
-          "standby_name": "s", "upstream": ["db-2"], "running": true, "answers": true, "streaming": true,
-          "upstream_answers": true }
+      files.sh: &running-standby
+        stdout: |
+          user=postgres
+          data=/srv/pg
+          has=base
+          has=standby.signal
+          Database system identifier=7
+          pid=10
+          listen_addresses=*
+      live.sh: { stdout: 'live={"streaming": true}' }
+      wal.sh: { stdout: "scan=000000020000000000000010\nrecord=lsn: 0/90000000\ncommit=lsn: 0/10000000" }
+      login.sh upstream: { stdout: "name=s\nupstream=db-2\nanswers=yes" }
 
 cases:
   - name: the old primary is rewound, and its commits are kept
@@ -54,65 +86,61 @@ cases:
       outputs: { primary: db-2, by: a rewind }
 
   - name: a rewind that fails leads to a new copy
-    world:
-      db-1:
-        commands:
-          "* rewind true": { stdout: "false" }
+    world: { db-1: { commands: { "* rewind true": { stdout: "false" } } } }
     expect: { outcome: ok, changed: [ copy ], outputs: { by: a new copy } }
 
   - name: without hints it gets a new copy
     world:
       db-1:
         commands:
-          postgres.sh read:
-            stdout: >-
-              { "role": "fenced", "unit": "pg", "data": "/srv/pg", "system": "7", "timeline": 1, "last_record": 980,
-              "last_commit": 970, "rewindable": false }
+          files.sh:
+            stdout: |
+              user=postgres
+              data=/srv/pg
+              has=base
+              has=standby.signal
+              Database system identifier=7
+              listen_addresses=*
     expect: { outcome: ok, changed: [ copy ], skipped: [ rewind ] }
 
   - name: pg_rewind cannot tell two timelines of one number apart
     world:
       db-1:
         commands:
-          postgres.sh read:
-            stdout: >-
-              { "role": "fenced", "unit": "pg", "data": "/srv/pg", "system": "7", "timeline": 2, "last_record": 980,
-              "last_commit": 970, "rewindable": true }
+          wal.sh: { stdout: "scan=000000020000000000000097\nrecord=lsn: 0/98000000\ncommit=lsn: 0/97000000" }
     expect: { outcome: ok, changed: [ copy ], skipped: [ rewind ] }
 
   - name: a standby that is only behind is pointed at the primary
     world:
       db-1:
         commands:
-          postgres.sh read:
-            stdout: >-
-              { "role": "standby", "unit": "pg", "data": "/srv/pg", "system": "7", "timeline": 1, "last_record": 900,
-              "standby_name": "s", "upstream": ["db-1"], "running": true, "answers": true }
+          files.sh: *running-standby
+          live.sh: { stdout: "live={}" }
+          wal.sh: &timeline-1-to-90
+            stdout: |
+              scan=000000010000000000000010
+              record=lsn: 0/90000000
+              commit=lsn: 0/10000000
+          login.sh upstream: { stdout: "name=s\nupstream=db-1" }
     expect: { outcome: ok, changed: [ repoint ], skipped: [ fence, rewind, copy, start ] }
 
   - name: a standby whose WAL the primary no longer has gets a new copy
     world:
       db-1:
         commands:
-          postgres.sh read:
-            stdout: >-
-              { "role": "standby", "unit": "pg", "data": "/srv/pg", "system": "7", "timeline": 1, "last_record": 400,
-              "standby_name": "s", "upstream": ["db-1"], "running": true, "answers": true }
+          files.sh: *running-standby
+          live.sh: { stdout: "live={}" }
+          wal.sh: { stdout: "scan=000000010000000000000010\nrecord=lsn: 0/40000000\ncommit=lsn: 0/10000000" }
+          login.sh upstream: { stdout: "name=s\nupstream=db-1" }
     expect: { outcome: ok, changed: [ copy ] }
 
   - name: a server without data gets a slot where slots are in use
     world:
       db-1:
         commands:
-          postgres.sh read: { stdout: '{ "role": "blank", "unit": "pg", "data": "/srv/pg" }' }
-      db-2:
-        commands:
-          postgres.sh read:
-            stdout: >-
-              { "role": "primary", "unit": "pg", "data": "/srv/pg", "system": "7", "timeline": 2, "last_record": 990,
-              "last_commit": 800, "running": true, "answers": true, "oldest": 500, "forks": [{"timeline": 1,
-              "at": 950}], "senders": ["s"], "slots_in_use": true }
-    expect: { outcome: ok, commands: { db-1: [ "* follow db_1" ], db-2: [ "* slots db_1" ] } }
+          files.sh: { stdout: "user=postgres\ndata=/srv/pg\nlisten_addresses=*" }
+      db-2: { commands: { live.sh: { stdout: 'live={"senders": ["s"], "slots_in_use": true}' } } }
+    expect: { outcome: ok, commands: { db-1: [ "* standby db_1" ], db-2: [ "* slots db_1" ] } }
 
   - name: it follows already
     params: { server: db-3 }
@@ -126,71 +154,79 @@ cases:
     world:
       db-1:
         commands:
-          postgres.sh leads: { stdout: "true" }
-          postgres.sh read:
-            stdout: >-
-              { "role": "primary", "unit": "pg", "data": "/srv/pg", "system": "7", "timeline": 1, "last_record": 900,
-              "last_commit": 800, "running": true, "answers": true }
-    expect: { outcome: refused, step: safe, message: discard_data=true }
+          control.sh leads: { stdout: "true" }
+          files.sh: *running-primary
+          live.sh: { stdout: "live={}" }
+          wal.sh: &timeline-1-to-90-commit-80
+            stdout: |
+              scan=000000010000000000000080
+              record=lsn: 0/90000000
+              commit=lsn: 0/80000000
+    expect: { outcome: refused, step: cluster-safe, message: discard_data=true }
 
   - name: it has a later timeline than the primary
     world:
       db-1:
         commands:
-          postgres.sh read:
-            stdout: >-
-              { "role": "standby", "unit": "pg", "data": "/srv/pg", "system": "7", "timeline": 3, "last_record": 900,
-              "standby_name": "s", "upstream": ["db-1"] }
-    expect: { outcome: refused, step: safe, message: discard_data=true }
+          files.sh: &stopped-standby
+            stdout: |
+              user=postgres
+              data=/srv/pg
+              has=base
+              has=standby.signal
+              Database cluster state=shut down in recovery
+              Database system identifier=7
+              listen_addresses=*
+          wal.sh: { stdout: "scan=000000030000000000000010\nrecord=lsn: 0/90000000\ncommit=lsn: 0/10000000" }
+          login.sh upstream: { stdout: "name=s\nupstream=db-1" }
+    expect: { outcome: refused, step: cluster-safe, message: discard_data=true }
 
   - name: it has another cluster
     world:
       db-1:
         commands:
-          postgres.sh read:
-            stdout: >-
-              { "role": "primary", "unit": "pg", "data": "/srv/pg", "system": "8", "timeline": 1, "last_record": 900,
-              "last_commit": 800 }
-    expect: { outcome: refused, step: safe, message: discard_data=true }
+          files.sh:
+            stdout: |
+              user=postgres
+              data=/srv/pg
+              has=base
+              Database system identifier=8
+              listen_addresses=*
+          wal.sh: *timeline-1-to-90-commit-80
+    expect: { outcome: refused, step: cluster-safe, message: discard_data=true }
 
   - name: a person gives that cluster up
     params: { discard_data: true }
     world:
       db-1:
         commands:
-          postgres.sh leads: { stdout: "true" }
-          postgres.sh read:
-            stdout: >-
-              { "role": "primary", "unit": "pg", "data": "/srv/pg", "system": "8", "timeline": 1, "last_record": 900,
-              "last_commit": 800, "running": true, "answers": true }
+          control.sh leads: { stdout: "true" }
+          files.sh:
+            stdout: |
+              user=postgres
+              data=/srv/pg
+              has=base
+              Database system identifier=8
+              pid=10
+              listen_addresses=*
+          live.sh: { stdout: "live={}" }
+          wal.sh: *timeline-1-to-90-commit-80
     expect: { outcome: ok, changed: [ fence, copy ] }
 
   - name: no primary answers
-    world:
-      db-2: { unreachable: true }
-    expect: { outcome: refused, step: safe, message: no primary answers }
+    world: { db-2: { unreachable: true } }
+    expect: { outcome: refused, step: cluster-safe, message: no primary answers }
 
   - name: the primary fails while the operator reads
-    world:
-      db-2:
-        after:
-          agree:
-            commands:
-              postgres.sh leads: { stdout: "false" }
+    world: { db-2: { after: { agree: { commands: { control.sh leads: { stdout: "false" } } } } } }
     expect: { outcome: refused, step: leads }
 
   - name: it cannot log in
-    world:
-      db-1:
-        commands:
-          postgres.sh route: { stdout: '{ "reaches": true, "refusal": "no password" }' }
-    expect: { outcome: refused, step: logs-in, message: no password }
+    world: { db-1: { commands: { login.sh try: { stdout: refusal=no password } } } }
+    expect: { outcome: refused, step: cluster-safe, message: no password }
 
   - name: there is no room for the old data
-    world:
-      db-2:
-        commands:
-          postgres.sh size: { stdout: "9000000000000000" }
+    world: { db-2: { commands: { control.sh size: { stdout: "9000000000000000" } } } }
     expect: { outcome: refused, step: room }
 
   - name: a check is ready if it is the primary
@@ -202,74 +238,87 @@ cases:
     world:
       db-1:
         commands:
-          postgres.sh read:
-            stdout: >-
-              { "role": "unknown", "unit": "pg", "data": "/srv/pg", "unread": "Input/output error" }
-    expect: { outcome: refused, step: safe, message: Input/output error }
+          files.sh: &stopped-unknown
+            stdout: |
+              user=postgres
+              data=/srv/pg
+              has=base
+              control_error=Input/output error
+              listen_addresses=*
+    expect: { outcome: refused, step: cluster-safe, message: Input/output error }
 
   - name: a person sets that data aside
     params: { discard_data: true }
-    world:
-      db-1:
-        commands:
-          postgres.sh read:
-            stdout: >-
-              { "role": "unknown", "unit": "pg", "data": "/srv/pg", "unread": "Input/output error" }
+    world: { db-1: { commands: { files.sh: *stopped-unknown } } }
     expect: { outcome: ok, outputs: { by: a new copy } }
 
   - name: without pg_rewind it gets a new copy
     world:
       db-1:
         commands:
-          postgres.sh read:
-            stdout: >-
-              { "role": "fenced", "unit": "pg", "data": "/srv/pg", "system": "7", "timeline": 1, "last_record": 980,
-              "last_commit": 970, "rewindable": true, "lacks": ["pg_rewind"] }
+          files.sh:
+            stdout: |
+              user=postgres
+              data=/srv/pg
+              has=base
+              has=standby.signal
+              Database system identifier=7
+              wal_log_hints setting=on
+              lacks=pg_rewind
+              listen_addresses=*
     expect: { outcome: ok, skipped: [ rewind ], outputs: { by: a new copy } }
 
   - name: without pg_basebackup nothing changes
     world:
       db-1:
         commands:
-          postgres.sh read:
-            stdout: >-
-              { "role": "fenced", "unit": "pg", "data": "/srv/pg", "system": "7", "timeline": 1, "last_record": 980,
-              "last_commit": 970, "rewindable": true, "lacks": ["pg_basebackup"] }
-    expect: { outcome: refused, step: can-copy, changed: [] }
+          files.sh:
+            stdout: |
+              user=postgres
+              data=/srv/pg
+              has=base
+              has=standby.signal
+              Database system identifier=7
+              wal_log_hints setting=on
+              lacks=pg_basebackup
+              listen_addresses=*
+    expect: { outcome: refused, step: cluster-safe, changed: [], message: lacks pg_basebackup }
 
   - name: the primary has no commit since its promotion, and the old one has
     world:
       db-1:
         commands:
-          postgres.sh read:
-            stdout: >-
-              { "role": "primary", "unit": "pg", "data": "/srv/pg", "system": "7", "timeline": 1, "last_record": 980,
-              "last_commit": 970 }
-    expect: { outcome: refused, step: safe, message: discard_data=true }
+          files.sh:
+            stdout: |
+              user=postgres
+              data=/srv/pg
+              has=base
+              Database system identifier=7
+              listen_addresses=*
+    expect: { outcome: refused, step: cluster-safe, message: discard_data=true }
 
   - name: a fenced primary that went back in time ends before the fork, and still cannot follow
     world:
-      db-1:
-        commands:
-          postgres.sh read:
-            stdout: >-
-              { "role": "fenced", "unit": "pg", "data": "/srv/pg", "system": "7", "timeline": 1, "last_record": 900,
-              "mark": "41", "rewindable": true }
-      db-2: { commands: { postgres.sh mark 900 1: { stdout: none } } }
+      db-1: { commands: { wal.sh: { stdout: "scan=000000010000000000000091\nrecord=lsn: 0/91000000" } } }
+      db-2: { commands: { wal.sh -n 1 -s 0/91000000 *: { stdout: "record=lsn: 0/91100000" } } }
     expect: { outcome: ok, changed: [ copy ], skipped: [ rewind ] }
 
   - name: a standby that cannot be compared with the primary is left alone
-    world: &unproven
+    world:
       db-1:
         commands:
-          postgres.sh read:
-            stdout: >-
-              { "role": "standby", "unit": "pg", "data": "/srv/pg", "system": "7", "timeline": 2, "last_record": 960,
-              "mark": "41" }
-      db-2: { commands: { postgres.sh mark 960 2: { stdout: "unread: Permission denied" } } }
-    expect: { outcome: refused, step: safe, message: Permission denied }
+          files.sh: *stopped-standby
+          wal.sh: &timeline-2-to-96
+            stdout: |
+              scan=000000020000000000000010
+              record=lsn: 0/96000000
+              commit=lsn: 0/10000000
+      db-2: { commands: { wal.sh -n 1 -s 0/96000000 *: { stdout: error=Permission denied } } }
+    expect: { outcome: refused, step: cluster-safe, message: Permission denied }
 
   - name: with discard_data, its data is set aside
     params: { discard_data: true }
-    world: *unproven
+    world:
+      db-1: { commands: { files.sh: *stopped-standby, wal.sh: *timeline-2-to-96 } }
+      db-2: { commands: { wal.sh -n 1 -s 0/96000000 *: { stdout: error=Permission denied } } }
     expect: { outcome: ok, changed: [ copy ] }

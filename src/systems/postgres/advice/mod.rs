@@ -1,0 +1,97 @@
+//! The state of a primary with its standbys, and the ways on. It is pure, and `tests/systems/timelines.rs` checks it
+//! against a model.
+
+pub mod set;
+pub mod view;
+
+use super::model::{Role, Server};
+use set::Set;
+use view::{View, lacks};
+
+/// PostgreSQL keeps this many transaction IDs back.
+const RESERVED_IDS: i64 = 3_000_000;
+
+#[derive(Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent findings")]
+pub struct Advice<'a> {
+    pub state: &'static str,
+    pub jammed: bool, // commits wait for a standby
+    pub wraps: bool,
+    pub unarchived: bool,
+    pub needs_primary: bool,
+    pub idle_slots: Vec<String>,
+    pub out: Set<'a>, // they do not follow a primary that answers, and need a `route`
+    pub locked_out: Set<'a>,
+    pub to_start: Set<'a>,
+    pub start_loses: Set<'a>,
+    pub to_point: Set<'a>,
+    pub to_rebuild: Set<'a>,
+    pub own_writes: bool, // of the first to rebuild
+    pub release_commits: bool,
+    pub require_standbys: bool,
+    pub promote: Set<'a>,
+    pub failed: Set<'a>, // the server that was the primary, as far as the others tell
+    pub failover_loses: Set<'a>,
+}
+
+fn ails(it: &Server) -> bool {
+    let lags = it.role == Role::Standby && (it.blocked || it.stalled);
+    lags || it.crowded || it.shut || it.disk_read_only || !it.expired.is_empty() || !it.unread.is_empty()
+}
+
+pub fn advise<'a>(view: &View<'a>) -> Advice<'a> {
+    let View { installed, standbys, writers, ahead, silent, unknown, damaged, fed, newest, rivals, .. } = view;
+    let (head, mut advice) = (view.head.one(), Advice::default());
+    let (live, rests, released) = (head.answers, view.stopped.has(head), head.answers && head.released);
+    let stuck = live && (head.stalled || head.ids_left <= RESERVED_IDS);
+    advice.jammed = live && (head.commits_wait || view.short && !head.released && !head.local_commits);
+    advice.wraps = live && head.ids_left < 100_000_000;
+    advice.unarchived = !head.unarchived.is_empty() && (live || head.disk_full);
+    let held_up = installed.that(|it| it.disk_full || it.paused);
+    let whole = view.following.0.len() + 1 == view.all.0.len() && !(held_up.some() || released || view.short);
+    let blind = view.unread.some() || view.copies.any(|it| it.denied);
+    advice.state = match writers.0.len() {
+        _ if blind || !installed.some() || view.managed.but(&[installed]).some() => "unknown",
+        0 if fed.some() => "unknown",
+        count if count > 1 || !live || head.crowded || head.shut || head.read_only || stuck || advice.jammed => {
+            "outage"
+        }
+        _ if whole && !(installed.any(ails) || advice.unarchived || advice.wraps) => "healthy",
+        _ => "degraded",
+    };
+    let mut unclaimed = head.idle_slots.clone();
+    unclaimed.retain(|slot| !standbys.any(|it| it.slot == *slot));
+    // a physical slot may wait for a standby that is away
+    advice.idle_slots.clone_from(if whole || head.disk_full { &unclaimed } else { &head.idle_logical });
+
+    let may_act = !blind && !view.managed.some();
+    advice.out = installed.that(|_| live).but(&[&view.head, &view.following, &view.holding, &view.foreign]);
+    // a server without a primary_conninfo gets another's
+    advice.locked_out =
+        advice.out.that(|it| !it.route.cut && it.route.refusal.is_some() && !it.standby_name.is_empty());
+    let fit = advice.out.that(|it| !(it.route.cut || it.stalled || it.disk_read_only) && it.unmounted.is_empty());
+    let returning = fit.but(&[&advice.locked_out, &held_up, &view.stopped, writers, unknown, &view.unproven]);
+    let keeping = returning.but(&[&view.blank, damaged, &view.diverged, &view.outrun]);
+    let to_rebuild = returning.but(&[&keeping]);
+    // nothing shows that a damaged or outrun copy has none
+    advice.own_writes = view.own_writes.and(&[damaged, &view.outrun]).has(to_rebuild.one());
+    advice.start_loses = rivals.and(&[&view.unproven]).that(|_| rests);
+    let must_rest = rests && (head.disk_read_only || fed.some() || rivals.any(|it| it.role == Role::Primary));
+    if may_act && view.head.some() && writers.0.len() < 2 && !(ahead.some() || head.disk_full || must_rest || stuck) {
+        (advice.to_start, advice.to_rebuild) = (view.stopped.clone(), to_rebuild);
+        advice.to_point = keeping.that(|it| it.answers || !it.running);
+        (advice.release_commits, advice.require_standbys) = (advice.jammed && view.short, released && !view.short);
+    }
+
+    let against = writers.and(&[fed, &view.newer, &view.split, &view.overwritten, unknown]);
+    let is_gone = !view.head.some() || ahead.some() || head.crashed;
+    advice.needs_primary = is_gone && !against.some() && !view.foreign.any(|it| it.running);
+    // a full disk comes first, unless a slot has filled it and leaves nothing to delete
+    let is_due = may_act && advice.needs_primary && !(head.disk_full && unclaimed.is_empty());
+    advice.promote = newest.that(|it| is_due && view.obstacle(it).is_none());
+    let led = |it: &Server| view.head.has(it) && !ahead.some();
+    advice.failed = view.all.best(|it| (led(it), !standbys.has(it), newest.one().streams_from(it), !it.reachable));
+    let overruled = view.copies.that(|it| newest.some() && it.role != Role::Fenced && lacks(newest.one(), it));
+    advice.failover_loses = advice.failed.and(&[silent, damaged, &view.blank, rivals, &overruled]);
+    advice
+}

@@ -1,0 +1,68 @@
+//! Sets of servers, and tables of sentences about them.
+
+use std::fmt;
+use std::sync::LazyLock;
+
+use crate::systems::postgres::model::Server;
+
+/// Lists the sentences whose conditions hold.
+macro_rules! sentences {
+    ($($holds:expr => $text:literal $(, $value:expr)*;)*) => {
+        [$($holds.then(|| format!($text $(, $value)*))),*].into_iter().flatten().collect::<Vec<String>>()
+    };
+}
+pub(crate) use sentences;
+
+#[derive(Clone, Default)]
+pub struct Set<'a>(pub Vec<&'a Server>);
+
+impl<'a> Set<'a> {
+    pub fn that(&self, holds: impl Fn(&Server) -> bool) -> Self {
+        Self(self.0.iter().copied().filter(|it| holds(it)).collect())
+    }
+
+    pub fn but(&self, others: &[&Self]) -> Self {
+        self.that(|it| !others.iter().any(|other| other.has(it)))
+    }
+
+    pub fn and(&self, others: &[&Self]) -> Self {
+        others.iter().fold(self.clone(), |all, other| Self([&all.0[..], &other.but(&[&all]).0].concat()))
+    }
+
+    /// The first of the highest.
+    pub fn best<K: Ord>(&self, rank: impl Fn(&Server) -> K) -> Self {
+        Self(self.0.iter().copied().rev().max_by_key(|it| rank(it)).into_iter().collect())
+    }
+
+    pub fn any(&self, holds: impl Fn(&Server) -> bool) -> bool {
+        self.0.iter().any(|it| holds(it))
+    }
+
+    pub fn has(&self, server: &Server) -> bool {
+        self.any(|it| std::ptr::eq(it, server))
+    }
+
+    pub fn some(&self) -> bool {
+        !self.0.is_empty()
+    }
+
+    /// The first, or else a server of which nothing holds.
+    pub fn one(&self) -> &'a Server {
+        static NOBODY: LazyLock<Server> = LazyLock::new(Server::default);
+        self.0.first().copied().unwrap_or(&NOBODY)
+    }
+
+    pub fn each<T>(&self, of: impl Fn(&Server) -> T) -> Vec<T> {
+        self.0.iter().map(|it| of(it)).collect()
+    }
+
+    pub fn names(&self) -> Vec<String> {
+        self.each(|it| it.name.clone())
+    }
+}
+
+impl fmt::Display for Set<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.names().join(", "))
+    }
+}

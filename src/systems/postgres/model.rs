@@ -1,0 +1,208 @@
+//! The params, vars and outputs of PostgreSQL's inspection.
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value as Json;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Way {
+    Read,
+    Start,
+    Synchronous,
+    Rejoin,
+    Failover,
+    Promote,
+    Promoted,
+    Fence,
+}
+
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+#[expect(clippy::struct_excessive_bools, reason = "the params of the runbooks")]
+pub struct Params {
+    pub cluster: Option<String>,
+    pub primary: Vec<String>,
+    pub server: Vec<String>,
+    pub password: Option<String>,
+    pub discard_data: bool,
+    pub new_copy: bool,
+    pub required: bool,
+    pub force: bool,
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Vars {
+    pub pg_service: Option<String>,
+    pub pg_address: Option<String>,
+    pub pg_port: Option<u16>,
+    pub pg_log: Option<String>,
+    pub repl_user: Option<String>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Role {
+    Primary,
+    Standby,
+    Fenced, // a former primary
+    Blank,
+    Damaged,
+    Absent,
+    #[default]
+    Unknown,
+}
+
+/// The end of an earlier timeline.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Fork {
+    pub timeline: u64,
+    pub at: u64,
+}
+
+/// The reading of a server. Positions in the WAL are numbers of bytes.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+#[expect(clippy::struct_excessive_bools, reason = "the outputs of postgres/server")]
+pub struct Server {
+    pub name: String,
+    pub given: Vars,
+    pub addresses: Vec<String>,
+    pub own: Vec<String>, // those that the host itself names
+    pub reachable: bool,
+    pub role: Role,
+    pub was_primary: bool, // by its files, also if its copy is unknown or damaged
+    pub problem: String,   // why it cannot be read
+    pub unasked: bool,     // that problem is a question without an answer
+    pub unread: String,    // why its files may not be all that it has
+    pub unknowns: Vec<String>,
+    pub manager: String,           // another program that is in charge
+    pub hidden: bool,              // that program may run another cluster than this
+    pub waits_for: Option<String>, // the store that does not answer Patroni; empty if it is of another kind
+
+    pub launch: String,
+    pub unit: String,
+    pub other_units: Vec<String>, // of other replicated clusters
+    pub user: String,
+    pub data: String,
+    pub port: u16,
+    pub socket: Option<String>,
+    pub bin: Option<String>,
+    pub lacks: Vec<String>,   // of pg_basebackup and pg_rewind
+    pub home: Option<String>, // its -D
+    pub conf: Option<String>,
+    pub start_conf: Option<String>,
+    pub disabled: bool,
+
+    pub running: bool,
+    pub answers: bool,
+    pub denied: bool,  // it refuses its own user
+    pub shut: bool,    // it does not answer at its address
+    pub crowded: bool, // no connection is left for a client
+    pub stalled: bool, // commits, or a standby's WAL, wait for the disk
+    pub hung: bool,
+    pub crashed: bool,
+    pub why: String,
+    pub expired: String,
+    pub disk_full: bool,
+    pub disk_read_only: bool,
+    pub unmounted: String,
+    pub closed: String, // a file that its user cannot read
+
+    pub system: String,
+    pub timeline: u64,
+    pub forks: Vec<Fork>,
+    pub oldest: u64,
+    pub last_record: u64,
+    pub lsn: Option<String>,
+    pub last_commit: u64,
+    pub committed: String,              // its time in UTC, if that is known
+    pub mark: String,                   // a checksum of the last record, `none`, or an error
+    pub commit_mark: String,            // the same for the last commit
+    pub mark_at_head: Option<String>,   // the primary's, in the place of one of these
+    pub mark_at_newest: Option<String>, // that of the standby to promote, in the place of `commit_mark`
+    pub rewindable: bool,
+
+    pub standby_name: String, // empty without a primary_conninfo
+    pub slot: String,
+    pub upstream: Vec<String>, // the names and addresses that it streams from
+    pub upstream_answers: bool,
+    pub route: Route,
+    pub streaming: bool,
+    pub replayed: u64,
+    pub apply_delay: u64,
+    pub holds_back: bool,     // it waits for that delay
+    pub blocked: bool,        // a query holds its replay up
+    pub overwritten: bool,    // its WAL no longer has what it has replayed
+    pub needs_wal: u64,       // its pages are this far, and its WAL is not
+    pub too_low: Vec<String>, // the primary's settings that pause it
+    pub paused: bool,
+    pub has_archive: bool,
+    pub has_host_list: bool,
+    pub local_only: bool,
+
+    pub senders: Vec<String>,      // the names of the standbys that stream
+    pub downstream: Vec<String>,   // their addresses
+    pub overtaken_by: Vec<String>, // those that have replayed more than it has
+    pub sync_names: Vec<String>,
+    pub needed: usize,  // how many of them confirm a commit
+    pub released: bool, // by postgres/synchronous
+    pub commits_wait: bool,
+    pub local_commits: bool,
+    pub read_only: bool,
+    pub ids_left: i64,            // until transaction IDs wrap around
+    pub old_holders: Vec<String>, // they keep VACUUM from freeing IDs
+    pub unarchived: String,       // the file at which archiving fails
+    pub tablespaces: Vec<String>,
+    pub slots_in_use: bool,
+    pub idle_slots: Vec<String>,
+    pub idle_logical: Vec<String>,
+    pub repl_user: String,
+}
+
+impl Server {
+    pub fn streams_from(&self, other: &Self) -> bool {
+        other.addresses.iter().any(|address| self.upstream.contains(address))
+    }
+
+    /// Counts those of these standbys that can confirm its commits.
+    pub fn confirming<'a>(&self, names: impl IntoIterator<Item = &'a String>) -> usize {
+        names.into_iter().filter(|name| self.sync_names.iter().any(|it| it == *name || it == "*")).count()
+    }
+}
+
+/// The way of a server to the primary that it is to follow.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Route {
+    pub to: String, // for login.sh: the port, the name to fall back on, and the names to try
+    pub user: String,
+    pub cut: bool,
+    pub refusal: Option<String>,
+    pub rewinder: Option<String>, // the login with which pg_rewind may read the primary's files
+}
+
+#[derive(Default, Serialize)]
+pub struct Cluster {
+    pub summary: String,
+    pub survey: Json,
+    pub in_charge: bool,  // no other program is, and the servers can be read
+    pub needless: String, // why the way does not fit the outage
+    pub question: String, // empty if nobody has to agree
+    pub primary: Json,    // the server that leads afterwards
+    pub plan: Json,
+}
+
+#[derive(Default, Serialize)]
+pub struct Targets {
+    pub up: Vec<String>,
+    pub silent: Vec<String>,
+    pub installed: Vec<String>,
+    pub copies: Vec<String>,
+    pub leader: Option<String>,
+    pub candidate: Option<String>,
+    pub donor: Option<String>,
+    pub followers: Vec<String>,
+    pub to_start: Vec<String>,
+    pub to_point: Vec<String>,
+    pub to_fence: Vec<String>,
+    pub to_await: Vec<String>,
+}

@@ -1,0 +1,56 @@
+//! The scripts, and the lines of `KEY=VALUE` that they print.
+
+use crate::systems::host::{Answer, Host, Script};
+use crate::systems::postgres::model::Server;
+
+macro_rules! script {
+    ($name:literal) => {
+        script!($name, include_str!($name))
+    };
+    ($name:literal, $text:expr) => {
+        Script { name: $name, text: concat!(include_str!("common.sh"), $text) }
+    };
+}
+
+pub const HOST: Script = script!("host.sh");
+pub const FILES: Script = script!("files.sh");
+pub const LIVE: Script = script!("live.sh");
+pub const WAL: Script = script!("wal.sh");
+pub const NAMES: Script =
+    script!("names.sh", r#"for it; do timeout 5 getent ahosts "$it" | cut -d' ' -f1 | tag "$it"; done"#);
+pub const KNOCK: Script =
+    script!("knock.sh", r#"as_owner "$PG_BIN/pg_isready" -q -t 3 -d replication=true "$@"; echo exit=$?"#);
+pub const LOGIN: Script =
+    Script { name: "login.sh", text: include_str!("../../../../runbooks/postgres/scripts/login.sh") };
+
+#[derive(Default)]
+pub struct Lines(pub String);
+
+impl Lines {
+    pub fn all(&self, key: &str) -> Vec<String> {
+        self.0.lines().filter_map(|line| Some(line.strip_prefix(key)?.strip_prefix('=')?.to_owned())).collect()
+    }
+
+    pub fn get<T: std::str::FromStr>(&self, key: &str) -> Option<T> {
+        self.all(key).iter().find(|value| !value.is_empty())?.parse().ok()
+    }
+
+    pub fn text(&self, key: &str) -> String {
+        self.get(key).unwrap_or_default()
+    }
+
+    pub fn has(&self, key: &str, value: &str) -> bool {
+        self.all(key).iter().any(|it| it == value)
+    }
+}
+
+/// Runs a script with the variables that the part `postgres/access` gives to those of the runbooks.
+pub async fn ask(host: &Host<'_>, it: &Server, script: Script, args: &[&str]) -> Answer<Lines> {
+    let port = (it.port > 0).then(|| it.port.to_string());
+    let host = host
+        .with_env(&[("PG_UNIT", Some(&it.unit)), ("PG_OWNER", Some(&it.user)), ("PG_DATA", Some(&it.data))])
+        .with_env(&[("PG_BIN", it.bin.as_deref()), ("PG_HOME", it.home.as_deref()), ("PG_CONF", it.conf.as_deref())])
+        .with_env(&[("PG_PORT", port.as_deref()), ("PG_SOCKET", it.socket.as_deref())])
+        .with_env(&[("PG_START_CONF", it.start_conf.as_deref())]);
+    host.script(script, args).await?.text().map(Lines)
+}

@@ -1,0 +1,21 @@
+# shellcheck shell=sh
+# Prints the names of this host, Debian's clusters on it, and the programs that may be in charge of PostgreSQL.
+{ hostname -I | tr ' ' '\n'; hostname; timeout 5 hostname -f; } 2>/dev/null | tag address
+[ ! -d /etc/postgresql ] || echo debian=yes
+for folder in /etc/postgresql/*/*; do
+  id=${folder#/etc/postgresql/} && program=/usr/lib/postgresql/${id%/*}/bin/postgres
+  if [ -e "$folder/postgresql.conf" ] && [ -x "$program" ]; then echo "cluster=$id"; else continue; fi
+  [ -z "$PG_PORT" ] || "$program" -C port -D "$folder" | tag "$id port"
+  grep -s '^host[^#]*replication' "$folder/pg_hba.conf" | grep -qvE '127\.0\.0\.1|::1/' && echo "replicated=$id"
+  grep -sv '^#' "$folder/start.conf" | tag "$id start"
+done
+grep -hsxE 'repmgrd|pg_autoctl' /proc/[0-9]*/comm | tag program
+grep -qsE '^REPMGRD_ENABLED=.?yes' /etc/default/repmgrd && echo program=repmgrd
+process "$(named 'postgres|postmaster' | head -n 1)"
+for pid in $(named 'patroni|python[0-9.]*'); do
+  grep -qszE '^([^ ]*/)?patroni(\.py)?$' "/proc/$pid/cmdline" || continue
+  (cd "/proc/$pid/cwd" && readlink -m -- "$(tr '\0' '\n' <"/proc/$pid/cmdline" | tail -n 1)") | tag patroni
+done
+systemctl -q is-enabled patroni 2>/dev/null || exit 0
+file=$(systemctl show -p ExecStart patroni | sed -n 's/.*argv[^;]* \(\/[^ ]*\) ;.*/\1/p')
+for file in "$file" /etc/patroni/config.yml; do [ ! -s "$file" ] || echo "patroni=$file"; done

@@ -1,0 +1,54 @@
+# shellcheck shell=sh
+# Asks a server that runs. A busy one also waits for its disk, so `stalled` needs 3 s without a flush.
+export PGHOST="$PG_SOCKET" PGPORT="${PG_PORT:?}" && began=$(date +%s)
+as_owner timeout 15 "$PG_BIN/psql" -XAtqw -F = -v ON_ERROR_STOP=1 -d postgres 2>&1 <<'SQL' && exit
+select 'recovery', pg_is_in_recovery();
+select case when pg_is_in_recovery() then pg_last_wal_replay_lsn() else pg_current_wal_flush_lsn() end as reached,
+  to_char(pg_last_xact_replay_timestamp() at time zone 'UTC', 'YYYY-MM-DD HH24:MI:SS.US "UTC"') as applied \gx
+select name, setting from pg_settings where name ~ '^(listen_addresses|max_(conn|worker|wal_send|prepared|locks))';
+select case when pg_is_in_recovery() then 'pg_last_wal_receive_lsn' else 'pg_current_wal_flush_lsn' end as flush,
+  $$exists (select from pg_stat_activity where lower(wait_event) in ('walwrite', 'walsync')
+  or backend_type = 'walreceiver' and wait_event is null
+  and (select status from pg_stat_wal_receiver) = 'streaming')$$ as writing \gset
+select coalesce(case when :writing then :flush() end, '0/0') as flushed \gset
+select case when :'flushed' = '0/0' then false
+  when (select :flush() > :'flushed' from pg_sleep(0.1)) then false
+  else (select :flush() = :'flushed' from pg_sleep(3)) end as still \gset
+select 'live', jsonb_build_object(
+  'stalled', :'still' and :writing,
+  'crowded', (select count(*) from pg_stat_activity where backend_type = 'client backend') > (
+    select sum(setting::int * case name when 'max_connections' then 1 else -1 end) from pg_settings
+    where name in ('max_connections', 'superuser_reserved_connections', 'reserved_connections')),
+  'ids_left', (select 2147483647 - max(greatest(age(datfrozenxid), mxid_age(datminmxid))) from pg_database),
+  'old_holders', array(select 'the slot ' || slot_name from pg_replication_slots
+    where greatest(age(xmin), age(catalog_xmin)) > 1e9
+    union select 'the prepared transaction ' || gid from pg_prepared_xacts where age(transaction) > 1e9
+    union select 'the process ' || pid from pg_stat_activity where age(backend_xid) > 1e9),
+  'unarchived', (select left(min(name), -6) from pg_ls_archive_statusdir(), pg_stat_archiver
+    where name like '%.ready' and current_setting('archive_mode') <> 'off' and (name = last_failed_wal || '.ready'
+    or greatest(modification, last_archived_time) < now() - interval '1 min')),
+  'streaming', exists (select from pg_stat_wal_receiver where status = 'streaming'),
+  'holds_back', exists (select from pg_stat_activity where wait_event = 'RecoveryApplyDelay'),
+  'paused', case when pg_is_in_recovery() then pg_is_wal_replay_paused() end,
+  'blocked', exists (select from pg_stat_activity, pg_settings where backend_type = 'startup'
+    and (wait_event like 'RecoveryConflict%' or wait_event_type in ('Lock', 'BufferPin'))
+    and name = 'max_standby_streaming_delay' and setting::bigint not between 0 and 30000),
+  'replayed', case when pg_is_in_recovery() then pg_last_wal_replay_lsn() - '0/0' end,
+  'senders', array(select lower(application_name) from pg_stat_replication where state in ('streaming', 'catchup')),
+  'downstream', array(select host(client_addr) from pg_stat_replication
+    where client_addr is not null and application_name !~ '^(pg_basebackup|pg_receivewal|barman)'
+    and pid not in (select active_pid from pg_replication_slots where slot_type = 'logical' and active)),
+  'overtaken_by', array(select lower(application_name) from pg_stat_replication
+    where case when not pg_is_in_recovery() then replay_lsn > pg_current_wal_insert_lsn() end),
+  'commits_wait', exists (select from pg_stat_activity where wait_event = 'SyncRep' and now() - query_start > '5s'),
+  'local_commits', current_setting('synchronous_commit') in ('local', 'off'),
+  'read_only', current_setting('default_transaction_read_only')::bool,
+  'slots_in_use', exists (select from pg_replication_slots where slot_type = 'physical' and not temporary),
+  'idle_slots', array(select slot_name from pg_replication_slots where not active),
+  'idle_logical', array(select slot_name from pg_replication_slots where slot_type = 'logical' and not active),
+  'tablespaces', array(select pg_tablespace_location(oid) from pg_tablespace where spcname !~ '^pg_'),
+  'repl_user', (select rolname from pg_roles where rolreplication and rolcanlogin order by rolsuper, oid limit 1)
+)
+SQL
+code=$? && echo "exit=$code"
+[ $code = 124 ] || [ $(($(date +%s) - began)) -gt 9 ] || ! as_owner "$PG_BIN/pg_isready" -q -t 10 || echo ready=yes

@@ -1,0 +1,140 @@
+//! Finds the cluster of a host, and the program that is in charge of it.
+
+use serde_json::json;
+
+use super::ask::Lines;
+use crate::facts::last_exit::LastExit;
+use crate::facts::settings::Settings;
+use crate::systems::host::{Host, ask_if};
+use crate::systems::postgres::advice::set::sentences;
+use crate::systems::postgres::model::Server;
+use crate::systems::words::mentions;
+
+crate::settings! {
+    /// The arguments of a unit. `pg_ctl` passes `options` on.
+    pub struct Unit {
+        folder: Option<String> = paths ["-D", "--pgdata", "$PGDATA"],
+        file: Option<String> = paths ["-c config_file", "--config_file", "--config-file"],
+        port: Option<String> = keys ["-p", "-c port", "--port"],
+        pgport: Option<String> = keys "$PGPORT",
+        options: String = keys "-o",
+    }
+}
+
+crate::settings! {
+    struct Patroni {
+        data: Option<String> = paths "postgresql.data_dir",
+        settings: Option<String> = paths "postgresql.config_dir",
+        bin: Option<String> = paths "postgresql.bin_dir",
+        log: Option<String> = paths "log.dir",
+        consul: Option<String> = keys "consul.host",
+        etcd: Vec<String> = lists ["etcd3.hosts", "etcd3.host", "etcd.hosts", "etcd.host"],
+    }
+}
+
+pub fn folder(path: Option<&String>) -> Option<String> {
+    Some(path?.rsplit_once('/')?.0.to_owned())
+}
+
+/// Takes a cluster of Debian, or else that of the unit. Returns the unit's arguments if they count.
+pub fn cluster(it: &mut Server, host: &Lines, (settings, mut unit): (Settings, Unit), name: &str) -> Option<Unit> {
+    let (launch, named) = (settings.launch, it.given.pg_service.clone().unwrap_or_default());
+    let (named, several) = (named.trim_end_matches(".service"), named.is_empty() && !launch.others.is_empty());
+    let unclear = settings.error.or(several.then(|| "several units start PostgreSQL: set pg_service".into()));
+    let passed = unit.options.split(' ').rfind(|word| mentions(word, &["config_file=/", "config-file=/"]));
+    unit.file = unit.file.or(passed.and_then(|word| word.rsplit('=').next()).map(Into::into));
+    unit.port = unit.port.filter(|port| port.parse::<u16>().is_ok());
+    let fields = [&launch.service, &launch.program, &unit.folder, &unit.file, &launch.user, &unit.port, &unit.pgport];
+    let fields = fields.map(|field| field.clone().filter(|_| unclear.is_none()).unwrap_or_default());
+    it.launch = fields.iter().chain(&unclear).cloned().collect::<Vec<_>>().join("|");
+    let [service, program, home, file, user, ..] = fields;
+    // `postgresql` is Red Hat's real unit, or the group of Debian's
+    let may_be_debian = matches!(named, "" | "postgresql") || named.starts_with("postgresql@");
+    let is_red_hat = named == "postgresql" && service == named && !home.is_empty();
+    if may_be_debian && !is_red_hat && debian(it, host, named, name).is_some() {
+        return None;
+    }
+    if !(program.is_empty() || home.is_empty() && file.is_empty()) && (named.is_empty() || named == service) {
+        (it.unit, it.user, it.bin) = (service, user, folder(Some(&program)));
+        it.home = unit.folder.take().or(folder(Some(&file)));
+        it.conf = unit.file.take().or(Some(format!("{home}/postgresql.conf")));
+        return Some(unit);
+    }
+    let needs_unit = !(may_be_debian && host.has("debian", "yes"));
+    let problems = sentences! {
+        needs_unit && unclear.is_some() => "{}", unclear.unwrap_or_default();
+        needs_unit && !named.is_empty() => "the unit {named} names no programs and folder of PostgreSQL";
+        !host.all("pid").is_empty() =>
+            "PostgreSQL runs, but as no cluster in /etc/postgresql, and by no known unit: set pg_service";
+    };
+    it.problem.extend(problems.into_iter().next());
+    None
+}
+
+/// Chooses among Debian's clusters. One that lets other hosts replicate counts more than the package's `main`.
+fn debian(it: &mut Server, host: &Lines, named: &str, name: &str) -> Option<()> {
+    let (unit, port) = (|id: &String| format!("postgresql@{}", id.replace('/', "-")), it.port);
+    let modes = |id: &str| host.all(&format!("{id} start"));
+    let is_called = |id: &str, name: &str| id.ends_with(&format!("/{name}"));
+    let rank = |id: &String| {
+        let starts = modes(id).iter().any(|mode| mode.trim().starts_with("auto") || mode.contains("was auto"));
+        let has_port = host.get(&format!("{id} port")) == Some(port);
+        (has_port, name != "main" && is_called(id, name), host.has("replicated", id), is_called(id, "main"), starts)
+    };
+    let mut others = host.all("cluster");
+    others.retain(|id| !named.contains('@') || unit(id) == named);
+    others.sort_by_key(rank);
+    let id = others.pop()?;
+    // with one cluster, `name` may be any name for the lock
+    let is_open = !others.is_empty() && !rank(&id).0;
+    let problems = sentences! {
+        is_open && name != "main" && !is_called(&id, name) => "none of its clusters is called {name}";
+        is_open && port > 0 => "none of its clusters has the port {port}";
+        others.last().map(rank) == Some(rank(&id)) => "it has several clusters: name one with -p cluster, or set pg_service";
+    };
+    it.problem.extend(problems.into_iter().next());
+    it.other_units = others.iter().filter(|id| host.has("replicated", id)).map(unit).collect();
+    it.disabled = modes(&id).iter().any(|mode| mode.trim().starts_with("disabled"));
+    (it.unit, it.bin) = (unit(&id), Some(format!("/usr/lib/postgresql/{}/bin", folder(Some(&id))?)));
+    let path = |file| Some(format!("/etc/postgresql/{id}{file}"));
+    [it.home, it.conf, it.start_conf] = ["", "/postgresql.conf", "/start.conf"].map(path);
+    Some(())
+}
+
+/// Takes the cluster that Patroni's settings name, if there is one.
+pub async fn patroni(host: &Host<'_>, it: &mut Server, file: Option<String>) -> Option<()> {
+    let (found, keys) = host.settings::<Patroni>(json!({ "program": "patroni", "default_files": [file?] })).await;
+    let unit = found.launch.service.unwrap_or("patroni".into());
+    let log = host.fact::<LastExit>(json!({ "last_exit": { "service": unit, "log": keys.log } }));
+    let lines = ask_if(found.launch.running == Some(true), log).await.unwrap_or_default().lines;
+    // each round that has reached the store tells who has the lock, or "no action"
+    let mut since = lines.iter().rev().take_while(|line| !mentions(line, &["no action", "Lock owner"]));
+    let waits = since.any(|line| mentions(line, &["DCS", "Etcd", "etcd", "Consul", "consul", "list of machines"]));
+    it.waits_for =
+        waits.then(|| if keys.etcd.is_empty() { keys.consul.map_or("", |_| "consul") } else { "etcd" }.into());
+    let (data, program) = (keys.data?, keys.bin.as_ref().map(|bin| format!("{bin}/postgres")).unwrap_or_default());
+    let conf = format!("{}/postgresql.conf", keys.settings.as_ref().unwrap_or(&data));
+    it.launch = format!("patroni:{unit}|{program}|{data}|{conf}");
+    (it.unit, it.bin, it.home, it.conf) = (unit, keys.bin, Some(data), Some(conf));
+    Some(())
+}
+
+/// The program that is in charge of PostgreSQL, if that is not its own unit.
+pub fn manager(it: &Server, host: &Lines, files: &Lines) -> String {
+    let (process, has) = (if it.conf.is_some() { files } else { host }, |file| files.has("has", file));
+    let group = process.text("cgroup");
+    let unit = group.rsplit('/').next().and_then(|last| last.strip_suffix(".service"));
+    let all = sentences! {
+        !host.all("patroni").is_empty() => "Patroni";
+        has("patroni.dynamic.json") => "Patroni (it wrote {}/patroni.dynamic.json)", files.text("data");
+        host.has("program", "repmgrd") => "repmgrd";
+        host.has("program", "pg_autoctl") || has("postgresql-auto-failover.conf") => "pg_autoctl";
+        has("recovery.signal") && !has("standby.signal") => "a restore (recovery.signal)";
+        unit == Some("pacemaker") => "Pacemaker";
+        unit.is_some_and(|unit| unit != it.unit && unit != "cron" && !unit.starts_with("ssh")) =>
+            "the unit {}.service (see pg_service)", unit.unwrap_or_default();
+        unit.is_none() && mentions(&group, &["docker", "libpod", "kubepods"]) && process.has("namespace", "other") =>
+            "a container";
+    };
+    all.into_iter().next().unwrap_or_default()
+}

@@ -1,0 +1,120 @@
+//! Reads each server, and then asks the servers about each other.
+
+mod ask;
+mod locate;
+mod server;
+mod wal;
+
+use std::cmp::Reverse;
+
+use futures_util::future::join_all;
+
+use super::advice::advise;
+use super::advice::view::{View, sample};
+use super::model::{Params, Route, Server, Vars, Way};
+use super::ways;
+use crate::systems::host::{Answer, Host, NoAnswer, ask_if};
+use crate::systems::words::{ip, union};
+use ask::{KNOCK, LOGIN, NAMES, ask};
+
+fn unasked(it: &Server, why: &NoAnswer) -> Server {
+    Server { problem: why.to_string(), unasked: true, ..it.clone() }
+}
+
+pub async fn all(hosts: &[(Host<'_>, Vars)], params: &Params, way: Option<Way>) -> Vec<Server> {
+    let read = hosts.iter().map(|(host, vars)| async move {
+        let names = [vars.pg_address.as_deref().unwrap_or(host.address), host.address, host.name].map(Into::into);
+        let mut it =
+            Server { name: host.name.into(), given: vars.clone(), addresses: union(&[&names]), ..Server::default() };
+        (it.reachable, it.port, it.ids_left) = (host.is_up(), vars.pg_port.unwrap_or(0), i32::MAX.into());
+        let read = ask_if(it.reachable, server::read(host, &mut it, params)).await;
+        if let Some(Err(why)) = read { unasked(&it, &why) } else { it }
+    });
+    let mut servers = join_all(read).await;
+    let port = servers.iter().find(|it| !it.data.is_empty()).map_or(5432, |it| it.port);
+    servers.iter_mut().filter(|it| it.port == 0).for_each(|it| it.port = port);
+    if matches!(way, Some(Way::Read | Way::Promote | Way::Promoted | Way::Fence)) {
+        return servers;
+    }
+    // the marks decide who follows, and so who needs a route
+    for marks in [true, false] {
+        let peers = &Peers { hosts, params, view: View::of(&servers, &params.server) };
+        let ask = |it| async move { if marks { peers.marks(it).await } else { peers.links(it, way).await } };
+        let answers = join_all(servers.iter().map(ask)).await;
+        servers =
+            answers.into_iter().zip(&servers).map(|(new, it)| new.unwrap_or_else(|why| unasked(it, &why))).collect();
+    }
+    servers
+}
+
+struct Peers<'a> {
+    hosts: &'a [(Host<'a>, Vars)],
+    params: &'a Params,
+    view: View<'a>,
+}
+
+impl Peers<'_> {
+    fn host(&self, it: &Server) -> &Host<'_> {
+        &self.hosts.iter().find(|(host, _)| host.name == it.name).expect("each server is read from a host").0
+    }
+
+    async fn marks(&self, it: &Server) -> Answer<Server> {
+        let mark = async |of, at| wal::mark(self.host(of), of, at).await;
+        let head = self.view.head.one();
+        let head = ask_if(self.view.ask_head.has(it), mark(head, sample(head, it).0)).await;
+        let newest = ask_if(self.view.ask_newest.has(it), mark(self.view.newest.one(), it.last_commit)).await;
+        Ok(Server { mark_at_head: head.transpose()?, mark_at_newest: newest.transpose()?, ..it.clone() })
+    }
+
+    async fn links(&self, it: &Server, way: Option<Way>) -> Answer<Server> {
+        let (view, head, mut new) = (&self.view, self.view.head.one(), it.clone());
+        // a standby that follows has asked the primary already
+        let serves = view.following.has(it) || view.head.has(it) && !view.following.some();
+        match way {
+            None if serves && head.answers && it.answers && !it.local_only => {
+                let user = it.given.repl_user.as_ref().unwrap_or(&head.repl_user);
+                let args = ["-h", &it.addresses.join(","), "-p", &it.port.to_string(), "-U", user];
+                new.shut = !matches!(ask(self.host(head), head, KNOCK, &args).await?.get("exit"), Some(0..=1));
+            }
+            None if advise(view).out.has(it) => new.route = self.route(it, head, None).await?,
+            Some(Way::Failover) if ways::followers(view).1.has(it) => {
+                new.route = self.route(it, view.newest.one(), None).await?;
+            }
+            Some(Way::Rejoin) if self.params.server.contains(&it.name) && view.installed.has(it) && head.answers => {
+                new.route = self.route(it, head, ways::donor(view, it).0.pop()).await?;
+            }
+            _ => {}
+        }
+        Ok(new)
+    }
+
+    /// Finds the names of a primary that this server can use, with those first that are most like the one that it has.
+    async fn route(&self, it: &Server, to: &Server, donor: Option<&Server>) -> Answer<Route> {
+        let known = to.given.pg_address.as_ref().map_or(&to.addresses[..], std::slice::from_ref);
+        let (mut names, old) = (union(&[&it.upstream, known]), it.upstream.first().map_or("", String::as_str));
+        let resolved = ask(self.host(it), it, NAMES, &names.iter().map(String::as_str).collect::<Vec<_>>()).await?;
+        let is_own =
+            |at: &String| it.port == to.port && (it.own.contains(at) || ip(at).is_some_and(|ip| ip.is_loopback()));
+        names.retain(|name| {
+            resolved.all(name).iter().any(|at| !is_own(at) && (known.contains(at) || *name == known[0]))
+        });
+        let shared = |name: &str| name.bytes().zip(old.bytes()).take_while(|(new, old)| new == old).count();
+        names.sort_by_key(|name| Reverse((ip(name).is_some() == (old.is_empty() || ip(old).is_some()), shared(name))));
+        let (answers, user) = (to.answers, it.given.repl_user.as_ref().unwrap_or(&to.repl_user).clone());
+        let to = format!("{} {} {}", to.port, names.first().unwrap_or(&known[0]), names.join(" "));
+        let mut host = self.host(it).with_env(&[("PRIMARY", Some(&to)), ("REPL_USER", Some(&user))]);
+        if let Some(donor) = donor {
+            let lent = ask(&self.host(donor).secretly(), donor, LOGIN, &["conninfo"]).await?;
+            host = host.with_env(&[("DONOR", Some(&lent.0))]);
+        }
+        let host = host.with_env(&[("REPL_PASSWORD", self.params.password.as_deref())]);
+        let said = ask_if(answers, ask(&host, it, LOGIN, &["try"])).await.transpose()?.unwrap_or_default();
+        Ok(Route {
+            to,
+            user,
+            cut: said.has("reaches", "false"),
+            refusal: said.get("refusal"),
+            rewinder: said.get("rewinder"),
+        })
+    }
+}

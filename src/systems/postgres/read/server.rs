@@ -1,0 +1,219 @@
+//! Reads one server, running or stopped.
+
+use serde_json::{Map, Value as Json, json};
+
+use super::ask::{FILES, HOST, LIVE, LOGIN, Lines, ask};
+use super::{locate, wal};
+use crate::facts::LogState;
+use crate::facts::last_exit::LastExit;
+use crate::quorum::State;
+use crate::systems::examine::{self, Api, Findings, Signs, Subject};
+use crate::systems::host::{Answer, Host, ask_if, typed};
+use crate::systems::postgres::model::{Params, Role, Server};
+use crate::systems::words::{mentions, union};
+
+const SETTINGS: &str = "port unix_socket_directories listen_addresses ssl ssl_cert_file logging_collector log_directory \
+    cluster_name primary_slot_name recovery_min_apply_delay synchronous_standby_names refloat.synchronous_standby_names \
+    default_transaction_read_only";
+/// A standby pauses if it has one of these lower than its primary.
+const LIMITS: &str =
+    "max_connections max_worker_processes max_wal_senders max_prepared_transactions max_locks_per_transaction";
+
+pub async fn read(host: &Host<'_>, it: &mut Server, params: &Params) -> Answer<()> {
+    let unit =
+        json!({ "service": it.given.pg_service, "program": ["postgres", "postmaster", "pg_ctl"], "next_start": true });
+    let (machine, unit) = tokio::join!(ask(host, it, HOST, &[]), host.settings(unit));
+    let (machine, name) = (machine?, params.cluster.as_deref().unwrap_or("main"));
+    (it.addresses, it.own) = (union(&[&it.addresses, &machine.all("address")]), machine.all("address"));
+    let by_patroni = locate::patroni(host, it, machine.get("patroni")).await.is_some();
+    let unit = if by_patroni { None } else { locate::cluster(it, &machine, unit, name) }.unwrap_or_default();
+    let (is_found, names) = (it.conf.is_some() && it.problem.is_empty(), format!("{SETTINGS} {LIMITS}"));
+    let env = [("FORCED", unit.port.as_deref()), ("PGPORT", unit.pgport.as_deref()), ("SETTINGS", Some(&names))];
+    let files = ask_if(is_found, ask(&host.with_env(&env), it, FILES, &[])).await.transpose()?.unwrap_or_default();
+    it.manager = locate::manager(it, &machine, &files);
+    it.hidden = !by_patroni && !matches!(&*it.manager, "" | "repmgrd");
+    if let needs @ [.., last] = &files.all("needs")[..] {
+        let hint = if last == "pg_waldump" { ". Red Hat has pg_waldump in postgresql-contrib" } else { "" };
+        it.problem = format!("{} lacks {}: install that{hint}", files.text("bin"), needs.join(" "));
+    }
+    if !is_found || !it.problem.is_empty() {
+        it.role = Role::Absent;
+        return Ok(());
+    }
+    let runs = files.get::<u32>("pid").is_some();
+    // a primary that stops waits a minute for a standby that is cut off
+    it.running = runs && !files.has("ActiveState", "deactivating");
+    (it.user, it.data, it.bin, it.lacks) =
+        (files.text("user"), files.text("data"), files.get("bin"), files.all("lacks"));
+    it.port = files.get("open_port").filter(|_| runs).or(files.get("port")).or(it.given.pg_port).unwrap_or(5432);
+    let sockets = files.get::<String>("open_socket").filter(|_| runs).or(files.get("unix_socket_directories"));
+    it.socket = sockets.as_deref().unwrap_or("localhost").split(',').next().map(Into::into);
+    let live = ask_if(runs, ask(host, it, LIVE, &[])).await.transpose()?.unwrap_or_default();
+    copy(host, it, &files, &live, runs).await?;
+    let volume = examine::volume(host, &it.data, Some(&it.user));
+    let verb = [if it.role == Role::Primary { "name" } else { "upstream" }];
+    let (login, volume) = tokio::join!(ask(host, it, LOGIN, &verb), volume);
+    answers(it, &files, &live)?;
+    settings(it, &files, &live, &login?);
+    condition(host, it, &files, Subject { volume, installed: true, needs_bytes: 16 << 20, ..Subject::default() }).await;
+    Ok(())
+}
+
+fn control_flaw(files: &Lines) -> wal::Flaw {
+    let silent =
+        files.all("Database system identifier").is_empty().then(|| "pg_controldata names no cluster".to_owned());
+    let (error, bin) = (files.get("control_error").or(silent)?, files.text("bin"));
+    let corrupt = ["CRC", "byte order", "segment size", "\": read ", "pg_control\" for reading: No such file"];
+    Some(match files.get::<String>("made_by").filter(|version| !files.has("version", version)) {
+        _ if !mentions(&error, &corrupt) => (Role::Unknown, error),
+        Some(other) => (Role::Unknown, format!("the data is of PostgreSQL {other}, and {bin} has another version")),
+        None => (Role::Damaged, error),
+    })
+}
+
+/// Sets the role, and reads the WAL.
+async fn copy(host: &Host<'_>, it: &mut Server, files: &Lines, live: &Lines, runs: bool) -> Answer<()> {
+    let (has, recovers) = (|file| files.has("has", file), files.text("Database cluster state"));
+    let (signal, label, is_blank) = (has("standby.signal"), has("backup_label"), !has("base") && !has("global"));
+    let unsound = files.all("unsound").pop().map(|place| format!("PostgreSQL cannot read its settings: {place}"));
+    let (asked, mut flaw) = (live.get::<char>("recovery"), control_flaw(files));
+    if asked.is_none() && is_blank {
+        // the settings may name another folder
+        let may_be_elsewhere = has("settings") && locate::folder(it.conf.as_ref()).as_ref() == Some(&it.data);
+        flaw = unsound.clone().filter(|_| may_be_elsewhere).map(|why| (Role::Unknown, why));
+    } else if asked.is_none() && (has(".rewinding") || label && !signal && !runs) {
+        flaw.get_or_insert((Role::Damaged, "a copy or a rewind was interrupted".to_owned()));
+    }
+    let role = match asked {
+        Some('t') => Role::Standby,
+        None if is_blank => Role::Blank,
+        None if signal && (runs || label || mentions(&recovers, &["archive recovery", "in recovery"])) => Role::Standby,
+        None if signal || it.disabled && !runs => Role::Fenced,
+        _ => Role::Primary,
+    };
+    let reads = flaw.is_none() && role != Role::Blank;
+    it.role = role;
+    match if reads { wal::read(host, it, files, live).await? } else { flaw } {
+        Some((_, why)) if runs && (reads || asked.is_some()) => it.problem = why,
+        Some((Role::Damaged, why)) => (it.role, it.why) = (Role::Damaged, why),
+        Some((role, why)) => {
+            (it.role, it.problem, it.unread) = (role, if runs { why.clone() } else { String::new() }, why);
+        }
+        None => it.problem.extend(unsound.filter(|_| reads)),
+    }
+    it.was_primary = it.role == Role::Primary;
+    Ok(())
+}
+
+fn answers(it: &mut Server, files: &Lines, live: &Lines) -> Answer<()> {
+    it.read_only = files.has("default_transaction_read_only", "on");
+    if !it.running {
+        let ready = files.all("ready"); // a stop leaves one or two
+        it.unarchived.extend(ready.get(2).map(|_| ready[0].trim_end_matches(".ready")));
+        it.idle_slots = files.all("slot");
+    } else if let Some(answer) = live.get::<String>("live") {
+        let mut fields: Map<String, Json> = typed(json!(it))?;
+        fields.append(&mut serde_json::from_str(&answer)?);
+        *it = Server { answers: true, ..typed(fields.into())? };
+    } else {
+        it.hung = live.has("exit", "124") || live.0.contains("timeout expired");
+        it.crowded = live.0.contains("too many clients");
+        it.denied = !it.hung && !it.crowded && live.has("ready", "yes");
+        it.why =
+            live.0.lines().find_map(|line| line.rsplit_once("failed: ")).map_or(&*it.why, |said| said.1).to_owned();
+    }
+    Ok(())
+}
+
+fn settings(it: &mut Server, files: &Lines, live: &Lines, login: &Lines) {
+    let in_force = |name| live.all(name).pop().unwrap_or(files.text(name));
+    let is_local = |at: &str| matches!(at, "" | "localhost" | "::1") || at.starts_with("127.");
+    (it.local_only, it.slot) =
+        (in_force("listen_addresses").split([',', ' ']).all(is_local), files.text("primary_slot_name"));
+    let name = login.get::<String>("name").or(files.get("cluster_name")).unwrap_or("walreceiver".into());
+    it.standby_name.extend(login.all("name").pop().map(|_| name.to_lowercase()));
+    (it.upstream, it.upstream_answers) = (union(&[&login.all("upstream")]), login.has("answers", "yes"));
+    it.has_host_list = login.text("hosts").contains(',');
+    if it.role != Role::Primary {
+        it.apply_delay = files.get("recovery_min_apply_delay").unwrap_or(0);
+        it.has_archive = files.has("restore_command", "set");
+        let too_low = LIMITS.split(' ').filter(|_| it.paused || !it.answers).filter_map(|name| {
+            let wanted: u64 = files.get(&format!("{} setting", name.replace("transaction", "xact")))?;
+            (in_force(name).parse::<u64>().ok()? < wanted).then(|| format!("{name} = {wanted}"))
+        });
+        it.too_low = too_low.collect();
+    }
+    let names = files.get::<String>("synchronous_standby_names");
+    if let Some(all) = names.clone().or(files.get("refloat.synchronous_standby_names")) {
+        let counted = all.trim().strip_suffix(')').and_then(|all| all.split_once('('));
+        let (count, list) = counted.unwrap_or(("", &all));
+        (it.released, it.needed) =
+            (names.is_none(), count.trim_matches(|c: char| !c.is_numeric()).parse().unwrap_or(1));
+        it.sync_names = list.split(',').map(|name| name.trim().trim_matches('"').to_lowercase()).collect();
+    }
+}
+
+/// The shared signs. A standby that runs and does not stream has no exit, but an error in its log.
+async fn signs(host: &Host<'_>, it: &Server, subject: &Subject) -> (Signs, Option<LastExit>) {
+    let signs = examine::signs(host, subject, if it.answers { Api::Answers } else { Api::Silent }).await;
+    let log = host.fact(json!({ "last_exit": { "service": subject.service, "log": subject.log } }));
+    let is_wanted = !it.running || signs.failure().is_some() || it.answers && it.role == Role::Standby && !it.streaming;
+    let log = ask_if(is_wanted && signs.exit.is_none(), log).await.or(signs.exit.clone());
+    (signs, log.filter(|_| is_wanted))
+}
+
+/// Hands the readings to the shared examination, and takes its result.
+async fn condition(host: &Host<'_>, it: &mut Server, files: &Lines, mut subject: Subject) {
+    let path = |name| std::path::Path::new(&it.data).join(files.text(name)).display().to_string();
+    let certificate = files.has("ssl", "on").then(|| path("ssl_cert_file"));
+    let debian = it.start_conf.as_ref().map(|_| format!("/var/log/postgresql/{}.log", it.unit.replacen('@', "-", 1)));
+    [subject.service, subject.user, subject.data_dir, subject.store] =
+        [&it.unit, &it.user, &it.data, &it.data].map(Into::into);
+    (subject.log, subject.settings) =
+        (it.given.pg_log.clone().or(debian), Vec::from_iter(locate::folder(it.conf.as_ref())));
+    (subject.running, subject.pid) = (it.running, files.get("pid").filter(|_| it.hung));
+    subject.age_seconds = files.get::<u64>("now").and_then(|now| now.checked_sub(files.get("started")?));
+    let (mut found, mut log) = signs(host, it, &subject).await;
+    // a start that fails early logs nothing to the collector
+    let says = |log: &LastExit, words| log.lines.iter().rev().take(4).any(|line| line.contains::<&str>(words));
+    let goes_on =
+        |log| says(log, "logging collector") && !says(log, "FATAL: ") || log.lines.is_empty() || log.error.is_some();
+    if files.has("logging_collector", "on") && log.as_ref().is_some_and(|log| it.running || goes_on(log)) {
+        subject.log = Some(path("log_directory"));
+        (found, log) = signs(host, it, &subject).await;
+    }
+    let (log, volume, is_read) = (log.unwrap_or_default(), &subject.volume, !it.system.is_empty());
+    let link =
+        volume.broken_link.as_ref().filter(|to| !is_read || to.ends_with("/pg_wal") || to.contains("/pg_tblspc/"));
+    let doubt = (volume.unmounted.as_ref().map(|path| format!("{path} is not mounted")))
+        .or(link.map(|link| format!("{link} is a link to nothing")))
+        .or(Some(it.unread.clone()).filter(|why| !why.is_empty()))
+        .or(volume.error.clone().filter(|_| !is_read || it.running));
+    let failed = found.failure().is_some();
+    let copy = match it.role {
+        _ if doubt.is_some() => LogState::Unknown,
+        Role::Blank => LogState::Empty,
+        Role::Damaged => LogState::Damaged,
+        _ if failed && log.lines.concat().contains("could not locate a valid checkpoint") => LogState::Damaged,
+        _ => LogState::Read,
+    };
+    let expired = examine::expired(host, &[certificate.as_deref()]).await;
+    it.expired.extend(expired.as_ref().and(certificate));
+    let result =
+        examine::examine(&subject, &found, &Findings { copy, copy_why: doubt.clone(), expired, ..Findings::default() });
+    match result.copy {
+        LogState::Unknown if !it.running => it.role = Role::Unknown,
+        LogState::Damaged if !it.running => it.role = Role::Damaged,
+        _ => {}
+    }
+    (it.answers, it.crashed) = (result.state == State::Running, failed && result.cause.is_some());
+    (it.disk_full, it.disk_read_only, it.unknowns) = (result.full, volume.writable == Some(false), result.unknowns);
+    [it.unread, it.unmounted, it.closed] =
+        [&doubt, &volume.unmounted, &volume.denied].map(|it| it.clone().unwrap_or_default());
+    it.stalled |= found.disk_hangs();
+    let errors = log.lines.iter().filter(|line| it.running && mentions(line, &["FATAL: ", "forked off"]));
+    let mut errors = errors.filter_map(|line| Some(line.rsplit("FATAL: ").next()?.rsplit("LOG: ").next()?.trim()));
+    let quoted = errors.rfind(|said| !said.starts_with("the database system") && !said.starts_with("terminating"));
+    let own = Some(&*it.why).filter(|why| !why.is_empty()).or(quoted).map(Into::into);
+    it.why = doubt.or(own).or(log.reason).or(log.error).unwrap_or_default();
+}

@@ -1,0 +1,120 @@
+//! The end of a server's WAL. Only the files tell: a standby that was restarted reports less than it has.
+
+use super::ask::{LIVE, Lines, WAL, ask};
+use crate::systems::host::{Answer, Host};
+use crate::systems::postgres::model::{Fork, Role, Server};
+use crate::systems::words::mentions;
+
+/// The reason why a copy is damaged or unknown.
+pub type Flaw = Option<(Role, String)>;
+
+fn hex(digits: Option<&str>) -> Option<u64> {
+    u32::from_str_radix(digits?, 16).ok().map(u64::from)
+}
+
+fn position(lsn: &str) -> Option<u64> {
+    Some(hex(lsn.split('/').next())? << 32 | hex(lsn.split('/').nth(1))?)
+}
+
+fn lsn(position: u64) -> String {
+    format!("{:X}/{:X}", position >> 32, position & 0xFFFF_FFFF)
+}
+
+/// The position, the mark and the time of a record.
+fn record(dump: &Lines, key: &str) -> Option<(u64, String, String)> {
+    let line = dump.text(key);
+    let at = position(line.split_once("lsn: ")?.1.split(',').next()?)?;
+    let mark = crc::Crc::<u32>::new(&crc::CRC_32_CKSUM).checksum(line.trim().as_bytes());
+    Some((at, mark.to_string(), line.split_once("desc: ").unwrap_or_default().1.to_owned()))
+}
+
+/// Takes the end of a dump that begins at `start`. If it has no commit, one is assumed just before it.
+fn take(it: &mut Server, dump: &Lines, start: u64) -> Option<()> {
+    (it.last_record, it.mark, _) = record(dump, "record").filter(|last| last.0 >= it.last_record)?;
+    let assumed = (start.saturating_sub(1), String::new(), String::new());
+    (it.last_commit, it.commit_mark, it.committed) = record(dump, "commit").unwrap_or(assumed);
+    it.committed = it.committed.split(['.', 'U']).next()?.trim().to_owned();
+    Some(())
+}
+
+async fn dump(host: &Host<'_>, it: &Server, from: u64, to: Option<u64>) -> Answer<Lines> {
+    let args = ["-t", &it.timeline.to_string(), "-s", &lsn(from), "-e", &lsn(to.unwrap_or(0))];
+    ask(host, it, WAL, &args[..if to.is_some() { 6 } else { 4 }]).await
+}
+
+pub async fn read(host: &Host<'_>, it: &mut Server, control: &Lines, live: &Lines) -> Answer<Flaw> {
+    let (all, size) = (ask(host, it, WAL, &[]).await?, control.get("Bytes per WAL segment").unwrap_or(16 << 20));
+    let start = |segment: &str| Some((hex(segment.get(8..16))? << 32) + hex(segment.get(16..24))? * size);
+    let mut flaw = (Role::Unknown, all.get("error").unwrap_or(format!("{}/pg_wal has no WAL", it.data)));
+    for scan in all.0.split("scan=").skip(1).map(|scan| Lines(scan.to_owned())) {
+        // pg_waldump also fails where the WAL ends, or a segment is gone. After any other failure, more may follow.
+        let ends = ["error in WAL record", "valid record", "segment size", ": read ", "No such file", "not find file"];
+        if let Some(error) = scan.get::<String>("error").filter(|error| !mentions(error, &ends)) {
+            flaw = (Role::Unknown, error);
+            break;
+        }
+        flaw = (Role::Damaged, "its WAL has no valid record".to_owned());
+        if take(it, &scan, start(&scan.0).unwrap_or(0)).is_some() {
+            it.timeline = hex(scan.0.get(..8)).unwrap_or(0);
+        }
+    }
+    if it.timeline == 0 {
+        return Ok(Some(flaw));
+    }
+    let fork = |(parent, at): (&str, &str)| Some(Fork { timeline: parent.parse().ok()?, at: position(at)? });
+    it.forks = all.all("fork").iter().filter_map(|line| fork(line.split_once(char::is_whitespace)?)).collect();
+    (it.oldest, it.system) = (start(&all.text("oldest")).unwrap_or(0), control.text("Database system identifier"));
+    it.rewindable = control.has("wal_log_hints setting", "on") || control.get("Data page checksum version") > Some(0);
+    // Damage in WAL that is no longer needed hides the records after it. These positions show that there are some.
+    let [redo, needed] =
+        ["Latest checkpoint's REDO location", "Minimum recovery ending location"].map(|key| control.text(key));
+    let [redo, needed, reached] = [redo, needed, live.text("reached")].map(|at| position(&at).unwrap_or(0));
+    if redo > it.last_record {
+        let since = dump(host, it, redo, None).await?;
+        take(it, &since, redo);
+    }
+    let end = if reached == 0 && it.role == Role::Standby { needed } else { reached };
+    let error = if end > it.last_record {
+        dump(host, it, it.last_record, Some(end)).await?.text("error")
+    } else {
+        String::new()
+    };
+    if reached == 0 && !error.is_empty() {
+        it.needs_wal = needed;
+    } else if error.contains("error in WAL record") {
+        (it.last_record, it.last_commit, it.mark) = (reached - 1, reached - 1, format!("unread: {error}"));
+        (it.committed, it.commit_mark) = Default::default();
+    }
+    it.lsn = Some(lsn(it.last_record));
+    // A primary that went back in time streams each segment from its start. Then no record begins where the standby
+    // has got to, or a later commit stands before that.
+    if it.role == Role::Standby && reached > 0 {
+        let (before, at) =
+            tokio::join!(dump(host, it, (reached - 1) / size.max(1) * size, Some(reached)), mark(host, it, reached));
+        let is_torn = at? == "none" && !reached.is_multiple_of(control.get("WAL block size").unwrap_or(8192));
+        if is_torn
+            || record(&before?, "ended").zip(live.get::<String>("applied")).is_some_and(|(last, time)| last.2 > time)
+        {
+            let now = ask(host, it, LIVE, &[]).await?;
+            it.overwritten = ["reached", "applied"].iter().all(|key| now.text(key) == live.text(key));
+        }
+    }
+    Ok(None)
+}
+
+/// The mark of the record at a position. The segment in which a timeline ends may be left only under a later one.
+pub async fn mark(host: &Host<'_>, it: &Server, at: u64) -> Answer<String> {
+    let known = [(it.last_record, &it.mark), (it.last_commit, &it.commit_mark)];
+    if let Some((_, mark)) = known.into_iter().find(|known| known.0 == at && !known.1.is_empty()) {
+        return Ok(mark.clone());
+    }
+    let mut said = Lines::default();
+    for line in it.forks.iter().filter(|fork| fork.at > at).map(|fork| fork.timeline).chain([it.timeline]) {
+        said = ask(host, it, WAL, &["-n", "1", "-s", &lsn(at), "-t", &line.to_string()]).await?;
+        if !said.0.contains("could not find file") {
+            break;
+        }
+    }
+    let found = record(&said, "record").map(|(begins, mark, _)| if begins == at { mark } else { "none".to_owned() });
+    Ok(found.unwrap_or(format!("unread: {}", said.text("error"))))
+}

@@ -1,0 +1,181 @@
+//! Puts the advice into the words and outputs of `postgres/survey`.
+
+use serde_json::{Value as Json, json};
+
+use super::advice::Advice;
+use super::advice::set::{Set, sentences};
+use super::advice::view::{View, lacks, mark_error};
+use super::model::Server;
+use crate::systems::words::{Messages, union};
+
+/// Gives each code the first of its sentences whose condition holds.
+macro_rules! causes {
+    ($all:ident; $($code:ident: $holds:expr => $text:literal $(, $value:expr)*;)*) => {
+        $($all.when(stringify!($code), $all.0.get(stringify!($code)).is_none_or(String::is_empty) && $holds,
+            format!($text $(, $value)*));)*
+    };
+}
+
+pub fn outputs(view: &View<'_>, advice: &Advice<'_>) -> Json {
+    let View { head, writers, installed, following, managed, .. } = view;
+    let summary = sentences! {
+        !view.up.some() => "No server can be reached.";
+        managed.but(&[installed]).some() => "refloat cannot read the PostgreSQL of {}.", managed.one().manager;
+        advice.state == "unknown" => "refloat cannot ask all that it must know.";
+        writers.0.len() > 1 => "There is more than one primary.";
+        !head.and(&[&view.silent, &view.unknown]).some() => "No server is a primary.";
+        !head.some() => "No server that can be reached and read is a primary.";
+        advice.state != "outage" =>
+            "{head} is the primary. Standbys that follow it: {} of {}.", following.0.len(), view.all.0.len() - 1;
+        !writers.some() => "The primary {head} is stopped.";
+        head.one().crowded => "The primary {head} refuses new clients.";
+        !head.one().answers => "The primary {head} does not answer.";
+        advice.jammed => "The primary {head} makes commits wait for a synchronous standby.";
+        true => "The primary {head} takes no writes.";
+    };
+    let hosts = view.up.and(&[&view.silent]).each(|it| {
+        let (known, intact) = (installed.has(it), view.copies.has(it) || view.foreign.has(it));
+        json!({
+            "server": it.name, "reachable": it.reachable, "running": known.then_some(it.running),
+            "role": known.then_some(it.role), "follows": view.standbys.has(it).then(|| following.has(it)),
+            "timeline": intact.then_some(it.timeline), "position": intact.then_some(it.last_record),
+            "position_text": intact.then_some(&it.lsn), "why": if following.has(it) { "" } else { &it.why },
+        })
+    });
+    let waiting = managed.that(|it| it.waits_for.is_some() && !writers.some());
+    let mut stores = union(&[&waiting.each(|it| it.waits_for.clone().unwrap_or_default())]);
+    stores.retain(|store| !store.is_empty());
+    let (mut all, first) = (Messages::default(), |set: &Set<'_>| set.names().into_iter().next());
+    causes! { all;
+        waits_for: waiting.some() => "Patroni on {waiting} gets no answer from {}, and lets no server lead without it. \
+            Recover that first.", stores.first().map_or("its store", String::as_str);
+    }
+    of_copies(view, advice, &mut all);
+    of_service(view, advice, &mut all);
+    json!({
+        "state": advice.state, "summary": summary[0], "hosts": hosts, "causes": all, "primary": first(head),
+        "waits_for": stores.iter().map(|store| format!("{store}/survey")).collect::<Json>(),
+        "to_start": advice.to_start.names(), "start_loses": advice.start_loses.names(),
+        "to_point": first(&advice.to_point), "to_rebuild": first(&advice.to_rebuild), "own_writes": advice.own_writes,
+        "release_commits": advice.release_commits, "require_standbys": advice.require_standbys,
+        "promote": first(&advice.promote), "failed": first(&advice.failed),
+        "failover_loses": advice.failover_loses.names(), "discard": view.damaged.some(),
+    })
+}
+
+fn of_copies(view: &View<'_>, Advice { out, locked_out, .. }: &Advice<'_>, all: &mut Messages) {
+    let View { installed, managed, head, writers, ahead, rivals, newest, silent, fed, .. } = view;
+    let View { unproven, overwritten, forgotten, split, .. } = view;
+    let (full, frozen) = (installed.that(|it| it.disk_full), installed.that(|it| it.disk_read_only));
+    let (denied, cut) = (view.copies.that(|it| it.denied), out.that(|it| it.route.cut));
+    let diskless = installed.that(|it| !it.unmounted.is_empty());
+    // a server that works does not need that file
+    let closed = installed.that(|it| !it.closed.is_empty() && (it.crashed || view.unknown.has(it)));
+    let doubted = installed.that(|it| !it.unread.is_empty()).but(&[&diskless, &closed]);
+    let side = |it: &Server| {
+        let last = sentences! { !it.committed.is_empty() => ", last at {} UTC", it.committed; };
+        format!("{} on timeline {}{}", it.name, it.timeline, last.concat())
+    };
+    causes! { all;
+        managed: managed.some() => "{} is in charge of PostgreSQL on {managed}, so refloat only reads. Make any change \
+            with that program.", managed.one().manager;
+        unread: view.unread.some() || doubted.some() => "{}{}Repair that.",
+            view.unread.each(|it| format!("{}: {}. ", it.name, it.problem)).concat(), doubted.each(|it|
+            format!("The data of {} cannot be read, and may be the newest: {}. ", it.name, it.unread)).concat();
+        unread: unproven.some() => "{unproven} may have commits that {head} lacks: their WAL cannot be compared ({}). \
+            Repair that, or run postgres/rejoin with discard_data=true.", mark_error(unproven.one());
+        not_asked: denied.some() => "PostgreSQL refuses its own user on {denied}. Let that user in by the local \
+            socket, in pg_hba.conf or its .pgpass.";
+        two_primaries: writers.0.len() > 1 => "{writers} all run as primaries, and {}. Finish the open duty if a \
+            failover has left one, or run postgres/rejoin with discard_data=true for each that must give way.",
+            if rivals.some() { "no side has all commits".to_owned() } else { format!("{head} is the newest") };
+        newer_data: ahead.but(&[overwritten]).some() && writers.0.len() == 1 => "{ahead} may have newer data than the \
+            primary. To keep it, stop {head} and diagnose again. To give it up, run postgres/rejoin with \
+            discard_data=true.";
+        two_histories: overwritten.some() => "{overwritten} has replayed commits that the primary lost, as after a \
+            disk went back in time, and has them only while it runs. Save them with pg_dump, and run postgres/rejoin \
+            with discard_data=true.";
+        two_histories: rivals.any(|it| lacks(it, head.one())) => "The history has forked, and each side has commits of \
+            its own: {}. Decide which side stays. Let only its primary run (postgres/start starts {head}), and run \
+            postgres/rejoin with discard_data=true for the other side: that sets its data aside.",
+            head.and(&[rivals]).each(side).join("; ");
+        two_histories: forgotten.some() => "{forgotten} has WAL that {head} has written anew, as after a disk went \
+            back in time. To keep it, stop {head} and run postgres/failover; to give it up, run postgres/rejoin. Both \
+            need discard_data=true.";
+        two_histories: split.some() => "{split} has commits that {newest} lacks, as after a disk went back in time. \
+            To give them up, run postgres/failover with discard_data=true.";
+        silent: silent.some() => "{silent} cannot be reached. If you can, bring {} back: that loses nothing{}.",
+            if silent.0.len() == 1 { "it" } else { "them" },
+            if view.primaries.some() { ", unless a failover has left an open duty there" } else { "" };
+        unlisted: fed.some() && !writers.some() => "The server that {fed} streams from answers, but refloat cannot ask \
+            it. Repair SSH there, or add it to the group postgres.";
+        partition: cut.some() => "{cut} cannot connect to {head}. Repair the network, the firewall or listen_addresses.";
+        login: locked_out.some() => "The primary does not let {locked_out} replicate: {}",
+            locked_out.one().route.refusal.as_deref().unwrap_or_default();
+        disk_full: full.some() =>
+            "The disk for the data is full on {full}. Free or add space, but delete nothing in pg_wal.";
+        unmounted: diskless.some() => "{}Mount it: that loses nothing.",
+            diskless.each(|it| format!("{} is not mounted on {}. ", it.unmounted, it.name)).concat();
+        file_access: closed.some() || frozen.some() => "{}{}Repair the owner, the mode or the volume: that loses nothing.",
+            closed.each(|it| format!("{} cannot read {} on {}. ", it.user, it.closed, it.name)).concat(),
+            frozen.each(|it| format!("The disk for the data is read-only on {}. ", it.name)).concat();
+    }
+}
+
+fn of_service(view: &View<'_>, advice: &Advice<'_>, all: &mut Messages) {
+    let View { installed, standbys, head, newest, foreign, copies, holding, .. } = view;
+    let (primary, obstacle) = (head.one(), view.obstacle(newest.one()).unwrap_or_default());
+    let (mute, hung) = (installed.that(|it| it.running && !it.answers), installed.that(|it| it.hung));
+    let (shut, crowded) = (installed.that(|it| it.shut), installed.that(|it| it.crowded));
+    let (stalled, blocked) = (standbys.that(|it| it.stalled), standbys.that(|it| it.blocked));
+    let (paused, expired) = (standbys.that(|it| it.paused), installed.that(|it| !it.expired.is_empty()));
+    let (low, absent) =
+        (paused.that(|it| !it.too_low.is_empty()), view.up.but(&[&view.managed, &view.unread, installed]));
+    let crashed = view.stopped.that(|it| it.crashed && !it.disk_full && !it.disk_read_only && it.closed.is_empty());
+    causes! { all;
+        no_answer: hung.some() => "PostgreSQL hangs on {hung}: a query gets no answer in 10 s. Check its disk. If this \
+            lasts, stop or kill its processes, and diagnose again.";
+        no_answer: mute.any(|it| !it.crowded) => "PostgreSQL runs on {mute}, and does not answer its own user. It may \
+            still be starting; otherwise read its log.";
+        requests_hang: primary.stalled =>
+            "Commits on {head} wait for its disk. Check that; if it stays so, stop PostgreSQL there.";
+        requests_hang: stalled.some() => "{stalled} waits for its disk, and receives no more WAL. Check that disk.";
+        requests_fail: shut.some() => "PostgreSQL runs on {shut}, and does not answer at its address. Repair the \
+            firewall or listen_addresses, or set pg_address.";
+        connections_full: crowded.some() => "All connections for clients are taken on {crowded}, so new ones are \
+            refused. End idle sessions, or raise max_connections, on the standbys first.";
+        certificate_expired: expired.some() => "The certificate {} has expired on {expired}, so clients that verify it \
+            fail. Renew it, and reload PostgreSQL.", expired.one().expired;
+        wraparound: advice.wraps => "{head} has {} transaction IDs left, and takes no writes below 3 million. {}Run \
+            VACUUM in each database. A failover does not help.",
+            primary.ids_left, primary.old_holders.iter().flat_map(|it| ["End or drop ", it, ". "]).collect::<String>();
+        archive_fails: advice.unarchived => "{head} has not archived its WAL from {} on, and keeps it until the disk \
+            is full. Repair archive_command: its log has the error.", primary.unarchived;
+        crash: crashed.some() => "The last start failed on {crashed}. Correct what its log names, or give its data up: \
+            a standby's by postgres/rejoin with new_copy=true, the primary's by postgres/failover with discard_data=true.";
+        cannot_lead: advice.needs_primary && !obstacle.is_empty() => "{newest} is the standby to promote, but {obstacle}.";
+        not_installed: absent.some() => "{absent} has no cluster in /etc/postgresql, and no unit that starts \
+            PostgreSQL. Make one, or set pg_service.";
+        other_cluster: foreign.some() => "{foreign} has another cluster than {copies}. Name the right one with -p \
+            cluster. If it was installed anew, stop it, and run postgres/rejoin with discard_data=true.";
+        more_clusters: !primary.other_units.is_empty() =>
+            "This is only about {}. For {}, add -p cluster.", primary.unit, primary.other_units.join(", ");
+        no_data: installed.some() && !copies.some() && !view.unknown.some() && !view.unread.any(|it| it.unasked) =>
+            "No reachable server has usable data. Is its disk mounted? An earlier recovery keeps copies beside the \
+            data, as *.before-RUN. If the data is gone, restore a backup.";
+        commits_wait: advice.jammed && !view.short =>
+            "Commits wait, although enough standbys stream. The primary turns to the next after wal_sender_timeout.";
+        released: primary.released && view.short => "Commits do not wait for a standby until {} of {} stream again.",
+            primary.needed, primary.sync_names.join(", ");
+        delayed: holding.some() => "{holding} receives no WAL until it has applied what it holds back. That takes at \
+            most its recovery_min_apply_delay.";
+        read_only: primary.answers && primary.read_only => "default_transaction_read_only is on at {head}.";
+        paused: low.some() => "Replay is paused on {paused}. It needs the primary's {}: set that, and restart it. \
+            pg_wal_replay_resume() would shut it down.", low.one().too_low.join(", ");
+        paused: paused.some() => "Replay is paused on {paused}. Run pg_wal_replay_resume() to let it go on.";
+        replay_blocked: blocked.some() => "A query holds up the replay on {blocked}, so clients read old data there. \
+            End it, or lower max_standby_streaming_delay.";
+        idle_slot: !advice.idle_slots.is_empty() => "Nothing reads the slot {} on {head}. Such a slot keeps WAL until \
+            the disk is full: drop it if no standby or subscriber needs it.", advice.idle_slots.join(", ");
+    }
+}
