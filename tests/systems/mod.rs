@@ -2,6 +2,7 @@
 
 mod consul;
 mod examine;
+mod nomad;
 mod recording;
 mod stale;
 mod timelines;

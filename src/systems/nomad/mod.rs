@@ -173,6 +173,7 @@ fn leave(plan: &mut Plan<'_>, context: &Context, late: &mut fence::Late, unhealt
     for it in plan.all.iter().filter(|it| it.is_in(context.subject.as_slice())) {
         let unread = settings::unread(it).filter(|_| !it.is_server);
         plan.refuse.0.extend(unread.map(|why| why + "Correct that, or fence it by hand and close the duty"));
+        plan.refuse.0.extend(it.seen.id_error.clone().filter(|_| !it.running));
         late.forget = ["server", "force-leave", &it.seen.node_name].map(Into::into).into();
     }
     late.remove = ["operator", "raft", "remove-peer", "-peer-id", &late.id].map(Into::into).into();

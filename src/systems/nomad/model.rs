@@ -139,6 +139,8 @@ pub(super) struct Seen {
     pub ip: Option<String>,
     /// The names and addresses that gossip has noted in its region, latest first.
     pub gossip: Vec<(String, String)>,
+    /// Why its node ID could not be read.
+    pub id_error: Option<String>,
     pub tells_raft: bool,
     pub lacks_keys: bool,
     pub has_peers_json: Option<bool>,

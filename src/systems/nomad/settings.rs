@@ -6,7 +6,7 @@ use serde_json::{Value as Json, json};
 use super::model::{Config, Seen, Server, Vars};
 use crate::facts::{certificate::Certificate, launch::Launch, raft::RaftLog, settings::Settings};
 use crate::systems::examine;
-use crate::systems::host::{Host, Printed, Script, typed};
+use crate::systems::host::{Host, NoAnswer, Printed, Script, typed};
 use crate::systems::words::{ip, place, split_place, table};
 
 const RESOLVE: Script = Script { name: "getent", text: r#"getent ahostsv4 "$1" | sed 's/ .*//; q'"# };
@@ -88,8 +88,12 @@ async fn read_own(host: &Host<'_>, vars: &Vars) -> Server {
         it.seen.region = (is_whole || config.region.is_some()).then(|| region.to_owned());
         url = locate(host, vars, &mut it, &format!(".{region}")).await;
         it.expired = examine::expired(host, &[cert.as_deref(), ca.as_deref()]).await;
-        it.reading.id = host.read(&format!("{}/node-id", it.data_dir)).await.ok().map(|id| id.to_lowercase());
-        it.reading.id.take_if(|id| id.is_empty());
+        match host.read(&format!("{}/node-id", it.data_dir)).await {
+            Err(NoAnswer::Unknown(why)) => {
+                it.seen.id_error = Some(format!("{}: its node-id is unknown: {why}", host.name));
+            }
+            id => it.reading.id = id.ok().filter(|id| !id.is_empty()).map(|id| id.to_lowercase()),
+        }
         if name.is_none() && cert.is_some() {
             let names = host.fact::<Certificate>(json!({ "certificate": cert })).await.names;
             name = names.iter().flatten().find(|it| ip(it).is_none()).map(|it| it.replace('*', "server"));

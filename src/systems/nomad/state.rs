@@ -119,7 +119,7 @@ async fn read_one(host: &Host<'_>, it: &mut Server, has_others: bool) {
         ..condition.reading(host.name)
     };
     it.seen.tells_raft = stats.is_some();
-    it.unknowns.extend(condition.unknowns);
+    it.unknowns.extend(condition.unknowns.into_iter().chain(it.seen.id_error.clone()));
     if it.reading.leader.is_some() {
         let failed = |why| if matches!(why, NoAnswer::Absent(_)) { Serves::Refused } else { Serves::Hung };
         it.reading.serves = Some(request(&host.within(12), it).await.unwrap_or_else(failed));

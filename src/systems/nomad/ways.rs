@@ -76,6 +76,7 @@ impl Plan<'_> {
         for it in all.iter().filter(|it| it.is_in(hosts)) {
             self.refuse.0.extend(it.in_charge.iter().map(|other| format!("{}: Nomad runs under {other}, and refloat \
                 needs a service of systemd or runit. Run it as one, or do this by hand", it.reading.name)));
+            self.refuse.0.extend(it.seen.id_error.clone().filter(|_| it.running));
         }
         let knowing = those(all, |it| has_copy(it) && it.seen.knows_token == Some(true));
         // without a leader nobody can log in, so such a recovery may begin without a token

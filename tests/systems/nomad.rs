@@ -1,0 +1,57 @@
+//! Nomad 1.11. In `stopped`, only nomad-1 runs. In `damaged`, nomad-3 also crashes on its raft.db.
+
+use serde_json::{Value as Json, json};
+
+use super::recording::Recording;
+
+fn nomad(name: &str) -> Recording {
+    Recording::of("nomad", name)
+}
+
+fn refusal(recording: &Recording, way: &str, named: &[&str]) -> String {
+    recording.inspect(Some(way), json!({ "named": named }))["refusal"].as_str().unwrap().to_owned()
+}
+
+#[test]
+fn healthy() {
+    let found = nomad("healthy").survey();
+    assert_eq!((&found["state"], &found["region"]), (&json!("healthy"), &json!("global")));
+    assert_eq!(found["each"]["nomad-2"]["own_rpc_address"], "10.66.0.12:4647");
+}
+
+#[test]
+fn starts_sound_copies() {
+    assert_eq!(nomad("stopped").survey()["more"]["to_start"], json!(["nomad-2", "nomad-3"]));
+    let found = nomad("damaged").survey();
+    assert_eq!((&found["more"]["to_start"], &found["are"]["damaged"]), (&json!(["nomad-2"]), &json!(["nomad-3"])));
+}
+
+#[test]
+fn timeouts_hide_nothing() {
+    for (asked, late) in ["stopped", "damaged"].into_iter().flat_map(|name| nomad(name).with_each_timeout()) {
+        let found = late.survey();
+        assert!(found["state"] == "outage" || found["state"] == "unknown", "{asked}");
+        assert_eq!((&found["are"]["empty"], &found["force"]["hosts"]), (&json!([]), &json!([])), "{asked}");
+    }
+}
+
+#[test]
+fn health_needs_answers() {
+    for asked in ["settings", "leader?stale", "jwks"] {
+        let found = nomad("healthy").change("nomad-2", asked, |it| *it = Json::Null).survey();
+        assert_ne!(found["state"], "healthy", "{asked}");
+    }
+}
+
+#[test]
+fn unknown_peers_file_refuses() {
+    assert_eq!(refusal(&nomad("stopped"), "ask", &["nomad-2"]), "");
+    let late = nomad("stopped").change("nomad-2", "peers.json", |it| *it = Json::Null);
+    assert!(refusal(&late, "ask", &["nomad-2"]).contains("peers.json"));
+}
+
+#[test]
+fn unknown_id_refuses() {
+    let late = nomad("healthy").change("nomad-2", "node-id", |it| *it = Json::Null);
+    assert!(refusal(&late, "rejoin", &["nomad-3"]).contains("nomad-2: its node-id is unknown: no answer in time"));
+}
