@@ -73,13 +73,13 @@ steps:
             when: [ &rejoins not empty(outputs.now.late.client), outputs.back.has_service ]
             repeat: { at_most: 4, delay: 100ms, until: { that: outputs.forget.value, message: it keeps its vote } }
             steps:
-              - id: once-more
-                when: index > 0
-                service: { name: &service "{{outputs.back.service}}", state: started, wait: false }
+              - { id: disable, service: { name: &service "{{outputs.back.service}}", enabled: false } }
+              - { id: once-more, when: index > 0, service: { name: *service, state: started, wait: false } }
               - &remove
                 id: fence-vote
                 title: Take it out of Raft, since stopping a voter could cost the quorum
                 run_on: newest
+                timeout: 20s
                 retry: { attempts: 10, delay: 1s }   # it may join just after it was removed
                 run: timeout 10 env {{words(outputs.now.late.client)}} {{words(outputs.now.late.remove)}} || true
                 done_when: &removed
