@@ -8,7 +8,7 @@ use std::process::Command;
 fn main() {
     let is_stamped = std::env::var("RUSTC_WORKSPACE_WRAPPER")
         .is_ok_and(|wrapper| wrapper.ends_with("rustc.sh") || wrapper.ends_with("clippy.sh"));
-    let watched: &[&str] = if is_stamped { &["build.rs"] } else { &["runbooks", "templates", "docs"] };
+    let watched: &[&str] = if is_stamped { &["build.rs"] } else { &["runbooks", "templates", "frozen", "docs"] };
     for path in watched {
         println!("cargo::rerun-if-changed={path}");
     }

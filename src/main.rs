@@ -7,9 +7,11 @@ use refloat::text::built_in;
 
 static RUNBOOKS: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/runbooks");
 static TEMPLATES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/templates");
+static FROZEN: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/frozen");
 static MANUAL: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/docs");
 
 fn main() -> ExitCode {
     built_in::install(&RUNBOOKS, &TEMPLATES);
+    built_in::install_frozen(&FROZEN);
     refloat::cli::main(env!("REFLOAT_VERSION"), &MANUAL)
 }

@@ -66,6 +66,7 @@ pub const CODES: &[Code] = &[
     warning("final-newline", "output is inserted with its final newline"),
     error("for-each-inside", "a `for_each` or `repeat` is inside another one"),
     error("from", "`from` does not say where a secret comes from"),
+    warning("frozen-part", "an included built-in part has become private, and gets no more fixes"),
     error("group-circle", "a group contains itself"),
     error("group-conflict", "two groups set different values for one host"),
     warning("group-in-line", "the `line` of an edit refers to a group of `matches`, and is written as it is"),

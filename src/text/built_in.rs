@@ -11,32 +11,48 @@ use include_dir::Dir;
 pub const ROOT: &str = "built-in:";
 
 const FOLDERS: [&str; 2] = ["runbooks", "templates"];
+/// The folder of the released parts that are now private. Its files can be read, and are in no list.
+pub const FROZEN: &str = "frozen";
 
 type Files = BTreeMap<PathBuf, &'static [u8]>;
 
 static FILES: OnceLock<Files> = OnceLock::new();
+static FROZEN_FILES: OnceLock<Files> = OnceLock::new();
 
 /// Takes the folders that the program holds.
 ///
 /// # Panics
 /// If a built-in file was read before.
 pub fn install(runbooks: &'static Dir<'static>, templates: &'static Dir<'static>) {
-    let (mut files, mut folders) = (Files::new(), vec![(FOLDERS[0], runbooks), (FOLDERS[1], templates)]);
+    let files = from_program(vec![(FOLDERS[0], runbooks), (FOLDERS[1], templates)]);
+    FILES.set(files).expect("no built-in file was read yet");
+}
+
+/// Takes the folder [`FROZEN`].
+///
+/// # Panics
+/// If a frozen file was read before.
+pub fn install_frozen(frozen: &'static Dir<'static>) {
+    FROZEN_FILES.set(from_program(vec![(FROZEN, frozen)])).expect("no frozen file was read yet");
+}
+
+fn from_program(mut folders: Vec<(&str, &'static Dir<'static>)>) -> Files {
+    let mut files = Files::new();
     while let Some((name, folder)) = folders.pop() {
         folders.extend(folder.dirs().map(|inner| (name, inner)));
         files.extend(folder.files().map(|file| (Path::new(ROOT).join(name).join(file.path()), file.contents())));
     }
-    FILES.set(files).expect("no built-in file was read yet");
+    files
 }
 
 fn all() -> &'static Files {
-    FILES.get_or_init(from_checkout)
+    FILES.get_or_init(|| from_checkout(&FOLDERS))
 }
 
 /// Reads the folders from the disk, for tests that call the library without the program.
-fn from_checkout() -> Files {
+fn from_checkout(folders: &[&str]) -> Files {
     let checkout = PathBuf::from(std::env::var_os("CARGO_MANIFEST_DIR").unwrap_or_default());
-    let (mut files, mut paths) = (Files::new(), FOLDERS.map(PathBuf::from).to_vec());
+    let (mut files, mut paths) = (Files::new(), folders.iter().map(PathBuf::from).collect::<Vec<_>>());
     while let Some(path) = paths.pop() {
         let on_disk = checkout.join(&path);
         if let Ok(content) = fs::read(&on_disk) {
@@ -55,6 +71,10 @@ pub fn is_below(path: &Path) -> bool {
     path.starts_with(ROOT)
 }
 
+pub fn is_frozen(path: &Path) -> bool {
+    path.strip_prefix(ROOT).is_ok_and(|inside| inside.starts_with(FROZEN))
+}
+
 pub fn get(path: &Path) -> Option<&'static [u8]> {
     if !is_below(path) {
         return None;
@@ -68,7 +88,8 @@ pub fn get(path: &Path) -> Option<&'static [u8]> {
             plain.push(part);
         }
     }
-    all().get(&plain).copied()
+    let files = if is_frozen(&plain) { FROZEN_FILES.get_or_init(|| from_checkout(&[FROZEN])) } else { all() };
+    files.get(&plain).copied()
 }
 
 /// The paths of all built-in files, in order.

@@ -7,7 +7,7 @@ PATH=$PATH:${CARGO_HOME:-$HOME/.cargo}/bin
 cargo fmt --check
 # a macro declares these modules, so `cargo fmt` does not find them
 rustfmt --check --edition 2024 src/action/*.rs
-git ls-files -z '*.sh' .ci/run ':!tests/fixtures/corpus/wrong' | xargs -0 shellcheck
+git ls-files -z '*.sh' .ci/run ':!frozen' ':!tests/fixtures/corpus/wrong' | xargs -0 shellcheck
 # the other Python files are older than this check
 typed='benches/copy_file.py benches/outage.py' python=${CARGO_TARGET_DIR:-target}/lint
 [ -x "$python/bin/mypy" ] || { python3 -m venv "$python" && "$python/bin/pip" install --quiet ruff==0.17.8 mypy==2.5.0; }

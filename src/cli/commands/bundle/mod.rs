@@ -154,10 +154,12 @@ impl Bundle {
         }
         refuse_secrets(&entries, &portable)?;
 
+        // in one folder, the built-in runbooks and the user's would get each other's parts
+        let folder = Path::new(if project.has_other_parts { "built-in" } else { "" });
         // built-in files are public, and the user's own files take precedence
         for file in built_in::files() {
             let content = built_in::get(&file).unwrap_or_default().to_vec();
-            let path = file.strip_prefix(built_in::ROOT).unwrap_or(&file).to_owned();
+            let path = folder.join(file.strip_prefix(built_in::ROOT).unwrap_or(&file));
             if crate::project::flat(&path).is_none_or(|flat| !entries.contains_key(&flat)) {
                 entries.entry(path).or_insert(Entry { mode: 0o644, content });
             }

@@ -29,6 +29,8 @@ pub struct ProjectFiles {
     pub files: BTreeSet<PathBuf>,
     /// Files that are loaded too, but are secret, hidden or outside this folder.
     pub left_out: BTreeSet<PathBuf>,
+    /// Whether a runbook includes a frozen part, or a changed copy of a built-in one.
+    pub has_other_parts: bool,
 }
 
 impl ProjectFiles {
@@ -53,10 +55,19 @@ impl ProjectFiles {
         }
         secret.extend(books.iter().flat_map(Runbook::books).flat_map(secret_files).filter_map(|file| id(&file)));
         let is_open = |file: &PathBuf| is_inside(file) && id(file).is_none_or(|id| !secret.contains(&id));
+        let has_other_parts = files.iter().any(|file| built_in::is_frozen(file) || is_changed_part(file));
         let own = files.into_iter().filter(|file| !built_in::is_below(file));
         let (files, left_out) = own.partition(is_open);
-        Ok(Self { runbooks: books, files, left_out })
+        Ok(Self { runbooks: books, files, left_out, has_other_parts })
     }
+}
+
+/// Whether a file of the user is a part that is also built in, with another text.
+fn is_changed_part(file: &Path) -> bool {
+    let original = || built_in::get(&project::find(&Path::new(built_in::ROOT).join(file), ""));
+    !built_in::is_below(file)
+        && FileKind::of(file) == FileKind::Part
+        && original().is_some_and(|original| fs::read(file).is_ok_and(|own| own != original))
 }
 
 /// The tests and drills, and the files that they load. Those that cannot be read are of no use elsewhere either.
