@@ -78,6 +78,22 @@ impl Compiled {
         self.nodes.iter().filter_map(place).collect()
     }
 
+    /// The places in the source of all its expressions, also inside blocks.
+    pub fn expressions(&self) -> Vec<Range<usize>> {
+        let (mut all, mut nodes) = (Vec::new(), self.nodes.iter().collect::<Vec<_>>());
+        while let Some(node) = nodes.pop() {
+            match node {
+                Node::Text { .. } => {}
+                Node::Insert { ex, .. } => all.push(ex.range.clone()),
+                Node::Block(block) => {
+                    all.push(block.arg.range.clone());
+                    nodes.extend(block.body.iter().chain(block.inverse.iter().flat_map(|(_, other)| other)));
+                }
+            }
+        }
+        all
+    }
+
     /// Renders it, once: inserted values are data and never looked at again.
     pub fn render(&self, scope: &dyn Scope) -> Result<Rendered, EvalError> {
         refuse_invalid(&self.problems)?;
