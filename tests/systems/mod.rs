@@ -1,9 +1,11 @@
 //! The products of `src/systems`, on answers that `refloat diagnose --save` has recorded from the real programs.
 
+mod causes;
 mod consul;
 mod examine;
 mod nomad;
 mod recording;
+mod sizes;
 mod stale;
 mod timelines;
 mod vault;
