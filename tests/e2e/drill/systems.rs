@@ -138,7 +138,7 @@ fn nomad_duty_spares_rejoined_server() {
     let votes = || until("nomad-3 votes", || servers().contains(&json!(["nomad-3.global", true])));
     votes();
 
-    // the first try takes it out of Raft, and cannot disable its service; the second finds it with a vote again
+    // the first try cannot disable its service; the second finds it with a vote
     lab("ssh nomad-3 -- sudo ln -s /nowhere/down /etc/service/nomad/down");
     range.ends(1, &format!("lab --dir ../tmp/lab run -- {} duty @2", TestEnv::bin()));
     lab("ssh nomad-3 -- sudo rm /etc/service/nomad/down");
