@@ -4,6 +4,7 @@ mod causes;
 mod consul;
 mod examine;
 mod nomad;
+mod postgres;
 mod recording;
 mod sizes;
 mod stale;

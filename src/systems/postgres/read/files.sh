@@ -5,12 +5,12 @@ ask() { as_owner "$bin/postgres" -C "$1" -D "$PG_HOME" -c config_file="$PG_CONF"
 for it in postgres pg_ctl psql pg_isready pg_controldata pg_waldump; do [ -x "$bin/$it" ] || echo "needs=$it"; done
 for it in pg_basebackup pg_rewind; do [ -x "$bin/$it" ] || echo "lacks=$it"; done
 command -v setpriv >/dev/null || { echo "it lacks setpriv: install util-linux" >&2 && exit 1; }
-exec 2>/dev/null # an error quotes its line of the settings, which may have a password
+exec 3>&2 2>/dev/null # an error quotes its line of the settings, which may have a password
 data=$("$bin/postgres" -C data_directory -D "$PG_HOME" -c config_file="$PG_CONF") ||
   data=$([ -z "$PG_START_CONF" ] || pg_conftool -s "$PG_CONF" show data_directory)
 [ "${PG_OWNER:-root}" != root ] || PG_OWNER=$(stat -Lc %U "${data:-$PG_HOME}")
 case $PG_OWNER in '' | root | UNKNOWN) PG_OWNER=postgres ;; esac
-owner
+owner 2>&3
 sound=$(ask data_directory) || echo "unsound=$(ask port 2>&1 |
   grep -oE '(in file|configuration file) "[^"]*"( line [0-9]+|: [A-Za-z/ ]+$)?' | head -n 1)"
 data=$(readlink -m "${sound:-${data:-$PG_HOME}}")
