@@ -192,10 +192,12 @@ impl Survey<'_> {
 
     /// Decides on an old member, which was read together with one of the new cluster.
     pub fn fence(&mut self, Context { subject, before, .. }: &Context, refuse: &mut Refusals) -> Plan {
-        let ([guide, Server { own: Setup { problem, disk, .. }, .. }], Some(name)) = (self.all, subject) else {
+        let ([guide, .., Server { own: Setup { problem, disk, .. }, reading, .. }], Some(name)) = (self.all, subject)
+        else {
             refuse.when(true, "`require: fence` belongs in a step on the old members, with `servers: guide`");
             return Plan::default();
         };
+        refuse.when(reading.name != *name, "a member of the new cluster needs no fence");
         let unread = problem.as_ref().or(disk.error.as_ref());
         refuse.0.extend(unread.map(|why| format!("stop etcd on {name} by hand, and close the duty: {why}")));
         let why = "the ID of the new cluster cannot be read: see `refloat diagnose`";
@@ -212,7 +214,7 @@ impl Survey<'_> {
             let (cluster, kept) = (&mut self.cluster, &before["plan"]["kept"]);
             (cluster.lost, cluster.recovered_at) = (Some(vec![name.clone()]), typed(kept.clone()).ok());
             cluster.recovered_marks.insert("first".into(), kept["mark"].clone());
-            cluster.servers[1].marks.insert("first".into(), json!(disk.mark));
+            cluster.servers[self.all.len() - 1].marks.insert("first".into(), json!(disk.mark));
             self.advice = quorum::advise(cluster);
             refuse.0.extend(fence::refusal(&self.advice, name).map(str::to_owned));
         }
