@@ -2,6 +2,7 @@
 
 mod causes;
 mod consul;
+mod etcd;
 mod examine;
 mod nomad;
 mod postgres;

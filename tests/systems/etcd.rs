@@ -1,0 +1,129 @@
+//! etcd 3.5.16. In `lost`, etcd-1 runs without a leader, etcd-2 is off, and the files of etcd-3 are damaged.
+
+use serde_json::{Value as Json, json};
+
+use super::recording::Recording;
+
+fn healthy() -> Recording {
+    Recording::of("etcd", "healthy")
+}
+
+fn lost() -> Recording {
+    let help = json!({ "exit": 0, "stdout": "--data-dir --bump-revision", "stderr": "" });
+    let add = |all: Recording, host| all.add(host, "snapshot restore --help", &help);
+    ["etcd-1", "etcd-3"].into_iter().fold(Recording::of("etcd", "lost"), add)
+}
+
+/// Changes a field of the JSON that a script prints.
+fn printing(key: &str, value: Json) -> impl Fn(&mut Json) {
+    move |answer| {
+        let mut printed: Json = serde_json::from_str(answer["stdout"].as_str().unwrap()).unwrap();
+        printed[key] = value.clone();
+        answer["stdout"] = printed.to_string().into();
+    }
+}
+
+/// Gives etcd-3 of `lost` its sound copy back.
+fn with_two_copies() -> Recording {
+    let disk = healthy().survey()["each"]["etcd-3"]["disk"].take();
+    lost().change("etcd-3", "etcd_log", |it| *it = disk.clone())
+}
+
+/// The duty for etcd-3, after etcd-1 has become a cluster of its own.
+fn fence(change: impl Fn(&mut Json)) -> Json {
+    let mut before = lost().inspect(Some("force"), json!({}));
+    before["targets"]["known"] = json!(["etcd-1"]);
+    let alone = json!([{ "id": "1", "name": "etcd-1", "urls": ["http://10.66.0.11:2380"] }]);
+    let mut now = with_two_copies()
+        .change("etcd-1", "etcd_log", |it| (it["cluster"], it["member"]) = (json!("new"), json!("1")))
+        .change("etcd-3", "etcd_log", change);
+    for (key, value) in [("works", json!(true)), ("serves", json!("ok")), ("leader", json!("1")), ("members", alone)] {
+        now = now.change("etcd-1", "state.sh", printing(key, value));
+    }
+    for host in ["etcd-1", "etcd-3"] {
+        let asked = "reach.sh 3 10.66.0.11:2380 10.66.0.12:2380 10.66.0.13:2380 10.66.0.11:2379";
+        now = now.add(host, asked, &json!({ "exit": 0, "stdout": "{}", "stderr": "" }));
+    }
+    (now.context.before, now.context.subject) = (before, Some("etcd-3".into()));
+    now.inspect(Some("fence"), json!({}))
+}
+
+#[test]
+fn alarm_is_an_outage() {
+    assert_eq!(healthy().survey()["state"], "healthy");
+    let found = healthy().change("etcd-2", "state.sh", printing("alarms", json!(["NOSPACE"]))).survey();
+    assert_eq!(json!([found["state"], found["plan"]["over_quota"]]), json!(["outage", true]));
+}
+
+#[test]
+fn health_needs_every_answer() {
+    for question in ["settings", "tools.sh", "volume", "state.sh", "hashkv", "reach.sh"] {
+        assert_ne!(
+            healthy().change("etcd-2", question, |it| *it = Json::Null).survey()["state"],
+            "healthy",
+            "{question}"
+        );
+    }
+}
+
+#[test]
+fn timeouts_hide_nothing() {
+    for (question, recording) in lost().with_each_timeout() {
+        let found = recording.survey();
+        assert!(found["state"] == "outage" || found["state"] == "unknown", "{question}");
+        assert_eq!(json!([found["are"]["empty"], found["plan"]["no_data"]]), json!([[], false]), "{question}");
+    }
+}
+
+#[test]
+fn last_copy_is_forced() {
+    assert_eq!(lost().survey()["plan"]["force"], true);
+    let found = lost().inspect(Some("force"), json!({ "discard_data": true }));
+    assert_eq!(json!([found["refusal"], found["targets"]["best"]]), json!(["", "etcd-1"]));
+}
+
+#[test]
+fn partition_is_not_forced() {
+    let cut = with_two_copies().change("etcd-1", "reach.sh", printing("silent", json!(["10.66.0.13:2380"])));
+    let found = cut.survey();
+    assert_eq!(json!([found["force"]["refused"], found["plan"]["force"]]), json!(["partition", false]));
+    assert!(cut.inspect(Some("force"), json!({}))["refusal"].as_str().unwrap().contains("a majority has its data"));
+    assert_eq!(cut.inspect(Some("force"), json!({ "lost": ["etcd-3"] }))["refusal"], "");
+}
+
+#[test]
+fn newer_damaged_copy_is_kept() {
+    let newer = lost().change("etcd-3", "etcd_log", |it| (it["term"], it["index"]) = (json!(2), json!(99)));
+    let found = newer.survey();
+    assert_eq!(json!([found["force"]["refused"], found["plan"]["force"]]), json!(["damaged", false]));
+    assert!(newer.inspect(Some("force"), json!({}))["refusal"].as_str().unwrap().contains("discard_data"));
+}
+
+#[test]
+fn early_entry_tells_histories_apart() {
+    let found = healthy().change("etcd-3", "etcd_log", |it| it["mark"] = json!("00")).survey();
+    assert!(found["messages"]["two_histories"].as_str().unwrap().contains("etcd-3"));
+}
+
+#[test]
+fn old_crash_counts() {
+    let crash = json!({ "failed": true, "reason": "bad flag", "age_seconds": 60 });
+    let found = with_two_copies().change("etcd-3", "last_exit", |it| *it = crash.clone()).survey();
+    assert_eq!(json!([found["causes"]["crash"], found["plan"]["returning"]]), json!([["etcd-3"], []]));
+}
+
+#[test]
+fn fence_names_its_loss() {
+    let verdict = |found: Json| json!([found["refusal"], found["plan"]["due"], found["fence"]["loses"]]);
+    assert_eq!(verdict(fence(|_| {})), json!(["", true, []]));
+    assert_eq!(verdict(fence(|it| it["index"] = json!(99))), json!(["", true, ["etcd-3"]]));
+    assert_eq!(verdict(fence(|it| it["mark"] = json!("00"))), json!(["", true, ["etcd-3"]]));
+}
+
+#[test]
+fn fence_spares_others() {
+    assert_eq!(fence(|it| it["cluster"] = json!("new"))["plan"]["due"], false);
+    assert_eq!(fence(|it| *it = Json::Null)["safe"], false);
+    let stranger = fence(|it| (it["cluster"], it["members"]) = (json!("other"), json!([])));
+    assert!(stranger["refusal"].as_str().unwrap().contains("does not know"));
+}
