@@ -19,6 +19,7 @@ mod new_from_page;
 mod next;
 mod params;
 mod plan;
+mod raft_parts;
 mod readiness;
 mod report;
 mod resume;
