@@ -124,7 +124,9 @@ fn between_folders(files: &[File]) -> Imports {
         let Some(from) = folder(&file.name) else { continue };
         let imports = all.entry(from.to_owned()).or_default();
         for (n, line) in file.text.lines().enumerate() {
-            for to in behind_crate(code(line)).filter(|to| *to != from) {
+            // an exported macro is named at the root of the crate
+            let folders = behind_crate(code(line)).map(|to| if to == "settings" { "systems" } else { to });
+            for to in folders.filter(|to| *to != from) {
                 imports.entry(to.to_owned()).or_default().insert(format!("{}:{}", file.name, n + 1));
             }
         }
