@@ -15,6 +15,7 @@ mod facts;
 mod files;
 mod gates;
 mod http;
+mod inspect;
 mod kill_after;
 mod links;
 mod openrc;

@@ -90,12 +90,14 @@ steps:
                 title: Take it out of gossip, so that the leader does not add it again
                 run_on: newest
                 parse: bool
-                run: |
-                  ask() { timeout 5 env {{words(outputs.now.late.client)}} "$@"; }
-                  ask {{words(outputs.now.late.forget)}} >&2 || true
-                  ask {{words(outputs.now.late.remove)}} >&2 || true
-                  peers=$(ask operator raft list-peers) && ! echo "$peers" | grep -qF {{outputs.now.late.id}} &&
-                    echo true || echo false
+                run:
+                  idempotent: true
+                  command: |
+                    ask() { timeout 5 env {{words(outputs.now.late.client)}} "$@"; }
+                    ask {{words(outputs.now.late.forget)}} >&2 || true
+                    ask {{words(outputs.now.late.remove)}} >&2 || true
+                    peers=$(ask operator raft list-peers) && ! echo "$peers" | grep -qF {{outputs.now.late.id}} &&
+                      echo true || echo false
           - { <<: *remove, id: vote-again, when: *rejoins }   # a duty that is tried again repeats no change
           - { id: has-left, when: *rejoins, require: { <<: *removed, from: newest, message: take it out of Raft } }
           - { id: late-service, when: outputs.back.has_service, service: *halt, verify: *ended }
