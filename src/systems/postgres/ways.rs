@@ -34,7 +34,8 @@ pub fn start(view: &View<'_>, found: &mut Cluster) -> Vec<String> {
             !it.reachable => "{name} cannot be reached.";
             view.unknown.has(it) => "{name} cannot be read: {unread}.";
         view.damaged.has(it) => "{name} has damaged data, which cannot be compared.";
-            view.rivals.has(it) => "{name} has commits that {head} lacks, on timeline {timeline}: they stay only on its disk.";
+            view.rivals.has(it) =>
+                "{name} has commits that {head} lacks, on timeline {timeline}: they stay only on its disk.";
             view.unproven.has(it) => "{name} may have commits that {head} lacks, and loses them if it streams: their WAL \
                 cannot be compared ({}).", mark_error(it);
         }
@@ -114,7 +115,7 @@ pub fn failover(view: &View<'_>, params: &Params, found: &mut Cluster, targets: 
             old.has(it) => "{name} is fenced: it does not start again until postgres/rejoin makes it a standby.";
             it.route.refusal.is_some() =>
                 "{name} will not follow until this is repaired: {}", it.route.refusal.as_deref().unwrap_or_default();
-            followers.has(it) && (it.disabled || it.disk_full || *timeline != new.timeline || it.last_record < new.oldest) =>
+            followers.has(it) && (it.disabled || it.disk_full || apart(new, it) || it.last_record < new.oldest) =>
                 "{name} is disabled, has a full disk or is far behind: it may need postgres/rejoin afterwards.";
             followers.has(it) && (it.paused || it.blocked || !it.too_low.is_empty()) =>
                 "{name} replays nothing until you have repaired it: see `refloat diagnose`.";

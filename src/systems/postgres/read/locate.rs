@@ -90,7 +90,8 @@ fn debian(it: &mut Server, host: &Lines, named: &str, name: &str) -> Option<()> 
     let problems = sentences! {
         is_open && name != "main" && !is_called(&id, name) => "none of its clusters is called {name}";
         is_open && port > 0 => "none of its clusters has the port {port}";
-        others.last().map(rank) == Some(rank(&id)) => "it has several clusters: name one with -p cluster, or set pg_service";
+        others.last().map(rank) == Some(rank(&id)) =>
+            "it has several clusters: name one with -p cluster, or set pg_service";
     };
     it.problem.extend(problems.into_iter().next());
     it.other_units = others.iter().filter(|id| host.has("replicated", id)).map(unit).collect();
