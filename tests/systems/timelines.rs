@@ -71,8 +71,9 @@ fn events(disk: &Disk, all: &[Disk]) -> Vec<Disk> {
 }
 
 fn pasts(size: usize, length: usize) -> BTreeSet<Vec<Disk>> {
-    let mut first =
-        vec![Disk { part: Part::Follows, log: vec![Record { timeline: 1, at: 10, id: 0, commit: true }] }; size];
+    // a commit, and a record that a primary can lose at once
+    let log = [10, 20].map(|at| Record { timeline: 1, at, id: 0, commit: at == 10 });
+    let mut first = vec![Disk { part: Part::Follows, log: log.to_vec() }; size];
     first[0].part = Part::Leads;
     let mut all = BTreeSet::from([first]);
     for _ in 0..length {
@@ -268,9 +269,9 @@ fn advice_holds_in_each_condition() {
     assert_eq!(check(3, 2, true), 15, "a rule has never applied");
 }
 
-/// `REFLOAT_EVENTS=7` tries longer pasts, in an optimized build.
+/// `REFLOAT_EVENTS=5` tries longer pasts, in an optimized build.
 #[test]
 fn advice_holds_after_each_past() {
-    check(2, 5, false);
+    check(2, 4, false);
     check(3, std::env::var("REFLOAT_EVENTS").map_or(4, |it| it.parse().unwrap()), false);
 }
