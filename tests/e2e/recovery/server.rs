@@ -276,3 +276,12 @@ fn only_agents_count_as_consul() {
     let other = tempfile::tempdir().expect("a folder");
     assert_eq!(script.env("RAFT_HOLDS", other.path()).output().expect("sh starts").stdout, b"[]\n");
 }
+
+#[test]
+fn path_that_looks_like_a_template_stays_text() {
+    if !namespaces() {
+        return;
+    }
+    let files = [("consul.hcl", "server = true\ndata_dir = \"conf/{{run.id}}\""), ("{{run.id}}/node-id", "one")];
+    reads(&files, &["-config-dir=conf"], &json!({ "data_dir": "HERE/conf/{{run.id}}", "node_id": "one" }));
+}

@@ -1,6 +1,6 @@
 //! Reads a cluster as a survey would.
 
-use refloat::quorum::{self, Cluster, Kind, Member, MovedVotes, Ports, Position, Reading, Role, Serves, State};
+use refloat::quorum::{self, Cluster, Kind, Member, MovedVotes, Position, Reading, Role, Serves, State};
 
 use super::log::{Config, Log, NAMES, Set, each, has};
 use super::world::{Detail, Dialling, World};
