@@ -50,6 +50,14 @@ fn timeout_never_flatters() {
 }
 
 #[test]
+fn host_without_any_answer_may_still_vote() {
+    let found = recorded("mended").change("consul-3", "", |it| *it = Json::Null).survey();
+    let server = &found["each"]["consul-3"];
+    assert_eq!((&server["reading"]["state"], &server["cause"]), (&json!("hung"), &Json::Null));
+    assert_eq!(found["force"]["hosts"], json!([]));
+}
+
+#[test]
 fn force_needs_a_fence_that_can_work() {
     assert_eq!(recorded("mended").survey()["next"], "force");
     let read_only = recorded("mended").change("consul-3", "volume", |it| it["writable"] = false.into());

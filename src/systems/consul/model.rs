@@ -188,6 +188,10 @@ pub struct Server {
 #[expect(clippy::struct_excessive_bools, reason = "they are independent findings")]
 pub(super) struct Seen {
     pub is_up: bool,
+    /// Whether neither its process nor its service could be read.
+    pub may_run: bool,
+    /// Whether its program could not be tried.
+    pub may_be_installed: bool,
     pub volume: Volume,
     pub service_pid: Option<u32>,
     /// The datacenter that the server itself names.

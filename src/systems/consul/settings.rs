@@ -156,6 +156,8 @@ impl Own<'_> {
             host.program(&words),
             ask_if(launch.program.is_some(), host.script(PATH, &words[..1]))
         );
+        (server.seen.may_run, server.seen.may_be_installed) =
+            (launch.running.is_none() && service.is_err(), version.is_err());
         let (service, version) = (service.unwrap_or_default(), version.and_then(Printed::text).unwrap_or_default());
         server.running = launch.running == Some(true) || service.state == "running";
         (server.has_service, server.seen.service_pid) = (service.state != "absent", service.pid);

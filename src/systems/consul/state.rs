@@ -46,8 +46,8 @@ fn subject(server: &Server) -> Subject {
         data_dir: server.data_dir.clone(),
         store: server.raft_dir.clone(),
         settings: union(&[std::slice::from_ref(&server.config_dir), &server.settings_files]),
-        installed: server.installed,
-        running: server.running,
+        installed: server.installed || server.seen.may_be_installed,
+        running: server.running || server.seen.may_run,
         pid: server.pid.filter(|_| server.outsider.is_none()),
         age_seconds: server.age_seconds,
         volume: server.seen.volume.clone(),
@@ -91,6 +91,8 @@ async fn read_one(host: &Host<'_>, server: &mut Server, stats: Option<Stats>, ot
         findings.copy = stats.state();
     } else {
         disk = host.fact(json!({ "raft_log": server.raft_dir })).await;
+        server.seen.pending |= disk.pending == Some(true);
+        findings.interrupted = server.seen.pending;
         (findings.copy, findings.copy_why) = copy(server, &disk);
         let off: u64 = host.script(OFF, &[&server.data_dir]).await.and_then(Printed::json).unwrap_or(0);
         let is_too_old = off >= server.rejoin_seconds && (!server.running || error.contains("rejoin_age_max"));
@@ -156,6 +158,7 @@ async fn read_links(host: &Host<'_>, server: &mut Server, all: &[Server], as_cli
     let is_behind = all.iter().any(|it| it.reading.address == *leader && it.reading.log.index > log.index);
     if let Some(index) = log.index.filter(|_| as_client && is_behind) {
         let stays = host.with_env(&[("INFO", Some(INFO))]).within(120).script(LAG, &[&index.to_string()]).await;
+        *serves = serves.filter(|serves| stays.is_ok() || *serves != Serves::Ok);
         server.seen.lags = stays.is_ok_and(|printed| printed.exit == 0);
     }
 }
