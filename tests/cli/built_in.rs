@@ -121,6 +121,7 @@ fn quorum_loss_has_short_lines() {
 #[test]
 fn nomad_fences_a_returned_server_only_if_that_is_safe() {
     let env = TestEnv::with_runbook("");
+    crate::support::copy_runbooks(env.root());
     env.write("runbooks/fixture/fence.yaml", include_str!("../fixtures/nomad-fence/fence.yaml"));
     env.write("runbooks/fixture/fence.test.yaml", include_str!("../fixtures/nomad-fence/fence.test.yaml"));
     env.ends(0, "test fixture/fence");
