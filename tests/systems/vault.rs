@@ -103,5 +103,15 @@ fn fence_needs_our_data() {
     let other = json!([{ "id": "x", "address": "10.9.9.9:8201", "voter": true }]);
     let foreign = returned(1, 1).change("vault-3", "raft_log", |log| log["servers"] = other.clone());
     assert_refused(&fence(foreign), "another cluster");
-    assert_refused(&fence(returned(1, 1).change("vault-3", "node_id", |it| *it = Json::Null)), "may lie elsewhere");
+}
+
+#[test]
+fn fence_stops_a_server_whose_data_is_hidden() {
+    let unread = returned(1, 1).change("vault-3", "node_id", |it| *it = Json::Null);
+    let unmounted = returned(1, 1).change("vault-3", "volume", |it| it["unmounted"] = "/opt".into());
+    for found in [unread, unmounted].map(fence) {
+        assert_eq!(json!([found["refusal"], found["late"]["due"]]), json!(["", true]));
+        assert!(found["late"]["hidden"].as_str().unwrap().contains("may lie elsewhere"));
+    }
+    assert_eq!(fence(returned(1, 1))["late"]["hidden"], "");
 }

@@ -101,6 +101,7 @@ steps:
           - { <<: *remove, id: vote-again, when: *rejoins }   # a duty that is tried again repeats no change
           - { id: has-left, when: *rejoins, require: { <<: *removed, from: newest, message: take it out of Raft } }
           - { id: late-service, when: outputs.back.has_service, service: *halt, verify: *ended }
+          - { id: in-reach, require: { that: empty(outputs.now.late.hidden), message: "{{outputs.now.late.hidden}}" } }
           - { <<: *aside, id: late-data, for_each: outputs.back.raft_files }
           - { <<: *remove, id: late-vote, when: *rejoins }
 

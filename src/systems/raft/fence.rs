@@ -24,6 +24,8 @@ pub struct Late {
     pub forget: Vec<String>,
     /// The arguments that take it out of Raft.
     pub remove: Vec<String>,
+    /// Why its data cannot be moved aside, though it can be stopped; otherwise empty.
+    pub hidden: String,
     /// Its ID in `operator raft list-peers`.
     pub id: String,
 }
@@ -144,7 +146,8 @@ pub fn judge(
         "it is a client, a read replica or a server of another cluster, and needs no fence; close this duty",
     );
     let stop = format!("stop {} there, mount it, and try this duty again", product.name);
-    refusals.when(is_hidden, format!("the volume with its old data is not mounted; {stop}"));
+    // without its data, nobody can tell whether it has got a vote again
+    refusals.when(is_hidden && !read.joins_only_empty, format!("the volume with its old data is not mounted; {stop}"));
     let is_counted = counts(&typed::<Vec<Member>>(json!(read.kept.servers)).unwrap_or(members));
     let has_joined_anew = read.kept.since.zip(kept).is_some_and(|(since, kept)| since > kept.index);
     let is_placed = read.kept.servers.iter().flatten().any(|it| places.contains(&json!(it.address)));

@@ -250,10 +250,17 @@ impl Plan<'_> {
             reading.leader.take_if(|_| !it.is_in(back) && !is_led);
         }
         (self.found.advice, self.found.late) = fence::judge(&PRODUCT, now, read, context, &mut self.refusals);
-        let due = if self.found.late.due { back } else { &[] };
-        let why = ", so its data may lie elsewhere. Stop Vault there. Repair that, or move vault.db and raft aside \
-            and close this duty";
-        let is_hidden = |it: &Server| it.settings_trouble.is_some() || it.seen.subject.volume.error.is_some();
-        self.explain(due, |it| it.unread.as_ref().filter(|_| is_hidden(it)), why);
+        // it is stopped all the same, since it may unseal itself
+        let why = |it: &Server| {
+            let is_unread = it.settings_trouble.is_some() || it.seen.subject.volume.error.is_some();
+            let is_unmounted = it.reading.obstacle.as_deref() == Some("not_mounted");
+            it.reading.why.clone().filter(|_| is_unmounted).or(it.unread.clone().filter(|_| is_unread))
+        };
+        if let Some(why) = self.servers.iter().find(|it| it.is_in(back)).and_then(why) {
+            self.found.late.hidden = format!(
+                "Vault is stopped, but its data may lie elsewhere: {why}. Repair that and try this duty again, or move \
+                 vault.db and raft aside and close it"
+            );
+        }
     }
 }
