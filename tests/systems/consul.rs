@@ -109,6 +109,12 @@ fn fence_takes_only_an_old_follower() {
 }
 
 #[test]
+fn fence_needs_the_members_of_the_survivor() {
+    let blind = recorded("healthy").change("consul-1", "raft.sh", |it| *it = Json::Null);
+    assert!(has(&fence(blind, "consul-2", 9, "run-1")["refusal"], "no Raft data that can be read"));
+}
+
+#[test]
 fn fence_spares_a_leader_at_a_new_address() {
     let moved = recorded("healthy").change("consul-3", "settings", |it| it["values"]["address"] = "10.66.9.13".into());
     assert!(has(&fence(moved, "consul-3", 9, "run-1")["refusal"], "it leads the survivors"));

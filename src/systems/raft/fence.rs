@@ -148,13 +148,14 @@ pub fn judge(
     let stop = format!("stop {} there, mount it, and try this duty again", product.name);
     // without its data, nobody can tell whether it has got a vote again
     refusals.when(is_hidden && !read.joins_only_empty, format!("the volume with its old data is not mounted; {stop}"));
+    let needs_log = read.joins_only_empty || members.is_empty() && refusal(&advice, &name).is_none();
     let is_counted = counts(&typed::<Vec<Member>>(json!(read.kept.servers)).unwrap_or(members));
     let has_joined_anew = read.kept.since.zip(kept).is_some_and(|(since, kept)| since > kept.index);
     let is_placed = read.kept.servers.iter().flatten().any(|it| places.contains(&json!(it.address)));
     let is_counted = is_counted || read.joins_only_empty && is_placed;
     let is_unread = read.kept.state != LogState::Read || read.kept.servers.as_ref().is_none_or(Vec::is_empty);
     let why = match refusal(&advice, &name) {
-        _ if read.joins_only_empty && is_unread => {
+        _ if needs_log && is_unread => {
             "the survivor has no Raft data that can be read, so this server may have the best copy; run `refloat diagnose`"
         }
         _ if read.joins_only_empty && is_counted && has_joined_anew => return (advice, Late::default()),
