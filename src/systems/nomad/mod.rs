@@ -35,11 +35,18 @@ pub struct Read {
 
 impl System for Nomad {
     const NAME: &'static str = "nomad";
-    #[rustfmt::skip]
     const WAYS: &'static [(&'static str, Way)] = &[
-        ("settings", Way::Settings), ("proof", Way::Proof), ("ask", Way::Ask), ("start", Way::Start), ("add", Way::Add),
-        ("rejoin", Way::Rejoin), ("remove", Way::Remove), ("readdress", Way::Readdress), ("force", Way::Force),
-        ("fence", Way::Fence), ("restore", Way::Restore),
+        ("settings", Way::Settings),
+        ("proof", Way::Proof),
+        ("ask", Way::Ask),
+        ("start", Way::Start),
+        ("add", Way::Add),
+        ("rejoin", Way::Rejoin),
+        ("remove", Way::Remove),
+        ("readdress", Way::Readdress),
+        ("force", Way::Force),
+        ("fence", Way::Fence),
+        ("restore", Way::Restore),
     ];
 
     type Way = Way;

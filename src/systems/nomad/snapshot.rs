@@ -24,7 +24,6 @@ pub(super) async fn read(host: &Host<'_>, it: &Server, params: &Params) -> Left 
     )
 }
 
-#[rustfmt::skip]
 pub(super) fn judge(plan: &mut Plan<'_>, left: &[Left]) -> Json {
     let (mut lines, mut has_keystore, mut new) = (plan.restore(), false, Vec::new());
     let Plan { all, params: Params { snapshot, saved, token, without_keys, .. }, advice, targets, refuse } = plan;
@@ -59,14 +58,22 @@ pub(super) fn judge(plan: &mut Plan<'_>, left: &[Left]) -> Json {
         lines.push(format!("Its root keys need {}, with the `keyring` block of that time.", wrappers.join(", ")));
     }
     let index = saved["meta"]["Index"].as_u64().unwrap_or(0);
-    refuse.when(index == 0 && snapshot != "/dev/null",
-        format!("{snapshot} is missing, damaged or no snapshot: check `snapshot` and `snapshot_host`"));
-    refuse.when(keys_lost && !*without_keys, "the snapshot has no root keys, so no variable can be read. Take one \
+    refuse.when(
+        index == 0 && snapshot != "/dev/null",
+        format!("{snapshot} is missing, damaged or no snapshot: check `snapshot` and `snapshot_host`"),
+    );
+    refuse.when(
+        keys_lost && !*without_keys,
+        "the snapshot has no root keys, so no variable can be read. Take one \
         that was saved without `-redact`; for one from before Nomad 1.9, put the files of server/keystore back. To do \
-        without, add `-p without_keys=true`");
+        without, add `-p without_keys=true`",
+    );
     let needs_token = all.iter().any(|it| it.is_in(&targets.awaited) && it.acls) && (token.is_some() || keys_lost);
-    refuse.when(index > 0 && needs_token && saved["token"] != "management", "ACLs are on: export a management token \
-        that is in the snapshot as NOMAD_TOKEN. If you have none and the snapshot has its keys, unset it");
+    refuse.when(
+        index > 0 && needs_token && saved["token"] != "management",
+        "ACLs are on: export a management token \
+        that is in the snapshot as NOMAD_TOKEN. If you have none and the snapshot has its keys, unset it",
+    );
     // its ID ends with the milliseconds since 1970
     let millis = saved["meta"]["ID"].as_str().and_then(|id| id.rsplit('-').next()?.parse::<u64>().ok()).unwrap_or(0);
     json!({ "index": index, "saved_at": millis / 1000, "keys_lost": keys_lost, "warnings": lines.join("\n") })
