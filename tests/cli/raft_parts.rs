@@ -52,3 +52,20 @@ fn the_manual_lists_the_public_parts() {
     }
     assert!(listed.is_empty(), "gone: {listed:?}");
 }
+
+/// As in a pod, whose volume is the home folder.
+#[test]
+fn backup_does_not_pause_itself() {
+    let env = TestEnv::new().with_home().with_state().with_control();
+    env.write("i.yaml", "inventory: here\nhosts: { a: { connect: { via: local }, vars: { pod_state: listed } } }\n");
+    let book = "runbook: own/backup
+risk: reversible
+defaults: { hosts: a, timeout: 1m }
+steps:
+  - { id: server, gather: { data_dir: { command: echo $HOME } } }
+  - { id: data, run: echo x >$HOME/raft.db, undo: none, why: a test }
+  - include: raft/backup
+";
+    env.write("r.yaml", book);
+    env.ends(0, "run r.yaml -i i.yaml");
+}
