@@ -56,14 +56,16 @@ fn the_manual_lists_the_public_parts() {
 /// As in a pod, whose volume is the home folder.
 #[test]
 fn backup_does_not_pause_itself() {
-    let env = TestEnv::new().with_home().with_state().with_control();
+    let env = TestEnv::new().with_state().with_control();
+    env.write("volume/raft.db", "x");
+    let volume = env.path("volume");
+    let env = env.with_var("HOME", volume);
     env.write("i.yaml", "inventory: here\nhosts: { a: { connect: { via: local }, vars: { pod_state: listed } } }\n");
     let book = "runbook: own/backup
 risk: reversible
 defaults: { hosts: a, timeout: 1m }
 steps:
   - { id: server, gather: { data_dir: { command: echo $HOME } } }
-  - { id: data, run: echo x >$HOME/raft.db, undo: none, why: a test }
   - include: raft/backup
 ";
     env.write("r.yaml", book);
