@@ -73,7 +73,8 @@ steps:
             when: [ &rejoins not empty(outputs.now.late.client), outputs.back.has_service ]
             repeat: { at_most: 4, delay: 100ms, until: { that: outputs.forget.value, message: it keeps its vote } }
             steps:
-              - { id: disable, service: { name: &service "{{outputs.back.service}}", enabled: false } }
+              - { id: disable, when: not outputs.back.service.contains(":"),   # only a stop disables a container
+                  service: { name: &service "{{outputs.back.service}}", enabled: false } }
               - { id: once-more, when: index > 0, service: { name: *service, state: started, wait: false } }
               - &remove
                 id: fence-vote
