@@ -214,7 +214,7 @@ older_copy() {
 }
 
 fence_until_boot() {
-    edit "$give_up" sed '/id: halt/s/ enabled: false,//; /name: &service/s/false/true/; /id: disable/s/false/true/; /id: late-data/d'
+    edit "$give_up" sed '/id: halt/s/ enabled: false,//; /name: &service/s/false/true/; /id: late-data/d'
 }
 
 survey_deletes() {
