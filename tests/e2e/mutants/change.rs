@@ -64,7 +64,8 @@ pub fn mutants(book: &Value) -> Vec<Mutant> {
 /// A step and all steps in it.
 fn ids(step: &Value) -> Vec<String> {
     let inner = step["steps"].as_array().into_iter().flatten().flat_map(ids);
-    std::iter::once(id(step).to_owned()).chain(inner).collect()
+    let refusal = step.get("inspect").map(|_| format!("{}-safe", id(step)));
+    std::iter::once(id(step).to_owned()).chain(refusal).chain(inner).collect()
 }
 
 /// The step with each of its guards turned round or, where there are others, taken away, one at a time.

@@ -20,14 +20,11 @@ use crate::support::{Capture as _, TestEnv};
 
 const RUNBOOK: &str = "runbooks/consul/quorum-loss.yaml";
 const TEST: &str = "runbooks/consul/tests/quorum-loss.test.yaml";
-/// What it needs beside itself.
-const BESIDE: [&str; 8] = [
-    "templates/consul/raft/peers.json.hbs",
-    "runbooks/consul/server.yaml",
+const GIVE_UP: &str = "runbooks/raft/parts/give-up.part.yaml";
+/// The files that it needs beside itself.
+const BESIDE: [&str; 4] = [
+    "runbooks/consul/parts/access.part.yaml",
     "runbooks/consul/scripts/agents.sh",
-    "runbooks/consul/scripts/forget.sh",
-    "runbooks/consul/scripts/holds.sh",
-    "runbooks/consul/scripts/raft.sh",
     "runbooks/consul/scripts/reach.sh",
     "runbooks/consul/survey.yaml",
 ];
@@ -75,12 +72,11 @@ fn judge(book: &Value, test: &Value) -> Result<Vec<String>, BTreeSet<String>> {
     }
     let mistakes = said["diagnostics"]["diagnostics"].as_array().expect("findings");
     let errors = mistakes.iter().filter(|mistake| mistake["severity"] == "error");
-    Err(errors
-        .map(|mistake| {
-            assert_ne!(mistake["place"]["file"], TEST, "the runbook is wrong, and not its test: {mistake}");
-            text(&mistake["code"])
-        })
-        .collect())
+    // a wrong `inspect` adds no steps, and the test names those
+    let codes: BTreeSet<String> =
+        errors.filter(|mistake| mistake["place"]["file"] != TEST).map(|mistake| text(&mistake["code"])).collect();
+    assert!(!codes.is_empty(), "the runbook is wrong, and not its test: {mistakes:#?}");
+    Err(codes)
 }
 
 /// How a mutant is noticed by one case, or by all of them; empty: not at all.
@@ -101,15 +97,18 @@ fn noticed(mutant: &Mutant, test: &Value, by: Option<&str>) -> String {
 #[test]
 fn the_test_of_the_recovery_notices_every_mutant() {
     let test = yaml(TEST);
-    let mutants = mutants(&with_parts(yaml(RUNBOOK)));
+    let (mut book, part) = (with_parts(yaml(RUNBOOK)), yaml(GIVE_UP));
+    book["targets"] = part["targets"].clone();
+    book["params"].as_object_mut().expect("params").extend(part["params"].as_object().expect("params").clone());
+    let mutants = mutants(&book);
     let names: BTreeSet<&str> = mutants.iter().map(|mutant| &*mutant.name).collect();
     assert_eq!(names.len(), mutants.len(), "each has a name of its own");
     let gone: Vec<&str> =
         KILLED.iter().chain(EQUIVALENT).map(|(name, _)| *name).filter(|name| !names.contains(name)).collect();
-    assert!(gone.is_empty(), "in the table, and no mutant: {gone:#?}");
     assert!(EQUIVALENT.len() <= 4, "what no test can notice is rare");
 
-    let (next, wrong) = (AtomicUsize::new(0), Mutex::new(Vec::new()));
+    let gone: Vec<String> = gone.iter().map(|name| format!("{name:?} is in the table, and no mutant")).collect();
+    let (next, wrong) = (AtomicUsize::new(0), Mutex::new(gone));
     let work = || {
         while let Some(mutant) = mutants.get(next.fetch_add(1, Ordering::Relaxed)) {
             if EQUIVALENT.iter().any(|(name, _)| *name == mutant.name) {
