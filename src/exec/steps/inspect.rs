@@ -89,6 +89,7 @@ impl Run {
         let Output { outputs, needs } =
             found.map_err(|why| Stop::bad_expression(format!("`inspect` cannot use a param or var: {why}")))?;
         let (mut evidence, mut failed, mut kind) = (Vec::new(), IndexMap::new(), StopKind::Unreachable);
+        let silent = all.iter().filter(|(.., asker, _)| asker.is_none()).map(|(_, name, ..)| name.clone()).collect();
         for (_, name, asker, _) in all {
             match asker.map(|asker| asker.finish()) {
                 Some(Ok(answers)) => evidence.push((name, answers.into())),
@@ -102,7 +103,8 @@ impl Run {
             }
         }
         if let Some(why) = Reason::join(failed.iter().map(|(host, why)| why.clone().prefixed(host))) {
-            let unreachable = failed.values().flat_map(|why| why.unreachable.clone()).collect();
+            // one reason names all silent servers, so that they make one alert
+            let unreachable = if failed.values().all(|why| why.unreachable.is_empty()) { Vec::new() } else { silent };
             return Err(Stop::of(kind, Reason { unreachable, ..why }).on(failed.keys()));
         }
         let summary = clip(outputs["summary"].as_str().filter(|it| !it.is_empty()).unwrap_or("reads the servers"));
