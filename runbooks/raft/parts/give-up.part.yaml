@@ -118,8 +118,8 @@ steps:
           that: empty(result.value.not_down)
         message: a lost pod or a server in `unlisted` has come back, and answers on its Raft port
 
-  - id: last-entry
-    title: Note the last entry of each survivor, so that a later recovery sees a disk that went back in time
+  - stage: Note the last entry
+    id: last-entry             # so that a later recovery sees a disk that went back in time
     hosts: survivors
     when: host.name in outputs.cluster.are.read
     still: [ lost-quorum, lost-is-down ]
