@@ -3,9 +3,11 @@
 use std::fmt;
 use std::sync::Arc;
 
+use crate::base::BoxFuture;
 use crate::base::diag::Diagnostic;
 use crate::inventory::Selector;
 use crate::template::{EvalError, Scope, Value};
+use crate::transport::destination::Destination;
 use crate::transport::{Link, LinkError};
 
 use super::Login;
@@ -66,6 +68,11 @@ pub trait Fleet: Send + Sync {
     fn login(&self, placement: &Placement) -> Result<Login, EvalError>;
     /// The address and SSH port of a host.
     fn address(&self, host: &str) -> (String, u16);
+    /// The way to a host by the SSH settings, which may be alone in knowing its name.
+    fn destination<'a>(&'a self, _host: &'a str) -> BoxFuture<'a, Destination> {
+        Box::pin(std::future::ready(Destination::default()))
+    }
+
     /// All hosts, in inventory order.
     fn inventory(&self) -> Vec<String>;
     /// The ports that the run has found silent.

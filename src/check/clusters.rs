@@ -5,13 +5,21 @@ use std::net::IpAddr;
 use serde::Deserialize;
 
 /// An entry of the output `servers` of a runbook `AREA/members`.
-#[derive(Clone, Debug, Deserialize)]
+#[derive(Clone, Debug, Default, Deserialize)]
 pub struct Server {
     pub host: String,
     pub id: Option<String>,
+    /// A text that is the same only for two names of one machine.
+    pub machine: Option<String>,
     /// The names and addresses by which the others may know it.
     pub addresses: Vec<String>,
     pub members: Vec<Member>,
+    /// The machines that may be the members which it lacks.
+    #[serde(default)]
+    pub hints: Vec<Member>,
+    /// The number of servers that there should be.
+    #[serde(default)]
+    pub expected: usize,
     /// Whether it may know only some of the members.
     #[serde(default)]
     pub partial: bool,
@@ -32,6 +40,11 @@ pub struct Cluster {
     pub hosts: Vec<String>,
     /// The members on none of these hosts, with a bare address.
     pub missing: Vec<Member>,
+    /// The hints of the same kind, if the cluster lacks servers even with `missing`.
+    pub hinted: Vec<Member>,
+    pub expected: usize,
+    /// Each host with a name, address or ID by which the cluster knows it.
+    pub known_as: Vec<(String, String)>,
     /// Whether a server has told all of its members.
     pub is_complete: bool,
     /// Whether it calls a server as ssh does.
@@ -51,53 +64,120 @@ fn is_local(address: &str) -> bool {
     address == "localhost" || address.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback() || ip.is_unspecified())
 }
 
+impl Member {
+    /// Its bare address, name and ID.
+    pub fn names(&self) -> Vec<String> {
+        let all = [Some(bare(&self.address)), self.name.as_deref(), self.id.as_deref()];
+        all.into_iter().flatten().filter(|name| !name.is_empty() && !is_local(name)).map(str::to_owned).collect()
+    }
+
+    /// Whether two servers mean the same machine. It may have moved, but a clone with its ID has another name.
+    fn is(&self, other: &Self) -> bool {
+        let is_clone = self.name.is_some() && other.name.is_some() && self.name != other.name;
+        let is_at = |one: &Self, other: &Self| one.name.as_ref() == Some(&other.address);
+        self.address.eq_ignore_ascii_case(&other.address)
+            || is_at(self, other)
+            || is_at(other, self)
+            || self.id.is_some() && self.id == other.id && !is_clone
+    }
+}
+
+impl Server {
+    fn is_at(&self, address: &str) -> bool {
+        !is_local(bare(address)) && self.addresses.iter().any(|own| bare(own).eq_ignore_ascii_case(bare(address)))
+    }
+
+    /// Whether it has the ID of a member, and is not shown to be another one that has copied it.
+    fn has_id_of(&self, member: &Member) -> bool {
+        let is_own = |it: &&Member| self.is_at(&it.address) && it.name.as_ref().is_some_and(|name| self.is_at(name));
+        member.id.is_some()
+            && self.id == member.id
+            && self.members.iter().find(is_own).is_none_or(|it| it.id == self.id)
+    }
+
+    fn is_whole(&self) -> bool {
+        !self.partial && self.hints.is_empty() && self.members.len() >= self.expected
+    }
+}
+
 /// The position of a member's server: by its ID, or else by its address.
 fn position(member: &Member, servers: &[Server]) -> Option<usize> {
-    let address = bare(&member.address);
-    let is_there = |server: &Server| server.addresses.iter().any(|own| bare(own).eq_ignore_ascii_case(address));
-    let by_id = servers.iter().position(|server| member.id.is_some() && server.id == member.id);
-    by_id.or_else(|| servers.iter().position(|server| !is_local(address) && is_there(server)))
+    let fits = servers.iter().map(|server| (server.has_id_of(member), server.is_at(&member.address)));
+    fits.enumerate().rev().filter(|(_, fit)| *fit != (false, false)).max_by_key(|(_, fit)| *fit).map(|(at, _)| at)
+}
+
+/// Keeps each server under the first name of its machine, and returns the other names.
+pub fn merge_twins(servers: &mut Vec<Server>) -> Vec<String> {
+    let mut twins = Vec::new();
+    for server in std::mem::take(servers) {
+        match servers.iter_mut().find(|it| it.machine.is_some() && it.machine == server.machine && it.id == server.id) {
+            Some(first) => {
+                first.addresses.extend(server.addresses.into_iter().chain([server.host.clone()]));
+                twins.push(server.host);
+            }
+            None => servers.push(server),
+        }
+    }
+    twins
+}
+
+/// The members on none of the hosts, each once and with a bare address.
+fn absent<'a>(members: impl Iterator<Item = &'a Member>, servers: &[Server]) -> Vec<Member> {
+    let others = members.filter(|member| position(member, servers).is_none());
+    let mut others: Vec<Member> = others.map(|it| Member { address: bare(&it.address).into(), ..it.clone() }).collect();
+    others.retain(|member| !is_local(&member.address) && !member.address.is_empty());
+    others.sort_by_key(|member| (member.address.clone(), member.name.is_none()));
+    let is_first = |(at, member): &(usize, &Member)| !others[..*at].iter().any(|earlier| earlier.is(member));
+    others.iter().enumerate().filter(is_first).map(|(_, member)| member.clone()).collect()
+}
+
+/// The servers that one names. A hint does not tie a server with members to a cluster that is whole without it.
+fn named(server: &Server, servers: &[Server]) -> Vec<usize> {
+    let hinted = server.hints.iter().filter_map(|hint| position(hint, servers));
+    let hinted = hinted.filter(|other| server.partial || !servers[*other].is_whole());
+    server.members.iter().filter_map(|member| position(member, servers)).chain(hinted).collect()
+}
+
+fn cluster(own: &[&Server], servers: &[Server]) -> Cluster {
+    let (members, hints) = (own.iter().flat_map(|it| &it.members), own.iter().flat_map(|it| &it.hints));
+    let (missing, mut hinted) = (absent(members.clone(), servers), absent(hints, servers));
+    let is_complete = own.iter().any(|server| !server.partial);
+    let expected = own.iter().map(|server| server.expected).max().unwrap_or(0);
+    let is_short = !is_complete || own.len() + missing.len() < expected;
+    hinted.retain(|hint| is_short && !missing.iter().any(|member| member.is(hint)));
+    let mut found = members.filter_map(|member| Some((&servers[position(member, servers)?].host, member)));
+    let known_as = found.clone().flat_map(|(host, it)| it.names().into_iter().map(|name| (host.clone(), name)));
+    Cluster {
+        hosts: own.iter().map(|server| server.host.clone()).collect(),
+        missing,
+        hinted,
+        expected,
+        known_as: known_as.collect(),
+        is_complete,
+        uses_host_names: found.any(|(host, member)| member.name.as_ref() == Some(host)),
+    }
 }
 
 /// Servers are of one cluster if one names the other, or both name the same member. One that knows none joins the first.
 pub fn clusters(servers: &[Server]) -> Vec<Cluster> {
-    let missing = |server: &Server| -> Vec<Member> {
-        let others = server.members.iter().filter(|member| position(member, servers).is_none());
-        let others = others.map(|member| Member { address: bare(&member.address).to_owned(), ..member.clone() });
-        others.filter(|member| !is_local(&member.address) && !member.address.is_empty()).collect()
-    };
-    let missing: Vec<_> = servers.iter().map(missing).collect();
+    let missing: Vec<_> = servers.iter().map(|server| absent(server.members.iter(), servers)).collect();
     let mut labels: Vec<usize> = (0..servers.len()).collect();
     let mut join = |one: usize, other: usize| {
         let (from, to) = (labels[one].max(labels[other]), labels[one].min(labels[other]));
         labels.iter_mut().filter(|label| **label == from).for_each(|label| *label = to);
     };
-    let named: Vec<Vec<usize>> =
-        servers.iter().map(|one| one.members.iter().filter_map(|member| position(member, servers)).collect()).collect();
+    let named: Vec<Vec<usize>> = servers.iter().map(|one| named(one, servers)).collect();
     for (one, server) in servers.iter().enumerate() {
         let shares =
             |other: &usize| missing[*other].iter().any(|its| missing[one].iter().any(|own| own.address == its.address));
-        let is_unplaced = server.members.is_empty() && named.iter().all(|all| !all.contains(&one));
+        let is_unplaced =
+            server.members.is_empty() && named[one].is_empty() && named.iter().all(|all| !all.contains(&one));
         let first = is_unplaced.then(|| servers.iter().position(|other| !other.members.is_empty()).unwrap_or(0));
         named[one].iter().copied().chain((0..one).filter(shares)).chain(first).for_each(|other| join(one, other));
     }
-    let cluster = |label: usize| {
-        let own: Vec<usize> = (0..servers.len()).filter(|one| labels[*one] == label).collect();
-        let mut all: Vec<Member> = own.iter().flat_map(|one| missing[*one].clone()).collect();
-        all.sort_by_key(|member| (member.address.clone(), member.name.is_none()));
-        all.dedup_by(|one, other| one.address == other.address);
-        let is_host_name = |member: &Member| {
-            position(member, servers).is_some_and(|at| member.name.as_ref() == Some(&servers[at].host))
-        };
-        let own = own.iter().map(|one| &servers[*one]);
-        Cluster {
-            hosts: own.clone().map(|server| server.host.clone()).collect(),
-            missing: all,
-            is_complete: own.clone().any(|server| !server.partial),
-            uses_host_names: own.flat_map(|server| &server.members).any(is_host_name),
-        }
-    };
-    (0..servers.len()).filter(|one| labels[*one] == *one).map(cluster).collect()
+    let with = |label: usize| servers.iter().zip(&labels).filter(move |(_, own)| **own == label).map(|(it, _)| it);
+    let firsts = (0..servers.len()).filter(|one| labels[*one] == *one);
+    firsts.map(|label| cluster(&with(label).collect::<Vec<_>>(), servers)).collect()
 }
 
 #[cfg(test)]
@@ -113,12 +193,20 @@ mod tests {
             addresses: vec![format!("10.0.0.{number}")],
             members: members.iter().map(member).collect(),
             partial: members.is_empty(),
+            ..Server::default()
         }
+    }
+
+    /// The same with hints, in a cluster that should have three servers.
+    fn hinting(number: u8, members: &[u8], hints: &[u8]) -> Server {
+        Server { hints: server(number, hints).members, expected: 3, ..server(number, members) }
     }
 
     /// Each cluster as `HOSTS + MISSING`.
     fn sorted(servers: &[Server]) -> Vec<String> {
-        let missing = |cluster: &Cluster| cluster.missing.iter().map(|one| one.address.clone()).collect::<Vec<_>>();
+        let missing = |cluster: &Cluster| {
+            cluster.missing.iter().chain(&cluster.hinted).map(|one| one.address.clone()).collect::<Vec<_>>()
+        };
         clusters(servers).iter().map(|one| format!("{} + {}", one.hosts.join(" "), missing(one).join(" "))).collect()
     }
 
@@ -153,6 +241,45 @@ mod tests {
     fn an_empty_server_tells_no_members() {
         let complete = |members: &[u8]| clusters(&[server(1, members)])[0].is_complete;
         assert_eq!([complete(&[]), complete(&[1])], [false, true]);
+    }
+
+    #[test]
+    fn hints_count_only_while_servers_lack() {
+        assert_eq!(sorted(&[hinting(1, &[1, 2], &[3])]), ["h1 + 10.0.0.2 10.0.0.3"]);
+        assert_eq!(sorted(&[hinting(1, &[], &[2, 9]), server(2, &[1, 2, 3])]), ["h1 h2 + 10.0.0.3"]);
+    }
+
+    #[test]
+    fn hints_join_halves_but_no_whole_cluster() {
+        assert_eq!(sorted(&[hinting(1, &[1], &[2, 3]), hinting(2, &[2, 3], &[1])]), ["h1 h2 + 10.0.0.3"]);
+        assert_eq!(sorted(&[hinting(1, &[1], &[5]), server(5, &[5])]), ["h1 + ", "h5 + "]);
+    }
+
+    #[test]
+    fn a_dead_server_that_moved_is_missing_once() {
+        let mut later = server(2, &[1, 2, 3]);
+        later.members[2].address = "10.9.9.9:8300".into();
+        assert_eq!(sorted(&[server(1, &[1, 2, 3]), later]), ["h1 h2 + 10.0.0.3"]);
+    }
+
+    #[test]
+    fn a_copied_id_hides_no_member() {
+        let mut clone = Server { id: Some("id-2".into()), ..server(1, &[1, 2]) };
+        clone.addresses.push("h1".into());
+        clone.members[0].name = Some("h1".into());
+        assert_eq!(sorted(&[clone]), ["h1 + 10.0.0.2"]);
+    }
+
+    #[test]
+    fn only_names_of_one_machine_are_merged() {
+        let on = |host: &str, machine: Option<&str>| Server {
+            host: host.into(),
+            machine: machine.map(Into::into),
+            ..server(1, &[1])
+        };
+        let mut all =
+            vec![on("a", Some("m")), on("b", Some("clone")), on("c", Some("m")), on("d", None), on("e", None)];
+        assert_eq!(merge_twins(&mut all), ["c"]);
     }
 
     #[test]

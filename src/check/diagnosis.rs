@@ -250,7 +250,9 @@ impl Diagnosis {
         found.summary = if found.state == Health::Outage { summary } else { format!("{} {summary}", found.summary) };
         found.state = Health::Unknown;
         // these causes speak of the servers that were not seen
-        found.causes.retain(|cause| !["unlisted", "unasked", "no_data", "silent"].contains(&cause.code.as_str()));
+        found
+            .causes
+            .retain(|cause| !["unlisted", "unasked", "missing", "no_data", "silent"].contains(&cause.code.as_str()));
         found.causes.push(Cause { code: "unasked".to_owned(), message });
     }
 

@@ -1,18 +1,19 @@
 //! Finds the servers of each system among hosts that are in none of its groups, by the runbooks `AREA/members`.
 
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use futures_util::future::join_all;
 use serde::Deserialize;
 
-use super::clusters::{Cluster, Member, Server, clusters};
+use super::clusters::{Cluster, Member, Server, clusters, merge_twins};
 use super::diagnosis::{Diagnoser, failure, read, read_early};
 use crate::exec::{self, Cancel};
 use crate::inventory::{self, Host, HostName};
 use crate::plan;
 use crate::project::Survey;
 use crate::transport::Transport;
-use crate::transport::destination::destination;
+use crate::transport::destination::Destination;
 use crate::transport::hasty::Hasty;
 
 /// The most hosts that are searched.
@@ -26,16 +27,32 @@ pub struct System {
     pub hosts: Vec<String>,
     /// Its other members, each as ssh would know it.
     pub missing: Vec<String>,
+    /// Whether only a hint names some of those.
+    pub is_hinted: bool,
+    /// The number of servers that there should be.
+    pub expected: usize,
+    /// Each host with a name, address or ID by which the cluster knows it.
+    pub known_as: Vec<(String, String)>,
     /// Whether a server has told all members.
     pub is_complete: bool,
     /// Why the members may be incomplete all the same.
     pub caveat: Option<String>,
 }
 
+impl System {
+    /// Whether it may have members that nobody has named.
+    pub fn is_short(&self) -> bool {
+        !self.is_complete || self.hosts.len() + self.missing.len() < self.expected
+    }
+}
+
 /// The systems that were found, and why others may be missing.
+#[derive(Default)]
 pub struct Found {
     pub systems: Vec<System>,
     pub failures: Vec<String>,
+    /// The hosts that are another name of an earlier one.
+    pub twins: Vec<String>,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -57,16 +74,58 @@ fn lines(area: &str, params: &[String]) -> String {
 #[derive(Default, Deserialize)]
 struct Outputs {
     servers: Vec<Server>,
+    /// The hosts that were asked, and have no server.
+    #[serde(default)]
+    without: Vec<String>,
     caveat: Option<String>,
+}
+
+/// A member that is on no host with a server.
+struct Absent {
+    survey: usize,
+    member: Member,
+    is_hint: bool,
+    /// Its name for ssh, and the addresses to which that leads.
+    ssh_name: String,
+    destination: Vec<String>,
+}
+
+impl Absent {
+    /// Takes its name in the cluster if ssh knows it by that, since keys and settings go by names. Otherwise its address.
+    async fn of(survey: usize, member: &Member, cluster: &Cluster, like: Option<&Host>) -> Self {
+        let leads_to = async |name: &String| {
+            let mut host = exec::address(&HostName::new(name.as_str()), like);
+            host.address.clone_from(name);
+            if inventory::is_name(name) { Destination::of(&host).await.names().await } else { Vec::new() }
+        };
+        let mut ssh_name = member.name.as_ref().filter(|name| inventory::is_name(name)).unwrap_or(&member.address);
+        let mut destination = leads_to(ssh_name).await;
+        if *ssh_name != member.address && !cluster.uses_host_names && !destination.contains(&member.address) {
+            (ssh_name, destination) = (&member.address, leads_to(&member.address).await);
+        }
+        let is_hint = !cluster.missing.contains(member);
+        Self { survey, member: member.clone(), is_hint, ssh_name: ssh_name.clone(), destination }
+    }
+
+    /// The one name of its machine, which another system may know by name where this one has an address.
+    fn machine<'a>(&'a self, all: &'a [Self]) -> &'a String {
+        let covers = |one: &Self, Self { member: Member { address, .. }, .. }: &Self| {
+            [&one.member.address, &one.ssh_name].contains(&address) || one.destination.contains(address)
+        };
+        let same = all.iter().filter(|other| covers(self, other) || covers(other, self));
+        &same.min_by_key(|it| it.ssh_name.parse::<IpAddr>().is_ok()).unwrap_or(self).ssh_name
+    }
 }
 
 impl Diagnoser<'_> {
     /// Searches the hosts for the systems of these surveys. Without `waits`, a slow host counts only if the others name it.
+    /// A cluster on none but the `added` hosts is not the one that was meant.
     pub async fn search(
         &mut self,
         surveys: &[Survey],
         transport: Arc<dyn Transport>,
         waits: bool,
+        added: &[String],
         cancel: &Cancel,
     ) -> Result<Found, SearchError> {
         let (mut plans, mut searched) = (Vec::new(), Vec::new());
@@ -87,57 +146,67 @@ impl Diagnoser<'_> {
         } else {
             read(&plans, &(Arc::new(Hasty::new(transport)) as Arc<dyn Transport>), cancel).await
         };
-        let mut found = Found { systems: Vec::new(), failures: Vec::new() };
+        let (mut found, mut chosen, mut absent) = (Found::default(), Vec::new(), Vec::new());
         for (survey, (surveyed, (param, among))) in read.iter().zip(searched).enumerate() {
             let outputs = serde_json::from_value::<Outputs>(surveyed.outputs.to_json());
             let unusable =
                 || Some(format!("cannot use the members of {}: {}", surveys[survey].name, outputs.as_ref().err()?));
             found.failures.extend(failure(surveyed).or_else(unusable).filter(|why| !found.failures.contains(why)));
-            let Outputs { servers, caveat } = outputs.unwrap_or_default();
+            let Outputs { mut servers, without, caveat } = outputs.unwrap_or_default();
+            found.twins.extend(merge_twins(&mut servers));
             let mut all = clusters(&servers);
+            all.retain(|one| !one.hosts.iter().all(|host| added.contains(host)));
             if all.len() > 1 {
                 let area = surveys[survey].name.trim_end_matches("/survey").to_owned();
                 let params = all.iter().map(|one| format!("{param}={}", one.hosts.join(","))).collect();
                 return Err(SearchError::Several { area, params });
             }
             if let Some(cluster) = all.pop() {
-                found.systems.push(System { caveat, ..self.place(survey, cluster, &among).await });
+                let (like, members) =
+                    (self.inventory.host(&cluster.hosts[0]), cluster.missing.iter().chain(&cluster.hinted));
+                absent.extend(join_all(members.map(|member| Absent::of(survey, member, &cluster, like))).await);
+                let Cluster { hosts, expected, known_as, is_complete, .. } = cluster;
+                let (missing, is_hinted) = (Vec::new(), false);
+                chosen.push((
+                    System { survey, hosts, missing, is_hinted, expected, known_as, is_complete, caveat },
+                    among,
+                    without,
+                ));
             }
+        }
+        for (mut system, mut among, without) in chosen {
+            among.retain(|name| !system.hosts.iter().chain(&found.twins).any(|host| *name == **host));
+            self.place(&mut system, &absent, &among, &without).await;
+            found.systems.push(system);
         }
         Ok(found)
     }
 
-    /// Looks for the missing members among the hosts on which no server was found, such as silent ones.
-    async fn place(&self, survey: usize, cluster: Cluster, among: &[HostName]) -> System {
-        let Cluster { mut hosts, mut missing, is_complete, uses_host_names } = cluster;
-        let others = among.iter().filter(|name| !hosts.contains(&name.to_string()) && !missing.is_empty());
-        let others: Vec<&Host> = others.filter_map(|name| self.inventory.host(name)).collect();
-        let known = join_all(others.iter().map(|host| async {
-            let mut known = destination(&exec::address(&host.name, Some(host))).await;
-            known.extend([host.name.to_string(), host.address.clone()]);
-            known
-        }));
-        for (host, known) in others.iter().zip(known.await) {
-            let is_there =
-                |member: &Member| known.contains(&member.address) || member.name.as_deref() == Some(&host.name);
-            if missing.iter().any(is_there) {
-                missing.retain(|member| !is_there(member));
-                hosts.push(host.name.to_string());
+    /// Looks for the absent members among the hosts on which no server was found, such as silent ones.
+    async fn place(&self, system: &mut System, absent: &[Absent], among: &[HostName], without: &[String]) {
+        let own: Vec<&Absent> = absent.iter().filter(|it| it.survey == system.survey).collect();
+        let others = among.iter().filter(|_| !own.is_empty()).filter_map(|name| self.inventory.host(name));
+        let others = join_all(others.map(|host| async {
+            let found = Destination::of(&exec::address(&host.name, Some(host))).await.names().await;
+            (host.name.to_string(), [host.names(), found].concat())
+        }))
+        .await;
+        for it in own {
+            let (machine, names) = (it.machine(absent), it.member.names());
+            let by_name = others.iter().find(|(host, _)| host == machine);
+            match by_name.or_else(|| others.iter().find(|(_, known)| names.iter().any(|name| known.contains(name)))) {
+                // a join list may also name a load balancer or a client
+                Some((host, _)) if it.is_hint && without.contains(host) => {}
+                Some((host, _)) => {
+                    system.known_as.extend(names.into_iter().map(|name| (host.clone(), name)));
+                    system.hosts.extend((!system.hosts.contains(host)).then(|| host.clone()));
+                }
+                None if system.missing.contains(machine) || system.hosts.contains(machine) => {}
+                None => {
+                    system.is_hinted |= it.is_hint;
+                    system.missing.push(machine.clone());
+                }
             }
         }
-        let like = self.inventory.host(&hosts[0]);
-        let missing = join_all(missing.iter().map(|member| ssh_name(member, like, uses_host_names))).await;
-        System { survey, hosts, missing, is_complete, caveat: None }
     }
-}
-
-/// The name of a member if ssh knows it by that, since keys and settings go by names. Otherwise its address.
-async fn ssh_name(member: &Member, like: Option<&Host>, uses_host_names: bool) -> String {
-    let Some(name) = member.name.as_ref().filter(|name| inventory::is_name(name)) else {
-        return member.address.clone();
-    };
-    let mut host = exec::address(&HostName::new(name.as_str()), like);
-    host.address.clone_from(name);
-    let is_known = uses_host_names || destination(&host).await.contains(&member.address);
-    if is_known { name.clone() } else { member.address.clone() }
 }

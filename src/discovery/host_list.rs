@@ -20,11 +20,18 @@ pub fn inventory(list: &str) -> Result<String> {
     Ok(yaml::block(&json!({ "inventory": "command-line", "hosts": hosts(list)? }), 0))
 }
 
-/// An inventory file with the hosts of a list, and these groups.
-pub fn with_groups(list: &str, groups: &[(&str, &[String])]) -> Result<String> {
+/// An inventory file with the hosts of a list, these groups, and the other names of each host.
+pub fn with_groups(list: &str, groups: &[(&str, &[String])], known_as: impl Fn(&str) -> Vec<String>) -> Result<String> {
+    let mut hosts = hosts(list)?;
+    for (name, host) in &mut hosts {
+        let names = known_as(name);
+        if !names.is_empty() {
+            host["vars"] = json!({ "known_as": names });
+        }
+    }
     let groups: Map<_, _> =
         groups.iter().map(|(name, hosts)| ((*name).to_owned(), json!({ "hosts": hosts }))).collect();
-    Ok(yaml::block(&json!({ "inventory": "servers", "hosts": hosts(list)?, "groups": groups }), 0))
+    Ok(yaml::block(&json!({ "inventory": "servers", "hosts": hosts, "groups": groups }), 0))
 }
 
 /// A list with more hosts, which get the user and the port of its first one. What is no host name or address is left out.
@@ -43,6 +50,12 @@ pub fn extended(list: &str, more: &[String]) -> String {
     });
     let all: Vec<String> = list.split(',').filter(|item| !item.is_empty()).map(str::to_owned).chain(more).collect();
     all.join(",") + if all.len() == 1 { "," } else { "" }
+}
+
+/// A list without the hosts of these names.
+pub fn without(list: &str, names: &[String]) -> String {
+    let is_named = |item: &str| Entry::parse(item.trim()).is_some_and(|entry| names.contains(&host_name(entry.host)));
+    extended(&list.split(',').filter(|item| !is_named(item)).collect::<Vec<_>>().join(","), &[])
 }
 
 fn hosts(list: &str) -> Result<Map<String, Value>> {

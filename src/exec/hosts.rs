@@ -12,9 +12,11 @@ use tokio::sync::{OnceCell, Semaphore};
 use crate::action::Ready;
 use crate::base::ids::RunId;
 use crate::base::reason::{Code, Reason};
+use crate::base::sync::Mutex;
 use crate::event::{EventKind, Note, RunState};
 use crate::inventory::{Host, HostName, Inventory, Via};
 use crate::journal::{JournalError, RunLog};
+use crate::transport::destination::Destination;
 use crate::transport::recording_link::recording;
 use crate::transport::silences::Silences;
 use crate::transport::{self, Connect, HostAddr, Link, LinkError, Notice, Ticket, Transport};
@@ -40,9 +42,23 @@ pub(super) struct Hosts {
     pub(super) readers: Semaphore,
     /// Ports that did not answer.
     pub(super) silences: Silences,
+    /// The answers of `ssh -G` so far.
+    pub(super) destinations: Mutex<BTreeMap<HostName, Destination>>,
 }
 
 impl Hosts {
+    /// The way to a host by the SSH settings. A simulated run must not depend on those.
+    pub(super) async fn destination(&self, host: Option<&Host>) -> Destination {
+        let is_real = self.links.values().flatten().any(|link| !link.is_simulated());
+        let Some(host) = host.filter(|_| is_real) else { return Destination::default() };
+        if let Some(known) = self.destinations.lock().get(&host.name) {
+            return known.clone();
+        }
+        let found = Destination::of(&address(&host.name, Some(host))).await;
+        self.destinations.lock().insert(host.name.clone(), found.clone());
+        found
+    }
+
     /// The link to a host that can be reached.
     pub(super) fn link(&self, host: &str) -> Option<&Arc<dyn Link>> {
         self.links.get(host)?.as_ref().ok()

@@ -7,6 +7,7 @@ use crate::base::health::Diagnosed;
 use crate::base::ids::RunId;
 use crate::base::reason::Reason;
 use crate::base::secret::{RedactedJson, Redactor};
+use crate::base::sync::Mutex;
 use crate::event::EventKind;
 use crate::inventory::HostName;
 use crate::journal::{JournalError, RunLog};
@@ -100,6 +101,7 @@ impl Run {
             asked_to_lock: std::sync::atomic::AtomicBool::new(false),
             readers: tokio::sync::Semaphore::new(hosts::READERS),
             silences: Silences::default(),
+            destinations: Mutex::default(),
         };
         let memory = again.map(|again| Memory { state: log.state(), again });
         let no_return = memory.iter().flat_map(|memory| memory.state.no_return().keys()).map(|(_, host)| host.clone());

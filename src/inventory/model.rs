@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::vars::Vars;
 use crate::base::privilege::Privilege;
 use crate::base::span::Span;
-use crate::text::Sp;
+use crate::text::{Node, Sp};
 
 /// The name of a host of the inventory, or `controller`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
@@ -159,6 +159,17 @@ pub struct Host {
     pub vars: Vars,
     /// The origins of its values, and the settings that refloat cannot use.
     pub details: Details,
+}
+
+impl Host {
+    /// Its name, its address, and the entries of its var `known_as`.
+    pub fn names(&self) -> Vec<String> {
+        let mut names = vec![self.name.to_string(), self.address.clone()];
+        if let Some(Node::List(more)) = self.vars.value("known_as").as_deref().map(|tree| &tree.value) {
+            names.extend(more.iter().filter_map(|name| name.text()).map(str::to_owned));
+        }
+        names
+    }
 }
 
 /// Metadata of a host. A plan stores none of it.

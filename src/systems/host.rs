@@ -1,6 +1,7 @@
 //! The questions that a product asks a host. A real host, a simulated one and a recording answer them alike.
 
 use std::fmt;
+use std::net::IpAddr;
 use std::time::Duration;
 
 use serde::de::DeserializeOwned;
@@ -207,6 +208,10 @@ pub struct Host<'a> {
     pub name: &'a str,
     /// Its address in the inventory.
     pub address: &'a str,
+    /// The names, addresses and IDs of the var `known_as`. They may be out of date.
+    pub known_as: Vec<String>,
+    /// The host name that the SSH settings give to a silent host, and then its IP addresses.
+    pub destination: Vec<String>,
     asker: Option<&'a dyn Asker>,
     manner: Manner,
 }
@@ -214,7 +219,18 @@ pub struct Host<'a> {
 impl<'a> Host<'a> {
     pub fn new(name: &'a str, address: &'a str, asker: Option<&'a dyn Asker>) -> Self {
         let manner = Manner { user: None, env: Vec::new(), timeout: Duration::from_mins(1), secret: false };
-        Self { name, address, asker, manner }
+        Self { name, address, known_as: Vec::new(), destination: Vec::new(), asker, manner }
+    }
+
+    /// Its address for other hosts, also if only the SSH settings know its name.
+    pub fn ssh_address(&self) -> &str {
+        self.destination.first().filter(|_| self.address.parse::<IpAddr>().is_err()).map_or(self.address, |it| it)
+    }
+
+    /// Whether a name, a bare address or an ID is its own.
+    pub fn is_called(&self, text: &str) -> bool {
+        let more = self.destination.iter().chain(&self.known_as).map(String::as_str);
+        more.chain([self.name, self.address]).any(|own| own.eq_ignore_ascii_case(text))
     }
 
     pub fn is_up(&self) -> bool {

@@ -8,6 +8,9 @@ use serde_json::{Value as Json, json};
 use super::host::{Host, typed};
 use crate::base::BoxFuture;
 
+/// The var with the other names, addresses and IDs of a host. Every product takes it.
+pub const KNOWN_AS: &str = "known_as";
+
 /// A product. The fields of its types are the names that runbooks see.
 pub trait System: Sized + Sync + 'static {
     const NAME: &'static str;
@@ -53,6 +56,8 @@ pub struct Context {
     pub subject: Option<String>,
     /// The outputs of the inspection that `again` names; otherwise null.
     pub before: Json,
+    /// The hosts of the servers' group that are not among the servers, each with all its names and addresses.
+    pub others: IndexMap<String, Vec<String>>,
 }
 
 /// The result of an inspection.
@@ -148,7 +153,7 @@ impl<S: System> AnySystem for S {
         Names {
             ways: S::WAYS.iter().map(|(name, _)| *name).collect(),
             params: keys::<S::Params>(),
-            vars: keys::<S::Vars>(),
+            vars: [keys::<S::Vars>(), vec![KNOWN_AS.to_owned()]].concat(),
             server: keys::<S::Server>(),
             cluster: keys::<S::Cluster>()
                 .into_iter()
@@ -160,7 +165,11 @@ impl<S: System> AnySystem for S {
 
     fn inspect<'a>(&self, input: Input<'a>) -> BoxFuture<'a, Result<Output, serde_json::Error>> {
         Box::pin(async move {
-            let hosts = input.hosts.into_iter().map(|(host, vars)| given(vars).map(|vars| (host, vars)));
+            let hosts = input.hosts.into_iter().map(|(mut host, vars)| {
+                let names = vars[KNOWN_AS].as_array().into_iter().flatten();
+                host.known_as = names.map(|it| it.as_str().map_or_else(|| it.to_string(), Into::into)).collect();
+                given(vars).map(|vars| (host, vars))
+            });
             let request = Request::<S> {
                 hosts: hosts.collect::<Result<_, _>>()?,
                 way: S::WAYS.iter().find(|(name, _)| input.way == Some(name)).map(|(_, way)| *way),

@@ -95,7 +95,7 @@ fn fence(recording: Recording, host: &str, since: u64, joined: &str) -> Json {
         .add(host, r#"{"read":"/var/lib/consul/refloat-joined"}"#, &json!({ "value": joined }));
     let forced = json!({ "entries": { "consul-1": { "term": 1, "index": 5 } } });
     let before = json!({ "targets": { "newest": "consul-1" }, "forced": forced });
-    recording.context = Context { run: "run-2".into(), subject: Some(host.into()), before };
+    recording.context = Context { run: "run-2".into(), subject: Some(host.into()), before, ..Context::default() };
     recording.inspect(Some("fence"), json!({ "lost": [host] }))
 }
 

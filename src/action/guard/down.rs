@@ -12,7 +12,7 @@ use crate::transport::{Command, Port};
 
 use super::judgement::{Seen, Truth, no_hosts, unheard};
 use super::model::Ports;
-use super::ports::{HostPort, Sightings, Vantage, look_from_all};
+use super::ports::{HostPort, Sightings, Vantage, Wanted, look_from_all};
 
 /// Prints the listening TCP ports, in hexadecimal.
 const LISTENING: &str = "sed -n 's/^ *[0-9]*: [0-9A-F]*:\\([0-9A-F]*\\) [0-9A-F]*:0000 0A .*/\\1/p' /proc/net/tcp
@@ -28,7 +28,7 @@ pub(in crate::action) const SIMULATED: Simulated = &[("listening", |_, host| mat
 
 /// Judges `down`. Also returns the hosts that were only silent, and so are not proved dead.
 pub(super) async fn down(spec: &Ports, fleet: &dyn Fleet) -> Result<(Vec<Seen>, Vec<String>), Diagnostic> {
-    let Sightings { hosts, vantages } = match look_from_all(spec, fleet, fleet.patience()).await? {
+    let Sightings { hosts, vantages } = match look_from_all(spec, fleet, (Wanted::Down, fleet.patience())).await? {
         Ok(look) => look,
         Err(unknown) => return Ok((unknown, Vec::new())),
     };

@@ -3,6 +3,8 @@
 //! Silence proves nothing about the far side of a partition, and nothing at all if the vantage's own network is down.
 //! So a vantage counts only if, right after its check, another host of the inventory answers it on one of these ports
 //! or on SSH.
+//!
+//! Where a vantage cannot look up the name of a host, it tries the address that the SSH settings give.
 
 use std::net::IpAddr;
 
@@ -13,6 +15,7 @@ use crate::action::probe;
 use crate::action::words::visible;
 use crate::base::address::with_port;
 use crate::base::diag::Diagnostic;
+use crate::inventory::HostName;
 use crate::template::{EvalError, Plain, Text};
 use crate::transport::Port;
 use crate::transport::silences::{Look, Patience};
@@ -49,6 +52,13 @@ pub(super) enum Blind {
     NoWitness,
 }
 
+/// The state that a guard must show. Doubt counts against it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Wanted {
+    Up,
+    Down,
+}
+
 /// The results from one vantage.
 pub(super) struct Vantage {
     pub(super) name: String,
@@ -79,6 +89,18 @@ fn place(host: &str, own: &str, text: &str) -> HostPort {
     HostPort { host: host.to_owned(), address, port: port.parse().unwrap_or_default(), words }
 }
 
+/// A place at the address that the SSH settings give, if it is written with the name of its host.
+async fn by_ssh(fleet: &dyn Fleet, vantage: &str, place: &HostPort) -> Option<String> {
+    let own = fleet.address(&place.host).0;
+    if own.parse::<IpAddr>().is_ok() || place.address != Ok(with_port(&own, place.port)) {
+        return None;
+    }
+    let destination = fleet.destination(&place.host).await;
+    // the network behind a jump host is silent to the controller, whatever runs there
+    let is_hidden = destination.is_relayed && vantage == HostName::CONTROLLER;
+    destination.host.filter(|host| *host != own && !is_hidden).map(|host| with_port(&host, place.port))
+}
+
 /// Checks these places from one vantage.
 async fn observe(
     spec: &Ports,
@@ -86,10 +108,15 @@ async fn observe(
     vantage: &str,
     hosts: &[String],
     places: &[HostPort],
-    patience: Patience,
+    (wanted, patience): (Wanted, Patience),
 ) -> Vantage {
     let name = vantage.to_owned();
-    let addresses: Vec<String> = places.iter().filter_map(|place| place.address.clone().ok()).collect();
+    let mut addresses: Vec<String> = places.iter().filter_map(|place| place.address.clone().ok()).collect();
+    let mut spares = Vec::new();
+    for place in places {
+        spares.push(by_ssh(fleet, vantage, place).await);
+    }
+    addresses.extend(spares.iter().flatten().cloned());
     let find_witness = || witness::answered(fleet, vantage, hosts, &spec.ports);
     let look = match fleet.link(vantage) {
         Ok(link) => {
@@ -101,11 +128,15 @@ async fn observe(
         Ok(look) => look,
         Err(why) => return Vantage { name, views: Vec::new(), counts: Err(Blind::NoLink(why)) },
     };
-    let view = |place: &HostPort| match &place.address {
-        Ok(address) => ports.get(address).cloned().unwrap_or(Port::Silent),
-        Err(why) => Port::Unasked(why.to_string()),
+    let seen = |address: &String| ports.get(address).cloned().unwrap_or(Port::Silent);
+    let view = |place: &HostPort, spare: Option<String>| match (place.address.as_ref().map(seen), spare) {
+        (Ok(Port::Unasked(_)), Some(spare)) => seen(&spare),
+        // a lookup that hangs is silent too
+        (Ok(Port::Silent), Some(spare)) if wanted == Wanted::Down && seen(&spare) == Port::Open => Port::Open,
+        (Ok(port), _) => port,
+        (Err(why), _) => Port::Unasked(why.to_string()),
     };
-    let views = places.iter().map(|place| (place.clone(), view(place))).collect();
+    let views = places.iter().zip(spares).map(|(place, spare)| (place.clone(), view(place, spare))).collect();
     Vantage { name, views, counts: witness.ok_or(Blind::NoWitness) }
 }
 
@@ -118,7 +149,7 @@ pub(super) struct Sightings {
 pub(super) async fn look_from_all(
     spec: &Ports,
     fleet: &dyn Fleet,
-    patience: Patience,
+    manner: (Wanted, Patience),
 ) -> Result<Result<Sightings, Vec<Seen>>, Diagnostic> {
     let hosts = fleet.resolve(&spec.hosts)?;
     let (mut all, mut unknown) = (Vec::new(), Vec::new());
@@ -137,13 +168,13 @@ pub(super) async fn look_from_all(
     }
     // without hosts, no vantage is needed
     let from = if hosts.is_empty() { Vec::new() } else { fleet.resolve(&spec.from)? };
-    let vantages = join_all(from.iter().map(|vantage| observe(spec, fleet, vantage, &hosts, &all, patience))).await;
+    let vantages = join_all(from.iter().map(|vantage| observe(spec, fleet, vantage, &hosts, &all, manner))).await;
     Ok(Ok(Sightings { hosts, vantages }))
 }
 
 /// Judges `up`: every port of every host answers every vantage.
 pub(super) async fn up(spec: &Ports, fleet: &dyn Fleet) -> Outcome {
-    let Sightings { hosts, vantages } = match look_from_all(spec, fleet, Patience::Full).await? {
+    let Sightings { hosts, vantages } = match look_from_all(spec, fleet, (Wanted::Up, Patience::Full)).await? {
         Ok(look) => look,
         Err(unknown) => return Ok(unknown),
     };

@@ -11,7 +11,7 @@ use crate::action::fleet::Fleet;
 use crate::base::address::with_port;
 use crate::template::{Plain, Text};
 use crate::transport::silences::PATIENCE;
-use crate::transport::{Dialed, Port};
+use crate::transport::{Dialed, HostReader, Port};
 
 /// The delay before dialing the next host in parallel. The first usually answers. Dialing all at once would hit every
 /// sshd of a large inventory from every vantage, and sshd starts dropping connections at ten unauthenticated ones.
@@ -19,6 +19,9 @@ const ALONE: Duration = Duration::from_millis(50);
 
 /// The batch size if forwarding is forbidden, so that the vantage must connect by itself.
 const BY_ITSELF: usize = 8;
+
+/// The most hosts that are looked up in the SSH settings, each with a process of its own.
+const BY_SSH: usize = 8;
 
 /// The first other host that answers a vantage, on SSH or on one of these ports.
 pub(super) async fn answered(
@@ -30,12 +33,38 @@ pub(super) async fn answered(
     let link = fleet.link(vantage).ok()?;
     let look = link.look();
     let linked = |host: &str| fleet.link(host).is_ok();
-    let others = order(&fleet.inventory(), vantage, hosts, linked).into_iter();
-    let mut looks = others.flat_map(|other| {
-        let (address, ssh) = fleet.address(&other);
-        let own = places(ports, &other, fleet).unwrap_or_default().into_iter().filter_map(|place| place.address.ok());
-        addresses(&address, ssh, own.collect()).into_iter().map(move |address| (other.clone(), address))
-    });
+    let others = order(&fleet.inventory(), vantage, hosts, linked);
+    let mut looks = Vec::new();
+    for other in &others {
+        let (address, ssh) = fleet.address(other);
+        let own = places(ports, other, fleet).unwrap_or_default().into_iter().filter_map(|place| place.address.ok());
+        looks.extend(addresses(&address, ssh, own.collect()).into_iter().map(|address| (other.clone(), address)));
+    }
+    if let Some(other) = first_open(look, looks.clone()).await {
+        return Some(other);
+    }
+    let (own, mut by_ssh) = (fleet.destination(vantage).await, Vec::new());
+    for other in others.iter().take(BY_SSH) {
+        let to = fleet.destination(other).await;
+        // outside of the jump host's network, that address may be another machine's
+        let is_other = (own.is_relayed || !to.is_relayed) && to.host != own.host;
+        let place = to.host.zip(to.port).map(|(host, port)| (other.clone(), with_port(&host, port)));
+        by_ssh.extend(place.filter(|place| is_other && !looks.contains(place)));
+    }
+    if let Some(other) = first_open(look, by_ssh).await {
+        return Some(other);
+    }
+    // The last host behind a jump host has only that one to talk to. Any answer from it has come that way.
+    if !own.is_relayed || others.iter().any(|other| linked(other)) {
+        return None;
+    }
+    let seen = look.ports(&[with_port("127.0.0.1", own.port?)], PATIENCE).await.ok()?;
+    matches!(seen[..], [Port::Open | Port::Refused]).then(|| "its jump host".to_owned())
+}
+
+/// The first of these hosts that answers at its address.
+async fn first_open(look: &dyn HostReader, looks: Vec<(String, String)>) -> Option<String> {
+    let mut looks = looks.into_iter();
     let (mut asked, mut forbidden) = (FuturesUnordered::new(), Vec::new());
     loop {
         let next = looks.next();

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use crate::action::Login;
 use crate::action::fleet::{Fleet, NoLink, Placement};
+use crate::base::BoxFuture;
 use crate::base::diag::Diagnostic;
 use crate::exec::hosts::Hosts;
 use crate::exec::walk::place::Place;
@@ -12,6 +13,7 @@ use crate::plan::View;
 use crate::runbook::{Body, Step};
 use crate::template::{EvalError, Scope, Value};
 use crate::transport::Link;
+use crate::transport::destination::Destination;
 use crate::transport::silences::{Patience, Silences};
 
 const SSH_PORT: u16 = 22;
@@ -50,6 +52,10 @@ impl Fleet for Surface<'_> {
             Some(host) => (host.address.clone(), host.port.or(host.connect.port).unwrap_or(SSH_PORT)),
             None => ("127.0.0.1".to_owned(), SSH_PORT),
         }
+    }
+
+    fn destination<'a>(&'a self, host: &'a str) -> BoxFuture<'a, Destination> {
+        Box::pin(self.hosts.destination(self.inventory.host(host)))
     }
 
     fn inventory(&self) -> Vec<String> {

@@ -1,5 +1,6 @@
 //! Carries out an `inspect`, in a run and in a dry run alike.
 
+use futures_util::future::join_all;
 use indexmap::IndexMap;
 use serde_json::{Map, Value as Json};
 
@@ -10,12 +11,16 @@ use crate::base::reason::Reason;
 use crate::exec::run::Run;
 use crate::exec::walk::halt::{Stop, StopKind};
 use crate::exec::walk::place::Place;
+use crate::inventory::Group;
 use crate::plan::View;
 use crate::runbook::Step;
 use crate::systems::host::{Asker, Host};
 use crate::systems::system::{Context, Input, Output};
 use crate::template::{Base, EvalError, Scope as _, Value};
 use crate::transport::LinkError;
+
+/// The largest group whose other hosts may be servers that were left out.
+const MOST_SERVERS: usize = 32;
 
 /// The values that a runbook gives to an inspection.
 pub(crate) struct Given {
@@ -59,12 +64,32 @@ impl Given {
         let before = inspect.again.as_ref().map_or(Value::Null, |step| at.scope.outputs(step));
         // a resumed run lacks only the parts that held a secret
         let before = if matches!(before, Value::Map(_)) { revealed(&before) } else { known(&before)? };
-        let context = Context { run: at.scope.run().id.clone(), subject: subject.map(Into::into), before };
+        let context =
+            Context { run: at.scope.run().id.clone(), subject: subject.map(Into::into), before, ..Context::default() };
         Ok(Self { hosts, params: params.into(), context })
     }
 }
 
 impl Run {
+    /// The other hosts of the runbook's group, or else of the smallest group with all these servers.
+    async fn left_out(&self, at: &Place, servers: &IndexMap<String, Json>) -> IndexMap<String, Vec<String>> {
+        let inventory = &self.plan.inventory;
+        let has_all = |group: &&Group| servers.keys().all(|name| group.hosts.iter().any(|host| *host == **name));
+        let is_usual =
+            |group: &Group| at.scope.book().applies_to.iter().any(|it| it.group.as_str() == group.name.value);
+        let groups = inventory.groups().filter(|group| group.hosts.len() <= MOST_SERVERS).filter(has_all);
+        let group = groups.min_by_key(|group| (!is_usual(group), group.hosts.len()));
+        let mut others = Vec::new();
+        for name in group.map_or(&[][..], |group| &group.hosts) {
+            let Some(host) = inventory.host(name).filter(|_| !servers.contains_key(name.as_str())) else { continue };
+            others.push(async move {
+                let found = self.hosts.destination(Some(host)).await.names().await;
+                (name.to_string(), [host.names(), found].concat())
+            });
+        }
+        join_all(others).await.into_iter().collect()
+    }
+
     /// Returns the outputs, and the answers of each host.
     pub(crate) async fn inspect(
         &self,
@@ -74,6 +99,7 @@ impl Run {
         given: Given,
     ) -> Result<(ControllerOutcome, Vec<(String, Json)>), Stop> {
         let (fleet, mut all) = (self.guards().surface(at, step), Vec::new());
+        let context = Context { others: self.left_out(at, &given.hosts).await, ..given.context };
         for (name, vars) in given.hosts {
             let login =
                 fleet.login(&Placement::at(&name)).map_err(|why| Stop::bad_expression(format!("{name}: {why}")))?;
@@ -82,9 +108,16 @@ impl Run {
         }
         let mut hosts = Vec::new();
         for (address, name, asker, vars) in &all {
-            hosts.push((Host::new(name, address, asker.as_ref().map(|it| it as &dyn Asker)), vars.clone()));
+            let (mut host, fleet) = (Host::new(name, address, asker.as_ref().map(|it| it as &dyn Asker)), &fleet);
+            hosts.push(async move {
+                // any other host tells its own addresses
+                if !host.is_up() {
+                    host.destination = fleet.destination(name).await.names().await;
+                }
+                (host, vars.clone())
+            });
         }
-        let input = Input { hosts, way: inspect.way.as_deref(), params: given.params, context: given.context };
+        let input = Input { hosts: join_all(hosts).await, way: inspect.way.as_deref(), params: given.params, context };
         let found = self.cancel.unless_stopped(inspect.system.inspect(input)).await?;
         let Output { outputs, needs } =
             found.map_err(|why| Stop::bad_expression(format!("`inspect` cannot use a param or var: {why}")))?;

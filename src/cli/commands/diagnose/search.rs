@@ -7,6 +7,7 @@ use indexmap::IndexSet;
 
 use super::{DiagnoseArgs, is_shut_out, no_login, terminal};
 use crate::base::exit::Exit;
+use crate::base::health::Health;
 use crate::base::nearest::nearest;
 use crate::check::{Diagnoser, Diagnosis, Found, NoSurvey, System};
 use crate::cli::args::default_inventory::SAVED;
@@ -30,12 +31,16 @@ pub struct Search<'a> {
     list: Option<String>,
     /// One for each survey that has servers.
     systems: Vec<System>,
+    /// The hosts of the list that the servers have named, and the user has not.
+    added: Vec<String>,
+    /// The hosts that are another name of an earlier one.
+    twins: Vec<String>,
 }
 
 impl<'a> Search<'a> {
     pub fn new(args: &'a DiagnoseArgs, common: &'a Common, links: &'a Arc<Shared>, handle: &'a CancelHandle) -> Self {
         let list = if let [only] = &args.inventory[..] { host_list::of(only).map(str::to_owned) } else { None };
-        Self { args, common, links, handle, list, systems: Vec::new() }
+        Self { args, common, links, handle, list, systems: Vec::new(), added: Vec::new(), twins: Vec::new() }
     }
 
     /// The sources of the inventory, with the members that were added.
@@ -52,19 +57,23 @@ impl<'a> Search<'a> {
     ) -> Result<Vec<Survey>, Exit> {
         let mut failures = self.look(diagnoser, &mut surveys, true).await?;
         let silent = self.links.failures().into_iter().map(|(host, _)| host.name).collect::<Vec<_>>();
-        let mut offered = IndexSet::new();
+        let (mut offered, typed) = (IndexSet::new(), diagnoser.inventory.hosts().len());
         while let Some(list) = self.with_members(&mut offered).await? {
             self.list = Some(list);
             (diagnoser.inventory, diagnoser.sources) = load::fresh(&self.inventory(), self.common)?;
-            failures = self.look(diagnoser, &mut surveys, false).await?;
+            self.added = diagnoser.inventory.hosts().skip(typed).map(|host| host.name.to_string()).collect();
+            // only the host itself can confirm a hint, or show that two systems mean one machine
+            let waits = self.systems.len() > 1 || self.systems.iter().any(|it| it.is_hinted || it.is_short());
+            failures = self.look(diagnoser, &mut surveys, waits).await?;
         }
         if surveys.is_empty() {
             return Err(self.nothing_found(&failures, none));
         }
         print::warnings(&failures);
+        self.drop_needless(diagnoser)?;
         for (survey, system) in surveys.iter_mut().zip(&mut self.systems) {
             // a named host that is silent may be a member that nobody has told
-            let untold = silent.iter().filter(|_| !system.is_complete && self.list.is_some());
+            let untold = silent.iter().filter(|_| system.is_short() && self.list.is_some());
             let hosts: IndexSet<&String> = system.hosts.iter().chain(untold).collect();
             let hosts =
                 diagnoser.inventory.hosts().map(|host| host.name.to_string()).filter(|name| hosts.contains(name));
@@ -84,6 +93,26 @@ impl<'a> Search<'a> {
         Ok(surveys)
     }
 
+    /// Takes the second names of machines out of the list, and the added hosts that have turned out to be no members.
+    fn drop_needless(&mut self, diagnoser: &mut Diagnoser<'_>) -> Result<(), Exit> {
+        let is_needless = |host: &&String| self.systems.iter().all(|system| !system.hosts.contains(host));
+        let needless: Vec<String> = self.added.iter().chain(&self.twins).filter(is_needless).cloned().collect();
+        if let Some(list) = self.list.as_mut().filter(|_| !needless.is_empty()) {
+            *list = host_list::without(list, &needless);
+            (diagnoser.inventory, diagnoser.sources) = load::fresh(&self.inventory(), self.common)?;
+        }
+        Ok(())
+    }
+
+    /// The other names, addresses and IDs of a host in all systems.
+    fn known_as(&self, host: &str) -> Vec<String> {
+        let all = self.systems.iter().flat_map(|system| &system.known_as);
+        // they come from a server's data, and must not become templates
+        let is_plain = |name: &str| name.chars().all(|c| c.is_ascii_alphanumeric() || "-_.:".contains(c));
+        let own = all.filter(|(of, name)| of == host && name != host && is_plain(name));
+        own.map(|(_, name)| name.clone()).collect::<IndexSet<_>>().into_iter().collect()
+    }
+
     /// Searches once, and keeps the surveys that have servers. Returns what has failed.
     async fn look(
         &mut self,
@@ -92,15 +121,15 @@ impl<'a> Search<'a> {
         waits: bool,
     ) -> Result<Vec<String>, Exit> {
         let progress = Progress::show("Looking for servers");
-        let found = diagnoser.search(surveys, self.links.clone(), waits, &self.handle.cancel).await;
+        let found = diagnoser.search(surveys, self.links.clone(), waits, &self.added, &self.handle.cancel).await;
         if self.handle.is_cancelled() {
             return Err(Exit::Cancelled);
         }
         progress.erase();
-        let Found { systems, failures } = found.or_exit(Exit::Text)?;
+        let Found { systems, failures, twins } = found.or_exit(Exit::Text)?;
         let mut positions = 0..;
         surveys.retain(|_| positions.next().is_some_and(|at| systems.iter().any(|system| system.survey == at)));
-        self.systems = systems;
+        (self.systems, self.twins) = (systems, twins);
         Ok(failures)
     }
 
@@ -160,13 +189,16 @@ impl<'a> Search<'a> {
                         .to_owned(),
                 ),
                 Some(list) if !system.is_complete => {
-                    let area = diagnosis.findings[survey].service();
-                    let hosts = system.hosts.join(",");
+                    let (found, hosts) = (&diagnosis.findings[survey], system.hosts.join(","));
                     let way_on = format!(
-                        "If these are all servers, say so; else add the others to both lists: \
-                         refloat diagnose {area} -i {list} -p servers={hosts}"
+                        "{}If there are other servers, name them too: `{} OTHER...`. If there are none: \
+                         refloat diagnose {} -i {list} -p servers={hosts}",
+                        system.caveat.as_ref().map(|caveat| format!("{caveat} ")).unwrap_or_default(),
+                        again(list),
+                        found.service()
                     );
-                    ("No server that was asked knows all members.".to_owned(), way_on)
+                    let seen = (found.state == Health::Outage).then(|| format!(" Among these: {}", found.summary));
+                    (format!("No server that was asked knows all members.{}", seen.unwrap_or_default()), way_on)
                 }
                 Some(_) => {
                     diagnosis.warnings.extend(system.caveat.clone());
@@ -190,7 +222,7 @@ impl<'a> Search<'a> {
             return Ok(());
         };
         // with a member too few, the next diagnosis would take it for gone
-        let is_whole = self.systems.iter().all(|system| system.missing.is_empty() && system.is_complete);
+        let is_whole = self.systems.iter().all(|system| system.missing.is_empty() && !system.is_short());
         let offers = is_whole && terminal::is_attended(self.common) && !Path::new(SAVED).exists();
         let file = match &self.args.save_inventory {
             Some(_) if !is_whole => {
@@ -204,7 +236,8 @@ impl<'a> Search<'a> {
             .iter()
             .zip(&self.systems)
             .filter_map(|(survey, system)| Some((survey.servers()?.0, &system.hosts[..])));
-        let text = host_list::with_groups(list, &groups.collect::<Vec<_>>()).or_exit(Exit::Text)?;
+        let text = host_list::with_groups(list, &groups.collect::<Vec<_>>(), |host| self.known_as(host))
+            .or_exit(Exit::Text)?;
         let saved = files::create(&[(file.clone(), text.into_bytes())]);
         if saved.is_ok() {
             errln!("Saved. Next time: refloat diagnose -i {}", escape(&file.display().to_string()));
