@@ -1,4 +1,4 @@
-.PHONY: help demo drills outages outages-red pods containers quorums quorums-red worlds test nightly lint install-test release-test reworded fuzz bench rebuilds picture screenshots build static deb image
+.PHONY: help demo drills outages outages-red pods containers quorums quorums-red worlds test nightly lint install-test release-test reworded fuzz bench rebuilds picture screenshots book build static deb image
 
 help: ## shows this list
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' Makefile
@@ -66,6 +66,9 @@ picture: ## records a recovery in a lab for the README: docs/run.svg
 screenshots: ## plays an incident in a browser, and copies its pictures to docs: board.png, approval.png, run.png
 	@sh tests/scripts/packages.sh gate
 	REFLOAT_WRITE=1 REFLOAT_REQUIRE=all cargo test --locked --test all e2e::recovery::incident
+
+book: ## the manual as a site with search, in target/book/site; needs mdBook or micromamba
+	@sh tests/scripts/book.sh
 
 build: ## the binary, target/release/refloat
 	@sh tests/scripts/packages.sh build
