@@ -263,6 +263,15 @@ fn readme_links_every_page() {
 }
 
 #[test]
+fn contents_link_every_page() {
+    let contents = manual::read("docs/SUMMARY.md").text;
+    for page in manual::all().iter().filter(|page| page.name != "docs/SUMMARY.md") {
+        let link = page.name.strip_prefix("docs/").map_or_else(|| format!("../{}", page.name), str::to_owned);
+        assert!(contents.contains(&format!("]({link})")), "{}", page.name);
+    }
+}
+
+#[test]
 fn changelog_has_this_version() {
     let heading = concat!("## ", env!("CARGO_PKG_VERSION"));
     assert!(manual::read("CHANGELOG.md").prose().contains(&heading), "CHANGELOG.md lacks `{heading}`");
