@@ -5,6 +5,7 @@ pub mod consul;
 pub mod etcd;
 pub mod examine;
 pub mod host;
+pub mod members;
 pub mod nomad;
 pub mod postgres;
 pub mod raft;
