@@ -72,7 +72,24 @@ fn apply(members: &mut Members, Change { kind, id, to, .. }: &Change, stored: &M
         (REMOVE, _) => drop(members.remove(id)),
         (ADD | ADD_LEARNER, Some(member)) if to.is_promote => member.is_learner = false,
         (ADD | ADD_LEARNER, None) if allowed && !to.is_promote => drop(members.insert(*id, to.clone())),
-        (UPDATE, Some(member)) if allowed => (member.urls, member.is_learner) = (to.urls.clone(), to.is_learner),
+        (UPDATE, Some(member)) if allowed => {
+            member.urls.clone_from(&to.urls);
+            // Before 3.5.31, an update also lists a learner as a voter. Then the database shows it.
+            member.is_learner &= stored.get(id).is_none_or(|stored| stored.is_learner);
+        }
         _ => {}
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Attributes, Change, Members, UPDATE, after};
+
+    #[test]
+    fn updated_learner_is_as_stored() {
+        let one = |is_learner| Members::from([(1, Attributes { is_learner, ..Attributes::default() })]);
+        let update = [Change { index: 9, kind: UPDATE, id: 1, to: Attributes::default() }];
+        let is_learner = |stored: Members| after(one(true), update.iter(), &stored)[0].learner;
+        assert_eq!([one(true), Members::new(), one(false)].map(is_learner), [true, true, false]);
     }
 }
