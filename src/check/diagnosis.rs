@@ -261,6 +261,9 @@ impl Diagnosis {
         let recommended = self.fits.iter().map(|fit| fit.recommendation(inventory)).collect();
         let mut findings = self.findings.clone();
         findings.sort_by_cached_key(|one| one.turn(&self.findings));
+        for found in &mut findings {
+            super::duties::name_open_fences(found, &duties);
+        }
         let mut view = DiagnosisView::new(findings, duties, recommended);
         if !is_complete && view.state == Health::Healthy {
             view.state = Health::Unknown;

@@ -3,10 +3,11 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use crate::base::health::Health;
 use crate::event::Verdict;
 use crate::inventory::Inventory;
 use crate::journal::{Journal, JournalError, Location, RunStatus, RunSummary};
-use crate::view::{CommandLine, DutyView};
+use crate::view::{Cause, CommandLine, DutyView, Findings};
 
 /// The timeout of the journal, whose database may be part of the outage.
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -46,6 +47,26 @@ pub fn duties(runs: &[RunSummary], inventory: &Inventory, paths: &[PathBuf]) -> 
         }));
     }
     all
+}
+
+/// Adds a cause for the voters that a recovery has given up and has not fenced yet. A fence is a duty of a step `fence`.
+pub fn name_open_fences(found: &mut Findings, duties: &[DutyView]) {
+    let is_fence = |duty: &&DutyView| duty.step.split('/').any(|id| id == "fence");
+    let voters = found.hosts.iter().filter(|row| row.get("voter").is_some_and(|it| it == true));
+    let names = voters.filter_map(|row| row.values().next()?.as_str());
+    let open: Vec<&str> = names.filter(|name| duties.iter().filter(is_fence).any(|duty| duty.host == *name)).collect();
+    // without a leader, nobody has got a vote again
+    if open.is_empty() || !matches!(found.state, Health::Healthy | Health::Degraded) {
+        return;
+    }
+    let message = format!(
+        "A recovery has given up {}, which votes again and was never fenced, so old data may be in use. Finish the \
+         open duty. If that refuses since the old servers have taken over, check that the writes since the recovery \
+         are there, and run it with `--close --reason TEXT`.",
+        open.join(", ")
+    );
+    found.causes.push(Cause { code: "open_fence".to_owned(), message });
+    found.state = Health::Degraded;
 }
 
 /// Whether a run was planned from these sources of an inventory.

@@ -25,7 +25,7 @@ pub use by_hand::ByHand;
 pub use checked::{Checked, document, exit, unique_names, worst};
 pub use checker::{Checker, Started};
 pub use diagnosis::{Chosen, Diagnoser, Diagnosis, Fit, NoSurvey, applicable};
-pub use duties::{duties, owing};
+pub use duties::{duties, name_open_fences, owing};
 pub use files::{is_one, runbooks};
 pub use hooks::Hook;
 pub use invalid::InvalidRunbooks;
