@@ -7,13 +7,13 @@ use std::collections::{HashMap, HashSet, VecDeque};
 use super::disk::Disk;
 use super::{Fault, Unread};
 
-const MAGIC: u64 = 0xed0c_daed;
+pub(super) const MAGIC: u64 = 0xed0c_daed;
 const VERSION: u64 = 2;
 /// The size of a page header, and of an element.
 const HEADER: u64 = 16;
 const BRANCH: u64 = 1;
-const LEAF: u64 = 2;
-const FREELIST: u64 = 0x10;
+pub(super) const LEAF: u64 = 2;
+pub(super) const FREELIST: u64 = 0x10;
 const MAX_DEPTH: usize = 32;
 const MAX_KEY: u64 = 1 << 15;
 const MAX_VALUE: u64 = 64 << 20;

@@ -100,6 +100,18 @@ pub struct Way {
     pub warning: String,
     /// Why a quorum is not forced.
     pub refused: Option<Refusal>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub from_snapshot: Option<FromSnapshot>,
+}
+
+/// The survivor of a forced quorum that gives up its damaged log.
+#[derive(Clone, Debug, Serialize)]
+pub struct FromSnapshot {
+    pub server: String,
+    /// The last entry that it keeps.
+    pub index: u64,
+    /// The term that its new log must begin with.
+    pub term: u64,
 }
 
 /// Why a quorum is not forced, or a lost server is not fenced.

@@ -12,7 +12,8 @@ const OBSTACLES: [&str; 6] =
     ["not_mounted", "file_access", "certificate_expired", "crash", "not_installed", "interrupted"];
 
 impl<'a> View<'a> {
-    pub fn causes(&self, mild: &MildWays<'a>, force: &Way, restore: &Way) -> Causes {
+    /// `kept` is the view of the forced quorum: this one, unless that starts from a snapshot.
+    pub fn causes(&self, mild: &MildWays<'a>, force: &Way, restore: &Way, kept: &Self) -> Causes {
         let leaders = self.leaders();
         let is_led = !leaders.is_empty();
         let ahead = self.ahead();
@@ -27,7 +28,8 @@ impl<'a> View<'a> {
         let lacks_votes = leaders.len() == 1 && !self.commits() && has_room && mild.start.hosts.is_empty();
         let is_bare = !restore.warning.is_empty();
         // a snapshot beside a damaged log may be newer than any backup
-        let with_snapshot = self.those(|server| is_bare && server.is_blind() && server.log.applied > Some(0));
+        let has_snapshot = |it: &Reading| it.log.floor.is_some() || it.is_blind() && it.log.applied > Some(0);
+        let with_snapshot = self.those(|it| is_bare && it.kind() == Kind::Damaged && has_snapshot(it));
         let is_bare = is_bare && with_snapshot.is_empty();
         let against_force = |servers| if force.refused == Some(Refusal::Obstacle) { servers } else { Vec::new() };
         let found = [
@@ -40,10 +42,10 @@ impl<'a> View<'a> {
             ),
             ("unread", self.those(is_hidden)),
             ("newer_data", ahead(&|_| is_led)),
-            ("two_histories", ahead(&|server| !is_led && self.fit(server) == Fit::Forked)),
+            ("two_histories", kept.those(|it| !is_led && !kept.is_lost(it) && kept.fit(it) == Fit::Forked)),
             ("damaged", [ahead(&|server| !is_led && server.kind() == Kind::Damaged), with_snapshot].concat()),
-            ("rolled_back", against_force(self.rolled_back())),
-            ("unread_note", against_force(self.with_unread_note())),
+            ("rolled_back", against_force(kept.rolled_back())),
+            ("unread_note", against_force(kept.with_unread_note())),
             ("no_data", self.those(|server| is_bare && server.is_reachable())),
             (
                 "election",
@@ -68,7 +70,7 @@ impl<'a> View<'a> {
         let mut causes: Causes = found.into_iter().map(|(code, servers)| (code.to_owned(), names(&servers))).collect();
         let two_leaders = leaders.iter().filter(|_| leaders.len() > 1).map(|leader| (*leader).to_owned());
         causes.insert("two_leaders".to_owned(), two_leaders.collect());
-        causes.insert("unlisted".to_owned(), self.strangers().iter().map(|member| member.address.clone()).collect());
+        causes.insert("unlisted".to_owned(), kept.strangers().iter().map(|member| member.address.clone()).collect());
         causes.extend(OBSTACLES.map(|code| (code.to_owned(), Vec::new())));
         let obstacles = self.servers.iter().filter_map(|server| Some((server.obstacle.as_ref()?, &server.name)));
         let concerns = self.cluster.concerns.iter().flat_map(|(code, hosts)| hosts.iter().map(move |it| (code, it)));
@@ -192,7 +194,7 @@ impl<'a> View<'a> {
         format!("There is a leader, and {votes} of {servers} servers vote. The cluster survives {spare}.")
     }
 
-    pub fn groups(&self, mild: &MildWays<'_>) -> Groups {
+    pub fn groups(&self, mild: &MildWays<'_>, kept: &Self) -> Groups {
         let those = |holds: &dyn Fn(&Reading) -> bool| names(&self.those(holds));
         let with = |kind| those(&|server| server.is_reachable() && server.kind() == kind);
         let outsiders: Servers = self.cluster.servers.iter().filter(|server| server.role == Role::Outsider).collect();
@@ -208,9 +210,9 @@ impl<'a> View<'a> {
             unknown: with(Kind::Unknown),
             ahead: names(&self.ahead()),
             stale: those(&|server| is_stale(server, self.cluster)),
-            members: those(&|server| self.entry(server).is_some()),
-            voters: those(&|server| self.is_voter(server)),
-            moved: those(&|server| self.has_moved(server)),
+            members: those(&|server| kept.entry(server).is_some()),
+            voters: those(&|server| kept.is_voter(server)),
+            moved: those(&|server| kept.has_moved(server)),
             leaders: those(&is_leader),
             led: names(&self.led),
             working: those(&|server| self.is_working(server)),

@@ -16,6 +16,7 @@ impl<'a> View<'a> {
     /// The forced quorum that loses least, or the one that a person has chosen with `lost`.
     pub fn force(&self, mild: &MildWays<'_>) -> Forced<'a> {
         let survivors = match &self.cluster.lost {
+            _ if self.is_rewound => self.best.into_iter().collect(),
             Some(_) => {
                 self.those(|server| !self.is_lost(server) && (!self.is_observer(server) || self.best == Some(server)))
             }
@@ -31,6 +32,9 @@ impl<'a> View<'a> {
         way.loses = names(&self.those(|server| way.loses.contains(&server.name) || was_wiped(server)));
         let gone = self.gone().into_iter().filter(|member| member.voter).map(|member| member.address);
         way.warning = warning(&way.loses.iter().cloned().chain(gone).collect::<Vec<_>>());
+        if let Some(survivor) = self.best.filter(|_| self.is_rewound) {
+            way = self.giving_up_log(survivor, way);
+        }
         if way.refused.is_some() {
             way.hosts.clear();
             way.first.clear();
@@ -76,7 +80,8 @@ impl<'a> View<'a> {
             return Some(if kept.iter().any(|it| is_unread(it)) { Refusal::Unread } else { Refusal::NoData });
         };
         let copies = self.those(|it| it.is_read() && !self.is_lost(it) && self.fit(it) != Fit::Forked);
-        let keeps_history = |candidate: &Reading| fit(best, candidate) != Fit::Forked;
+        let has_log = !self.is_rewound;
+        let keeps_history = |candidate: &Reading| has_log && fit(best, candidate) != Fit::Forked;
         let elect =
             |links_count: bool| copies.iter().any(|it| keeps_history(it) && self.wins(it, &copies, links_count));
         let is_mild = [&mild.ask, &mild.readdress, &mild.start].iter().any(|way| !way.hosts.is_empty());
@@ -88,9 +93,9 @@ impl<'a> View<'a> {
             (kept.iter().any(|it| is_unread(it)), Refusal::Unread),
             (may_run || !self.strangers().is_empty(), Refusal::MayRun),
             (survivors.iter().any(|it| !it.is_read()), Refusal::NoData),
-            (elect(true) || is_alone(best) || survivors.iter().any(|it| !it.is_able()), Refusal::Obstacle),
+            (elect(true) || has_log && is_alone(best) || survivors.iter().any(|it| !it.is_able()), Refusal::Obstacle),
             (!self.rolled_back().is_empty() || !self.with_unread_note().is_empty(), Refusal::Obstacle),
-            (kept.iter().any(|it| is_damaged(it)), Refusal::Damaged),
+            (has_log && kept.iter().any(|it| is_damaged(it)), Refusal::Damaged),
             (elect(false) || survivors.iter().any(|it| survivors.iter().any(|to| it.misses(to))), Refusal::Partition),
             (older_may_win(survivors, best), Refusal::OlderMayWin),
             (self.is_impractical(survivors, best), Refusal::Obstacle),

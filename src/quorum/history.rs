@@ -79,6 +79,14 @@ fn has_majority_apart(copy: &Reading, other: &Reading) -> bool {
     apart.count() >= majority(copy.voters().count())
 }
 
+/// Whether two configurations have no ID in common, as when wiped servers have begun anew at the old addresses. Their
+/// terms and indexes then say nothing of each other. Raft protocol 2 has no IDs.
+pub(super) fn is_of_other_servers(copy: &Reading, kept: &Reading) -> bool {
+    let has_ids = |it: &Reading| it.is_read() && it.log.servers.iter().all(|member| member.id != member.address);
+    let is_shared = |id: &String| kept.log.servers.iter().any(|member| member.id == *id);
+    has_ids(copy) && has_ids(kept) && !copy.log.servers.iter().any(|member| is_shared(&member.id))
+}
+
 /// Whether it is the only voter of its configuration.
 pub(super) fn is_alone(copy: &Reading) -> bool {
     copy.voters().count() == 1 && copy.voters().all(|voter| copy.is(voter))

@@ -6,6 +6,7 @@
 mod advice;
 mod election;
 mod findings;
+mod floor;
 mod forcing;
 mod history;
 mod promise;
@@ -15,9 +16,9 @@ mod stale;
 mod starting;
 mod view;
 
-pub use advice::{Advice, Fence, Groups, Health, Refusal, Row, WAYS, Way};
+pub use advice::{Advice, Fence, FromSnapshot, Groups, Health, Refusal, Row, WAYS, Way};
 pub use promise::{Due, due};
-pub use reading::{Cluster, Kind, Log, Member, MovedVotes, Note, Ports, Position, Reading, Role, Serves, State};
+pub use reading::{Cluster, Floor, Kind, Log, Member, MovedVotes, Note, Ports, Position, Reading, Role, Serves, State};
 pub use rebuilding::{Copies, ORIGIN, Rebuild, copies};
 
 use serde_json::Value as Json;
@@ -28,8 +29,18 @@ pub fn advise(cluster: &Cluster) -> Advice {
     let view = View::new(cluster);
     let mut ways = view.mild_ways();
     let mut force = view.force(&ways);
+    let rewound = view.rewound().filter(|_| force.way.refused != Some(Refusal::Milder));
+    let rewound = rewound.as_ref().and_then(|(cluster, survivor)| {
+        Some(View { is_rewound: true, ..View::new(cluster) })
+            .filter(|it| it.best.is_some_and(|it| it.name == *survivor))
+    });
+    if let Some(rewound) = &rewound {
+        force = rewound.force(&ways);
+    }
+    // the configuration in the snapshot counts then
+    let kept = rewound.as_ref().unwrap_or(&view);
     let restore = view.restore();
-    let causes = view.causes(&ways, &force.way, &restore);
+    let causes = view.causes(&ways, &force.way, &restore, kept);
     let state = view.health(&causes, &ways);
     if cluster.halted || !view.stale_leaders().is_empty() {
         ways = starting::MildWays { electors: ways.electors, ..Default::default() };
@@ -41,13 +52,13 @@ pub fn advise(cluster: &Cluster) -> Advice {
         summary: view.summary(state),
         leads: view.commits(),
         leader: view.leader().map(|leader| leader.name.clone()),
-        newest: view.best.map(|best| best.name.clone()),
-        majority: view.majority(),
-        members: view.members.to_vec(),
-        gone: view.gone(),
+        newest: kept.best.map(|best| best.name.clone()),
+        majority: kept.majority(),
+        members: kept.members.to_vec(),
+        gone: kept.gone(),
         survivors: names(&force.survivors),
         lost: names(&force.lost),
-        are: view.groups(&ways),
+        are: view.groups(&ways, kept),
         table: view.table(),
         causes,
         next: None,

@@ -15,6 +15,8 @@ pub struct Cluster {
     pub moved_votes: MovedVotes,
     /// Whether a running server tells its last entry.
     pub can_ask: bool,
+    /// Whether a forced quorum can replace a damaged log, and start from the snapshot beside it.
+    pub starts_from_snapshot: bool,
     /// The only stopped servers that may be started.
     pub only: Option<Vec<String>>,
     /// The servers that a person gives up.
@@ -157,6 +159,19 @@ pub struct Log {
     pub terms: Vec<Position>,
     /// Its latest configuration.
     pub servers: Vec<Member>,
+    /// Its sound snapshot. It counts only if the log is damaged.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub floor: Option<Floor>,
+}
+
+/// The last entry of a snapshot, and its configuration with the index of that.
+#[derive(Clone, Debug, Default, Deserialize, Serialize)]
+#[serde(default)]
+pub struct Floor {
+    pub term: u64,
+    pub index: u64,
+    pub servers: Vec<Member>,
+    pub since: u64,
 }
 
 #[derive(Clone, Copy, Debug, Deserialize, Serialize, PartialEq, Eq)]

@@ -1,6 +1,6 @@
 //! Finds the leader, the copy that counts, and the place of each server in the configuration of that copy.
 
-use super::history::{Fit, fit, has_other_commits};
+use super::history::{Fit, fit, has_other_commits, is_of_other_servers};
 use super::reading::{Cluster, Kind, Member, Reading, Role, Serves, State, majority};
 use super::stale::{is_stale, successor};
 
@@ -15,6 +15,8 @@ pub(super) struct View<'a> {
     /// The copy that counts: the leader's, or else the newest.
     pub best: Option<&'a Reading>,
     pub members: &'a [Member],
+    /// Whether `best` is only the snapshot of a damaged copy, which takes part in no election.
+    pub is_rewound: bool,
 }
 
 pub(super) fn names(servers: &[&Reading]) -> Vec<String> {
@@ -24,7 +26,7 @@ pub(super) fn names(servers: &[&Reading]) -> Vec<String> {
 impl<'a> View<'a> {
     pub fn new(cluster: &'a Cluster) -> Self {
         let servers = cluster.servers.iter().filter(|server| server.role != Role::Outsider).collect();
-        let mut view = Self { cluster, servers, led: Vec::new(), best: None, members: &[] };
+        let mut view = Self { cluster, servers, led: Vec::new(), best: None, members: &[], is_rewound: false };
         view.led = view.those(|server| !view.is_lost(server) && view.followed(server).is_some());
         // the old majority can take over the survivor of a forced quorum, which then names their leader and stores nothing
         if let Some(leader) = view.leader() {
@@ -40,7 +42,7 @@ impl<'a> View<'a> {
         let led = self.those(|server| self.followed(server) == Some(leader));
         let best = self.servers.iter().copied().find(|it| it.name == leader && it.is_read()).or(self.best);
         let members = best.map_or(&[][..], |best| &best.log.servers);
-        Self { cluster: self.cluster, servers: self.servers.clone(), led, best, members }
+        Self { cluster: self.cluster, servers: self.servers.clone(), led, best, members, ..*self }
     }
 
     pub fn those(&self, holds: impl Fn(&'a Reading) -> bool) -> Servers<'a> {
@@ -115,6 +117,9 @@ impl<'a> View<'a> {
         match (self.best, server.kind()) {
             (Some(best), _) => match fit(server, best) {
                 Fit::Doubtful if self.led.is_empty() && self.has_wiped_voter(server) => Fit::Forked,
+                Fit::Stale | Fit::Doubtful if is_of_other_servers(server, best) => Fit::Forked,
+                // the cluster may have been restored since, and then counts its terms and indexes anew
+                Fit::Stale if server.since.is_some() && self.entry(server).is_none() => Fit::Doubtful,
                 other => other,
             },
             (None, Kind::Empty) => Fit::Covered,

@@ -92,8 +92,8 @@ goes_red links-are-one-way reading.rs 's/!self.misses(other) && !other.misses(se
 goes_red non-voters-count view.rs 's/self.members.iter().filter(|member| member.voter).count()/self.members.len()/'
 goes_red fence-ignores-terms forcing.rs 's/own > kept || own.index > kept.index/own.index > kept.index/'
 goes_red leads-is-inverted mod.rs 's/leads: view.commits()/leads: !view.commits()/'
-goes_red groups-are-blank mod.rs 's/are: view.groups(&ways)/are: Groups::default()/'
+goes_red groups-are-blank mod.rs 's/are: view.groups(&ways, kept)/are: Groups::default()/'
 goes_red newest-is-blank mod.rs 's/newest: .*/newest: None,/'
-goes_red members-are-blank mod.rs 's/members: view.members.to_vec()/members: Vec::new()/'
+goes_red members-are-blank mod.rs 's/members: kept.members.to_vec()/members: Vec::new()/'
 goes_red refusal-is-blank mod.rs 's/force: force.way,/force: Way { refused: None, ..force.way },/'
 exit "$ended"

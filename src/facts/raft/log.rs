@@ -32,8 +32,26 @@ pub struct RaftLog {
     pub since: Option<u64>,
     /// The index of the newest snapshot, or the last one that the state file has applied.
     pub applied: Option<u64>,
+    /// That snapshot or state, if it is sound.
+    pub floor: Option<Floor>,
     /// Whether a `peers.json` waits for the next start.
     pub pending: Option<bool>,
+}
+
+/// The part of a copy that a server can start from without its log.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Floor {
+    pub term: u64,
+    pub index: u64,
+    pub servers: Vec<Server>,
+    pub since: u64,
+}
+
+impl From<Applied> for Floor {
+    fn from(Applied { term, index, config }: Applied) -> Self {
+        Self { term, index, servers: config.servers, since: config.since }
+    }
 }
 
 impl RaftLog {
@@ -65,6 +83,8 @@ impl RaftLog {
             since: config.as_ref().map(|config| config.since),
             servers: config.map(|config| config.servers),
             applied: newest.or(base.sound.as_ref().filter(|_| state == LogState::Read)).map(|it| it.index),
+            // an older snapshot will not do, since a leader sends its newest to each new server
+            floor: base.sound.clone().filter(|it| it.index > 0 && base.flaw.is_none()).map(Floor::from),
             ..Self::default()
         }
     }

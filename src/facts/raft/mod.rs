@@ -1,5 +1,6 @@
 //! The log of the Raft library of Consul, Nomad and Vault: `raft.db` or raft-wal, with its snapshots or a state file.
 
+mod blank;
 mod db;
 mod entry;
 mod folder;
@@ -11,9 +12,10 @@ mod tests;
 mod wal;
 mod walk;
 
+pub use blank::blank_log;
 pub use entry::Server;
 use folder::Reading;
-pub use log::RaftLog;
+pub use log::{Floor, RaftLog};
 
 use super::LogState;
 use super::disk::Disk;
@@ -46,6 +48,7 @@ pub async fn read(disk: &dyn Disk, folder: &str, state_file: Option<&str>) -> Ra
         if let Some(servers) = log.servers.as_mut().filter(is_old) {
             servers.clear();
         }
+        log.floor.take_if(|floor| is_old(&&mut floor.servers));
         return RaftLog { store: reading.store.map(Into::into), pending: reading.pending, ..log };
     }
 }

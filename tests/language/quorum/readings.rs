@@ -51,6 +51,7 @@ fn told(log: Log, kind: Kind, detail: Detail) -> quorum::Log {
         index: Some(log.index),
         applied,
         snapshot: None,
+        floor: None,
         terms,
         servers: members(log.config),
     }

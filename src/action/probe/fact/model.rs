@@ -83,6 +83,7 @@ pub const FACTS: &[(&str, &[&str])] = &[
             "servers",
             "since",
             "applied",
+            "floor",
             "pending",
             "unmounted",
         ],

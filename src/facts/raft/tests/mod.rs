@@ -9,7 +9,7 @@ use forge::{BATCH, Busy, Pairs, Sparse, bolt, config, entries, entry, segment, s
 use proptest::prelude::*;
 use proptest::sample::Index;
 
-use super::{RaftLog, read};
+use super::{RaftLog, blank_log, read};
 use crate::facts::LogState::{self, Damaged, Empty, Read, Unknown};
 use crate::facts::bolt::little;
 use crate::facts::disk::Disk;
@@ -113,8 +113,28 @@ fn agrees_with_real_servers() {
 #[test]
 fn whole_logs_need_no_state_file() {
     for name in ["vault", "vault-wal"] {
-        assert_eq!(log_with(&real(name), None), RaftLog { applied: Some(0), ..log(&real(name)) });
+        assert_eq!(log_with(&real(name), None), RaftLog { applied: Some(0), floor: None, ..log(&real(name)) });
         assert_eq!(log_with(&real(&format!("{name}-recovered")), None).state, Damaged);
+    }
+}
+
+#[test]
+fn damaged_log_has_a_floor() {
+    for name in ["consul-snapshot", "nomad-snapshot", "vault"] {
+        let (sound, damaged) = (log(&real(name)), log(&edit(real(name), DB, |bytes| spoil(bytes))));
+        assert_eq!((damaged.state, damaged.floor.map(|it| it.index)), (Damaged, sound.applied), "{name}");
+    }
+    assert_eq!(log(&real("consul")).floor, None);
+    assert_eq!(log(&snapshot(snapshot(Memory::default(), "1", 5, ""), "2", 9, "spoilt")).floor, None);
+}
+
+#[test]
+fn blank_log_leaves_the_snapshot() {
+    for is_wal in [false, true] {
+        let (file, pages) = blank_log(is_wal, 7);
+        let filled = pages.into_iter().flat_map(|page| page.into_iter().chain([0; PAGE]).take(PAGE));
+        let disk = with(Memory::default(), &format!("/data/raft/{file}"), filled.collect::<Vec<u8>>());
+        assert_eq!(brief(&snapshot(disk, "1", 5, "")), (Read, Some(5)), "{file}");
     }
 }
 

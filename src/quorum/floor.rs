@@ -1,0 +1,63 @@
+//! The way on from a sound snapshot beside a damaged log.
+//!
+//! With its log a server forgets its votes and the entries that it has acknowledged, so it must not vote among the old
+//! members again: it could elect an older copy, or a second leader of one term. So this way is a forced quorum of that
+//! server alone, which fences all others.
+
+use super::advice::{FromSnapshot, Way};
+use super::history::{Fit, fit};
+use super::reading::{Cluster, Kind, Log, Position, Reading};
+use super::view::View;
+
+/// The terms that the new log skips. The lost entries and the silent servers may be of terms that no reading shows.
+const SKIPPED_TERMS: u64 = 1000;
+
+/// The copy that is left of a damaged one without its log.
+fn without_log(copy: &Reading) -> Option<Reading> {
+    let floor = copy.log.floor.as_ref().filter(|_| copy.kind() == Kind::Damaged)?;
+    let log = Log {
+        term: Some(floor.term),
+        index: Some(floor.index),
+        applied: Some(floor.index),
+        terms: vec![Position { term: floor.term, index: floor.index }],
+        servers: floor.servers.clone(),
+        ..Log::default()
+    };
+    Some(Reading { log, since: copy.since.and(Some(floor.since)), ..copy.clone() }).filter(Reading::is_read)
+}
+
+impl View<'_> {
+    /// The snapshot to start from: that of the only survivor whom a person has left, or else one that beats all copies.
+    fn best_snapshot(&self) -> Option<Reading> {
+        let kept = self.those(|it| !self.is_lost(it));
+        let all: Vec<Reading> = kept.iter().copied().filter_map(without_log).collect();
+        let newest = all.iter().rev().max_by_key(|it| (it.position(), it.is_able(), it.log.servers.len()))?;
+        let is_best = || {
+            self.best.is_none_or(|best| fit(newest, best) == Fit::Newer)
+                && all.iter().all(|other| fit(other, newest) != Fit::Forked)
+                && !self.is_split()
+        };
+        if self.cluster.lost.is_some() { kept.len() == 1 } else { is_best() }.then(|| newest.clone())
+    }
+
+    /// The cluster in which the best snapshot takes the place of its damaged copy, and the name of that server.
+    pub fn rewound(&self) -> Option<(Cluster, String)> {
+        let is_open = self.cluster.starts_from_snapshot && self.cluster.only.is_none() && self.led.is_empty();
+        let start = is_open.then(|| self.best_snapshot())??;
+        let servers = self.cluster.servers.iter().map(|it| if *it == start { &start } else { it }).cloned().collect();
+        Some((Cluster { servers, ..self.cluster.clone() }, start.name))
+    }
+
+    /// Adds the log that the survivor gives up to the losses of its forced quorum.
+    pub fn giving_up_log(&self, survivor: &Reading, mut way: Way) -> Way {
+        let (server, index) = (survivor.name.clone(), survivor.log.index.unwrap_or(0));
+        for hosts in [&mut way.backup, &mut way.loses, &mut way.gives_up] {
+            hosts.insert(0, server.clone());
+        }
+        let others = if way.warning.is_empty() { String::new() } else { format!(", and {}", way.warning) };
+        let warning = format!("all writes after the snapshot of {server} at index {index}{others}");
+        let terms = self.servers.iter().filter_map(|it| it.log.term.max(it.log.floor.as_ref().map(|floor| floor.term)));
+        let term = terms.max().unwrap_or(0).saturating_add(SKIPPED_TERMS);
+        Way { warning, from_snapshot: Some(FromSnapshot { server, index, term }), ..way }
+    }
+}
