@@ -11,7 +11,7 @@ use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName};
 use x509_cert::der::Decode as _;
 use x509_cert::der::oid::ObjectIdentifier;
 use x509_cert::ext::pkix::name::GeneralName;
-use x509_cert::ext::pkix::{ExtendedKeyUsage, SubjectAltName};
+use x509_cert::ext::pkix::{AuthorityKeyIdentifier, ExtendedKeyUsage, SubjectAltName, SubjectKeyIdentifier};
 
 use super::disk::{Disk as _, Files};
 use super::{Host, Unread};
@@ -41,15 +41,29 @@ pub struct Certificate {
     /// Whether the clock of the host is between its two times.
     pub valid: Option<bool>,
     pub for_clients: Option<bool>,
+    /// This certificate and those after it. Empty if one of them cannot be read.
+    pub chain: Vec<Link>,
 }
 
-/// Reads the first certificate of a file in PEM or DER.
+/// A certificate in a chain or a bundle.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Link {
+    pub subject: String,
+    pub issuer: String,
+    pub key_id: Option<String>,
+    pub issuer_key_id: Option<String>,
+    pub not_after: String,
+    pub expired: bool,
+}
+
+/// Reads the certificates of a file in PEM or DER.
 pub async fn in_file(host: &dyn Host, path: &str) -> Certificate {
-    judged(host, path, Files(host).read(path, 0, LIMIT).await.map(first)).await
+    judged(host, path, Files(host).read(path, 0, LIMIT).await.map(split)).await
 }
 
-/// Describes a certificate in DER by the clock of the host. `place` is its origin, for messages.
-pub async fn judged(host: &dyn Host, place: &str, der: Result<Vec<u8>, Unread>) -> Certificate {
+/// Describes a chain in DER by the clock of the host. `place` is its origin, for messages.
+pub async fn judged(host: &dyn Host, place: &str, der: Result<Vec<Vec<u8>>, Unread>) -> Certificate {
     let read = async {
         let der = der?;
         let now = String::from_utf8_lossy(&host.run("date +%s", &[]).await?).trim().parse();
@@ -59,14 +73,31 @@ pub async fn judged(host: &dyn Host, place: &str, der: Result<Vec<u8>, Unread>) 
     read.await.unwrap_or_else(|Unread(why)| Certificate { error: Some(why), ..Certificate::default() })
 }
 
-/// The first certificate of a PEM text; any other bytes stay as they are.
-fn first(bytes: Vec<u8>) -> Vec<u8> {
+/// The certificates of a PEM text; any other bytes stay as they are.
+fn split(bytes: Vec<u8>) -> Vec<Vec<u8>> {
     let text = crate::text::from_bytes(&bytes).unwrap_or_default();
-    CertificateDer::from_pem_slice(text.as_bytes()).map_or(bytes, |der| der.to_vec())
+    let all: Vec<_> =
+        CertificateDer::pem_slice_iter(text.as_bytes()).map_while(Result::ok).map(|it| it.to_vec()).collect();
+    if all.is_empty() { vec![bytes] } else { all }
 }
 
-fn describe(der: &[u8], now: i64) -> Result<Certificate, x509_cert::der::Error> {
+fn link(der: &[u8], now: i64) -> Result<Link, x509_cert::der::Error> {
     let certificate = x509_cert::Certificate::from_der(der)?;
+    let inner = certificate.tbs_certificate();
+    let hex = |id: &[u8]| id.iter().map(|byte| format!("{byte:02X}")).collect::<Vec<_>>().join(":");
+    let issuer = inner.get_extension::<AuthorityKeyIdentifier>()?.and_then(|(_, it)| it.key_identifier);
+    Ok(Link {
+        subject: inner.subject().to_string(),
+        issuer: inner.issuer().to_string(),
+        key_id: inner.get_extension::<SubjectKeyIdentifier>()?.map(|(_, id)| hex(id.0.as_bytes())),
+        issuer_key_id: issuer.map(|id| hex(id.as_bytes())),
+        not_after: inner.validity().not_after.to_date_time().to_string(),
+        expired: u64::try_from(now).is_ok_and(|now| now > inner.validity().not_after.to_unix_duration().as_secs()),
+    })
+}
+
+fn describe(chain: &[Vec<u8>], now: i64) -> Result<Certificate, x509_cert::der::Error> {
+    let certificate = x509_cert::Certificate::from_der(chain.first().map_or(&[][..], Vec::as_slice))?;
     let inner = certificate.tbs_certificate();
     let times = [inner.validity().not_before, inner.validity().not_after];
     let [from, to] = times.map(|time| i64::try_from(time.to_unix_duration().as_secs()).unwrap_or(i64::MAX));
@@ -92,11 +123,16 @@ fn describe(der: &[u8], now: i64) -> Result<Certificate, x509_cert::der::Error> 
         seconds_left: Some(to.saturating_sub(now)),
         valid: Some((from..=to).contains(&now)),
         for_clients: Some(usages.is_none_or(|(_, all)| all.0.iter().any(|usage| FOR_CLIENTS.contains(usage)))),
+        chain: chain.iter().map(|der| link(der, now)).collect::<Result<_, _>>().unwrap_or_default(),
     })
 }
 
 /// Begins a TLS handshake, and ends it at the server's certificate. So a server that wants one of the client shows its own too.
-pub async fn from_handshake(mut stream: Box<dyn Stream>, address: &str, name: Option<&str>) -> Result<Vec<u8>, Unread> {
+pub async fn from_handshake(
+    mut stream: Box<dyn Stream>,
+    address: &str,
+    name: Option<&str>,
+) -> Result<Vec<Vec<u8>>, Unread> {
     let failed = |why: &dyn std::fmt::Display| Unread(format!("{address} shows no certificate: {why}"));
     let host = address.rsplit_once(':').map_or(address, |(host, _)| host).trim_matches(['[', ']']);
     let name = ServerName::try_from(name.unwrap_or(host).to_owned()).map_err(|why| failed(&why))?;
@@ -117,8 +153,8 @@ pub async fn from_handshake(mut stream: Box<dyn Stream>, address: &str, name: Op
         while !rest.is_empty() {
             tls.read_tls(&mut rest).map_err(|why| failed(&why))?;
             let processed = tls.process_new_packets();
-            if let Some([certificate, ..]) = tls.peer_certificates() {
-                return Ok(certificate.to_vec());
+            if let Some(chain @ [_, ..]) = tls.peer_certificates() {
+                return Ok(chain.iter().map(|der| der.to_vec()).collect());
             }
             processed.map_err(|why| failed(&why))?;
         }
@@ -126,12 +162,12 @@ pub async fn from_handshake(mut stream: Box<dyn Stream>, address: &str, name: Op
 }
 
 /// Has the host's `openssl` fetch the certificate, where connections cannot be forwarded.
-pub async fn from_openssl(host: &dyn Host, address: &str, name: Option<&str>) -> Result<Vec<u8>, Unread> {
+pub async fn from_openssl(host: &dyn Host, address: &str, name: Option<&str>) -> Result<Vec<Vec<u8>>, Unread> {
     const SCRIPT: &str = r#"
 command -v openssl >/dev/null || { echo "the host forwards no connections, and has no openssl" >&2; exit 1; }
-openssl s_client -connect "$1" ${2:+-servername "$2"} </dev/null 2>/dev/null || :
+openssl s_client -showcerts -connect "$1" ${2:+-servername "$2"} </dev/null 2>/dev/null || :
 "#;
-    host.run(SCRIPT, &[address, name.unwrap_or_default()]).await.map(first)
+    host.run(SCRIPT, &[address, name.unwrap_or_default()]).await.map(split)
 }
 
 #[cfg(test)]
@@ -155,21 +191,29 @@ mod tests {
     }
 
     #[test]
+    fn reads_the_whole_chain() {
+        let pem = ["server.pem", "ca.pem", "expired.pem"].map(|name| std::fs::read(fixture(name)).unwrap()).concat();
+        let chain = describe(&split(pem), 1_800_000_000).unwrap().chain;
+        assert_eq!(chain.iter().map(|it| it.expired).collect::<Vec<_>>(), [false, false, true]);
+        assert_eq!((&chain[0].issuer, &chain[0].issuer_key_id), (&chain[1].subject, &chain[1].key_id));
+    }
+
+    #[test]
     fn not_yet_valid() {
-        let early = describe(&first(std::fs::read(fixture("server.pem")).unwrap()), 0).unwrap();
+        let early = describe(&split(std::fs::read(fixture("server.pem")).unwrap()), 0).unwrap();
         assert_eq!((early.valid, early.expired), (Some(false), Some(false)));
     }
 
     #[test]
     fn any_encoding_of_the_file() {
         let pem = std::fs::read_to_string(fixture("server.pem")).unwrap();
-        let der = first(pem.clone().into_bytes());
+        let der = split(pem.clone().into_bytes());
         let utf16 = format!("\u{feff}{pem}").encode_utf16().flat_map(u16::to_le_bytes).collect();
         let with_key = std::fs::read_to_string(fixture("server.key")).unwrap() + &pem;
         for bytes in
-            [format!("\u{feff}{}", pem.replace('\n', "\r\n")).into_bytes(), utf16, with_key.into(), der.clone()]
+            [format!("\u{feff}{}", pem.replace('\n', "\r\n")).into_bytes(), utf16, with_key.into(), der[0].clone()]
         {
-            assert_eq!(describe(&first(bytes), 0).unwrap(), describe(&der, 0).unwrap());
+            assert_eq!(describe(&split(bytes), 0).unwrap(), describe(&der, 0).unwrap());
         }
     }
 

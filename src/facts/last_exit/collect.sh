@@ -9,7 +9,7 @@ case $name in
   podman:* | docker:*)
     engine=${name%%:*} name=${name#*:}
     "$engine" container inspect --format 'Running={{.State.Running}} NRestarts={{.RestartCount}} ExitCode={{.State.ExitCode}}
-OOMKilled={{.State.OOMKilled}} StartedAt={{json .State.StartedAt}} FinishedAt={{json .State.FinishedAt}}' "$name" |
+Memory={{.HostConfig.Memory}} OOMKilled={{.State.OOMKilled}} StartedAt={{json .State.StartedAt}} FinishedAt={{json .State.FinishedAt}}' "$name" |
       tr -d '"' | tr ' ' '\n' | grep '='
     "$engine" logs --timestamps --tail 1 "$name" 2>&1 | sed -n '$s/^\([0-9][^ ]*\).*/written=\1/p'
     read -r up _ </proc/uptime
@@ -30,6 +30,7 @@ esac
 if [ -z "$kind" ] && [ -d /run/systemd/system ]; then
   t=TimestampMonotonic
   unit=$(systemctl show -p Id,LoadState,ActiveState,SubState,Result,NRestarts,InvocationID,ExecMainCode,ExecMainStatus \
+    -p MemoryMax,MemoryLimit,LimitAS,StartLimitBurst,StartLimitIntervalUSec \
     -p "ExecMainStart$t,ExecMainExit$t,ActiveExit$t,InactiveEnter$t" -- "$name")
   case $unit in
     *LoadState=not-found*) ;;
@@ -52,6 +53,8 @@ for d in "${SVDIR:-/etc/service}" /service /var/service /run/runit/service /etc/
       # shellcheck disable=SC2086  # the numbers go on one line
       echo status= $bytes
       echo "supervised=$(stat -c %Y "$d/supervise/lock")"
+      stat -c ordered=%Y "$d/supervise/control" 2>/dev/null || :
+      sed -n 's|^[^#]*chpst.* -m *\([0-9][0-9]*\) .*|chpst=\1|p' "$d/run" 2>/dev/null || :
     fi
   fi
   [ -n "$log" ] || log=$(sed -n 's|^[^#]*svlogd.* \([^ -][^ ]*\) *$|\1/current|p' "$d/log/run" 2>/dev/null | tail -n 1)

@@ -19,4 +19,11 @@ pub struct LastExit {
     pub lines: Vec<String>,
     /// The error in one line, if it failed.
     pub reason: Option<String>,
+    /// The errors and warnings of the last two minutes, the most repeated error first.
+    pub errors: Vec<String>,
+    /// The seconds since each restart that its supervisor has made by itself in the last hour, latest first.
+    pub restarts: Vec<u64>,
+    pub memory_limit: Option<String>,
+    /// The limit after which systemd no longer starts it, if that is reached.
+    pub start_limit: Option<String>,
 }

@@ -27,6 +27,8 @@ pub(super) struct Log {
     pub invocation: Option<String>,
     /// The time of the last line.
     pub written: Option<Millis>,
+    /// The time of each start that it shows.
+    pub starts: Vec<Millis>,
 }
 
 impl Look {
@@ -44,7 +46,8 @@ impl Look {
             ("", Some(unit)) => journal(body, zone).map_err(|why| Unread(format!("the journal of {unit}: {}", why.0))),
             ("", None) => {
                 let written = time::stamp(look.field("written"), zone).map(|(time, _)| time);
-                Ok(Log { records: record::parse(body, zone), written, ..Log::default() })
+                let records = record::parse(body, zone);
+                Ok(Log { starts: record::starts(&records), records, written, ..Log::default() })
             }
             (why, _) => Err(Unread(why.into())),
         };
@@ -61,12 +64,15 @@ impl Look {
             ("NRestarts", text(&pod.status["restartCount"])),
             ("ExitCode", text(&pod.end["exitCode"])),
             ("OOMKilled", (pod.end["reason"] == "OOMKilled").to_string()),
+            ("Memory", text(&pod.spec["resources"]["limits"]["memory"])),
             ("StartedAt", text(&start["startedAt"])),
             ("FinishedAt", text(&pod.end["finishedAt"])),
         ];
         self.fields.extend(fields.map(|(key, value)| (key.to_owned(), value)));
         let written = self.time("FinishedAt").filter(|_| !pod.is_running);
-        self.log = pod.log.clone().map(|log| Log { records: record::parse(&log, 0), written, ..Log::default() });
+        let starts = time::stamp(&text(&pod.end["startedAt"]), 0).map(|(at, _)| at).into_iter().collect();
+        self.log =
+            pod.log.clone().map(|log| Log { records: record::parse(&log, 0), written, starts, ..Log::default() });
     }
 
     /// The time under a key.
@@ -83,16 +89,18 @@ impl Look {
 /// Reads the output of `journalctl -o json`, mixed with its complaints.
 fn journal(body: &str, zone: Millis) -> Result<Log, Unread> {
     let mut starts: Vec<(Option<String>, String)> = Vec::new();
-    let mut written = None;
+    let (mut written, mut times) = (None, Vec::new());
     for entry in body.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok()) {
         let field = |name: &str| entry.get(name).and_then(Value::as_str);
         // systemd's own remarks about the unit
         if field("_PID") == Some("1") || field("COREDUMP_UNIT").is_some() {
             continue;
         }
+        written = field("__REALTIME_TIMESTAMP").and_then(|time| time.parse::<i64>().ok()).map(|it| it.max(0) / 1000);
         let id = field("_SYSTEMD_INVOCATION_ID").map(str::to_owned);
         if starts.last().is_none_or(|(last, _)| id.is_some() && *last != id) {
             starts.push((id, String::new()));
+            times.extend(written);
         }
         // a message with control characters is a list of bytes
         let bytes = || serde_json::from_value::<Vec<u8>>(entry.get("MESSAGE")?.clone()).ok();
@@ -100,12 +108,11 @@ fn journal(body: &str, zone: Millis) -> Result<Log, Unread> {
         if let Some((_, text)) = starts.last_mut() {
             text.extend([&*String::from_utf8_lossy(&message), "\n"]);
         }
-        written = field("__REALTIME_TIMESTAMP").and_then(|time| time.parse::<i64>().ok()).map(|it| it.max(0) / 1000);
     }
     let Some((invocation, text)) = starts.pop() else {
         let complaint = body.lines().find(|line| !line.starts_with(['{', '-']) && !line.trim().is_empty());
         return complaint.map_or(Ok(Log::default()), |line| Err(Unread(record::shown(line))));
     };
     let earlier = starts.pop().map(|(_, text)| record::parse(&text, zone)).unwrap_or_default();
-    Ok(Log { records: record::parse(&text, zone), earlier, invocation, written })
+    Ok(Log { records: record::parse(&text, zone), earlier, invocation, written, starts: times })
 }

@@ -4,6 +4,7 @@ mod decide;
 mod ending;
 mod fact;
 mod look;
+mod recent;
 mod record;
 mod supervisor;
 #[cfg(test)]
@@ -46,7 +47,14 @@ async fn watch(host: &dyn Host, service: &str, log: &str) -> Result<LastExit, Un
         }
         if let Some(fact) = decide::decide(&look, &state, restarts) {
             let place = pod.map(|pod| format!(" ({})", pod.words)).unwrap_or_default();
-            return Ok(LastExit { reason: fact.reason.as_ref().map(|reason| format!("{reason}{place}")), ..fact });
+            return Ok(LastExit {
+                reason: fact.reason.as_ref().map(|reason| format!("{reason}{place}")),
+                errors: recent::errors(&look),
+                restarts: recent::restarts(&look, &state),
+                memory_limit: recent::memory_limit(&look),
+                start_limit: recent::start_limit(&look),
+                ..fact
+            });
         }
     }
     Err(Unread("it neither ends nor keeps running".into()))

@@ -11,6 +11,8 @@ use super::time::{Millis, seconds, stamp};
 const WIDTH: usize = 400;
 /// The most records that are kept, from the end.
 const MOST: usize = 1000;
+/// The level of a warning in each format.
+const WARNINGS: [&str; 5] = [" [WARN] ", " W | ", " WARNING: ", " warn ", "level\":\"warn\""];
 
 /// The form of a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,6 +37,8 @@ pub(super) enum Form {
 #[derive(Clone, Debug)]
 pub(super) struct Record {
     pub form: Form,
+    /// Whether it is levelled as a warning.
+    pub warns: bool,
     pub time: Option<Millis>,
     /// The text without its time and level.
     pub message: String,
@@ -137,12 +141,13 @@ fn outside(line: &str) -> Record {
         None if line.starts_with("panic: ") || line.starts_with("fatal error: ") => (Form::Panic, line),
         None => (Form::Raw, line),
     };
-    Record { form, time: None, message: message.into(), lines: vec![line.into()] }
+    Record { form, warns: false, time: None, message: message.into(), lines: vec![line.into()] }
 }
 
 fn levelled(line: &str, zone: Millis) -> Option<Record> {
     let (form, time, message) = if line.starts_with('{') { json(line, zone)? } else { text(line, zone)? };
-    Some(Record { form, time, message, lines: vec![line.into()] })
+    let warns = form == Form::Ordinary && WARNINGS.iter().any(|level| line.contains(level));
+    Some(Record { form, warns, time, message, lines: vec![line.into()] })
 }
 
 fn text(line: &str, zone: Millis) -> Option<(Form, Option<Millis>, String)> {
@@ -180,4 +185,23 @@ fn form_of(level: &str) -> Form {
         "c" | "crit" | "fatal" | "panic" => Form::Fatal,
         _ => Form::Ordinary,
     }
+}
+
+/// The first words of servers whose logs have no banner.
+const FIRST_WORDS: [&str; 3] = ["starting an etcd server", "etcdmain: etcd Version", "starting PostgreSQL"];
+
+pub(super) fn begins(record: &Record) -> bool {
+    record.form == Form::Banner || FIRST_WORDS.iter().any(|words| record.message.starts_with(words))
+}
+
+/// The time of each start in a log.
+pub(super) fn starts(records: &[Record]) -> Vec<Millis> {
+    let mut all: Vec<Millis> =
+        records.chunk_by(|_, next| !begins(next)).filter(|it| begins(&it[0])).filter_map(first_time).collect();
+    all.dedup_by(|later, earlier| *later - *earlier < 500);
+    all
+}
+
+fn first_time(records: &[Record]) -> Option<Millis> {
+    records.iter().find_map(|it| it.time)
 }

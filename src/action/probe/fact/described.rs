@@ -8,8 +8,20 @@ use crate::base::nearest::nearest;
 use crate::text::{Node, Sp, Tree};
 
 /// Fields that are empty lists unless they are described.
-const LISTS: &[&str] =
-    &["others", "files", "folders", "addresses", "names", "lines", "servers", "members", "checksums"];
+const LISTS: &[&str] = &[
+    "others",
+    "files",
+    "folders",
+    "addresses",
+    "names",
+    "lines",
+    "servers",
+    "members",
+    "checksums",
+    "errors",
+    "restarts",
+    "chain",
+];
 
 /// Fields that are false unless they are described.
 const SWITCHES: &[&str] = &["running", "defaults", "expired", "failed", "pending", "fenced", "auth"];

@@ -66,9 +66,25 @@ pub const FACTS: &[(&str, &[&str])] = &[
             "seconds_left",
             "valid",
             "for_clients",
+            "chain",
         ],
     ),
-    ("last_exit", &["error", "failed", "code", "signal", "age_seconds", "lines", "reason"]),
+    (
+        "last_exit",
+        &[
+            "error",
+            "failed",
+            "code",
+            "signal",
+            "age_seconds",
+            "lines",
+            "reason",
+            "errors",
+            "restarts",
+            "memory_limit",
+            "start_limit",
+        ],
+    ),
     (
         "raft_log",
         &[
