@@ -31,6 +31,7 @@ order() {
   enable|disable) systemctl "$1" --quiet -- "$name";;
   # a start that takes longer than there is time goes on by itself
   *)
+    case $1.${active-} in *start.failed) clear_failure;; esac # its start limit may hold
     code=0; said=$(timeout "$limit" systemctl ${begun:+--no-block} "$1" -- "$name" 2>&1) || code=$?
     said=$(printf '%s\n' "$said" | sed -n '/^Warning:/d; /^See /d; p; q')
     [ "$1" != reload ] || return "$code";; # its state does not tell
