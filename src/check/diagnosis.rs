@@ -35,6 +35,8 @@ pub struct Diagnosis {
     pub findings: Vec<Findings>,
     /// The recoveries that fit, by survey: each after those that it waits for, and of each the mildest first.
     pub fits: Vec<Fit>,
+    /// Those that fit and lack a param, each with the position of its survey.
+    needs_input: Vec<(usize, Rc<Recovery>, Proposed)>,
     /// The files of the runbooks that cannot apply to these systems, each with the reason.
     pub misfits: Vec<(PathBuf, String)>,
     /// The readings of each survey.
@@ -177,12 +179,15 @@ impl Diagnoser<'_> {
         proposals.sort_by_key(|(recovery, position, _)| {
             (recovery.book.diagnose[*position].rank, recovery.book.name.value.clone(), *position)
         });
-        let (mut fits, mut warnings) = (Vec::new(), Vec::new());
+        let (mut fits, mut needs_input, mut warnings) = (Vec::new(), Vec::new(), Vec::new());
         for (recovery, position, survey) in proposals {
             let book = &recovery.book;
             let mut warn = |why: String| warnings.push(format!("cannot recommend {}: {why}", book.name.value));
             match book.diagnose[position].evaluate(&read[survey].outputs, &book.params, &params[survey]) {
                 Ok(None) => {}
+                Ok(Some(proposed)) if !proposed.lacks.is_empty() => {
+                    needs_input.push((survey, Rc::clone(recovery), proposed));
+                }
                 Ok(Some(proposed)) => match self.plan(&recovery.file, &proposed.params) {
                     Ok(made) => {
                         let (survey_name, recovery) = (surveys[survey].name.clone(), Rc::clone(recovery));
@@ -198,7 +203,14 @@ impl Diagnoser<'_> {
         fits.sort_by_cached_key(|fit| {
             (findings[fit.survey].turn(&findings), order.iter().position(|survey| *survey == fit.survey))
         });
-        Diagnosis { findings, fits, misfits, readings: read.into_iter().map(|one| one.readings).collect(), warnings }
+        Diagnosis {
+            findings,
+            fits,
+            needs_input,
+            misfits,
+            readings: read.into_iter().map(|one| one.readings).collect(),
+            warnings,
+        }
     }
 
     /// Plans a runbook with those params that it has, or returns its first error.
@@ -215,37 +227,37 @@ impl Diagnoser<'_> {
 impl Fit {
     /// The recommendation, with a command for these inventories.
     pub fn recommendation(&self, inventory: &[String]) -> Recommendation {
-        let runbook = self.recovery.argument();
-        let mut command = CommandLine::default().with(&["refloat", "run", &runbook]);
-        for source in inventory {
-            command = command.with(&["-i", source]);
-        }
-        let mut params = indexmap::IndexMap::new();
-        for (name, value) in &self.proposed.params {
-            if self.made.plan.runbook.params.get(name).is_some_and(|param| param.limits.kind.value == ValueType::Secret)
-            {
-                command.withheld.push(format!("-p {name}"));
-            } else {
-                command = command.with(&["-p", &format!("{name}={value}")]);
-                params.insert(name.clone(), value.clone());
-            }
-        }
-        Recommendation {
-            survey: self.survey_name.clone(),
-            runbook,
-            params,
-            does: self.proposed.does.clone(),
-            loses: self.proposed.loses.clone(),
-            loses_hosts: self.proposed.loses_hosts.clone(),
-            command,
+        recommendation(&self.survey_name, &self.recovery, &self.proposed, inventory)
+    }
+}
+
+fn recommendation(survey: &str, recovery: &Recovery, proposed: &Proposed, inventory: &[String]) -> Recommendation {
+    let runbook = recovery.argument();
+    let mut command = CommandLine::default().with(&["refloat", "run", &runbook]);
+    for source in inventory {
+        command = command.with(&["-i", source]);
+    }
+    let mut params = indexmap::IndexMap::new();
+    for (name, value) in &proposed.params {
+        if recovery.book.params.get(name).is_some_and(|param| param.limits.kind.value == ValueType::Secret) {
+            command.withheld.push(format!("-p {name}"));
+        } else {
+            command = command.with(&["-p", &format!("{name}={value}")]);
+            params.insert(name.clone(), value.clone());
         }
     }
+    for name in &proposed.lacks {
+        command = command.with(&["-p", &format!("{name}={}", name.to_uppercase())]);
+    }
+    let (does, loses, loses_hosts) = (proposed.does.clone(), proposed.loses.clone(), proposed.loses_hosts.clone());
+    Recommendation { survey: survey.to_owned(), runbook, params, does, loses, loses_hosts, command, failed: None }
 }
 
 impl Diagnosis {
     /// Takes back the verdict and the recoveries of a survey that has not seen all servers.
     pub fn doubt(&mut self, survey: usize, summary: String, message: String) {
         self.fits.retain(|fit| fit.survey != survey);
+        self.needs_input.retain(|(own, ..)| *own != survey);
         let found = &mut self.findings[survey];
         found.summary = if found.state == Health::Outage { summary } else { format!("{} {summary}", found.summary) };
         found.state = Health::Unknown;
@@ -265,6 +277,9 @@ impl Diagnosis {
             super::duties::name_open_fences(found, &duties);
         }
         let mut view = DiagnosisView::new(findings, duties, recommended);
+        for (survey, recovery, proposed) in &self.needs_input {
+            view.needs_input.push(recommendation(&self.findings[*survey].survey, recovery, proposed, inventory));
+        }
         if !is_complete && view.state == Health::Healthy {
             view.state = Health::Unknown;
             report::INCOMPLETE.clone_into(&mut view.summary);

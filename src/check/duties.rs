@@ -3,21 +3,26 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use super::failed::{is_same, recent};
 use crate::base::health::Health;
+use crate::base::secret::Redacted;
 use crate::event::Verdict;
 use crate::inventory::Inventory;
-use crate::journal::{Journal, JournalError, Location, RunStatus, RunSummary};
+use crate::journal::{Journal, JournalError, Listed, Location, RunStatus, RunSummary};
 use crate::view::{Cause, CommandLine, DutyView, Findings};
 
 /// The timeout of the journal, whose database may be part of the outage.
 const TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The runs with open duties.
-pub async fn owing(location: Location) -> Result<Vec<RunSummary>, Box<dyn std::error::Error>> {
+/// The runs with open duties, and the recent ones.
+pub async fn earlier_runs(location: Location) -> Result<(Vec<RunSummary>, Vec<Listed>), Box<dyn std::error::Error>> {
     let read = async {
         match tokio::task::spawn_blocking(move || Journal::read_at(&location)).await? {
-            Err(JournalError::NoJournal { .. }) => Ok(Vec::new()),
-            journal => Ok::<_, Box<dyn std::error::Error>>(journal?.owing(usize::MAX).await?),
+            Err(JournalError::NoJournal { .. }) => Ok((Vec::new(), Vec::new())),
+            journal => {
+                let journal = journal?;
+                Ok::<_, Box<dyn std::error::Error>>((journal.owing(usize::MAX).await?, recent(&journal).await?))
+            }
         }
     };
     tokio::time::timeout(TIMEOUT, read).await.map_err(|_| "the journal does not answer")?
@@ -72,6 +77,5 @@ pub fn name_open_fences(found: &mut Findings, duties: &[DutyView]) {
 /// Whether a run was planned from these sources of an inventory.
 fn has_inventory(run: &RunSummary, paths: &[PathBuf]) -> bool {
     let own = run.state.header().origin.iter().flat_map(|origin| &origin.inventory);
-    let real = |path: PathBuf| path.canonicalize().unwrap_or(path);
-    own.map(|path| real(path.as_str().into())).eq(paths.iter().cloned().map(real))
+    is_same(own.map(Redacted::as_str), paths)
 }

@@ -7,7 +7,7 @@ use super::escape::escape;
 use super::style::{BOLD, DIM, Look, columns, cut, pad, wrap};
 use crate::base::health::{Diagnosed, Health};
 use crate::base::words::clip;
-use crate::view::{CommandLine, DiagnosisView, DutyView, Findings, Mark, Recommendation};
+use crate::view::{CommandLine, DiagnosisView, DutyView, FailedRun, Findings, Mark, Recommendation};
 
 /// The summary of a diagnosis whose surveys are healthy, but which may lack one.
 pub const INCOMPLETE: &str = "A survey may be missing, because a runbook is invalid; see the warnings.";
@@ -71,9 +71,8 @@ fn screen(view: &DiagnosisView, layout: Layout, look: Look) -> Vec<String> {
     for duties in view.duties.chunk_by(|one, other| one.run == other.run) {
         sections.push(duty(duties, look));
     }
-    for own in view.recommended.chunk_by(|one, other| one.survey == other.survey) {
-        sections.extend(own.iter().enumerate().map(|(number, one)| recommendation(one, number == 0, view, look)));
-    }
+    let mut advised = IndexSet::new();
+    sections.extend(view.recoveries().map(|one| recommendation(one, advised.insert(&one.survey), view, look)));
     sections.push(without_recovery(view, look));
     sections.retain(|lines| !lines.is_empty());
     if layout.spaced { sections.join(&String::new()) } else { sections.concat() }
@@ -93,6 +92,11 @@ fn recommendation(one: &Recommendation, is_first: bool, view: &DiagnosisView, lo
         Some(loses) => paragraph("  ", 2, &format!("May lose: {loses}"), look),
         None => vec!["  Loses nothing.".to_owned()],
     });
+    if let Some(FailedRun { run, age_seconds, why }) = &one.failed {
+        let (lead, minutes) = (format!("  {} ", look.symbol(Mark::Bad)), age_seconds.div_ceil(60).max(1));
+        lines.extend(paragraph(&lead, 4, &format!("This failed {minutes} min ago: {why}"), look));
+        lines.push(format!("    Mend that first. Details: refloat report {}", escape(run)));
+    }
     lines.extend(command(&one.command, look));
     lines
 }
@@ -100,16 +104,15 @@ fn recommendation(one: &Recommendation, is_first: bool, view: &DiagnosisView, lo
 /// The lines about services that have a fault and no recovery.
 fn without_recovery(view: &DiagnosisView, look: Look) -> Vec<String> {
     let has_fault = |state: Health| matches!(state, Health::Degraded | Health::Outage);
-    let lacks =
-        |found: &&Findings| has_fault(found.state) && view.recommended.iter().all(|one| one.survey != found.survey);
+    let lacks = |found: &&Findings| has_fault(found.state) && view.recoveries().all(|one| one.survey != found.survey);
     let sentence = |found: &Findings| match awaited(found, view) {
         Some(others) => Some(format!("{} waits for {others}; diagnose again afterwards.", found.service())),
         None => {
-            (!view.recommended.is_empty()).then(|| format!("No runbook fits the findings for {}.", found.service()))
+            view.recoveries().next().is_some().then(|| format!("No runbook fits the findings for {}.", found.service()))
         }
     };
-    let none =
-        (view.recommended.is_empty() && has_fault(view.state)).then(|| "No runbook fits these findings.".to_owned());
+    let none = (view.recoveries().next().is_none() && has_fault(view.state))
+        .then(|| "No runbook fits these findings.".to_owned());
     let all = none.into_iter().chain(view.surveys.iter().filter(lacks).filter_map(sentence));
     all.flat_map(|text| paragraph("", 2, &text, look)).collect()
 }

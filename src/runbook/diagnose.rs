@@ -4,7 +4,7 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::params::{Param, as_typed};
+use super::params::{Param, ValueType, as_typed};
 use crate::template::{Base, Data, EvalError, Expr, Plain, Read, ReadError, Scope, Text, Value};
 use crate::text::{OneOrMany, Sp, Tree};
 
@@ -57,6 +57,8 @@ pub enum Rank {
 pub struct Proposed {
     /// The params, as `-p` takes them.
     pub params: Vec<(String, String)>,
+    /// The params that have no value and need one, without secrets.
+    pub lacks: Vec<String>,
     pub does: String,
     pub loses: Option<String>,
     pub loses_hosts: Vec<String>,
@@ -107,7 +109,15 @@ impl Proposal {
             None if !loses_hosts.is_empty() => Some(format!("writes that only {} may have", loses_hosts.join(", "))),
             written => scope.sentence(written.as_ref())?,
         };
-        Ok(Some(Proposed { params: params.into_iter().collect(), does, loses, loses_hosts }))
+        let is_needed = |it: &Param| {
+            it.default.is_none()
+                && !it.limits.optional
+                && !it.is_given_elsewhere()
+                && it.limits.kind.value != ValueType::Secret
+        };
+        let lacks = declared.iter().filter(|(name, it)| is_needed(it) && !params.contains_key(*name));
+        let lacks = lacks.map(|(name, _)| name.clone()).collect();
+        Ok(Some(Proposed { params: params.into_iter().collect(), lacks, does, loses, loses_hosts }))
     }
 
     /// Why its runbook cannot apply to the surveyed system. None if it can, or if that is not known.

@@ -19,6 +19,9 @@ pub struct DiagnosisView {
     pub duties: Vec<DutyView>,
     /// By survey, and of each the mildest recovery first.
     pub recommended: Vec<Recommendation>,
+    /// The recoveries that fit, and lack a param that only a person knows. Their commands have a placeholder for it.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub needs_input: Vec<Recommendation>,
     /// Each after those that it waits for.
     pub surveys: Vec<Findings>,
 }
@@ -34,8 +37,14 @@ impl DiagnosisView {
             causes: surveys.iter().flat_map(|one| one.causes.clone()).collect(),
             duties,
             recommended,
+            needs_input: Vec::new(),
             surveys,
         }
+    }
+
+    /// All recoveries that fit.
+    pub fn recoveries(&self) -> impl Iterator<Item = &Recommendation> {
+        self.recommended.iter().chain(&self.needs_input)
     }
 }
 
@@ -110,6 +119,16 @@ pub struct Recommendation {
     /// The hosts whose writes may be lost.
     pub loses_hosts: Vec<String>,
     pub command: CommandLine,
+    /// Its last run on these hosts, if that has just failed.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub failed: Option<FailedRun>,
+}
+
+#[derive(Debug, Serialize)]
+pub struct FailedRun {
+    pub run: String,
+    pub age_seconds: u64,
+    pub why: String,
 }
 
 /// A command to paste into a shell.

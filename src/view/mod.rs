@@ -26,7 +26,7 @@ use crate::base::span::Span;
 pub use address::{EMPTY_FIELD, PARAM_FIELD, runbook_path, start_path};
 pub use approval::{ApprovalView, PendingApproval};
 pub use chain::Because;
-pub use diagnosis::{Cause, CommandLine, DiagnosisView, DutyView, Findings, Recommendation};
+pub use diagnosis::{Cause, CommandLine, DiagnosisView, DutyView, FailedRun, Findings, Recommendation};
 pub use hosts::host_list;
 pub use mark::Mark;
 pub use output::{DownloadView, LiveOutput};

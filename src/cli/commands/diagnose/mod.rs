@@ -133,7 +133,7 @@ impl Session<'_> {
         };
         let names: Vec<&str> = surveys.iter().map(|survey| survey.name.as_str()).collect();
         let progress = Progress::show(&format!("Reading the hosts with {}", names.join(", ")));
-        let owing = async { check::owing(env::location(common)?).await };
+        let owing = async { check::earlier_runs(env::location(common)?).await };
         let (mut diagnosis, owing) =
             tokio::join!(diagnoser.diagnose(&surveys, links.clone(), &self.handle.cancel), owing);
         if self.handle.is_cancelled() {
@@ -141,9 +141,9 @@ impl Session<'_> {
         }
         progress.erase();
         search.doubt(&mut diagnosis);
-        let owing = owing.unwrap_or_else(|why| {
+        let (owing, recent) = owing.unwrap_or_else(|why| {
             diagnosis.warnings.push(format!("cannot list open duties: {why}"));
-            Vec::new()
+            (Vec::new(), Vec::new())
         });
         // the table says that a silent host cannot be reached, and not why another one is out of reach
         diagnosis.warnings.extend(no_login(links, is_shut_out));
@@ -151,6 +151,9 @@ impl Session<'_> {
         let inventory = search.inventory();
         let sources: Vec<String> = inventory.iter().map(|path| path.display().to_string()).collect();
         let mut view = diagnosis.view(&sources, check::duties(&owing, &diagnoser.inventory, &inventory), is_complete);
+        for (one, fit) in view.recommended.iter_mut().zip(&diagnosis.fits) {
+            one.failed = check::failed_run(&recent, &fit.recovery.book.name.value, &inventory);
+        }
         self.show(&mut view);
         let saved = args.save.as_ref().map(|file| evidence::save(file, &view, &diagnosis, links));
         let asked = async {
@@ -180,7 +183,9 @@ impl Session<'_> {
 
     fn show(&self, view: &mut DiagnosisView) {
         let duties = view.duties.iter_mut().map(|duty| &mut duty.command);
-        for command in duties.chain(view.recommended.iter_mut().map(|one| &mut one.command)) {
+        for command in
+            duties.chain(view.recommended.iter_mut().chain(&mut view.needs_input).map(|one| &mut one.command))
+        {
             *command = with_options(std::mem::take(command), self.args, self.common);
         }
         match self.common.output {

@@ -1,0 +1,35 @@
+//! Finds the recommended recoveries that have just failed.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use crate::base::clock::{Clock as _, SystemClock, Timestamp};
+use crate::event::Verdict;
+use crate::journal::{Filter, Journal, JournalError, Listed};
+use crate::view::FailedRun;
+
+/// The age up to which a run counts.
+const RECENT: Duration = Duration::from_hours(1);
+
+/// The recent runs on real hosts.
+pub(super) async fn recent(journal: &Journal) -> Result<Vec<Listed>, JournalError> {
+    let since = SystemClock::default().now().0.saturating_sub_unsigned(crate::base::clock::millis(RECENT));
+    journal.list(&Filter { since: Some(Timestamp(since)), limit: Some(50), ..Filter::real_runs() }).await
+}
+
+/// Whether a run was planned from these sources of an inventory.
+pub(super) fn is_same<'a>(own: impl Iterator<Item = &'a str>, paths: &[PathBuf]) -> bool {
+    let real = |path: PathBuf| path.canonicalize().unwrap_or(path);
+    own.map(|path| real(path.into())).eq(paths.iter().cloned().map(real))
+}
+
+/// The last run of a runbook on this inventory, if it has failed or was refused.
+pub fn failed_run(recent: &[Listed], runbook: &str, inventory: &[PathBuf]) -> Option<FailedRun> {
+    let is_it = |run: &&Listed| run.runbook == runbook && is_same(run.inventory.iter().map(String::as_str), inventory);
+    let last = recent.iter().filter(is_it).max_by_key(|run| run.opened)?;
+    (last.has_failed() || last.verdict == Some(Verdict::Refused)).then(|| FailedRun {
+        run: last.run.to_string(),
+        age_seconds: SystemClock::default().now().since(last.ended()).as_secs(),
+        why: last.failure.clone().unwrap_or_else(|| "it was interrupted".to_owned()),
+    })
+}
