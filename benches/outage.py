@@ -2,7 +2,7 @@
 
 With two of three hosts silent, each round gets a new lab, and is timed from the start of `diagnose` to the first write that
 Consul accepts. All questions are answered at once. refloat takes turns with a bare script, which kills Consul, writes
-peers.json and starts it. Before that, `diagnose` is timed with one server that hangs.
+peers.json and starts it.
 """
 
 import argparse
@@ -21,7 +21,6 @@ from pathlib import Path
 
 # The default of refloat, in seconds.
 CONNECT_TIMEOUT = 5
-DIAGNOSE_LIMIT = CONNECT_TIMEOUT + 3
 # The limit of a recovery is the connect timeout, and so many times the script.
 SCRIPTS = 2
 ANSWERS = [("[y/N] ", "y"), ("to stop: ", "dc1")]
@@ -78,12 +77,11 @@ class Lab:
 
 
 @contextmanager
-def cluster(binary: Path) -> Iterator[Lab]:
+def cluster(binary: Path, kit: str = "consul") -> Iterator[Lab]:
     with tempfile.TemporaryDirectory(prefix="refloat-bench.") as folder:
         lab = Lab(binary, Path(folder))
         try:
-            lab.lab("up", "3")
-            lab.wait_for_write()
+            lab.lab("up", "3", "--kit", kit)
             yield lab
         finally:
             lab.lab("down", check=False)
@@ -91,22 +89,12 @@ def cluster(binary: Path) -> Iterator[Lab]:
 
 def lose_quorum(lab: Lab) -> str:
     """Cuts the power of two hosts. Returns the Raft address of the survivor."""
+    lab.wait_for_write()
     servers = json.loads(lab.survivor(f"curl -sf {API}/operator/raft/configuration"))["Servers"]
     for host in ("consul-2", "consul-3"):
         lab.lab("break", "power-off", host)
     lab.survivor(NO_LEADER)
     return next(str(server["Address"]) for server in servers if server["Node"] == "consul-1")
-
-
-def time_hung(lab: Lab) -> float:
-    lab.lab("ssh", "consul-3", "sudo -n pkill -STOP -x consul")
-    lab.wait_for_write()
-    began = time.monotonic()
-    found = lab.inside("diagnose", "-i", lab.inventory, "--output", "json", check=False)
-    took = time.monotonic() - began
-    if not found or "no_answer" not in [cause["code"] for cause in json.loads(found)["causes"]]:
-        raise SystemExit(f"diagnose found no hung server:\n{found}")
-    return took
 
 
 def time_recovery(lab: Lab) -> float:
@@ -147,19 +135,15 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=3, help="the median counts")
     args = parser.parse_args()
     binary: Path = args.refloat.resolve()
-    hung, runs, scripts = [], [], []
+    runs, scripts = [], []
     for _ in range(args.rounds):
-        with cluster(binary) as lab:
-            hung.append(time_hung(lab))
         with cluster(binary) as lab:
             lose_quorum(lab)
             runs.append(time_recovery(lab))
         with cluster(binary) as lab:
             scripts.append(time_script(lab, lose_quorum(lab)))
-    diagnose, run, script = (statistics.median(times) for times in (hung, runs, scripts))
+    run, script = statistics.median(runs), statistics.median(scripts)
     print(f"\n{'three Consul servers':30}{'median s':>8}   {'compared':32}limit")
-    compared = f"connect timeout {diagnose - CONNECT_TIMEOUT:+.1f} s"
-    row("one hangs: diagnose", diagnose, compared, f"{DIAGNOSE_LIMIT} s", met=diagnose <= DIAGNOSE_LIMIT)
     limit, compared = CONNECT_TIMEOUT + SCRIPTS * script, f"timeout + {(run - CONNECT_TIMEOUT) / script:.1f} x script ({script:.1f} s)"
     row("two silent: to first write", run, compared, f"{limit:.1f} s", met=run <= limit)
 

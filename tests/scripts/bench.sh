@@ -1,7 +1,7 @@
 #!/bin/sh
 # `make bench`: refloat, an unguarded floor and its peers side by side on a farm of real sshds. The peers are installed
 # into target/peers; where that fails the others are measured without them, and the table says so. What takes part is in
-# benches/side_by_side. ROUNDS is 5 if it is not given; ONLY names workloads, or is `copy`; WHO names contenders;
+# benches/side_by_side. ROUNDS is 5 if it is not given; ONLY names workloads, or is `copy` or `diagnose`; WHO names contenders;
 # PROFILE=release measures the build of `cargo install` in place of `dist`.
 set -eu
 profile=${PROFILE:-dist}
@@ -9,9 +9,14 @@ cd "$(dirname "$0")/../.."
 PATH=$PATH:${CARGO_HOME:-$HOME/.cargo}/bin
 sh tests/scripts/packages.sh bench
 copy() { python3 benches/copy_file.py "${CARGO_TARGET_DIR:-target}/$profile/refloat" --rounds "${ROUNDS:-5}"; }
-if [ "${ONLY-}" = copy ]; then
+diagnose() (
+    variables=$(sh tests/scripts/programs.sh etcd-3.5 nomad vault-2.0)
+    eval "$variables"
+    python3 -B benches/diagnose.py "${CARGO_TARGET_DIR:-target}/$profile/refloat" --rounds "${ROUNDS:-5}"
+)
+if [ "${ONLY-}" = copy ] || [ "${ONLY-}" = diagnose ]; then
     cargo build --profile "$profile" --locked
-    copy
+    "$ONLY"
     exit
 fi
 if [ ! -x target/peers/bin/pyinfra ] || [ ! -x target/peers/bin/ansible-playbook ]; then
@@ -25,6 +30,7 @@ fi
 cargo bench --profile "$profile" --locked --bench side_by_side --no-run
 [ -n "${ONLY-}" ] || python3 benches/report.py "${CARGO_TARGET_DIR:-target}/$profile/refloat"
 [ -n "${ONLY-}" ] || python3 benches/outage.py "${CARGO_TARGET_DIR:-target}/$profile/refloat" --rounds "${ROUNDS:-5}"
+[ -n "${ONLY-}" ] || diagnose
 [ -n "${ONLY-}" ] || copy
 cargo bench --profile "$profile" --locked --bench side_by_side -- --rounds "${ROUNDS:-5}" ${ONLY:+--only "$ONLY"} ${WHO:+--who "$WHO"}
 python3 benches/history.py "${CARGO_TARGET_DIR:-target}/$profile/refloat"
