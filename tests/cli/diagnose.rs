@@ -408,3 +408,28 @@ fn check_takes_areas_and_built_in_runbooks() {
         env.ends(1, line).is(1, "✗ etcd/quorum-loss-restore ");
     }
 }
+
+#[test]
+fn failed_recovery_is_not_new_advice() {
+    let env = env();
+    found(&env, &json!({ "state": "outage", "stopped": ["web-1"] }));
+    edit(&env, "start", "run: touch", "run: false && touch");
+    env.ends(1, "run web/start -i i.yaml -p stopped=web-1 --yes");
+    env.ends(1, DIAGNOSE).is(1, "min ago: ");
+    env.write("other.yaml", &env.read("i.yaml"));
+    assert_eq!(document(&env, 1, "diagnose -i other.yaml")["recommended"][0]["failed"], Value::Null);
+    edit(&env, "start", "false && ", "");
+    env.ends(0, "run web/start -i i.yaml -p stopped=web-1 --yes");
+    assert_eq!(document(&env, 1, DIAGNOSE)["recommended"][0]["failed"], Value::Null);
+}
+
+#[test]
+fn missing_param_gets_a_placeholder() {
+    let env = env();
+    lose(&env, &["web-3"]);
+    edit(&env, "force", "note: { type: string, optional: true }", "note: { type: string }");
+    env.ends(1, DIAGNOSE).is(1, "refloat run web/force -i i.yaml -p lost=web-3 -p note=NOTE\n");
+    let all = document(&env, 1, DIAGNOSE);
+    assert_eq!((&all["recommended"], &all["needs_input"][0]["runbook"]), (&json!([]), &json!("web/force")));
+    assert_eq!(document(&env, 1, &format!("{DIAGNOSE} -p note=x"))["recommended"][0]["params"]["note"], "x");
+}
