@@ -6,6 +6,7 @@ use serde_json::json;
 
 use super::host::{Answer, Host, NoAnswer, Printed, Script, ask_if};
 use super::words::mentions;
+use super::{tls, trouble};
 use crate::facts::LogState;
 use crate::facts::certificate::Certificate;
 use crate::facts::last_exit::LastExit;
@@ -92,6 +93,11 @@ impl Signs {
         Some(exit.reason.as_deref().unwrap_or("its last start failed"))
     }
 
+    /// Its own account, with the error of a request to it.
+    pub fn trouble(&self, request: Option<String>) -> trouble::Trouble {
+        trouble::Trouble { request, ..trouble::Trouble::of(self.exit.as_ref()) }
+    }
+
     pub fn disk_hangs(&self) -> bool {
         self.disk_hangs == Some(Ok(true))
     }
@@ -111,8 +117,8 @@ pub async fn volume(host: &Host<'_>, path: &str, user: Option<&str>) -> Volume {
 pub async fn expired(host: &Host<'_>, files: &[Option<&str>]) -> Option<String> {
     for file in files.iter().flatten() {
         let found: Certificate = host.fact(json!({ "certificate": file })).await;
-        if found.expired == Some(true) {
-            return Some(format!("{file} expired at {}", found.not_after.unwrap_or_default()));
+        if let Some(expiry) = tls::expiry(&found) {
+            return Some(format!("{file} {expiry}"));
         }
     }
     None
@@ -124,16 +130,19 @@ pub async fn signs(host: &Host<'_>, subject: &Subject, api: Api) -> Signs {
     }
     let may_crash = api == Api::Silent || subject.age_seconds.unwrap_or(0) < YOUNG_SECONDS;
     let last_exit = json!({ "last_exit": { "service": subject.service, "log": subject.log } });
-    let mut signs =
-        Signs { reachable: true, api, exit: ask_if(may_crash, host.fact(last_exit)).await, ..Signs::default() };
+    let pid = subject.pid.unwrap_or(0).to_string();
+    let blocked = [&*pid, &subject.data_dir];
+    let (mut exit, blocked) =
+        tokio::join!(host.fact::<LastExit>(last_exit), ask_if(subject.pid.is_some(), host.script(BLOCKED, &blocked)));
+    exit.failed = if may_crash { exit.failed } else { Some(false) };
+    let mut signs = Signs { reachable: true, api, exit: Some(exit), ..Signs::default() };
     if signs.failure().is_some() {
         let paths: Vec<&str> =
             std::iter::once(&subject.data_dir).chain(&subject.settings).map(String::as_str).collect();
         signs.unchanged_seconds = Some(host.script(UNCHANGED, &paths).await.and_then(Printed::json));
         signs.api = Api::Silent;
-    } else if let Some(pid) = subject.pid {
-        signs.disk_hangs =
-            Some(host.script(BLOCKED, &[&pid.to_string(), &subject.data_dir]).await.and_then(Printed::json));
+    } else {
+        signs.disk_hangs = blocked.map(|answer| answer.and_then(Printed::json));
     }
     if signs.api != Api::Answers {
         let Volume { denied, error, .. } = volume(host, &subject.store, Some(&subject.user)).await;
@@ -222,6 +231,8 @@ pub fn examine(subject: &Subject, signs: &Signs, findings: &Findings) -> Conditi
         LogState::Read if findings.ending == Ending::Damage => crash.clone(),
         _ => None,
     };
+    let crash = crash.or(signs.exit.as_ref().filter(|_| failure.is_none()).and_then(trouble::crash_loop));
+    let crash = crash.map(|why| trouble::with_limits(&why, signs.exit.as_ref()));
     let ran_out = failure.is_some_and(|error| error.to_lowercase().contains("no space left"));
     let needs = subject.needs_bytes.max(if ran_out { SEGMENT_BYTES } else { 0 });
     let full = volume.full == Some(true) || volume.free_bytes.is_some_and(|free| free < needs);

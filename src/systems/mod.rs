@@ -10,6 +10,8 @@ pub mod nomad;
 pub mod postgres;
 pub mod raft;
 pub mod system;
+pub mod tls;
+pub mod trouble;
 pub mod vault;
 pub mod words;
 

@@ -23,7 +23,7 @@ fn printed(text: &str) -> Json {
 
 #[test]
 fn healthy_cluster() {
-    let found = recorded("healthy").survey();
+    let found = logging(&[]).survey();
     assert_eq!([&found["state"], &found["leader"], &found["datacenter"]], ["healthy", "consul-3", "dc1"]);
     let server = &found["each"]["consul-1"];
     assert_eq!([&server["version"], &server["store"], &server["rpc_address"]], ["1.8.7", "raft.db", "10.66.0.11:8300"]);
@@ -135,4 +135,45 @@ fn settings_and_errors() {
     assert_eq!(api("{{ GetPrivateIP }}"), "http://[fd00::1]:8500");
     assert_eq!(Config { rejoin_age: Some("1h30m".into()), ..Config::default() }.rejoin_seconds(), 5400);
     assert_eq!(ending("panic: failed to decode request: EOF"), Ending::Damage);
+}
+
+/// The healthy cluster, in which consul-1 has these errors in its log.
+fn logging(errors: &[&str]) -> Recording {
+    let asked = r#"{"last_exit":{"service":"consul","log":"/var/log/consul/current"}}"#;
+    recorded("healthy").add("consul-1", asked, &json!({ "failed": false, "errors": errors }))
+}
+
+fn without_api(recording: Recording) -> Recording {
+    ["http", "raft.sh"].iter().fold(recording, |all, asked| all.change("consul-1", asked, |it| *it = Json::Null))
+}
+
+#[test]
+fn sick_server_is_quoted() {
+    let logged = logging(&["sync failed: No cluster leader", "accept: too many open files"]);
+    assert!(!logged.survey()["messages"].to_string().contains("open files"), "it serves");
+    let said = &without_api(logged).survey()["messages"]["no_answer"];
+    assert!(has(said, "too many open files") && has(said, "no answer in time"), "{said}");
+}
+
+#[test]
+fn rejoin_age_is_no_hang() {
+    let waiting = without_api(logging(&["startup error: offline for more than server_rejoin_age_max"]));
+    let found = waiting.add("consul-1", "off.sh /var/lib/consul", &printed("864000")).survey();
+    let server = &found["each"]["consul-1"];
+    assert_eq!([&server["reading"]["state"], &server["cause"]], ["stopped", "too_old"]);
+}
+
+#[test]
+fn repair_names_its_way_on() {
+    assert!(has(&recorded("crash-loop").survey()["messages"]["crash"], "consul/failed-server-rejoin"));
+}
+
+#[test]
+fn wrong_id_in_raft_needs_allow_outsider() {
+    let lone = recorded("lost-quorum");
+    assert_eq!(lone.survey()["survey"]["outsider"], false);
+    assert_eq!(
+        lone.change("consul-1", "node-id", |it| it["value"] = "new".into()).survey()["survey"]["outsider"],
+        true
+    );
 }

@@ -82,3 +82,22 @@ fn unknown_keeps_its_reason() {
     let found = after(None, |it| it.signs.disk_hangs = Some(late()));
     assert_eq!(found.unknowns, ["the state of its disk is unknown: too late"]);
 }
+
+#[test]
+fn loop_shows_between_two_crashes() {
+    fn restarted(it: &mut Case, restarts: &[u64]) {
+        let exit = LastExit { restarts: restarts.into(), memory_limit: Some("1 GiB".into()), ..LastExit::default() };
+        (it.signs.api, it.signs.exit) = (Api::Answers, Some(exit));
+    }
+    let found = after(None, |it| restarted(it, &[15, 35]));
+    assert_eq!((found.state, found.cause), (Running, Some("crash")));
+    assert!(found.why.unwrap().ends_with("its memory limit is 1 GiB"));
+    assert_eq!(after(None, |it| restarted(it, &[15])).cause, None);
+    assert_eq!(after(None, |it| restarted(it, &[50, 70])).cause, None);
+}
+
+#[test]
+fn start_limit_is_named() {
+    let found = after(Some("bad key"), |it| it.signs.exit.as_mut().unwrap().start_limit = Some("3 starts".into()));
+    assert!(found.why.unwrap().ends_with("start limit, 3 starts"));
+}

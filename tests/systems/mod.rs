@@ -1,6 +1,7 @@
 //! The products of `src/systems`, on answers that `refloat diagnose --save` has recorded from the real programs.
 
 mod causes;
+mod compare;
 mod consul;
 mod etcd;
 mod examine;

@@ -115,3 +115,23 @@ fn fence_stops_a_server_whose_data_is_hidden() {
     }
     assert_eq!(fence(returned(1, 1))["late"]["hidden"], "");
 }
+
+#[test]
+fn openbao_standby_must_forward() {
+    let healthy = Recording::of("vault", "healthy");
+    let standby = ["vault-1", "vault-2"].into_iter().find(|name| healthy.survey()["leader"] != *name).unwrap();
+    let bao = healthy.change(standby, "settings", |it| it["launch"]["program"] = "/usr/bin/bao".into());
+    let state = |status: u16| {
+        bao.clone().add(standby, "http /v1/sys/mounts", &json!({ "status": status, "body": "" })).survey()["state"]
+            .take()
+    };
+    assert_eq!([state(403), state(307)], ["healthy", "degraded"]);
+}
+
+#[test]
+fn self_initializing_server_is_not_emptied() {
+    let block = |it: &mut Json| it["values"]["initializers"] = json!([{ "label": "audit" }]);
+    let all = Recording::of("vault", "healthy").change("vault-2", "node_id", block);
+    let found = all.inspect(Some("rejoin"), json!({ "joining": ["vault-2"], "discard_data": true }));
+    assert!(found["refusal"].as_str().unwrap().contains("`initialize` block"));
+}

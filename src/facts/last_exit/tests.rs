@@ -212,3 +212,29 @@ proptest! {
         prop_assert_eq!(fact.reason.is_some(), fact.failed == Some(true));
     }
 }
+
+#[test]
+fn repeated_error_comes_first() {
+    let line = |time: &str, text: &str| format!("    2026-12-28T05:{time}.000Z {text}\n");
+    let old = line("57:50", "[ERROR] old").repeat(5);
+    let new = ["[ERROR] bad key from 1", "[WARN]  once", "[ERROR] bad key from 22", "[ERROR] rare"];
+    let log = running_consul() + &old + &new.map(|text| line("59:50", text)).concat();
+    assert_eq!(ask(&[runit(1, b'u', 0, 60, &log)]).errors, ["bad key from 22", "rare"]);
+}
+
+#[test]
+fn ordered_starts_are_no_restarts() {
+    let start = |time| format!("==> Starting Consul agent...\n\n    2026-12-28T{time}.100Z [INFO]  agent: Started\n");
+    let look = runit(1, b'u', 0, 15, &["05:59:20", "05:59:40", "06:00:00"].map(start).concat());
+    let restarts = |order: u32| ask(&[format!("ordered={}\n{look}", WRITTEN - order)]).restarts;
+    assert_eq!([restarts(40), restarts(0)], [vec![15, 35], vec![]]);
+}
+
+#[test]
+fn limits_of_a_unit() {
+    let unit = "Result=oom-kill MemoryMax=209715200 StartLimitBurst=3 StartLimitIntervalUSec=10min";
+    let held = systemd(&format!("{unit} NRestarts=3"), "");
+    assert_eq!(held.start_limit.unwrap(), "3 starts in 10min");
+    assert!(held.memory_limit.unwrap().starts_with("200"));
+    assert_eq!(systemd(&format!("{unit} NRestarts=0"), "").start_limit, None);
+}

@@ -5,6 +5,8 @@ use std::net::IpAddr;
 use serde_json::{Value as Json, json};
 
 use crate::facts::launch::Launch;
+use crate::systems::raft::compare::{Profile, digest};
+use crate::systems::tls::Name;
 use crate::systems::words::{ip, place};
 
 crate::settings! {
@@ -23,6 +25,7 @@ crate::settings! {
         zone_tag: Option<String> = keys "autopilot.redundancy_zone_tag",
         // Raft ignores advertise_addr_ipv4 and _ipv6
         address: Option<String> = keys ["-advertise", "advertise_addr", "-bind", "bind_addr"],
+        bind: Option<String> = keys ["-bind", "bind_addr"],
         http: Option<String> = keys ["addresses.http", "-client", "client_addr"],
         https: Option<String> = keys ["addresses.https", "-client", "client_addr"],
         http_port: Option<String> = keys ["-http-port", "ports.http"],
@@ -38,6 +41,8 @@ crate::settings! {
         verify_incoming_https: Option<bool> = switches "verify_incoming_https",
         verify_name: Option<bool> = switches
             ["tls.internal_rpc.verify_server_hostname", "tls.defaults.verify_server_hostname", "verify_server_hostname"],
+        verify_outgoing: Option<bool> = switches
+            ["tls.internal_rpc.verify_outgoing", "tls.defaults.verify_outgoing", "verify_outgoing"],
         leave_on_terminate: Option<bool> = switches "leave_on_terminate",
         skip_leave_on_interrupt: Option<bool> = switches "skip_leave_on_interrupt",
         data_dir: Option<String> = paths ["-data-dir", "data_dir"],
@@ -47,6 +52,7 @@ crate::settings! {
         key: Option<String> = paths ["tls.https.key_file", "tls.defaults.key_file", "key_file"],
         rpc_cert: Option<String> = paths ["tls.internal_rpc.cert_file", "tls.defaults.cert_file", "cert_file"],
         rpc_ca: Option<String> = paths ["tls.internal_rpc.ca_file", "tls.defaults.ca_file", "ca_file"],
+        encrypt: Option<String> = secrets ["-encrypt", "encrypt"],
         // tokens; the names before Consul 1.11 count too
         usual: Option<String> = secrets ["acl.tokens.default", "acl_token"],
         initial: Option<String> = secrets ["acl.tokens.initial_management", "acl.tokens.master", "acl_master_token"],
@@ -97,6 +103,21 @@ impl Config {
     /// Its address for the other servers, unless Consul works that out.
     pub fn ip(&self) -> Option<String> {
         ip(self.address.as_deref()?).filter(|ip| !ip.is_unspecified()).map(|ip| ip.to_string())
+    }
+
+    /// The settings that must fit those of the other servers.
+    pub fn profile(&self, data_dir: &str) -> Profile {
+        let (site, domain) = (self.datacenter.as_deref().unwrap_or("dc1"), self.domain.as_deref().unwrap_or("consul"));
+        let name = Name::Required(format!("server.{site}.{}", domain.trim_end_matches('.')));
+        let verifies = [self.verify_outgoing, self.verify_name].contains(&Some(true));
+        Profile {
+            listens: self.bind.clone(),
+            keyring: Some((format!("{data_dir}/serf/local.keyring"), digest(self.encrypt.as_deref()))),
+            cert: self.rpc_cert.clone(),
+            ca: self.rpc_ca.clone().filter(|_| verifies),
+            name: if self.verify_name == Some(true) { name } else { Name::Any },
+            ..Profile::default()
+        }
     }
 
     /// Whether a stop of its service makes it leave the cluster.

@@ -6,7 +6,7 @@ use serde_json::json;
 use crate::facts::volume::Volume;
 use crate::quorum::{self, Advice, MovedVotes, Reading};
 use crate::systems::host::Host;
-use crate::systems::raft::{Node, Pod, Product, fence, force};
+use crate::systems::raft::{Node, Pod, Product, compare, fence, force};
 use crate::systems::words::{Messages, table};
 
 pub(super) const PRODUCT: Product = Product {
@@ -193,6 +193,7 @@ pub(super) struct Seen {
     /// Whether its program could not be tried.
     pub may_be_installed: bool,
     pub volume: Volume,
+    pub profile: compare::Profile,
     pub service_pid: Option<u32>,
     /// The datacenter that the server itself names.
     pub datacenter: Option<String>,

@@ -7,9 +7,9 @@ use serde_json::{Value as Json, json};
 use super::config::{Config, sources};
 use super::model::{Member, Params, Server, Vars, Way};
 use crate::facts::settings::Settings;
-use crate::systems::examine;
 use crate::systems::host::{Host, Http, NoAnswer, Printed, Response, Script, ask_if};
 use crate::systems::words::{place, split_place};
+use crate::systems::{examine, trouble};
 
 const HOLDS: Script = Script { name: "holds.sh", text: include_str!("../../../runbooks/consul/scripts/holds.sh") };
 const PATH: Script = Script { name: "path.sh", text: r#"command -v consul >/dev/null || echo "$PATH:${1%/*}""# };
@@ -216,6 +216,10 @@ impl Own<'_> {
         server
             .unknowns
             .extend(leader.as_ref().err().filter(|_| server.mute).map(|why| format!("its API is mute: {why}")));
+        if self.is_whole() && config.data_dir.is_some() {
+            server.seen.profile = config.profile(&server.data_dir);
+        }
+        server.seen.profile.trouble.request = trouble::error(&leader);
         server.seen.leader = leader.and_then(Response::json).ok();
         let about =
             Http { api: Some("consul"), path: "/v1/agent/self", keep: &["Config", "Member"], ..Http::default() };

@@ -9,8 +9,10 @@ use crate::facts::raft::RaftLog;
 use crate::quorum::{Reading, Role, Serves, State};
 use crate::systems::examine::{self, Api, Ending, Findings, SEGMENT_BYTES, Subject};
 use crate::systems::host::{Host, Printed, Response, Script, ask_if};
+use crate::systems::raft::compare;
 use crate::systems::raft::read::{self, Stats};
 use crate::systems::system::Context;
+use crate::systems::trouble;
 use crate::systems::words::{mentions, minus, union};
 
 /// A server without a leader may know no other token than that for recovery. Just after an outage, this can take over 10 s.
@@ -28,7 +30,7 @@ const OFF: Script =
 pub fn ending(error: &str) -> Ending {
     if mentions(error, &["rejoin_age_max", "peers.json", "invalid database"]) {
         Ending::ReadAnew
-    } else if error.contains("failed to decode request") {
+    } else if error.contains("failed to decode request") || read::is_bad_page(error) {
         // raft.db has no checksums
         Ending::Damage
     } else if mentions(&error.to_lowercase(), &["raft", "bolt"]) {
@@ -78,7 +80,14 @@ async fn read_one(host: &Host<'_>, server: &mut Server, stats: Option<Stats>, ot
     let leader = server.seen.leader.clone().filter(|_| server.running);
     let (subject, api) =
         (subject(server), if stats.is_some() || leader.is_some() { Api::Answers } else { Api::Silent });
-    let signs = examine::signs(host, &subject, api).await;
+    let mut signs = examine::signs(host, &subject, api).await;
+    server.seen.profile.trouble = signs.trouble(server.seen.profile.trouble.request.take());
+    // since 1.15, a server that is too old runs for a minute without Raft or an API, and then ends
+    if let Some(exit) = signs.exit.as_mut().filter(|_| api == Api::Silent)
+        && let Some(error) = exit.errors.iter().find(|error| error.contains("rejoin_age_max"))
+    {
+        (exit.failed, exit.reason, server.running) = (Some(true), Some(error.clone()), false);
+    }
     let (stats, leader) = if signs.api == Api::Answers { (stats, leader) } else { (None, None) };
     let (error, mut disk) = (signs.failure().unwrap_or_default(), RaftLog::default());
     let mut findings = Findings {
@@ -148,6 +157,9 @@ async fn read_links(host: &Host<'_>, server: &mut Server, all: &[Server], as_cli
     let request = ask_if(as_client && leader.is_some(), client.get("consul", "/v1/catalog/node/refloat?consistent"));
     let (near, far, request) = tokio::join!(read::ports(host, "3", &near), read::ports(host, "0.7", &far), request);
     *ports = read::joined(near, far);
+    if let Some(answer) = &request {
+        server.seen.profile.trouble.request = trouble::error(answer);
+    }
     *serves = request.and_then(|answer| match answer.map(|response| response.status) {
         Ok(200) => Some(Serves::Ok),
         Ok(403) => None,
@@ -185,6 +197,8 @@ pub(super) async fn read(hosts: &[Host<'_>], servers: &mut [Server], way: Option
         &those(servers, |it| it.seen.lags || it.cause.as_deref() == Some("requests_hang")),
     );
     servers.iter_mut().zip(readings).for_each(|(server, reading)| server.reading = reading);
+    let profiles = servers.iter_mut().map(|it| (&mut it.reading, it.seen.profile.clone())).collect();
+    compare::check(hosts, profiles, way.is_none()).await;
     if way == Some(Way::Rejoin) || way.is_none() && hosts.iter().any(|host| !host.is_up()) {
         read_gossip(hosts, servers).await;
     }

@@ -6,6 +6,7 @@ use super::model::{Cluster, PRODUCT, Params, Server, cluster, nodes, those};
 use super::ways::at_stake;
 use crate::quorum::{self, Advice, State, Way};
 use crate::systems::raft::causes;
+use crate::systems::raft::force::is_outsider;
 use crate::systems::words::{Messages, both, minus, union};
 
 pub(super) fn judge(servers: &[Server], params: &Params, found: &mut Cluster) {
@@ -52,17 +53,13 @@ fn messages(servers: &[Server], best: Option<&Server>, advice: &Advice, down: &[
         "Consul has waited for its disk for 5 seconds on HOSTS. Check that disk. If the other servers are a majority, \
          stop Consul there.",
     );
-    if advice.leads {
-        all.append(
-            "unread",
-            "To give it up, and copy the leader's data, run consul/failed-server-rejoin with discard_data=true.",
-        );
-    }
     let site = servers.iter().filter(|it| it.is_in(down)).find_map(|it| it.datacenter.clone()).unwrap_or_default();
     let sentence = format!(
         "HOSTS knows no leader, and is of another datacenter. To look at that one, add `-p datacenter={site}`."
     );
     all.say("other_cluster", down, sentence);
+    let troubles: Vec<_> = servers.iter().map(|it| (&it.reading, &it.seen.profile.trouble)).collect();
+    causes::complete(&mut all, &PRODUCT, advice, &troubles);
     all
 }
 
@@ -123,6 +120,6 @@ fn proposals(servers: &[Server], best: Option<&Server>, advice: &Advice) -> Json
         "discard": !are.damaged.is_empty() && minus(&force.gives_up, &are.damaged).is_empty(),
         "forced": (voting.len() < servers.len()).then_some(voting),
         "unknown_copies": union(&[&are.silent, &are.damaged, &gone]),
-        "outsider": best.is_some_and(|it| !it.is_in(&are.members)),
+        "outsider": is_outsider(&nodes(servers), advice),
     })
 }

@@ -3,6 +3,7 @@
 use super::model::{Cluster, Params, Server, Targets, cluster, those};
 use crate::quorum::{self, Advice, State};
 use crate::systems::host::typed;
+use crate::systems::raft::compare;
 use crate::systems::raft::fence::{self, Late};
 use crate::systems::system::{Context, Refusals};
 use crate::systems::words::{both, minus, split_place, union};
@@ -140,6 +141,7 @@ pub(super) fn rejoin(
         return;
     }
     refusals.when(targets.guide.is_none(), NO_LEADER);
+    refusals.0.extend(compare::refusals(servers.iter().map(|it| &it.reading), failed));
     refusals.on(those(servers, |it| it.is_in(&targets.following) && it.datacenter.is_none()), NO_DATACENTER);
     if let Some(guide) = servers.iter().find(|it| it.is_in(targets.guide.as_slice())) {
         // Consul follows a server that has really moved, a minute after it has failed

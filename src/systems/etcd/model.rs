@@ -6,6 +6,7 @@ use serde_json::Value as Json;
 use crate::facts::etcd::{EtcdLog, Member};
 use crate::quorum::{Advice, Reading};
 use crate::systems::examine::{Condition, Signs, Subject};
+use crate::systems::raft::compare::Profile;
 use crate::systems::words::Messages;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -95,6 +96,7 @@ pub struct Live {
 pub struct Server {
     pub own: Setup,
     pub subject: Subject,
+    pub profile: Profile,
     pub live: Live,
     pub signs: Signs,
     pub condition: Condition,

@@ -9,6 +9,7 @@ use crate::facts::settings::Settings;
 use crate::facts::volume::Volume;
 use crate::systems::examine::{self, Condition, Subject};
 use crate::systems::host::{Host, NoAnswer, Printed, Script, ask_if};
+use crate::systems::raft::compare::Profile;
 use crate::systems::system::Refusals;
 use crate::systems::words::{mentions, table};
 
@@ -183,7 +184,9 @@ pub(super) async fn read(host: &Host<'_>, vars: &Vars, before: &Json) -> Server 
     let settings = [&found.files[..], &["/etc/default/etcd".into(), "/etc/etcd".into()]].concat();
     let mut subject = Subject { log, user, store, settings, running, pid, age_seconds, volume, ..Subject::default() };
     (subject.service, subject.data_dir, subject.installed) = (own.service.clone(), own.data_dir.clone(), true);
-    Server { own, subject, reading: Condition::default().reading(host.name), ..Server::default() }
+    let [cert, ca] = ["peer_cert_file", "peer_trusted_ca_file"].map(|name| value(found, name));
+    let profile = Profile { cert, ca, ..Profile::default() };
+    Server { own, subject, profile, reading: Condition::default().reading(host.name), ..Server::default() }
 }
 
 /// The table of `etcd/server`.

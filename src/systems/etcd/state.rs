@@ -9,7 +9,9 @@ use crate::facts::etcd::Member;
 use crate::quorum::{self, Log, ORIGIN, Reading, Role};
 use crate::systems::examine::{self, Api, Ending, Findings};
 use crate::systems::host::{Answer, Host, Printed, Script, ask_if, typed};
+use crate::systems::raft::compare;
 use crate::systems::raft::read::{kind, try_ports};
+use crate::systems::tls::Name;
 use crate::systems::words::{both, mentions, place, split_place, union};
 
 /// The room that a new WAL needs.
@@ -198,6 +200,15 @@ impl Server {
         it
     }
 
+    fn complete_profile(&mut self) {
+        let Self { own, profile, signs, live, .. } = self;
+        let listens = split_place(&address(&own.listens)).0.replace("localhost", "127.0.0.1");
+        profile.listens = (!own.listens.contains(',')).then_some(listens);
+        profile.cert.take_if(|_| !own.urls[0].starts_with("https:"));
+        profile.name = Name::Likely(split_place(&own.address).0.to_owned());
+        profile.trouble = signs.trouble(Some(live.why.clone()).filter(|why| !why.is_empty()));
+    }
+
     /// Whether it is a proxy, or a member of another cluster that shares no host with a larger one.
     fn is_outsider(&self, host: &Host<'_>, all: &[Self]) -> bool {
         if self.own.settings["proxy"] == true {
@@ -252,5 +263,8 @@ pub(super) async fn read(hosts: &[(Host<'_>, Vars)], all: &mut [Server], params:
         let is_shut = tried.map(|it| it.silent.contains(&port) || it.refused.contains(&port)).min() == Some(true);
         all[n].examine(way, is_shut && all[n].live.works);
         all[n].reading = all[n].to_reading(all);
+        all[n].complete_profile();
     }
+    let profiles = all.iter_mut().map(|it| (&mut it.reading, it.profile.clone())).collect();
+    compare::check(&hosts, profiles, way.is_none()).await;
 }

@@ -69,6 +69,7 @@ impl<'a> Survey<'a> {
             (quorum::advise(&cluster), quorum::copies(&cluster, &Rebuild { listed, with_database, left_out }));
         let Advice { are, start, join, readdress, newest, .. } = &advice;
         let able = minus(&known, &union(&[advice.cause("file_access"), &those(all, |it| it.condition.full), &are.cut]));
+        let able = minus(&able, advice.cause("address"));
         let (intact, best, silent) = (copies.intact.clone(), newest.clone(), are.silent.clone());
         let (learners, moved) =
             (both(&intact, &those(all, Server::is_learner)), both(&intact, &those(all, |it| it.moved)));
@@ -146,6 +147,8 @@ impl<'a> Survey<'a> {
             |it: &Server| it.reading.state == State::Running && self.elects() && self.targets.returning.is_empty();
         let why = "etcd runs on HOSTS and does not serve yet. If this lasts, read its log, and check `client_url`.";
         say.say("election", self.among(&minus(&both(intact, &self.able), led), waits), why);
+        let troubles: Vec<_> = all.iter().map(|it| (&it.reading, &it.profile.trouble)).collect();
+        causes::complete(&mut say, &PRODUCT, advice, &troubles);
         say
     }
 

@@ -9,6 +9,7 @@ use crate::facts::LogState;
 use crate::facts::etcd::Member;
 use crate::quorum::{self, Advice, Copies, Role, State};
 use crate::systems::host::typed;
+use crate::systems::raft::compare;
 use crate::systems::raft::fence;
 use crate::systems::system::{Context, Refusals};
 use crate::systems::words::{both, minus, union};
@@ -40,6 +41,8 @@ impl Survey<'_> {
             refuse.when(is_unread && it.is_known() && it.is_in(overwritten), unread);
             refuse.when(it.is_in(self.advice.cause("certificate")), format!("a certificate fails on {why}. {RENEW}"));
         }
+        let entering = minus(overwritten, &self.params.lost);
+        refuse.0.extend(compare::refusals(self.all.iter().map(|it| &it.reading), &entering));
         let user = &self.params.user;
         refuse.on(self.locked(), format!("authentication is on: export the password of {user} as ETCDCTL_PASSWORD"));
     }

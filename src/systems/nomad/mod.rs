@@ -11,7 +11,7 @@ mod ways;
 use futures_util::future::join_all;
 
 use super::host::{Host, Script, typed};
-use super::raft::{Node, fence, force};
+use super::raft::{Node, compare, fence, force};
 use super::system::{Context, Picture, Refusals, Request, System};
 use super::words::minus;
 use crate::quorum::{self, Reading, State};
@@ -68,6 +68,8 @@ impl System for Nomad {
         }
         let hosts: Vec<_> = hosts.iter().zip(&read.all).map(|((host, _), it)| client(host, it, params)).collect();
         state::read(&hosts, &mut read.all).await;
+        let profiles = read.all.iter_mut().map(|it| (&mut it.reading, it.seen.profile.clone())).collect();
+        compare::check(&hosts, profiles, way.is_none()).await;
         let (nodes, each): (Vec<Node>, _) =
             (read.all.iter().map(Server::node).collect(), hosts.iter().zip(&mut read.all));
         match way {
@@ -113,6 +115,12 @@ impl System for Nomad {
         if !matches!(way, None | Some(Way::Settings | Way::Fence)) {
             plan.can_change(&own, *way != Some(Way::Restore));
         }
+        let entering = match way {
+            Some(Way::Add | Way::Rejoin) => &params.named[..],
+            Some(Way::Restore) => &own,
+            _ => &[],
+        };
+        plan.refuse.0.extend(compare::refusals(all.iter().map(|it| &it.reading), entering));
         match way {
             None => (found.messages, found.more) = survey::judge(&all, nodes, advice, params.token.is_some()),
             Some(Way::Settings) => plan.refuse.when(

@@ -5,7 +5,7 @@ use serde_json::{Value as Json, json};
 
 use crate::facts::{settings::Settings, volume::Volume};
 use crate::quorum::{Advice, Log, Reading};
-use crate::systems::raft::{Node, Pod, Product, fence, force};
+use crate::systems::raft::{Node, Pod, Product, compare, fence, force};
 use crate::systems::words::Messages;
 
 pub(super) const PRODUCT: Product = Product {
@@ -79,6 +79,8 @@ crate::settings! {
         http_port: Option<String> = keys "ports.http",
         rpc_port: Option<String> = keys "ports.rpc",
         serf_port: Option<String> = keys "ports.serf",
+        rpc: Option<String> = keys ["addresses.rpc", "-bind", "bind_addr"],
+        encrypt: Option<String> = secrets ["-encrypt", "server.encrypt"],
         keyrings: Vec<Json> = blocks { "at": "keyring.*" },
         server_dir: Option<String> = paths "server.data_dir",
         data_dir: Option<String> = paths ["-data-dir", "data_dir"],
@@ -133,6 +135,7 @@ pub struct Server {
 pub(super) struct Seen {
     pub settings: Settings,
     pub config: Config,
+    pub profile: compare::Profile,
     pub pod: Pod,
     pub region: Option<String>,
     pub node_name: String,

@@ -7,6 +7,8 @@ use super::model::{Config, Seen, Server, Vars};
 use crate::facts::{certificate::Certificate, launch::Launch, raft::RaftLog, settings::Settings};
 use crate::systems::examine;
 use crate::systems::host::{Host, NoAnswer, Printed, Script, typed};
+use crate::systems::raft::compare::{Profile, digest};
+use crate::systems::tls::Name;
 use crate::systems::words::{ip, place, split_place, table};
 
 const RESOLVE: Script = Script { name: "getent", text: r#"getent ahostsv4 "$1" | sed 's/ .*//; q'"# };
@@ -83,6 +85,12 @@ async fn read_own(host: &Host<'_>, vars: &Vars) -> Server {
     let [ca, cert, key] = [config.ca, config.cert, config.key].map(|file| file.filter(|_| has_tls));
     let mut name = (has_tls && is_on(&config.verify_name_on)).then(|| format!("server.{region}.nomad"));
     let mut url = "http://127.0.0.1:4646".to_owned();
+    if it.is_server && is_whole {
+        let [ca, cert] = [&ca, &cert].map(|file| file.clone().filter(|_| is_on(&config.tls_rpc_on)));
+        let keyring = Some((format!("{}/serf.keyring", it.data_dir), digest(config.encrypt.as_deref())));
+        let name = name.clone().map_or(Name::Any, Name::Required);
+        it.seen.profile = Profile { listens: config.rpc.clone(), keyring, cert, ca, name, ..Profile::default() };
+    }
     if it.is_server {
         // settings that were read in part may lack the region
         it.seen.region = (is_whole || config.region.is_some()).then(|| region.to_owned());

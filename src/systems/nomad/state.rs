@@ -8,18 +8,20 @@ use crate::quorum::{Ports, Reading, Role, Serves, State};
 use crate::systems::examine::{self, Api, Ending, Findings, Subject};
 use crate::systems::host::{Host, NoAnswer, Response, ask_if, typed};
 use crate::systems::raft::read::{self, Stats};
+use crate::systems::trouble;
 use crate::systems::words::{mentions, minus, union};
 
 /// The meaning of an error with which Nomad has ended.
 fn ending(error: &str, it: &Server) -> Ending {
     let folder = error.split_once("mkdir ").and_then(|(_, rest)| rest.split(':').next());
     let is_mounted = it.has_data == Some(true) && folder.is_some_and(|top| it.raft_dir.starts_with(&format!("{top}/")));
-    let is_page = error.split_once("panic: ").is_some_and(|(_, rest)| rest.contains("page"));
     match error {
         _ if is_mounted || error.contains("peers.json") => Ending::ReadAnew,
         _ if it.has_data == Some(false) && !it.torn.is_empty() => Ending::ReadAnew,
         // raft.db has no checksums, so only Nomad finds a changed byte
-        _ if is_page || mentions(error, &["failed to decode request", "failed to get log"]) => Ending::Damage,
+        _ if read::is_bad_page(error) || mentions(error, &["failed to decode request", "failed to get log"]) => {
+            Ending::Damage
+        }
         _ if !it.running && error.to_lowercase().contains("start raft") => Ending::Storage,
         _ => Ending::Other,
     }
@@ -75,6 +77,7 @@ async fn read_one(host: &Host<'_>, it: &mut Server, has_others: bool) {
     read_files(host, it).await;
     // a server that was restarted without a leader may know no token, and then tells only this
     let ping = ask_if(it.running, host.within(5).get("nomad", "/v1/status/leader?stale")).await;
+    let error = ping.as_ref().and_then(trouble::error);
     let is_mute = matches!(ping, None | Some(Err(NoAnswer::Unknown(_))));
     let stats = ask_if(!is_mute, Stats::ask(host, r#"timeout 15 "$PROGRAM" agent-info"#)).await.and_then(Result::ok);
     let leader = stats.as_ref().map(|it| Ok(it.leader.clone())).or(ping.map(|it| it.and_then(Response::json)));
@@ -118,11 +121,13 @@ async fn read_one(host: &Host<'_>, it: &mut Server, has_others: bool) {
         serves: it.expired.as_ref().map(|_| Serves::Refused),
         ..condition.reading(host.name)
     };
-    it.seen.tells_raft = stats.is_some();
+    (it.seen.tells_raft, it.seen.profile.trouble) = (stats.is_some(), signs.trouble(error));
     it.unknowns.extend(condition.unknowns.into_iter().chain(it.seen.id_error.clone()));
     if it.reading.leader.is_some() {
         let failed = |why| if matches!(why, NoAnswer::Absent(_)) { Serves::Refused } else { Serves::Hung };
-        it.reading.serves = Some(request(&host.within(12), it).await.unwrap_or_else(failed));
+        let answer = request(&host.within(12), it).await;
+        it.seen.profile.trouble.request = answer.as_ref().err().map(ToString::to_string);
+        it.reading.serves = Some(answer.unwrap_or_else(failed));
     }
 }
 

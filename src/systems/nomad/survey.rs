@@ -5,6 +5,7 @@ use serde_json::{Value as Json, json};
 use super::model::{PRODUCT, Server, those};
 use super::settings::unread;
 use crate::quorum::{Advice, Cluster, Role, Serves, State};
+use crate::systems::raft::force::is_outsider;
 use crate::systems::raft::{Node, causes};
 use crate::systems::words::{Messages, both, minus, split_place, union};
 
@@ -37,7 +38,7 @@ pub(super) fn in_place(all: &[Server], Advice { are, .. }: &Advice) -> Vec<Strin
 }
 
 pub(super) fn judge(all: &[Server], nodes: &[Node], advice: &Advice, has_token: bool) -> (Messages, Json) {
-    let Advice { are, readdress, leads, .. } = advice;
+    let Advice { are, readdress, .. } = advice;
     let (mut said, own) =
         (causes::messages(&PRODUCT, nodes, advice), all.iter().filter(|it| !it.is_in(&are.outsiders)));
     if let Some(cut) = all.iter().find(|it| it.is_in(&are.cut)) {
@@ -53,9 +54,6 @@ pub(super) fn judge(all: &[Server], nodes: &[Node], advice: &Advice, has_token: 
     }
     for row in advice.table.iter().filter(|row| advice.cause("file_access").contains(&row.server)) {
         said.append("file_access", &format!("On {}, {}.", row.server, row.why));
-    }
-    if *leads {
-        said.append("crash", "If it names damaged data, run nomad/rejoin with discard_data=true.");
     }
     let errors: String = own.clone().filter(|it| it.in_charge.is_none()).filter_map(unread).collect();
     said.when("settings", !errors.is_empty(), errors + "If that is a mistake, correct it before Nomad starts again.");
@@ -90,7 +88,7 @@ pub(super) fn judge(all: &[Server], nodes: &[Node], advice: &Advice, has_token: 
     let moved_leader = those(all, |it| it.is_in(&are.moved) && it.is_in(&are.leaders) && advice.members.len() < 3);
     said.when(
         "address",
-        !moved_leader.is_empty() && readdress.hosts.is_empty(),
+        !moved_leader.is_empty() && readdress.hosts.is_empty() && advice.cause("address").is_empty(),
         "Raft has the leader at an old address. Nomad corrects that once it has three servers.",
     );
     let unplaced = both(&those(all, |it| it.is_in(&are.moved) && it.reading.address_guessed), advice.newest.as_slice());
@@ -120,6 +118,8 @@ pub(super) fn judge(all: &[Server], nodes: &[Node], advice: &Advice, has_token: 
         those(all, is_down_elsewhere),
         "HOSTS knows no leader, and is of another region. To look at that one, name its servers with `-p servers=`.",
     );
+    let troubles: Vec<_> = all.iter().map(|it| (&it.reading, &it.seen.profile.trouble)).collect();
+    causes::complete(&mut said, &PRODUCT, advice, &troubles);
     (said, proposals(all, advice, &moved_leader, &unplaced, waits))
 }
 
@@ -143,6 +143,6 @@ fn proposals(all: &[Server], advice: &Advice, moved_leader: &[String], unplaced:
         "returning": union(&[&advice.join.hosts, &waiting]),
         "voting": (voting.len() < all.len()).then_some(voting),
         "gone": gone, "unknown_copies": union(&[&are.silent, &are.damaged, &gone]),
-        "outsider": advice.newest.iter().any(|name| !are.members.contains(name)),
+        "outsider": is_outsider(&all.iter().map(Server::node).collect::<Vec<_>>(), advice),
     })
 }

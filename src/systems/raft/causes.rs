@@ -1,7 +1,8 @@
 //! The sentences for the causes that every Raft service has.
 
 use super::node::{Node, Product, those};
-use crate::quorum::Advice;
+use crate::quorum::{Advice, Reading, Serves, State};
+use crate::systems::trouble::{self, Trouble};
 use crate::systems::words::{Messages, minus};
 
 /// The codes in the order in which they are shown. [`messages`] fills in the words in capitals.
@@ -21,6 +22,12 @@ const CAUSES: &[(&str, &str)] = &[
     ("file_access", "PRODUCT cannot use its files on HOSTS. Repair their owner, mode or volume: that loses nothing."),
     ("disk_full", "The disk for PRODUCT's data is full on HOSTS. Free some space, but delete nothing in its folder."),
     ("certificate_expired", "A certificate has expired on HOSTS. Renew it, and restart PRODUCT there."),
+    ("certificate", "TLS between HOSTS and the other servers fails. Correct the certificate or the CA file, and restart \
+        PRODUCT there."),
+    ("address", "The other servers cannot use the address of HOSTS. Correct it in the settings, and restart PRODUCT \
+        there."),
+    ("settings", "The settings of HOSTS do not fit those of the other servers. Correct them, and restart PRODUCT there. \
+        A keyring file in the data folder counts more than `encrypt`."),
     ("crash", "PRODUCT ends with an error on HOSTS. Correct what its log names, and start it."),
     ("not_installed", "PRODUCT is not installed on HOSTS. Install and configure it, and do not start it."),
     ("interrupted", "A raft/peers.json waits on HOSTS, and counts at the next start. If a run left it, resume or \
@@ -103,4 +110,24 @@ pub fn messages(product: &Product, nodes: &[Node], advice: &Advice) -> Messages 
         all.say("silent", &are.silent, sentence);
     }
     all
+}
+
+/// Completes a product's messages: with the errors of sick servers, and the way on if a repair is not possible.
+pub fn complete(all: &mut Messages, product: &Product, advice: &Advice, servers: &[(&Reading, &Trouble)]) {
+    let is_sick = |it: &Reading| matches!(it.state, State::Running | State::Hung) && it.serves != Some(Serves::Ok);
+    let sick = servers.iter().filter(|(it, _)| is_sick(it) && !advice.are.outsiders.contains(&it.name));
+    trouble::quote(all, &sick.map(|(it, trouble)| (it.name.as_str(), *trouble)).collect::<Vec<_>>(), advice.leads);
+    for code in ["not_mounted", "file_access"] {
+        all.append(code, "If the volume is lost, mount an empty one and diagnose again.");
+    }
+    all.append("disk_full", "If you cannot, move that folder to a larger volume.");
+    all.append("partition", "If you cannot, shut down the hosts of one side and diagnose again.");
+    for code in ["crash", "unread"] {
+        let way = match minus(&advice.are.read, advice.cause(code))[..] {
+            _ if advice.leads => format!("copy the leader's data: run {} with discard_data=true", product.rejoin),
+            [] => format!("restore a backup with {}", product.restore),
+            _ => format!("name the host as `lost` of {}, with discard_data=true", product.force),
+        };
+        all.append(code, &format!("If its data is beyond repair, {way}."));
+    }
 }

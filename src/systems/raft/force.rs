@@ -144,6 +144,13 @@ pub async fn read(hosts: &[Host<'_>], nodes: &[Node], advice: &Advice, params: &
     read
 }
 
+/// Whether the newest copy lacks its own server's ID, as after a leave or a wrong peers.json. That needs `allow_outsider`.
+pub fn is_outsider(nodes: &[Node], Advice { newest, members, are, .. }: &Advice) -> bool {
+    let lacks = |id: &String| members.iter().all(|member| member.id != *id);
+    let mut own = nodes.iter().filter(|it| newest.as_ref() == Some(&it.name));
+    own.any(|it| !are.members.contains(&it.name) || it.id.as_ref().is_some_and(lacks))
+}
+
 /// A forced quorum as a person has asked for it.
 pub struct Force<'a> {
     pub product: &'a Product,
@@ -160,6 +167,7 @@ impl Force<'_> {
         let newest = targets.newest.as_deref().unwrap_or("no server");
         self.check_members(newest, &targets, refusals);
         refusals.0.extend(cramped);
+        refusals.0.extend(super::compare::refusals(self.nodes.iter().map(|it| &it.reading), &self.advice.survivors));
         let unlisted =
             "a server in `unlisted` still answers, and cannot be fenced; add it to the inventory, or stop it";
         refusals.on(both(&answering, &self.params.unlisted), unlisted);

@@ -1,6 +1,7 @@
 //! The questions, causes and guards that the products with Raft share.
 
 pub mod causes;
+pub mod compare;
 pub mod fence;
 pub mod force;
 mod node;

@@ -72,6 +72,11 @@ pub fn log(state: LogState, stats: Option<&Stats>, disk: &RaftLog) -> Log {
     Log { state: Some(kind(state)), servers, ..log }
 }
 
+/// Whether an error is a panic on a page of raft.db.
+pub fn is_bad_page(error: &str) -> bool {
+    error.split_once("panic: ").is_some_and(|(_, rest)| rest.contains("page"))
+}
+
 pub fn kind(state: LogState) -> Kind {
     match state {
         LogState::Read => Kind::Read,

@@ -14,6 +14,8 @@ settings! {
             "storage.raft.retry_join_as_non_voter"],
         data_dir: Option<String> = paths ["$BAO_RAFT_PATH", "$VAULT_RAFT_PATH", "storage.raft.path", "backend.raft.path"],
         join_cert: Option<String> = paths "storage.raft.retry_join.leader_client_cert_file",
+        join_ca: Option<String> = paths "storage.raft.retry_join.leader_ca_cert_file",
+        initializers: Vec<serde_json::Value> = blocks { "at": "initialize.*" },
         join_key: Option<String> = paths "storage.raft.retry_join.leader_client_key_file",
         storages: Vec<Storage> = blocks { "at": ["storage.*", "backend.*"], "keys": ["address", "scheme"],
             "paths": ["tls_cert_file", "tls_key_file"] },

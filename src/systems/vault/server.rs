@@ -10,6 +10,8 @@ use crate::quorum::{self, Log, Reading, Serves};
 use crate::systems::examine::{Signs, Subject};
 use crate::systems::host::{Answer, Host, Http, Response};
 use crate::systems::raft::{Node, Pod};
+use crate::systems::tls::Tls;
+use crate::systems::trouble::Trouble;
 use crate::systems::words::split_place;
 
 /// These count more than what a host says.
@@ -126,6 +128,9 @@ pub struct Seen {
     pub expired: [Option<String>; 2],
     /// Why it has won an election, and failed to become active.
     pub setup_error: Option<String>,
+    pub trouble: Trouble,
+    /// The certificate that it serves, and the CA by which it joins.
+    pub tls: Tls,
     pub lags: bool,
     /// Whether the Consul that keeps its data has no leader.
     pub waits: bool,
@@ -151,6 +156,16 @@ impl Server {
 
     pub fn is_on_consul(&self) -> bool {
         self.storage.as_deref() == Some("consul")
+    }
+
+    pub fn is_openbao(&self) -> bool {
+        self.program.ends_with("bao")
+    }
+
+    /// Why clients or joining servers refuse its certificate.
+    pub fn certificate_fault(&self, all: &[Self]) -> Option<String> {
+        let all: Vec<Tls> = all.iter().map(|it| it.seen.tls.clone()).collect();
+        self.seen.tls.fault(&all).filter(|_| self.seen.expired == [None, None])
     }
 
     pub fn file(&self, name: &str) -> String {
@@ -190,6 +205,8 @@ impl Server {
         let Vars { vault_ca, vault_tls_server_name, .. } = &self.seen.vars;
         let client = host.within(seconds).with_env(&[
             ("VAULT_ADDR", Some(&self.http_addr)),
+            // a standby answers by itself if it knows the token
+            ("VAULT_TOKEN", (path == "mounts").then_some("none")),
             ("VAULT_CACERT", vault_ca.as_deref()),
             ("VAULT_SKIP_VERIFY", Some(&vault_ca.is_none().to_string())),
             ("VAULT_TLS_SERVER_NAME", vault_tls_server_name.as_deref()),
@@ -226,7 +243,7 @@ impl Serialize for Server {
             "join_addr": told.api_addr.clone().filter(|it| is_literal(it)).or(outside),
             "forwarded_for": near.forwarded_for(), "redacted": near.redact_addresses == Some(true),
             "known_as": [Some(&self.rpc_address), self.own_rpc_address.as_ref().or(self.node_id.as_ref())],
-            "ca": vars.vault_ca, "tls_server_name": vars.vault_tls_server_name,
+            "is_openbao": self.is_openbao(), "ca": vars.vault_ca, "tls_server_name": vars.vault_tls_server_name,
         });
         let mut own = Self::serialize(self, serde_json::value::Serializer).map_err(serde::ser::Error::custom)?;
         own["copy"]["error"] = json!(self.seen.copy_error);

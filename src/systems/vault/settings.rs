@@ -70,6 +70,7 @@ async fn read_api(host: &Host<'_>, it: &mut Server) {
         Err(why) => {
             let at = [it.http_addr.split('/').nth(2).unwrap_or_default().to_owned()];
             it.listens = !at[0].contains(':') || read::ports(host, "5", &at).await.not_down.contains(&at[0]);
+            it.seen.trouble.request = Some(why.to_string());
             return it.unknowns.push(format!("its seal is unknown: {why}"));
         }
     };

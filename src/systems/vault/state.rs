@@ -6,11 +6,13 @@ use serde_json::json;
 use super::server::{Seen, Server, Standing};
 use crate::facts::LogState;
 use crate::facts::certificate::Certificate;
-use crate::facts::last_exit::LastExit;
 use crate::quorum::{Member, Reading, Role, Serves};
 use crate::systems::examine::{self, Api, Ending, Findings};
-use crate::systems::host::{Host, Response, ask_if};
+use crate::systems::host::{Answer, Host, Response, ask_if};
+use crate::systems::raft::compare::{self, Profile};
 use crate::systems::raft::read;
+use crate::systems::tls::{self, Name, Tls};
+use crate::systems::trouble;
 use crate::systems::words::{mentions, union};
 
 /// The meaning of an error with which Vault ends. Its databases have no checksums.
@@ -26,6 +28,19 @@ pub fn ending(error: &str, seal: &str) -> Ending {
     }
 }
 
+/// Asks as a client. With a blocked audit device Vault fails this, and still calls itself healthy.
+async fn request(host: &Host<'_>, it: &Server) -> Answer<Response> {
+    if !it.is_openbao() || it.active {
+        return it.get(host, 10, "internal/ui/mounts").await;
+    }
+    // since 2.5, OpenBao's standby answers reads itself. It passes an unknown token on, and redirects if it cannot
+    it.get(host, 10, "mounts").await.map(|answer| match answer.status {
+        403 => Response { status: 200, ..answer },
+        307 => Response { status: 503, body: "it does not reach the active server".into() },
+        _ => answer,
+    })
+}
+
 async fn ask(host: &Host<'_>, it: &mut Server, all: &[Server]) {
     let leads = all.iter().any(|it| it.active);
     let members = it.copy.servers.iter().filter(|member| member.voter || leads).map(|member| member.address.clone());
@@ -38,17 +53,23 @@ async fn ask(host: &Host<'_>, it: &mut Server, all: &[Server]) {
     let api = if it.status.is_some() || is_starting { Api::Idle } else { Api::Silent };
     let (places, copies) = (union(&[&places]), it.seen.vars.pod.copies_at(&it.seen.subject.data_dir));
     let (file, hasty) = ([it.certificate.as_deref()], host.within(5));
-    let (ports, noted, signs, file, served, request) = tokio::join!(
+    let ca = it.seen.config.join_ca.as_ref().filter(|_| file[0].is_some());
+    let (ports, noted, signs, file, served, ca, request) = tokio::join!(
         read::ports(host, "3", &places),
         read::note(host, &copies),
         examine::signs(host, &it.seen.subject, if it.unsealed { Api::Answers } else { api }),
         examine::expired(host, &file),
         ask_if(file[0].is_some(), hasty.fact::<Certificate>(json!({ "certificate": { "port": it.tls_place } }))),
-        // a standby passes it on; with a blocked audit device Vault fails it, and still calls itself healthy
-        ask_if(it.unsealed, it.get(host, 10, "internal/ui/mounts")),
+        ask_if(ca.is_some(), hasty.fact::<Certificate>(json!({ "certificate": ca }))),
+        ask_if(it.unsealed, request(host, it)),
     );
-    let served = served.filter(|it| it.expired == Some(true)).map(|it| it.not_after.unwrap_or_default());
-    it.seen.expired = [file, served.map(|time| format!("it serves a certificate that expired at {time}"))];
+    let own = served.unwrap_or_default();
+    it.seen.expired = [file, tls::expiry(&own).map(|expiry| format!("it serves a certificate that {expiry}"))];
+    let advertised =
+        it.seen.told.api_addr.as_ref().and_then(|url| Some(url::Url::parse(url).ok()?.host()?.to_string()));
+    let name = it.seen.vars.vault_tls_server_name.clone().or(advertised).map_or(Name::Any, Name::Likely);
+    it.seen.tls = Tls { own, trusted: ca.unwrap_or_default().chain, name };
+    it.seen.trouble = signs.trouble(request.as_ref().map_or(it.seen.trouble.request.take(), trouble::error));
     // Vault answers every read from its memory, also while no write ends
     it.seen.request = request.map(|answer| match answer.ok().filter(|_| !signs.disk_hangs()) {
         Some(Response { status: ..400, .. }) => Serves::Ok,
@@ -66,9 +87,8 @@ async fn ask_more(host: &Host<'_>, it: &mut Server, all: &[Server]) {
         let index = leader.and_then(Response::json::<Standing>).ok().map(|it| it.raft_committed_index);
         it.seen.lags = index < Some(active.seen.committed) || !health.is_ok_and(|it| matches!(it.status, 429 | 473));
     } else if active.is_none() && it.seen.request == Some(Serves::Refused) {
-        let exit = json!({ "last_exit": { "service": it.seen.subject.service, "log": it.seen.subject.log } });
-        let mut lines = host.fact::<LastExit>(exit).await.lines.into_iter();
-        it.seen.setup_error = lines.rfind(|line| line.contains("post-unseal setup failed"));
+        let mut lines = it.seen.signs.exit.iter().flat_map(|exit| exit.errors.iter().chain(&exit.lines));
+        it.seen.setup_error = lines.rfind(|line| line.contains("post-unseal setup failed")).cloned();
     }
     if let Some(consul) = it.consul.as_ref().filter(|_| it.is_on_consul()) {
         let client = host.within(10).with_env(&[
@@ -161,7 +181,7 @@ fn judge(it: &mut Server, all: &[Server]) {
     ports.open.clear();
     ports.not_down.extend(all.iter().filter(|it| is_alive(it, all)).map(|it| it.rpc_address.clone()));
     let why = condition.why.clone().or(signs.failure().map(|error| format!("its last start: {error}")));
-    let why = why.or(it.seen.expired.iter().flatten().next().cloned());
+    let why = why.or(it.seen.expired.iter().flatten().next().cloned()).or(it.certificate_fault(all));
     it.reading = Reading {
         id: it.node_id.clone(),
         address: Some(it.rpc_address.clone()),
@@ -188,7 +208,9 @@ pub async fn read(hosts: &[Host<'_>], servers: &mut [Server], is_survey: bool) {
     });
     join_all(asked.collect::<Vec<_>>()).await;
     let all = &servers.to_vec();
-    for it in servers {
+    for it in &mut *servers {
         judge(it, all);
     }
+    let profile = |seen: &Seen| Profile { trouble: seen.trouble.clone(), ..Profile::default() };
+    compare::check(hosts, servers.iter_mut().map(|it| (&mut it.reading, profile(&it.seen))).collect(), false).await;
 }

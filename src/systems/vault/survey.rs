@@ -7,6 +7,7 @@ use super::server::{Server, cluster, nodes, those};
 use super::state::{blocked_api, is_alive};
 use crate::quorum::{self, Advice, Health, Row, Serves, State};
 use crate::systems::raft::causes;
+use crate::systems::raft::force::is_outsider;
 use crate::systems::words::{Messages, both, minus, union};
 
 fn messages(servers: &[Server], advice: &Advice, is_opaque: bool) -> Messages {
@@ -76,6 +77,10 @@ fn messages(servers: &[Server], advice: &Advice, is_opaque: bool) -> Messages {
     let why = "HOSTS does not follow the active server or vote yet. If this lasts, read its log.";
     all.say("catching_up", minus(advice.cause("catching_up"), &are.leaders), why);
     all.append("unread", "`refloat run vault/server` shows what is found, and `vault_data_dir` can name the folder.");
+    let why = "Clients or joining servers refuse the certificate of HOSTS. Replace it, and reload Vault there.";
+    all.say("certificate", advice.cause("certificate"), why);
+    let troubles: Vec<_> = servers.iter().map(|it| (&it.reading, &it.seen.trouble)).collect();
+    causes::complete(&mut all, &PRODUCT, advice, &troubles);
     all
 }
 
@@ -89,6 +94,7 @@ pub fn judge(servers: &[Server], found: &mut Cluster) {
     // Raft has certificates of its own, and a renewal of the listener's may need an unsealed Vault
     let concerns = [
         ("certificate_expired", those(servers, |it| it.seen.expired != [None, None])),
+        ("certificate", those(servers, |it| it.certificate_fault(servers).is_some())),
         ("catching_up", those(servers, |it| it.is_in(&are.led) && !it.is_in(&are.cut) && lags(it))),
         ("interrupted", those(servers, |it| it.restoring)),
         ("stale", are.stale),
@@ -101,8 +107,9 @@ pub fn judge(servers: &[Server], found: &mut Cluster) {
     let is_outside = |it: &Server| !it.active && !super::ways::is_in_place(it, advice);
     let outside = those(servers, |it| is_outside(it) && (it.is_in(&join.hosts) || it.is_in(&replace.hosts)));
     // the active server joins again last, once the others can take over
-    let moved =
-        those(servers, |it| it.active && it.is_in(&are.moved) && !it.is_in(&readdress.hosts) && outside.is_empty());
+    let moved = those(servers, |it| {
+        it.active && it.is_in(&both(&are.moved, &are.able)) && !it.is_in(&readdress.hosts) && outside.is_empty()
+    });
     let may_move = may_act && !moved.is_empty() && are.working.len() >= advice.majority;
     let why = "Raft has the active server at an old address. It can join again once the others are a majority.";
     found.messages.when("moved", !moved.is_empty() && !may_move, why);
@@ -129,6 +136,6 @@ pub fn judge(servers: &[Server], found: &mut Cluster) {
         "outsiders": minus(&outside, &union(&[&are.members, &are.empty])),
         "voting": (voting.len() != servers.len()).then_some(voting),
         "missing": minus(&union(&[&are.silent, &are.cut, &are.damaged, &gone]), &advice.survivors),
-        "outsider": advice.newest.as_ref().is_some_and(|it| !are.members.contains(it)),
+        "outsider": is_outsider(&nodes(servers), advice),
     });
 }

@@ -7,7 +7,7 @@ use super::server::{Server, cluster, nodes, those};
 use super::state::{is_alive, is_open};
 use crate::quorum::{Advice, Member, Role, Serves};
 use crate::systems::host::typed;
-use crate::systems::raft::{fence, force};
+use crate::systems::raft::{compare, fence, force};
 use crate::systems::system::{Context, Refusals};
 use crate::systems::words::{both, minus, place, split_place, union};
 
@@ -66,6 +66,14 @@ impl Plan<'_> {
         let why = ", so Vault may not start again. Repair its settings, or set `vault_data_dir` in the inventory";
         self.explain(up, |it| it.settings_trouble.as_ref(), why);
         self.explain(up, |it| it.refusal.as_ref(), "; its API refuses its own host, so it would take no keys");
+    }
+
+    /// Refuses unless these servers can start without data, and get into Raft.
+    fn begin_empty(&mut self, names: &[String]) {
+        self.refusals.0.extend(compare::refusals(self.servers.iter().map(|it| &it.reading), names));
+        let why = "its settings have an `initialize` block, so without data it would start a cluster of its own; take \
+            that block out";
+        self.refuse(names, |it| !it.seen.config.initializers.is_empty(), why);
     }
 
     /// Refuses unless the lost servers are down or can be fenced, and the others would start again.
@@ -162,6 +170,7 @@ impl Plan<'_> {
         let has_twin = |it: &Server| those(servers, |other| other.node_id == it.node_id).len() > 1;
         self.refuse(joining, |it| it.node_id.is_some() && has_twin(it), why);
         self.restart(joining);
+        self.begin_empty(joining);
         let strangers = minus(joining, &union(&[&are.members, &are.empty]));
         self.found.loses = both(joining, &union(&[&join.loses, &replace.loses, &strangers]));
     }
@@ -218,6 +227,7 @@ impl Plan<'_> {
         let why = ", so its data is out of reach, and cannot be fenced";
         self.explain(lost, |it| it.settings_trouble.as_ref().filter(|_| it.has_data != Some(false)), why);
         self.give_up();
+        self.begin_empty(&self.targets.waking.clone());
         let seed = self.servers.iter().filter(|it| !it.is_in(lost)).min_by_key(|it| it.seen.config.observer);
         self.refusals.when(seed.is_none(), "no server is left: take one out of `lost`");
         let (seed, Targets { force, waking, up, .. }) = (seed.map(|it| it.reading.name.clone()), &mut self.targets);

@@ -1,0 +1,169 @@
+//! Compares the servers with each other: their IDs, addresses, gossip keys and certificates.
+
+use futures_util::future::join_all;
+use serde_json::json;
+use sha2::{Digest as _, Sha256};
+
+use crate::facts::certificate::Certificate;
+use crate::quorum::{Kind, Reading, Role, Serves, State};
+use crate::systems::host::{Host, Printed, Script, ask_if};
+use crate::systems::tls::{Name, Tls};
+use crate::systems::trouble::Trouble;
+use crate::systems::words::{ip, split_place};
+
+/// Prints the start of the SHA-256 of each key in a keyring, and nothing without that file.
+const KEYS: Script = Script {
+    name: "keys.sh",
+    text: r#"[ -e "$1" ] || exit 0; keys=$(tr -c A-Za-z0-9+/= ' ' <"$1"); for key in $keys; do sum=$(printf %s "$key" | sha256sum); printf '%.8s\n' "$sum"; done"#,
+};
+
+/// The settings and errors of a server that its reading lacks.
+#[derive(Clone, Debug, Default)]
+pub struct Profile {
+    /// The address at which it listens for its peers, if that is set apart from the one that it advertises.
+    pub listens: Option<String>,
+    /// The file of its gossip keys, and the [`digest`] of the key that counts without that file.
+    pub keyring: Option<(String, String)>,
+    /// The files with which it talks to its peers, and the name that they verify.
+    pub cert: Option<String>,
+    pub ca: Option<String>,
+    pub name: Name,
+    pub trouble: Trouble,
+}
+
+/// The content of the files of a [`Profile`].
+#[derive(Clone, Debug, Default)]
+pub struct Credentials {
+    /// The digests of its keys. It sends with the first. Empty if they are unknown.
+    pub keys: Vec<String>,
+    pub tls: Tls,
+}
+
+pub fn digest(key: Option<&str>) -> String {
+    let sum = Sha256::digest(key.unwrap_or_default());
+    format!("{:08x}", u32::from_be_bytes([sum[0], sum[1], sum[2], sum[3]]))
+}
+
+async fn read(host: &Host<'_>, profile: &Profile) -> Credentials {
+    let keys = async {
+        let (file, setting) = profile.keyring.as_ref()?;
+        let listed = host.script(KEYS, &[file]).await.and_then(Printed::text).ok()?;
+        Some(if listed.is_empty() { setting } else { &listed }.lines().map(Into::into).collect())
+    };
+    let [own, ca] = [&profile.cert, &profile.ca]
+        .map(|file| ask_if(file.is_some(), host.fact::<Certificate>(json!({ "certificate": file }))));
+    let (keys, own, ca) = tokio::join!(keys, own, ca);
+    let tls = Tls { own: own.unwrap_or_default(), trusted: ca.unwrap_or_default().chain, name: profile.name.clone() };
+    Credentials { keys: keys.unwrap_or_default(), tls }
+}
+
+fn is_peer(it: &Reading) -> bool {
+    it.state != State::Silent && it.role != Role::Outsider
+}
+
+fn serves(it: &Reading) -> bool {
+    it.serves == Some(Serves::Ok)
+}
+
+/// Adds the obstacles to the readings. Only a survey of a cluster with a fault reads keys and certificates: a setup that
+/// refloat misreads must not keep a person from a recovery.
+pub async fn check(hosts: &[Host<'_>], servers: Vec<(&mut Reading, Profile)>, is_survey: bool) {
+    let (mut readings, profiles): (Vec<Reading>, Vec<Profile>) =
+        servers.iter().map(|(reading, profile)| ((**reading).clone(), profile.clone())).unzip();
+    let peers: Vec<bool> = readings.iter().filter(|it| is_peer(it)).map(serves).collect();
+    let is_wanted = is_survey && peers.len() > 1 && peers.contains(&false);
+    let asked = (0..hosts.len()).map(|n| ask_if(is_wanted && is_peer(&readings[n]), read(&hosts[n], &profiles[n])));
+    let found: Vec<_> = join_all(asked.collect::<Vec<_>>()).await.into_iter().map(Option::unwrap_or_default).collect();
+    compare(&mut readings, &profiles, &found);
+    servers.into_iter().zip(readings).for_each(|((old, _), new)| *old = new);
+}
+
+fn is_local(place: &str) -> bool {
+    let host = split_place(place).0;
+    host == "localhost" || ip(host).is_some_and(|ip| ip.is_loopback() || ip.is_unspecified())
+}
+
+/// Whether some log has it with its ID at its address.
+fn is_listed(it: &Reading, all: &[Reading]) -> bool {
+    let mut members = all.iter().flat_map(|it| &it.log.servers);
+    members.any(|member| it.id.as_ref() == Some(&member.id) && it.address.as_ref() == Some(&member.address))
+}
+
+/// Whether another server has the same value, and no less right to it.
+fn has_twin(it: &Reading, all: &[Reading], value: fn(&Reading) -> Option<&String>) -> bool {
+    let mut twins = all.iter().filter(|other| *other != it && is_peer(other) && value(other) == value(it));
+    value(it).is_some() && twins.any(|twin| is_listed(twin, all) || !is_listed(it, all))
+}
+
+fn own_address(it: &Reading) -> Option<&String> {
+    it.address.as_ref().filter(|_| !it.address_guessed)
+}
+
+/// Why no peer can use its address. Servers on one machine may all have loopback addresses.
+fn address_fault(it: &Reading, profile: &Profile, all: &[Reading]) -> Option<String> {
+    let own = own_address(it)?;
+    let others = all.iter().filter(|other| *other != it && other.role != Role::Outsider).filter_map(own_address);
+    let members = it.log.servers.iter().filter(|member| it.id.as_ref() != Some(&member.id));
+    let is_spread = others.chain(members.map(|member| &member.address)).any(|place| !is_local(place));
+    let listens = profile.listens.as_deref().and_then(ip).filter(|ip| ip.is_loopback() && is_spread);
+    // a proxy may listen in its place
+    let is_refused = all.iter().any(|other| other.ports.refused.contains(own)) && it.state != State::Stopped;
+    if is_local(own) && is_spread {
+        Some(format!("it advertises {own}, which only its own host reaches"))
+    } else if has_twin(it, all, own_address) {
+        Some(format!("it advertises {own}, as another server does"))
+    } else {
+        listens.filter(|_| is_refused).map(|ip| format!("it advertises {own}, and listens only on {ip}"))
+    }
+}
+
+/// Whether its keys do not fit those of a server that has at least as many others on its side.
+fn has_other_key(own: &Credentials, all: &[Credentials]) -> bool {
+    let known = || all.iter().map(|it| &it.keys[..]).filter(|keys| !keys.is_empty());
+    let fit = |one: &[String], other: &[String]| one.contains(&other[0]) && other.contains(&one[0]);
+    let side = |keys: &[String]| known().filter(|other| fit(keys, other)).count();
+    !own.keys.is_empty() && known().any(|other| !fit(&own.keys, other) && side(other) >= side(&own.keys))
+}
+
+/// The pure part of [`check`]. All lists have the same order.
+pub fn compare(readings: &mut [Reading], profiles: &[Profile], found: &[Credentials]) {
+    let (all, tls) = (&readings.to_vec(), found.iter().map(|it| it.tls.clone()).collect::<Vec<_>>());
+    let is_led = all.iter().any(|it| is_peer(it) && it.leader.is_some() && it.serves.is_none_or(|_| serves(it)));
+    let mut unusable = Vec::new();
+    for ((it, profile), own) in readings.iter_mut().zip(profiles).zip(found).filter(|((it, _), _)| is_peer(it)) {
+        let has_crashed = it.obstacle.as_deref() == Some("crash");
+        if it.obstacle.is_some() && !has_crashed {
+            continue;
+        }
+        let twin = it.id.as_ref().filter(|_| has_twin(it, all, |it| it.id.as_ref()));
+        let faults = [
+            ("address", address_fault(it, profile, all)),
+            ("settings", twin.map(|id| format!("another server has the same ID, {id}"))),
+            ("settings", has_other_key(own, found).then(|| "its gossip key differs from another server's".into())),
+            ("certificate", own.tls.fault(&tls).filter(|_| !serves(it))),
+        ];
+        if let Some((code, why)) =
+            faults.into_iter().find_map(|(code, why)| Some((code, why?))).filter(|_| !has_crashed)
+        {
+            unusable.extend(it.address.clone().filter(|_| code == "address"));
+            it.serves = it.serves.or((code == "certificate").then_some(Serves::Refused));
+            (it.obstacle, it.why) = (Some(code.into()), Some(why));
+        } else if has_crashed && is_led && profile.trouble.is_of_data && it.log.state == Some(Kind::Read) {
+            // nobody can repair that, and the leader has a new copy
+            (it.obstacle, it.log.state, it.log.servers) = (None, Some(Kind::Damaged), Vec::new());
+        }
+    }
+    // the network is not to blame for these
+    for Reading { ports, .. } in readings {
+        ports.silent.retain(|place| !unusable.contains(place));
+        ports.refused.retain(|place| !unusable.contains(place));
+    }
+}
+
+/// The reasons why these servers must not get into Raft.
+pub fn refusals<'a>(readings: impl Iterator<Item = &'a Reading>, among: &[String]) -> Vec<String> {
+    let unfit = readings.filter(|it| among.contains(&it.name) && it.obstacle.as_deref() == Some("address"));
+    unfit
+        .map(|it| format!("{}: {}; correct its settings first", it.name, it.why.as_deref().unwrap_or_default()))
+        .collect()
+}
