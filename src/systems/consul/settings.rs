@@ -223,7 +223,8 @@ impl Own<'_> {
         server.seen.leader = leader.and_then(Response::json).ok();
         let about =
             Http { api: Some("consul"), path: "/v1/agent/self", keep: &["Config", "Member"], ..Http::default() };
-        let agent = ask_if(!server.mute, client.http(about)).await.and_then(|it| it.and_then(Response::json).ok());
+        let agent =
+            ask_if(!server.mute, client.within(10).http(about)).await.and_then(|it| it.and_then(Response::json).ok());
         let Agent { config: told, member } = agent.unwrap_or_default();
         let told = told["Datacenter"].as_str().map(str::to_owned);
         server.seen.datacenter = first([&config.datacenter.as_deref().map(str::to_lowercase), &told]);
