@@ -88,7 +88,8 @@ fn other_key_blames_the_minority() {
 
 #[test]
 fn certificates_as_peers_verify_them() {
-    let faults: [(fn(&mut Tls), &str); 5] = [
+    type Fault = fn(&mut Tls);
+    let faults: [(Fault, &str); 5] = [
         (|it| it.own.chain.truncate(1), "the issuer middle is not trusted"),
         (|it| it.own.chain[1].issuer_key_id = Some("another".into()), "the issuer root is not trusted"),
         (|it| it.own.chain[1].expired = true, "middle expired"),

@@ -135,3 +135,11 @@ fn self_initializing_server_is_not_emptied() {
     let found = all.inspect(Some("rejoin"), json!({ "joining": ["vault-2"], "discard_data": true }));
     assert!(found["refusal"].as_str().unwrap().contains("`initialize` block"));
 }
+
+#[test]
+fn server_that_stepped_down_is_no_leader() {
+    let healthy = Recording::of("vault", "healthy");
+    let old = healthy.survey()["leader"].take();
+    let all = healthy.change(old.as_str().unwrap(), "sys/leader", |it| it["body"] = "{}".into());
+    assert_eq!(all.inspect(Some("force"), json!({ "lost": ["vault-2", "vault-3"] }))["forced"]["needless"], "");
+}

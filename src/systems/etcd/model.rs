@@ -1,4 +1,4 @@
-//! The names that etcd has in the language: its ways, params, vars, outputs and targets. `docs/etcd.md` explains them.
+//! The names that etcd has in the language: its ways, params, vars, outputs and targets. `docs/inspect.md` explains them.
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;

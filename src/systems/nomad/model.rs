@@ -187,7 +187,7 @@ pub struct Cluster {
     pub late: fence::Late,
 }
 
-/// `docs/nomad.md` explains each.
+/// `docs/inspect.md` explains each.
 #[derive(Default, Serialize)]
 pub struct Targets {
     pub guide: Option<String>,

@@ -61,7 +61,7 @@ pub struct Cluster {
     pub late: fence::Late,
 }
 
-/// `docs/vault.md` explains each.
+/// `docs/inspect.md` explains each.
 #[derive(Default, Serialize)]
 pub struct Targets {
     pub up: Vec<String>,

@@ -138,6 +138,8 @@ fn leader(it: &Server, all: &[Server]) -> Option<String> {
         _ if it.active => Some(address(it)),
         _ if !it.unsealed || it.seen.disk.state == LogState::Damaged => None,
         _ if all.iter().any(|it| it.active) => all.iter().filter(|it| it.active).find(counts).map(address),
+        // a server that has just stepped down still answers what is passed on to it
+        _ if all.iter().any(|old| old.unsealed && it.follows.as_ref() == Some(&old.rpc_address)) => None,
         Some(Serves::Ok) => it.follows.clone().or(all.iter().find(|it| is_alive(it, all)).map(address)),
         _ => None,
     }
