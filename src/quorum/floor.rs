@@ -7,7 +7,7 @@
 use super::advice::{FromSnapshot, Way};
 use super::history::{Fit, fit};
 use super::reading::{Cluster, Kind, Log, Position, Reading};
-use super::view::View;
+use super::view::{View, names};
 
 /// The terms that the new log skips. The lost entries and the silent servers may be of terms that no reading shows.
 const SKIPPED_TERMS: u64 = 1000;
@@ -51,7 +51,9 @@ impl View<'_> {
     /// Adds the log that the survivor gives up to the losses of its forced quorum.
     pub fn giving_up_log(&self, survivor: &Reading, mut way: Way) -> Way {
         let (server, index) = (survivor.name.clone(), survivor.log.index.unwrap_or(0));
-        for hosts in [&mut way.backup, &mut way.loses, &mut way.gives_up] {
+        // a snapshot has no entries that would show another copy to be a part of it
+        way.backup = names(&self.those(|it| it.is_reachable() && it.kind() != Kind::Empty));
+        for hosts in [&mut way.loses, &mut way.gives_up] {
             hosts.insert(0, server.clone());
         }
         let others = if way.warning.is_empty() { String::new() } else { format!(", and {}", way.warning) };

@@ -1,6 +1,6 @@
 //! Compares two copies: does one of them have every write of the other?
 
-use super::reading::{Checksums, Kind, Position, Reading, majority};
+use super::reading::{Checksums, Kind, Member, Position, Reading, majority};
 
 /// How a copy stands to the one that is kept, from harmless to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -82,7 +82,8 @@ fn has_majority_apart(copy: &Reading, other: &Reading) -> bool {
 /// Whether two configurations have no ID in common, as when wiped servers have begun anew at the old addresses. Their
 /// terms and indexes then say nothing of each other. Raft protocol 2 has no IDs.
 pub(super) fn is_of_other_servers(copy: &Reading, kept: &Reading) -> bool {
-    let has_ids = |it: &Reading| it.is_read() && it.log.servers.iter().all(|member| member.id != member.address);
+    let has_id = |member: &Member| !member.id.is_empty() && member.id != member.address;
+    let has_ids = |it: &Reading| it.is_read() && it.log.servers.iter().all(has_id);
     let is_shared = |id: &String| kept.log.servers.iter().any(|member| member.id == *id);
     has_ids(copy) && has_ids(kept) && !copy.log.servers.iter().any(|member| is_shared(&member.id))
 }

@@ -5,6 +5,7 @@
 mod checker;
 mod clusters;
 mod examples;
+mod floors;
 mod judge;
 mod log;
 mod outputs;

@@ -27,7 +27,7 @@ pub fn set(names: &[String]) -> Set {
     names.iter().fold(0, |set, name| set | 1 << number(name))
 }
 
-fn members(config: Config) -> Vec<Member> {
+pub fn members(config: Config) -> Vec<Member> {
     let member = |it| Member { id: id(it), address: address(it, config.moved), voter: has(config.voters, it) };
     each(config.members).map(member).collect()
 }
