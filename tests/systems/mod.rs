@@ -3,6 +3,7 @@
 mod causes;
 mod compare;
 mod consul;
+mod copies;
 mod etcd;
 mod examine;
 mod nomad;

@@ -121,8 +121,16 @@ steps:
   - stage: Note the last entry
     id: last-entry             # so that a later recovery sees a disk that went back in time
     hosts: survivors
-    when: host.name in outputs.cluster.are.read
+    when: host.name in outputs.cluster.are.read or host.name == outputs.cluster.newest
     still: [ lost-quorum, lost-is-down ]
     file: { path: "{{vars.copies_at}}.last-entry.json", json: "{{outputs.cluster.forced.entries[host.name]}}",
       mode: "0644" }
+    undo: none
+  - id: new-log                # for a start from a snapshot: no entries, and a term beyond all old ones
+    hosts: survivors
+    for_each: outputs.cluster.forced.new_log
+    run: |
+      umask 077 && file={{item.file}} && mkdir -p "${file%/*}"
+      for page in {{words(item.pages)}}; do echo "$page" | base64 -d >"$file~"; dd if="$file~" bs=4096 conv=sync; done >"$file"
+      rm "$file~" && chown -R {{outputs.server.user}} {{item.store}} && sync "$file" {{item.store}}
     undo: none

@@ -22,6 +22,8 @@ crate::settings! {
         raft_protocol: Option<String> = keys ["-raft-protocol", "raft_protocol"],
         bootstrap_expect: Option<String> = keys ["-bootstrap-expect", "bootstrap_expect"],
         rejoin_age: Option<String> = keys "server_rejoin_age_max",
+        log_store: Option<String> = keys "raft_logstore.backend",
+        segment_mb: Option<String> = keys "raft_logstore.wal.segment_size_mb",
         zone_tag: Option<String> = keys "autopilot.redundancy_zone_tag",
         // Raft ignores advertise_addr_ipv4 and _ipv6
         address: Option<String> = keys ["-advertise", "advertise_addr", "-bind", "bind_addr"],

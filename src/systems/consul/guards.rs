@@ -186,7 +186,8 @@ pub(super) fn reads_peers(servers: &[Server], params: &Params, advice: &Advice, 
     let survivors = |holds: &dyn Fn(&Server) -> bool| those(servers, |it| survives(it) && holds(it));
     let newest = servers.iter().filter(|it| survives(it)).min_by_key(|it| !it.is_in(advice.newest.as_slice()));
     let protocol = params.raft_protocol.or(newest.map(|it| it.seen.protocol)).unwrap_or(3);
-    refusals.on(survivors(&|it| it.store.is_none()), "a survivor has neither raft.db nor raft/wal");
+    let needs_log = advice.force.from_snapshot.is_none();
+    refusals.on(survivors(&|it| needs_log && it.store.is_none()), "a survivor has neither raft.db nor raft/wal");
     refusals.on(survivors(&|it| it.datacenter.is_none()), NO_DATACENTER);
     let why = format!("a survivor does not use Raft protocol {protocol}, which decides the format of peers.json");
     refusals.on(survivors(&|it| it.seen.protocol != protocol), why);
@@ -199,7 +200,7 @@ pub(super) fn reads_peers(servers: &[Server], params: &Params, advice: &Advice, 
     let why = "Consul has another address than the inventory says; remove `rpc_address` and `consul_address` there";
     refusals.on(survivors(&|it| it.own_rpc_address.as_ref().is_some_and(|own| *own != it.rpc_address)), why);
     let why = "Consul cannot start with the data of a survivor; name it in `lost`, and add `-p discard_data=true`";
-    refusals.on(survivors(&|it| it.cause.as_deref() == Some("damaged")), why);
+    refusals.on(survivors(&|it| needs_log && it.cause.as_deref() == Some("damaged")), why);
     protocol
 }
 

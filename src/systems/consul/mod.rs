@@ -2,6 +2,7 @@
 //! advice means for its runbooks.
 
 mod config;
+mod data;
 mod guards;
 mod model;
 mod settings;
@@ -74,6 +75,9 @@ impl System for Consul {
             Some(Way::Answer) => state::read_answer(&hosts, &mut read.servers, context).await,
             _ => state::read(&hosts, &mut read.servers, *way).await,
         }
+        if way.is_none() {
+            data::compare(&hosts, &mut read.servers, params).await;
+        }
         let nodes: Vec<Node> = nodes(&read.servers);
         if *way == Some(Way::Force) {
             let advice = ways::advise_force(&read.servers, params);
@@ -116,7 +120,14 @@ impl System for Consul {
                 found.advice = ways::advise_force(&servers, params);
                 let is_old = guards::reads_peers(&servers, params, &found.advice, &mut refusals) == 2;
                 let (nodes, advice, cluster) = (&nodes(&servers), &found.advice, found.datacenter.as_deref());
-                let asked = force::Force { product: &PRODUCT, nodes, advice, params: &params.force, cluster };
+                let asked = force::Force {
+                    product: &PRODUCT,
+                    nodes,
+                    advice,
+                    params: &params.force,
+                    cluster,
+                    run: &context.run,
+                };
                 (found.forced, targets.force) = asked.judge(force, &mut refusals);
                 // with protocol 2, peers.json lists only addresses
                 found.forced.peers.iter_mut().filter(|_| is_old).for_each(|peer| *peer = peer["address"].take());

@@ -204,6 +204,9 @@ pub(super) struct Seen {
     pub protocol: u8,
     /// Whether a peers.json waits.
     pub pending: bool,
+    /// Whether its settings make it ignore raft/wal.
+    pub wants_bolt: bool,
+    pub segment_bytes: Option<u64>,
     pub log_is_unread: bool,
     /// Whether its log is behind the leader's, and does not grow.
     pub lags: bool,

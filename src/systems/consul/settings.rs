@@ -190,6 +190,9 @@ impl Own<'_> {
         let has_raft = raft.map(|raft| raft.exists);
         let stores = [("raft.db", bolt), ("wal", wal)];
         server.store = stores.into_iter().find_map(|(name, file)| (file?.size_bytes > 0).then(|| name.to_owned()));
+        server.seen.wants_bolt = self.config.log_store.as_deref() == Some("boltdb");
+        server.seen.segment_bytes =
+            self.config.segment_mb.as_ref().and_then(|mb| mb.parse::<u64>().ok()?.checked_mul(1 << 20));
         server.node_id = self.config.node_id.as_deref().map(str::to_lowercase).or(id.ok());
         let is_its_folder = self.config.data_dir.is_some() && self.is_whole()
             || self.vars.data_dir.is_some()

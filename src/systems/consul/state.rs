@@ -16,7 +16,7 @@ use crate::systems::trouble;
 use crate::systems::words::{mentions, minus, union};
 
 /// A server without a leader may know no other token than that for recovery. Just after an outage, this can take over 10 s.
-const INFO: &str = r#"[ -n "${CONSUL_RECOVERY_TOKEN-}" ] && CONSUL_HTTP_TOKEN=$CONSUL_RECOVERY_TOKEN timeout 12 consul info || timeout 12 consul info"#;
+pub(super) const INFO: &str = r#"[ -n "${CONSUL_RECOVERY_TOKEN-}" ] && CONSUL_HTTP_TOKEN=$CONSUL_RECOVERY_TOKEN timeout 12 consul info || timeout 12 consul info"#;
 /// Succeeds if the last index stays the same for 8 seconds.
 const LAG: Script = Script {
     name: "lag.sh",
@@ -53,7 +53,11 @@ fn subject(server: &Server) -> Subject {
         pid: server.pid.filter(|_| server.outsider.is_none()),
         age_seconds: server.age_seconds,
         volume: server.seen.volume.clone(),
-        needs_bytes: if server.store.as_deref() == Some("wal") { SEGMENT_BYTES } else { 0 },
+        needs_bytes: if server.store.as_deref() == Some("wal") {
+            server.seen.segment_bytes.unwrap_or(SEGMENT_BYTES)
+        } else {
+            0
+        },
     }
 }
 
@@ -106,6 +110,9 @@ async fn read_one(host: &Host<'_>, server: &mut Server, stats: Option<Stats>, ot
         let off: u64 = host.script(OFF, &[&server.data_dir]).await.and_then(Printed::json).unwrap_or(0);
         let is_too_old = off >= server.rejoin_seconds && (!server.running || error.contains("rejoin_age_max"));
         findings.too_old = is_too_old.then(|| "it has been off for longer than server_rejoin_age_max".to_owned());
+    }
+    if server.seen.wants_bolt && disk.store.as_deref() == Some("wal") && disk.state != LogState::Empty {
+        findings.setup = Some(("log_store", "its log is in raft/wal, and its backend is boltdb".to_owned()));
     }
     // Consul does not sync a new node-id. With a leader, the simplest repair is a new copy.
     if error.contains("setup node ID") && server.node_id.as_deref() == Some("") && others_lead {

@@ -5,8 +5,8 @@ use serde_json::{Value as Json, json};
 use super::model::{Cluster, PRODUCT, Params, Server, cluster, nodes, those};
 use super::ways::at_stake;
 use crate::quorum::{self, Advice, State, Way};
-use crate::systems::raft::causes;
 use crate::systems::raft::force::is_outsider;
+use crate::systems::raft::{causes, copies};
 use crate::systems::words::{Messages, both, minus, union};
 
 pub(super) fn judge(servers: &[Server], params: &Params, found: &mut Cluster) {
@@ -38,6 +38,10 @@ fn messages(servers: &[Server], best: Option<&Server>, advice: &Advice, down: &[
             all.append("crash", &format!("{file} Write the ID that Raft has for it into that file: {}", entry.id));
         }
     }
+    copies::diverged(&mut all, advice, "consul snapshot");
+    let sentence = "Consul would ignore the log in raft/wal on HOSTS, and start without its last writes. Set \
+        `raft_logstore.backend` to \"wal\" there.";
+    all.say("log_store", advice.cause("log_store"), sentence);
     let is_unplaced = |it: &Server| are.led.is_empty() && it.is_in(&are.moved) && it.reading.address_guessed;
     all.say(
         "address",
@@ -119,7 +123,7 @@ fn proposals(servers: &[Server], best: Option<&Server>, advice: &Advice) -> Json
         "in_pods": servers.iter().any(|it| it.in_pod),
         "discard": !are.damaged.is_empty() && minus(&force.gives_up, &are.damaged).is_empty(),
         "forced": (voting.len() < servers.len()).then_some(voting),
-        "unknown_copies": union(&[&are.silent, &are.damaged, &gone]),
+        "unknown_copies": minus(&union(&[&are.silent, &are.damaged, &gone]), &advice.survivors),
         "outsider": is_outsider(&nodes(servers), advice),
     })
 }

@@ -1,6 +1,7 @@
 //! Nomad. `settings` reads how each server is set up, and `state` how it is doing. `survey` and `ways` say what the
 //! advice means for its runbooks.
 
+mod data;
 mod model;
 mod settings;
 mod snapshot;
@@ -70,6 +71,9 @@ impl System for Nomad {
         state::read(&hosts, &mut read.all).await;
         let profiles = read.all.iter_mut().map(|it| (&mut it.reading, it.seen.profile.clone())).collect();
         compare::check(&hosts, profiles, way.is_none()).await;
+        if way.is_none() {
+            data::compare(&hosts, &mut read.all).await;
+        }
         let (nodes, each): (Vec<Node>, _) =
             (read.all.iter().map(Server::node).collect(), hosts.iter().zip(&mut read.all));
         match way {
@@ -130,7 +134,14 @@ impl System for Nomad {
             Some(Way::Force) => {
                 plan.reads_peers(minus(&own, &params.force.lost), &own);
                 let cluster = found.region.as_deref();
-                let asked = force::Force { product: &PRODUCT, nodes, advice, params: &params.force, cluster };
+                let asked = force::Force {
+                    product: &PRODUCT,
+                    nodes,
+                    advice,
+                    params: &params.force,
+                    cluster,
+                    run: &context.run,
+                };
                 (found.forced, plan.targets.force) = asked.judge(force, &mut plan.refuse);
                 plan.targets.guide.clone_from(&plan.targets.force.newest);
             }

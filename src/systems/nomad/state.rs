@@ -11,6 +11,8 @@ use crate::systems::raft::read::{self, Stats};
 use crate::systems::trouble;
 use crate::systems::words::{mentions, minus, union};
 
+pub(super) const INFO: &str = r#"timeout 15 "$PROGRAM" agent-info"#;
+
 /// The meaning of an error with which Nomad has ended.
 fn ending(error: &str, it: &Server) -> Ending {
     let folder = error.split_once("mkdir ").and_then(|(_, rest)| rest.split(':').next());
@@ -79,7 +81,7 @@ async fn read_one(host: &Host<'_>, it: &mut Server, has_others: bool) {
     let ping = ask_if(it.running, host.within(5).get("nomad", "/v1/status/leader?stale")).await;
     let error = ping.as_ref().and_then(trouble::error);
     let is_mute = matches!(ping, None | Some(Err(NoAnswer::Unknown(_))));
-    let stats = ask_if(!is_mute, Stats::ask(host, r#"timeout 15 "$PROGRAM" agent-info"#)).await.and_then(Result::ok);
+    let stats = ask_if(!is_mute, Stats::ask(host, INFO)).await.and_then(Result::ok);
     let leader = stats.as_ref().map(|it| Ok(it.leader.clone())).or(ping.map(|it| it.and_then(Response::json)));
     let leader =
         leader.and_then(|told| told.inspect_err(|why| it.unknowns.push(format!("its API is mute: {why}"))).ok());

@@ -6,7 +6,7 @@ use super::model::{PRODUCT, Server, those};
 use super::settings::unread;
 use crate::quorum::{Advice, Cluster, Role, Serves, State};
 use crate::systems::raft::force::is_outsider;
-use crate::systems::raft::{Node, causes};
+use crate::systems::raft::{Node, causes, copies};
 use crate::systems::words::{Messages, both, minus, split_place, union};
 
 pub(super) fn cluster(all: &[Server], nodes: &[Node]) -> Cluster {
@@ -55,6 +55,7 @@ pub(super) fn judge(all: &[Server], nodes: &[Node], advice: &Advice, has_token: 
     for row in advice.table.iter().filter(|row| advice.cause("file_access").contains(&row.server)) {
         said.append("file_access", &format!("On {}, {}.", row.server, row.why));
     }
+    copies::diverged(&mut said, advice, "nomad operator snapshot");
     let errors: String = own.clone().filter(|it| it.in_charge.is_none()).filter_map(unread).collect();
     said.when("settings", !errors.is_empty(), errors + "If that is a mistake, correct it before Nomad starts again.");
     said.say(
@@ -142,7 +143,7 @@ fn proposals(all: &[Server], advice: &Advice, moved_leader: &[String], unplaced:
         "misplaced": !readdress.hosts.is_empty() && unplaced.is_empty(),
         "returning": union(&[&advice.join.hosts, &waiting]),
         "voting": (voting.len() < all.len()).then_some(voting),
-        "gone": gone, "unknown_copies": union(&[&are.silent, &are.damaged, &gone]),
+        "gone": gone, "unknown_copies": minus(&union(&[&are.silent, &are.damaged, &gone]), &advice.survivors),
         "outsider": is_outsider(&all.iter().map(Server::node).collect::<Vec<_>>(), advice),
     })
 }

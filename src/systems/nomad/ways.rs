@@ -31,7 +31,10 @@ const TO_RUN: &[Rule] = &[
 const TO_READ_PEERS: &[Rule] = &[
     // a stopped one may only have a flag that is worked out when it starts
     (|it| it.running && it.seen.settings.error.is_some(), "its settings cannot be read, so it may not start again"),
-    (|it| !has_copy(it) || it.reading.id.is_none(), "a survivor has no usable data or no node-id; name it in `lost`"),
+    (
+        |it| !has_copy(it) && it.reading.log.floor.is_none() || it.reading.id.is_none(),
+        "a survivor has no usable data or no node-id; name it in `lost`",
+    ),
     (
         |it| it.seen.has_peers_info != Some(true),
         "raft/peers.info was not found, so Nomad would delete peers.json unread; start Nomad there once",
@@ -84,10 +87,11 @@ impl Plan<'_> {
             }));
             self.refuse.0.extend(it.seen.id_error.clone().filter(|_| it.running));
         }
-        let knowing = those(all, |it| has_copy(it) && it.seen.knows_token == Some(true));
+        let has_data = |it: &Server| has_copy(it) || it.is_in(newest.as_slice());
+        let knowing = those(all, |it| has_data(it) && it.seen.knows_token == Some(true));
         // without a leader nobody can log in, so such a recovery may begin without a token
         match (&params.token, are.led.is_empty()) {
-            _ if !with_token || !all.iter().any(|it| has_copy(it) && it.acls) => {}
+            _ if !with_token || !all.iter().any(|it| has_data(it) && it.acls) => {}
             (None, is_down) => self.refuse.when(!is_down, "ACLs are on: export a management token as NOMAD_TOKEN"),
             (_, true) => self.refuse.when(
                 knowing.is_empty(),

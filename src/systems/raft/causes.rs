@@ -97,6 +97,7 @@ pub fn messages(product: &Product, nodes: &[Node], advice: &Advice) -> Messages 
         };
         all.say(code, hosts, words.iter().fold(sentence.to_owned(), |text, (name, word)| text.replace(name, word)));
     }
+    super::copies::add(&mut all, product, nodes, advice);
     if !are.alive.is_empty() {
         let (name, alive) = (product.name, are.alive.join(", "));
         all.say(

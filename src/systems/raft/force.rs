@@ -4,9 +4,11 @@ use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
+use super::new_log::{self, Move, NewLog};
 use super::node::{Node, Product, those};
 use super::read::ports;
-use crate::quorum::{Advice, Member, Refusal, Role, State};
+use crate::facts::raft::RaftLog;
+use crate::quorum::{Advice, FromSnapshot, Member, Refusal, Role, State};
 use crate::systems::host::{Answer, Host, Printed, Script, typed};
 use crate::systems::system::Refusals;
 use crate::systems::words::{both, ip, minus, place, split_place, union};
@@ -50,6 +52,10 @@ pub struct Forced {
     pub checksums: Json,
     /// The size of that copy.
     pub kib: u64,
+    /// The log of a survivor that starts from its snapshot; otherwise empty.
+    pub new_log: Vec<NewLog>,
+    /// The moves that put it in the place of the damaged one.
+    pub moves: Vec<Move>,
 }
 
 #[derive(Clone, Debug, Default, Serialize)]
@@ -72,6 +78,8 @@ pub struct Read {
     pub cramped: Vec<String>,
     /// The ports of servers that cannot be fenced, and are not shown to be down.
     answering: Vec<String>,
+    /// The files of a survivor that starts from its snapshot.
+    damaged: RaftLog,
 }
 
 /// The size of a copy in KiB, and the first folder that has no room for as much.
@@ -135,6 +143,10 @@ pub async fn read(hosts: &[Host<'_>], nodes: &[Node], advice: &Advice, params: &
         if read.targets.newest.as_ref() == Some(&node.name) {
             read.forced.kib = room.map_or(0, |(kib, _)| kib);
             read.answering = ports(host, "2", &unfenced).await.not_down;
+            if advice.force.from_snapshot.is_some() {
+                read.damaged = host.fact(json!({ "raft_log": node.raft_log })).await;
+                continue;
+            }
             // a server that comes back may have the only sound copy of an entry; without these, a duty compares positions
             if params.lost.len() > read.targets.fenceable.len() {
                 read.forced.checksums = json!(super::fence::log_with_checksums(host, node).await.checksums);
@@ -159,11 +171,13 @@ pub struct Force<'a> {
     pub params: &'a Params,
     /// The name of the cluster.
     pub cluster: Option<&'a str>,
+    /// The ID of the run.
+    pub run: &'a str,
 }
 
 impl Force<'_> {
     pub fn judge(&self, read: Read, refusals: &mut Refusals) -> (Forced, Targets) {
-        let Read { mut forced, targets, cramped, answering } = read;
+        let Read { mut forced, targets, cramped, answering, damaged } = read;
         let newest = targets.newest.as_deref().unwrap_or("no server");
         self.check_members(newest, &targets, refusals);
         refusals.0.extend(cramped);
@@ -199,7 +213,25 @@ impl Force<'_> {
         forced.entries = self.nodes.iter().map(entry).collect();
         forced.word = self.cluster.unwrap_or("yes").into();
         forced.question = self.question(newest);
+        self.replace_log(&damaged, &mut forced, refusals);
         (forced, targets)
+    }
+
+    /// Plans the start from a snapshot, if the advice has one.
+    fn replace_log(&self, damaged: &RaftLog, forced: &mut Forced, refusals: &mut Refusals) {
+        let Some(FromSnapshot { server, index, term }) = &self.advice.force.from_snapshot else { return };
+        let why = format!(
+            "{server}: its Raft log is damaged. To start from its snapshot at index {index} and give up all later \
+             writes, add `-p discard_data=true`"
+        );
+        refusals.when(!self.params.discard_data, why);
+        let folder = self.nodes.iter().find(|it| it.name == *server).and_then(|it| it.raft_log["path"].as_str());
+        let Some((folder, floor)) = folder.zip(damaged.floor.as_ref().filter(|it| it.index == *index)) else {
+            return refusals.0.push(format!("{server}: its snapshot could not be read a second time; run this again"));
+        };
+        let (log, moves) = new_log::plan(folder, damaged, *term, self.run);
+        (forced.new_log, forced.moves) = (vec![log], moves);
+        forced.entries.insert(server.clone(), json!({ "term": floor.term, "index": index }));
     }
 
     fn survivors(&self) -> impl Iterator<Item = &Node> {
@@ -213,14 +245,14 @@ impl Force<'_> {
     /// Refuses unless the survivors fit the Raft configuration.
     fn check_members(&self, newest: &str, targets: &Targets, refusals: &mut Refusals) {
         let Self { advice: Advice { are, members, gone, survivors, lost, .. }, product, params, .. } = self;
-        let voting = union(&[survivors, lost]);
+        let (voting, needs_log) = (union(&[survivors, lost]), self.advice.force.from_snapshot.is_none());
         refusals.on(
             those(self.nodes, |node| !voting.contains(&node.name)),
             format!("not meant to vote in this cluster, so name only the others: `-p servers={}`", voting.join(":")),
         );
         refusals.when(self.survivors().count() == 0, "no server survives: take one out of `lost`");
         refusals.on(
-            self.survivors_that(|it| are.empty.contains(&it.name) || are.damaged.contains(&it.name)),
+            self.survivors_that(|it| are.empty.contains(&it.name) || needs_log && are.damaged.contains(&it.name)),
             "a survivor's Raft log is empty or damaged, so there is nothing to recover from; name it in `lost`",
         );
         let is_twin = |node: &Node| self.survivors().any(|other| other.name != node.name && other.id == node.id);
@@ -310,6 +342,7 @@ impl Force<'_> {
     fn question(&self, newest: &str) -> String {
         let Advice { are, force, .. } = self.advice;
         let index = self.nodes.iter().find(|node| node.name == newest).and_then(|node| node.log.index);
+        let index = force.from_snapshot.as_ref().map(|start| start.index).or(index);
         let mut lines = vec![
             format!(
                 "{} will be all of {}.",
@@ -325,7 +358,11 @@ impl Force<'_> {
             } else if are.moved.contains(name) {
                 lines.push(format!("{name} moves to {}.", node.address.as_deref().unwrap_or("?")));
             }
-            let overruled = "may have writes that the newest data lacks: they are lost. Its data is backed up first.";
+            let overruled = if force.from_snapshot.is_some() {
+                "starts from its snapshot: all later writes are lost. Its damaged log is moved aside."
+            } else {
+                "may have writes that the newest data lacks: they are lost. Its data is backed up first."
+            };
             lines.extend(force.loses.contains(name).then(|| format!("{name} {overruled}")));
         }
         let fates = [
@@ -340,6 +377,12 @@ impl Force<'_> {
         for name in &self.params.lost {
             lines
                 .extend(fates.iter().find(|(hosts, _)| hosts.contains(name)).map(|(_, fate)| format!("{name} {fate}")));
+        }
+        let floors = self.nodes.iter().filter_map(|it| Some((&it.name, it.log.floor.as_ref()?.index)));
+        for (name, floor) in floors.filter(|(_, floor)| Some(*floor) > index) {
+            lines.push(format!(
+                "{name} has a sound snapshot up to index {floor}. As the only survivor, it would keep more."
+            ));
         }
         for address in &self.params.unlisted {
             lines.push(format!(

@@ -2,8 +2,11 @@
 
 pub mod causes;
 pub mod compare;
+pub mod copies;
+pub mod digests;
 pub mod fence;
 pub mod force;
+mod new_log;
 mod node;
 pub mod read;
 

@@ -24,6 +24,7 @@ impl Product {
         Cluster {
             servers: nodes.iter().map(reading).collect(),
             product: Some(self.name.to_owned()),
+            starts_from_snapshot: true,
             scaled_down: nodes.iter().any(|node| node.pod.scale_up.is_some()),
             ..Cluster::default()
         }

@@ -69,7 +69,7 @@ pub fn log(state: LogState, stats: Option<&Stats>, disk: &RaftLog) -> Log {
         None => on_disk,
     };
     let servers = if state == LogState::Read { log.servers } else { Vec::new() };
-    Log { state: Some(kind(state)), servers, ..log }
+    Log { state: Some(kind(state)), servers, floor: log.floor.filter(|_| state == LogState::Damaged), ..log }
 }
 
 /// Whether an error is a panic on a page of raft.db.

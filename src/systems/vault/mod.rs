@@ -92,7 +92,7 @@ impl System for Vault {
             Some(Way::Readdress) if plan.refusals.0.is_empty() => plan.readdress(force),
             Some(Way::Rejoin) if plan.refusals.0.is_empty() => plan.rejoin(),
             Some(Way::Remove) if plan.refusals.0.is_empty() => plan.remove(),
-            Some(Way::Force) => plan.force(force),
+            Some(Way::Force) => plan.force(force, &context.run),
             Some(Way::Restore) => plan.restore(),
             Some(Way::Fence) => plan.fence(&fence, context),
             Some(_) => {}

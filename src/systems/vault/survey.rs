@@ -6,8 +6,8 @@ use super::model::{Cluster, PRODUCT};
 use super::server::{Server, cluster, nodes, those};
 use super::state::{blocked_api, is_alive};
 use crate::quorum::{self, Advice, Health, Row, Serves, State};
-use crate::systems::raft::causes;
 use crate::systems::raft::force::is_outsider;
+use crate::systems::raft::{causes, copies};
 use crate::systems::words::{Messages, both, minus, union};
 
 fn messages(servers: &[Server], advice: &Advice, is_opaque: bool) -> Messages {
@@ -44,6 +44,11 @@ fn messages(servers: &[Server], advice: &Advice, is_opaque: bool) -> Messages {
     );
     all.when("two_leaders", old_serves, why);
     all.say("stale", &are.stale, "The cluster has gone on without HOSTS. Do not unseal Vault there.");
+    if !both(&are.stale, &advice.join.loses).is_empty() {
+        let why = "That copy cannot be compared, since a restore counts anew, and may have writes that the cluster \
+            lacks. vault/rejoin gives them up.";
+        all.append("stale", &format!("{why} {}", copies::to_keep(&PRODUCT, advice)));
+    }
     let list = each(&|it| it.seal_trouble.clone()).join("; ");
     let why = format!("For HOSTS, {list}. Repair that, and do not restart Vault until then.");
     all.say("seal", who(&|it| it.seal_trouble.is_some()), why);

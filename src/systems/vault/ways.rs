@@ -198,12 +198,12 @@ impl Plan<'_> {
         self.refusals.when(self.targets.waking.is_empty(), why);
     }
 
-    pub fn force(&mut self, read: force::Read) {
+    pub fn force(&mut self, read: force::Read, run: &str) {
         self.give_up();
         let why = ", so this survivor has no Raft data that can be read. Repair it, or else name it in `lost`";
         self.explain(&self.targets.waking.clone(), |it| it.seen.copy_error.as_ref(), why);
         let (nodes, params) = (&nodes(self.servers), &self.params.force);
-        let asked = force::Force { product: &PRODUCT, nodes, advice: self.advice, params, cluster: None };
+        let asked = force::Force { product: &PRODUCT, nodes, advice: self.advice, params, cluster: None, run };
         (self.found.forced, self.targets.force) = asked.judge(read, &mut self.refusals);
         // a leader behind a silent host is only a guess; the refusal says what to repair
         self.found.forced.needed |= self.servers.iter().any(|it| is_alive(it, self.servers));
@@ -212,7 +212,8 @@ impl Plan<'_> {
     pub fn restore(&mut self) {
         let (are, force::Params { lost, discard_data, .. }) = (&self.advice.are, &self.params.force);
         self.refusals.on(&are.outsiders, "no server of this cluster; name only the others in `servers`");
-        let usable = minus(&self.targets.up, &union(&[&are.empty, &are.damaged])).join(", ");
+        let ruined = those(self.servers, |it| it.is_in(&are.damaged) && it.reading.log.floor.is_none());
+        let usable = minus(&self.targets.up, &union(&[&are.empty, &ruined])).join(", ");
         let why = format!(
             "{usable} may have newer data than the snapshot, which vault/unseal or vault/quorum-loss would keep: see \
              `refloat diagnose`. To give it up, add `-p discard_data=true`"

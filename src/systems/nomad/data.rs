@@ -1,0 +1,42 @@
+//! Compares the variables and jobs of the servers, by the index at which each was written.
+
+use serde::Deserialize;
+
+use super::model::Server;
+use super::state::INFO;
+use crate::base::BoxFuture;
+use crate::systems::host::{Answer, Host, NoAnswer};
+use crate::systems::raft::digests::Digests;
+
+/// A longer list would take too long, and burden the server.
+const PAGE: usize = 1000;
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Record {
+    #[serde(rename = "ID", alias = "Path")]
+    id: String,
+    /// The last write of a job itself. Its other index also follows its status.
+    job_modify_index: Option<u64>,
+    modify_index: u64,
+}
+
+async fn list(host: &Host<'_>, kind: &str, index: u64) -> Answer<String> {
+    let path = format!("/v1/{kind}?stale&namespace=*&per_page={PAGE}");
+    let all: Vec<Record> = host.secretly().within(3).get("nomad", &path).await?.json()?;
+    if all.len() >= PAGE {
+        return Err(NoAnswer::Unknown(format!("there are too many {kind} to compare")));
+    }
+    let written = all.iter().map(|it| (it.job_modify_index.unwrap_or(it.modify_index), &it.id));
+    Ok(format!("{:?}", written.filter(|(at, _)| *at <= index).collect::<std::collections::BTreeSet<_>>()))
+}
+
+fn up_to<'a>(host: &'a Host<'a>, index: u64) -> BoxFuture<'a, Answer<String>> {
+    Box::pin(async move { Ok(list(host, "vars", index).await? + &list(host, "jobs", index).await?) })
+}
+
+pub(super) async fn compare(hosts: &[Host<'_>], all: &mut [Server]) {
+    let mut readings: Vec<_> = all.iter().map(|it| it.reading.clone()).collect();
+    Digests { stats: INFO, up_to }.compare(hosts, &mut readings).await;
+    all.iter_mut().zip(readings).for_each(|(it, reading)| it.reading = reading);
+}

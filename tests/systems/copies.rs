@@ -1,0 +1,167 @@
+//! Copies that are damaged, that differ, or that cannot be compared.
+
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+
+use futures_util::FutureExt as _;
+use refloat::base::BoxFuture;
+use refloat::base::health::Health;
+use refloat::check::name_open_fences;
+use refloat::quorum::{Reading, advise_json};
+use refloat::systems::host::{Answer, Asker, Host, Manner, Question, typed};
+use refloat::systems::raft::digests::Digests;
+use refloat::view::{CommandLine, DutyView, Findings};
+use serde_json::{Value as Json, json};
+
+use super::recording::Recording;
+
+fn printed(text: &str) -> Json {
+    json!({ "exit": 0, "stdout": text, "stderr": "" })
+}
+
+#[track_caller]
+fn assert_says(text: &Json, words: &str) {
+    assert!(text.as_str().unwrap().contains(words), "{text}");
+}
+
+/// nomad-1 is at index 17. The logs of the others are damaged, and nomad-2 has a snapshot.
+fn with_snapshot(index: u64) -> Recording {
+    Recording::of("nomad", "damaged").change("nomad-2", "raft_log", |log| {
+        let floor = json!({ "term": 2, "index": index, "servers": log["servers"] });
+        *log = json!({ "state": "damaged", "damage": "torn", "store": "raft.db", "applied": index, "floor": floor });
+    })
+}
+
+#[test]
+fn newer_snapshot_is_forced_alone() {
+    let found = with_snapshot(52).survey();
+    assert_eq!(json!([found["force"]["hosts"], found["lost"]]), json!([["nomad-2"], ["nomad-1", "nomad-3"]]));
+    assert_eq!(json!([found["more"]["outsider"], found["at_risk"]["force"]]), json!([false, ["nomad-2", "nomad-3"]]));
+    assert_says(&found["force"]["warning"], "all writes after the snapshot of nomad-2 at index 52");
+    assert_eq!(with_snapshot(17).survey()["force"]["hosts"], json!(["nomad-1"]));
+}
+
+#[test]
+fn snapshot_needs_consent_and_a_second_look() {
+    let force = |it: Recording| it.inspect(Some("force"), json!({ "lost": ["nomad-1", "nomad-3"] }));
+    let (asked, store) = (r#"{"raft_log":{"path":"/var/lib/nomad/server/raft"}}"#, "/var/lib/nomad/server/raft/wal");
+    let found = force(with_snapshot(52).add("nomad-2", asked, &json!({ "store": "wal", "floor": { "index": 52 } })));
+    assert_says(&found["refusal"], "give up all later writes, add `-p discard_data=true`");
+    assert_eq!([&found["forced"]["moves"][0]["from"], &found["forced"]["moves"][1]["to"]], [store; 2]);
+    assert_says(&force(with_snapshot(52))["refusal"], "could not be read a second time");
+}
+
+#[test]
+fn question_names_a_better_snapshot() {
+    let found = with_snapshot(52).inspect(Some("force"), json!({ "lost": ["nomad-2", "nomad-3"] }));
+    assert_says(&found["forced"]["question"], "nomad-2 has a sound snapshot up to index 52");
+}
+
+#[test]
+fn dropped_vault_is_not_behind() {
+    let dropped = |log: &mut Json| {
+        log["servers"].as_array_mut().unwrap().pop();
+        log["since"] = 49.into();
+    };
+    let now =
+        Recording::of("vault", "crash").change("vault-1", "raft_log", dropped).change("vault-2", "raft_log", dropped);
+    let found = now.change("vault-3", "last_exit", |exit| *exit = json!({})).survey();
+    assert_eq!(found["at_risk"]["join"], json!(["vault-3"]));
+    assert_says(&found["messages"]["stale"], "To keep them instead");
+}
+
+#[test]
+fn wiped_leader_outgrows_nobody() {
+    let member = |id: &str, address: &str| json!({ "id": id, "address": address, "voter": true });
+    let old = json!({ "term": 2, "index": 30, "servers": [member("A", "a"), member("B", "b"), member("C", "c")] });
+    let servers = json!([
+        { "name": "a", "id": "new", "address": "a", "state": "running", "leader": "a", "serves": "ok",
+          "log": { "term": 2, "index": 90, "servers": [member("new", "a")] } },
+        { "name": "b", "id": "B", "address": "b", "state": "stopped", "log": old },
+        { "name": "c", "id": "C", "address": "c", "state": "stopped", "log": old },
+    ]);
+    let advice = advise_json(json!({ "servers": servers })).unwrap();
+    assert_eq!(json!([advice["causes"]["newer_data"], advice["next"]]), json!([["b", "c"], null]));
+}
+
+#[test]
+fn other_keys_are_not_healthy() {
+    let survey = |digests: [&str; 3]| {
+        let add = |all: Recording, (host, digest)| {
+            all.add(host, "keys.sh 12", &printed(digest)).add(host, "settle.sh", &printed(""))
+        };
+        ["consul-1", "consul-2", "consul-3"]
+            .into_iter()
+            .zip(digests)
+            .fold(Recording::of("consul", "healthy"), add)
+            .survey()
+    };
+    assert_eq!(survey(["7", "7", "7"])["state"], "healthy");
+    let found = survey(["8", "7", "7"]);
+    assert_eq!(json!([found["state"], found["causes"]["diverged"]]), json!(["degraded", ["consul-1"]]));
+}
+
+/// A server that gives a letter of `digests` each time that it is asked.
+struct Changing {
+    digests: &'static str,
+    applied: u64,
+    asked: AtomicUsize,
+}
+
+impl Asker for Changing {
+    fn ask<'a>(&'a self, question: &'a Question<'a>, _: &'a Manner) -> BoxFuture<'a, Answer<Json>> {
+        let answer = match question {
+            Question::Program(_) => printed(&self.digests[self.asked.fetch_add(1, Relaxed)..][..1]),
+            _ => printed(&json!({ "term": 2, "index": 20, "applied": self.applied }).to_string()),
+        };
+        Box::pin(async { Ok(answer) })
+    }
+}
+
+#[test]
+fn writes_and_lag_are_no_difference() {
+    let differs = |digests, applied| {
+        let servers =
+            [("bbb", 20), (digests, applied)].map(|(digests, applied)| Changing { digests, applied, asked: 0.into() });
+        let hosts = [Host::new("a", "", Some(&servers[0])), Host::new("b", "", Some(&servers[1]))];
+        let reading = |name| json!({ "name": name, "state": "running", "serves": "ok", "log": { "applied": 9 } });
+        let mut readings: [Reading; 2] = ["a", "b"].map(|name| typed(reading(name)).unwrap());
+        let digests =
+            Digests { stats: "", up_to: |host, _| Box::pin(async { host.program(&["digest"]).await?.text() }) };
+        digests.compare(&hosts, &mut readings).now_or_never().unwrap();
+        readings[0].marks != readings[1].marks
+    };
+    assert!(differs("aaa", 20));
+    for (digests, applied) in [("b", 20), ("ab", 20), ("aab", 20), ("aac", 20), ("aaa", 19)] {
+        assert!(!differs(digests, applied), "{digests} at {applied}");
+    }
+}
+
+#[test]
+fn voter_with_open_fence_is_not_healthy() {
+    let state = |step: &str, voter: bool| {
+        let hosts = vec![typed(json!({ "server": "a", "voter": voter })).unwrap()];
+        let (survey, summary, causes, waits_for) = Default::default();
+        let mut found = Findings { survey, state: Health::Healthy, summary, hosts, causes, waits_for };
+        let duty = DutyView { run: "1".into(), host: "a".into(), step: step.into(), command: CommandLine::default() };
+        name_open_fences(&mut found, &[duty]);
+        found.state
+    };
+    assert_eq!([state("fence", true), state("force/fence", true)], [Health::Degraded; 2]);
+    assert_eq!([state("fence", false), state("upgrade", true)], [Health::Healthy; 2]);
+}
+
+#[test]
+fn log_store_settings_count() {
+    let causes = |key: &str, value: &str| {
+        Recording::of("consul", "mended")
+            .change("consul-3", "settings", |it| it["values"][key] = value.into())
+            .change("consul-3", "raft_log", |it| it["store"] = "wal".into())
+            .change("consul-3", "raft.db", |it| it["size_bytes"] = 0.into())
+            .change("consul-3", "wal-meta.db", |it| it["size_bytes"] = 1.into())
+            .change("consul-3", "volume", |it| it["free_bytes"] = (100 << 20).into())
+            .survey()["each"]["consul-3"]["cause"]
+            .take()
+    };
+    assert_eq!([causes("log_store", "boltdb"), causes("segment_mb", "128")], ["log_store", "disk_full"]);
+    assert_eq!(causes("log_store", "wal"), Json::Null);
+}
