@@ -57,6 +57,16 @@ fn question_names_a_better_snapshot() {
 }
 
 #[test]
+fn two_histories_show_both_ways() {
+    let forked = Recording::of("nomad", "damaged").change("nomad-2", "raft_log", |log| {
+        (log["term"], log["index"], log["terms"]) = (5.into(), 12.into(), json!([{ "term": 5, "index": 10 }]));
+    });
+    let said = &forked.survey()["messages"]["two_histories"];
+    assert_says(said, "To keep nomad-1, at index 17: `-p lost=nomad-2,nomad-3 ");
+    assert_says(said, "To keep nomad-2, at index 12: `-p lost=nomad-1,nomad-3 ");
+}
+
+#[test]
 fn dropped_vault_is_not_behind() {
     let dropped = |log: &mut Json| {
         log["servers"].as_array_mut().unwrap().pop();

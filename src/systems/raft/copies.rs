@@ -23,8 +23,23 @@ pub fn diverged(all: &mut Messages, advice: &Advice, snapshot: &str) {
     all.say("diverged", advice.cause("diverged"), sentence);
 }
 
+/// The params of a forced quorum that keeps only this server.
+fn keeping(server: &String, advice: &Advice) -> String {
+    let others = minus(&[&advice.survivors[..], &advice.lost].concat(), std::slice::from_ref(server));
+    format!("`-p lost={} -p discard_data=true`", others.join(","))
+}
+
 pub(super) fn add(all: &mut Messages, product: &Product, nodes: &[Node], advice: &Advice) {
     all.append("newer_data", &to_keep(product, advice));
+    for side in [advice.cause("two_histories"), advice.newest.as_slice()] {
+        // only peers.json takes these params, and a lone voter needs none
+        let can_be_forced =
+            |it: &&Node| !it.raft_log.is_null() && it.log.servers.iter().filter(|it| it.voter).count() > 1;
+        let copies = nodes.iter().filter(|it| side.contains(&it.name)).filter(can_be_forced);
+        if let Some((_, Some(index), name)) = copies.map(|it| (it.log.term, it.log.index, &it.name)).max() {
+            all.append("two_histories", &format!("To keep {name}, at index {index}: {}.", keeping(name, advice)));
+        }
+    }
     let damaged = nodes.iter().filter(|it| advice.cause("damaged").contains(&it.name));
     let floors = damaged.filter_map(|it| Some((it.log.floor.as_ref()?.index, &it.name)));
     let force = product.force;
@@ -37,9 +52,8 @@ pub(super) fn add(all: &mut Messages, product: &Product, nodes: &[Node], advice:
         all.say("damaged", &advice.are.damaged, sentence);
     } else if let Some((index, server)) = floors.max() {
         let newest = nodes.iter().find(|it| advice.newest.as_ref() == Some(&it.name));
-        let others = minus(&[&advice.survivors[..], &advice.lost].concat(), std::slice::from_ref(server)).join(",");
         if newest.and_then(|it| it.log.index) < Some(index) {
-            let way = format!("run {force} with `-p lost={others} -p discard_data=true`");
+            let way = format!("run {force} with {}", keeping(server, advice));
             all.append("damaged", &format!("To start from the sound snapshot of {server} at index {index}, {way}."));
         }
     }
