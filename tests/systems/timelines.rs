@@ -1,7 +1,7 @@
 //! A model of streaming replication that checks PostgreSQL's advice, and shares no code with it.
 //!
 //! Each server has its whole log, so the model knows who has which write. The advice gets only what a host shows. Every
-//! past of a few events is tried, with the servers in every condition. WAL is never removed or streamed over here.
+//! past of a few events is tried, with the servers in every condition. WAL is never streamed over here.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -31,7 +31,12 @@ enum Part {
 struct Disk {
     part: Part,
     log: Vec<Record>,
+    /// The start of its WAL. The writes before that are only in its tables.
+    oldest: u64,
 }
+
+/// The `id` of a record of `pg_resetwal`.
+const RESET: u8 = 9;
 
 impl Disk {
     fn last(&self) -> Record {
@@ -42,8 +47,19 @@ impl Disk {
         other.log.iter().all(|record| !record.commit || self.log.contains(record))
     }
 
+    fn can_feed(&self, other: &Self) -> bool {
+        self.log.starts_with(&other.log) && self.oldest <= other.last().at
+    }
+
+    fn reset_at(&self) -> u64 {
+        self.log.iter().find(|record| record.at == self.oldest && record.id == RESET).map_or(0, |record| record.at)
+    }
+
     fn mark(&self, at: u64) -> String {
-        self.log.iter().find(|record| record.at == at).map_or("unread".to_owned(), |record| record.id.to_string())
+        self.log
+            .iter()
+            .find(|record| record.at == at && at >= self.oldest)
+            .map_or("unread".to_owned(), |record| record.id.to_string())
     }
 }
 
@@ -51,29 +67,46 @@ impl Disk {
 fn events(disk: &Disk, all: &[Disk]) -> Vec<Disk> {
     let (last, latest) = (disk.last(), all.iter().map(|it| it.last().timeline).max().unwrap());
     let id =
-        (0..3).find(|id| all.iter().all(|it| it.log.get(disk.log.len()).is_none_or(|next| next.id != *id))).unwrap();
-    let with = |log: &[Record]| Disk { log: log.to_vec(), part: disk.part };
+        (0..3).find(|id| all.iter().flat_map(|it| &it.log).all(|it| (it.at, it.id) != (last.at + 10, *id))).unwrap();
+    let with = |log: &[Record]| Disk { log: log.to_vec(), ..*disk };
     let write = |timeline, commit| Disk {
         log: [&disk.log[..], &[Record { timeline, at: last.at + 10, id, commit }]].concat(),
         part: Part::Leads,
+        oldest: disk.oldest,
     };
     let mut next = Vec::new();
     if disk.part == Part::Leads {
         let earlier = &disk.log[..disk.log.len() - 1];
         next.extend([write(last.timeline, true), write(last.timeline, false)]);
-        next.extend(earlier.last().filter(|it| it.timeline == last.timeline).map(|_| with(earlier)));
+        next.extend(
+            earlier.last().filter(|it| it.timeline == last.timeline && it.at >= disk.oldest).map(|_| with(earlier)),
+        );
         next.extend((latest > last.timeline).then(|| Disk { part: Part::Fenced, ..disk.clone() }));
     } else if disk.part == Part::Follows {
-        next.extend(all.iter().filter(|it| it.log.starts_with(&disk.log)).map(|it| with(&it.log)));
+        next.extend(all.iter().filter(|it| it.can_feed(disk)).map(|it| with(&it.log)));
         next.extend([write(last.timeline + 1, false), write(latest + 1, false)]);
     }
     next
 }
 
-fn pasts(size: usize, length: usize) -> BTreeSet<Vec<Disk>> {
+/// The same, and a primary may remove its old WAL, or be reset with or without the loss of its last record.
+fn events_that_lose_wal(disk: &Disk, all: &[Disk]) -> Vec<Disk> {
+    let (mut next, last) = (events(disk, all), disk.last());
+    if disk.part == Part::Leads && last.timeline == 1 {
+        let first = Record { at: last.at + 10, id: RESET, commit: false, ..last };
+        let reset = |kept| Disk { log: [&disk.log[..kept], &[first]].concat(), oldest: first.at, ..*disk };
+        next.extend([reset(disk.log.len()), reset(1.max(disk.log.len() - 1))]);
+        next.push(Disk { oldest: last.at, ..disk.clone() });
+    }
+    next
+}
+
+type Events = fn(&Disk, &[Disk]) -> Vec<Disk>;
+
+fn pasts(size: usize, length: usize, events: Events) -> BTreeSet<Vec<Disk>> {
     // a commit, and a record that a primary can lose at once
     let log = [10, 20].map(|at| Record { timeline: 1, at, id: 0, commit: at == 10 });
-    let mut first = vec![Disk { part: Part::Follows, log: log.to_vec() }; size];
+    let mut first = vec![Disk { part: Part::Follows, log: log.to_vec(), oldest: 0 }; size];
     first[0].part = Part::Leads;
     let mut all = BTreeSet::from([first]);
     for _ in 0..length {
@@ -147,12 +180,16 @@ impl World<'_> {
         (it.timeline, it.last_record) = (disk.last().timeline, disk.last().at);
         it.last_commit = disk.log.iter().rfind(|record| record.commit).unwrap().at;
         (it.mark, it.commit_mark) = (disk.mark(it.last_record), disk.mark(it.last_commit));
+        (it.oldest, it.reset_at) = (disk.oldest, disk.reset_at());
+        if it.last_commit < it.oldest {
+            (it.last_commit, it.commit_mark) = (it.oldest - 1, String::new());
+        }
         let forks = disk.log.windows(2).filter(|two| two[0].timeline != two[1].timeline);
         it.forks = forks.map(|two| Fork { timeline: two[0].timeline, at: two[1].at }).collect();
         let sources = self.those(|other, _| other.part != Part::Follows && other.last().timeline == it.timeline);
         if let (Part::Follows, Some(&source)) = (disk.part, sources.first()) {
             (it.upstream, it.upstream_answers) = (vec![source.to_string()], self.now[source] == Now::Runs);
-            it.streaming = it.running && it.upstream_answers && self.disks[source].log.starts_with(&disk.log);
+            it.streaming = it.running && it.upstream_answers && self.disks[source].can_feed(disk);
         }
         it
     }
@@ -183,7 +220,7 @@ impl World<'_> {
             |text: &str, n| text.lines().any(|line| line.starts_with(&format!("{n} ")) && !line.contains("fenced"));
         rule("an outage is all but one writer", (advice.state == "outage") == (writers.len() != 1) || !view.up.some());
         if let [head] = view.head.0[..] {
-            let fits = |it: &Server| disk(head).log.starts_with(&disk(it).log);
+            let fits = |it: &Server| disk(head).can_feed(disk(it));
             let follows = |it: &Server| it.name == head.name || it.streaming && fits(it);
             rule(
                 "healthy means that all follow",
@@ -195,10 +232,16 @@ impl World<'_> {
             if let Some(it) = advice.to_rebuild.0.first() {
                 rule("a rebuild tells of lost writes", advice.own_writes || disk(head).has_writes_of(disk(it)));
             }
+            for it in advice.to_rebuild.that(|it| it.role == Role::Standby && disk(it).last().at < disk(head).oldest).0
+            {
+                rule("no standby gives way to a reset", disk(head).reset_at() == 0);
+                rule("a copy that cannot be compared is not behind", view.uncompared.has(it));
+            }
             let mut found = Cluster::default();
             if view.stopped.has(head) && ways::start(&view, &mut found).is_empty() {
                 rule("a start makes no second writer", writers.is_empty());
-                for n in losers(disk(head)) {
+                // a standby that cannot stream keeps its data, and the diagnosis names it
+                for n in losers(disk(head)).into_iter().filter(|n| !view.uncompared.has(&servers[*n])) {
                     rule("a start asks before a loss", names(&found.question, n));
                     rule(
                         "a start tells of a known loss",
@@ -229,7 +272,7 @@ impl World<'_> {
                 rule("no longer copy is passed over", !is_better);
             }
         }
-        if self.disks[1..].iter().all(|it| it.part == Part::Follows && self.disks[0].log.starts_with(&it.log)) {
+        if self.disks[1..].iter().all(|it| it.part == Part::Follows && self.disks[0].can_feed(it)) {
             let has_standby = self.now.iter().any(|now| *now < Now::Silent) && !self.now.contains(&Now::Unreadable);
             match self.now[0] {
                 Now::Stopped => rule("a start comes first", advice.to_start.has(&servers[0]) && !advice.promote.some()),
@@ -241,9 +284,9 @@ impl World<'_> {
 }
 
 /// Returns how many rules have applied.
-fn check(size: usize, length: usize, thorough: bool) -> usize {
+fn check(size: usize, length: usize, thorough: bool, events: Events) -> usize {
     let (mut applied, mut broken, mut count) = (BTreeSet::new(), BTreeMap::new(), 0);
-    let mut pasts = Vec::from_iter(pasts(size, length));
+    let mut pasts = Vec::from_iter(pasts(size, length, events));
     pasts.sort_by_key(|disks| disks.iter().map(|disk| disk.log.len()).sum::<usize>());
     for disks in &pasts {
         for now in &conditions(disks, thorough) {
@@ -264,14 +307,21 @@ fn check(size: usize, length: usize, thorough: bool) -> usize {
 
 #[test]
 fn advice_holds_in_each_condition() {
-    check(1, 2, true);
-    check(2, 3, true);
-    assert_eq!(check(3, 2, true), 15, "a rule has never applied");
+    check(1, 2, true, events);
+    check(2, 3, true, events);
+    assert_eq!(check(3, 2, true, events), 15, "a rule has never applied");
 }
 
 /// `REFLOAT_EVENTS=5` tries longer pasts, in an optimized build.
 #[test]
 fn advice_holds_after_each_past() {
-    check(2, 4, false);
-    check(3, std::env::var("REFLOAT_EVENTS").map_or(4, |it| it.parse().unwrap()), false);
+    check(2, 4, false, events);
+    check(3, std::env::var("REFLOAT_EVENTS").map_or(4, |it| it.parse().unwrap()), false, events);
+}
+
+#[test]
+fn advice_holds_without_old_wal() {
+    assert_eq!(check(2, 3, true, events_that_lose_wal), 17, "a rule has never applied");
+    check(2, 5, false, events_that_lose_wal);
+    check(3, 3, false, events_that_lose_wal);
 }

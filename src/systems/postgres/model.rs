@@ -94,10 +94,11 @@ pub struct Server {
 
     pub running: bool,
     pub answers: bool,
-    pub denied: bool,  // it refuses its own user
-    pub shut: bool,    // it does not answer at its address
-    pub crowded: bool, // no connection is left for a client
-    pub stalled: bool, // commits, or a standby's WAL, wait for the disk
+    pub up_since: String, // in UTC, if it answers
+    pub denied: bool,     // it refuses its own user
+    pub shut: bool,       // it does not answer at its address
+    pub crowded: bool,    // no connection is left for a client
+    pub stalled: bool,    // commits, or a standby's WAL, wait for the disk
     pub hung: bool,
     pub crashed: bool,
     pub why: String,
@@ -111,6 +112,7 @@ pub struct Server {
     pub timeline: u64,
     pub forks: Vec<Fork>,
     pub oldest: u64,
+    pub reset_at: u64, // the record with which pg_resetwal has begun its WAL, while it has that; else 0
     pub last_record: u64,
     pub lsn: Option<String>,
     pub last_commit: u64,

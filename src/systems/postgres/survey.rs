@@ -60,12 +60,27 @@ pub fn outputs(view: &View<'_>, advice: &Advice<'_>) -> Json {
         "release_commits": advice.release_commits, "require_standbys": advice.require_standbys,
         "promote": first(&advice.promote), "failed": first(&advice.failed),
         "failover_loses": advice.failover_loses.names(), "discard": view.damaged.some(),
+        "uncompared": view.uncompared.has(advice.to_rebuild.one()),
     })
+}
+
+fn since_reset(it: &Server) -> String {
+    match &*it.committed {
+        "" if it.last_commit < it.reset_at => "taken no commit since".to_owned(),
+        "" => "written more since".to_owned(),
+        time => format!("taken commits since, the last at {time} UTC"),
+    }
+}
+
+/// The way to give up the data of a primary for that of a standby.
+fn overrule(Server { name, running, .. }: &Server) -> String {
+    let stop = sentences! { *running => "stop PostgreSQL on {name} and "; }.concat();
+    format!("{stop}run postgres/failover with primary={name} and discard_data=true")
 }
 
 fn of_copies(view: &View<'_>, Advice { out, locked_out, .. }: &Advice<'_>, all: &mut Messages) {
     let View { installed, managed, head, writers, ahead, rivals, newest, silent, fed, .. } = view;
-    let View { unproven, overwritten, forgotten, split, .. } = view;
+    let View { unproven, overwritten, forgotten, split, skipped, uncompared, .. } = view;
     let (full, frozen) = (installed.that(|it| it.disk_full), installed.that(|it| it.disk_read_only));
     let (denied, cut) = (view.copies.that(|it| it.denied), out.that(|it| it.route.cut));
     let diskless = installed.that(|it| !it.unmounted.is_empty());
@@ -89,12 +104,16 @@ fn of_copies(view: &View<'_>, Advice { out, locked_out, .. }: &Advice<'_>, all: 
         two_primaries: writers.0.len() > 1 => "{writers} all run as primaries, and {}. Finish the open duty if a \
             failover has left one, or run postgres/rejoin with discard_data=true for each that must give way.",
             if rivals.some() { "no side has all commits".to_owned() } else { format!("{head} is the newest") };
-        newer_data: ahead.but(&[overwritten]).some() && writers.0.len() == 1 => "{ahead} may have newer data than the \
+        newer_data: ahead.but(&[overwritten, skipped]).some() && writers.0.len() == 1 => "{ahead} may have newer data than the \
             primary. To keep it, stop {head} and diagnose again. To give it up, run postgres/rejoin with \
             discard_data=true.";
         two_histories: overwritten.some() => "{overwritten} has replayed commits that the primary lost, as after a \
             disk went back in time, and has them only while it runs. Save them with pg_dump, and run postgres/rejoin \
             with discard_data=true.";
+        two_histories: skipped.some() => "pg_resetwal has run on {head}, so it may lack commits that {skipped} has, and \
+            its data may be inconsistent. It has {}. To keep the data of {skipped}, {}. To keep that of {head}, {}run \
+            postgres/rejoin with discard_data=true for each other server.", since_reset(head.one()), overrule(head.one()),
+            if writers.some() { "" } else { "start it by hand, and " };
         two_histories: rivals.any(|it| lacks(it, head.one())) => "The history has forked, and each side has commits of \
             its own: {}. Decide which side stays. Let only its primary run (postgres/start starts {head}), and run \
             postgres/rejoin with discard_data=true for the other side: that sets its data aside.",
@@ -102,8 +121,12 @@ fn of_copies(view: &View<'_>, Advice { out, locked_out, .. }: &Advice<'_>, all: 
         two_histories: forgotten.some() => "{forgotten} has WAL that {head} has written anew, as after a disk went \
             back in time. To keep it, stop {head} and run postgres/failover; to give it up, run postgres/rejoin. Both \
             need discard_data=true.";
-        two_histories: split.some() => "{split} has commits that {newest} lacks, as after a disk went back in time. \
+        two_histories: split.some() => "{split} has commits that {newest} lacks, as after a reset or a restore. \
             To give them up, run postgres/failover with discard_data=true.";
+        not_compared: uncompared.some() => "{uncompared} cannot be compared with {head}: the WAL of that time is gone. \
+            If {head} was neither reset nor restored since, a new copy by postgres/rejoin is right. Otherwise, to keep \
+            the data of {uncompared}, save it with pg_dump{}.",
+            if uncompared.has(newest.one()) { format!(", or {}", overrule(head.one())) } else { String::new() };
         silent: silent.some() => "{silent} cannot be reached. If you can, bring {} back: that loses nothing{}.",
             if silent.0.len() == 1 { "it" } else { "them" },
             if view.primaries.some() { ", unless a failover has left an open duty there" } else { "" };

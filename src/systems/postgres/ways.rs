@@ -3,7 +3,7 @@
 use serde_json::{Value as Json, json};
 
 use super::advice::set::{Set, sentences};
-use super::advice::view::{View, apart, lacks, left_at, mark_error};
+use super::advice::view::{View, apart, lacks, left_at, mark_error, skips};
 use super::model::{Cluster, Params, Role, Server, Targets};
 
 const NO_PRIMARY: &str = "no primary answers. Run postgres/start or postgres/failover first";
@@ -80,6 +80,7 @@ pub fn failover(view: &View<'_>, params: &Params, found: &mut Cluster, targets: 
     let (new, (followers, direct)) = (newest.one(), followers(view));
     let (named, keeps) = (view.all.that(|it| params.primary.contains(&it.name)), !params.discard_data);
     let old = named.that(|it| view.installed.has(it)).but(&[foreign, standbys, newest]).and(&[&view.primaries]);
+    let reset = split.that(|it| skips(it, new) || skips(new, it));
     let able = followers.that(|it| !it.disabled && !it.disk_full && it.too_low.is_empty());
     let replaying = able.that(|it| !(it.paused || it.blocked || it.stalled) && (it.answers || !it.crowded));
     (targets.candidate, targets.to_fence) = (newest.names().pop(), old.names());
@@ -103,9 +104,10 @@ pub fn failover(view: &View<'_>, params: &Params, found: &mut Cluster, targets: 
         !it.reachable =>
                 "{name} cannot be reached: commits that only it has are lost. If it can be brought back, do that instead.";
             newer.has(it) => "{name} has commits that no standby has: they are lost.";
+            reset.has(it) => "{name} cannot be compared after pg_resetwal: commits that only it has are lost.";
             !newer.has(it) && copies.has(it) && lacks(new, it) =>
                 "{name} has commits of its own, on timeline {timeline}: they stay only on its disk.";
-            !newer.has(it) && (split.has(it) || overwritten.has(it)) =>
+            !newer.has(it) && !reset.has(it) && (split.has(it) || overwritten.has(it)) =>
                 "{name} has commits of another history: they are lost, and it needs postgres/rejoin afterwards.";
             foreign.has(it) => "{name} has another cluster, and stays as it is. Keep clients away from it.";
             view.blank.has(it) || damaged.has(it) => "{name} has no usable data: commits that only it had are lost.";
@@ -130,7 +132,9 @@ pub fn failover(view: &View<'_>, params: &Params, found: &mut Cluster, targets: 
             "{foreign} and {copies} are two clusters. Give each an inventory of its own";
         keeps && newer.some() => "{newer} has commits that no standby has. Start it with postgres/start, or give them \
             up with discard_data=true";
-        keeps && split.some() => "{split} has commits that {newest} lacks, as after a disk went back in time. Give \
+        keeps && reset.some() => "{reset} and {newest} cannot be compared after pg_resetwal. To give up what only \
+            {reset} has, add discard_data=true";
+        keeps && split.but(&[&reset]).some() => "{split} has commits that {newest} lacks, as after a disk went back in time. Give \
             them up with discard_data=true";
         keeps && overwritten.some() => "{overwritten} has replayed commits that its WAL no longer has. Save them with \
             pg_dump while it runs, and add discard_data=true";
@@ -163,7 +167,8 @@ pub fn promote(now: &Set<'_>, before: &View<'_>) -> Vec<String> {
 pub fn fence(back: &Server, now: &Set<'_>, new: &Server, plan: &mut Json) -> Vec<String> {
     let others = now.that(|it| it.name != back.name && it.system == new.system);
     let (writers, leads) = (others.that(|it| it.running && it.role == Role::Primary), back.was_primary);
-    let has_written = leads && back.last_commit >= left_at(new, back).unwrap_or(new.last_record + 1);
+    let has_written =
+        leads && (skips(new, back) || back.last_commit >= left_at(new, back).unwrap_or(new.last_record + 1));
     let due = !matches!(back.role, Role::Standby | Role::Fenced | Role::Absent);
     // a primary that runs can take its first write at any moment
     *plan = json!({ "due": due, "has_written": has_written, "loses": has_written || leads && back.running });
@@ -193,7 +198,9 @@ pub fn donor<'a>(view: &View<'a>, server: &Server) -> Set<'a> {
 fn way_back(view: &View<'_>, it: &Server, params: &Params) -> (&'static str, bool) {
     let fits = view.copies.but(&[&view.outrun, &view.unlike, &view.unproven, &view.overwritten]).has(it);
     let rewinds = it.rewindable && it.route.rewinder.is_some() && !it.lacks.contains(&"pg_rewind".into());
-    match fits && !params.new_copy {
+    // pg_rewind needs the WAL of both sides back to their fork
+    let is_reset = skips(view.head.one(), it) || left_at(view.head.one(), it).is_some_and(|fork| fork <= it.reset_at);
+    match fits && !is_reset && !params.new_copy {
         true if !view.diverged.has(it) => ("following", false),
         true if rewinds && it.needs_wal == 0 && left_at(view.head.one(), it).is_some() => {
             ("a rewind", view.own_writes.has(it))
@@ -228,6 +235,8 @@ pub fn rejoin(view: &View<'_>, params: &Params, run: &str, found: &mut Cluster, 
         by == "following" => "It keeps its data.";
         by == "a rewind" && !sets_aside => "It has no commits of its own. If the rewind fails, it gets a new copy.";
         sets_aside => "Commits that only it has leave the cluster. Its old data is kept in {}.before-{run}.", it.data;
+        view.skipped.has(it) => "\nAfter pg_resetwal on {head}, it may have the better copy.";
+        view.uncompared.has(it) => "\nIt cannot be compared with {head}. If that was reset or restored, stop here.";
         view.overwritten.has(it) =>
             "\nIts WAL was overwritten, so that folder may lack them: save them with pg_dump while it runs.";
     });

@@ -25,6 +25,18 @@ pub fn lacks(it: &Server, other: &Server) -> bool {
         && other.last_commit >= if mine.timeline == theirs.timeline { mine.at.min(theirs.at) } else { shared }
 }
 
+/// Whether `pg_resetwal` has moved a server past the other. It may then lack any of the other's commits.
+pub fn skips(it: &Server, other: &Server) -> bool {
+    other.last_record < it.reset_at
+}
+
+/// Whether the head has run ever since it sent a standby its last commit, so that no reset or restore came between.
+fn remembers(head: &Server, it: &Server) -> bool {
+    let is_its_own =
+        !apart(head, it) && it.streams_from(head) && head.forks.iter().all(|fork| fork.at <= it.last_commit);
+    is_its_own && !head.up_since.is_empty() && head.up_since < it.committed
+}
+
 /// The point at which a server has left the timeline of the other.
 pub fn left_at(it: &Server, other: &Server) -> Option<u64> {
     it.forks.iter().find(|fork| fork.timeline == other.timeline).map(|fork| fork.at)
@@ -70,18 +82,20 @@ pub struct View<'a> {
     pub newest: Set<'a>,      // the one to promote
     pub ask_newest: Set<'a>,  // they need `mark_at_newest`
     pub newer: Set<'a>,       // stopped primaries with commits that it lacks
-    pub split: Set<'a>,       // it has another record in the place of their last commit
+    pub split: Set<'a>,       // it has another record in the place of their last commit, or a reset lies between
     pub head: Set<'a>,        // the primary
     pub ask_head: Set<'a>,    // they need `mark_at_head`
     pub rivals: Set<'a>,      // with commits that the head lacks, and that no failover has given up
     pub unlike: Set<'a>,      // the head has another record in the place of their `sample`
     pub forgotten: Set<'a>,   // the head went back in time, and has written past them
     pub unproven: Set<'a>,    // they may be forgotten
+    pub skipped: Set<'a>,     // by a reset of the head
     pub ahead: Set<'a>,       // they may have the true history
     pub diverged: Set<'a>,
     pub own_writes: Set<'a>,
-    pub outrun: Set<'a>,  // the head no longer has the WAL that they need
-    pub in_line: Set<'a>, // the standbys that can follow as they are
+    pub outrun: Set<'a>,     // the head no longer has the WAL that they need
+    pub uncompared: Set<'a>, // no WAL shows that the head has their commits
+    pub in_line: Set<'a>,    // the standbys that can follow as they are
     pub following: Set<'a>,
     pub holding: Set<'a>, // a delayed standby connects only when it has applied what it has
     pub stopped: Set<'a>, // the head and the standbys, if they need only a start
@@ -133,18 +147,22 @@ impl<'a> View<'a> {
         self.head = sources.best(|it| (it.running, !self.stray.has(it), it.timeline, it.last_record));
         self.newest = self.copies.but(&[&self.primaries]).best(|it| {
             let end = if it.role == Standby { it.last_record } else { it.last_commit };
-            let data = (!self.stray.has(it) && !self.overwritten.has(it), it.timeline, end);
+            // a reset gives a high position, and no data
+            let is_reset = self.standbys.any(|other| skips(it, other) && other.timeline == it.timeline);
+            let data = (!self.stray.has(it) && !self.overwritten.has(it), it.timeline, !is_reset, end);
             let (fit, busy) = (self.obstacle(it).is_none() && !it.crashed, it.blocked || it.paused || it.crowded);
             (data, fit, it.role == Standby, !busy, Reverse(it.apply_delay), it.answers, it.replayed)
         });
         let (new, others) = (self.newest.one(), self.copies.that(|it| self.newest.some() && !self.newest.has(it)));
         let is_newer =
             |it: &Server| self.outranks(it, new, true) || !apart(new, it) && it.last_commit > new.last_record;
-        self.newer = others.that(|it| it.role == Primary && !it.running && is_newer(it));
+        self.newer = others.that(|it| it.role == Primary && !it.running && is_newer(it) && !skips(it, new));
         let spanned = others.that(|it| !lacks(new, it) && it.last_commit <= new.last_record);
         let spanned = spanned.that(|it| it.role != Fenced || !apart(new, it));
         self.ask_newest = spanned.that(|it| !self.writers.some() && !it.commit_mark.is_empty());
         self.split = self.ask_newest.that(|it| differ(&it.commit_mark, it.mark_at_newest.as_deref()) == Some(true));
+        let reset = others.that(|it| !self.writers.some() && it.role != Fenced && (skips(it, new) || skips(new, it)));
+        self.split = self.split.and(&[&reset]);
     }
 
     /// Whether the timeline of a server counts more than that of the other.
@@ -165,19 +183,23 @@ impl<'a> View<'a> {
         self.forgotten = self.unlike.that(|it| it.role != Fenced).but(&[&self.overwritten]);
         let unsure = earlier.that(|it| differs(it).is_none() && !it.streaming);
         self.unproven = unsure.but(&[&self.unlike, &self.overwritten]);
+        self.skipped = others.that(|it| it.role != Fenced && skips(head, it));
         self.ahead = others.that(|it| {
             let is_longer = it.role == Standby && it.last_record > head.last_record && !(it.streaming && head.running);
-            let is_lost = self.forgotten.has(it) || self.overwritten.has(it);
+            let is_lost = self.forgotten.has(it) || self.overwritten.has(it) || self.skipped.has(it);
             self.outranks(it, head, it.role != Fenced) || same(it) && (it.role == Primary || is_longer) || is_lost
         });
         let is_past =
             |it: &Server| it.last_record >= fork(it) || it.needs_wal > fork(it) || own_fork(it, head).is_some();
         let forked = others.that(|it| if same(it) { it.role != Standby } else { is_past(it) });
-        self.diverged = forked.and(&[&self.ahead, &self.unlike, &self.unproven]);
-        let doubted = self.ask_head.that(|it| differs(it) != Some(false));
+        let reset = others.that(|it| skips(head, it));
+        self.diverged = forked.and(&[&self.ahead, &self.unlike, &self.unproven, &reset]);
+        let unchecked = forked.that(|it| it.role != Fenced && !lacks(head, it)).but(&[&self.ask_head, &self.ahead]);
+        let doubted = self.ask_head.that(|it| differs(it) != Some(false)).and(&[&reset, &unchecked]);
         self.own_writes = self.diverged.that(|it| same(it) || lacks(head, it) || doubted.has(it));
         let behind = others.but(&[&self.diverged]);
         self.outrun = behind.that(|it| it.last_record < head.oldest && !it.has_archive && !it.streaming);
+        self.uncompared = self.outrun.that(|it| it.role != Fenced && !remembers(head, it)).and(&[&unchecked]);
         self.in_line = self.standbys.but(&[&self.diverged, &self.outrun]);
         // a standby says `streaming` for a minute after its link is cut
         let linked = self.in_line.that(|it| head.running && it.upstream_answers && it.streaming && same(it));

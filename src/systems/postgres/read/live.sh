@@ -15,6 +15,7 @@ select case when :'flushed' = '0/0' then false
   when (select :flush() > :'flushed' from pg_sleep(0.1)) then false
   else (select :flush() = :'flushed' from pg_sleep(3)) end as still \gset
 select 'live', jsonb_build_object(
+  'up_since', to_char(pg_postmaster_start_time() at time zone 'UTC', 'YYYY-MM-DD HH24:MI:SS'),
   'stalled', :'still' and :writing,
   'crowded', (select count(*) from pg_stat_activity where backend_type = 'client backend') > (
     select sum(setting::int * case name when 'max_connections' then 1 else -1 end) from pg_settings

@@ -45,7 +45,9 @@ async fn dump(host: &Host<'_>, it: &Server, from: u64, to: Option<u64>) -> Answe
 pub async fn read(host: &Host<'_>, it: &mut Server, control: &Lines, live: &Lines) -> Answer<Flaw> {
     let (all, size) = (ask(host, it, WAL, &[]).await?, control.get("Bytes per WAL segment").unwrap_or(16 << 20));
     let start = |segment: &str| Some((hex(segment.get(8..16))? << 32) + hex(segment.get(16..24))? * size);
-    let mut flaw = (Role::Unknown, all.get("error").unwrap_or(format!("{}/pg_wal has no WAL", it.data)));
+    // an empty folder behind a link may be the mount point of a missing disk
+    let without = if all.has("emptied", "yes") { Role::Damaged } else { Role::Unknown };
+    let mut flaw = (without, all.get("error").unwrap_or(format!("{}/pg_wal has no WAL", it.data)));
     for scan in all.0.split("scan=").skip(1).map(|scan| Lines(scan.to_owned())) {
         // pg_waldump also fails where the WAL ends, or a segment is gone. After any other failure, more may follow.
         let ends = ["error in WAL record", "valid record", "segment size", ": read ", "No such file", "not find file"];
@@ -64,6 +66,13 @@ pub async fn read(host: &Host<'_>, it: &mut Server, control: &Lines, live: &Line
     let fork = |(parent, at): (&str, &str)| Some(Fork { timeline: parent.parse().ok()?, at: position(at)? });
     it.forks = all.all("fork").iter().filter_map(|line| fork(line.split_once(char::is_whitespace)?)).collect();
     (it.oldest, it.system) = (start(&all.text("oldest")).unwrap_or(0), control.text("Database system identifier"));
+    // Only initdb, in the first segment, and pg_resetwal write a record without a predecessor.
+    let first =
+        record(&all, "first").filter(|first| first.0 >= 2 * size && all.text("first").contains("prev 0/00000000,"));
+    it.reset_at = first.map_or(0, |first| first.0);
+    if it.reset_at == it.last_record && control.has("has", "standby.signal") {
+        return Ok(Some((Role::Damaged, "pg_resetwal has run on it, so it cannot start as a standby".to_owned())));
+    }
     it.rewindable = control.has("wal_log_hints setting", "on") || control.get("Data page checksum version") > Some(0);
     // Damage in WAL that is no longer needed hides the records after it. These positions show that there are some.
     let [redo, needed] =

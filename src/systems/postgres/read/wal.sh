@@ -13,7 +13,9 @@ dump() {
 [ $# = 0 ] || { dump "$@"; exit; }
 files=$(find "$PG_DATA/pg_wal/" -maxdepth 1 -printf '%f\n' 2>&1) || { echo "$files" | tail -n 1 | tag error; exit; }
 segments=$(echo "$files" | grep -xE '[0-9A-F]{24}' | sort -r) end='' seen=0
-echo "$segments" | sort -k 1.9 | head -n 1 | tag oldest
+[ -n "$segments" ] || { [ -L "$PG_DATA/pg_wal" ] || echo emptied=yes; exit; }
+oldest=$(echo "$segments" | sort -k 1.9 | head -n 1) && echo "oldest=$oldest"
+dump -n 1 "$oldest" | sed -n 's/^record=/first=/p'
 for segment in $segments; do
   [ "${end%????????????????}" = "${segment%????????????????}" ] || { [ $seen = 0 ] || break; end=$segment; }
   found=$(dump "$segment" "$end") && printf 'scan=%s\n%s\n' "$segment" "$found"
