@@ -1,5 +1,6 @@
 //! PostgreSQL 15 in the kit `postgres-secure`. In `stopped`, the primary is stopped and the second server is damaged. In
-//! `forked`, the third has been promoted since, and a start of the first has failed.
+//! `forked`, the third has been promoted since, and a start of the first has failed. In `reset`, the primary runs after
+//! `pg_resetwal`. In `panic`, the second leads, the first has an old password, and the third panics on its data.
 
 use serde_json::{Value as Json, json};
 
@@ -19,8 +20,7 @@ fn replace(old: &str, new: &str) -> impl Fn(&mut Json) {
 
 /// The reading of the first server, with these lines in front of what a script has printed.
 fn first_with(name: &str, script: &str, lines: &str) -> Json {
-    let add = |answer: &mut Json| answer["stdout"] = format!("{lines}\n{}", answer["stdout"].as_str().unwrap()).into();
-    recorded(name).change(FIRST, script, add).survey()["each"][FIRST].take()
+    recorded(name).change(FIRST, script, prepend(lines)).survey()["each"][FIRST].take()
 }
 
 #[track_caller]
@@ -141,4 +141,173 @@ fn no_timeout_hides_an_outage_or_a_copy() {
             assert_ne!(found["survey"]["to_rebuild"], host, "{question}");
         }
     }
+}
+
+fn prepend(lines: &str) -> impl Fn(&mut Json) {
+    move |answer| answer["stdout"] = format!("{lines}\n{}", answer["stdout"].as_str().unwrap()).into()
+}
+
+fn printed(text: &str) -> Json {
+    json!({ "exit": 0, "stdout": text, "stderr": "" })
+}
+
+#[track_caller]
+fn says(text: &Json, words: &str) {
+    assert!(text.as_str().is_some_and(|text| text.contains(words)), "{text} lacks `{words}`");
+}
+
+fn without_wal(said: &str) -> Recording {
+    recorded("stopped").change(FIRST, "wal.sh", |it| *it = printed(said)).add(FIRST, "login.sh upstream", &printed(""))
+}
+
+fn failover(recording: &Recording, discard_data: bool) -> Json {
+    recording.inspect(Some("failover"), json!({ "primary": [FIRST], "discard_data": discard_data }))
+}
+
+#[test]
+fn reset_primary_overrules_nobody() {
+    let found = &recorded("reset").survey()["survey"];
+    has(found, &json!({ "to_rebuild": null, "to_point": null, "release_commits": false }));
+    for words in ["pg_resetwal", "postgres/failover", "postgres/rejoin"] {
+        says(&found["causes"]["two_histories"], words);
+    }
+    says(&recorded("reset").inspect(Some("rejoin"), json!({ "server": [SECOND] }))["refusal"], "discard_data");
+}
+
+#[test]
+fn behind_needs_proof() {
+    let outrun = recorded("reset").change(FIRST, "wal.sh", replace("prev 0/00000000", "prev 0/00A00028"));
+    let found = &outrun.survey()["survey"];
+    has(found, &json!({ "to_rebuild": SECOND, "uncompared": true }));
+    says(&found["causes"]["not_compared"], "postgres/failover");
+    let steady = outrun.change(FIRST, "live.sh", replace("up_since\": \"2027", "up_since\": \"2026"));
+    has(&steady.survey()["survey"], &json!({ "to_rebuild": SECOND, "uncompared": false }));
+}
+
+#[test]
+fn reset_standby_is_damaged() {
+    let reset = recorded("stopped").change(FIRST, "files.sh", prepend("has=standby.signal"));
+    let found = reset.change(FIRST, "wal.sh", prepend("first=lsn: 0/009178A8, prev 0/00000000, desc: ")).survey();
+    assert_eq!(found["each"][FIRST]["role"], "damaged");
+}
+
+#[test]
+fn deleted_wal_has_a_way_on() {
+    let with = |text| without_wal(text).survey()["survey"].take();
+    has(&with("emptied=yes"), &json!({ "promote": THIRD, "discard": true }));
+    says(&with("emptied=yes")["causes"]["damaged"], "Do not run pg_resetwal");
+    assert!(with("")["promote"].is_null());
+    says(&with("")["causes"]["unread"], "postgres/failover with primary=postgres-1 and discard_data=true");
+}
+
+#[test]
+fn panicking_standby_gets_a_new_copy() {
+    has(&recorded("panic").survey()["survey"], &json!({ "to_start": [], "to_rebuild": THIRD, "new_copy": true }));
+    let denied = recorded("panic").change(THIRD, "main/log", |it| it["reason"] = "a: Permission denied".into());
+    has(&denied.survey()["survey"], &json!({ "to_start": [THIRD], "to_rebuild": null }));
+}
+
+#[test]
+fn translated_logs_are_read() {
+    let found = recorded("panic")
+        .change(THIRD, "/var/log", |it| it["lines"] = json!(["LOG:  Logausgabe wird an Logsammelprozess umgeleitet"]))
+        .change(THIRD, "main/log", |it| it["lines"] = json!(["[7] PANIK:  falsche magische Zahl"]))
+        .survey();
+    assert_eq!(found["each"][THIRD]["why"], "falsche magische Zahl");
+    has(&found["survey"], &json!({ "to_start": [THIRD], "to_rebuild": THIRD }));
+    let full = |it: &mut Json| *it = printed("FATAL:  tut mir leid, schon zu viele Verbindungen\nready=yes");
+    assert_eq!(recorded("healthy").change(FIRST, "live.sh", full).survey()["each"][FIRST]["crowded"], true);
+}
+
+#[test]
+fn reserve_of_ids_goes_by_version() {
+    let low = recorded("healthy").change(FIRST, "live.sh", replace("2147483634", "2000000"));
+    assert_eq!(low.survey()["survey"]["state"], "outage");
+    assert_eq!(low.change(FIRST, "files.sh", prepend("version=13")).survey()["survey"]["state"], "degraded");
+}
+
+#[test]
+fn named_standby_is_missed() {
+    let with = |names| {
+        recorded("healthy").change(FIRST, "files.sh", prepend(&format!("synchronous_standby_names=postgres_2,{names}")))
+    };
+    let resolving = with("db_4").add(FIRST, "names.sh db-4 db_4", &printed("db-4=10.66.0.14"));
+    // a name of no host may be the primary's own
+    for (cluster, state) in [(with("db_4"), "healthy"), (with("postgres_1,db_4"), "degraded"), (resolving, "degraded")]
+    {
+        assert_eq!(cluster.survey()["survey"]["state"], state);
+    }
+}
+
+#[test]
+fn failover_misses_a_synchronous_standby() {
+    let cluster = without_wal("emptied=yes").change(
+        THIRD,
+        "files.sh",
+        prepend("synchronous_standby_names=postgres_1,postgres_2,db_4"),
+    );
+    assert!(cluster.survey()["survey"]["promote"].is_null());
+    says(&failover(&cluster, false)["refusal"], "db_4");
+    says(&failover(&cluster, true)["question"], "db_4");
+}
+
+#[test]
+fn end_of_synchronous_commits_is_told() {
+    let strict = || prepend("synchronous_standby_names=*");
+    says(&failover(&recorded("stopped").change(FIRST, "files.sh", strict()), true)["question"], "wait for no standby");
+    for host in [FIRST, SECOND] {
+        says(
+            &recorded("healthy").change(host, "files.sh", strict()).survey()["survey"]["causes"]["asynchronous"],
+            SECOND,
+        );
+    }
+}
+
+#[test]
+fn full_disk_comes_before_a_start() {
+    let full = recorded("stopped").change(FIRST, "volume", |it| it["full"] = true.into());
+    says(&failover(&full, true)["question"], "If you can repair it");
+    says(&full.survey()["survey"]["causes"]["disk_full"], "postgres/failover");
+}
+
+#[test]
+fn new_password_is_offered() {
+    let found = recorded("panic").change(FIRST, "login.sh try", prepend("refusal=wrong password")).survey();
+    says(&found["survey"]["causes"]["login"], "POSTGRES_REPLICATION_PASSWORD");
+}
+
+#[test]
+fn crashes_under_one_postmaster_are_seen() {
+    for (said, state) in [("crashes=1", "healthy"), ("crashes=3", "degraded")] {
+        let cluster = recorded("healthy")
+            .change(FIRST, "live.sh", replace("live={", "live={\"recovered\": true, "))
+            .add(FIRST, "crashes.sh /var/lib/postgresql/15/main/log", &printed(said));
+        assert_eq!(cluster.survey()["survey"]["state"], state);
+    }
+}
+
+#[test]
+fn members_come_from_each_hint() {
+    for (script, line, is_hint) in [
+        ("files.sh", "hba=10.66.0.14/32", true),
+        ("files.sh", "hba=10.66.0.14/24", false),
+        ("files.sh", "hba=10.66.0.12/32\nhba=127.0.0.1/32\nhba=samenet", false),
+        ("files.sh", "synchronous_standby_names=db_4", true),
+        ("login.sh", "hosts=10.66.0.14", true),
+        ("host.sh", "sibling=postgres-4 10.66.0.14", true),
+    ] {
+        let cluster = recorded("healthy").add(FIRST, "names.sh db-4 db_4", &printed("db-4=10.66.0.14"));
+        let found = cluster.change(FIRST, script, prepend(line)).inspect(Some("members"), json!({}));
+        let entry = &found["members"]["servers"][0];
+        assert_eq!([entry["hints"][0]["address"] == "10.66.0.14", entry["partial"] == true], [is_hint; 2], "{line}");
+    }
+}
+
+#[test]
+fn a_problem_alone_is_no_server() {
+    let cluster =
+        recorded("healthy")
+            .change(THIRD, "host.sh", |it| *it = printed(""))
+            .change(THIRD, "settings", |it| it["error"] = "no space left".into());
+    assert_eq!(cluster.inspect(Some("members"), json!({}))["members"]["without"], json!([THIRD]));
 }

@@ -583,6 +583,26 @@ cases:
           login.sh upstream: { stdout: "name=s\nupstream=db-1" }
     expect: { outcome: ok, outputs: { state: degraded, to_start: [], to_point: null } }
 
+  - name: Patroni is dead on one server, and paused
+    world:
+      db-1:
+        facts: { settings patroni: { launch: { running: false, service: pg }, values: { data: /srv/pg } } }
+        commands:
+          host.sh: { stdout: patroni=/etc/patroni.yml }
+          files.sh: { stdout: "data=/srv/pg\nuser=postgres\nhas=base\nDatabase system identifier=7\npid=10\npatroni=paused" }
+    expect:
+      outcome: ok
+      outputs: { state: degraded, causes: { manager_stopped: "*db-1*", manager_paused: "*patronictl resume*" } }
+
+  - name: a primary that lets others replicate has no standby
+    params: { servers: db-1 }
+    world:
+      db-1:
+        commands:
+          live.sh: { stdout: "live={}" }
+          files.sh: { stdout: "data=/srv/pg\nuser=postgres\nhas=base\nDatabase system identifier=7\npid=10\nhba=samenet" }
+    expect: { outcome: ok, outputs: { state: degraded, causes: { missing: No standby streams* } } }
+
   - name: Patroni waits for etcd
     world:
       "db-[1:3]":

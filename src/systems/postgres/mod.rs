@@ -2,6 +2,7 @@
 //! say what that means for the runbooks.
 
 pub mod advice;
+mod members;
 pub mod model;
 mod read;
 mod survey;
@@ -20,6 +21,7 @@ impl System for Postgres {
     const NAME: &'static str = "postgres";
     const WAYS: &'static [(&'static str, Way)] = &[
         ("read", Way::Read),
+        ("members", Way::Members),
         ("start", Way::Start),
         ("synchronous", Way::Synchronous),
         ("rejoin", Way::Rejoin),
@@ -57,6 +59,10 @@ impl System for Postgres {
             None => {
                 cluster.survey = survey::outputs(&view, &advice::advise(&view));
                 cluster.summary.extend(cluster.survey["summary"].as_str());
+                Vec::new()
+            }
+            Some(Way::Members) => {
+                cluster.members = members::outputs(&view.all);
                 Vec::new()
             }
             Some(Way::Read) => ways::problems(&view.all.that(|it| it.unasked)),

@@ -6,6 +6,7 @@ use serde_json::Value as Json;
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Way {
     Read,
+    Members,
     Start,
     Synchronous,
     Rejoin,
@@ -23,6 +24,7 @@ pub struct Params {
     pub primary: Vec<String>,
     pub server: Vec<String>,
     pub password: Option<String>,
+    pub conninfo: Option<String>,
     pub discard_data: bool,
     pub new_copy: bool,
     pub required: bool,
@@ -51,6 +53,38 @@ pub enum Role {
     Unknown,
 }
 
+/// The subject of the error with which a start has failed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Failure {
+    Data,
+    Setup,
+    Unclear,
+}
+
+/// The place in which a server names another, from the surest to the weakest.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Source {
+    Stream,
+    Patroni,
+    Synchronous,
+    Slot,
+    Sender,
+    Conninfo,
+    Hba,
+    Store,
+    Hosts,
+}
+
+/// A sign of another server.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Hint {
+    pub source: Source,
+    pub name: String,
+    pub addresses: Vec<String>, // a host name comes first; empty if the name is that of no host
+}
+
 /// The end of an earlier timeline.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Fork {
@@ -67,7 +101,9 @@ pub struct Server {
     pub given: Vars,
     pub addresses: Vec<String>,
     pub own: Vec<String>, // those that the host itself names
+    pub machine: Option<String>,
     pub reachable: bool,
+    pub present: bool, // it has a cluster, a unit or a process of PostgreSQL
     pub role: Role,
     pub was_primary: bool, // by its files, also if its copy is unknown or damaged
     pub problem: String,   // why it cannot be read
@@ -77,6 +113,9 @@ pub struct Server {
     pub manager: String,           // another program that is in charge
     pub hidden: bool,              // that program may run another cluster than this
     pub waits_for: Option<String>, // the store that does not answer Patroni; empty if it is of another kind
+    pub manager_stopped: bool,
+    pub manager_paused: bool,
+    pub hints: Vec<Hint>,
 
     pub launch: String,
     pub unit: String,
@@ -101,6 +140,9 @@ pub struct Server {
     pub stalled: bool,    // commits, or a standby's WAL, wait for the disk
     pub hung: bool,
     pub crashed: bool,
+    pub recovered: bool,          // the postmaster has started its processes anew within a minute
+    pub looping: bool,            // it answers between two crashes
+    pub failure: Option<Failure>, // of a crash that no other cause explains
     pub why: String,
     pub expired: String,
     pub disk_full: bool,
@@ -108,6 +150,7 @@ pub struct Server {
     pub unmounted: String,
     pub closed: String, // a file that its user cannot read
 
+    pub version: u32, // 0 if it is not known
     pub system: String,
     pub timeline: u64,
     pub forks: Vec<Fork>,
@@ -154,6 +197,7 @@ pub struct Server {
     pub old_holders: Vec<String>, // they keep VACUUM from freeing IDs
     pub unarchived: String,       // the file at which archiving fails
     pub tablespaces: Vec<String>,
+    pub lets_replicate: bool, // its pg_hba.conf lets other hosts do so
     pub slots_in_use: bool,
     pub idle_slots: Vec<String>,
     pub idle_logical: Vec<String>,
@@ -163,6 +207,11 @@ pub struct Server {
 impl Server {
     pub fn streams_from(&self, other: &Self) -> bool {
         other.addresses.iter().any(|address| self.upstream.contains(address))
+    }
+
+    /// The transaction IDs that it keeps back.
+    pub fn reserved_ids(&self) -> i64 {
+        if (1..14).contains(&self.version) { 1_000_000 } else { 3_000_000 }
     }
 
     /// Counts those of these standbys that can confirm its commits.
@@ -186,6 +235,7 @@ pub struct Route {
 pub struct Cluster {
     pub summary: String,
     pub survey: Json,
+    pub members: Json,
     pub in_charge: bool,  // no other program is, and the servers can be read
     pub needless: String, // why the way does not fit the outage
     pub question: String, // empty if nobody has to agree

@@ -2,10 +2,10 @@
 
 use serde_json::{Value as Json, json};
 
-use super::advice::Advice;
 use super::advice::set::{Set, sentences};
 use super::advice::view::{View, lacks, mark_error};
-use super::model::Server;
+use super::advice::{Advice, roll};
+use super::model::{Role, Server};
 use crate::systems::words::{Messages, union};
 
 /// Gives each code the first of its sentences whose condition holds.
@@ -25,6 +25,7 @@ pub fn outputs(view: &View<'_>, advice: &Advice<'_>) -> Json {
         writers.0.len() > 1 => "There is more than one primary.";
         !head.and(&[&view.silent, &view.unknown]).some() => "No server is a primary.";
         !head.some() => "No server that can be reached and read is a primary.";
+        advice.state != "outage" && view.all.0.len() == 1 => "{head} is the primary, and the only server that was asked.";
         advice.state != "outage" =>
             "{head} is the primary. Standbys that follow it: {} of {}.", following.0.len(), view.all.0.len() - 1;
         !writers.some() => "The primary {head} is stopped.";
@@ -52,6 +53,8 @@ pub fn outputs(view: &View<'_>, advice: &Advice<'_>) -> Json {
     }
     of_copies(view, advice, &mut all);
     of_service(view, advice, &mut all);
+    of_members(view, advice, &mut all);
+    ways_on(view, advice, &mut all);
     json!({
         "state": advice.state, "summary": summary[0], "hosts": hosts, "causes": all, "primary": first(head),
         "waits_for": stores.iter().map(|store| format!("{store}/survey")).collect::<Json>(),
@@ -60,7 +63,7 @@ pub fn outputs(view: &View<'_>, advice: &Advice<'_>) -> Json {
         "release_commits": advice.release_commits, "require_standbys": advice.require_standbys,
         "promote": first(&advice.promote), "failed": first(&advice.failed),
         "failover_loses": advice.failover_loses.names(), "discard": view.damaged.some(),
-        "uncompared": view.uncompared.has(advice.to_rebuild.one()),
+        "new_copy": advice.new_copy, "uncompared": view.uncompared.has(advice.to_rebuild.one()),
     })
 }
 
@@ -83,6 +86,7 @@ fn of_copies(view: &View<'_>, Advice { out, locked_out, .. }: &Advice<'_>, all: 
     let View { unproven, overwritten, forgotten, split, skipped, uncompared, .. } = view;
     let (full, frozen) = (installed.that(|it| it.disk_full), installed.that(|it| it.disk_read_only));
     let (denied, cut) = (view.copies.that(|it| it.denied), out.that(|it| it.route.cut));
+    let broken = view.damaged.that(|_| !head.some());
     let diskless = installed.that(|it| !it.unmounted.is_empty());
     // a server that works does not need that file
     let closed = installed.that(|it| !it.closed.is_empty() && (it.crashed || view.unknown.has(it)));
@@ -92,6 +96,8 @@ fn of_copies(view: &View<'_>, Advice { out, locked_out, .. }: &Advice<'_>, all: 
         format!("{} on timeline {}{}", it.name, it.timeline, last.concat())
     };
     causes! { all;
+        damaged: broken.some() && view.copies.some() => "The data of {broken} is damaged. If its files were only moved, \
+            put them back. Do not run pg_resetwal: that drops commits which the other servers may have.";
         managed: managed.some() => "{} is in charge of PostgreSQL on {managed}, so refloat only reads. Make any change \
             with that program.", managed.one().manager;
         unread: view.unread.some() || doubted.some() => "{}{}Repair that.",
@@ -110,7 +116,7 @@ fn of_copies(view: &View<'_>, Advice { out, locked_out, .. }: &Advice<'_>, all: 
         two_histories: overwritten.some() => "{overwritten} has replayed commits that the primary lost, as after a \
             disk went back in time, and has them only while it runs. Save them with pg_dump, and run postgres/rejoin \
             with discard_data=true.";
-        two_histories: skipped.some() => "pg_resetwal has run on {head}, so it may lack commits that {skipped} has, and \
+        two_histories: skipped.some() => "pg_resetwal has run on {head}, so it may lack commits of {skipped}, and \
             its data may be inconsistent. It has {}. To keep the data of {skipped}, {}. To keep that of {head}, {}run \
             postgres/rejoin with discard_data=true for each other server.", since_reset(head.one()), overrule(head.one()),
             if writers.some() { "" } else { "start it by hand, and " };
@@ -133,7 +139,9 @@ fn of_copies(view: &View<'_>, Advice { out, locked_out, .. }: &Advice<'_>, all: 
         unlisted: fed.some() && !writers.some() => "The server that {fed} streams from answers, but refloat cannot ask \
             it. Repair SSH there, or add it to the group postgres.";
         partition: cut.some() => "{cut} cannot connect to {head}. Repair the network, the firewall or listen_addresses.";
-        login: locked_out.some() => "The primary does not let {locked_out} replicate: {}",
+        login: locked_out.some() => "The primary does not let {locked_out} replicate. If the password has changed, export \
+            POSTGRES_REPLICATION_PASSWORD and run postgres/rejoin for each{}. Otherwise repair pg_hba.conf or TLS. The \
+            error: {}", if locked_out.but(&[&view.in_line]).some() { "" } else { ": that loses nothing" },
             locked_out.one().route.refusal.as_deref().unwrap_or_default();
         disk_full: full.some() =>
             "The disk for the data is full on {full}. Free or add space, but delete nothing in pg_wal.";
@@ -154,9 +162,11 @@ fn of_service(view: &View<'_>, advice: &Advice<'_>, all: &mut Messages) {
     let (paused, expired) = (standbys.that(|it| it.paused), installed.that(|it| !it.expired.is_empty()));
     let (low, absent) =
         (paused.that(|it| !it.too_low.is_empty()), view.up.but(&[&view.managed, &view.unread, installed]));
-    let crashed = view.stopped.that(|it| it.crashed && !it.disk_full && !it.disk_read_only && it.closed.is_empty());
+    let looping = installed.that(|it| it.looping);
+    let crashed = view.stopped.and(&[&view.in_line, head, &newest.that(|_| advice.needs_primary)]);
+    let crashed = crashed.that(|it| it.crashed && !it.disk_full && !it.disk_read_only && it.closed.is_empty());
     causes! { all;
-        no_answer: hung.some() => "PostgreSQL hangs on {hung}: a query gets no answer in 10 s. Check its disk. If this \
+        no_answer: hung.some() => "PostgreSQL hangs on {hung}: a query gets no answer. Check its disk. If this \
             lasts, stop or kill its processes, and diagnose again.";
         no_answer: mute.any(|it| !it.crowded) => "PostgreSQL runs on {mute}, and does not answer its own user. It may \
             still be starting; otherwise read its log.";
@@ -167,15 +177,18 @@ fn of_service(view: &View<'_>, advice: &Advice<'_>, all: &mut Messages) {
             firewall or listen_addresses, or set pg_address.";
         connections_full: crowded.some() => "All connections for clients are taken on {crowded}, so new ones are \
             refused. End idle sessions, or raise max_connections, on the standbys first.";
-        certificate_expired: expired.some() => "The certificate {} has expired on {expired}, so clients that verify it \
+        certificate_expired: expired.some() => "The certificate {}, or one of its chain, has expired on {expired}, so clients that verify it \
             fail. Renew it, and reload PostgreSQL.", expired.one().expired;
-        wraparound: advice.wraps => "{head} has {} transaction IDs left, and takes no writes below 3 million. {}Run \
+        wraparound: advice.wraps => "{head} has {} transaction IDs left, and takes no writes below {} million. {}Run \
             VACUUM in each database. A failover does not help.",
-            primary.ids_left, primary.old_holders.iter().flat_map(|it| ["End or drop ", it, ". "]).collect::<String>();
+            primary.ids_left, primary.reserved_ids() / 1_000_000, primary.old_holders.iter().flat_map(|it| ["End or drop ", it, ". "]).collect::<String>();
         archive_fails: advice.unarchived => "{head} has not archived its WAL from {} on, and keeps it until the disk \
             is full. Repair archive_command: its log has the error.", primary.unarchived;
+        crash: crashed.some() && !head.some() => "The last start failed on {crashed}. Correct what its log names.";
         crash: crashed.some() => "The last start failed on {crashed}. Correct what its log names, or give its data up: \
             a standby's by postgres/rejoin with new_copy=true, the primary's by postgres/failover with discard_data=true.";
+        crash: looping.some() => "PostgreSQL keeps crashing on {looping}, and ends all sessions each time. Correct what \
+            its log names. If you cannot, {}.", without(view, advice, looping.one());
         cannot_lead: advice.needs_primary && !obstacle.is_empty() => "{newest} is the standby to promote, but {obstacle}.";
         not_installed: absent.some() => "{absent} has no cluster in /etc/postgresql, and no unit that starts \
             PostgreSQL. Make one, or set pg_service.";
@@ -200,5 +213,71 @@ fn of_service(view: &View<'_>, advice: &Advice<'_>, all: &mut Messages) {
             End it, or lower max_standby_streaming_delay.";
         idle_slot: !advice.idle_slots.is_empty() => "Nothing reads the slot {} on {head}. Such a slot keeps WAL until \
             the disk is full: drop it if no standby or subscriber needs it.", advice.idle_slots.join(", ");
+    }
+}
+
+fn of_members(view: &View<'_>, advice: &Advice<'_>, all: &mut Messages) {
+    let View { head, managed, standbys, missing, .. } = view;
+    let (dead, paused) = (managed.that(|it| it.manager_stopped), managed.that(|it| it.manager_paused));
+    // a manager sets the names itself
+    let own = standbys.that(|_| head.one().answers && !managed.some());
+    let (strict, lax) = (own.that(|it| it.needed > 0), own.that(|it| it.needed == 0));
+    causes! { all;
+        missing: !missing.is_empty() => "{} is none of these servers{}. Add it, also if it is down. If it is gone for \
+            good, {}.", roll::listed(missing),
+            if advice.needs_primary { ", and may have the newest commits" } else { ", and does not stream" },
+            if advice.needs_primary { "run postgres/failover with discard_data=true" } else { "take its name out there" };
+        missing: advice.alone => "No standby streams from {head}. If it should have any, name them too.";
+        manager_stopped: dead.some() => "Patroni does not run on {dead}, so it neither promotes nor demotes PostgreSQL \
+            there. Start it; if that fails, its log says why.";
+        manager_paused: paused.some() => "Patroni is paused, so it neither fails over nor starts PostgreSQL. End that \
+            with `patronictl resume`.";
+        asynchronous: head.one().needed == 0 && strict.some() => "Commits on {head} wait for no standby, although \
+            {strict} has synchronous_standby_names. If they should wait, set that on {head} too.";
+        asynchronous: head.one().needed > 0 && lax.some() => "{lax} has no synchronous_standby_names, so commits would \
+            wait for no standby after a failover. Set it there too.";
+    }
+}
+
+/// The way on without a server that cannot be repaired.
+fn without(view: &View<'_>, advice: &Advice<'_>, it: &Server) -> String {
+    let (name, can_fail_over) = (&it.name, view.standbys.any(|other| other.name != it.name));
+    let is_spare = view.head.some() && !view.head.has(it);
+    let all = sentences! {
+        is_spare && view.unknown.has(it) => "give {name} a sound disk, and run postgres/rejoin with discard_data=true";
+        is_spare => "replace {name}, and run postgres/rejoin";
+        !can_fail_over => "restore a backup";
+        view.unknown.has(it) || view.head.has(it) => "{}", overrule(advice.failed.one());
+        true => "cut the power of {name}, and diagnose again: postgres/failover then goes on without it";
+    };
+    all[0].clone()
+}
+
+/// Adds to each cause that asks for a repair what to do if that fails.
+fn ways_on(view: &View<'_>, advice: &Advice<'_>, all: &mut Messages) {
+    let View { installed, head, newest, .. } = view;
+    let repairs = [
+        ("unread", view.unread.and(&[&installed.that(|it| !it.unread.is_empty())])),
+        ("unmounted", installed.that(|it| !it.unmounted.is_empty())),
+        ("file_access", installed.that(|it| it.disk_read_only || !it.closed.is_empty() && !it.answers)),
+        ("disk_full", installed.that(|it| it.disk_full)),
+        ("requests_fail", installed.that(|it| it.shut)),
+        ("partition", advice.out.that(|it| it.route.cut)),
+        ("cannot_lead", newest.clone()),
+        ("crash", newest.that(|_| !head.some())),
+    ];
+    if view.managed.some() {
+        return;
+    }
+    for (code, sick) in repairs.iter().filter(|it| it.1.some()) {
+        let first = sick.best(|it| it.role != Role::Standby).one();
+        all.append(code, &format!("If you cannot, {}.", without(view, advice, first)));
+    }
+    let reset = view.damaged.that(|it| it.reset_at > 0);
+    let salvage = sentences! {
+        reset.some() => "Without one, remove standby.signal on {reset}, start it, and save what pg_resetwal has left with pg_dump.";
+    };
+    for sentence in salvage {
+        all.append("no_data", &sentence);
     }
 }

@@ -2,9 +2,10 @@
 
 use serde_json::{Value as Json, json};
 
+use super::advice::roll;
 use super::advice::set::{Set, sentences};
 use super::advice::view::{View, apart, lacks, left_at, mark_error, skips};
-use super::model::{Cluster, Params, Role, Server, Targets};
+use super::model::{Cluster, Params, Role, Server, Source, Targets};
 
 const NO_PRIMARY: &str = "no primary answers. Run postgres/start or postgres/failover first";
 
@@ -74,6 +75,17 @@ pub fn followers<'a>(view: &View<'a>) -> (Set<'a>, Set<'a>) {
     (all.clone(), all.that(|it| it.has_host_list || !it.upstream.iter().any(is_standby)))
 }
 
+/// The warnings of a failover about synchronous commits.
+fn of_synchronous(View { all, copies, newest, .. }: &View<'_>) -> Vec<String> {
+    let (strict, mut others) = (copies.that(|it| it.needed > 0), roll::unmatched(all, copies));
+    others.retain(|hint| hint.source == Source::Synchronous);
+    sentences! {
+        !others.is_empty() => "If {} is a further server, commits that only it has are lost.", roll::listed(&others);
+        strict.some() && !strict.has(newest.one()) =>
+            "Commits will wait for no standby: {newest} lacks the synchronous_standby_names of {strict}.";
+    }
+}
+
 pub fn failover(view: &View<'_>, params: &Params, found: &mut Cluster, targets: &mut Targets) -> Vec<String> {
     let View { newest, newer, split, overwritten, damaged, unknown, foreign, copies, standbys, silent, head, .. } =
         view;
@@ -95,6 +107,7 @@ pub fn failover(view: &View<'_>, params: &Params, found: &mut Cluster, targets: 
         "cut_off": cut_off.names(), "slots": direct.each(|it| it.slot.clone()).join(" "),
         "standbys": standbys.but(&[newest]).names(),
     });
+    let is_whole = |it: &Server| head.has(it) && !view.ahead.some() && !view.rivals.some();
     let losses = |it @ Server { name, unread, timeline, .. }: &Server| {
         sentences! {
             newest.has(it) => "Promote {name} ({}): no standby in reach has more WAL.", it.unit;
@@ -112,7 +125,9 @@ pub fn failover(view: &View<'_>, params: &Params, found: &mut Cluster, targets: 
             foreign.has(it) => "{name} has another cluster, and stays as it is. Keep clients away from it.";
             view.blank.has(it) || damaged.has(it) => "{name} has no usable data: commits that only it had are lost.";
             unknown.has(it) => "{name} cannot be read: {unread}. Commits that only it has are lost.";
-            head.has(it) && !view.ahead.some() && !view.rivals.some() =>
+            is_whole(it) && (it.disk_full || it.disk_read_only || it.crashed) =>
+                "{name} has its data. If you can repair it, do that instead: postgres/start then loses nothing.";
+            is_whole(it) && !(it.disk_full || it.disk_read_only || it.crashed) =>
                 "{name} has its data: postgres/start can start it instead, and loses nothing.";
             old.has(it) => "{name} is fenced: it does not start again until postgres/rejoin makes it a standby.";
             it.route.refusal.is_some() =>
@@ -123,13 +138,15 @@ pub fn failover(view: &View<'_>, params: &Params, found: &mut Cluster, targets: 
                 "{name} replays nothing until you have repaired it: see `refloat diagnose`.";
         }
     };
-    found.question = newest.and(&[&view.all]).each(losses).concat().join("\n");
+    found.question = [newest.and(&[&view.all]).each(losses).concat(), of_synchronous(view)].concat().join("\n");
     sentences! {
         !newest.some() => "no standby with data can be reached. Bring one back, or start the primary with postgres/start";
         !view.writers.some() && standbys.has(named.one()) && view.all.but(&[standbys]).some() =>
             "{named} is a standby. `refloat diagnose` says which server was the primary";
         foreign.any(|it| it.role == Role::Standby) =>
             "{foreign} and {copies} are two clusters. Give each an inventory of its own";
+        keeps && view.lacks_witness() => "{} may have confirmed commits that {newest} lacks. Add it to the servers, \
+            also if it is down, or go on without it with discard_data=true", roll::listed(&view.missing);
         keeps && newer.some() => "{newer} has commits that no standby has. Start it with postgres/start, or give them \
             up with discard_data=true";
         keeps && reset.some() => "{reset} and {newest} cannot be compared after pg_resetwal. To give up what only \
@@ -235,6 +252,9 @@ pub fn rejoin(view: &View<'_>, params: &Params, run: &str, found: &mut Cluster, 
         by == "following" => "It keeps its data.";
         by == "a rewind" && !sets_aside => "It has no commits of its own. If the rewind fails, it gets a new copy.";
         sets_aside => "Commits that only it has leave the cluster. Its old data is kept in {}.before-{run}.", it.data;
+        it.standby_name.is_empty() && targets.donor.is_none() && params.conninfo.is_none() =>
+            "\nNo server has a primary_conninfo to copy, so it will not verify the primary's certificate. To set that \
+            or other options, add conninfo='sslmode=verify-full sslrootcert=FILE'.";
         view.skipped.has(it) => "\nAfter pg_resetwal on {head}, it may have the better copy.";
         view.uncompared.has(it) => "\nIt cannot be compared with {head}. If that was reset or restored, stop here.";
         view.overwritten.has(it) =>

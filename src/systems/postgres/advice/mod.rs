@@ -1,15 +1,13 @@
 //! The state of a primary with its standbys, and the ways on. It is pure, and `tests/systems/timelines.rs` checks it
 //! against a model.
 
+pub mod roll;
 pub mod set;
 pub mod view;
 
-use super::model::{Role, Server};
+use super::model::{Failure, Role, Server};
 use set::Set;
 use view::{View, lacks};
-
-/// PostgreSQL keeps this many transaction IDs back.
-const RESERVED_IDS: i64 = 3_000_000;
 
 #[derive(Default)]
 #[expect(clippy::struct_excessive_bools, reason = "independent findings")]
@@ -27,6 +25,8 @@ pub struct Advice<'a> {
     pub to_point: Set<'a>,
     pub to_rebuild: Set<'a>,
     pub own_writes: bool, // of the first to rebuild
+    pub new_copy: bool,   // its data seems to fit, and it does not start
+    pub alone: bool,      // the primary is the only server, and nothing streams from it
     pub release_commits: bool,
     pub require_standbys: bool,
     pub promote: Set<'a>,
@@ -36,19 +36,28 @@ pub struct Advice<'a> {
 
 fn ails(it: &Server) -> bool {
     let lags = it.role == Role::Standby && (it.blocked || it.stalled);
-    lags || it.crowded || it.shut || it.disk_read_only || !it.expired.is_empty() || !it.unread.is_empty()
+    let is_unattended = it.manager_stopped || it.manager_paused;
+    lags || is_unattended
+        || it.looping
+        || it.crowded
+        || it.shut
+        || it.disk_read_only
+        || !it.expired.is_empty()
+        || !it.unread.is_empty()
 }
 
 pub fn advise<'a>(view: &View<'a>) -> Advice<'a> {
     let View { installed, standbys, writers, ahead, silent, unknown, damaged, fed, newest, rivals, .. } = view;
     let (head, mut advice) = (view.head.one(), Advice::default());
     let (live, rests, released) = (head.answers, view.stopped.has(head), head.answers && head.released);
-    let stuck = live && (head.stalled || head.ids_left <= RESERVED_IDS);
+    let stuck = live && (head.stalled || head.ids_left <= head.reserved_ids());
     advice.jammed = live && (head.commits_wait || view.short && !head.released && !head.local_commits);
     advice.wraps = live && head.ids_left < 100_000_000;
     advice.unarchived = !head.unarchived.is_empty() && (live || head.disk_full);
     let held_up = installed.that(|it| it.disk_full || it.paused);
     let whole = view.following.0.len() + 1 == view.all.0.len() && !(held_up.some() || released || view.short);
+    advice.alone = live && view.all.0.len() == 1 && head.senders.is_empty();
+    let lacks_server = !view.missing.is_empty() || advice.alone && (head.lets_replicate || head.slots_in_use);
     let blind = view.unread.some() || view.copies.any(|it| it.denied);
     advice.state = match writers.0.len() {
         _ if blind || !installed.some() || view.managed.but(&[installed]).some() => "unknown",
@@ -56,7 +65,7 @@ pub fn advise<'a>(view: &View<'a>) -> Advice<'a> {
         count if count > 1 || !live || head.crowded || head.shut || head.read_only || stuck || advice.jammed => {
             "outage"
         }
-        _ if whole && !(installed.any(ails) || advice.unarchived || advice.wraps) => "healthy",
+        _ if whole && !(installed.any(ails) || advice.unarchived || advice.wraps || lacks_server) => "healthy",
         _ => "degraded",
     };
     let mut unclaimed = head.idle_slots.clone();
@@ -70,11 +79,16 @@ pub fn advise<'a>(view: &View<'a>) -> Advice<'a> {
     advice.locked_out =
         advice.out.that(|it| !it.route.cut && it.route.refusal.is_some() && !it.standby_name.is_empty());
     let fit = advice.out.that(|it| !(it.route.cut || it.stalled || it.disk_read_only) && it.unmounted.is_empty());
-    let returning = fit.but(&[&advice.locked_out, &held_up, &view.stopped, writers, unknown, &view.unproven]);
-    let keeping = returning.but(&[&view.blank, damaged, &view.diverged, &view.outrun]);
+    let failing = view.in_line.that(|it| it.failure == Some(Failure::Data));
+    let failing = failing.and(&[&view.stopped.that(|it| it.failure == Some(Failure::Unclear))]);
+    let starting = view.stopped.but(&[&failing]);
+    let returning = fit.but(&[&advice.locked_out, &held_up, &starting, writers, unknown, &view.unproven]);
+    let keeping = returning.but(&[&view.blank, damaged, &view.diverged, &view.outrun, &failing]);
     let to_rebuild = returning.but(&[&keeping]);
-    // nothing shows that a damaged or outrun copy has none
-    advice.own_writes = view.own_writes.and(&[damaged, &view.outrun]).has(to_rebuild.one());
+    // nothing shows that a damaged or outrun copy has none, or one that only an archive keeps in line
+    let unmarked = failing.but(&[&view.ask_head]);
+    advice.own_writes = view.own_writes.and(&[damaged, &view.outrun, &unmarked]).has(to_rebuild.one());
+    advice.new_copy = failing.has(to_rebuild.one());
     advice.start_loses = rivals.and(&[&view.unproven]).that(|_| rests);
     let must_rest = rests && (head.disk_read_only || fed.some() || rivals.any(|it| it.role == Role::Primary));
     if may_act && view.head.some() && writers.0.len() < 2 && !(ahead.some() || head.disk_full || must_rest || stuck) {
@@ -88,7 +102,7 @@ pub fn advise<'a>(view: &View<'a>) -> Advice<'a> {
     advice.needs_primary = is_gone && !against.some() && !view.foreign.any(|it| it.running);
     // a full disk comes first, unless a slot has filled it and leaves nothing to delete
     let is_due = may_act && advice.needs_primary && !(head.disk_full && unclaimed.is_empty());
-    advice.promote = newest.that(|it| is_due && view.obstacle(it).is_none());
+    advice.promote = newest.that(|it| is_due && !view.lacks_witness() && view.obstacle(it).is_none());
     let led = |it: &Server| view.head.has(it) && !ahead.some();
     advice.failed = view.all.best(|it| (led(it), !standbys.has(it), newest.one().streams_from(it), !it.reachable));
     let overruled = view.copies.that(|it| newest.some() && it.role != Role::Fenced && lacks(newest.one(), it));

@@ -2,9 +2,10 @@
 
 use std::cmp::Reverse;
 
+use super::roll;
 use super::set::{Set, sentences};
 use crate::systems::postgres::model::Role::{Absent, Blank, Damaged, Fenced, Primary, Standby, Unknown};
-use crate::systems::postgres::model::{Fork, Server};
+use crate::systems::postgres::model::{Failure, Fork, Hint, Server, Source};
 
 /// The first fork of a server that the other lacks.
 fn own_fork(it: &Server, other: &Server) -> Option<Fork> {
@@ -97,9 +98,10 @@ pub struct View<'a> {
     pub uncompared: Set<'a>, // no WAL shows that the head has their commits
     pub in_line: Set<'a>,    // the standbys that can follow as they are
     pub following: Set<'a>,
-    pub holding: Set<'a>, // a delayed standby connects only when it has applied what it has
-    pub stopped: Set<'a>, // the head and the standbys, if they need only a start
-    pub short: bool,      // too few standbys confirm commits
+    pub holding: Set<'a>,       // a delayed standby connects only when it has applied what it has
+    pub stopped: Set<'a>,       // the head and the standbys, if they need only a start
+    pub missing: Vec<&'a Hint>, // servers that there should be, besides these
+    pub short: bool,            // too few standbys confirm commits
 }
 
 impl<'a> View<'a> {
@@ -107,6 +109,7 @@ impl<'a> View<'a> {
     pub fn of(servers: &'a [Server], giving_way: &[String]) -> Self {
         let mut view = Self { all: Set(servers.iter().collect()), ..Self::default() };
         view.sort();
+        view.missing = roll::missing(&view.all, &view.copies);
         view.rank(giving_way);
         if view.head.some() {
             view.compare(view.head.one());
@@ -194,12 +197,12 @@ impl<'a> View<'a> {
         let forked = others.that(|it| if same(it) { it.role != Standby } else { is_past(it) });
         let reset = others.that(|it| skips(head, it));
         self.diverged = forked.and(&[&self.ahead, &self.unlike, &self.unproven, &reset]);
-        let unchecked = forked.that(|it| it.role != Fenced && !lacks(head, it)).but(&[&self.ask_head, &self.ahead]);
+        let unchecked = forked.that(|it| !lacks(head, it)).but(&[&self.ask_head, &self.ahead]);
         let doubted = self.ask_head.that(|it| differs(it) != Some(false)).and(&[&reset, &unchecked]);
         self.own_writes = self.diverged.that(|it| same(it) || lacks(head, it) || doubted.has(it));
         let behind = others.but(&[&self.diverged]);
         self.outrun = behind.that(|it| it.last_record < head.oldest && !it.has_archive && !it.streaming);
-        self.uncompared = self.outrun.that(|it| it.role != Fenced && !remembers(head, it)).and(&[&unchecked]);
+        self.uncompared = self.outrun.that(|it| !remembers(head, it)).and(&[&unchecked]).that(|it| it.role != Fenced);
         self.in_line = self.standbys.but(&[&self.diverged, &self.outrun]);
         // a standby says `streaming` for a minute after its link is cut
         let linked = self.in_line.that(|it| head.running && it.upstream_answers && it.streaming && same(it));
@@ -208,10 +211,16 @@ impl<'a> View<'a> {
             self.in_line.that(|it| it.streams_from(head) || self.standbys.any(|other| it.streams_from(other)));
         self.holding = pointed.that(|it| it.holds_back && it.upstream_answers).but(&[&self.following]);
         let able = pointed.that(|it| !(it.disabled || it.disk_full || it.disk_read_only));
+        let able = able.that(|it| it.failure != Some(Failure::Data));
         self.stopped = self.head.and(&[&able]).that(|it| !it.running).but(&[&self.managed]);
         let names = self.following.each(|it| it.standby_name.clone());
         self.short =
             head.answers && head.needed > head.confirming(if head.commits_wait { &names } else { &head.senders });
+    }
+
+    /// Whether a standby that refloat has not asked may have confirmed commits.
+    pub fn lacks_witness(&self) -> bool {
+        self.missing.iter().any(|hint| hint.source == Source::Synchronous)
     }
 
     /// The first reason why a standby could not lead.

@@ -15,11 +15,14 @@ macro_rules! script {
 pub const HOST: Script = script!("host.sh");
 pub const FILES: Script = script!("files.sh");
 pub const LIVE: Script = script!("live.sh");
+pub const CRASHES: Script = script!("crashes.sh");
+pub const BLOCKED: Script = Script { name: "blocked.sh", text: include_str!("../../blocked.sh") };
 pub const WAL: Script = script!("wal.sh");
-pub const NAMES: Script =
-    script!("names.sh", r#"for it; do timeout 5 getent ahosts "$it" | cut -d' ' -f1 | tag "$it"; done"#);
-pub const KNOCK: Script =
-    script!("knock.sh", r#"as_owner "$PG_BIN/pg_isready" -q -t 3 -d replication=true "$@"; echo exit=$?"#);
+pub const NAMES: Script = script!(
+    "names.sh",
+    r#"for it; do timeout "${LOOKUP_SECONDS:-5}" getent ahosts "$it" | cut -d' ' -f1 | tag "$it" & done; wait"#
+);
+pub const KNOCK: Script = script!("knock.sh");
 pub const LOGIN: Script =
     Script { name: "login.sh", text: include_str!("../../../../runbooks/postgres/scripts/login.sh") };
 

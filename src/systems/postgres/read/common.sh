@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # The start of each script in this folder. They print lines of KEY=VALUE, and never a password.
 set +e
-export LC_ALL=C PGCONNECT_TIMEOUT=10 PGAPPNAME=refloat
+export LC_ALL=C PGCONNECT_TIMEOUT="${CONNECT_SECONDS:-10}" PGAPPNAME=refloat
 tag() { sed "/^\$/d; s|^|$1=|"; }
 owner() { group=$(id -g "$PG_OWNER") || exit; HOME=$(getent passwd "$PG_OWNER" | cut -d: -f6); }
 as_owner() { setpriv --reuid "$PG_OWNER" --regid "$group" --init-groups "$@"; }

@@ -19,6 +19,10 @@ for name in $SETTINGS; do printf '%s=' "$name" && ask "$name" || echo; done
 [ -z "$(ask restore_command)" ] || echo restore_command=set
 for it in /base /global /standby.signal /recovery.signal /backup_label .rewinding /patroni.dynamic.json \
   /postgresql-auto-failover.conf; do [ ! -e "$data$it" ] || echo "has=${it#/}"; done
+! grep -qsE '"pause": *true' "$data/patroni.dynamic.json" || echo patroni=paused
+hba=${PG_CONF%/*}/pg_hba.conf && { [ -e "$hba" ] || hba=$(ask hba_file); }
+awk '$1 ~ /^host/ && $2 ~ /(^|,)replication(,|$)/ && $5 != "reject" && $6 != "reject" {
+  print "hba=" $4 ($5 ~ /^[0-9.]+$|:/ ? "/" $5 : "") }' "${hba:-/dev/null}"
 [ ! -e "$PG_CONF" ] || echo has=settings
 find "$data/pg_replslot" -mindepth 1 -maxdepth 1 -printf 'slot=%f\n' | sort
 find "$data/pg_wal/archive_status" -name '*.ready' -printf 'ready=%f\n' | sort | head -n 3

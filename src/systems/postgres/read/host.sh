@@ -1,6 +1,9 @@
 # shellcheck shell=sh
 # Prints the names of this host, Debian's clusters on it, and the programs that may be in charge of PostgreSQL.
-{ hostname -I | tr ' ' '\n'; hostname; timeout 5 hostname -f; } 2>/dev/null | tag address
+{ hostname -I | tr ' ' '\n'; hostname; timeout "${LOOKUP_SECONDS:-5}" hostname -f; } 2>/dev/null | tag address
+OWN=$(uname -n) awk 'function stem(name) { sub(/\..*/, "", name); gsub(/[0-9]+/, "#", name); return name }
+  { sub(/#.*/, ""); for (n = NF; n > 1; n--) if (stem($n) == stem(ENVIRON["OWN"])) { print "sibling=" $n, $1; next } }
+' /etc/hosts 2>/dev/null
 [ ! -d /etc/postgresql ] || echo debian=yes
 for folder in /etc/postgresql/*/*; do
   id=${folder#/etc/postgresql/} && program=/usr/lib/postgresql/${id%/*}/bin/postgres
@@ -14,6 +17,7 @@ grep -qsE '^REPMGRD_ENABLED=.?yes' /etc/default/repmgrd && echo program=repmgrd
 process "$(named 'postgres|postmaster' | head -n 1)"
 for pid in $(named 'patroni|python[0-9.]*'); do
   grep -qszE '^([^ ]*/)?patroni(\.py)?$' "/proc/$pid/cmdline" || continue
+  echo program=patroni
   (cd "/proc/$pid/cwd" && readlink -m -- "$(tr '\0' '\n' <"/proc/$pid/cmdline" | tail -n 1)") | tag patroni
 done
 systemctl -q is-enabled patroni 2>/dev/null || exit 0

@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # Asks a server that runs. A busy one also waits for its disk, so `stalled` needs 3 s without a flush.
 export PGHOST="$PG_SOCKET" PGPORT="${PG_PORT:?}" && began=$(date +%s)
-as_owner timeout 15 "$PG_BIN/psql" -XAtqw -F = -v ON_ERROR_STOP=1 -d postgres 2>&1 <<'SQL' && exit
+as_owner timeout "${QUERY_SECONDS:-15}" "$PG_BIN/psql" -XAtqw -F = -v ON_ERROR_STOP=1 -d postgres 2>&1 <<'SQL' && exit
 select 'recovery', pg_is_in_recovery();
 select case when pg_is_in_recovery() then pg_last_wal_replay_lsn() else pg_current_wal_flush_lsn() end as reached,
   to_char(pg_last_xact_replay_timestamp() at time zone 'UTC', 'YYYY-MM-DD HH24:MI:SS.US "UTC"') as applied \gx
@@ -16,6 +16,8 @@ select case when :'flushed' = '0/0' then false
   else (select :flush() = :'flushed' from pg_sleep(3)) end as still \gset
 select 'live', jsonb_build_object(
   'up_since', to_char(pg_postmaster_start_time() at time zone 'UTC', 'YYYY-MM-DD HH24:MI:SS'),
+  'recovered', exists (select from pg_stat_activity where backend_type = 'checkpointer'
+    and backend_start > greatest(pg_postmaster_start_time() + '1 s', now() - interval '1 min')),
   'stalled', :'still' and :writing,
   'crowded', (select count(*) from pg_stat_activity where backend_type = 'client backend') > (
     select sum(setting::int * case name when 'max_connections' then 1 else -1 end) from pg_settings
@@ -52,4 +54,7 @@ select 'live', jsonb_build_object(
 )
 SQL
 code=$? && echo "exit=$code"
-[ $code = 124 ] || [ $(($(date +%s) - began)) -gt 9 ] || ! as_owner "$PG_BIN/pg_isready" -q -t 10 || echo ready=yes
+find /proc/[0-9]*/cwd -maxdepth 0 -lname "$PG_DATA" -printf '%h/cmdline\n' 2>/dev/null |
+  xargs -r timeout 1 grep -ahosE 'walsender [^ ]+ [^ (]+\(' | sed 's/.* /sender=/; s/($//'
+left=$((began + PGCONNECT_TIMEOUT - 1 - $(date +%s)))
+[ $code = 124 ] || [ $left -le 0 ] || ! as_owner "$PG_BIN/pg_isready" -q -t $left || echo ready=yes

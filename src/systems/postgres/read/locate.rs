@@ -1,14 +1,15 @@
 //! Finds the cluster of a host, and the program that is in charge of it.
 
-use serde_json::json;
+use serde_json::{Value as Json, json};
 
 use super::ask::Lines;
+use super::hints;
 use crate::facts::last_exit::LastExit;
 use crate::facts::settings::Settings;
-use crate::systems::host::{Host, ask_if};
+use crate::systems::host::{Host, Http, ask_if};
 use crate::systems::postgres::advice::set::sentences;
-use crate::systems::postgres::model::Server;
-use crate::systems::words::mentions;
+use crate::systems::postgres::model::{Hint, Server, Source};
+use crate::systems::words::{mentions, place, split_place};
 
 crate::settings! {
     /// The arguments of a unit. `pg_ctl` passes `options` on.
@@ -28,6 +29,8 @@ crate::settings! {
         bin: Option<String> = paths "postgresql.bin_dir",
         log: Option<String> = paths "log.dir",
         consul: Option<String> = keys "consul.host",
+        api: Option<String> = keys ["$PATRONI_RESTAPI_LISTEN", "restapi.listen"],
+        api_certificate: Option<String> = paths "restapi.certfile",
         etcd: Vec<String> = lists ["etcd3.hosts", "etcd3.host", "etcd.hosts", "etcd.host"],
     }
 }
@@ -67,6 +70,7 @@ pub fn cluster(it: &mut Server, host: &Lines, (settings, mut unit): (Settings, U
         !host.all("pid").is_empty() =>
             "PostgreSQL runs, but as no cluster in /etc/postgresql, and by no known unit: set pg_service";
     };
+    it.present = launch.found == Some(true) && !problems.is_empty();
     it.problem.extend(problems.into_iter().next());
     None
 }
@@ -102,12 +106,33 @@ fn debian(it: &mut Server, host: &Lines, named: &str, name: &str) -> Option<()> 
     Some(())
 }
 
+/// The members that Patroni's API lists. It lists none without its store, and forgets a dead one within a minute.
+async fn patroni_members(host: &Host<'_>, keys: &Patroni) -> Option<Vec<Hint>> {
+    let (address, port) = split_place(keys.api.as_ref()?);
+    let address = if matches!(address, "" | "*" | "0.0.0.0" | "::") { "localhost" } else { address };
+    let url =
+        format!("http{}://{}/cluster", if keys.api_certificate.is_some() { "s" } else { "" }, place(address, port));
+    let request = Http { path: &url, unverified: true, keep: &["members"], ..Http::default() };
+    let cluster: Json = host.within(1).http(request).await.ok()?.json().ok()?;
+    let hosts = cluster["members"].as_array()?.iter().filter_map(|member| member["host"].as_str());
+    Some(hosts.map(|address| hints::at(Source::Patroni, address)).collect())
+}
+
 /// Takes the cluster that Patroni's settings name, if there is one.
-pub async fn patroni(host: &Host<'_>, it: &mut Server, file: Option<String>) -> Option<()> {
-    let (found, keys) = host.settings::<Patroni>(json!({ "program": "patroni", "default_files": [file?] })).await;
+pub async fn patroni(host: &Host<'_>, it: &mut Server, machine: &Lines) -> Option<()> {
+    let file: String = machine.get("patroni")?;
+    let (found, keys) = host.settings::<Patroni>(json!({ "program": "patroni", "default_files": [file] })).await;
     let unit = found.launch.service.unwrap_or("patroni".into());
     let log = host.fact::<LastExit>(json!({ "last_exit": { "service": unit, "log": keys.log } }));
-    let lines = ask_if(found.launch.running == Some(true), log).await.unwrap_or_default().lines;
+    let runs = found.launch.running == Some(true) || machine.has("program", "patroni");
+    let (log, members) = tokio::join!(ask_if(runs, log), ask_if(runs, patroni_members(host, &keys)));
+    let lines = log.unwrap_or_default().lines;
+    (it.manager_stopped, it.hints) = (!runs && found.launch.running.is_some(), members.flatten().unwrap_or_default());
+    // a store that runs on this server is likely to run on the others
+    let store = keys.etcd.iter().flat_map(|list| list.split(',')).map(|place| split_place(place.trim()).0);
+    if store.clone().any(|address| it.own.iter().any(|own| own == address)) {
+        it.hints.extend(store.map(|address| hints::at(Source::Store, address)));
+    }
     // each round that has reached the store tells who has the lock, or "no action"
     let mut since = lines.iter().rev().take_while(|line| !mentions(line, &["no action", "Lock owner"]));
     let waits = since.any(|line| mentions(line, &["DCS", "Etcd", "etcd", "Consul", "consul", "list of machines"]));

@@ -1,7 +1,9 @@
 //! Reads each server, and then asks the servers about each other.
 
 mod ask;
+mod hints;
 mod locate;
+mod log;
 mod server;
 mod wal;
 
@@ -11,9 +13,10 @@ use futures_util::future::join_all;
 
 use super::advice::advise;
 use super::advice::view::{View, sample};
-use super::model::{Params, Route, Server, Vars, Way};
+use super::model::{Params, Route, Server, Source, Vars, Way};
 use super::ways;
 use crate::systems::host::{Answer, Host, NoAnswer, ask_if};
+use crate::systems::members::machine;
 use crate::systems::words::{ip, union};
 use ask::{KNOCK, LOGIN, NAMES, ask};
 
@@ -21,19 +24,49 @@ fn unasked(it: &Server, why: &NoAnswer) -> Server {
     Server { problem: why.to_string(), unasked: true, ..it.clone() }
 }
 
+/// Shortens the waits of the scripts: a search must leave time for the survey, and only a recovery can afford all.
+fn hurried<'a>(host: &Host<'a>, way: Option<Way>) -> Host<'a> {
+    let [connect, query, lookup] = match way {
+        None => ["4", "6", "2"],
+        Some(Way::Members) => ["2", "1", "1"],
+        Some(_) => return host.clone(),
+    }
+    .map(Some);
+    host.with_env(&[("CONNECT_SECONDS", connect), ("QUERY_SECONDS", query), ("LOOKUP_SECONDS", lookup)])
+}
+
 pub async fn all(hosts: &[(Host<'_>, Vars)], params: &Params, way: Option<Way>) -> Vec<Server> {
+    let hosts: &Vec<_> = &hosts.iter().map(|(host, vars)| (hurried(host, way), vars.clone())).collect();
     let read = hosts.iter().map(|(host, vars)| async move {
         let names = [vars.pg_address.as_deref().unwrap_or(host.address), host.address, host.name].map(Into::into);
         let mut it =
             Server { name: host.name.into(), given: vars.clone(), addresses: union(&[&names]), ..Server::default() };
         (it.reachable, it.port, it.ids_left) = (host.is_up(), vars.pg_port.unwrap_or(0), i32::MAX.into());
-        let read = ask_if(it.reachable, server::read(host, &mut it, params)).await;
+        if !it.reachable {
+            it.addresses = union(&[&it.addresses, &host.destination, &host.known_as]);
+        }
+        let read = ask_if(it.reachable, server::read(host, &mut it, params, way == Some(Way::Members))).await;
+        it.machine = ask_if(it.present && way == Some(Way::Members), machine(host)).await.flatten();
         if let Some(Err(why)) = read { unasked(&it, &why) } else { it }
     });
     let mut servers = join_all(read).await;
+    // a silent host may have left its old address to another
+    let taken: Vec<String> = servers.iter().flat_map(|it| it.own.clone()).collect();
+    for ((host, _), it) in hosts.iter().zip(&mut servers).filter(|(_, it)| !it.reachable) {
+        it.addresses.retain(|at| !(taken.contains(at) && host.known_as.contains(at)));
+    }
     let port = servers.iter().find(|it| !it.data.is_empty()).map_or(5432, |it| it.port);
     servers.iter_mut().filter(|it| it.port == 0).for_each(|it| it.port = port);
     if matches!(way, Some(Way::Read | Way::Promote | Way::Promoted | Way::Fence)) {
+        return servers;
+    }
+    let weakest = if way == Some(Way::Members) { Source::Hosts } else { Source::Slot };
+    let hints =
+        join_all(hosts.iter().zip(&servers).map(|((host, _), it)| hints::resolved(host, it, &servers, weakest)));
+    for (hints, it) in hints.await.into_iter().zip(&mut servers) {
+        it.hints = hints;
+    }
+    if way == Some(Way::Members) {
         return servers;
     }
     // the marks decide who follows, and so who needs a route
@@ -72,11 +105,16 @@ impl Peers<'_> {
         let serves = view.following.has(it) || view.head.has(it) && !view.following.some();
         match way {
             None if serves && head.answers && it.answers && !it.local_only => {
-                let user = it.given.repl_user.as_ref().unwrap_or(&head.repl_user);
-                let args = ["-h", &it.addresses.join(","), "-p", &it.port.to_string(), "-U", user];
-                new.shut = !matches!(ask(self.host(head), head, KNOCK, &args).await?.get("exit"), Some(0..=1));
+                new.shut = !matches!(self.knock(head, it, &it.addresses).await?, Some(0..=1));
             }
-            None if advise(view).out.has(it) => new.route = self.route(it, head, None).await?,
+            None if advise(view).out.has(it) => {
+                // a login would wait for one name after the other
+                let names = union(&[&head.addresses, &it.upstream]);
+                new.route.cut = !it.upstream_answers && self.knock(it, head, &names).await == Ok(Some(2));
+                if !new.route.cut {
+                    new.route = self.route(it, head, None).await?;
+                }
+            }
             Some(Way::Failover) if ways::followers(view).1.has(it) => {
                 new.route = self.route(it, view.newest.one(), None).await?;
             }
@@ -86,6 +124,13 @@ impl Peers<'_> {
             _ => {}
         }
         Ok(new)
+    }
+
+    /// The exit code of `pg_isready` at the best of these names.
+    async fn knock(&self, from: &Server, to: &Server, names: &[String]) -> Answer<Option<u8>> {
+        let user = to.given.repl_user.as_ref().unwrap_or(&self.view.head.one().repl_user);
+        let args = ["-h", &names.join(","), "-p", &to.port.to_string(), "-U", user];
+        Ok(ask(self.host(from), from, KNOCK, &args).await?.get("exit"))
     }
 
     /// Finds the names of a primary that this server can use, with those first that are most like the one that it has.
@@ -107,7 +152,8 @@ impl Peers<'_> {
             let lent = ask(&self.host(donor).secretly(), donor, LOGIN, &["conninfo"]).await?;
             host = host.with_env(&[("DONOR", Some(&lent.0))]);
         }
-        let host = host.with_env(&[("REPL_PASSWORD", self.params.password.as_deref())]);
+        let Params { password, conninfo, .. } = self.params;
+        let host = host.with_env(&[("REPL_PASSWORD", password.as_deref()), ("REPL_OPTIONS", conninfo.as_deref())]);
         let said = ask_if(answers, ask(&host, it, LOGIN, &["try"])).await.transpose()?.unwrap_or_default();
         Ok(Route {
             to,

@@ -2,8 +2,8 @@
 
 use serde_json::{Map, Value as Json, json};
 
-use super::ask::{FILES, HOST, LIVE, LOGIN, Lines, ask};
-use super::{locate, wal};
+use super::ask::{BLOCKED, CRASHES, FILES, HOST, LIVE, LOGIN, Lines, ask};
+use super::{hints, locate, log, wal};
 use crate::facts::LogState;
 use crate::facts::last_exit::LastExit;
 use crate::quorum::State;
@@ -12,24 +12,28 @@ use crate::systems::host::{Answer, Host, ask_if, typed};
 use crate::systems::postgres::model::{Params, Role, Server};
 use crate::systems::words::{mentions, union};
 
+/// The settings that name servers. Each setting costs a start of `postgres`.
+const NAMING: &str = "cluster_name primary_slot_name synchronous_standby_names refloat.synchronous_standby_names";
 const SETTINGS: &str = "port unix_socket_directories listen_addresses ssl ssl_cert_file logging_collector log_directory \
-    cluster_name primary_slot_name recovery_min_apply_delay synchronous_standby_names refloat.synchronous_standby_names \
-    default_transaction_read_only";
+    recovery_min_apply_delay default_transaction_read_only";
 /// A standby pauses if it has one of these lower than its primary.
 const LIMITS: &str =
     "max_connections max_worker_processes max_wal_senders max_prepared_transactions max_locks_per_transaction";
 
-pub async fn read(host: &Host<'_>, it: &mut Server, params: &Params) -> Answer<()> {
+/// With `only_names`, it reads neither the WAL nor the condition.
+pub async fn read(host: &Host<'_>, it: &mut Server, params: &Params, only_names: bool) -> Answer<()> {
     let unit =
         json!({ "service": it.given.pg_service, "program": ["postgres", "postmaster", "pg_ctl"], "next_start": true });
     let (machine, unit) = tokio::join!(ask(host, it, HOST, &[]), host.settings(unit));
     let (machine, name) = (machine?, params.cluster.as_deref().unwrap_or("main"));
     (it.addresses, it.own) = (union(&[&it.addresses, &machine.all("address")]), machine.all("address"));
-    let by_patroni = locate::patroni(host, it, machine.get("patroni")).await.is_some();
+    let by_patroni = locate::patroni(host, it, &machine).await.is_some();
     let unit = if by_patroni { None } else { locate::cluster(it, &machine, unit, name) }.unwrap_or_default();
-    let (is_found, names) = (it.conf.is_some() && it.problem.is_empty(), format!("{SETTINGS} {LIMITS}"));
+    it.present |= it.conf.is_some() || ["pid", "patroni"].iter().any(|key| !machine.all(key).is_empty());
+    let is_found = it.conf.is_some() && it.problem.is_empty();
+    let names = format!("{NAMING} {}", if only_names { "" } else { SETTINGS });
     let env = [("FORCED", unit.port.as_deref()), ("PGPORT", unit.pgport.as_deref()), ("SETTINGS", Some(&names))];
-    let files = ask_if(is_found, ask(&host.with_env(&env), it, FILES, &[])).await.transpose()?.unwrap_or_default();
+    let mut files = ask_if(is_found, ask(&host.with_env(&env), it, FILES, &[])).await.transpose()?.unwrap_or_default();
     it.manager = locate::manager(it, &machine, &files);
     it.hidden = !by_patroni && !matches!(&*it.manager, "" | "repmgrd");
     if let needs @ [.., last] = &files.all("needs")[..] {
@@ -48,14 +52,39 @@ pub async fn read(host: &Host<'_>, it: &mut Server, params: &Params) -> Answer<(
     it.port = files.get("open_port").filter(|_| runs).or(files.get("port")).or(it.given.pg_port).unwrap_or(5432);
     let sockets = files.get::<String>("open_socket").filter(|_| runs).or(files.get("unix_socket_directories"));
     it.socket = sockets.as_deref().unwrap_or("localhost").split(',').next().map(Into::into);
-    let live = ask_if(runs, ask(host, it, LIVE, &[])).await.transpose()?.unwrap_or_default();
-    copy(host, it, &files, &live, runs).await?;
-    let volume = examine::volume(host, &it.data, Some(&it.user));
-    let verb = [if it.role == Role::Primary { "name" } else { "upstream" }];
-    let (login, volume) = tokio::join!(ask(host, it, LOGIN, &verb), volume);
+    (it.version, it.manager_paused) = (files.get("version").unwrap_or(0), by_patroni && files.has("patroni", "paused"));
+    // each of these may wait, so they do it together
+    let host = &host.with_env(&[("ONLY_NAMES", only_names.then_some("yes"))]);
+    let process = [&*files.text("pid"), &it.data];
+    let (live, upstream, volume, blocked) = tokio::join!(
+        ask_if(runs, ask(host, it, LIVE, &[])),
+        ask_if(files.has("has", "standby.signal"), ask(host, it, LOGIN, &["upstream"])),
+        ask_if(!only_names, examine::volume(host, &it.data, Some(&it.user))),
+        ask_if(runs && !only_names, ask(host, it, BLOCKED, &process)),
+    );
+    let live = live.transpose()?.unwrap_or_default();
+    if only_names {
+        (it.role, it.system) = (role(it, &files, &live, runs), files.text("Database system identifier"));
+    } else {
+        copy(host, it, &files, &live, runs).await?;
+    }
+    let login = match upstream {
+        _ if it.role == Role::Primary => ask(host, it, LOGIN, &["name"]).await?,
+        Some(login) => login?,
+        None => ask(host, it, LOGIN, &["upstream"]).await?,
+    };
     answers(it, &files, &live)?;
-    settings(it, &files, &live, &login?);
-    condition(host, it, &files, Subject { volume, installed: true, needs_bytes: 16 << 20, ..Subject::default() }).await;
+    it.stalled |= it.hung && matches!(&blocked, Some(Ok(Lines(said))) if said == "true");
+    if !only_names && !it.answers && matches!(it.role, Role::Standby | Role::Fenced) {
+        let Lines(more) = ask(&host.with_env(&[("SETTINGS", Some(LIMITS))]), it, FILES, &[]).await?;
+        files.0.extend(more.lines().filter(|line| line.starts_with("max_")).flat_map(|line| ["\n", line]));
+    }
+    settings(it, &files, &live, &login);
+    hints::collect(it, &machine, &files, &live, &login);
+    if let Some(volume) = volume {
+        condition(host, it, &files, Subject { volume, installed: true, needs_bytes: 16 << 20, ..Subject::default() })
+            .await;
+    }
     Ok(())
 }
 
@@ -71,9 +100,21 @@ fn control_flaw(files: &Lines) -> wal::Flaw {
     })
 }
 
+fn role(it: &Server, files: &Lines, live: &Lines, runs: bool) -> Role {
+    let has = |file| files.has("has", file);
+    let recovers = mentions(&files.text("Database cluster state"), &["archive recovery", "in recovery"]);
+    match live.get::<char>("recovery") {
+        Some('t') => Role::Standby,
+        None if !has("base") && !has("global") => Role::Blank,
+        None if has("standby.signal") && (runs || has("backup_label") || recovers) => Role::Standby,
+        None if has("standby.signal") || it.disabled && !runs => Role::Fenced,
+        _ => Role::Primary,
+    }
+}
+
 /// Sets the role, and reads the WAL.
 async fn copy(host: &Host<'_>, it: &mut Server, files: &Lines, live: &Lines, runs: bool) -> Answer<()> {
-    let (has, recovers) = (|file| files.has("has", file), files.text("Database cluster state"));
+    let has = |file| files.has("has", file);
     let (signal, label, is_blank) = (has("standby.signal"), has("backup_label"), !has("base") && !has("global"));
     let unsound = files.all("unsound").pop().map(|place| format!("PostgreSQL cannot read its settings: {place}"));
     let (asked, mut flaw) = (live.get::<char>("recovery"), control_flaw(files));
@@ -84,13 +125,7 @@ async fn copy(host: &Host<'_>, it: &mut Server, files: &Lines, live: &Lines, run
     } else if asked.is_none() && (has(".rewinding") || label && !signal && !runs) {
         flaw.get_or_insert((Role::Damaged, "a copy or a rewind was interrupted".to_owned()));
     }
-    let role = match asked {
-        Some('t') => Role::Standby,
-        None if is_blank => Role::Blank,
-        None if signal && (runs || label || mentions(&recovers, &["archive recovery", "in recovery"])) => Role::Standby,
-        None if signal || it.disabled && !runs => Role::Fenced,
-        _ => Role::Primary,
-    };
+    let role = role(it, files, live, runs);
     let reads = flaw.is_none() && role != Role::Blank;
     it.role = role;
     match if reads { wal::read(host, it, files, live).await? } else { flaw } {
@@ -117,7 +152,7 @@ fn answers(it: &mut Server, files: &Lines, live: &Lines) -> Answer<()> {
         *it = Server { answers: true, ..typed(fields.into())? };
     } else {
         it.hung = live.has("exit", "124") || live.0.contains("timeout expired");
-        it.crowded = live.0.contains("too many clients");
+        it.crowded = log::is_crowded(&live.0);
         it.denied = !it.hung && !it.crowded && live.has("ready", "yes");
         it.why =
             live.0.lines().find_map(|line| line.rsplit_once("failed: ")).map_or(&*it.why, |said| said.1).to_owned();
@@ -133,7 +168,7 @@ fn settings(it: &mut Server, files: &Lines, live: &Lines, login: &Lines) {
     let name = login.get::<String>("name").or(files.get("cluster_name")).unwrap_or("walreceiver".into());
     it.standby_name.extend(login.all("name").pop().map(|_| name.to_lowercase()));
     (it.upstream, it.upstream_answers) = (union(&[&login.all("upstream")]), login.has("answers", "yes"));
-    it.has_host_list = login.text("hosts").contains(',');
+    it.has_host_list = it.role != Role::Primary && login.text("hosts").contains(',');
     if it.role != Role::Primary {
         it.apply_delay = files.get("recovery_min_apply_delay").unwrap_or(0);
         it.has_archive = files.has("restore_command", "set");
@@ -171,16 +206,21 @@ async fn condition(host: &Host<'_>, it: &mut Server, files: &Lines, mut subject:
         [&it.unit, &it.user, &it.data, &it.data].map(Into::into);
     (subject.log, subject.settings) =
         (it.given.pg_log.clone().or(debian), Vec::from_iter(locate::folder(it.conf.as_ref())));
-    (subject.running, subject.pid) = (it.running, files.get("pid").filter(|_| it.hung));
+    subject.running = it.running;
     subject.age_seconds = files.get::<u64>("now").and_then(|now| now.checked_sub(files.get("started")?));
     let (mut found, mut log) = signs(host, it, &subject).await;
-    // a start that fails early logs nothing to the collector
-    let says = |log: &LastExit, words| log.lines.iter().rev().take(4).any(|line| line.contains::<&str>(words));
-    let goes_on =
-        |log| says(log, "logging collector") && !says(log, "FATAL: ") || log.lines.is_empty() || log.error.is_some();
+    let goes_on = |log: &LastExit| log::goes_on(&log.lines) || log.lines.is_empty() || log.error.is_some();
     if files.has("logging_collector", "on") && log.as_ref().is_some_and(|log| it.running || goes_on(log)) {
         subject.log = Some(path("log_directory"));
         (found, log) = signs(host, it, &subject).await;
+    }
+    if it.recovered {
+        let collected = files.has("logging_collector", "on").then(|| path("log_directory"));
+        let place = collected.or(subject.log.clone()).unwrap_or_default();
+        let said = ask(host, it, CRASHES, &[&place]).await.unwrap_or_default();
+        if let Some(count @ 3..) = said.get::<u32>("crashes") {
+            (it.looping, it.why) = (true, format!("{count} crashes; the last: {}", said.text("last")));
+        }
     }
     let (log, volume, is_read) = (log.unwrap_or_default(), &subject.volume, !it.system.is_empty());
     let link =
@@ -195,6 +235,7 @@ async fn condition(host: &Host<'_>, it: &mut Server, files: &Lines, mut subject:
         Role::Blank => LogState::Empty,
         Role::Damaged => LogState::Damaged,
         _ if failed && log.lines.concat().contains("could not locate a valid checkpoint") => LogState::Damaged,
+        _ if failed && wal::lacks_checkpoint(host, it, files).await => LogState::Damaged,
         _ => LogState::Read,
     };
     let expired = examine::expired(host, &[certificate.as_deref()]).await;
@@ -210,10 +251,9 @@ async fn condition(host: &Host<'_>, it: &mut Server, files: &Lines, mut subject:
     (it.disk_full, it.disk_read_only, it.unknowns) = (result.full, volume.writable == Some(false), result.unknowns);
     [it.unread, it.unmounted, it.closed] =
         [&doubt, &volume.unmounted, &volume.denied].map(|it| it.clone().unwrap_or_default());
-    it.stalled |= found.disk_hangs();
-    let errors = log.lines.iter().filter(|line| it.running && mentions(line, &["FATAL: ", "forked off"]));
-    let mut errors = errors.filter_map(|line| Some(line.rsplit("FATAL: ").next()?.rsplit("LOG: ").next()?.trim()));
-    let quoted = errors.rfind(|said| !said.starts_with("the database system") && !said.starts_with("terminating"));
+    let crash = result.crash.filter(|_| result.cause == Some("crash") && it.too_low.is_empty());
+    it.failure = crash.map(|reason| log::failure(&reason, &log.lines));
+    let quoted = log::last_error(&log.lines).filter(|_| it.running || failed && log::is_translated(&log.lines));
     let own = Some(&*it.why).filter(|why| !why.is_empty()).or(quoted).map(Into::into);
     it.why = doubt.or(own).or(log.reason).or(log.error).unwrap_or_default();
 }

@@ -111,6 +111,15 @@ pub async fn read(host: &Host<'_>, it: &mut Server, control: &Lines, live: &Line
     Ok(None)
 }
 
+/// Whether the checkpoint at which it would start is shown to be gone. Its log says so too, but in any language.
+pub async fn lacks_checkpoint(host: &Host<'_>, it: &Server, control: &Lines) -> bool {
+    let at = position(&control.text("Latest checkpoint location"));
+    // a base backup starts elsewhere, and a standby may fetch the record
+    let Some(at) = at.filter(|_| !control.has("has", "backup_label") && it.role == Role::Primary) else { return false };
+    let gone = ["valid record", "error in WAL record", "could not find file"];
+    mark(host, it, at).await.is_ok_and(|mark| mark == "none" || mentions(&mark, &gone))
+}
+
 /// The mark of the record at a position. The segment in which a timeline ends may be left only under a later one.
 pub async fn mark(host: &Host<'_>, it: &Server, at: u64) -> Answer<String> {
     let known = [(it.last_record, &it.mark), (it.last_commit, &it.commit_mark)];

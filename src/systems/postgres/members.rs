@@ -1,0 +1,79 @@
+//! The outputs of `postgres/members`.
+
+use serde_json::{Value as Json, json};
+
+use super::advice::roll::{listed, means, unmatched};
+use super::advice::set::{Set, sentences};
+use super::model::{Hint, Role, Server, Source};
+use crate::systems::members::{Entry, Member};
+use crate::systems::words::ip;
+
+fn member(hint: &Hint) -> Option<Member> {
+    let name = hint.addresses.iter().find(|name| ip(name).is_none());
+    let address = hint.addresses.iter().find(|name| hint.source > Source::Patroni && ip(name).is_some());
+    Some(Member { id: None, name: name.cloned(), address: address.or(hint.addresses.first())?.clone() })
+}
+
+/// The hints of these servers at hosts that have not been asked, and do not stream.
+fn open<'a>(all: &Set<'_>, of: &Set<'a>) -> Vec<&'a Hint> {
+    let mut hints = unmatched(all, of);
+    hints.retain(|hint| hint.source > Source::Patroni && !all.any(|it| it.senders.contains(&hint.name)));
+    hints
+}
+
+fn entry(it: &Server, all: &Set<'_>) -> Entry {
+    let is_kin = |other: &Server| other.present && (other.system == it.system || other.system.is_empty());
+    // a host refutes a hint by having no server, and a weak one also by having another cluster
+    let confirms = |hint: &Hint, other: &Server| {
+        !other.reachable || other.unasked || is_kin(other) || other.present && hint.source <= Source::Slot
+    };
+    let is_member = |hint: &&Hint| {
+        hint.source <= Source::Patroni
+            || all.any(|other| other.name != it.name && means(hint, other) && confirms(hint, other))
+    };
+    let named = |hint: &Hint| match all.that(|other| hint.source > Source::Patroni && means(hint, other)).0.first() {
+        Some(other) => Some(Member { address: other.name.clone(), ..Member::default() }),
+        None => member(hint),
+    };
+    let mut members: Vec<&Hint> = it.hints.iter().filter(is_member).collect();
+    members.sort_by_key(|hint| hint.source);
+    let is_new = |(at, hint): &(usize, &&Hint)| {
+        !all.any(|other| means(hint, other) && members[..*at].iter().any(|earlier| means(earlier, other)))
+    };
+    let members: Vec<Member> = members.iter().enumerate().filter(is_new).filter_map(|(_, hint)| named(hint)).collect();
+    let open = open(all, &all.that(is_kin));
+    // a standby knows no siblings
+    let tells = it.role == Role::Primary && (it.answers || it.hints.iter().any(|hint| hint.source == Source::Sender));
+    let is_alone = it.lets_replicate && members.is_empty() && all.that(is_kin).0.len() == 1;
+    Entry {
+        host: it.name.clone(),
+        machine: it.machine.clone(),
+        addresses: it.addresses.clone(),
+        members,
+        hints: open.iter().filter_map(|hint| member(hint)).collect(),
+        partial: !tells || is_alone || !open.is_empty(),
+        ..Entry::default()
+    }
+}
+
+pub fn outputs(all: &Set<'_>) -> Json {
+    let servers = all.that(|it| it.present);
+    let hints: Vec<&Hint> = servers.0.iter().flat_map(|it| &it.hints).collect();
+    let surest = |it: &Server| hints.iter().copied().filter(|hint| means(hint, it)).min_by_key(|hint| hint.source);
+    let silent = all.that(|it| !it.reachable).each(surest);
+    let guessed: Vec<&Hint> = silent.into_iter().flatten().filter(|hint| hint.source > Source::Sender).collect();
+    let (open, primaries) = (open(all, &servers), servers.that(|it| it.role == Role::Primary && it.answers));
+    let is_listed = |it: &Server| hints.iter().any(|hint| hint.source != Source::Stream && means(hint, it));
+    let standbys = servers.but(&[&primaries]);
+    let would_tell = standbys.some() && !standbys.any(|it| it.slot.is_empty() && !is_listed(it));
+    let caveat = sentences! {
+        !open.is_empty() => "{} may be of this cluster too.", listed(&open);
+        !guessed.is_empty() => "{} is taken for a server, and cannot be asked.", listed(&guessed);
+        open.is_empty() && !(primaries.some() && would_tell) => "PostgreSQL names only the standbys that are connected.";
+    };
+    json!({
+        "servers": servers.each(|it| entry(it, all)),
+        "without": all.that(|it| it.reachable && !it.present && !it.unasked).names(),
+        "caveat": (!caveat.is_empty()).then(|| caveat.join(" ")),
+    })
+}

@@ -1,0 +1,80 @@
+//! Collects the signs of other servers.
+
+use super::ask::{Lines, NAMES, ask};
+use crate::systems::host::Host;
+use crate::systems::postgres::advice::roll;
+use crate::systems::postgres::model::{Hint, Role, Server, Source};
+use crate::systems::words::{ip, mentions, union};
+
+/// More hosts with one stem in /etc/hosts are a fleet, and no cluster.
+const MOST_SIBLINGS: usize = 7;
+
+fn is_local(name: &str) -> bool {
+    let bare = name.split('/').next().unwrap_or_default();
+    matches!(bare, "" | "localhost" | "samehost") || ip(bare).is_some_and(|ip| ip.is_loopback())
+}
+
+pub fn at(source: Source, address: &str) -> Hint {
+    Hint { source, name: address.to_owned(), addresses: vec![address.to_owned()] }
+}
+
+/// The host of a line of `pg_hba.conf`, if it allows only one.
+fn single(range: &str) -> Option<&str> {
+    match range.split_once('/') {
+        Some((host, "128")) => Some(host),
+        Some((host, "32" | "255.255.255.255")) if !host.contains(':') => Some(host),
+        None if !matches!(range, "all" | "samenet") && range.starts_with(char::is_alphabetic) => Some(range),
+        _ => None,
+    }
+}
+
+pub fn collect(it: &mut Server, machine: &Lines, files: &Lines, live: &Lines, login: &Lines) {
+    let (mut all, ranges, siblings) = (Vec::new(), files.all("hba"), machine.all("sibling"));
+    it.lets_replicate = ranges.iter().any(|range| !is_local(range));
+    // a name stands before its addresses
+    let upstream = if it.has_host_list { Vec::new() } else { it.upstream.clone() };
+    all.extend(
+        it.upstream.first().map(|name| Hint {
+            addresses: union(&[std::slice::from_ref(name), &upstream]),
+            ..at(Source::Stream, name)
+        }),
+    );
+    all.extend(it.downstream.iter().map(|address| at(Source::Stream, address)));
+    all.extend(live.all("sender").iter().map(|address| at(Source::Sender, address)));
+    all.extend(login.text("hosts").split(',').map(|name| at(Source::Conninfo, name)));
+    all.extend(ranges.iter().filter_map(|range| single(range)).map(|host| at(Source::Hba, host)));
+    for (name, address) in siblings.iter().filter_map(|line| line.split_once(' ')) {
+        let hint = Hint { addresses: vec![name.into(), address.into()], ..at(Source::Hosts, name) };
+        all.extend((siblings.len() <= MOST_SIBLINGS).then_some(hint));
+    }
+    let slots = if it.answers { it.idle_slots.clone() } else { files.all("slot") };
+    let slots = slots.iter().filter(|slot| it.role == Role::Primary && !it.idle_logical.contains(slot));
+    let names = it.sync_names.iter().filter(|name| !name.eq_ignore_ascii_case(&files.text("cluster_name")));
+    for (source, name) in names.map(|it| (Source::Synchronous, it)).chain(slots.map(|it| (Source::Slot, it))) {
+        let is_standby = !mentions(name, &["*", "barman", "receivewal"]);
+        all.extend(is_standby.then(|| Hint { source, name: name.clone(), addresses: Vec::new() }));
+    }
+    it.hints.append(&mut all);
+    it.hints.retain(|hint| !is_local(&hint.name));
+}
+
+/// Looks up those hints of a server that mean no known one, down to the `weakest`. A slot has `_` for a host's `-`.
+pub async fn resolved(host: &Host<'_>, it: &Server, all: &[Server], weakest: Source) -> Vec<Hint> {
+    let forms = |hint: &Hint| {
+        let is_name = hint.name.starts_with(char::is_alphabetic) && hint.addresses.iter().all(|at| ip(at).is_none());
+        let is_open = is_name && hint.source <= weakest && !all.iter().any(|other| roll::means(hint, other));
+        if is_open { union(&[&[hint.name.replace('_', "-"), hint.name.clone()]]) } else { Vec::new() }
+    };
+    let (mut names, mut hints) = (union(&[&it.hints.iter().flat_map(forms).collect::<Vec<_>>()]), it.hints.clone());
+    names.retain(|name| name.chars().all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c)));
+    if names.is_empty() {
+        return hints;
+    }
+    let found = ask(host, it, NAMES, &names.iter().map(String::as_str).collect::<Vec<_>>()).await.unwrap_or_default();
+    for hint in &mut hints {
+        if let Some(name) = forms(hint).into_iter().find(|name| !found.all(name).is_empty()) {
+            hint.addresses = union(&[std::slice::from_ref(&name), &found.all(&name)]);
+        }
+    }
+    hints
+}
