@@ -311,3 +311,20 @@ fn a_problem_alone_is_no_server() {
             .change(THIRD, "settings", |it| it["error"] = "no space left".into());
     assert_eq!(cluster.inspect(Some("members"), json!({}))["members"]["without"], json!([THIRD]));
 }
+
+#[test]
+fn mute_server_is_quoted() {
+    let errors = json!(["the database system is starting up", "no WAL in the archive"]);
+    let cluster = recorded("stopped").change(THIRD, "live.sh", |it| *it = printed("exit=2"));
+    let found = cluster.change(THIRD, "main/log", |it| it["errors"] = errors.clone()).survey();
+    says(&found["survey"]["causes"]["no_answer"], "no WAL in the archive");
+}
+
+#[test]
+fn restarts_and_limits_are_named() {
+    let exit = json!({ "failed": false, "restarts": [20, 50], "memory_limit": "64 MiB" });
+    let asked = r#"{"last_exit":{"service":"postgresql@15-shop","log":"/var/log/postgresql/postgresql-15-shop.log"}}"#;
+    let found = recorded("healthy").add(SECOND, asked, &exit).survey();
+    assert_eq!(found["survey"]["state"], "degraded");
+    says(&found["each"][SECOND]["why"], "64 MiB");
+}

@@ -144,6 +144,7 @@ pub struct Server {
     pub looping: bool,            // it answers between two crashes
     pub failure: Option<Failure>, // of a crash that no other cause explains
     pub why: String,
+    pub logged: Option<String>, // the most repeated recent error, if it does not serve
     pub expired: String,
     pub disk_full: bool,
     pub disk_read_only: bool,

@@ -6,6 +6,7 @@ use super::advice::set::{Set, sentences};
 use super::advice::view::{View, lacks, mark_error};
 use super::advice::{Advice, roll};
 use super::model::{Role, Server};
+use crate::systems::trouble::{self, Trouble};
 use crate::systems::words::{Messages, union};
 
 /// Gives each code the first of its sentences whose condition holds.
@@ -55,6 +56,9 @@ pub fn outputs(view: &View<'_>, advice: &Advice<'_>) -> Json {
     of_service(view, advice, &mut all);
     of_members(view, advice, &mut all);
     ways_on(view, advice, &mut all);
+    let mute = installed.that(|it| it.running && !it.answers);
+    let troubles = mute.each(|it| Trouble { log: it.logged.clone(), ..Trouble::default() });
+    trouble::quote(&mut all, &mute.0.iter().map(|it| &*it.name).zip(&troubles).collect::<Vec<_>>(), false);
     json!({
         "state": advice.state, "summary": summary[0], "hosts": hosts, "causes": all, "primary": first(head),
         "waits_for": stores.iter().map(|store| format!("{store}/survey")).collect::<Json>(),

@@ -114,8 +114,10 @@ async fn patroni_members(host: &Host<'_>, keys: &Patroni) -> Option<Vec<Hint>> {
         format!("http{}://{}/cluster", if keys.api_certificate.is_some() { "s" } else { "" }, place(address, port));
     let request = Http { path: &url, unverified: true, keep: &["members"], ..Http::default() };
     let cluster: Json = host.within(1).http(request).await.ok()?.json().ok()?;
-    let hosts = cluster["members"].as_array()?.iter().filter_map(|member| member["host"].as_str());
-    Some(hosts.map(|address| hints::at(Source::Patroni, address)).collect())
+    let hint = |it: &Json| {
+        Some(Hint { name: it["name"].as_str()?.into(), ..hints::at(Source::Patroni, it["host"].as_str()?) })
+    };
+    Some(cluster["members"].as_array()?.iter().filter_map(hint).collect())
 }
 
 /// Takes the cluster that Patroni's settings name, if there is one.

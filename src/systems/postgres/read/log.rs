@@ -47,11 +47,15 @@ pub fn goes_on(lines: &[String]) -> bool {
     last().any(|line| has_any(line, COLLECTOR)) && last().all(|line| message(line, "FATAL").is_none())
 }
 
-/// The last error, other than those that each start and stop bring.
+/// Whether each start or stop brings this error.
+pub fn is_routine(error: &str) -> bool {
+    error.starts_with("the database system") || error.starts_with("terminating")
+}
+
 pub fn last_error(lines: &[String]) -> Option<&str> {
     let fork = |line| message(line, "LOG").filter(|said| said.contains("forked off"));
     let mut all = lines.iter().filter_map(|line| message(line, "PANIC").or(message(line, "FATAL")).or(fork(line)));
-    all.rfind(|said| !said.starts_with("the database system") && !said.starts_with("terminating"))
+    all.rfind(|said| !is_routine(said))
 }
 
 /// Sorts a failed start by its reason and its last lines. A translated one is mostly unclear.

@@ -10,6 +10,7 @@ use crate::quorum::State;
 use crate::systems::examine::{self, Api, Findings, Signs, Subject};
 use crate::systems::host::{Answer, Host, ask_if, typed};
 use crate::systems::postgres::model::{Params, Role, Server};
+use crate::systems::trouble::with_limits;
 use crate::systems::words::{mentions, union};
 
 /// The settings that name servers. Each setting costs a start of `postgres`.
@@ -188,13 +189,14 @@ fn settings(it: &mut Server, files: &Lines, live: &Lines, login: &Lines) {
     }
 }
 
-/// The shared signs. A standby that runs and does not stream has no exit, but an error in its log.
+/// The shared signs, and the log of a server that does not serve.
 async fn signs(host: &Host<'_>, it: &Server, subject: &Subject) -> (Signs, Option<LastExit>) {
+    let serves = it.answers && (it.role != Role::Standby || it.streaming);
+    // the log of a server at work quotes the statements of its clients
+    let host = if serves { &host.secretly() } else { host };
     let signs = examine::signs(host, subject, if it.answers { Api::Answers } else { Api::Silent }).await;
-    let log = host.fact(json!({ "last_exit": { "service": subject.service, "log": subject.log } }));
-    let is_wanted = !it.running || signs.failure().is_some() || it.answers && it.role == Role::Standby && !it.streaming;
-    let log = ask_if(is_wanted && signs.exit.is_none(), log).await.or(signs.exit.clone());
-    (signs, log.filter(|_| is_wanted))
+    let log = signs.exit.clone().filter(|_| !serves || signs.failure().is_some());
+    (signs, log)
 }
 
 /// Hands the readings to the shared examination, and takes its result.
@@ -219,7 +221,8 @@ async fn condition(host: &Host<'_>, it: &mut Server, files: &Lines, mut subject:
         let place = collected.or(subject.log.clone()).unwrap_or_default();
         let said = ask(host, it, CRASHES, &[&place]).await.unwrap_or_default();
         if let Some(count @ 3..) = said.get::<u32>("crashes") {
-            (it.looping, it.why) = (true, format!("{count} crashes; the last: {}", said.text("last")));
+            let why = format!("{count} crashes; the last: {}", said.text("last"));
+            (it.looping, it.why) = (true, with_limits(&why, found.exit.as_ref()));
         }
     }
     let (log, volume, is_read) = (log.unwrap_or_default(), &subject.volume, !it.system.is_empty());
@@ -251,9 +254,12 @@ async fn condition(host: &Host<'_>, it: &mut Server, files: &Lines, mut subject:
     (it.disk_full, it.disk_read_only, it.unknowns) = (result.full, volume.writable == Some(false), result.unknowns);
     [it.unread, it.unmounted, it.closed] =
         [&doubt, &volume.unmounted, &volume.denied].map(|it| it.clone().unwrap_or_default());
-    let crash = result.crash.filter(|_| result.cause == Some("crash") && it.too_low.is_empty());
-    it.failure = crash.map(|reason| log::failure(&reason, &log.lines));
+    it.looping |= !failed && result.crash.is_some();
+    it.logged = log.errors.iter().find(|error| !log::is_routine(error)).cloned();
+    let crash = found.failure().filter(|_| result.cause == Some("crash") && it.too_low.is_empty());
+    it.failure = crash.map(|reason| log::failure(reason, &log.lines));
     let quoted = log::last_error(&log.lines).filter(|_| it.running || failed && log::is_translated(&log.lines));
+    let quoted = quoted.filter(|_| failed || !it.looping);
     let own = Some(&*it.why).filter(|why| !why.is_empty()).or(quoted).map(Into::into);
-    it.why = doubt.or(own).or(log.reason).or(log.error).unwrap_or_default();
+    it.why = doubt.or(own).or(result.crash).or(log.reason).or(log.error).unwrap_or_default();
 }
