@@ -35,7 +35,7 @@ fn messages(servers: &[Server], best: Option<&Server>, advice: &Advice, down: &[
     for server in servers.iter().filter(|it| it.is_in(advice.cause("crash")) && it.node_id.as_deref() == Some("")) {
         if let Some(entry) = server.reading.log.servers.iter().find(|entry| entry.address == server.rpc_address) {
             let file = format!("On {}, {}/node-id is empty.", server.name(), server.data_dir);
-            all.append("crash", &format!("{file} Write the ID that Raft has for it into that file: {}", entry.id));
+            all.append("crash", &format!("{file} Write its ID in Raft, {}, into that file.", entry.id));
         }
     }
     copies::diverged(&mut all, advice, "consul snapshot");

@@ -1,5 +1,6 @@
 //! The sentences for the causes that every Raft service has.
 
+use super::compare::CANNOT_START;
 use super::node::{Node, Product, those};
 use crate::quorum::{Advice, Reading, Serves, State};
 use crate::systems::trouble::{self, Trouble};
@@ -130,5 +131,10 @@ pub fn complete(all: &mut Messages, product: &Product, advice: &Advice, servers:
             _ => format!("name the host as `lost` of {}, with discard_data=true", product.force),
         };
         all.append(code, &format!("If its data is beyond repair, {way}."));
+    }
+    let spoilt = servers.iter().filter(|(it, _)| it.why.as_ref().is_some_and(|why| why.starts_with(CANNOT_START)));
+    let spoilt: Vec<String> = spoilt.map(|(it, _)| it.name.clone()).collect();
+    if advice.cause("crash").is_empty() {
+        all.say("crash", spoilt, format!("{} ends at each start on HOSTS. A new copy may mend that.", product.name));
     }
 }

@@ -16,6 +16,8 @@ const KEYS: Script = Script {
     name: "keys.sh",
     text: r#"[ -e "$1" ] || exit 0; keys=$(tr -c A-Za-z0-9+/= ' ' <"$1"); for key in $keys; do sum=$(printf %s "$key" | sha256sum); printf '%.8s\n' "$sum"; done"#,
 };
+/// The start of `why` for a copy that counts as damaged only by the server's error.
+pub(super) const CANNOT_START: &str = "it does not start on its data";
 
 /// The settings and errors of a server that its reading lacks.
 #[derive(Clone, Debug, Default)]
@@ -151,6 +153,7 @@ pub fn compare(readings: &mut [Reading], profiles: &[Profile], found: &[Credenti
         } else if has_crashed && is_led && profile.trouble.is_of_data && it.log.state == Some(Kind::Read) {
             // nobody can repair that, and the leader has a new copy
             (it.obstacle, it.log.state, it.log.servers) = (None, Some(Kind::Damaged), Vec::new());
+            it.why = it.why.take().map(|error| format!("{CANNOT_START}: {error}"));
         }
     }
     // the network is not to blame for these
