@@ -328,3 +328,9 @@ fn restarts_and_limits_are_named() {
     assert_eq!(found["survey"]["state"], "degraded");
     says(&found["each"][SECOND]["why"], "64 MiB");
 }
+
+#[test]
+fn unread_primary_at_work_is_not_given_up() {
+    let found = recorded("healthy").change(FIRST, "files.sh", prepend("needs=pg_waldump")).survey();
+    says(&found["survey"]["causes"]["unread"], "go on by hand");
+}

@@ -26,7 +26,8 @@ pub fn outputs(view: &View<'_>, advice: &Advice<'_>) -> Json {
         writers.0.len() > 1 => "There is more than one primary.";
         !head.and(&[&view.silent, &view.unknown]).some() => "No server is a primary.";
         !head.some() => "No server that can be reached and read is a primary.";
-        advice.state != "outage" && view.all.0.len() == 1 => "{head} is the primary, and the only server that was asked.";
+        advice.state != "outage" && view.all.0.len() == 1 =>
+            "{head} is the primary, and the only server that was asked.";
         advice.state != "outage" =>
             "{head} is the primary. Standbys that follow it: {} of {}.", following.0.len(), view.all.0.len() - 1;
         !writers.some() => "The primary {head} is stopped.";
@@ -114,16 +115,16 @@ fn of_copies(view: &View<'_>, Advice { out, locked_out, .. }: &Advice<'_>, all: 
         two_primaries: writers.0.len() > 1 => "{writers} all run as primaries, and {}. Finish the open duty if a \
             failover has left one, or run postgres/rejoin with discard_data=true for each that must give way.",
             if rivals.some() { "no side has all commits".to_owned() } else { format!("{head} is the newest") };
-        newer_data: ahead.but(&[overwritten, skipped]).some() && writers.0.len() == 1 => "{ahead} may have newer data than the \
-            primary. To keep it, stop {head} and diagnose again. To give it up, run postgres/rejoin with \
+        newer_data: ahead.but(&[overwritten, skipped]).some() && writers.0.len() == 1 => "{ahead} may have newer data \
+            than the primary. To keep it, stop {head} and diagnose again. To give it up, run postgres/rejoin with \
             discard_data=true.";
         two_histories: overwritten.some() => "{overwritten} has replayed commits that the primary lost, as after a \
             disk went back in time, and has them only while it runs. Save them with pg_dump, and run postgres/rejoin \
             with discard_data=true.";
         two_histories: skipped.some() => "pg_resetwal has run on {head}, so it may lack commits of {skipped}, and \
             its data may be inconsistent. It has {}. To keep the data of {skipped}, {}. To keep that of {head}, {}run \
-            postgres/rejoin with discard_data=true for each other server.", since_reset(head.one()), overrule(head.one()),
-            if writers.some() { "" } else { "start it by hand, and " };
+            postgres/rejoin with discard_data=true for each other server.", since_reset(head.one()),
+            overrule(head.one()), if writers.some() { "" } else { "start it by hand, and " };
         two_histories: rivals.any(|it| lacks(it, head.one())) => "The history has forked, and each side has commits of \
             its own: {}. Decide which side stays. Let only its primary run (postgres/start starts {head}), and run \
             postgres/rejoin with discard_data=true for the other side: that sets its data aside.",
@@ -143,9 +144,9 @@ fn of_copies(view: &View<'_>, Advice { out, locked_out, .. }: &Advice<'_>, all: 
         unlisted: fed.some() && !writers.some() => "The server that {fed} streams from answers, but refloat cannot ask \
             it. Repair SSH there, or add it to the group postgres.";
         partition: cut.some() => "{cut} cannot connect to {head}. Repair the network, the firewall or listen_addresses.";
-        login: locked_out.some() => "The primary does not let {locked_out} replicate. If the password has changed, export \
-            POSTGRES_REPLICATION_PASSWORD and run postgres/rejoin for each{}. Otherwise repair pg_hba.conf or TLS. The \
-            error: {}", if locked_out.but(&[&view.in_line]).some() { "" } else { ": that loses nothing" },
+        login: locked_out.some() => "The primary does not let {locked_out} replicate. If the password has changed, \
+            export POSTGRES_REPLICATION_PASSWORD and run postgres/rejoin for each{}. Otherwise repair pg_hba.conf or \
+            TLS. The error: {}", if locked_out.but(&[&view.in_line]).some() { "" } else { ": that loses nothing" },
             locked_out.one().route.refusal.as_deref().unwrap_or_default();
         disk_full: full.some() =>
             "The disk for the data is full on {full}. Free or add space, but delete nothing in pg_wal.";
@@ -181,11 +182,12 @@ fn of_service(view: &View<'_>, advice: &Advice<'_>, all: &mut Messages) {
             firewall or listen_addresses, or set pg_address.";
         connections_full: crowded.some() => "All connections for clients are taken on {crowded}, so new ones are \
             refused. End idle sessions, or raise max_connections, on the standbys first.";
-        certificate_expired: expired.some() => "The certificate {}, or one of its chain, has expired on {expired}, so clients that verify it \
-            fail. Renew it, and reload PostgreSQL.", expired.one().expired;
+        certificate_expired: expired.some() => "The certificate {}, or one of its chain, has expired on {expired}, \
+            so clients that verify it fail. Renew it, and reload PostgreSQL.", expired.one().expired;
         wraparound: advice.wraps => "{head} has {} transaction IDs left, and takes no writes below {} million. {}Run \
             VACUUM in each database. A failover does not help.",
-            primary.ids_left, primary.reserved_ids() / 1_000_000, primary.old_holders.iter().flat_map(|it| ["End or drop ", it, ". "]).collect::<String>();
+            primary.ids_left, primary.reserved_ids() / 1_000_000,
+            primary.old_holders.iter().flat_map(|it| ["End or drop ", it, ". "]).collect::<String>();
         archive_fails: advice.unarchived => "{head} has not archived its WAL from {} on, and keeps it until the disk \
             is full. Repair archive_command: its log has the error.", primary.unarchived;
         crash: crashed.some() && !head.some() => "The last start failed on {crashed}. Correct what its log names.";
@@ -230,7 +232,7 @@ fn of_members(view: &View<'_>, advice: &Advice<'_>, all: &mut Messages) {
         missing: !missing.is_empty() => "{} is none of these servers{}. Add it, also if it is down. If it is gone for \
             good, {}.", roll::listed(missing),
             if advice.needs_primary { ", and may have the newest commits" } else { ", and does not stream" },
-            if advice.needs_primary { "run postgres/failover with discard_data=true" } else { "take its name out there" };
+            if advice.needs_primary { "run postgres/failover with discard_data=true" } else { "remove it there" };
         missing: advice.alone => "No standby streams from {head}. If it should have any, name them too.";
         manager_stopped: dead.some() => "Patroni does not run on {dead}, so it neither promotes nor demotes PostgreSQL \
             there. Start it; if that fails, its log says why.";
@@ -248,10 +250,15 @@ fn without(view: &View<'_>, advice: &Advice<'_>, it: &Server) -> String {
     let (name, can_fail_over) = (&it.name, view.standbys.any(|other| other.name != it.name));
     let is_spare = view.head.some() && !view.head.has(it);
     let all = sentences! {
+        // it may work well, and only refloat cannot read it
+        view.unread.has(it) && is_spare => "leave {name} out with -p servers";
+        view.unread.has(it) && (it.unasked || !can_fail_over || view.standbys.any(|it| it.upstream_answers)) =>
+            "go on by hand: refloat changes no cluster that it cannot read";
         is_spare && view.unknown.has(it) => "give {name} a sound disk, and run postgres/rejoin with discard_data=true";
         is_spare => "replace {name}, and run postgres/rejoin";
-        !can_fail_over => "restore a backup";
-        view.unknown.has(it) || view.head.has(it) => "{}", overrule(advice.failed.one());
+        !can_fail_over => "move the data of {name} to a sound host, or restore a backup";
+        view.head.has(it) => "keep PostgreSQL stopped on {name}, and run postgres/failover with primary={name}";
+        view.unknown.has(it) => "{}", overrule(advice.failed.one());
         true => "cut the power of {name}, and diagnose again: postgres/failover then goes on without it";
     };
     all[0].clone()
@@ -279,7 +286,8 @@ fn ways_on(view: &View<'_>, advice: &Advice<'_>, all: &mut Messages) {
     }
     let reset = view.damaged.that(|it| it.reset_at > 0);
     let salvage = sentences! {
-        reset.some() => "Without one, remove standby.signal on {reset}, start it, and save what pg_resetwal has left with pg_dump.";
+        reset.some() => "Without one, remove standby.signal on {reset}, start it, and save what pg_resetwal has left \
+            with pg_dump.";
     };
     for sentence in salvage {
         all.append("no_data", &sentence);

@@ -151,8 +151,8 @@ pub fn failover(view: &View<'_>, params: &Params, found: &mut Cluster, targets: 
             up with discard_data=true";
         keeps && reset.some() => "{reset} and {newest} cannot be compared after pg_resetwal. To give up what only \
             {reset} has, add discard_data=true";
-        keeps && split.but(&[&reset]).some() => "{split} has commits that {newest} lacks, as after a disk went back in time. Give \
-            them up with discard_data=true";
+        keeps && split.but(&[&reset]).some() => "{split} has commits that {newest} lacks, as after a disk went \
+            back in time. Give them up with discard_data=true";
         keeps && overwritten.some() => "{overwritten} has replayed commits that its WAL no longer has. Save them with \
             pg_dump while it runs, and add discard_data=true";
         keeps && damaged.some() =>
