@@ -34,7 +34,7 @@ fn compared(change: impl Fn(&mut Case)) -> [Reading; 3] {
     });
     let name = Name::Required("server.dc1.consul".into());
     let tls = Tls { own: certificate(), trusted: vec![link("root", "root")], name };
-    let found = [0; 3].map(|_| Credentials { keys: vec!["a".into()], tls: tls.clone() });
+    let found = [0, 1, 2].map(|n| Credentials { id: Some(n.to_string()), keys: vec!["a".into()], tls: tls.clone() });
     let mut case = Case { readings, profiles: Default::default(), found };
     change(&mut case);
     compare(&mut case.readings, &case.profiles, &case.found);
@@ -71,8 +71,8 @@ fn local_listener_is_no_partition() {
 }
 
 #[test]
-fn copied_id_blames_the_copy() {
-    assert_eq!(obstacles(|it| it.readings[1].id = Some("2".into())), "- settings -");
+fn copied_id_names_both() {
+    assert_eq!(obstacles(|it| it.found[1].id = Some("2".into())), "- settings settings");
 }
 
 #[test]

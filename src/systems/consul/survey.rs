@@ -114,7 +114,7 @@ fn proposals(servers: &[Server], best: Option<&Server>, advice: &Advice) -> Json
         "one_by_one": one_by_one,
         "join_loses": loses(join),
         "replace_loses": loses(&advice.replace),
-        "joining": those(servers, |it| *leads && it.is_in(advice.cause("catching_up")) && it.is_in(&are.able)),
+        "joining": those(servers, |it| *leads && advice.cause("settings").is_empty() && it.is_in(advice.cause("catching_up")) && it.is_in(&are.able)),
         "removable": those(servers, |it| it.is_in(&advice.remove.hosts) && !is_alive(it)),
         // with three servers, Consul mends the address by itself once they have joined
         "misplaced": *leads && !advice.readdress.hosts.is_empty() && advice.members.len() == 1 && own.len() < 3,

@@ -27,8 +27,7 @@ const CAUSES: &[(&str, &str)] = &[
         PRODUCT there."),
     ("address", "The other servers cannot use the address of HOSTS. Correct it in the settings, and restart PRODUCT \
         there."),
-    ("settings", "The settings of HOSTS do not fit those of the other servers. Correct them, and restart PRODUCT there. \
-        A keyring file in the data folder counts more than `encrypt`."),
+    ("settings", "The settings of HOSTS do not fit those of the other servers. Correct them, and restart PRODUCT there."),
     ("crash", "PRODUCT ends with an error on HOSTS. Correct what its log names, and start it."),
     ("not_installed", "PRODUCT is not installed on HOSTS. Install and configure it, and do not start it."),
     ("interrupted", "A raft/peers.json waits on HOSTS, and counts at the next start. If a run left it, resume or \

@@ -16,6 +16,7 @@ const KEYS: Script = Script {
     name: "keys.sh",
     text: r#"[ -e "$1" ] || exit 0; keys=$(tr -c A-Za-z0-9+/= ' ' <"$1"); for key in $keys; do sum=$(printf %s "$key" | sha256sum); printf '%.8s\n' "$sum"; done"#,
 };
+const OTHER_KEY: &str = "its gossip key differs from another server's; its keyring file counts more than `encrypt`";
 /// The start of `why` for a copy that counts as damaged only by the server's error.
 pub(super) const CANNOT_START: &str = "it does not start on its data";
 
@@ -33,9 +34,10 @@ pub struct Profile {
     pub trouble: Trouble,
 }
 
-/// The content of the files of a [`Profile`].
+/// The values by which its peers know and accept a server.
 #[derive(Clone, Debug, Default)]
 pub struct Credentials {
+    pub id: Option<String>,
     /// The digests of its keys. It sends with the first. Empty if they are unknown.
     pub keys: Vec<String>,
     pub tls: Tls,
@@ -46,7 +48,7 @@ pub fn digest(key: Option<&str>) -> String {
     format!("{:08x}", u32::from_be_bytes([sum[0], sum[1], sum[2], sum[3]]))
 }
 
-async fn read(host: &Host<'_>, profile: &Profile) -> Credentials {
+async fn read(host: &Host<'_>, reading: &Reading, profile: &Profile) -> Credentials {
     let keys = async {
         let (file, setting) = profile.keyring.as_ref()?;
         let listed = host.script(KEYS, &[file]).await.and_then(Printed::text).ok()?;
@@ -56,7 +58,7 @@ async fn read(host: &Host<'_>, profile: &Profile) -> Credentials {
         .map(|file| ask_if(file.is_some(), host.fact::<Certificate>(json!({ "certificate": file }))));
     let (keys, own, ca) = tokio::join!(keys, own, ca);
     let tls = Tls { own: own.unwrap_or_default(), trusted: ca.unwrap_or_default().chain, name: profile.name.clone() };
-    Credentials { keys: keys.unwrap_or_default(), tls }
+    Credentials { id: reading.id.clone(), keys: keys.unwrap_or_default(), tls }
 }
 
 fn is_peer(it: &Reading) -> bool {
@@ -67,14 +69,15 @@ fn serves(it: &Reading) -> bool {
     it.serves == Some(Serves::Ok)
 }
 
-/// Adds the obstacles to the readings. Only a survey of a cluster with a fault reads keys and certificates: a setup that
+/// Adds the obstacles to the readings. Only a survey of a cluster with a fault compares credentials: a setup that
 /// refloat misreads must not keep a person from a recovery.
 pub async fn check(hosts: &[Host<'_>], servers: Vec<(&mut Reading, Profile)>, is_survey: bool) {
     let (mut readings, profiles): (Vec<Reading>, Vec<Profile>) =
         servers.iter().map(|(reading, profile)| ((**reading).clone(), profile.clone())).unzip();
     let peers: Vec<bool> = readings.iter().filter(|it| is_peer(it)).map(serves).collect();
     let is_wanted = is_survey && peers.len() > 1 && peers.contains(&false);
-    let asked = (0..hosts.len()).map(|n| ask_if(is_wanted && is_peer(&readings[n]), read(&hosts[n], &profiles[n])));
+    let asked = (0..hosts.len())
+        .map(|n| ask_if(is_wanted && is_peer(&readings[n]), read(&hosts[n], &readings[n], &profiles[n])));
     let found: Vec<_> = join_all(asked.collect::<Vec<_>>()).await.into_iter().map(Option::unwrap_or_default).collect();
     compare(&mut readings, &profiles, &found);
     servers.into_iter().zip(readings).for_each(|((old, _), new)| *old = new);
@@ -91,10 +94,10 @@ fn is_listed(it: &Reading, all: &[Reading]) -> bool {
     members.any(|member| it.id.as_ref() == Some(&member.id) && it.address.as_ref() == Some(&member.address))
 }
 
-/// Whether another server has the same value, and no less right to it.
-fn has_twin(it: &Reading, all: &[Reading], value: fn(&Reading) -> Option<&String>) -> bool {
-    let mut twins = all.iter().filter(|other| *other != it && is_peer(other) && value(other) == value(it));
-    value(it).is_some() && twins.any(|twin| is_listed(twin, all) || !is_listed(it, all))
+/// Whether another server has its address, and no less right to it.
+fn shares_address(it: &Reading, all: &[Reading]) -> bool {
+    let mut twins = all.iter().filter(|other| *other != it && is_peer(other) && own_address(other) == own_address(it));
+    twins.any(|twin| is_listed(twin, all) || !is_listed(it, all))
 }
 
 fn own_address(it: &Reading) -> Option<&String> {
@@ -112,7 +115,7 @@ fn address_fault(it: &Reading, profile: &Profile, all: &[Reading]) -> Option<Str
     let is_refused = all.iter().any(|other| other.ports.refused.contains(own)) && it.state != State::Stopped;
     if is_local(own) && is_spread {
         Some(format!("it advertises {own}, which only its own host reaches"))
-    } else if has_twin(it, all, own_address) {
+    } else if shares_address(it, all) {
         Some(format!("it advertises {own}, as another server does"))
     } else {
         listens.filter(|_| is_refused).map(|ip| format!("it advertises {own}, and listens only on {ip}"))
@@ -137,11 +140,15 @@ pub fn compare(readings: &mut [Reading], profiles: &[Profile], found: &[Credenti
         if it.obstacle.is_some() && !has_crashed {
             continue;
         }
-        let twin = it.id.as_ref().filter(|_| has_twin(it, all, |it| it.id.as_ref()));
+        // Raft may have given the ID to the copy, so both are named
+        let twin = own.id.as_ref().filter(|_| found.iter().filter(|other| other.id == own.id).count() > 1);
         let faults = [
             ("address", address_fault(it, profile, all)),
-            ("settings", twin.map(|id| format!("another server has the same ID, {id}"))),
-            ("settings", has_other_key(own, found).then(|| "its gossip key differs from another server's".into())),
+            (
+                "settings",
+                twin.map(|id| format!("another server has the same ID, {id}; change it on the one that copied it")),
+            ),
+            ("settings", has_other_key(own, found).then(|| OTHER_KEY.into())),
             ("certificate", own.tls.fault(&tls).filter(|_| !serves(it))),
         ];
         if let Some((code, why)) =

@@ -214,5 +214,5 @@ pub async fn read(hosts: &[Host<'_>], servers: &mut [Server], is_survey: bool) {
         judge(it, all);
     }
     let profile = |seen: &Seen| Profile { trouble: seen.trouble.clone(), ..Profile::default() };
-    compare::check(hosts, servers.iter_mut().map(|it| (&mut it.reading, profile(&it.seen))).collect(), false).await;
+    compare::check(hosts, servers.iter_mut().map(|it| (&mut it.reading, profile(&it.seen))).collect(), is_survey).await;
 }
