@@ -15,8 +15,15 @@ pub mod trouble;
 pub mod vault;
 pub mod words;
 
+use raft::finder::WithMembers;
 use system::AnySystem;
 
 pub fn all() -> &'static [&'static dyn AnySystem] {
-    &[&consul::Consul, &etcd::Etcd, &nomad::Nomad, &postgres::Postgres, &vault::Vault]
+    &[
+        &WithMembers(consul::Consul),
+        &WithMembers(etcd::Etcd),
+        &WithMembers(nomad::Nomad),
+        &postgres::Postgres,
+        &WithMembers(vault::Vault),
+    ]
 }

@@ -6,6 +6,7 @@ mod consul;
 mod copies;
 mod etcd;
 mod examine;
+mod machines;
 mod nomad;
 mod postgres;
 mod recording;

@@ -60,6 +60,22 @@ impl Recording {
         self
     }
 
+    /// Changes the `host`, `address` or `vars` of a host in the inventory.
+    pub fn set(mut self, host: &str, key: &str, value: Json) -> Self {
+        self.lines(host)[0][key] = value;
+        self
+    }
+
+    pub fn silent(mut self, host: &str) -> Self {
+        self.lines(host).truncate(1);
+        self
+    }
+
+    pub fn without(mut self, host: &str) -> Self {
+        self.hosts.retain(|it| it.0[0]["host"] != host);
+        self
+    }
+
     /// The recording once for each answer, with a timeout in its place, and the name of that question.
     pub fn with_each_timeout(&self) -> Vec<(String, Self)> {
         let lines = self.hosts.iter().flat_map(|it| it.0[1..].iter().map(|line| [&it.0[0]["host"], &line["asked"]]));

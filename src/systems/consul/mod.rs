@@ -4,6 +4,7 @@
 mod config;
 mod data;
 mod guards;
+mod members;
 mod model;
 mod settings;
 mod state;
@@ -14,8 +15,8 @@ pub use config::Config;
 pub use model::{Cluster, Params, Server, Targets, Vars, Way};
 pub use state::ending;
 
-use super::host::{Host, typed};
-use super::raft::{Node, fence, force};
+use super::host::{Host, ask_if, typed};
+use super::raft::{Node, census, fence, force};
 use super::system::{Picture, Refusals, Request, System};
 use super::words::{minus, union};
 use model::{PRODUCT, cluster, nodes};
@@ -55,7 +56,7 @@ impl System for Consul {
     type Cluster = Cluster;
     type Targets = Targets;
 
-    async fn read(Request { hosts, way, params, context }: &Request<'_, Self>) -> Read {
+    async fn read(request @ Request { hosts, way, params, context }: &Request<'_, Self>) -> Read {
         let mut read = Read::default();
         if matches!(way, Some(Way::Answer | Way::Start)) {
             for (host, _) in hosts {
@@ -75,8 +76,11 @@ impl System for Consul {
             Some(Way::Answer) => state::read_answer(&hosts, &mut read.servers, context).await,
             _ => state::read(&hosts, &mut read.servers, *way).await,
         }
-        if way.is_none() {
-            data::compare(&hosts, &mut read.servers, params).await;
+        let readings: Vec<_> = read.servers.iter().map(|it| it.reading.clone()).collect();
+        let compared = ask_if(way.is_none(), data::compare(&hosts, &mut read.servers, params));
+        let (gaps, _) = tokio::join!(census::gaps(request, &hosts, readings.iter().collect()), compared);
+        for it in &mut read.servers {
+            it.seen.gaps = gaps.clone();
         }
         let nodes: Vec<Node> = nodes(&read.servers);
         if *way == Some(Way::Force) {

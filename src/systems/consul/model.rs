@@ -6,7 +6,7 @@ use serde_json::json;
 use crate::facts::volume::Volume;
 use crate::quorum::{self, Advice, MovedVotes, Reading};
 use crate::systems::host::Host;
-use crate::systems::raft::{Node, Pod, Product, compare, fence, force};
+use crate::systems::raft::{Gaps, Node, Pod, Product, compare, fence, force};
 use crate::systems::words::{Messages, table};
 
 pub(super) const PRODUCT: Product = Product {
@@ -73,6 +73,7 @@ impl Params {
 #[serde(default)]
 pub struct Vars {
     pub consul_service: Option<String>,
+    pub consul_expected_servers: Option<usize>,
     pub consul_user: Option<String>,
     pub data_dir: Option<String>,
     pub config_dir: Option<String>,
@@ -187,6 +188,7 @@ pub struct Server {
 #[derive(Clone, Debug, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent findings")]
 pub(super) struct Seen {
+    pub gaps: Gaps,
     pub is_up: bool,
     /// Whether neither its process nor its service could be read.
     pub may_run: bool,
@@ -251,6 +253,7 @@ pub(super) fn those(servers: &[Server], holds: impl Fn(&Server) -> bool) -> Vec<
 
 pub(super) fn nodes(servers: &[Server]) -> Vec<Node> {
     let node = |it: &Server| Node {
+        gaps: it.seen.gaps.clone(),
         reading: it.reading.clone(),
         pod: it.pod.clone(),
         data_dir: it.data_dir.clone(),

@@ -13,10 +13,10 @@ use crate::systems::{examine, trouble};
 
 const HOLDS: Script = Script { name: "holds.sh", text: include_str!("../../../runbooks/consul/scripts/holds.sh") };
 const PATH: Script = Script { name: "path.sh", text: r#"command -v consul >/dev/null || echo "$PATH:${1%/*}""# };
-/// Without a token, only what gossip has saved tells the addresses.
+/// Without a token, or after a restart, only what gossip has saved tells the addresses.
 const GOSSIP: Script = Script {
     name: "gossip.sh",
-    text: r#"timeout 5 consul members -detailed | grep role=consul || grep -s '^alive: ' "$1/serf/local.snapshot""#,
+    text: r#"{ grep -s '^alive: ' "$1/serf/local.snapshot" || :; timeout 5 consul members -detailed | grep role=consul; } | grep ."#,
 };
 
 /// The configuration of one host.
@@ -265,11 +265,12 @@ impl Own<'_> {
         let Self { host, vars, config, settings } = self;
         let hostname = settings.hostname.clone().filter(|_| config.data_dir.is_some() && self.is_whole());
         // Serf's snapshot has no Raft port, and does not tell servers from clients
-        let there: Vec<&Peer> = gossip.iter().filter(|it| it.ip == host.address && it.rpc_port.is_some()).collect();
+        let there: Vec<&Peer> = gossip.iter().filter(|it| host.is_called(&it.ip) && it.rpc_port.is_some()).collect();
         let guess = if let [only] = there[..] { &only.name } else { host.name };
         server.node_name = first([&vars.node_name, &config.node_name, &hostname, &member.name]).unwrap_or(guess.into());
         let (peer, own) = (gossip.iter().find(|it| it.name == server.node_name), first([&config.ip(), &member.addr]));
-        let ip = first([&vars.consul_address, &own, &peer.map(|it| it.ip.clone())]).unwrap_or(host.address.into());
+        let ip =
+            first([&vars.consul_address, &own, &peer.map(|it| it.ip.clone())]).unwrap_or(host.ssh_address().into());
         let rpc = self.rpc_port().or(peer.and_then(|it| it.rpc_port.clone()));
         let serf = self.serf_port().or(peer.map(|it| it.serf_port.clone()));
         let rpc = rpc.or_else(|| all.iter().find_map(Self::rpc_port)).unwrap_or("8300".into());

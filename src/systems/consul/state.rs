@@ -9,8 +9,8 @@ use crate::facts::raft::RaftLog;
 use crate::quorum::{Reading, Role, Serves, State};
 use crate::systems::examine::{self, Api, Ending, Findings, SEGMENT_BYTES, Subject};
 use crate::systems::host::{Host, Printed, Response, Script, ask_if};
-use crate::systems::raft::compare;
 use crate::systems::raft::read::{self, Stats};
+use crate::systems::raft::{census, compare};
 use crate::systems::system::Context;
 use crate::systems::trouble;
 use crate::systems::words::{mentions, minus, union};
@@ -190,6 +190,15 @@ pub(super) async fn read(hosts: &[Host<'_>], servers: &mut [Server], way: Option
     let leads = stats.iter().flatten().any(|it| !it.leader.is_empty());
     let each = hosts.iter().zip(&mut *servers).zip(stats).map(|((host, it), stats)| read_one(host, it, stats, leads));
     join_all(each.collect::<Vec<_>>()).await;
+    let members: Vec<_> = servers.iter().flat_map(|it| it.reading.log.servers.clone()).collect();
+    census::place_silent(
+        hosts,
+        servers.iter_mut().map(|it| (it.node_id.as_ref(), &mut it.rpc_address)).collect(),
+        &members,
+    );
+    for it in servers.iter_mut().filter(|it| !it.seen.is_up) {
+        it.reading.address = Some(it.rpc_address.clone());
+    }
     let all = &servers.to_vec();
     let more =
         hosts.iter().zip(&mut *servers).filter(|(_, it)| it.outsider.is_none()).map(|(host, server)| async move {

@@ -1,5 +1,6 @@
 //! etcd. `settings` and `state` read its members; `survey` and `ways` say what the advice means for its runbooks.
 
+mod members;
 mod model;
 mod settings;
 mod state;
@@ -8,6 +9,7 @@ mod ways;
 
 use futures_util::future::join_all;
 
+use super::raft::census;
 use super::system::{Picture, Refusals, Request, System};
 use model::{Cluster, Server, Setup, Way};
 
@@ -33,11 +35,16 @@ impl System for Etcd {
     type Cluster = Cluster;
     type Targets = model::Targets;
 
-    async fn read(Request { hosts, way, params, context }: &Request<'_, Self>) -> Vec<Server> {
+    async fn read(request @ Request { hosts, way, params, context }: &Request<'_, Self>) -> Vec<Server> {
         let each = hosts.iter().map(|(host, vars)| settings::read(host, vars, &context.before["each"][host.name]));
         let mut all = join_all(each).await;
         if *way != Some(Way::Settings) {
             state::read(hosts, &mut all, params, *way).await;
+            let hosts: Vec<_> = hosts.iter().map(|(host, _)| host.clone()).collect();
+            let gaps = census::gaps(request, &hosts, all.iter().map(|it| &it.reading).collect()).await;
+            for it in &mut all {
+                it.gaps = gaps.clone();
+            }
         }
         all
     }
@@ -46,7 +53,10 @@ impl System for Etcd {
         let (mut found, [mut refusals, mut more]) = (survey::Survey::of(&all, params), <[Refusals; 2]>::default());
         match way {
             None | Some(Way::Settings | Way::Fence) => {}
-            Some(Way::Force | Way::Restore) => found.check_hosts(&found.targets.known, &mut refusals),
+            Some(Way::Force | Way::Restore) => {
+                refusals.0.extend(all.first().and_then(|it| it.gaps.refusal()));
+                found.check_hosts(&found.targets.known, &mut refusals);
+            }
             Some(_) => found.check_hosts(&params.member, &mut refusals),
         }
         let (needless, plan) = match way {

@@ -6,6 +6,7 @@ use serde_json::Value as Json;
 use crate::facts::etcd::{EtcdLog, Member};
 use crate::quorum::{Advice, Reading};
 use crate::systems::examine::{Condition, Signs, Subject};
+use crate::systems::raft::Gaps;
 use crate::systems::raft::compare::Profile;
 use crate::systems::words::Messages;
 
@@ -36,6 +37,7 @@ pub struct Params {
 #[derive(Default, Serialize, Deserialize)]
 pub struct Vars {
     pub etcd_service: Option<String>,
+    pub etcd_expected_servers: Option<usize>,
     pub etcd_name: Option<String>,
     pub etcd_data: Option<String>,
     pub client_url: Option<String>,
@@ -102,6 +104,7 @@ pub struct Server {
     pub condition: Condition,
     pub reading: Reading,
     pub moved: bool,
+    pub gaps: Gaps,
     /// The help of its program for a restore, and the room in /var/tmp.
     pub restore_help: String,
     pub spare_bytes: u64,

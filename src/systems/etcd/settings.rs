@@ -14,6 +14,8 @@ use crate::systems::system::Refusals;
 use crate::systems::words::{mentions, table};
 
 const TOOLS: Script = Script { name: "tools.sh", text: include_str!("tools.sh") };
+/// Words of processes that are no member. offline.sh starts the last.
+pub(super) const NO_MEMBERS: [&str; 3] = ["grpc-proxy", "gateway start", "unix://refloat:"];
 const KEYS: &str = "name initial_advertise_peer_urls listen_peer_urls advertise_client_urls listen_client_urls \
     quota_backend_bytes max_request_bytes heartbeat_interval election_timeout peer_cert_allowed_cn \
     peer_cert_allowed_hostname";
@@ -23,7 +25,7 @@ const PATHS: &str = "data_dir wal_dir cert_file key_file trusted_ca_file peer_ce
     peer_trusted_ca_file peer_client_cert_file peer_client_key_file";
 
 /// The flag, the variable and the key in a file that give a setting.
-fn sources(name: &str) -> Json {
+pub(super) fn sources(name: &str) -> Json {
     let flag = name.replace('_', "-");
     let key = match flag.strip_prefix("peer-") {
         Some(rest) => format!("peer-transport-security.{rest}"),
@@ -33,10 +35,14 @@ fn sources(name: &str) -> Json {
     json!([format!("-{flag}"), format!("$ETCD_{}", name.to_uppercase()), key])
 }
 
-async fn ask(host: &Host<'_>, service: Option<&str>, mut probe: Json) -> Settings {
+pub(super) fn probe(service: Option<&str>, mut probe: Json) -> Json {
     (probe["program"], probe["service"]) = (json!("etcd"), json!(service));
     (probe["files"], probe["files_only"]) = (json!(["-config-file", "$ETCD_CONFIG_FILE"]), json!(true));
-    host.fact(json!({ "settings": probe })).await
+    probe
+}
+
+async fn ask(host: &Host<'_>, service: Option<&str>, keys: Json) -> Settings {
+    host.fact(json!({ "settings": probe(service, keys) })).await
 }
 
 fn value(found: &Settings, name: &str) -> Option<String> {
@@ -116,8 +122,7 @@ pub(super) async fn read(host: &Host<'_>, vars: &Vars, before: &Json) -> Server 
     let earlier = |name: &str| before[name].as_str().filter(|it| !it.is_empty()).map(str::to_owned);
     let wanted = earlier("service").or(vars.etcd_service.clone());
     let all = |names: &str| names.split(' ').map(|name| (name, sources(name))).collect::<Json>();
-    let except = ["grpc-proxy", "gateway start", "unix://refloat:"]; // offline.sh starts the last
-    let probe = json!({ "except": except, "keys": all(KEYS), "switches": all(SWITCHES), "paths": all(PATHS) });
+    let probe = json!({ "except": NO_MEMBERS, "keys": all(KEYS), "switches": all(SWITCHES), "paths": all(PATHS) });
     let found = &ask(host, wanted.as_deref(), probe).await;
     let launch = if found.launch.error.is_none() { &found.launch } else { &Launch::default() };
     let (is_read, is_static) = (found.error.is_none(), launch.supervisor.as_deref() == Some("kubelet"));
@@ -125,7 +130,7 @@ pub(super) async fn read(host: &Host<'_>, vars: &Vars, before: &Json) -> Server 
     let local = |port: u16| if host.is_up() { format!("http://localhost:{port}") } else { String::new() };
     let folder =
         format!("{}/{}.etcd", launch.folder.as_deref().unwrap_or(""), or("name", "default")).replace("//", "/");
-    let peer_url = format!("http://{}:2380", if is_read { "localhost" } else { host.address });
+    let peer_url = format!("http://{}:2380", if is_read { "localhost" } else { host.ssh_address() });
     let quota = or("quota_backend_bytes", "0").parse().ok().filter(|bytes| is_read && *bytes >= 0);
     let data_dir = earlier("data_dir").or(vars.etcd_data.clone());
     let mut own = Setup {

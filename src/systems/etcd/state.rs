@@ -224,7 +224,7 @@ impl Server {
 }
 
 fn is_on(member: &Member, host: &Host<'_>) -> bool {
-    split_place(&address(&member.urls.join(","))).0 == host.address
+    host.is_called(split_place(&address(&member.urls.join(","))).0) || host.known_as.contains(&member.id)
 }
 
 /// The copy in whose list of members the hosts are looked up.

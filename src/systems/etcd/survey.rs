@@ -47,12 +47,15 @@ impl Server {
     }
 }
 
+fn nodes(all: &[Server]) -> Vec<Node> {
+    all.iter().map(|it| Node { reading: it.reading.clone(), gaps: it.gaps.clone(), ..Node::default() }).collect()
+}
+
 impl<'a> Survey<'a> {
     pub fn of(all: &'a [Server], params: &'a Params) -> Self {
         let (known, any) = (those(all, Server::is_known), |holds: fn(&Server) -> bool| all.iter().any(holds));
-        let (led, mut cluster) = (those(all, |it| it.is_known() && it.live.works), PRODUCT.cluster(&[]));
-        (cluster.servers, cluster.moved_votes) =
-            (all.iter().map(|it| it.reading.clone()).collect(), MovedVotes::WithUnmoved);
+        let (led, mut cluster) = (those(all, |it| it.is_known() && it.live.works), PRODUCT.cluster(&nodes(all)));
+        cluster.moved_votes = MovedVotes::WithUnmoved;
         let chosen = anchor(all, params).filter(|it| it.is_in(&params.history) || it.live.works);
         cluster.history = chosen.map(|it| it.reading.name.clone());
         let quota =
@@ -105,7 +108,7 @@ impl<'a> Survey<'a> {
 
     pub fn messages(&self) -> Messages {
         let Self { all, advice, copies: Copies { intact, foreign, .. }, led, .. } = self;
-        let nodes: Vec<Node> = all.iter().map(|it| Node { reading: it.reading.clone(), ..Node::default() }).collect();
+        let nodes = nodes(all);
         let (mut say, are) = (causes::messages(&PRODUCT, &nodes, advice), &advice.are);
         let unmanaged = those(all, |it| it.is_unmanaged() && advice.state != Health::Healthy);
         let why = self.named(&unmanaged).iter().find_map(|it| it.own.problem.clone()).unwrap_or_default();

@@ -2,6 +2,7 @@
 //! advice means for its runbooks.
 
 mod data;
+mod members;
 mod model;
 mod settings;
 mod snapshot;
@@ -11,8 +12,8 @@ mod ways;
 
 use futures_util::future::join_all;
 
-use super::host::{Host, Script, typed};
-use super::raft::{Node, compare, fence, force};
+use super::host::{Host, Script, ask_if, typed};
+use super::raft::{Node, census, compare, fence, force};
 use super::system::{Context, Picture, Refusals, Request, System};
 use super::words::minus;
 use crate::quorum::{self, Reading, State};
@@ -58,7 +59,7 @@ impl System for Nomad {
     type Cluster = Cluster;
     type Targets = Targets;
 
-    async fn read(Request { hosts, way, params, context }: &Request<'_, Self>) -> Read {
+    async fn read(request @ Request { hosts, way, params, context }: &Request<'_, Self>) -> Read {
         let mut read = Read::default();
         if *way == Some(Way::Start) {
             return Read { all: hosts.iter().map(|(host, _)| as_asked(host.name, params, context)).collect(), ..read };
@@ -71,8 +72,11 @@ impl System for Nomad {
         state::read(&hosts, &mut read.all).await;
         let profiles = read.all.iter_mut().map(|it| (&mut it.reading, it.seen.profile.clone())).collect();
         compare::check(&hosts, profiles, way.is_none()).await;
-        if way.is_none() {
-            data::compare(&hosts, &mut read.all).await;
+        let readings: Vec<_> = read.all.iter().map(|it| it.reading.clone()).collect();
+        let compared = ask_if(way.is_none(), data::compare(&hosts, &mut read.all));
+        let (gaps, _) = tokio::join!(census::gaps(request, &hosts, readings.iter().collect()), compared);
+        for it in &mut read.all {
+            it.seen.gaps = gaps.clone();
         }
         let (nodes, each): (Vec<Node>, _) =
             (read.all.iter().map(Server::node).collect(), hosts.iter().zip(&mut read.all));

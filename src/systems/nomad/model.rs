@@ -5,7 +5,7 @@ use serde_json::{Value as Json, json};
 
 use crate::facts::{settings::Settings, volume::Volume};
 use crate::quorum::{Advice, Log, Reading};
-use crate::systems::raft::{Node, Pod, Product, compare, fence, force};
+use crate::systems::raft::{Gaps, Node, Pod, Product, compare, fence, force};
 use crate::systems::words::Messages;
 
 pub(super) const PRODUCT: Product = Product {
@@ -52,6 +52,7 @@ pub struct Params {
 #[derive(Default, Serialize, Deserialize)]
 pub struct Vars {
     pub nomad_service: Option<String>,
+    pub nomad_expected_servers: Option<usize>,
     pub nomad_addr: Option<String>,
     pub nomad_address: Option<String>,
     #[serde(flatten)]
@@ -133,6 +134,7 @@ pub struct Server {
 /// The answers that are no outputs. `None` is unknown.
 #[derive(Clone, Default)]
 pub(super) struct Seen {
+    pub gaps: Gaps,
     pub settings: Settings,
     pub config: Config,
     pub profile: compare::Profile,
@@ -163,7 +165,13 @@ impl Server {
 
     pub(super) fn node(&self) -> Node {
         let (reading, raft_log) = (self.reading.clone(), json!({ "path": self.raft_dir }));
-        Node { reading, pod: self.seen.pod.clone(), data_dir: self.data_dir.clone(), raft_log }
+        Node {
+            gaps: self.seen.gaps.clone(),
+            reading,
+            pod: self.seen.pod.clone(),
+            data_dir: self.data_dir.clone(),
+            raft_log,
+        }
     }
 }
 

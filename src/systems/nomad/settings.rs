@@ -7,6 +7,7 @@ use super::model::{Config, Seen, Server, Vars};
 use crate::facts::{certificate::Certificate, launch::Launch, raft::RaftLog, settings::Settings};
 use crate::systems::examine;
 use crate::systems::host::{Host, NoAnswer, Printed, Script, typed};
+use crate::systems::raft::census;
 use crate::systems::raft::compare::{Profile, digest};
 use crate::systems::tls::Name;
 use crate::systems::words::{ip, place, split_place, table};
@@ -134,7 +135,7 @@ async fn complete((host, vars): &(Host<'_>, Vars), own: &Server, usual: Option<&
     (it.data_dir, it.raft_dir) = (like.data_dir.clone(), format!("{}/raft", like.data_dir));
     (it.reading.name, it.raft_files) = (host.name.into(), vec![it.raft_dir.clone()]);
     let noted = gossip.iter().find(|(name, _)| name.starts_with(&format!("{}.", host.name))).map(|(_, at)| at);
-    let at = vars.nomad_address.as_ref().or(own.seen.ip.as_ref()).or(noted).map_or(host.address, String::as_str);
+    let at = vars.nomad_address.as_ref().or(own.seen.ip.as_ref()).or(noted).map_or(host.ssh_address(), String::as_str);
     let address = |advertised: &str, port: &str| place(at, with_port(advertised).map_or(port, |(_, port)| port));
     let ports = &like.seen.config;
     it.rpc_address = address(&ports.advertised_rpc, ports.rpc_port.as_deref().unwrap_or("4647"));
@@ -166,7 +167,7 @@ pub(super) async fn read(hosts: &[(Host<'_>, Vars)], known: Option<&str>) -> (Ve
     let all = join_all(hosts.iter().map(|(host, vars)| read_own(host, vars)).collect::<Vec<_>>()).await;
     let region = |it: &Server| it.seen.config.region.clone().unwrap_or("global".into());
     let usual = all.iter().rev().filter(|it| it.is_server).max_by_key(|it| {
-        let has_met = |host: &Host<'_>| it.seen.gossip.iter().any(|(_, at)| at == host.address);
+        let has_met = |host: &Host<'_>| it.seen.gossip.iter().any(|(_, at)| host.is_called(at));
         let silent = hosts.iter().filter(|(host, _)| !host.is_up() && has_met(host)).count();
         (silent + all.iter().filter(|other| other.seen.region == Some(region(it))).count(), it.seen.gossip.len())
     });
@@ -176,6 +177,9 @@ pub(super) async fn read(hosts: &[(Host<'_>, Vars)], known: Option<&str>) -> (Ve
     for it in all.iter_mut().filter(|it| it.seen.region != region) {
         it.other_region = it.seen.region.clone();
     }
+    let members: Vec<_> = all.iter().flat_map(|it| typed::<Vec<_>>(it.raft_log["servers"].clone())).flatten().collect();
+    let places = all.iter_mut().map(|it| (it.reading.id.as_ref(), &mut it.rpc_address)).collect();
+    census::place_silent(hosts.iter().map(|(host, _)| host), places, &members);
     (all, region)
 }
 

@@ -1,7 +1,7 @@
 //! The sentences for the causes that every Raft service has.
 
 use super::compare::CANNOT_START;
-use super::node::{Node, Product, those};
+use super::node::{Gaps, Node, Product, those};
 use crate::quorum::{Advice, Reading, Serves, State};
 use crate::systems::trouble::{self, Trouble};
 use crate::systems::words::{Messages, minus};
@@ -98,6 +98,11 @@ pub fn messages(product: &Product, nodes: &[Node], advice: &Advice) -> Messages 
         all.say(code, hosts, words.iter().fold(sentence.to_owned(), |text, (name, word)| text.replace(name, word)));
     }
     super::copies::add(&mut all, product, nodes, advice);
+    let gaps = Gaps::of(nodes);
+    if let Some(why) = gaps.refusal() {
+        all.when("unasked", true, why + ".");
+    }
+    all.when("missing", true, gaps.missing.map(|(_, sentence)| sentence).unwrap_or_default());
     if !are.alive.is_empty() {
         let (name, alive) = (product.name, are.alive.join(", "));
         all.say(

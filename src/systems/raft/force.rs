@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
 use super::new_log::{self, Move, NewLog};
-use super::node::{Node, Product, those};
+use super::node::{Gaps, Node, Product, those};
 use super::read::ports;
 use crate::facts::raft::RaftLog;
 use crate::quorum::{Advice, FromSnapshot, Member, Refusal, Role, State};
@@ -179,6 +179,7 @@ impl Force<'_> {
     pub fn judge(&self, read: Read, refusals: &mut Refusals) -> (Forced, Targets) {
         let Read { mut forced, targets, cramped, answering, damaged } = read;
         let newest = targets.newest.as_deref().unwrap_or("no server");
+        refusals.0.extend(Gaps::of(self.nodes).refusal());
         self.check_members(newest, &targets, refusals);
         refusals.0.extend(cramped);
         refusals.0.extend(super::compare::refusals(self.nodes.iter().map(|it| &it.reading), &self.advice.survivors));

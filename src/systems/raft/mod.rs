@@ -1,13 +1,16 @@
 //! The questions, causes and guards that the products with Raft share.
 
 pub mod causes;
+pub mod census;
 pub mod compare;
 pub mod copies;
 pub mod digests;
 pub mod fence;
+pub mod finder;
 pub mod force;
+pub mod hints;
 mod new_log;
 mod node;
 pub mod read;
 
-pub use node::{Node, Pod, Product, those};
+pub use node::{Gaps, Node, Pod, Product, those};

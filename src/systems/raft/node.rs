@@ -21,7 +21,10 @@ impl Product {
     pub fn cluster(&self, nodes: &[Node]) -> Cluster {
         let reading =
             |it: &Node| Reading { parked: it.state == State::Silent && it.pod.is_stopped(), ..it.reading.clone() };
+        let gaps = Gaps::of(nodes);
         Cluster {
+            concerns: gaps.missing.into_iter().map(|(host, _)| ("missing".to_owned(), vec![host])).collect(),
+            halted: gaps.halts,
             servers: nodes.iter().map(reading).collect(),
             product: Some(self.name.to_owned()),
             starts_from_snapshot: true,
@@ -53,8 +56,33 @@ impl Pod {
     }
 }
 
+/// The servers that an inspection has not seen. All nodes of a cluster have the same.
+#[derive(Clone, Debug, Default)]
+pub struct Gaps {
+    /// A host by whose hints there should be more servers, and the sentence on that.
+    pub missing: Option<(String, String)>,
+    /// The voters that the inventory has, and `servers` lacks.
+    pub left_out: Vec<String>,
+    /// Whether no advice can be given without those.
+    pub halts: bool,
+}
+
+impl Gaps {
+    pub fn of(nodes: &[Node]) -> Self {
+        nodes.first().map(|node| node.gaps.clone()).unwrap_or_default()
+    }
+
+    /// The reason against a new quorum without the servers that were left out.
+    pub fn refusal(&self) -> Option<String> {
+        let why = "which the inventory has and `servers` leaves out. The newest data may be there: name all servers, \
+            also those that are down";
+        (!self.left_out.is_empty()).then(|| format!("Raft also has {}, {why}", self.left_out.join(", ")))
+    }
+}
+
 #[derive(Clone, Debug, Default)]
 pub struct Node {
+    pub gaps: Gaps,
     pub reading: Reading,
     pub pod: Pod,
     pub data_dir: String,

@@ -2,6 +2,7 @@
 //! what the advice means for its runbooks.
 
 mod config;
+mod members;
 mod model;
 mod seal;
 mod server;
@@ -13,7 +14,7 @@ mod ways;
 pub use state::ending;
 
 use super::host::Host;
-use super::raft::{fence, force};
+use super::raft::{census, fence, force};
 use super::system::{Picture, Refusals, Request, System};
 use super::words::table;
 use crate::quorum::{self, Advice};
@@ -55,12 +56,16 @@ impl System for Vault {
     type Cluster = Cluster;
     type Targets = Targets;
 
-    async fn read(Request { hosts, way, params, context }: &Request<'_, Self>) -> Self::Read {
+    async fn read(request @ Request { hosts, way, params, context }: &Request<'_, Self>) -> Self::Read {
         let mut servers = settings::read(hosts).await;
         let hosts: Vec<Host<'_>> = hosts.iter().map(|(host, _)| host.clone()).collect();
         let (mut advice, mut force, mut fence) = Default::default();
         if *way != Some(Way::Settings) {
             state::read(&hosts, &mut servers, way.is_none()).await;
+            let gaps = census::gaps(request, &hosts, servers.iter().map(|it| &it.reading).collect()).await;
+            for it in &mut servers {
+                it.seen.gaps = gaps.clone();
+            }
             let only = Some(params.only.clone()).filter(|only| !only.is_empty());
             let lost = (*way == Some(Way::Force)).then(|| params.force.lost.clone());
             advice = quorum::advise(&quorum::Cluster { only, lost, ..cluster(&servers) });

@@ -9,7 +9,7 @@ use crate::facts::settings::Settings;
 use crate::quorum::{self, Log, Reading, Serves};
 use crate::systems::examine::{Signs, Subject};
 use crate::systems::host::{Answer, Host, Http, Response};
-use crate::systems::raft::{Node, Pod};
+use crate::systems::raft::{Gaps, Node, Pod};
 use crate::systems::tls::Tls;
 use crate::systems::trouble::Trouble;
 use crate::systems::words::split_place;
@@ -18,6 +18,7 @@ use crate::systems::words::split_place;
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Vars {
     pub vault_service: Option<String>,
+    pub vault_expected_servers: Option<usize>,
     pub vault_data_dir: Option<String>,
     pub vault_log: Option<String>,
     pub vault_http_addr: Option<String>,
@@ -106,6 +107,7 @@ pub struct Server {
 
 #[derive(Clone, Default)]
 pub struct Seen {
+    pub gaps: Gaps,
     pub is_up: bool,
     pub vars: Vars,
     pub settings: Settings,
@@ -175,7 +177,7 @@ impl Server {
     pub fn node(&self) -> Node {
         let (reading, data_dir) = (self.reading.clone(), self.seen.subject.data_dir.clone());
         let raft_log = json!({ "path": self.file("raft"), "state_file": self.file("vault.db") });
-        Node { reading, pod: self.seen.vars.pod.clone(), data_dir, raft_log }
+        Node { gaps: self.seen.gaps.clone(), reading, pod: self.seen.vars.pod.clone(), data_dir, raft_log }
     }
 
     /// Its log, unless that is damaged or may not be the one in use.

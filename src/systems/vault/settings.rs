@@ -10,16 +10,21 @@ use crate::facts::launch::Launch;
 use crate::facts::volume::Volume;
 use crate::systems::examine::{Subject, volume};
 use crate::systems::host::{Answer, Host, NoAnswer, Printed, Response, Script, ask_if, typed};
-use crate::systems::raft::read;
+use crate::systems::raft::{census, read};
 use crate::systems::words::{place, split_place, union};
 
 const RESOLVE: Script = Script { name: "resolve.sh", text: include_str!("resolve.sh") };
 /// `?` stands for a byte that no ID has.
 const ID: Script = Script { name: "id.sh", text: r#"head -c "$2" "$1" 2>/dev/null | tr -c '\n0-9A-Za-z:._-' '?'"# };
 
+/// The keys of the probe `settings` that find a server's configuration.
+pub fn sources(vars: &Vars) -> Json {
+    json!({ "service": vars.vault_service.as_deref().unwrap_or("vault"), "files": ["-config"],
+        "program": ["vault server", "bao server"], "default_files": ["/etc/vault.hcl", "/etc/vault.d", "/etc/openbao"] })
+}
+
 async fn read_config(host: &Host<'_>, vars: &Vars) -> Server {
-    let sources = json!({ "service": vars.vault_service.as_deref().unwrap_or("vault"), "files": ["-config"],
-        "program": ["vault server", "bao server"], "default_files": ["/etc/vault.hcl", "/etc/vault.d", "/etc/openbao"] });
+    let sources = sources(vars);
     let ((settings, config), (_, told)) = tokio::join!(host.settings(sources.clone()), host.settings(sources.clone()));
     let mut it = Server::default();
     it.seen = Seen { is_up: host.is_up(), vars: vars.clone(), settings, config, told, ..it.seen };
@@ -192,15 +197,22 @@ fn locate(host: &Host<'_>, it: &mut Server, newest: &Server, usual: &Seen) {
     let own = listed(it, it.node_id.as_deref());
     let same = own.clone().filter(|own| it.seen.names.iter().any(|[at, .., is_own]| at == own && is_own == "yes"));
     let is_it = |[_, name, short, ip, _]: &&[String; 5]| {
-        ip == host.address || name == host.address || name == host.name || short == host.name
+        host.destination.contains(ip)
+            || ip == host.address
+            || name == host.address
+            || name == host.name
+            || short == host.name
     };
     let named = newest.seen.names.iter().find(is_it).map(|[at, ..]| at.clone());
     let known = it.seen.vars.vault_rpc_address.clone().or(same).or(it.own_rpc_address.clone()).or(own).or(named);
     let like = it.seen.told.raft_place().or(usual.told.raft_place()).unwrap_or(":8201".into());
     let by_id = listed(newest, Some(host.name)).filter(|_| !host.is_up());
-    it.rpc_address = known.or(by_id).unwrap_or(place(host.address, split_place(&like).1));
+    it.rpc_address = known.or(by_id).unwrap_or(place(host.ssh_address(), split_place(&like).1));
+}
+
+fn locate_api(host: &Host<'_>, it: &mut Server, usual: &Seen) {
     let port = if it.seen.config.listeners.is_empty() { usual } else { &it.seen }.outer.bound().1;
-    it.api_places = union(&[&[host.address, split_place(&it.rpc_address).0].map(|at| place(at, port))]);
+    it.api_places = union(&[&[host.ssh_address(), split_place(&it.rpc_address).0].map(|at| place(at, port))]);
 }
 
 pub async fn read(hosts: &[(Host<'_>, Vars)]) -> Vec<Server> {
@@ -217,5 +229,8 @@ pub async fn read(hosts: &[(Host<'_>, Vars)]) -> Vec<Server> {
     let informed = servers.iter().filter(|it| !it.seen.names.is_empty());
     let newest = informed.max_by_key(|it| (it.seen.disk.term, it.seen.disk.index)).cloned().unwrap_or_default();
     hosts.iter().zip(&mut servers).for_each(|((host, _), it)| locate(host, it, &newest, usual));
+    let places = servers.iter_mut().map(|it| (it.node_id.as_ref(), &mut it.rpc_address)).collect();
+    census::place_silent(hosts.iter().map(|(host, _)| host), places, &newest.copy.servers);
+    hosts.iter().zip(&mut servers).for_each(|((host, _), it)| locate_api(host, it, usual));
     servers
 }

@@ -91,7 +91,7 @@ fn messages(servers: &[Server], advice: &Advice, is_opaque: bool) -> Messages {
 
 pub fn judge(servers: &[Server], found: &mut Cluster) {
     let mut input = cluster(servers);
-    input.halted = servers.iter().any(|it| it.restoring || it.unsupported().is_some());
+    input.halted |= servers.iter().any(|it| it.restoring || it.unsupported().is_some());
     input.opaque = servers.iter().any(|it| it.unsupported().is_some() && (it.foreign.is_none() || it.status.is_none()));
     let Advice { are, leader, .. } = quorum::advise(&input);
     let works = servers.iter().any(|it| it.active && it.reading.serves == Some(Serves::Ok));
@@ -104,7 +104,7 @@ pub fn judge(servers: &[Server], found: &mut Cluster) {
         ("interrupted", those(servers, |it| it.restoring)),
         ("stale", are.stale),
     ];
-    input.concerns = concerns.map(|(code, hosts)| (code.into(), hosts)).into();
+    input.concerns.extend(concerns.map(|(code, hosts)| (code.into(), hosts)));
     found.advice = quorum::advise(&input);
     let advice @ Advice { are, start, join, replace, readdress, .. } = &found.advice;
     found.messages = messages(servers, advice, input.opaque);

@@ -1,0 +1,39 @@
+//! The hints of etcd about its members.
+
+use serde_json::{Value as Json, json};
+
+use super::model::{Params, Vars};
+use super::{Etcd, settings};
+use crate::facts::etcd::EtcdLog;
+use crate::systems::host::{Host, ask_if};
+use crate::systems::members::Member;
+use crate::systems::raft::census::Hinting;
+use crate::systems::raft::finder::{Finder, Told};
+
+impl Hinting for Etcd {
+    const JOIN_LIST: &'static str = "initial-cluster";
+
+    fn sources(vars: &Vars) -> Json {
+        let keys =
+            json!({ "except": settings::NO_MEMBERS, "lists": { "joins": settings::sources("initial_cluster") } });
+        settings::probe(vars.etcd_service.as_deref(), keys)
+    }
+
+    fn given(vars: &Vars) -> Option<usize> {
+        vars.etcd_expected_servers
+    }
+}
+
+impl Finder for Etcd {
+    async fn tell((host, vars): &(Host<'_>, Vars), _: &Params) -> Option<Told> {
+        let (own, patient) = (settings::read(host, vars, &Json::Null).await.own, host.within(300));
+        let log = patient.fact::<EtcdLog>(json!({ "etcd_log": { "path": own.data_dir, "wal": own.wal_dir } }));
+        let log = ask_if(!own.data_dir.is_empty(), log).await.unwrap_or_default();
+        let members = log.members.into_iter().flatten().filter_map(|it| {
+            let name = Some(it.name).filter(|name| !name.is_empty());
+            Some(Member { id: Some(it.id), name, address: it.urls.into_iter().next()? })
+        });
+        let address = own.peer_url.split(',').next().unwrap_or_default().to_owned();
+        Some(Told { id: log.member, address, members: members.collect(), ..Told::default() })
+    }
+}

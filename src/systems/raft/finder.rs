@@ -1,0 +1,162 @@
+//! The way `members`: finds the servers of a product among any hosts, and the machines that each of them knows.
+
+use std::marker::PhantomData;
+
+use futures_util::future::join_all;
+use serde::Serialize;
+
+use super::census::{self, Hinting};
+use super::hints::{Hints, Standing};
+use crate::base::BoxFuture;
+use crate::facts::raft::RaftLog;
+use crate::systems::host::{Host, Printed, Script, ask_if};
+use crate::systems::members::{Entry, Member, bare, machine};
+use crate::systems::system::{AnySystem, Input, Names, Output, Picture, Refusals, Request, System};
+use crate::systems::words::{ip, place, union};
+
+const WAY: &str = "members";
+const NAMES: Script = Script { name: "names.sh", text: include_str!("../../../runbooks/raft/scripts/names.sh") };
+
+/// The account of one server.
+#[derive(Default)]
+pub struct Told {
+    pub id: Option<String>,
+    /// Its address for Raft.
+    pub address: String,
+    /// Its Raft configuration.
+    pub members: Vec<Member>,
+    pub gossip: Vec<(Member, Standing)>,
+    /// The path of Serf's snapshot, and the ending of the names of this cluster in it.
+    pub snapshot: Option<(String, String)>,
+}
+
+pub trait Finder: Hinting {
+    /// Reads a host that has the program. `None` if that is only a client.
+    fn tell(host: &(Host<'_>, Self::Vars), params: &Self::Params) -> impl Future<Output = Option<Told>> + Send;
+}
+
+pub fn configuration(log: &RaftLog) -> Vec<Member> {
+    log.servers
+        .iter()
+        .flatten()
+        .map(|it| Member { id: Some(it.id.clone()), name: None, address: it.address.clone() })
+        .collect()
+}
+
+/// Takes the names that Serf has saved, which need neither a running server nor a token.
+async fn read_names(host: &Host<'_>, (file, ending): &(String, String), members: &mut [Member], hints: &mut Hints) {
+    let listed = hints.joins.iter().map(|it| place(&it.address, "0"));
+    let places = members.iter().map(|it| it.address.clone()).chain(listed).collect::<Vec<_>>().join(" ");
+    let table = host.script(NAMES, &[file, &places]).await.and_then(Printed::text).unwrap_or_default();
+    for (at, name) in table.lines().skip(1).filter_map(|line| line.split_once(' ')) {
+        // the members of its Raft are of its region, whatever its settings say now
+        let short = name.rsplit_once('.').filter(|_| !ending.is_empty()).map_or(name, |(short, _)| short);
+        for member in members.iter_mut().chain(&mut hints.joins).filter(|it| bare(&it.address) == bare(at)) {
+            member.name = Some(name.strip_suffix(ending).unwrap_or(short).to_owned());
+        }
+        let foreign = Member { address: at.into(), ..Member::default() };
+        hints.gossip.extend((!name.ends_with(ending)).then_some((foreign, Standing::Foreign)));
+    }
+}
+
+async fn entry<S: Finder>(own: &(Host<'_>, S::Vars), params: &S::Params, mut hints: Hints) -> Option<Entry> {
+    let host = &own.0;
+    let (told, machine) = tokio::join!(S::tell(own, params), machine(host));
+    let Told { id, address, mut members, gossip, snapshot } = told?;
+    (hints.own, hints.gossip) = (union(&[&[address], &hints.own]), gossip);
+    let (count, partial) = (members.len().max(1), members.is_empty());
+    ask_if(partial || hints.expected(&members, count).0 > count, census::resolve(host, &mut hints, &members)).await;
+    // a name may mean something only on the servers
+    let by_ip = |it: &Member| match hints.places(it)[..] {
+        [name, at] if ip(name).is_none() => {
+            Member { id: None, name: it.name.clone().or(Some(name.into())), address: at.into() }
+        }
+        _ => it.clone(),
+    };
+    hints.joins = hints.joins.iter().map(by_ip).collect();
+    if let Some(snapshot) = &snapshot {
+        read_names(host, snapshot, &mut members, &mut hints).await;
+    }
+    let (expected, _) = hints.expected(&members, count);
+    let suspects = hints.suspects(&members, if partial { usize::MAX } else { expected.saturating_sub(count) });
+    Some(Entry {
+        host: host.name.into(),
+        id,
+        machine,
+        addresses: hints.own,
+        members,
+        hints: suspects,
+        expected,
+        partial,
+    })
+}
+
+#[derive(Default, Serialize)]
+struct Found {
+    servers: Vec<Entry>,
+    /// The hosts that are shown to have no server.
+    without: Vec<String>,
+}
+
+struct Search<S>(PhantomData<S>);
+
+impl<S: Finder> System for Search<S> {
+    const NAME: &'static str = S::NAME;
+    const WAYS: &'static [(&'static str, ())] = &[(WAY, ())];
+
+    type Way = ();
+    type Params = S::Params;
+    type Vars = S::Vars;
+    type Read = Found;
+    type Server = S::Server;
+    type Cluster = Found;
+    type Targets = S::Targets;
+
+    async fn read(Request { hosts, params, .. }: &Request<'_, Self>) -> Found {
+        let (mut asked, mut found) = (Vec::new(), Found::default());
+        for own in hosts {
+            asked.push(async move {
+                // with a named user, a host that refuses sudo does not fail the search of all others
+                let (settings, hints) = census::read::<S>(&own.0.as_user("root"), &own.1).await;
+                let entry = ask_if(settings.launch.found?, entry::<S>(own, params, hints)).await;
+                Some(entry.flatten().ok_or(own.0.name))
+            });
+        }
+        for answer in join_all(asked).await.into_iter().flatten() {
+            match answer {
+                Ok(entry) => found.servers.push(entry),
+                Err(host) => found.without.push(host.to_owned()),
+            }
+        }
+        // if nothing was found, such a refusal is the reason, and fails the step
+        for (host, _) in hosts {
+            ask_if(found.servers.is_empty() && !found.without.iter().any(|it| it == host.name), machine(host)).await;
+        }
+        found
+    }
+
+    fn judge(request: &Request<'_, Self>, cluster: Found) -> Picture<Self> {
+        let servers = request.hosts.iter().map(|_| S::Server::default()).collect();
+        Picture { servers, cluster, targets: S::Targets::default(), refusals: Refusals::default(), needs: Vec::new() }
+    }
+}
+
+/// A product with the way `members`, and its outputs `servers` and `without`.
+pub struct WithMembers<S>(pub S);
+
+impl<S: Finder> AnySystem for WithMembers<S> {
+    fn name(&self) -> &'static str {
+        S::NAME
+    }
+
+    fn names(&self) -> Names {
+        let mut names = self.0.names();
+        names.ways.push(WAY);
+        names.cluster.extend(["servers", "without"].map(Into::into));
+        names
+    }
+
+    fn inspect<'a>(&self, input: Input<'a>) -> BoxFuture<'a, Result<Output, serde_json::Error>> {
+        if input.way == Some(WAY) { Search::<S>(PhantomData).inspect(input) } else { self.0.inspect(input) }
+    }
+}

@@ -1,0 +1,123 @@
+//! Works out how many servers a cluster should have, and which machines it lacks. Pure.
+//!
+//! Raft's configuration alone does not tell: an autopilot drops a dead server within seconds, and gossip then says that it has
+//! left. But a join list may be out of date or name a load balancer, and gossip remembers servers that were replaced. So both
+//! only ever ask for an odd size, and a cluster of that size is whole, whichever machines it has.
+
+use std::collections::BTreeMap;
+
+use crate::systems::members::{Member, bare};
+use crate::systems::words::ip;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Standing {
+    /// It is alive, or has failed.
+    Present,
+    Left,
+    /// It is a client, or of another region.
+    Foreign,
+}
+
+/// The hints of one server.
+#[derive(Clone, Debug, Default)]
+pub struct Hints {
+    /// The size in the inventory. It overrules all else.
+    pub given: Option<usize>,
+    /// The size in its settings.
+    pub size: usize,
+    pub gossip: Vec<(Member, Standing)>,
+    pub joins: Vec<Member>,
+    /// Its own names and addresses.
+    pub own: Vec<String>,
+    /// The IP addresses of host names.
+    pub resolved: BTreeMap<String, Vec<String>>,
+}
+
+/// The hint that asks for most servers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Source {
+    Gossip,
+    JoinList,
+    Size,
+    Inventory,
+}
+
+fn odd_at_most(count: usize) -> usize {
+    count.saturating_sub(1 - count % 2)
+}
+
+/// The machines of a join list: `HOST`, `HOST:PORT`, a URL, or etcd's `NAME=URL,…`. A cloud's query names none.
+pub fn joins(list: &[String]) -> Vec<Member> {
+    let member = |item: &str| {
+        let (name, at) = item.trim().split_once('=').map_or((None, item.trim()), |(name, url)| (Some(name), url));
+        let is_plain = |c: char| c.is_ascii_alphanumeric() || "-_.".contains(c);
+        let is_name = bare(at).starts_with(|c: char| c.is_ascii_alphanumeric()) && bare(at).chars().all(is_plain);
+        let is_machine = (is_name || ip(bare(at)).is_some()) && (name.is_none() || at.starts_with("http"));
+        is_machine.then(|| Member { id: None, name: name.map(Into::into), address: bare(at).into() })
+    };
+    list.iter().filter(|it| !it.contains("provider=")).flat_map(|it| it.split(',')).filter_map(member).collect()
+}
+
+impl Hints {
+    /// The address of a machine as it is written, and its IP addresses.
+    pub fn places<'a>(&'a self, member: &'a Member) -> Vec<&'a str> {
+        let at = bare(&member.address);
+        std::iter::once(at).chain(self.resolved.get(at).into_iter().flatten().map(String::as_str)).collect()
+    }
+
+    fn is_same(&self, one: &Member, other: &Member) -> bool {
+        let names = |it| [self.places(it), it.name.as_deref().into_iter().collect()].concat();
+        one.id.is_some() && one.id == other.id || names(one).iter().any(|name| names(other).contains(name))
+    }
+
+    /// Those that are neither this server nor `known`, each once.
+    fn new_ones<'a>(&self, all: impl IntoIterator<Item = &'a Member>, known: &[Member]) -> Vec<Member> {
+        let is_local = |at: &str| at == "localhost" || ip(at).is_some_and(|ip| ip.is_loopback() || ip.is_unspecified());
+        let mut new: Vec<Member> = Vec::new();
+        for member in all {
+            let is_own = self.places(member).iter().any(|at| is_local(at) || self.own.iter().any(|it| bare(it) == *at));
+            if !is_own && !known.iter().chain(&new).any(|it| self.is_same(it, member)) {
+                new.push(member.clone());
+            }
+        }
+        new
+    }
+
+    fn in_gossip(&self, standing: Standing, known: &[Member]) -> Vec<Member> {
+        self.new_ones(self.gossip.iter().filter(|(_, own)| *own == standing).map(|(member, _)| member), known)
+    }
+
+    /// The other servers of its join list. A name with several addresses is no one machine.
+    fn listed(&self) -> Vec<Member> {
+        let is_one =
+            |it: &&Member| self.places(it).into_iter().filter_map(ip).filter(std::net::IpAddr::is_ipv4).count() < 2;
+        let is_foreign =
+            |it: &Member| self.gossip.iter().any(|(one, is)| *is == Standing::Foreign && self.is_same(one, it));
+        self.new_ones(self.joins.iter().filter(is_one).filter(|it| !is_foreign(it)), &[])
+    }
+
+    /// The number of servers that there should be, where `count` machines are `known`.
+    pub fn expected(&self, known: &[Member], count: usize) -> (usize, Source) {
+        let [present, left] = [Standing::Present, Standing::Left].map(|it| self.in_gossip(it, known).len());
+        let by_gossip = (odd_at_most(count + present.max(left.min(1))), Source::Gossip);
+        let most =
+            by_gossip.max((odd_at_most(self.listed().len() + 1), Source::JoinList)).max((self.size, Source::Size));
+        self.given.map_or(most, |size| (size, Source::Inventory))
+    }
+
+    /// The machines that fill so many places, the surest first. A kind of hint that names too many is not followed.
+    pub fn suspects(&self, known: &[Member], places: usize) -> Vec<Member> {
+        let (left, listed) = (self.in_gossip(Standing::Left, known), self.listed());
+        let both = left.iter().filter(|it| listed.iter().any(|other| self.is_same(it, other))).cloned().collect();
+        // a lone entry is usually a load balancer or a name for all servers
+        let listed = if self.joins.len() > 1 { listed } else { Vec::new() };
+        let mut found = Vec::new();
+        for kind in [self.in_gossip(Standing::Present, known), both, left, listed] {
+            let new = self.new_ones(&kind, &[known, &found].concat());
+            if found.len() + new.len() <= places {
+                found.extend(new);
+            }
+        }
+        found
+    }
+}

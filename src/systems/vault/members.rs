@@ -1,0 +1,34 @@
+//! The hints of Vault about its servers.
+
+use serde_json::{Value as Json, json};
+
+use super::model::Params;
+use super::server::Vars;
+use super::{Vault, settings};
+use crate::systems::host::Host;
+use crate::systems::members::Member;
+use crate::systems::raft::census::Hinting;
+use crate::systems::raft::finder::{Finder, Told, configuration};
+
+impl Hinting for Vault {
+    const JOIN_LIST: &'static str = "retry_join";
+
+    fn sources(vars: &Vars) -> Json {
+        let mut probe = settings::sources(vars);
+        probe["lists"] = json!({ "joins": ["storage.raft.retry_join.leader_api_addr"] });
+        probe
+    }
+
+    fn given(vars: &Vars) -> Option<usize> {
+        vars.vault_expected_servers
+    }
+}
+
+impl Finder for Vault {
+    async fn tell(own: &(Host<'_>, Vars), _: &Params) -> Option<Told> {
+        let it = settings::read(std::slice::from_ref(own)).await.pop()?;
+        // an ID is often the name of the host
+        let members = it.raft().into_iter().flat_map(configuration).map(|it| Member { name: it.id.clone(), ..it });
+        Some(Told { members: members.collect(), id: it.node_id, address: it.rpc_address, ..Told::default() })
+    }
+}
