@@ -104,3 +104,19 @@ fn no_quorum_is_forced_past_the_inventory() {
     let forced = partial.inspect(Some("force"), json!({ "lost": ["consul-3"], "unlisted": ["10.66.0.12:8300"] }));
     assert!(forced["refusal"].as_str().unwrap().contains("consul-2, which the inventory has"));
 }
+
+#[test]
+fn gossip_names_members_and_the_dropped_server() {
+    let peer = |n: u8, status: u8| json!({ "Name": format!("c{n}"), "Addr": at(n).address, "Status": status, "Tags": { "role": "consul" } });
+    let voter = |n: u8| json!({ "id": n.to_string(), "address": at(n).address + ":8300", "voter": true });
+    let gossip = json!([peer(1, 1), peer(2, 1), peer(3, 3)]).to_string();
+    let found = Recording::of("consul", "healthy")
+        .add("consul-1", r#"settings "consul agent": size, …"#, &json!({ "launch": { "found": true } }))
+        .add("consul-2", r#"settings "consul agent": size, …"#, &json!({ "launch": { "found": false } }))
+        .add("consul-1", r#"{"raft_log":"/var/lib/consul/raft"}"#, &json!({ "servers": [voter(1), voter(2)] }))
+        .add("consul-1", "http /v1/agent/members", &json!({ "status": 200, "body": gossip }))
+        .inspect(Some("members"), json!({}));
+    let server = &found["servers"][0];
+    assert_eq!([&server["members"][1]["name"], &server["hints"][0]["name"]], ["c2", "c3"]);
+    assert_eq!(found["without"], json!(["consul-2"]));
+}

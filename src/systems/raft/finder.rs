@@ -77,6 +77,11 @@ async fn entry<S: Finder>(own: &(Host<'_>, S::Vars), params: &S::Params, mut hin
     if let Some(snapshot) = &snapshot {
         read_names(host, snapshot, &mut members, &mut hints).await;
     }
+    // Serf writes its snapshot late
+    for member in members.iter_mut().filter(|it| it.name.is_none()) {
+        let there = hints.gossip.iter().filter(|(it, _)| it.address == bare(&member.address));
+        member.name = there.max_by_key(|(it, _)| it.id == member.id).and_then(|(it, _)| it.name.clone());
+    }
     let (expected, _) = hints.expected(&members, count);
     let suspects = hints.suspects(&members, if partial { usize::MAX } else { expected.saturating_sub(count) });
     Some(Entry {
