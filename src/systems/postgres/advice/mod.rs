@@ -71,7 +71,11 @@ pub fn advise<'a>(view: &View<'a>) -> Advice<'a> {
     let mut unclaimed = head.idle_slots.clone();
     unclaimed.retain(|slot| !standbys.any(|it| it.slot == *slot));
     // a physical slot may wait for a standby that is away
-    advice.idle_slots.clone_from(if whole || head.disk_full { &unclaimed } else { &head.idle_logical });
+    advice.idle_slots.clone_from(if whole && !lacks_server || head.disk_full {
+        &unclaimed
+    } else {
+        &head.idle_logical
+    });
 
     let may_act = !blind && !view.managed.some();
     advice.out = installed.that(|_| live).but(&[&view.head, &view.following, &view.holding, &view.foreign]);
