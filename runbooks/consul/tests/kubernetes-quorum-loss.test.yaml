@@ -1,6 +1,6 @@
 test: consul/kubernetes-quorum-loss   # consul/quorum-loss has the other cases
 inventory:
-  "consul-server-[0:2]":
+  "consul-server-[0:2]": &pod
     groups: [ consul_servers ]
     address: "10.77.0.1{{n}}"
     vars: { consul_log: /log, pod_state: listed }
@@ -76,8 +76,13 @@ cases:
     world: { consul-server-0: { commands: { holds.sh * key *: { stdout: "no" } } } }
     expect: { outcome: refused, message: app/key, changed: [] }
 
-  - name: a pod that is left out is named in `unlisted`
-    params: { servers: "consul-server-[0:1]", lost: consul-server-1, unlisted: [ "10.77.0.12:8300" ] }
+  - name: a pod that the inventory has cannot be `unlisted`
+    params: &unlisted { servers: "consul-server-[0:1]", lost: consul-server-1, unlisted: [ "10.77.0.12:8300" ] }
+    expect: { outcome: refused, message: "consul-server-2, which the inventory has", changed: [] }
+
+  - name: a pod that is gone is named in `unlisted`
+    inventory: { "consul-server-[0:2]": null, "consul-server-[0:1]": *pod, consul-server-2: {} }
+    params: *unlisted
     expect: { outcome: ok }
 
   - name: a pod that is left out is not named
