@@ -15,8 +15,21 @@ sound=$(ask data_directory) || echo "unsound=$(ask port 2>&1 |
   grep -oE '(in file|configuration file) "[^"]*"( line [0-9]+|: [A-Za-z/ ]+$)?' | head -n 1)"
 data=$(readlink -m "${sound:-${data:-$PG_HOME}}")
 printf '%s\n' "bin=$bin" "user=$PG_OWNER" "data=$data" "now=$(date +%s)"
-for name in $SETTINGS; do printf '%s=' "$name" && ask "$name" || echo; done
-[ -z "$(ask restore_command)" ] || echo restore_command=set
+# Each question starts the program. A setting that is off or empty by default needs none, unless a file may have it.
+keys=$(grep -ah . "$PG_CONF" "${PG_CONF%/*}"/conf.d/*.conf "$data/postgresql.auto.conf" | awk '
+  /^include_dir = .conf\.d.([ \t]|$)/ && !usual++ { next }
+  match($1, /^[A-Za-z_.]+/) { printf " %s ", tolower(substr($1, 1, RLENGTH)) }')
+may_have() { case $keys in '' | *" include"* | *" $1 "*) ;; *) false ;; esac; }
+for name in $SETTINGS; do
+  case $name in
+    port | unix_socket_directories | listen_addresses | max_*) ;;
+    ssl_cert_file) may_have ssl ;;
+    log_directory) may_have logging_collector ;;
+    *) may_have "$name" ;;
+  esac || continue
+  printf '%s=' "$name" && ask "$name" || echo
+done
+! may_have restore_command || [ -z "$(ask restore_command)" ] || echo restore_command=set
 for it in /base /global /standby.signal /recovery.signal /backup_label .rewinding /patroni.dynamic.json \
   /postgresql-auto-failover.conf; do [ ! -e "$data$it" ] || echo "has=${it#/}"; done
 ! grep -qsE '"pause": *true' "$data/patroni.dynamic.json" || echo patroni=paused

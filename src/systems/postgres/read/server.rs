@@ -1,5 +1,8 @@
 //! Reads one server, running or stopped.
 
+use std::pin::pin;
+use std::time::Duration;
+
 use serde_json::{Map, Value as Json, json};
 
 use super::ask::{BLOCKED, CRASHES, FILES, HOST, LIVE, LOGIN, Lines, ask};
@@ -56,14 +59,12 @@ pub async fn read(host: &Host<'_>, it: &mut Server, params: &Params, only_names:
     (it.version, it.manager_paused) = (files.get("version").unwrap_or(0), by_patroni && files.has("patroni", "paused"));
     // each of these may wait, so they do it together
     let host = &host.with_env(&[("ONLY_NAMES", only_names.then_some("yes"))]);
-    let process = [&*files.text("pid"), &it.data];
-    let (live, upstream, volume, blocked) = tokio::join!(
-        ask_if(runs, ask(host, it, LIVE, &[])),
+    let (live, upstream, volume) = tokio::join!(
+        ask_if(runs, live(host, it, files.get("pid").filter(|_| !only_names))),
         ask_if(files.has("has", "standby.signal"), ask(host, it, LOGIN, &["upstream"])),
         ask_if(!only_names, examine::volume(host, &it.data, Some(&it.user))),
-        ask_if(runs && !only_names, ask(host, it, BLOCKED, &process)),
     );
-    let live = live.transpose()?.unwrap_or_default();
+    let (live, blocked) = live.transpose()?.unwrap_or_default();
     if only_names {
         (it.role, it.system) = (role(it, &files, &live, runs), files.text("Database system identifier"));
     } else {
@@ -75,7 +76,7 @@ pub async fn read(host: &Host<'_>, it: &mut Server, params: &Params, only_names:
         None => ask(host, it, LOGIN, &["upstream"]).await?,
     };
     answers(it, &files, &live)?;
-    it.stalled |= it.hung && matches!(&blocked, Some(Ok(Lines(said))) if said == "true");
+    it.stalled |= it.hung && blocked;
     if !only_names && !it.answers && matches!(it.role, Role::Standby | Role::Fenced) {
         let Lines(more) = ask(&host.with_env(&[("SETTINGS", Some(LIMITS))]), it, FILES, &[]).await?;
         files.0.extend(more.lines().filter(|line| line.starts_with("max_")).flat_map(|line| ["\n", line]));
@@ -87,6 +88,19 @@ pub async fn read(host: &Host<'_>, it: &mut Server, params: &Params, only_names:
             .await;
     }
     Ok(())
+}
+
+/// Asks a server that runs. While an answer is late, it also finds out whether this process waits for its disk.
+async fn live(host: &Host<'_>, it: &Server, pid: Option<String>) -> Answer<(Lines, bool)> {
+    let mut answer = pin!(ask(host, it, LIVE, &[]));
+    tokio::select! {
+        biased;
+        lines = &mut answer => return Ok((lines?, false)),
+        () = async { tokio::time::sleep(Duration::from_millis(500)).await }, if pid.is_some() => {}
+    }
+    let process = [pid.as_deref().unwrap_or_default(), &it.data];
+    let (lines, blocked) = tokio::join!(answer, ask(host, it, BLOCKED, &process));
+    Ok((lines?, blocked.is_ok_and(|said| said.0 == "true")))
 }
 
 fn control_flaw(files: &Lines) -> wal::Flaw {
