@@ -7,6 +7,7 @@ mod copies;
 mod etcd;
 mod examine;
 mod machines;
+mod manual;
 mod nomad;
 mod postgres;
 mod recording;
