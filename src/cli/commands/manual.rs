@@ -53,7 +53,7 @@ pub fn topic(topic: &str, command: &Command, manual: &Dir<'_>) -> Exit {
 /// The name and the text of each page, by name.
 pub fn pages<'a>(manual: &'a Dir<'_>) -> Vec<(&'a str, &'a str)> {
     let page = |file: &'a File<'_>| Some((file.path().to_str()?.strip_suffix(".md")?, file.contents_utf8()?));
-    let mut pages: Vec<_> = manual.files().filter_map(page).collect();
+    let mut pages: Vec<_> = manual.files().filter_map(page).filter(|(name, _)| *name != "SUMMARY").collect();
     pages.sort_unstable();
     pages
 }
