@@ -177,3 +177,16 @@ fn wrong_id_in_raft_needs_allow_outsider() {
         true
     );
 }
+
+#[test]
+fn stopped_server_with_a_template_has_not_moved() {
+    let template = |it: &mut Json| {
+        it["values"]["address"] = "{{ GetPrivateIP }}".into();
+        it["addresses"] = json!([{ "interface": "eth1", "ip": "10.66.5.3" }]);
+    };
+    let second =
+        |it: &mut Json| *it = serde_json::from_str(&it.to_string().replace("10.66.0.13", "10.66.5.3")).unwrap();
+    let all = recorded("mended").change("consul-3", "datacenter", template).change("consul-3", "raft_log", second);
+    assert_eq!(all.survey()["each"]["consul-3"]["serf_address"], "10.66.5.3:8301");
+    assert!(all.inspect(Some("restore"), json!({}))["rpc_places"].to_string().contains("10.66.5.3:8300"));
+}

@@ -87,7 +87,7 @@ fn quorum_loss_is_short() {
 fn the_library_is_short() {
     let all = lines(&files("runbooks", ".yaml")) + lines(&files("runbooks", ".sh"));
     // the goal is 7,000: lower this as the library shrinks
-    at_most(7650, [(all, "lines of YAML and shell".to_owned())]);
+    at_most(7500, [(all, "lines of YAML and shell".to_owned())]);
 }
 
 #[test]

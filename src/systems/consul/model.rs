@@ -156,6 +156,8 @@ pub struct Server {
     pub raft_protocol: Option<String>,
     pub rpc_address: String,
     pub own_rpc_address: Option<String>,
+    /// Its Raft address. If only a start would tell that, also each other address of its host.
+    pub rpc_places: Vec<String>,
     pub serf_address: String,
     pub http_addr: String,
     pub ca: Option<String>,
@@ -275,6 +277,8 @@ pub struct Cluster {
     /// The other outputs of `consul/survey`.
     pub survey: serde_json::Value,
     pub datacenter: Option<String>,
+    /// All Raft addresses that the servers may have.
+    pub rpc_places: Vec<String>,
     /// The settings of the servers, for people.
     pub overview: String,
     /// Whether a server is shown to have the canary key.
@@ -325,6 +329,7 @@ impl Cluster {
             datacenter: servers.iter().filter(|it| it.outsider.is_none()).find_map(|it| it.datacenter.clone()),
             has_canary: servers.iter().any(|it| !it.is_in(&params.force.lost) && it.canary.as_deref() == Some("yes")),
             expected_voters: servers.iter().filter(|it| !it.observer && !it.shares_zone).count(),
+            rpc_places: servers.iter().flat_map(|it| it.rpc_places.clone()).collect(),
             overview: parts.join("\n"),
             ..Self::default()
         }

@@ -269,14 +269,19 @@ impl Own<'_> {
         let guess = if let [only] = there[..] { &only.name } else { host.name };
         server.node_name = first([&vars.node_name, &config.node_name, &hostname, &member.name]).unwrap_or(guess.into());
         let (peer, own) = (gossip.iter().find(|it| it.name == server.node_name), first([&config.ip(), &member.addr]));
-        let ip =
-            first([&vars.consul_address, &own, &peer.map(|it| it.ip.clone())]).unwrap_or(host.ssh_address().into());
+        let addresses = settings.addresses.iter().map(|it| &it.ip);
+        let saved = addresses.clone().find(|ip| host.is_called(ip) && *ip != host.address).cloned();
+        let ip = first([&vars.consul_address, &own, &peer.map(|it| it.ip.clone()), &saved]);
+        let ip = ip.unwrap_or(host.ssh_address().into());
         let rpc = self.rpc_port().or(peer.and_then(|it| it.rpc_port.clone()));
         let serf = self.serf_port().or(peer.map(|it| it.serf_port.clone()));
         let rpc = rpc.or_else(|| all.iter().find_map(Self::rpc_port)).unwrap_or("8300".into());
         let serf = serf.or_else(|| all.iter().find_map(Self::serf_port)).unwrap_or("8301".into());
         server.rpc_address = vars.rpc_address.clone().unwrap_or_else(|| place(&ip, &rpc));
         server.serf_address = vars.serf_address.clone().unwrap_or_else(|| place(&ip, &serf));
+        let is_guess = first([&vars.rpc_address, &vars.consul_address, &own]).is_none();
+        server.rpc_places = addresses.filter(|_| is_guess).map(|ip| place(ip, &rpc)).collect();
+        server.rpc_places.push(server.rpc_address.clone());
         let port = self.rpc_port().or(member.tags.get("port").cloned());
         server.own_rpc_address =
             own.map(|ip| place(&ip, port.as_deref().unwrap_or(split_place(&server.rpc_address).1)));

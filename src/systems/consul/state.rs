@@ -13,7 +13,7 @@ use crate::systems::raft::read::{self, Stats};
 use crate::systems::raft::{census, compare};
 use crate::systems::system::Context;
 use crate::systems::trouble;
-use crate::systems::words::{mentions, minus, union};
+use crate::systems::words::{mentions, minus, place, split_place, union};
 
 /// A server without a leader may know no other token than that for recovery. Just after an outage, this can take over 10 s.
 pub(super) const INFO: &str = r#"[ -n "${CONSUL_RECOVERY_TOKEN-}" ] && CONSUL_HTTP_TOKEN=$CONSUL_RECOVERY_TOKEN timeout 12 consul info || timeout 12 consul info"#;
@@ -120,6 +120,12 @@ async fn read_one(host: &Host<'_>, server: &mut Server, stats: Option<Stats>, ot
     }
     let condition = examine::examine(&subject, &signs, &findings);
     let log = read::log(condition.copy, stats.as_ref(), &disk);
+    // a server has not moved while its host has the address from its log
+    let entry = log.servers.iter().find(|it| Some(&it.id) == server.node_id.as_ref()).map(|it| &it.address);
+    if let Some(address) = entry.filter(|at| **at != server.rpc_address && server.rpc_places.contains(at)) {
+        server.serf_address = place(split_place(address).0, split_place(&server.serf_address).1);
+        server.rpc_address.clone_from(address);
+    }
     let stands_by =
         server.shares_zone && log.servers.iter().any(|it| Some(&it.id) == server.node_id.as_ref() && !it.voter);
     let id = if server.seen.protocol == 2 { Some(server.rpc_address.clone()) } else { server.node_id.clone() };

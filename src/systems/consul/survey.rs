@@ -50,7 +50,7 @@ fn messages(servers: &[Server], best: Option<&Server>, advice: &Advice, down: &[
          inventory.",
     );
     let sentence = "The Raft log of HOSTS is behind, and has not grown for 8 seconds. Check the disk there.";
-    all.say("requests_hang", those(servers, |it| it.seen.lags), sentence);
+    all.say("requests_hang", those(servers, |it| it.seen.lags && it.reading.obstacle.is_none()), sentence);
     all.say(
         "requests_hang",
         those(servers, |it| it.cause.as_deref() == Some("requests_hang")),

@@ -93,6 +93,7 @@ pub fn messages(product: &Product, nodes: &[Node], advice: &Advice) -> Messages 
             "pod_stopped" => those(nodes, |node| node.pod.is_stopped() && are.silent.contains(&node.name)),
             "scaled_down" => scale_up.iter().cloned().collect(),
             "unasked" => advice.gone.iter().filter(|_| is_unasked).map(|member| member.address.clone()).collect(),
+            "catching_up" => minus(advice.cause(code), &[advice.cause("settings"), advice.cause("address")].concat()),
             _ => advice.cause(code).to_vec(),
         };
         all.say(code, hosts, words.iter().fold(sentence.to_owned(), |text, (name, word)| text.replace(name, word)));

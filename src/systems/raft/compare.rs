@@ -16,7 +16,6 @@ const KEYS: Script = Script {
     name: "keys.sh",
     text: r#"[ -e "$1" ] || exit 0; keys=$(tr -c A-Za-z0-9+/= ' ' <"$1"); for key in $keys; do sum=$(printf %s "$key" | sha256sum); printf '%.8s\n' "$sum"; done"#,
 };
-const OTHER_KEY: &str = "its gossip key differs from another server's; its keyring file counts more than `encrypt`";
 /// The start of `why` for a copy that counts as damaged only by the server's error.
 pub(super) const CANNOT_START: &str = "it does not start on its data";
 
@@ -142,13 +141,18 @@ pub fn compare(readings: &mut [Reading], profiles: &[Profile], found: &[Credenti
         }
         // Raft may have given the ID to the copy, so both are named
         let twin = own.id.as_ref().filter(|_| found.iter().filter(|other| other.id == own.id).count() > 1);
+        let keyring = profile.keyring.as_ref().map_or("its keyring", |(file, _)| file);
         let faults = [
             ("address", address_fault(it, profile, all)),
             (
                 "settings",
                 twin.map(|id| format!("another server has the same ID, {id}; change it on the one that copied it")),
             ),
-            ("settings", has_other_key(own, found).then(|| OTHER_KEY.into())),
+            (
+                "settings",
+                has_other_key(own, found)
+                    .then(|| format!("its gossip key differs; copy {keyring} from a sound server")),
+            ),
             ("certificate", own.tls.fault(&tls).filter(|_| !serves(it))),
         ];
         if let Some((code, why)) =
