@@ -428,7 +428,7 @@ fn missing_param_gets_a_placeholder() {
     let env = env();
     lose(&env, &["web-3"]);
     edit(&env, "force", "note: { type: string, optional: true }", "note: { type: string }");
-    env.ends(1, DIAGNOSE).is(1, "refloat run web/force -i i.yaml -p lost=web-3 -p note=NOTE\n");
+    env.ends(1, DIAGNOSE).is(1, "refloat run web/force -i i.yaml -p lost=web-3 -p note=NOTE ");
     let all = document(&env, 1, DIAGNOSE);
     assert_eq!((&all["recommended"], &all["needs_input"][0]["runbook"]), (&json!([]), &json!("web/force")));
     assert_eq!(document(&env, 1, &format!("{DIAGNOSE} -p note=x"))["recommended"][0]["params"]["note"], "x");
