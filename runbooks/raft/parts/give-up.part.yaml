@@ -131,6 +131,6 @@ steps:
     for_each: outputs.cluster.forced.new_log
     run: |
       umask 077 && file={{item.file}} && mkdir -p "${file%/*}"
-      for page in {{words(item.pages)}}; do echo "$page" | base64 -d >"$file~"; dd if="$file~" bs=4096 conv=sync; done >"$file"
+      for p in {{words(item.pages)}}; do echo "$p" | base64 -d >"$file~"; dd if="$file~" bs=4k conv=sync; done >"$file"
       rm "$file~" && chown -R {{outputs.server.user}} {{item.store}} && sync "$file" {{item.store}}
     undo: none
