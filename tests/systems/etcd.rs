@@ -127,3 +127,18 @@ fn fence_spares_others() {
     let stranger = fence(|it| (it["cluster"], it["members"]) = (json!("other"), json!([])));
     assert!(stranger["refusal"].as_str().unwrap().contains("does not know"));
 }
+
+#[test]
+fn dropped_member_may_lose_writes() {
+    let healthy = Recording::of("etcd", "healthy");
+    assert_eq!(healthy.survey()["plan"]["replace_loses"], "");
+    let old_id = |log: &mut Json| {
+        *log = serde_json::from_str(&log.to_string().replace(log["member"].as_str().unwrap(), "abc")).unwrap();
+    };
+    let dropped =
+        healthy.change("etcd-3", "etcd_log", old_id).change("etcd-3", "state.sh", |it| it["stdout"] = "{}".into());
+    let ports = "reach.sh 3 10.66.0.11:2380 10.66.0.12:2380 10.66.0.13:2380 10.66.0.11:2379 10.66.0.12:2379";
+    let answer = json!({ "exit": 0, "stdout": "{}", "stderr": "" });
+    let dropped = ["etcd-1", "etcd-2", "etcd-3"].iter().fold(dropped, |all, host| all.add(host, ports, &answer));
+    assert_eq!(dropped.survey()["plan"]["replace_risks"], json!(["etcd-3"]));
+}

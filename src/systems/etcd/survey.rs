@@ -99,6 +99,13 @@ impl<'a> Survey<'a> {
         *leads || !union(&[&are.electors, &start.hosts, &readdress.hosts]).is_empty()
     }
 
+    /// The copies that were removed and do not know it. A forced cluster goes on in their term, so no index shows that it
+    /// has their last writes.
+    pub fn dropped(&self) -> Vec<String> {
+        let lists_itself = |it: &Server| it.members().iter().any(|own| it.own.disk.member.as_ref() == Some(&own.id));
+        self.among(&self.copies.broken, |it| it.is_copy() && lists_itself(it))
+    }
+
     /// The members that want another login. Without a leader, etcd cannot check one.
     pub fn locked(&self) -> Vec<String> {
         let has_login = |it: &Server| self.params.password.is_some() || it.own.client["cert_user"] == "root";
@@ -183,7 +190,11 @@ impl<'a> Survey<'a> {
         let lacks_vote =
             |it: &Server| leads && it.live.works && (it.reading.role == Role::Server || !broken.is_empty());
         let warnings = minus(&[start, join, readdress].map(|way| way.warning.clone()), &[String::new()]);
+        let at_risk = union(&[&advice.replace.loses, &self.dropped()]);
+        let doubt = if advice.replace.loses.is_empty() { ", if somebody has used force-new-cluster" } else { "" };
+        let loses = format!("writes that only {} may have{doubt}", at_risk.join(", "));
         json!({
+            "replace_loses": if at_risk.is_empty() { "" } else { &loses }, "replace_risks": at_risk,
             "hosts": all.iter().zip(&advice.table).map(|(it, row)| self.row(it, row)).collect::<Json>(),
             "over_quota": clear && all.iter().any(Server::is_over_quota), "start_loses": warnings.join(", and "),
             "returning": self.among(&targets.returning, |_| clear && self.elects()),

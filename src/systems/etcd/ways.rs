@@ -111,9 +111,10 @@ impl Survey<'_> {
         let usable = self.among(&fresh, |it| !discard_data && (!it.is_in(broken) || *leads && it.is_in(&are.ahead)));
         let way = format!("has usable or newer data: see etcd/start-members and `refloat diagnose`. {DISCARD}");
         let unnamed = union(&[member, remove]).is_empty().then(|| "name the host that joins with `-p member=…`".into());
+        let dropped = self.dropped();
         let (voters, to) = (those(self.all, |it| it.reading.role == Role::Server), &mut self.targets);
         to.guide = to.guide.take().filter(|it| staying.contains(it)).or(staying.first().cloned());
-        to.given_up = both(&fresh, &union(&[foreign, &force.gives_up, &join.loses, &replace.loses]));
+        to.given_up = both(&fresh, &union(&[foreign, &force.gives_up, &join.loses, &replace.loses, &dropped]));
         (to.serving, to.fresh, to.to_stop) = (both(&voters, &union(&[&fresh, to.guide.as_slice()])), fresh, to_stop);
         let plan = json!({ "removed": old, "members": initial_cluster(&new, &kept) });
         (unnamed.or(usable.first().map(|name| format!("{name} {way}"))), plan)
