@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use secrecy::ExposeSecret as _;
 use serde_json::{Value as Json, json};
 
+use super::once::{Answers, Once};
 use crate::action::login::Login;
 use crate::action::probe::{Lack, Probe, ProbeError};
 use crate::action::reach::{self, Files, Product, Sending, To, Why};
@@ -23,6 +24,7 @@ pub struct LinkAsker {
     login: Login,
     span: Span,
     heard: Mutex<Heard>,
+    setup: Answers,
 }
 
 #[derive(Default)]
@@ -72,7 +74,7 @@ impl Scope for Texts {
 
 impl LinkAsker {
     pub fn new(link: Arc<dyn Link>, login: Login, span: Span) -> Self {
-        Self { link, login, span, heard: Mutex::default() }
+        Self { link, login, span, heard: Mutex::default(), setup: Answers::default() }
     }
 
     fn heard(&self) -> MutexGuard<'_, Heard> {
@@ -100,7 +102,10 @@ impl LinkAsker {
             Question::Probe(written) => {
                 let (probe, texts) = self.decode(written.clone())?;
                 let probe = Probe { timeout: manner.timeout, ..probe };
-                return Ok(probe.ask(self.link.look(), &login, &texts, &[]).await?.result);
+                let once = Once { host: self.link.look(), answers: &self.setup };
+                let is_setup = ["settings", "launch"].iter().any(|key| written.get(key).is_some());
+                let host = if is_setup && manner.user.is_none() && manner.env.is_empty() { &once } else { once.host };
+                return Ok(probe.ask(host, &login, &texts, &[]).await?.result);
             }
             Question::Http(request) => return self.request(request, &login, manner).await,
             Question::Script(script, words) => (format!("{NAMED}{}\n{}", script.name, script.text), words),

@@ -3,6 +3,7 @@
 //! `runbook/inspect` adds the steps that follow from it, and `exec/steps/inspect` asks the hosts.
 
 mod asker;
+mod once;
 
 use std::fmt;
 use std::sync::Arc;

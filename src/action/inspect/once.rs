@@ -1,0 +1,78 @@
+//! Runs each command only once. A product reads its settings in several parts, all from the same processes and files.
+
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use tokio::sync::OnceCell;
+
+use crate::base::BoxFuture;
+use crate::transport::{Answer, Command, Dialed, HostReader, LinkError, Pod};
+
+/// The script, arguments and input of a command.
+type Key = (String, Option<Vec<String>>, Vec<u8>);
+
+/// The answers of one host to one user.
+#[derive(Default)]
+pub(super) struct Answers(Mutex<HashMap<Key, Arc<OnceCell<Answer>>>>);
+
+pub(super) struct Once<'a> {
+    pub host: &'a dyn HostReader,
+    pub answers: &'a Answers,
+}
+
+impl HostReader for Once<'_> {
+    fn ask<'a>(&'a self, command: &'a Command) -> BoxFuture<'a, Result<Answer, LinkError>> {
+        let key = (command.script.clone(), command.argv.clone(), command.stdin.clone());
+        let answer = self.answers.0.lock().unwrap_or_else(PoisonError::into_inner).entry(key).or_default().clone();
+        Box::pin(async move { answer.get_or_try_init(|| self.host.ask(command)).await.cloned() })
+    }
+
+    fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<Dialed, LinkError>> {
+        self.host.dial(address, timeout)
+    }
+
+    fn fact(&self, name: &str, result: &serde_json::Value) {
+        self.host.fact(name, result);
+    }
+
+    fn pod(&self) -> Option<&Pod> {
+        self.host.pod()
+    }
+
+    fn is_simulated(&self) -> bool {
+        self.host.is_simulated()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::{AtomicI32, Ordering};
+
+    use super::*;
+
+    /// Answers with the number of earlier commands.
+    struct Counter(AtomicI32);
+
+    impl HostReader for Counter {
+        fn ask<'a>(&'a self, _: &'a Command) -> BoxFuture<'a, Result<Answer, LinkError>> {
+            Box::pin(async {
+                tokio::task::yield_now().await;
+                Ok(Answer { exit: self.0.fetch_add(1, Ordering::Relaxed), ..Answer::default() })
+            })
+        }
+
+        fn dial<'a>(&'a self, _: &'a str, _: Duration) -> BoxFuture<'a, Result<Dialed, LinkError>> {
+            Box::pin(async { Ok(Dialed::Refused) })
+        }
+    }
+
+    #[tokio::test]
+    async fn equal_commands_run_once() {
+        let once = Once { host: &Counter(0.into()), answers: &Answers::default() };
+        let [one, other] = ["a", "b"].map(|word| Command { argv: Some(vec![word.into()]), ..Command::default() });
+        let (first, beside) = tokio::join!(once.ask(&one), once.ask(&one));
+        let all = [first, beside, once.ask(&other).await, once.ask(&one).await];
+        assert_eq!(all.map(|answer| answer.unwrap().exit), [0, 0, 1, 0]);
+    }
+}
