@@ -141,4 +141,14 @@ fn dropped_member_may_lose_writes() {
     let answer = json!({ "exit": 0, "stdout": "{}", "stderr": "" });
     let dropped = ["etcd-1", "etcd-2", "etcd-3"].iter().fold(dropped, |all, host| all.add(host, ports, &answer));
     assert_eq!(dropped.survey()["plan"]["replace_risks"], json!(["etcd-3"]));
+
+    // its log ends at 9
+    let removed_at = |index: u64| {
+        let forced = |log: &mut Json| {
+            (log["removed"], log["index"]) = (json!({ "abc": { "term": 2, "index": index } }), json!(20));
+        };
+        let found = dropped.clone().change("etcd-1", "etcd_log", forced).change("etcd-2", "etcd_log", forced).survey();
+        json!([found["are"]["ahead"], found["plan"]["replace_risks"]])
+    };
+    assert_eq!([9, 10].map(removed_at), [json!([["etcd-3"], []]), json!([[], []])]);
 }

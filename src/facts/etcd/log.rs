@@ -1,5 +1,6 @@
 //! The Raft log that the records of a WAL add up to.
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 
 use serde::{Deserialize, Serialize};
@@ -80,6 +81,12 @@ impl Log {
         self.changes.iter().filter(move |change| index < change.index && change.index <= self.last().index)
     }
 
+    /// The committed entries that remove a member, by its ID.
+    pub fn removed(&self) -> BTreeMap<String, Point> {
+        let all = self.changes.iter().filter(|it| it.kind == REMOVE && it.index <= self.commit);
+        all.map(|it| (format!("{:x}", it.id), Point { term: it.term, index: it.index })).collect()
+    }
+
     /// Adds the next record. A fault says what the segment has, as in "a gap".
     pub fn add(&mut self, record: &Record) -> Result<(), Fault> {
         let damaged = |how: &str| Err(Fault::Damaged(how.into()));
@@ -157,7 +164,7 @@ impl Log {
                 if self.changes_size > MAX_CHANGES {
                     return Err(Unread("more changes of members than refloat takes".into()).into());
                 }
-                self.changes.push(change(index, data).ok_or_else(foreign)?);
+                self.changes.push(change(self.entry, data).ok_or_else(foreign)?);
             }
             _ => return Err(foreign()),
         }
@@ -165,10 +172,10 @@ impl Log {
     }
 }
 
-fn change(index: u64, data: &[u8]) -> Option<Change> {
+fn change(Point { term, index }: Point, data: &[u8]) -> Option<Change> {
     let ([_, kind, id], json) = record::parse(data)?;
     let to = if kind == REMOVE { Attributes::default() } else { serde_json::from_slice(json).ok()? };
-    (kind <= ADD_LEARNER).then_some(Change { index, kind, id, to })
+    (kind <= ADD_LEARNER).then_some(Change { term, index, kind, id, to })
 }
 
 fn hex(data: &[u8]) -> String {

@@ -36,6 +36,7 @@ pub(super) type Members = BTreeMap<u64, Attributes>;
 /// An entry that changes the members.
 #[derive(Debug)]
 pub(super) struct Change {
+    pub term: u64,
     pub index: u64,
     pub kind: u64,
     pub id: u64,
@@ -88,7 +89,7 @@ mod tests {
     #[test]
     fn updated_learner_is_as_stored() {
         let one = |is_learner| Members::from([(1, Attributes { is_learner, ..Attributes::default() })]);
-        let update = [Change { index: 9, kind: UPDATE, id: 1, to: Attributes::default() }];
+        let update = [Change { term: 1, index: 9, kind: UPDATE, id: 1, to: Attributes::default() }];
         let is_learner = |stored: Members| after(one(true), update.iter(), &stored)[0].learner;
         assert_eq!([one(true), Members::new(), one(false)].map(is_learner), [true, true, false]);
     }

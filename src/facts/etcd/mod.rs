@@ -53,6 +53,8 @@ pub struct EtcdLog {
     /// The first bytes of the first entry with data of each of the last terms, by `TERM@INDEX`. They differ if disks went
     /// back in time, and a term was elected twice.
     pub marks: std::collections::BTreeMap<String, String>,
+    /// The committed entries that were read and remove a member, by its ID.
+    pub removed: std::collections::BTreeMap<String, Point>,
     /// The latest configuration.
     pub members: Option<Vec<Member>>,
     /// Whether the database has data and is intact.
@@ -138,6 +140,7 @@ fn describe(folder: &Folder) -> EtcdLog {
         mark: log.mark.clone().map(|(_, mark)| mark),
         mark_at: log.mark.as_ref().map(|(index, _)| *index).filter(|index| *index <= log.commit),
         marks: log.marks.iter().map(|(at, mark)| (format!("{}@{}", at.term, at.index), mark.clone())).collect(),
+        removed: log.removed(),
         members: members.filter(|_| known).or_else(|| error.is_none().then(Vec::new)),
         db: match &folder.db {
             Ok(db) => Some(db.used),

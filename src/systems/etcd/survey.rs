@@ -99,11 +99,13 @@ impl<'a> Survey<'a> {
         *leads || !union(&[&are.electors, &start.hosts, &readdress.hosts]).is_empty()
     }
 
-    /// The copies that were removed and do not know it. A forced cluster goes on in their term, so no index shows that it
-    /// has their last writes.
+    /// The copies that were removed and do not know it, if no log shows when. A forced cluster goes on in their term, so
+    /// no index shows that it has their last writes.
     pub fn dropped(&self) -> Vec<String> {
         let lists_itself = |it: &Server| it.members().iter().any(|own| it.own.disk.member.as_ref() == Some(&own.id));
-        self.among(&self.copies.broken, |it| it.is_copy() && lists_itself(it))
+        let removed = || self.all.iter().flat_map(|it| it.own.disk.removed.keys());
+        let is_compared = |it: &Server| removed().any(|id| it.own.disk.member.as_ref() == Some(id));
+        self.among(&self.copies.broken, |it| it.is_copy() && lists_itself(it) && !is_compared(it))
     }
 
     /// The members that want another login. Without a leader, etcd cannot check one.

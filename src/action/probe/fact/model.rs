@@ -121,6 +121,7 @@ pub const FACTS: &[(&str, &[&str])] = &[
             "mark",
             "mark_at",
             "marks",
+            "removed",
             "members",
             "db",
             "auth",

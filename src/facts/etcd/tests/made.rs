@@ -68,6 +68,16 @@ fn a_new_leader_replaces_entries() {
 }
 
 #[test]
+fn lists_committed_removals() {
+    let mut writer = Writer::new();
+    writer.put(1, 9).change(0, 10, &at("b", false)).change(1, 10, "");
+    assert!(writer.look().removed.is_empty());
+    let (term, index) = (writer.term, writer.index);
+    let removed = writer.commit(index).look().removed["a"];
+    assert_eq!((removed.term, removed.index), (term, index));
+}
+
+#[test]
 fn applies_only_valid_changes() {
     let mut writer = Writer::new();
     writer.put(1, 9).change(3, 2, &at("b", true)).change(3, 3, &at("second learner", true));
