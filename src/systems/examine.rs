@@ -274,7 +274,8 @@ pub fn examine(subject: &Subject, signs: &Signs, findings: &Findings) -> Conditi
         _ if damage.is_some() => LogState::Damaged,
         copy => copy,
     };
-    let (why, too_old) = (why.or_else(|| findings.copy_why.clone()), findings.too_old.is_some());
+    let (why, too_old) =
+        (why.or_else(|| findings.copy_why.clone()).or(unseen_loop(subject, signs)), findings.too_old.is_some());
     let unfenceable = volume.writable == Some(false) || signs.disk_hangs();
     Condition {
         state,
@@ -287,6 +288,12 @@ pub fn examine(subject: &Subject, signs: &Signs, findings: &Findings) -> Conditi
         crash,
         unknowns: unknowns(subject, signs, findings),
     }
+}
+
+/// Says so if a server has just started, and nothing shows how it ended before.
+fn unseen_loop(subject: &Subject, signs: &Signs) -> Option<String> {
+    let (age, why) = (subject.age_seconds.filter(|age| *age < 60)?, signs.exit.as_ref()?.error.as_ref()?);
+    Some(format!("it started {age} s ago, and earlier crashes are unknown: {why}"))
 }
 
 fn unknowns(subject: &Subject, signs: &Signs, findings: &Findings) -> Vec<String> {

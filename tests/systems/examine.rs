@@ -42,6 +42,16 @@ fn states() {
 }
 
 #[test]
+fn young_server_names_an_unread_log() {
+    fn unread(it: &mut Case, age: u64) {
+        (it.signs.api, it.subject.age_seconds) = (Api::Answers, Some(age));
+        it.signs.exit = Some(LastExit { error: Some("denied".into()), ..LastExit::default() });
+    }
+    assert!(after(None, |it| unread(it, 20)).why.unwrap().ends_with("earlier crashes are unknown: denied"));
+    assert_eq!(after(None, |it| unread(it, 600)).why, None);
+}
+
+#[test]
 fn crash_counts_until_shown_mended() {
     let counts = |error, change| after(Some(error), change).crash.is_some();
     assert!(counts("bad key", |_| {}));
