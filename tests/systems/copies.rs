@@ -108,6 +108,25 @@ fn other_keys_are_not_healthy() {
     assert_eq!(survey(["7", "7", "7"])["state"], "healthy");
     let found = survey(["8", "7", "7"]);
     assert_eq!(json!([found["state"], found["causes"]["diverged"]]), json!(["degraded", ["consul-1"]]));
+    let is_tie = |found: Json| found["messages"]["diverged"].as_str().unwrap().contains("No majority");
+    assert_eq!([found, survey(["8", "7", "6"])].map(is_tie), [false, true]);
+}
+
+#[test]
+fn spoilt_entry_holds_the_start() {
+    let survey = |last: Json| {
+        let asked = json!({ "raft_log": { "path": "/var/lib/nomad/server/raft", "checksums": true } }).to_string();
+        let usual = json!({ "term": 2, "index": 15, "crc": [5, 6, 7] });
+        let logs = [("nomad-1", usual.clone()), ("nomad-2", usual), ("nomad-3", last)];
+        let add = |all: Recording, (host, sums)| all.add(host, &asked, &json!({ "checksums": [sums] }));
+        logs.into_iter().fold(Recording::of("nomad", "stopped"), add).survey()
+    };
+    assert_eq!(survey(json!({ "term": 2, "index": 16, "crc": [6, 7] }))["next"], "start");
+    assert_eq!(survey(json!({ "term": 1, "index": 16, "crc": [9] }))["next"], "start");
+    let found = survey(json!({ "term": 2, "index": 16, "crc": [9, 7] }));
+    assert_eq!(found["next"], Json::Null);
+    let said = found["messages"]["two_histories"].as_str().unwrap();
+    assert!(said.contains("entry 16 of term 2 on nomad-1, nomad-2 and another on nomad-3"), "{said}");
 }
 
 /// A server that gives a letter of `digests` each time that it is asked.

@@ -127,6 +127,9 @@ pub fn complete(all: &mut Messages, product: &Product, advice: &Advice, servers:
     for code in ["not_mounted", "file_access"] {
         all.append(code, "If the volume is lost, mount an empty one and diagnose again.");
     }
+    if 2 * advice.cause("diverged").len() >= advice.are.led.len() {
+        all.append("diverged", "No majority agrees, so the leader's data may be the wrong one.");
+    }
     all.append("disk_full", "If you cannot, move that folder to a larger volume.");
     all.append("partition", "If you cannot, shut down the hosts of one side and diagnose again.");
     for code in ["crash", "unread"] {

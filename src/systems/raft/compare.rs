@@ -1,9 +1,10 @@
-//! Compares the servers with each other: their IDs, addresses, gossip keys and certificates.
+//! Compares the servers with each other: their IDs, addresses, gossip keys, certificates and last entries.
 
 use futures_util::future::join_all;
-use serde_json::json;
+use serde_json::{Value as Json, json};
 use sha2::{Digest as _, Sha256};
 
+use super::entries;
 use crate::facts::certificate::Certificate;
 use crate::quorum::{Kind, Reading, Role, Serves, State};
 use crate::systems::host::{Host, Printed, Script, ask_if};
@@ -31,6 +32,8 @@ pub struct Profile {
     pub ca: Option<String>,
     pub name: Name,
     pub trouble: Trouble,
+    /// The keys of the probe `raft_log`; null if its log has checksums of its own.
+    pub raft_log: Json,
 }
 
 /// The values by which its peers know and accept a server.
@@ -77,8 +80,15 @@ pub async fn check(hosts: &[Host<'_>], servers: Vec<(&mut Reading, Profile)>, is
     let is_wanted = is_survey && peers.len() > 1 && peers.contains(&false);
     let asked = (0..hosts.len())
         .map(|n| ask_if(is_wanted && is_peer(&readings[n]), read(&hosts[n], &readings[n], &profiles[n])));
-    let found: Vec<_> = join_all(asked.collect::<Vec<_>>()).await.into_iter().map(Option::unwrap_or_default).collect();
-    compare(&mut readings, &profiles, &found);
+    let is_copy = |it: &Reading| is_peer(it) && it.log.state == Some(Kind::Read);
+    let may_elect = is_wanted && !peers.contains(&true) && readings.iter().filter(|it| is_copy(it)).count() > 1;
+    let logs = hosts.iter().zip(&readings).zip(&profiles).map(|((host, it), Profile { raft_log, .. })| async move {
+        let is_wanted = may_elect && is_copy(it) && !raft_log.is_null();
+        ask_if(is_wanted, entries::read(host, raft_log)).await.unwrap_or_default()
+    });
+    let (found, logs) = tokio::join!(join_all(asked.collect::<Vec<_>>()), join_all(logs.collect::<Vec<_>>()));
+    compare(&mut readings, &profiles, &found.into_iter().map(Option::unwrap_or_default).collect::<Vec<_>>());
+    entries::mark(&mut readings, &logs);
     servers.into_iter().zip(readings).for_each(|((old, _), new)| *old = new);
 }
 

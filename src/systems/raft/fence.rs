@@ -48,12 +48,6 @@ impl Read {
     }
 }
 
-pub(super) async fn log_with_checksums(host: &Host<'_>, node: &Node) -> RaftLog {
-    let mut keys = node.raft_log.clone();
-    keys["checksums"] = true.into();
-    host.within(120).fact(json!({ "raft_log": keys })).await
-}
-
 /// The survivor whose data the recovery has kept.
 pub fn newest(context: &Context) -> &str {
     context.before["targets"]["newest"].as_str().unwrap_or_default()
@@ -64,7 +58,7 @@ pub async fn read(hosts: &[Host<'_>], nodes: &[Node], context: &Context) -> Read
     let mut read = Read::default();
     for (host, node) in hosts.iter().zip(nodes) {
         if context.subject.as_ref() == Some(&node.name) {
-            read.returned = log_with_checksums(host, node).await;
+            read.returned = super::entries::read(host, &node.raft_log).await;
             read.joined = Some(host.read(&format!("{}/refloat-joined", node.data_dir)).await);
         } else if node.name == newest(context) {
             read.kept = host.fact(json!({ "raft_log": node.raft_log })).await;

@@ -149,7 +149,7 @@ pub async fn read(hosts: &[Host<'_>], nodes: &[Node], advice: &Advice, params: &
             }
             // a server that comes back may have the only sound copy of an entry; without these, a duty compares positions
             if params.lost.len() > read.targets.fenceable.len() {
-                read.forced.checksums = json!(super::fence::log_with_checksums(host, node).await.checksums);
+                read.forced.checksums = json!(super::entries::read(host, &node.raft_log).await.checksums);
             }
         }
     }

@@ -63,7 +63,10 @@ async fn read_config(host: &Host<'_>, vars: &Vars) -> Server {
 }
 
 async fn read_api(host: &Host<'_>, it: &mut Server) {
-    let (status, leader) = tokio::join!(it.get(host, 5, "seal-status"), it.get(host, 5, "leader"));
+    let hasty = host.within(5);
+    let served = ask_if(it.certificate.is_some(), hasty.fact(json!({ "certificate": { "port": it.tls_place } })));
+    let (status, leader, served) = tokio::join!(it.get(host, 5, "seal-status"), it.get(host, 5, "leader"), served);
+    it.seen.tls.own = served.unwrap_or_default();
     // 400: the listener takes requests only from a proxy
     let body = |answer: Answer<Response>, usual: &[u16]| -> Answer<Json> {
         answer.and_then(|it| if usual.contains(&it.status) { it.body() } else { it.json() })

@@ -54,16 +54,15 @@ async fn ask(host: &Host<'_>, it: &mut Server, all: &[Server]) {
     let (places, copies) = (union(&[&places]), it.seen.vars.pod.copies_at(&it.seen.subject.data_dir));
     let (file, hasty) = ([it.certificate.as_deref()], host.within(5));
     let ca = it.seen.config.join_ca.as_ref().filter(|_| file[0].is_some());
-    let (ports, noted, signs, file, served, ca, request) = tokio::join!(
+    let (ports, noted, signs, file, ca, request) = tokio::join!(
         read::ports(host, "3", &places),
         read::note(host, &copies),
         examine::signs(host, &it.seen.subject, if it.unsealed { Api::Answers } else { api }),
         examine::expired(host, &file),
-        ask_if(file[0].is_some(), hasty.fact::<Certificate>(json!({ "certificate": { "port": it.tls_place } }))),
         ask_if(ca.is_some(), hasty.fact::<Certificate>(json!({ "certificate": ca }))),
         ask_if(it.unsealed, request(host, it)),
     );
-    let own = served.unwrap_or_default();
+    let own = std::mem::take(&mut it.seen.tls.own);
     it.seen.expired = [file, tls::expiry(&own).map(|expiry| format!("it serves a certificate that {expiry}"))];
     let advertised =
         it.seen.told.api_addr.as_ref().and_then(|url| Some(url::Url::parse(url).ok()?.host()?.to_string()));
@@ -213,6 +212,8 @@ pub async fn read(hosts: &[Host<'_>], servers: &mut [Server], is_survey: bool) {
     for it in &mut *servers {
         judge(it, all);
     }
-    let profile = |seen: &Seen| Profile { trouble: seen.trouble.clone(), ..Profile::default() };
-    compare::check(hosts, servers.iter_mut().map(|it| (&mut it.reading, profile(&it.seen))).collect(), is_survey).await;
+    let profile =
+        |it: &Server| Profile { trouble: it.seen.trouble.clone(), raft_log: it.node().raft_log, ..Profile::default() };
+    let profiles = servers.iter_mut().map(|it| &mut it.reading).zip(all.iter().map(profile));
+    compare::check(hosts, profiles.collect(), is_survey).await;
 }
