@@ -118,7 +118,7 @@ steps:
           that: empty(result.value.not_down)
         message: a lost pod or a server in `unlisted` has come back, and answers on its Raft port
 
-  - stage: Note the last entry
+  - stage: Prepare the survivors
     id: last-entry             # so that a later recovery sees a disk that went back in time
     hosts: survivors
     when: host.name in outputs.cluster.are.read or host.name == outputs.cluster.newest

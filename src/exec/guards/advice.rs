@@ -104,7 +104,10 @@ impl Guards<'_> {
             }
             lacking.push(host);
         }
-        let text = self.log.redactor().redact(format!("backed up, as advised: {}", kept.join(", ")));
+        let text = self
+            .log
+            .redactor()
+            .redact(format!("a copy of the data of {} is kept, in case it has other writes", kept.join(", ")));
         self.log
             .write((!kept.is_empty()).then(|| Note::BackedUp { hosts: kept }.in_step(Some(&step.path), text)))
             .await?;
