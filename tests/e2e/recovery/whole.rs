@@ -77,8 +77,8 @@ fn two_of_three_servers_are_lost_and_the_data_is_there_again() {
     // the backup holds all that was there before, also what had not been committed
     let backup = format!("/var/lib/consul.before-{run}.tar.gz");
     let index = |text: &str| lab.say(survivor, &format!("{text} | sed -n 's/.*last_log_index = //p'"));
-    let before = ran.events("unit_ended").find(|end| end["outputs"]["raft"]["index"].is_i64()).expect("an index");
-    let before = before["outputs"]["raft"]["index"].to_string();
+    let mut noted = ran.events("unit_ended").map(|end| &end["outputs"]["forced"]["entries"][survivor]["index"]);
+    let before = noted.find(|index| index.is_i64()).expect("an index").to_string();
     assert_eq!(lab.say(survivor, &format!("sudo -n stat -c %a {backup}")), "600");
     lab.say(survivor, "sudo -n mkdir /var/lib/again; sudo -n chown --reference=/var/lib/consul /var/lib/again");
     lab.say(survivor, &format!("sudo -n tar -C /var/lib/again -xzf {backup}"));
