@@ -26,8 +26,8 @@ world:                         # three new machines; the snapshot was copied to 
       consul version: { stdout: "Consul v1.8.7\n" }
       "consul join *": {}
       agents.sh: { stdout: "[]" }
-      "[ ! -e /var/lib/consul/raft.useless-* ] || *": { files: { /var/lib/consul/raft: null } }
-      "[ ! -e /var/lib/consul/node-id.useless-* ] || *": {}
+      sync /var/lib/consul: {}
+      "cd /var/lib/consul*": { files: { /var/lib/consul/raft: null } }
     after:
       start: { files: { /var/lib/consul/raft/new: x }, http: { "http://127.0.0.1:8500/v1/status/leader": *leader } }
       new-data: { commands: { "consul kv get -stale refloat/canary/*": { stdout: "{{run.id}}" } } }
