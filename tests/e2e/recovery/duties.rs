@@ -160,7 +160,7 @@ fn a_dead_consul_server_is_fenced_when_it_comes_back() {
 
     // one of them votes and is down again: without the other, one voter of two would be left
     lab.say("consul-1", "sudo -n sv up consul");
-    until("all are well", || health(&lab) == [true; 3]);
+    until("all are well, and vote", || health(&lab) == [true; 3] && voters(&lab).len() == 3);
     lab.say("consul-1", "consul operator autopilot set-config -cleanup-dead-servers=false");
     // a duty does not fence the leader, so consul-2 misses a write and cannot win
     fault(&lab, "kill consul-2 consul keep-down");
