@@ -152,3 +152,15 @@ fn dropped_member_may_lose_writes() {
     };
     assert_eq!([9, 10].map(removed_at), [json!([["etcd-3"], []]), json!([[], []])]);
 }
+
+#[test]
+fn sound_database_is_the_floor() {
+    let with = |applied: u64| {
+        lost().change("etcd-3", "etcd_log", |it| (it["db"], it["applied"]) = (json!(true), json!(applied))).survey()
+    };
+    assert_eq!(with(2)["plan"]["force"], true);
+    let found = with(500);
+    assert_eq!(found["plan"]["force"], false);
+    let said = found["messages"]["damaged"].as_str().unwrap();
+    assert!(said.contains("-p backup_host=etcd-3 -p backup=/var/lib/etcd/default/member/snap/db"), "{said}");
+}

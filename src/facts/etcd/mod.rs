@@ -59,6 +59,8 @@ pub struct EtcdLog {
     pub members: Option<Vec<Member>>,
     /// Whether the database has data and is intact.
     pub db: Option<bool>,
+    /// The index of the last entry in the database, if that has data and is intact.
+    pub applied: Option<u64>,
     /// Whether the database has authentication turned on.
     pub auth: Option<bool>,
     /// Whether etcd has ever run on this data.
@@ -147,6 +149,7 @@ fn describe(folder: &Folder) -> EtcdLog {
             Err(Fault::Damaged(_)) => Some(false),
             Err(Fault::Unread(_)) => None,
         },
+        applied: folder.db.as_ref().ok().filter(|db| db.used).map(|db| db.applied),
         auth: match &folder.db {
             Ok(db) => Some(db.auth),
             Err(Fault::Damaged(_)) => Some(false),

@@ -41,6 +41,11 @@ impl Server {
         self.is_known() && self.condition.copy == LogState::Read
     }
 
+    /// The index up to which the sound database beside a damaged WAL has the data.
+    pub(super) fn floor(&self) -> Option<u64> {
+        self.own.disk.applied.filter(|_| self.own.disk.state == LogState::Damaged && !self.live.works)
+    }
+
     pub(super) fn is_learner(&self) -> bool {
         self.own.entry.as_ref().is_some_and(|entry| entry.learner)
     }
@@ -188,7 +193,8 @@ impl Server {
             voter: !learner,
         };
         let (state, servers) = (Some(kind(condition.copy)), self.members().iter().cloned().map(member).collect());
-        it.log = Log { state, applied: disk.commit, servers, ..typed(json!(disk)).unwrap_or_default() };
+        it.log =
+            Log { state, applied: disk.commit.max(self.floor()), servers, ..typed(json!(disk)).unwrap_or_default() };
         it.id = disk.member.clone().filter(|_| self.is_copy()).or(own.entry.clone().map(|entry| entry.id));
         (it.address, it.leader, it.serves) = (Some(own.address.clone()), self.leader(all), typed(serves.clone()).ok());
         (it.ports, it.marks) = (so_far.ports.clone(), so_far.marks.clone());

@@ -115,6 +115,20 @@ impl<'a> Survey<'a> {
         self.among(&self.copies.intact, |it| it.live.denied || !it.live.works && has_users(it) && !has_login(it))
     }
 
+    /// Says how to start from the database of a damaged copy, if no other copy has as much.
+    fn way_from_database(&self) -> Option<String> {
+        let (index, it) = self.all.iter().rev().filter_map(|it| Some((it.floor()?, it))).max_by_key(|it| it.0)?;
+        let (name, folder) = (&it.reading.name, &it.own.data_dir);
+        let file = shlex::try_quote(&format!("{folder}/member/snap/db")).ok()?.into_owned();
+        self.all.iter().filter(|it| it.is_copy()).all(|it| it.own.disk.index < Some(index)).then(|| {
+            format!(
+                "To start from the sound database of {name} at index {index}, run {} with `-p backup_host={name} -p \
+                 backup={file} -p skip_hash_check=true -p discard_data=true`. Later writes are lost.",
+                PRODUCT.restore
+            )
+        })
+    }
+
     pub fn messages(&self) -> Messages {
         let Self { all, advice, copies: Copies { intact, foreign, .. }, led, .. } = self;
         let nodes = nodes(all);
@@ -144,6 +158,9 @@ impl<'a> Survey<'a> {
             is a leader, or else etcd/quorum-loss-restore, with `-p history=HOST -p discard_data=true`.";
         say.say("two_histories", foreign, format!("HOSTS and {} {rest}", advice.newest.as_deref().unwrap_or_default()));
         say.when("diverged", !foreign.is_empty(), "");
+        if let Some(way) = self.way_from_database() {
+            say.append("damaged", &way);
+        }
         let why = "etcd serves on HOSTS, but its files are gone or damaged, so it will not start again. Run `etcdctl \
             snapshot save` now. Then run etcd/replace-member with `-p discard_data=true` for one member at a time.";
         say.say("damaged", both(led, advice.cause("damaged")), why);

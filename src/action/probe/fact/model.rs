@@ -124,6 +124,7 @@ pub const FACTS: &[(&str, &[&str])] = &[
             "removed",
             "members",
             "db",
+            "applied",
             "auth",
             "started",
             "size",

@@ -87,6 +87,17 @@ fn overwritten_files_are_damaged() {
 }
 
 #[test]
+fn a_bad_wal_leaves_the_database() {
+    let mut disk = real();
+    let applied = look(&disk).applied.filter(|index| *index > 1).unwrap();
+    for (_, bytes) in disk.files.iter_mut().filter(|(name, _)| name.contains("/wal/")) {
+        *bytes = b"damaged\n".repeat(8192);
+    }
+    let log = look(&disk);
+    assert_eq!((log.state, log.applied), (LogState::Damaged, Some(applied)));
+}
+
+#[test]
 fn a_bad_database_leaves_the_index() {
     let (db, index) = (real().files[DB].clone(), look(&real()).index);
     let cases = [
