@@ -148,9 +148,9 @@ fn dropped_member_may_lose_writes() {
             (log["removed"], log["index"]) = (json!({ "abc": { "term": 2, "index": index } }), json!(20));
         };
         let found = dropped.clone().change("etcd-1", "etcd_log", forced).change("etcd-2", "etcd_log", forced).survey();
-        json!([found["are"]["ahead"], found["plan"]["replace_risks"]])
+        found["plan"]["replace_risks"].clone()
     };
-    assert_eq!([9, 10].map(removed_at), [json!([["etcd-3"], []]), json!([[], []])]);
+    assert_eq!([9, 10].map(removed_at), [json!(["etcd-3"]), json!([])]);
 }
 
 #[test]

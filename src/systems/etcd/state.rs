@@ -1,7 +1,7 @@
 //! Asks each member how it is doing, finds its place in the cluster, and makes its reading.
 
 use futures_util::future::join_all;
-use serde_json::{Value as Json, json};
+use serde_json::json;
 
 use super::model::{Live, Params, Server, Vars, Way, address, those};
 use crate::facts::LogState;
@@ -175,15 +175,6 @@ impl Server {
         Some(witness.unwrap_or(self).live.leader.clone()).filter(|id| !id.is_empty())
     }
 
-    /// Marks whether its log has each removal that it is long enough for. `--force-new-cluster` appends them within the old
-    /// term, so a member that it drops may have writes at the same term and index.
-    fn removals<'a>(&'a self, all: &'a [Self]) -> impl Iterator<Item = (String, Json)> {
-        let disk = &self.own.disk;
-        let known = all.iter().filter(|it| it.own.disk.cluster == disk.cluster).flat_map(|it| &it.own.disk.removed);
-        let reached = known.filter(|(_, at)| disk.term >= Some(at.term) && disk.index >= Some(at.index));
-        reached.map(|(id, _)| (format!("removed {id}"), json!(disk.members.iter().flatten().all(|it| it.id != *id))))
-    }
-
     fn to_reading(&self, all: &[Self]) -> Reading {
         let Self { own, live: Live { works, serves, .. }, condition, reading: so_far, .. } = self;
         let (disk, mut it) = (&own.disk, condition.reading(&so_far.name));
@@ -207,7 +198,6 @@ impl Server {
         }
         if self.is_copy() {
             it.marks.extend(disk.marks.iter().map(|(name, mark)| (name.clone(), json!(mark))));
-            it.marks.extend(self.removals(all));
             it.marks.extend(disk.cluster.as_ref().map(|id| (format!("{ORIGIN}cluster"), json!(id))));
             it.marks.extend(disk.mark_at.zip(disk.mark.as_ref()).map(|(at, it)| (format!("{ORIGIN}{at}"), json!(it))));
             let voters = Some(self.voters()).filter(|all| *works && !all.is_empty());

@@ -99,13 +99,16 @@ impl<'a> Survey<'a> {
         *leads || !union(&[&are.electors, &start.hosts, &readdress.hosts]).is_empty()
     }
 
-    /// The copies that were removed and do not know it, if no log shows when. A forced cluster goes on in their term, so
-    /// no index shows that it has their last writes.
+    /// The copies that were removed and do not know it, unless their logs are shown to end before that.
+    /// `--force-new-cluster` appends its removals within the old term, where the others may have writes.
     pub fn dropped(&self) -> Vec<String> {
-        let lists_itself = |it: &Server| it.members().iter().any(|own| it.own.disk.member.as_ref() == Some(&own.id));
-        let removed = || self.all.iter().flat_map(|it| it.own.disk.removed.keys());
-        let is_compared = |it: &Server| removed().any(|id| it.own.disk.member.as_ref() == Some(id));
-        self.among(&self.copies.broken, |it| it.is_copy() && lists_itself(it) && !is_compared(it))
+        let kept = self.named(self.advice.newest.as_slice()).pop().map(|it| &it.own.disk.removed);
+        let removal = |id: &String| Some(kept?.get(id)?.index);
+        self.among(&self.copies.broken, |it| {
+            let own = it.members().iter().find(|own| it.own.disk.member.as_ref() == Some(&own.id));
+            let first = it.members().iter().filter_map(|member| removal(&member.id)).min();
+            it.is_copy() && own.is_some_and(|own| removal(&own.id).is_none() || first <= it.own.disk.index)
+        })
     }
 
     /// The members that want another login. Without a leader, etcd cannot check one.
@@ -122,8 +125,9 @@ impl<'a> Survey<'a> {
         let file = shlex::try_quote(&format!("{folder}/member/snap/db")).ok()?.into_owned();
         self.all.iter().filter(|it| it.is_copy()).all(|it| it.own.disk.index < Some(index)).then(|| {
             format!(
-                "To start from the sound database of {name} at index {index}, run {} with `-p backup_host={name} -p \
-                 backup={file} -p skip_hash_check=true -p discard_data=true`. Later writes are lost.",
+                "To start from the sound database of {name} at index {index}, stop the service there, and run {} with \
+                 `-p backup_host={name} -p backup={file} -p skip_hash_check=true -p discard_data=true`. Later writes \
+                 are lost.",
                 PRODUCT.restore
             )
         })
