@@ -155,7 +155,7 @@ fn a_healthy_datacenter_is_ready_and_whatever_a_run_would_miss_is_named() {
     let of_host = |name: &str| keys.lines().find(|line| line.starts_with(name)).map(other).expect("a host");
     let swapped = keys.replace(&of_host("consul-3,"), &of_host("consul-4,"));
     std::fs::write(&known, swapped).expect("a file");
-    night.lacks("agent", "consul-3", "host key not accepted");
+    night.lacks("cluster", "consul-3", "host key not accepted");
     std::fs::write(&known, &keys).expect("a file");
     night.ready();
 }

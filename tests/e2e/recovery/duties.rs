@@ -181,7 +181,7 @@ fn a_dead_consul_server_is_fenced_when_it_comes_back() {
     is(&env.refloat(&["duty", run]), 0, "consul-2/fence: done");
     let report: Value = serde_json::from_str(&env.refloat(&["report", run, "--format", "json"]).out).expect("JSON");
     let removals =
-        report["done"].as_array().expect("rows").iter().filter(|row| row["step"] == "fence/old/leave[0]/fence-vote");
+        report["done"].as_array().expect("rows").iter().filter(|row| row["step"] == "fence/old/leave/fence-vote[0]");
     assert_eq!(removals.map(|row| &row["outcome"]).collect::<Vec<_>>(), ["changed", "changed"]);
     assert_eq!(owed(&env), Vec::<String>::new());
     for host in ["consul-2", "consul-3"] {
