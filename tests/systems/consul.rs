@@ -50,6 +50,18 @@ fn timeout_never_flatters() {
 }
 
 #[test]
+fn only_sound_copy_is_not_given_up() {
+    let crashing = recorded("crash-loop").survey()["causes"]["crash"][0].clone();
+    let others = ["consul-1", "consul-2", "consul-3"].into_iter().filter(|host| crashing != *host);
+    let alone = others.fold(recorded("crash-loop"), Recording::silent);
+    let offers_restore = |error: &str| {
+        let found = alone.clone().change(crashing.as_str().unwrap(), "last_exit", |it| it["reason"] = error.into());
+        found.survey()["messages"]["crash"].as_str().unwrap().contains("restore a backup")
+    };
+    assert_eq!(["invalid config key", "panic: failed to restore"].map(offers_restore), [false, true]);
+}
+
+#[test]
 fn host_without_any_answer_may_still_vote() {
     let found = recorded("mended").change("consul-3", "", |it| *it = Json::Null).survey();
     let server = &found["each"]["consul-3"];

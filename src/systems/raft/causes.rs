@@ -132,9 +132,14 @@ pub fn complete(all: &mut Messages, product: &Product, advice: &Advice, servers:
     }
     all.append("disk_full", "If you cannot, move that folder to a larger volume.");
     all.append("partition", "If you cannot, shut down the hosts of one side and diagnose again.");
+    let is_sound = |(it, trouble): &(&Reading, &Trouble)| advice.are.read.contains(&it.name) && !trouble.is_of_data;
     for code in ["crash", "unread"] {
         let way = match minus(&advice.are.read, advice.cause(code))[..] {
             _ if advice.leads => format!("copy the leader's data: run {} with discard_data=true", product.rejoin),
+            [] if servers.iter().any(is_sound) => {
+                all.append(code, "No other server has the data. If you cannot start it there, move it to a new host.");
+                continue;
+            }
             [] => format!("restore a backup with {}", product.restore),
             _ => format!("name the host as `lost` of {}, with discard_data=true", product.force),
         };
