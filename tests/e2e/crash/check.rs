@@ -70,7 +70,8 @@ fn role(step: &str, host: &str) -> String {
 fn rows(report: &Value, section: &str) -> Vec<(Row, String)> {
     let rows = report[section].as_array().unwrap().iter();
     let text = |row: &Value, key: &str| row[key].as_str().unwrap().to_owned();
-    rows.map(|row| ((text(row, "step"), text(row, "host")), text(row, "outcome"))).collect()
+    // a `for_each` has one item here, and gets its index once it has begun
+    rows.map(|row| ((text(row, "step").replace("[0]", ""), text(row, "host")), text(row, "outcome"))).collect()
 }
 
 /// The duties of a run; all are open.
