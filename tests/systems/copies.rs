@@ -114,19 +114,29 @@ fn other_keys_are_not_healthy() {
 
 #[test]
 fn spoilt_entry_holds_the_start() {
-    let survey = |last: Json| {
+    let with = |last: Json| {
         let asked = json!({ "raft_log": { "path": "/var/lib/nomad/server/raft", "checksums": true } }).to_string();
         let usual = json!({ "term": 2, "index": 15, "crc": [5, 6, 7] });
         let logs = [("nomad-1", usual.clone()), ("nomad-2", usual), ("nomad-3", last)];
         let add = |all: Recording, (host, sums)| all.add(host, &asked, &json!({ "checksums": [sums] }));
-        logs.into_iter().fold(Recording::of("nomad", "stopped"), add).survey()
+        logs.into_iter().fold(Recording::of("nomad", "stopped"), add)
     };
+    let survey = |last| with(last).survey();
+    let may_start = |crc: u32| {
+        let mut all = with(json!({ "term": 2, "index": 16, "crc": [crc] }));
+        let params = json!({ "named": ["nomad-1", "nomad-2", "nomad-3"] });
+        all.context.before = all.inspect(Some("ask"), params.clone());
+        all.context.before["safe"] == true && all.inspect(Some("start"), params)["safe"] == true
+    };
+    assert_eq!([6, 9].map(may_start), [true, false]);
     assert_eq!(survey(json!({ "term": 2, "index": 16, "crc": [6, 7] }))["next"], "start");
     assert_eq!(survey(json!({ "term": 1, "index": 16, "crc": [9] }))["next"], "start");
     let found = survey(json!({ "term": 2, "index": 16, "crc": [9, 7] }));
     assert_eq!(found["next"], Json::Null);
     let said = found["messages"]["two_histories"].as_str().unwrap();
-    assert!(said.contains("entry 16 of term 2 on nomad-1, nomad-2 and another on nomad-3"), "{said}");
+    assert!(said.contains("the wrong copy is that of nomad-3"), "{said}");
+    let why = [0, 2].map(|row| &found["table"][row]["why"]);
+    assert_eq!(why, ["it agrees with nomad-2", "its entry 16 of term 2 differs"]);
 }
 
 /// A server that gives a letter of `digests` each time that it is asked.

@@ -1,10 +1,10 @@
 //! Gets the advice for the servers that a person has named, and makes its hosts the targets of Consul's runbooks.
 
-use super::model::{Cluster, Params, Server, Targets, cluster, those};
+use super::model::{Cluster, Params, Server, Targets, cluster, nodes, those};
 use crate::quorum::{self, Advice, State};
 use crate::systems::host::typed;
-use crate::systems::raft::compare;
 use crate::systems::raft::fence::{self, Late};
+use crate::systems::raft::{compare, entries};
 use crate::systems::system::{Context, Refusals};
 use crate::systems::words::{both, minus, split_place, union};
 
@@ -70,6 +70,9 @@ pub(super) fn start(
     // copies that are still unknown may do
     let may_do = !are.unknown.is_empty() && union(&[&start.hosts, &in_state(State::Running)]).len() >= advice.majority;
     let may_elect = !are.electors.is_empty() || !misplaced.is_empty() || may_do;
+    if let Some(why) = entries::sentence(&nodes(&now)) {
+        return refusals.0.push(why);
+    }
     refusals.on(those(servers, |it| it.is_in(&are.led) && it.datacenter.is_none()), NO_DATACENTER);
     refusals.on(
         those(servers, |it| it.is_in(left) && it.store.is_none() && !it.is_in(&asked)),

@@ -81,7 +81,8 @@ pub async fn check(hosts: &[Host<'_>], servers: Vec<(&mut Reading, Profile)>, is
     let asked = (0..hosts.len())
         .map(|n| ask_if(is_wanted && is_peer(&readings[n]), read(&hosts[n], &readings[n], &profiles[n])));
     let is_copy = |it: &Reading| is_peer(it) && it.log.state == Some(Kind::Read);
-    let may_elect = is_wanted && !peers.contains(&true) && readings.iter().filter(|it| is_copy(it)).count() > 1;
+    let may_elect = readings.iter().all(|it| !is_peer(it) || it.leader.is_none())
+        && readings.iter().filter(|it| is_copy(it)).count() > 1;
     let logs = hosts.iter().zip(&readings).zip(&profiles).map(|((host, it), Profile { raft_log, .. })| async move {
         let is_wanted = may_elect && is_copy(it) && !raft_log.is_null();
         ask_if(is_wanted, entries::read(host, raft_log)).await.unwrap_or_default()

@@ -40,8 +40,8 @@ pub(super) fn add(all: &mut Messages, product: &Product, nodes: &[Node], advice:
             all.append("two_histories", &format!("To keep {name}, at index {index}: {}.", keeping(name, advice)));
         }
     }
-    if let Some(sentence) = super::entries::sentence(&nodes.iter().map(|it| &it.reading).collect::<Vec<_>>()) {
-        all.append("two_histories", &sentence);
+    if let Some(sentence) = super::entries::sentence(nodes) {
+        all.when("two_histories", !advice.cause("two_histories").is_empty(), sentence);
     }
     let damaged = nodes.iter().filter(|it| advice.cause("damaged").contains(&it.name));
     let floors = damaged.filter_map(|it| Some((it.log.floor.as_ref()?.index, &it.name)));

@@ -5,9 +5,11 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value as Json, json};
 
+use super::node::Node;
 use crate::facts::raft::RaftLog;
 use crate::quorum::Reading;
 use crate::systems::host::Host;
+use crate::systems::words::minus;
 
 /// The start of the name of a mark. Its value is the first server with the same command in that entry.
 const ENTRY: &str = "entry ";
@@ -35,18 +37,41 @@ pub(super) fn mark(readings: &mut [Reading], logs: &[RaftLog]) {
             reading.marks.extend(alike.map(|(name, _)| (format!("{ENTRY}{index} of term {term}"), json!(name))));
         }
     }
+    let Some((entry, sides)) = sides(&readings.iter().collect::<Vec<_>>()) else { return };
+    for it in readings.iter_mut().filter(|it| it.why.is_none()) {
+        it.why = sides.iter().find(|side| side.contains(&it.name)).map(|side| match &side[..] {
+            [_] => format!("its {entry} differs"),
+            _ => format!("it agrees with {}", minus(side, std::slice::from_ref(&it.name)).join(", ")),
+        });
+    }
 }
 
-/// Says which servers agree on an entry that differs.
-pub(super) fn sentence(readings: &[&Reading]) -> Option<String> {
+/// An entry that differs, and the servers that agree on it. The largest side comes first.
+fn sides(readings: &[&Reading]) -> Option<(String, Vec<Vec<String>>)> {
     let entry = readings.iter().flat_map(|it| it.marks.keys()).find(|name| name.starts_with(ENTRY))?;
-    let mut sides: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    let mut sides: BTreeMap<&str, Vec<String>> = BTreeMap::new();
     for (name, mark) in readings.iter().filter_map(|it| Some((&it.name, it.marks.get(entry)?.as_str()?))) {
-        sides.entry(mark).or_default().push(name);
+        sides.entry(mark).or_default().push(name.clone());
     }
-    let sides = sides.values().map(|side| side.join(", ")).collect::<Vec<_>>().join(" and another on ");
+    let mut sides: Vec<_> = sides.into_values().collect();
+    sides.sort_by_key(|side| std::cmp::Reverse(side.len()));
+    Some((entry.clone(), sides))
+}
+
+/// Says which logs differ in an entry, and how to go on without the wrong one.
+pub fn sentence(nodes: &[Node]) -> Option<String> {
+    let (entry, sides) = sides(&nodes.iter().map(|it| &it.reading).collect::<Vec<_>>())?;
+    let [most, next, ..] = &sides[..] else { return None };
+    let (usual, odd) = (most.join(", "), sides[1..].concat().join(", "));
+    let store = &nodes.iter().find(|it| next.contains(&it.name))?.raft_log;
+    let files = ["path", "state_file"].iter().filter_map(|key| store[key].as_str()).collect::<Vec<_>>().join(" and ");
+    let choice = if most.len() > next.len() {
+        format!("Unless the disks of {usual} were restored, the wrong copy is that of {odd}.")
+    } else {
+        "Bring another server back to tell which is right, or decide yourself.".to_owned()
+    };
     Some(format!(
-        "The logs have one command in {entry} on {sides}: a disk has spoilt it, or has gone back in time. If you know \
-         which copy is wrong, stop its server, move its Raft data aside, and diagnose again."
+        "On {odd}, {entry} differs from that on {usual}: a disk has spoilt it, or has gone back in time. {choice} Stop \
+         the server with the wrong copy, move {files} aside there, and diagnose again. Writes that only it has are lost."
     ))
 }

@@ -5,7 +5,7 @@ pub mod census;
 pub mod compare;
 pub mod copies;
 pub mod digests;
-mod entries;
+pub mod entries;
 pub mod fence;
 pub mod finder;
 pub mod force;
