@@ -41,7 +41,7 @@ pub struct Quorum(Data);
 
 pub(super) const ENTRY: Entry = Entry {
     key: "quorum",
-    about: "Works out the state of a Raft cluster from the readings of its servers, and the ways on.",
+    about: "Works out the state of a Raft cluster from the readings of its servers, and what to do.",
     effect: "changes nothing",
     example: "id: quorum\nquorum:\n  servers: [ { name: web1, state: silent } ]\n",
     schema: |g| g.subschema_for::<Fields>(),

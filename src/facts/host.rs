@@ -26,6 +26,8 @@ pub struct Pod {
     pub status: Value,
     /// The latest state `terminated`, or null.
     pub end: Value,
+    /// The time of the last order to stop or start it.
+    pub ordered: Option<String>,
     pub is_running: bool,
     /// Its state, node and restarts, for people.
     pub words: String,

@@ -69,6 +69,9 @@ impl Look {
             ("FinishedAt", text(&pod.end["finishedAt"])),
         ];
         self.fields.extend(fields.map(|(key, value)| (key.to_owned(), value)));
+        // the kubelet also counts a start that was ordered as a restart
+        let ordered = pod.ordered.as_ref().and_then(|at| time::stamp(at, 0));
+        self.fields.extend(ordered.map(|(at, _)| ("ordered".to_owned(), (at / 1000).to_string())));
         let written = self.time("FinishedAt").filter(|_| !pod.is_running);
         let starts = time::stamp(&text(&pod.end["startedAt"]), 0).map(|(at, _)| at).into_iter().collect();
         self.log =

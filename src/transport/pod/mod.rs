@@ -41,7 +41,7 @@ impl Pod {
     }
 
     pub async fn status(&self) -> Result<PodStatus, PodError> {
-        let pod = self.json(&["get", "pod", &self.0.name]).await?;
+        let pod = self.json(&["get", "pod", &self.0.name, "--show-managed-fields"]).await?;
         PodStatus::of(pod, self.0.container.as_deref())
     }
 

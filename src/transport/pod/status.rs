@@ -56,6 +56,13 @@ impl PodStatus {
         &self.pod["spec"]["containers"][self.index]
     }
 
+    /// The time at which its image was last set, as by a stop or a start.
+    pub fn ordered(&self) -> Option<&str> {
+        let own = format!("k:{}", json!({ "name": self.container() }));
+        let sets_image = |it: &&Value| it["fieldsV1"]["f:spec"]["f:containers"][&own]["f:image"].is_object();
+        items(&self.pod["metadata"]["managedFields"]).filter(sets_image).filter_map(|it| it["time"].as_str()).max()
+    }
+
     /// Its entry in the pod's `status`; null before the kubelet has reported it.
     pub fn state(&self) -> &Value {
         let all = &self.pod["status"]["containerStatuses"];
@@ -246,6 +253,17 @@ mod tests {
 
     fn status(pod: Value) -> PodStatus {
         PodStatus::of(pod, Some("db")).unwrap()
+    }
+
+    #[test]
+    fn only_its_own_image_is_an_order() {
+        let set = |name: &str, time: &str| {
+            let containers = json!({ (format!(r#"k:{{"name":"{name}"}}"#)): { "f:image": {} } });
+            json!({ "time": time, "fieldsV1": { "f:spec": { "f:containers": containers } } })
+        };
+        let mut pod = looping();
+        pod["metadata"]["managedFields"] = json!([set("db", "1"), set("proxy", "2"), { "time": "3" }]);
+        assert_eq!([status(looping()).ordered(), status(pod).ordered()], [None, Some("1")]);
     }
 
     #[test]

@@ -52,6 +52,7 @@ impl Host for Reader<'_> {
                 spec: status.spec().clone(),
                 status: status.state().clone(),
                 end: status.end().clone(),
+                ordered: status.ordered().map(Into::into),
                 is_running: matches!(status.run(), Run::Running | Run::Stopping),
                 words: status.to_string(),
                 log,
