@@ -73,20 +73,28 @@ impl Pool {
     /// Leases a runner as soon as one is idle or may be opened.
     pub(super) async fn lease(&self, opener: &dyn Opener, user: &User) -> Result<Lease, LinkError> {
         let (permits, freed) = self.place(user);
-        let permit =
-            Arc::clone(&permits).acquire_owned().await.map_err(|_| LinkError::lost("the connection is closed"))?;
+        // a failure also wakes the next waiter
+        let freed = Freed(freed);
         loop {
+            let permit =
+                Arc::clone(&permits).acquire_owned().await.map_err(|_| LinkError::lost("the connection is closed"))?;
             let session = match self.idle(user) {
                 Some(session) => Ok(session),
                 None => self.open(opener, user).await,
             };
-            match session {
-                Ok(session) => return Ok(Lease { session, _permit: Some(permit), _freed: Freed(freed) }),
+            let error = match session {
+                Ok(session) => return Ok(Lease { session, _permit: Some(permit), _freed: freed }),
+                Err(error) => error,
+            };
+            // a waiter must not count as busy, or two would wait for each other
+            drop(permit);
+            let is_busy = permits.available_permits() < RUNNERS;
+            match error {
                 // The server may allow fewer channels than the pool does. Take a runner that was returned meanwhile, or wait
                 // for a busy one.
-                Err(LinkError::Channel { .. }) if self.has_idle(user) => {}
-                Err(LinkError::Channel { .. }) if permits.available_permits() + 1 < RUNNERS => freed.notified().await,
-                Err(error) => return Err(error),
+                LinkError::Channel { .. } if self.has_idle(user) => {}
+                LinkError::Channel { .. } if is_busy => freed.0.notified().await,
+                error => return Err(error),
             }
         }
     }

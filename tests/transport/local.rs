@@ -443,3 +443,19 @@ async fn a_lost_supervisor_makes_the_outcome_unknown_and_secrets_are_nowhere() {
     assert!(stat.is_empty() || stat.contains(") Z "), "{stat}");
     other.finish(Claims::Remove).await;
 }
+
+#[tokio::test]
+async fn requests_without_a_shell_all_fail() {
+    let folder = tempfile::tempdir().unwrap();
+    let once = folder.path().join("once");
+    std::fs::write(&once, r#"mkdir "$0.used" && exec /bin/sh "$@""#).unwrap();
+    let options = Options::new(RunId::generate(), PathBuf::from("/nonexistent"));
+    let transport = LocalTransport::with_shell(options, &format!("/bin/sh {}", once.display()));
+    let link = transport.connect(&host(Via::Local)).await.unwrap();
+    let ask = Ask { script: "sleep 1".into(), ..Ask::default() };
+    // an abandoned request ends the only runner
+    assert!(futures_util::FutureExt::now_or_never(link.look().ask(&ask)).is_none());
+    let all = futures_util::future::join_all((0..5).map(|_| link.look().ask(&ask)));
+    let all = tokio::time::timeout(Duration::from_secs(30), all).await.expect("they wait for each other");
+    assert!(all.iter().all(|it| matches!(it, Err(LinkError::Channel { .. }))), "{all:?}");
+}
