@@ -137,7 +137,10 @@ pub fn complete(all: &mut Messages, product: &Product, advice: &Advice, servers:
         let way = match minus(&advice.are.read, advice.cause(code))[..] {
             _ if advice.leads => format!("copy the leader's data: run {} with discard_data=true", product.rejoin),
             [] if servers.iter().any(is_sound) => {
-                all.append(code, "No other server has the data. If you cannot start it there, move it to a new host.");
+                all.append(
+                    code,
+                    "No other sound copy was read. If the host is beyond repair, move its data to a new one.",
+                );
                 continue;
             }
             [] => format!("restore a backup with {}", product.restore),
