@@ -334,3 +334,11 @@ fn unread_primary_at_work_is_not_given_up() {
     let found = recorded("healthy").change(FIRST, "files.sh", prepend("needs=pg_waldump")).survey();
     says(&found["survey"]["causes"]["unread"], "go on by hand");
 }
+
+#[test]
+fn failover_names_hosts_left_out() {
+    let mut some = Recording::of("postgres", "stopped").without("postgres-2");
+    some.context.others.insert("postgres-2".into(), Vec::new());
+    let found = some.inspect(Some("failover"), json!({ "primary": ["postgres-1"] }));
+    assert!(found["question"].as_str().unwrap().contains("leaves out postgres-2."), "{}", found["question"]);
+}

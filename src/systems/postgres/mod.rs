@@ -85,7 +85,11 @@ impl System for Postgres {
             Some(Way::Start) => ways::start(&view, &mut cluster),
             Some(Way::Synchronous) => ways::synchronous(&view, params, &mut cluster),
             Some(Way::Rejoin) => ways::rejoin(&view, params, &context.run, &mut cluster, &mut targets),
-            Some(Way::Failover) => ways::failover(&view, params, &mut cluster, &mut targets),
+            Some(Way::Failover) => {
+                let refusals = ways::failover(&view, params, &mut cluster, &mut targets);
+                cluster.question.extend(ways::of_left_out(context));
+                refusals
+            }
         };
         let needs = view.all.that(|_| matches!(way, Some(Way::Promote | Way::Promoted))).names();
         Picture { servers, cluster, targets, refusals: Refusals(refusals), needs }

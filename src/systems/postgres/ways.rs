@@ -6,6 +6,7 @@ use super::advice::roll;
 use super::advice::set::{Set, sentences};
 use super::advice::view::{View, apart, lacks, left_at, mark_error, skips};
 use super::model::{Cluster, Params, Role, Server, Source, Targets};
+use crate::systems::system::Context;
 
 const NO_PRIMARY: &str = "no primary answers. Run postgres/start or postgres/failover first";
 
@@ -83,6 +84,15 @@ fn of_synchronous(View { all, copies, newest, .. }: &View<'_>) -> Vec<String> {
         !others.is_empty() => "If {} is a further server, commits that only it has are lost.", roll::listed(&others);
         strict.some() && !strict.has(newest.one()) =>
             "Commits will wait for no standby: {newest} lacks the synchronous_standby_names of {strict}.";
+    }
+}
+
+/// The warning about hosts that the inventory has, and `servers` leaves out. They may belong to another cluster.
+pub fn of_left_out(context: &Context) -> Vec<String> {
+    let names: Vec<&str> = context.others.keys().map(String::as_str).collect();
+    sentences! {
+        !names.is_empty() => "\n`servers` leaves out {}. A server of this cluster that is left out is neither compared \
+            nor fenced: commits that only it has are lost.", names.join(", ");
     }
 }
 
