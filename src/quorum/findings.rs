@@ -234,7 +234,7 @@ impl<'a> View<'a> {
             (.., Some(entry)) if self.has_moved(server) => format!("moved from {}", entry.address),
             _ if server.serves == Some(Serves::Hung) => "requests hang".to_owned(),
             _ if server.serves == Some(Serves::Refused) => "requests fail".to_owned(),
-            _ => String::new(),
+            _ => server.uncompared.clone().unwrap_or_default(),
         };
         let row = |server: &Reading| Row {
             server: server.name.clone(),

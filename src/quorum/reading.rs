@@ -88,6 +88,9 @@ pub struct Reading {
     pub obstacle: Option<String>,
     /// The evidence, for the table.
     pub why: Option<String>,
+    /// A part of it that could not be compared with the other servers, and why. It changes no advice.
+    #[serde(skip)]
+    pub uncompared: Option<String>,
     /// Whether its disk has no room for an entry.
     #[serde(default)]
     pub full: bool,

@@ -5,6 +5,8 @@ use std::net::IpAddr;
 use indexmap::IndexMap;
 use serde::Serialize;
 
+use crate::base::words::shorten;
+
 /// `HOST:PORT`, with brackets around an IPv6 address.
 pub fn place(host: &str, port: &str) -> String {
     if host.contains(':') && !host.starts_with('[') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
@@ -35,6 +37,11 @@ pub fn both(names: &[String], others: &[String]) -> Vec<String> {
 
 pub fn mentions(text: &str, any: &[&str]) -> bool {
     any.iter().any(|words| text.contains(words))
+}
+
+/// Says that a part of a server was not compared, with the first line of the reason.
+pub fn uncompared(part: &str, why: impl std::fmt::Display) -> String {
+    format!("{part} not compared: {}", shorten(why.to_string().lines().next().unwrap_or_default(), 120))
 }
 
 /// The sentence of each cause by its code, in the order in which they are shown. It is empty if the cause is absent.

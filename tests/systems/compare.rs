@@ -34,7 +34,12 @@ fn compared(change: impl Fn(&mut Case)) -> [Reading; 3] {
     });
     let name = Name::Required("server.dc1.consul".into());
     let tls = Tls { own: certificate(), trusted: vec![link("root", "root")], name };
-    let found = [0, 1, 2].map(|n| Credentials { id: Some(n.to_string()), keys: vec!["a".into()], tls: tls.clone() });
+    let found = [0, 1, 2].map(|n| Credentials {
+        id: Some(n.to_string()),
+        keys: vec!["a".into()],
+        tls: tls.clone(),
+        uncompared: None,
+    });
     let mut case = Case { readings, profiles: Default::default(), found };
     change(&mut case);
     compare(&mut case.readings, &case.profiles, &case.found);

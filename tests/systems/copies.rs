@@ -135,8 +135,26 @@ fn spoilt_entry_holds_the_start() {
     assert_eq!(found["next"], Json::Null);
     let said = found["messages"]["two_histories"].as_str().unwrap();
     assert!(said.contains("the wrong copy is that of nomad-3"), "{said}");
+    let lost = json!({ "lost": ["nomad-2", "nomad-3"] });
+    let forced = with(json!({ "term": 2, "index": 16, "crc": [9] })).inspect(Some("force"), lost);
+    assert_says(&forced["forced"]["question"], "entry 16 of term 2: nomad-1, nomad-2 against nomad-3");
     let why = [0, 2].map(|row| &found["table"][row]["why"]);
     assert_eq!(why, ["it agrees with nomad-2", "its entry 16 of term 2 differs"]);
+}
+
+#[test]
+fn failed_comparison_is_shown() {
+    let why = |it: Recording| it.survey()["table"][0]["why"].take();
+    let large = json!({ "exit": 3, "stdout": "", "stderr": "" });
+    assert_eq!(
+        why(Recording::of("consul", "crash-loop").add("consul-1", "keys.sh 31", &large)),
+        "data not compared: the store is too large"
+    );
+    let asked = json!({ "raft_log": { "path": "/var/lib/nomad/server/raft", "checksums": true } }).to_string();
+    let unread = Recording::of("nomad", "stopped").add("nomad-1", &asked, &json!({ "error": "I/O error" }));
+    let found = unread.inspect(Some("force"), json!({ "lost": ["nomad-2", "nomad-3"] }));
+    assert_says(&found["forced"]["question"], "nomad-1: entries not compared: I/O error.");
+    assert_eq!(why(unread), "entries not compared: I/O error");
 }
 
 /// A server that gives a letter of `digests` each time that it is asked.

@@ -15,6 +15,9 @@ impl Asker for Recorded {
         let answer = match self.0.iter().find(|line| line["asked"] == question.to_string()) {
             Some(line) if line["answer"].is_null() => Err(serde_json::from_value(line["no_answer"].clone()).unwrap()),
             Some(line) => Ok(line["answer"].clone()),
+            // a recording has no digests, so all servers agree unless a test adds some
+            None if question.to_string().starts_with("keys.sh") => Ok(json!({ "exit": 0, "stdout": "", "stderr": "" })),
+            None if question.to_string().contains("checksums") => Ok(json!({})),
             None => Err(NoAnswer::Unknown(format!("not recorded: {question}"))),
         };
         Box::pin(async { answer })

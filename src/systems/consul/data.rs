@@ -3,20 +3,29 @@
 use super::model::{Params, Server};
 use super::state::INFO;
 use crate::base::BoxFuture;
-use crate::systems::host::{Answer, Host, Script};
+use crate::systems::host::{Answer, Host, NoAnswer, Printed, Script};
 use crate::systems::raft::digests::Digests;
 
 const KEYS: Script = Script { name: "keys.sh", text: include_str!("keys.sh") };
 
 fn up_to<'a>(host: &'a Host<'a>, index: u64) -> BoxFuture<'a, Answer<String>> {
-    Box::pin(async move { host.secretly().within(5).script(KEYS, &[&index.to_string()]).await?.text() })
+    Box::pin(async move {
+        match host.secretly().within(5).script(KEYS, &[&index.to_string()]).await? {
+            Printed { exit: 3, .. } => Err(NoAnswer::Unknown("the store is too large".to_owned())),
+            Printed { exit: 124, .. } => Err(NoAnswer::Unknown("no answer within 3 s".to_owned())),
+            printed => printed.text(),
+        }
+    })
+}
+
+/// The default tokens of two servers may see other keys.
+fn without_token<'a>(_: &'a Host<'a>, _: u64) -> BoxFuture<'a, Answer<String>> {
+    Box::pin(async { Err(NoAnswer::Unknown("that needs a token".to_owned())) })
 }
 
 pub(super) async fn compare(hosts: &[Host<'_>], servers: &mut [Server], params: &Params) {
-    // the default tokens of two servers may see other keys
-    if params.token.is_none() && servers.iter().any(|it| it.acls == Some(true)) {
-        return;
-    }
+    let lacks_token = params.token.is_none() && servers.iter().any(|it| it.acls == Some(true));
+    let up_to = if lacks_token { without_token } else { up_to };
     let hosts: Vec<_> =
         hosts.iter().zip(&*servers).map(|(host, it)| host.with_env(&[("RAFT_DIR", Some(&it.raft_dir))])).collect();
     let mut readings: Vec<_> = servers.iter().map(|it| it.reading.clone()).collect();

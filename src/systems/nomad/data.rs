@@ -25,7 +25,7 @@ async fn list(host: &Host<'_>, kind: &str, index: u64) -> Answer<String> {
     let path = format!("/v1/{kind}?stale&namespace=*&per_page={PAGE}");
     let all: Vec<Record> = host.secretly().within(3).get("nomad", &path).await?.json()?;
     if all.len() >= PAGE {
-        return Err(NoAnswer::Unknown(format!("there are too many {kind} to compare")));
+        return Err(NoAnswer::Unknown(format!("there are too many {kind}")));
     }
     let written = all.iter().map(|it| (it.job_modify_index.unwrap_or(it.modify_index), &it.id));
     Ok(format!("{:?}", written.filter(|(at, _)| *at <= index).collect::<std::collections::BTreeSet<_>>()))

@@ -10,7 +10,7 @@ use crate::quorum::{Kind, Reading, Role, Serves, State};
 use crate::systems::host::{Host, Printed, Script, ask_if};
 use crate::systems::tls::{Name, Tls};
 use crate::systems::trouble::Trouble;
-use crate::systems::words::{ip, split_place};
+use crate::systems::words::{ip, split_place, uncompared};
 
 /// Prints the start of the SHA-256 of each key in a keyring, and nothing without that file.
 const KEYS: Script = Script {
@@ -43,6 +43,8 @@ pub struct Credentials {
     /// The digests of its keys. It sends with the first. Empty if they are unknown.
     pub keys: Vec<String>,
     pub tls: Tls,
+    /// The first of these that could not be read, and why.
+    pub uncompared: Option<String>,
 }
 
 pub fn digest(key: Option<&str>) -> String {
@@ -53,14 +55,21 @@ pub fn digest(key: Option<&str>) -> String {
 async fn read(host: &Host<'_>, reading: &Reading, profile: &Profile) -> Credentials {
     let keys = async {
         let (file, setting) = profile.keyring.as_ref()?;
-        let listed = host.script(KEYS, &[file]).await.and_then(Printed::text).ok()?;
-        Some(if listed.is_empty() { setting } else { &listed }.lines().map(Into::into).collect())
+        let listed = host.script(KEYS, &[file]).await.and_then(Printed::text);
+        Some(listed.map(|listed| if listed.is_empty() { setting } else { &listed }.lines().map(Into::into).collect()))
     };
     let [own, ca] = [&profile.cert, &profile.ca]
         .map(|file| ask_if(file.is_some(), host.fact::<Certificate>(json!({ "certificate": file }))));
     let (keys, own, ca) = tokio::join!(keys, own, ca);
+    let of_keys = keys.iter().find_map(|it| Some(uncompared("gossip keys", it.as_ref().err()?)));
+    let of_files = own.iter().chain(&ca).find_map(|it| Some(uncompared("certificate", it.error.as_ref()?)));
     let tls = Tls { own: own.unwrap_or_default(), trusted: ca.unwrap_or_default().chain, name: profile.name.clone() };
-    Credentials { id: reading.id.clone(), keys: keys.unwrap_or_default(), tls }
+    Credentials {
+        id: reading.id.clone(),
+        keys: keys.and_then(Result::ok).unwrap_or_default(),
+        tls,
+        uncompared: of_keys.or(of_files),
+    }
 }
 
 fn is_peer(it: &Reading) -> bool {
@@ -85,7 +94,9 @@ pub async fn check(hosts: &[Host<'_>], servers: Vec<(&mut Reading, Profile)>, is
         && readings.iter().filter(|it| is_copy(it)).count() > 1;
     let logs = hosts.iter().zip(&readings).zip(&profiles).map(|((host, it), Profile { raft_log, .. })| async move {
         let is_wanted = may_elect && is_copy(it) && !raft_log.is_null();
-        ask_if(is_wanted, entries::read(host, raft_log)).await.unwrap_or_default()
+        // a disk may hang, and a recovery reads the log again
+        let host = host.within(if is_survey { 10 } else { 120 });
+        ask_if(is_wanted, entries::read(&host, raft_log)).await.unwrap_or_default()
     });
     let (found, logs) = tokio::join!(join_all(asked.collect::<Vec<_>>()), join_all(logs.collect::<Vec<_>>()));
     compare(&mut readings, &profiles, &found.into_iter().map(Option::unwrap_or_default).collect::<Vec<_>>());
@@ -146,6 +157,7 @@ pub fn compare(readings: &mut [Reading], profiles: &[Profile], found: &[Credenti
     let is_led = all.iter().any(|it| is_peer(it) && it.leader.is_some() && it.serves.is_none_or(|_| serves(it)));
     let mut unusable = Vec::new();
     for ((it, profile), own) in readings.iter_mut().zip(profiles).zip(found).filter(|((it, _), _)| is_peer(it)) {
+        it.uncompared.clone_from(&own.uncompared);
         let has_crashed = it.obstacle.as_deref() == Some("crash");
         if it.obstacle.is_some() && !has_crashed {
             continue;

@@ -12,6 +12,7 @@ use super::read::Stats;
 use crate::base::BoxFuture;
 use crate::quorum::{Reading, Role, Serves};
 use crate::systems::host::{Answer, Host, Printed, Script};
+use crate::systems::words::uncompared;
 
 /// A server counts an entry as applied a moment before its data shows it.
 const SETTLE: Script = Script { name: "settle.sh", text: "sleep 1" };
@@ -33,7 +34,21 @@ fn differing(found: Found<'_>) -> Option<Found<'_>> {
 impl Digests {
     /// Gives the servers marks, if their data is shown to differ. `hosts` and `readings` have the same order.
     pub async fn compare(&self, hosts: &[Host<'_>], readings: &mut [Reading]) {
-        let Some((index, found)) = self.differences(hosts, readings).await else { return };
+        let serves = |it: &Reading| it.role != Role::Outsider && it.serves == Some(Serves::Ok);
+        let mut serving: Vec<_> = hosts.iter().zip(&mut *readings).filter(|(_, it)| serves(it)).collect();
+        let are_one = serving.len() > 1 && serving.iter().all(|(_, it)| it.leader == serving[0].1.leader);
+        let Some(common) = serving.iter().filter_map(|(_, it)| it.log.applied).min().filter(|_| are_one) else {
+            return;
+        };
+        let digests = join_all(serving.iter().map(|(host, _)| (self.up_to)(host, common)).collect::<Vec<_>>()).await;
+        let mut found = Found::new();
+        for ((host, reading), digest) in serving.iter_mut().zip(digests) {
+            match digest {
+                Ok(digest) => found.push((host, digest)),
+                Err(why) => reading.uncompared = Some(uncompared("data", why)),
+            }
+        }
+        let Some((index, found)) = self.differences(found, common).await else { return };
         for reading in readings {
             let own = found.iter().find(|(host, _)| host.name == reading.name);
             // a mark is stored with the run, and a digest may give a short secret away
@@ -42,30 +57,17 @@ impl Digests {
         }
     }
 
-    async fn differences<'a>(&self, hosts: &'a [Host<'a>], readings: &[Reading]) -> Option<(u64, Found<'a>)> {
-        let serves = |it: &Reading| it.role != Role::Outsider && it.serves == Some(Serves::Ok);
-        let serving: Vec<_> = hosts.iter().zip(readings).filter(|(_, it)| serves(it)).collect();
-        let are_one = serving.len() > 1 && serving.iter().all(|(_, it)| it.leader == serving[0].1.leader);
-        let common = serving.iter().filter_map(|(_, it)| it.log.applied).min().filter(|_| are_one)?;
-        let hosts: Vec<_> = serving.iter().map(|(host, _)| *host).collect();
-        let found = differing(self.ask(hosts, common).await)?;
-        let found = differing(self.unchanged(found, common).await)?;
+    async fn differences<'a>(&self, found: Found<'a>, common: u64) -> Option<(u64, Found<'a>)> {
+        let found = differing(self.unchanged(differing(found)?, common).await)?;
         let latest = self.applied(&found, false).await.into_iter().collect::<Option<Vec<_>>>()?.into_iter().max()?;
         let applied = self.applied(&found, true).await;
         let found = found.into_iter().zip(applied).filter(|(_, own)| *own >= Some(latest)).map(|(it, _)| it).collect();
         Some((latest, differing(self.unchanged(found, common).await)?))
     }
 
-    async fn ask<'a>(&self, hosts: Vec<&'a Host<'a>>, index: u64) -> Found<'a> {
-        let digests = join_all(hosts.iter().map(|host| (self.up_to)(host, index)).collect::<Vec<_>>()).await;
-        hosts.into_iter().zip(digests).filter_map(|(host, digest)| Some((host, digest.ok()?))).collect()
-    }
-
     async fn unchanged<'a>(&self, before: Found<'a>, index: u64) -> Found<'a> {
-        let hosts = before.iter().map(|(host, _)| *host).collect();
-        let mut now = self.ask(hosts, index).await;
-        now.retain(|(host, digest)| before.iter().any(|(same, old)| same.name == host.name && old == digest));
-        now
+        let now = join_all(before.iter().map(|(host, _)| (self.up_to)(host, index)).collect::<Vec<_>>()).await;
+        before.into_iter().zip(now).filter(|((_, old), new)| new.as_ref() == Ok(old)).map(|(it, _)| it).collect()
     }
 
     async fn applied(&self, found: &Found<'_>, settled: bool) -> Vec<Option<u64>> {

@@ -9,7 +9,7 @@ use super::node::Node;
 use crate::facts::raft::RaftLog;
 use crate::quorum::Reading;
 use crate::systems::host::Host;
-use crate::systems::words::minus;
+use crate::systems::words::{minus, uncompared};
 
 /// The start of the name of a mark. Its value is the first server with the same command in that entry.
 const ENTRY: &str = "entry ";
@@ -18,7 +18,7 @@ const ENTRY: &str = "entry ";
 pub(super) async fn read(host: &Host<'_>, keys: &Json) -> RaftLog {
     let mut keys = keys.clone();
     keys["checksums"] = true.into();
-    host.within(120).fact(json!({ "raft_log": keys })).await
+    host.fact(json!({ "raft_log": keys })).await
 }
 
 /// Marks the first entry in which each two logs differ. Both lists have the same order.
@@ -36,6 +36,9 @@ pub(super) fn mark(readings: &mut [Reading], logs: &[RaftLog]) {
             let alike = all.iter().find(|(_, other)| own.contains_key(at) && other.get(at) == own.get(at));
             reading.marks.extend(alike.map(|(name, _)| (format!("{ENTRY}{index} of term {term}"), json!(name))));
         }
+    }
+    for (reading, log) in readings.iter_mut().zip(logs) {
+        reading.uncompared = log.error.as_ref().map(|why| uncompared("entries", why)).or(reading.uncompared.take());
     }
     let Some((entry, sides)) = sides(&readings.iter().collect::<Vec<_>>()) else { return };
     for it in readings.iter_mut().filter(|it| it.why.is_none()) {
@@ -56,6 +59,16 @@ fn sides(readings: &[&Reading]) -> Option<(String, Vec<Vec<String>>)> {
     let mut sides: Vec<_> = sides.into_values().collect();
     sides.sort_by_key(|side| std::cmp::Reverse(side.len()));
     Some((entry.clone(), sides))
+}
+
+/// The lines of a question on entries that differ, or that were not compared.
+pub fn doubts(nodes: &[Node]) -> Vec<String> {
+    let differing = sides(&nodes.iter().map(|it| &it.reading).collect::<Vec<_>>()).map(|(entry, sides)| {
+        let sides: Vec<String> = sides.iter().map(|side| side.join(", ")).collect();
+        format!("The logs differ in {entry}: {}. The new leader's counts.", sides.join(" against "))
+    });
+    let unread = nodes.iter().filter_map(|it| Some(format!("{}: {}.", it.name, it.uncompared.as_ref()?)));
+    differing.into_iter().chain(unread).collect()
 }
 
 /// Says which logs differ in an entry, and how to go on without the wrong one.

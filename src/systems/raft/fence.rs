@@ -58,7 +58,7 @@ pub async fn read(hosts: &[Host<'_>], nodes: &[Node], context: &Context) -> Read
     let mut read = Read::default();
     for (host, node) in hosts.iter().zip(nodes) {
         if context.subject.as_ref() == Some(&node.name) {
-            read.returned = super::entries::read(host, &node.raft_log).await;
+            read.returned = super::entries::read(&host.within(120), &node.raft_log).await;
             read.joined = Some(host.read(&format!("{}/refloat-joined", node.data_dir)).await);
         } else if node.name == newest(context) {
             read.kept = host.fact(json!({ "raft_log": node.raft_log })).await;

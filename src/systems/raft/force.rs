@@ -149,7 +149,7 @@ pub async fn read(hosts: &[Host<'_>], nodes: &[Node], advice: &Advice, params: &
             }
             // a server that comes back may have the only sound copy of an entry; without these, a duty compares positions
             if params.lost.len() > read.targets.fenceable.len() {
-                read.forced.checksums = json!(super::entries::read(host, &node.raft_log).await.checksums);
+                read.forced.checksums = json!(super::entries::read(&host.within(120), &node.raft_log).await.checksums);
             }
         }
     }
@@ -379,6 +379,7 @@ impl Force<'_> {
             lines
                 .extend(fates.iter().find(|(hosts, _)| hosts.contains(name)).map(|(_, fate)| format!("{name} {fate}")));
         }
+        lines.extend(super::entries::doubts(self.nodes));
         let floors = self.nodes.iter().filter_map(|it| Some((&it.name, it.log.floor.as_ref()?.index)));
         for (name, floor) in floors.filter(|(_, floor)| Some(*floor) > index) {
             lines.push(format!(
