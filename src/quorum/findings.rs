@@ -1,7 +1,7 @@
 //! Says what is wrong with a cluster: its state, the causes, and a line for each server.
 
 use super::advice::{Causes, Groups, Health, Refusal, Row, Way};
-use super::history::{Fit, differ};
+use super::history::{Fit, differ, is_misnamed};
 use super::reading::{Kind, Reading, Role, Serves, State};
 use super::stale::is_stale;
 use super::starting::MildWays;
@@ -226,6 +226,7 @@ impl<'a> View<'a> {
             _ if !server.is_reachable() => String::new(),
             (Some(why), ..) => why.clone(),
             _ if server.role == Role::Outsider => "not a server of this cluster".to_owned(),
+            _ if is_misnamed(server) => "its log has it under another ID, as after a wrong peers.json".to_owned(),
             _ if is_stale(server, self.cluster) => "the cluster has gone on without it".to_owned(),
             (_, Some(hub), _) if cut.contains(&server) => format!("cut off from {}", hub.name),
             _ if server.kind() == Kind::Empty => "no data".to_owned(),

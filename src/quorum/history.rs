@@ -33,7 +33,7 @@ pub(super) fn fit(copy: &Reading, kept: &Reading) -> Fit {
     // a forced quorum leaves the old majority unknown to the new cluster
     let was_left_out = has_majority_apart(copy, kept);
     let went_alone = is_alone(copy) && !is_alone(kept) && !copy.has_members_of(kept);
-    let was_forced = copy.is_read() && (has_majority_apart(kept, copy) || went_alone);
+    let was_forced = copy.is_read() && !is_misnamed(copy) && (has_majority_apart(kept, copy) || went_alone);
     let has_lost_commits = has_other_commits(copy, kept.log.terms.iter().chain([&ours]));
     // two logs with the same term at an index agree up to it; below its first known entry, only that term proves it
     let theirs = kept.log.terms.iter().rfind(|it| it.index <= own.index).or(kept.log.terms.first());
@@ -44,7 +44,7 @@ pub(super) fn fit(copy: &Reading, kept: &Reading) -> Fit {
         Fit::Newer
     } else if is_same_line {
         Fit::Covered
-    } else if was_left_out || is_outgrown || own.index >= ours.index {
+    } else if was_left_out || is_misnamed(copy) || is_outgrown || own.index >= ours.index {
         Fit::Doubtful
     } else {
         Fit::Stale
@@ -83,7 +83,7 @@ fn has_majority_apart(copy: &Reading, other: &Reading) -> bool {
 /// terms and indexes then say nothing of each other. Raft protocol 2 has no IDs.
 pub(super) fn is_of_other_servers(copy: &Reading, kept: &Reading) -> bool {
     let has_id = |member: &Member| !member.id.is_empty() && member.id != member.address;
-    let has_ids = |it: &Reading| it.is_read() && it.log.servers.iter().all(has_id);
+    let has_ids = |it: &Reading| it.is_read() && !is_misnamed(it) && it.log.servers.iter().all(has_id);
     let is_shared = |id: &String| kept.log.servers.iter().any(|member| member.id == *id);
     has_ids(copy) && has_ids(kept) && !copy.log.servers.iter().any(|member| is_shared(&member.id))
 }
@@ -91,4 +91,10 @@ pub(super) fn is_of_other_servers(copy: &Reading, kept: &Reading) -> bool {
 /// Whether it is the only voter of its configuration.
 pub(super) fn is_alone(copy: &Reading) -> bool {
     copy.voters().count() == 1 && copy.voters().all(|voter| copy.is(voter))
+}
+
+/// Whether its configuration has only its address, under another ID, as after a wrong peers.json. It cannot have led with
+/// that, so it has no history of its own, unless its ID has changed since.
+pub(super) fn is_misnamed(copy: &Reading) -> bool {
+    matches!(&copy.log.servers[..], [only] if copy.is_at(&only.address) && !copy.is(only) && only.id != only.address)
 }

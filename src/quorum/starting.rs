@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use super::advice::{Way, warning};
 use super::election::{may_win, unknown_may_win};
-use super::history::{Fit, fit, is_alone};
+use super::history::{Fit, fit, is_alone, is_misnamed};
 use super::reading::{Kind, Log, MovedVotes, Reading, Role, Serves, State, majority};
 use super::stale::is_stale;
 use super::view::{Servers, View, names};
@@ -160,6 +160,7 @@ impl<'a> View<'a> {
         };
         let is_member = |server: &Reading| {
             usable.contains(&server)
+                && !is_misnamed(server)
                 && fit(server, winner) < Fit::Newer
                 && winner.log.servers.iter().any(|it| server.may_answer_for(it))
         };
@@ -246,6 +247,7 @@ impl<'a> View<'a> {
         {
             let is_resting = server.state == State::Stopped && self.is_in_place(server);
             let is_unfit = server.kind() == Kind::Damaged
+                || is_misnamed(server)
                 || server.is_read() && !server.runs() && (server.too_old || is_alone(server));
             match server.kind() {
                 _ if self.names_hung_leader(server) => {}

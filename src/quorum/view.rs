@@ -1,6 +1,6 @@
 //! Finds the leader, the copy that counts, and the place of each server in the configuration of that copy.
 
-use super::history::{Fit, fit, has_other_commits, is_of_other_servers};
+use super::history::{Fit, fit, has_other_commits, is_misnamed, is_of_other_servers};
 use super::reading::{Cluster, Kind, Member, Reading, Role, Serves, State, majority};
 use super::stale::{is_stale, successor};
 
@@ -31,6 +31,12 @@ impl<'a> View<'a> {
         // the old majority can take over the survivor of a forced quorum, which then names their leader and stores nothing
         if let Some(leader) = view.leader() {
             view.led.retain(|server| !has_other_commits(server, &leader.log.terms));
+            // a misnamed server follows, and cannot help to elect the next leader; it gets a new copy once it can be spared
+            let sound = view.those(|server| view.led.contains(&server) && !is_misnamed(server));
+            let votes = leader.voters().filter(|voter| sound.iter().any(|server| server.is(voter)));
+            if votes.count() >= majority(leader.voters().count()) {
+                view.led = sound;
+            }
         }
         view.best = view.choose_best();
         view.members = view.best.map_or(&[], |best| &best.log.servers);
@@ -116,10 +122,21 @@ impl<'a> View<'a> {
     pub fn fit(&self, server: &Reading) -> Fit {
         match (self.best, server.kind()) {
             (Some(best), _) => match fit(server, best) {
-                Fit::Doubtful if self.led.is_empty() && self.has_wiped_voter(server) => Fit::Forked,
+                Fit::Doubtful if self.led.is_empty() && !is_misnamed(server) && self.has_wiped_voter(server) => {
+                    Fit::Forked
+                }
                 Fit::Stale | Fit::Doubtful if is_of_other_servers(server, best) => Fit::Forked,
                 // the cluster may have been restored since, and then counts its terms and indexes anew
                 Fit::Stale if server.since.is_some() && self.entry(server).is_none() => Fit::Doubtful,
+                // it follows, and was read after the leader
+                Fit::Newer
+                    if is_misnamed(server)
+                        && is_leader(best)
+                        && server.leader == best.leader
+                        && server.log.term == best.log.term =>
+                {
+                    Fit::Doubtful
+                }
                 other => other,
             },
             (None, Kind::Empty) => Fit::Covered,

@@ -94,6 +94,27 @@ fn wiped_leader_outgrows_nobody() {
 }
 
 #[test]
+fn wrong_peers_file_is_no_second_history() {
+    let member = |id: &str, address: &str| json!({ "id": id, "address": address, "voter": true });
+    let advice = |index: u64, states: [&str; 2], leader: Option<&str>| {
+        let old = json!({ "term": 2, "index": 30, "servers": [member("A", "a"), member("B", "b"), member("C", "c")] });
+        let servers = json!([
+            { "name": "a", "id": "A", "address": "a", "state": "running", "leader": leader,
+              "log": { "term": 2, "index": index, "servers": [member("wrong", "a")] } },
+            { "name": "b", "id": "B", "address": "b", "state": states[0], "leader": leader, "log": old },
+            { "name": "c", "id": "C", "address": "c", "state": states[1], "leader": leader, "log": old },
+        ]);
+        advise_json(json!({ "servers": servers })).unwrap()
+    };
+    for (index, kept, other) in [(35, "a", "b"), (30, "b", "a"), (25, "b", "a")] {
+        let force = &advice(index, ["stopped", "silent"], None)["force"];
+        assert_eq!(json!([force["hosts"], force["loses"]]), json!([[kept], [other, "c"]]), "{index}");
+    }
+    let replaced = |last| advice(31, ["running", last], Some("b"))["replace"]["hosts"].take();
+    assert_eq!(["running", "silent"].map(replaced), [json!(["a"]), json!([])]);
+}
+
+#[test]
 fn other_keys_are_not_healthy() {
     let survey = |digests: [&str; 3]| {
         let add = |all: Recording, (host, digest)| {

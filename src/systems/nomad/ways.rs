@@ -204,7 +204,7 @@ impl Plan<'_> {
         let Self { all, params: Params { named, force, .. }, advice: Advice { are, start, join, .. }, .. } = *self;
         // only Nomad itself finds some damage
         let failing = those(all, |it| force.discard_data && has_copy(it) && it.is_in(self.advice.cause("crash")));
-        let useless = both(named, &union(&[&are.damaged, &are.ahead, &failing]));
+        let useless = both(named, &union(&[&are.damaged, &are.ahead, &failing, &self.advice.replace.hosts]));
         self.refuse.on(
             those(all, |it| it.is_in(&useless) && !force.discard_data),
             "its data is damaged, or may have \

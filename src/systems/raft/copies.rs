@@ -33,11 +33,18 @@ pub(super) fn add(all: &mut Messages, product: &Product, nodes: &[Node], advice:
     all.append("newer_data", &to_keep(product, advice));
     for side in [advice.cause("two_histories"), advice.newest.as_slice()] {
         // only peers.json takes these params, and a lone voter needs none
-        let can_be_forced =
-            |it: &&Node| !it.raft_log.is_null() && it.log.servers.iter().filter(|it| it.voter).count() > 1;
-        let copies = nodes.iter().filter(|it| side.contains(&it.name)).filter(can_be_forced);
-        if let Some((_, Some(index), name)) = copies.map(|it| (it.log.term, it.log.index, &it.name)).max() {
-            all.append("two_histories", &format!("To keep {name}, at index {index}: {}.", keeping(name, advice)));
+        let is_listed =
+            |it: &Node| it.log.servers.iter().any(|member| it.id.as_ref().is_none_or(|id| *id == member.id));
+        let is_alone = |it: &Node| is_listed(it) && it.log.servers.iter().filter(|it| it.voter).count() < 2;
+        let copies = nodes.iter().filter(|it| side.contains(&it.name) && advice.are.read.contains(&it.name));
+        let newest =
+            copies.filter(|it| !it.raft_log.is_null() && !is_alone(it)).max_by_key(|it| (it.log.term, it.log.index));
+        if let Some((it, index)) = newest.and_then(|it| Some((it, it.log.index?))) {
+            let more = if is_listed(it) { "" } else { " and `-p allow_outsider=true`" };
+            all.append(
+                "two_histories",
+                &format!("To keep {}, at index {index}: {}{more}.", it.name, keeping(&it.name, advice)),
+            );
         }
     }
     if let Some(sentence) = super::entries::sentence(nodes) {
