@@ -27,9 +27,11 @@ place() {
   output root stat -L -c %d:%i "$1/root/"
 }
 
-# Only engines that were used here: podman would create its folders.
+# Only engines that were used here: podman would create its folders. Its package alone makes storage/tmp at each boot.
 engines() {
-  [ ! -e /var/lib/containers/storage ] || ! command -v podman >/dev/null || echo podman
+  if [ -e /var/lib/containers/storage ] && command -v podman >/dev/null; then
+    [ "$(ls /var/lib/containers/storage)" = tmp ] && [ ! -e /etc/containers/storage.conf ] || echo podman
+  fi
   [ ! -S /var/run/docker.sock ] || ! command -v docker >/dev/null || echo docker
 }
 
