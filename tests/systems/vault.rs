@@ -41,6 +41,14 @@ fn lost_quorum() {
 }
 
 #[test]
+fn redirect_to_a_dead_server_is_no_leader() {
+    let named = json!({ "ha_enabled": true, "leader_cluster_address": "https://10.66.0.12:8201" }).to_string();
+    let now = vault("lost").change("vault-1", "sys/leader", |it| it["body"] = named.clone().into());
+    let found = now.change("vault-1", "ui/mounts", |it| it["status"] = 307.into()).inspect(Some("force"), lost());
+    assert_eq!(found["forced"]["needless"], "");
+}
+
+#[test]
 fn timeouts_hide_nothing() {
     for (asked, late) in ["crash", "lost"].iter().flat_map(|name| vault(name).with_each_timeout()) {
         let found = late.survey();

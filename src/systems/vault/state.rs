@@ -28,6 +28,10 @@ pub fn ending(error: &str, seal: &str) -> Ending {
     }
 }
 
+fn cut_off() -> Response {
+    Response { status: 503, body: "it does not reach the active server".into() }
+}
+
 /// Asks as a client. With a blocked audit device Vault fails this, and still calls itself healthy.
 async fn request(host: &Host<'_>, it: &Server) -> Answer<Response> {
     if !it.is_openbao() || it.active {
@@ -36,7 +40,7 @@ async fn request(host: &Host<'_>, it: &Server) -> Answer<Response> {
     // since 2.5, OpenBao's standby answers reads itself. It passes an unknown token on, and redirects if it cannot
     it.get(host, 10, "mounts").await.map(|answer| match answer.status {
         403 => Response { status: 200, ..answer },
-        307 => Response { status: 503, body: "it does not reach the active server".into() },
+        307 => cut_off(),
         _ => answer,
     })
 }
@@ -68,6 +72,14 @@ async fn ask(host: &Host<'_>, it: &mut Server, all: &[Server]) {
         it.seen.told.api_addr.as_ref().and_then(|url| Some(url::Url::parse(url).ok()?.host()?.to_string()));
     let name = it.seen.vars.vault_tls_server_name.clone().or(advertised).map_or(Name::Any, Name::Likely);
     it.seen.tls = Tls { own, trusted: ca.unwrap_or_default().chain, name };
+    // a standby that cannot pass a request on redirects the client, also to a server that is gone
+    let mut hidden = all.iter().filter(|it| !it.seen.is_up).flat_map(|it| &it.api_places);
+    let is_down = |at: &String| ports.silent.contains(at) || ports.refused.contains(at);
+    let is_gone = !leads && it.follows.as_ref().is_some_and(is_down) && !hidden.any(|at| ports.open.contains(at));
+    let request = request.map(|answer| match answer {
+        Ok(Response { status: 300..400, .. }) if is_gone => Ok(cut_off()),
+        other => other,
+    });
     it.seen.trouble = signs.trouble(request.as_ref().map_or(it.seen.trouble.request.take(), trouble::error));
     // Vault answers every read from its memory, also while no write ends
     it.seen.request = request.map(|answer| match answer.ok().filter(|_| !signs.disk_hangs()) {
