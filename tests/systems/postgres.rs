@@ -342,3 +342,14 @@ fn failover_names_hosts_left_out() {
     let found = some.inspect(Some("failover"), json!({ "primary": ["postgres-1"] }));
     assert!(found["question"].as_str().unwrap().contains("leaves out postgres-2."), "{}", found["question"]);
 }
+
+#[test]
+fn silent_host_may_still_stream() {
+    let found = recorded("healthy").silent(SECOND).survey();
+    assert!(
+        found["survey"]["causes"]["silent"].as_str().unwrap().contains("still lists postgres-2"),
+        "{}",
+        found["survey"]
+    );
+    assert_eq!(recorded("healthy").silent(FIRST).survey()["survey"]["hosts"][0]["follows"], Json::Null);
+}

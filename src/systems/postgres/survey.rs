@@ -28,6 +28,8 @@ pub fn outputs(view: &View<'_>, advice: &Advice<'_>) -> Json {
         !head.some() => "No server that can be reached and read is a primary.";
         advice.state != "outage" && view.all.0.len() == 1 =>
             "{head} is the primary, and the only server that was asked.";
+        advice.state != "outage" && connected(view).some() => "{head} is the primary. Standbys that follow it: {} of \
+            {}, and maybe {}.", following.0.len(), view.all.0.len() - 1, connected(view);
         advice.state != "outage" =>
             "{head} is the primary. Standbys that follow it: {} of {}.", following.0.len(), view.all.0.len() - 1;
         !writers.some() => "The primary {head} is stopped.";
@@ -40,7 +42,8 @@ pub fn outputs(view: &View<'_>, advice: &Advice<'_>) -> Json {
         let (known, intact) = (installed.has(it), view.copies.has(it) || view.foreign.has(it));
         json!({
             "server": it.name, "reachable": it.reachable, "running": known.then_some(it.running),
-            "role": known.then_some(it.role), "follows": view.standbys.has(it).then(|| following.has(it)),
+            "role": known.then_some(it.role),
+            "follows": (view.standbys.has(it) && !view.fed.has(it)).then(|| following.has(it)),
             "timeline": intact.then_some(it.timeline), "position": intact.then_some(it.last_record),
             "position_text": intact.then_some(&it.lsn), "why": if following.has(it) { "" } else { &it.why },
         })
@@ -70,6 +73,11 @@ pub fn outputs(view: &View<'_>, advice: &Advice<'_>) -> Json {
         "failover_loses": advice.failover_loses.names(), "discard": view.damaged.some(),
         "new_copy": advice.new_copy, "uncompared": view.uncompared.has(advice.to_rebuild.one()),
     })
+}
+
+/// The silent hosts that the primary lists as its standbys. It drops a dead one after `wal_sender_timeout`.
+fn connected<'a>(view: &View<'a>) -> Set<'a> {
+    view.silent.that(|it| it.addresses.iter().any(|at| view.head.one().downstream.contains(at)))
 }
 
 fn since_reset(it: &Server) -> String {
@@ -138,6 +146,8 @@ fn of_copies(view: &View<'_>, Advice { out, locked_out, .. }: &Advice<'_>, all: 
             If {head} was neither reset nor restored since, a new copy by postgres/rejoin is right. Otherwise, to keep \
             the data of {uncompared}, save it with pg_dump{}.",
             if uncompared.has(newest.one()) { format!(", or {}", overrule(head.one())) } else { String::new() };
+        silent: connected(view).some() => "{silent} cannot be reached, but {head} still lists {} as connected. If it \
+            does so for over a minute, only SSH fails there.", connected(view);
         silent: silent.some() => "{silent} cannot be reached. If you can, bring {} back: that loses nothing{}.",
             if silent.0.len() == 1 { "it" } else { "them" },
             if view.primaries.some() { ", unless a failover has left an open duty there" } else { "" };
