@@ -6,6 +6,12 @@ pub fn with_port(address: &str, port: impl std::fmt::Display) -> String {
     if bare { format!("[{address}]:{port}") } else { format!("{address}:{port}") }
 }
 
+/// The host of the last hop in a `ProxyJump` of ssh.
+pub fn last_jump(hops: &str) -> &str {
+    let hop = hops.rsplit([',', '@', '/']).next().unwrap_or(hops);
+    hop.strip_prefix('[').map_or_else(|| hop.split(':').next(), |rest| rest.split(']').next()).unwrap_or(hop)
+}
+
 #[cfg(test)]
 mod tests {
     use super::with_port;

@@ -3,16 +3,22 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use futures_util::future::join_all;
+
 use super::failed::{is_same, recent};
 use crate::base::health::Health;
 use crate::base::secret::Redacted;
 use crate::event::Verdict;
+use crate::exec;
 use crate::inventory::Inventory;
 use crate::journal::{Journal, JournalError, Listed, Location, RunStatus, RunSummary};
+use crate::transport::destination::Destination;
 use crate::view::{Cause, CommandLine, DutyView, Findings};
 
 /// The timeout of the journal, whose database may be part of the outage.
 const TIMEOUT: Duration = Duration::from_secs(5);
+/// The most hosts that are looked up in the SSH settings, each with a process of its own.
+const BY_SSH: usize = 32;
 
 /// The runs with open duties, and the recent ones.
 pub async fn earlier_runs(location: Location) -> Result<(Vec<RunSummary>, Vec<Listed>), Box<dyn std::error::Error>> {
@@ -29,8 +35,18 @@ pub async fn earlier_runs(location: Location) -> Result<(Vec<RunSummary>, Vec<Li
 }
 
 /// The open duties on the hosts of an inventory, without those of drills and of runs that ended before their first change.
-pub fn duties(runs: &[RunSummary], inventory: &Inventory, paths: &[PathBuf]) -> Vec<DutyView> {
+pub async fn duties(runs: &[RunSummary], inventory: &Inventory, paths: &[PathBuf]) -> Vec<DutyView> {
     let mut all = Vec::new();
+    // a run may have known a host by its address
+    let has_others =
+        runs.iter().flat_map(|run| run.state.open_duties()).any(|duty| inventory.host(&duty.host).is_none());
+    let known = inventory.hosts().filter(|_| has_others).enumerate().map(|(n, host)| async move {
+        let address = exec::address(&host.name, Some(host));
+        let by_ssh = if n < BY_SSH { Destination::of(&address).await.host } else { None };
+        (host, [host.names(), Vec::from_iter(by_ssh)].concat())
+    });
+    let known = join_all(known).await;
+    let now = |name: &String| inventory.host(name).or(known.iter().find(|it| it.1.contains(name)).map(|it| it.0));
     let counts = |run: &&RunSummary| {
         !run.state.header().drill && !matches!(run.status, RunStatus::Closed(Verdict::Refused | Verdict::Unreachable))
     };
@@ -43,8 +59,9 @@ pub fn duties(runs: &[RunSummary], inventory: &Inventory, paths: &[PathBuf]) -> 
                 command = command.with(&["-i", &path.display().to_string()]);
             }
         }
-        let open = summary.state.open_duties().filter(|duty| inventory.host(&duty.host).is_some());
-        all.extend(open.map(|duty| DutyView {
+        let open = summary.state.open_duties().filter_map(|duty| Some((duty, now(&duty.host)?)));
+        all.extend(open.map(|(duty, now)| DutyView {
+            server: now.name.to_string(),
             run: run.clone(),
             host: duty.host.clone(),
             step: duty.step.clone(),
@@ -59,7 +76,8 @@ pub fn name_open_fences(found: &mut Findings, duties: &[DutyView]) {
     let is_fence = |duty: &&DutyView| duty.step.split('/').any(|id| id == "fence");
     let voters = found.hosts.iter().filter(|row| row.get("voter").is_some_and(|it| it == true));
     let names = voters.filter_map(|row| row.values().next()?.as_str());
-    let open: Vec<&str> = names.filter(|name| duties.iter().filter(is_fence).any(|duty| duty.host == *name)).collect();
+    let open: Vec<&str> =
+        names.filter(|name| duties.iter().filter(is_fence).any(|duty| duty.server == *name)).collect();
     // without a leader, nobody has got a vote again
     if open.is_empty() || !matches!(found.state, Health::Healthy | Health::Degraded) {
         return;

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use futures_util::future::join_all;
 use serde::Deserialize;
 
+use super::aliases::Aliases;
 use super::clusters::{Cluster, Member, Server, clusters, merge_twins};
 use super::diagnosis::{Diagnoser, failure, read, read_early};
 use crate::exec::{self, Cancel};
@@ -91,8 +92,9 @@ struct Absent {
 }
 
 impl Absent {
-    /// Takes its name in the cluster if ssh knows it by that, since keys and settings go by names. Otherwise its address.
-    async fn of(survey: usize, member: &Member, cluster: &Cluster, like: Option<&Host>) -> Self {
+    /// Takes its name in the cluster if ssh knows it by that, since keys and settings go by names. Otherwise an alias
+    /// for its address, or that address.
+    async fn of(survey: usize, member: &Member, cluster: &Cluster, like: Option<&Host>, aliases: &Aliases) -> Self {
         let leads_to = async |name: &String| {
             let mut host = exec::address(&HostName::new(name.as_str()), like);
             host.address.clone_from(name);
@@ -102,6 +104,10 @@ impl Absent {
         let mut destination = leads_to(ssh_name).await;
         if *ssh_name != member.address && !cluster.uses_host_names && !destination.contains(&member.address) {
             (ssh_name, destination) = (&member.address, leads_to(&member.address).await);
+        }
+        if let Some((alias, names)) = aliases.of(member).filter(|_| *ssh_name == member.address) {
+            ssh_name = alias;
+            destination.extend_from_slice(names);
         }
         let is_hint = !cluster.missing.contains(member);
         Self { survey, member: member.clone(), is_hint, ssh_name: ssh_name.clone(), destination }
@@ -144,7 +150,7 @@ impl Diagnoser<'_> {
         let read = if waits {
             read_early(&plans, &transport, cancel).await
         } else {
-            read(&plans, &(Arc::new(Hasty::new(transport)) as Arc<dyn Transport>), cancel).await
+            read(&plans, &(Arc::new(Hasty::new(Arc::clone(&transport))) as Arc<dyn Transport>), cancel).await
         };
         let (mut found, mut chosen, mut absent) = (Found::default(), Vec::new(), Vec::new());
         for (survey, (surveyed, (param, among))) in read.iter().zip(searched).enumerate() {
@@ -162,9 +168,7 @@ impl Diagnoser<'_> {
                 return Err(SearchError::Several { area, params });
             }
             if let Some(cluster) = all.pop() {
-                let (like, members) =
-                    (self.inventory.host(&cluster.hosts[0]), cluster.missing.iter().chain(&cluster.hinted));
-                absent.extend(join_all(members.map(|member| Absent::of(survey, member, &cluster, like))).await);
+                absent.extend(self.absent(survey, &cluster, &*transport).await);
                 let Cluster { hosts, expected, known_as, is_complete, .. } = cluster;
                 let (missing, is_hinted) = (Vec::new(), false);
                 chosen.push((
@@ -180,6 +184,17 @@ impl Diagnoser<'_> {
             found.systems.push(system);
         }
         Ok(found)
+    }
+
+    /// The members of a cluster on none of its hosts, as ssh would know them.
+    async fn absent(&self, survey: usize, cluster: &Cluster, transport: &dyn Transport) -> Vec<Absent> {
+        let members: Vec<&Member> = cluster.missing.iter().chain(&cluster.hinted).collect();
+        let (like, mut aliases) = (self.inventory.host(&cluster.hosts[0]), Aliases::default());
+        if let Some(host) = like.filter(|_| !members.is_empty()).map(|host| exec::address(&host.name, Some(host))) {
+            let link = transport.connect(&host).await.ok();
+            aliases = Aliases::near(&host, link.as_ref().map(|link| link.look())).await;
+        }
+        join_all(members.into_iter().map(|member| Absent::of(survey, member, cluster, like, &aliases))).await
     }
 
     /// Looks for the absent members among the hosts on which no server was found, such as silent ones.

@@ -4,6 +4,7 @@
 //! A diagnosis goes [`applicable`] → [`Diagnoser::search`], without groups → [`Diagnoser::diagnose`].
 
 mod alerts;
+mod aliases;
 mod by_hand;
 mod checked;
 mod checker;

@@ -10,6 +10,7 @@ use globset::Glob;
 
 use super::file::{ConnectEntry, File, HostEntry};
 use super::host_name::host_name;
+use crate::base::address::last_jump;
 use crate::base::span::{SourceId, Sources, Span};
 use crate::text::{self, Sp};
 
@@ -23,6 +24,15 @@ const ROUTE: [&str; 4] = ["hostname", "port", "proxyjump", "proxycommand"];
 pub struct SshConfig {
     blocks: Vec<Block>,
     pub included: Vec<PathBuf>,
+}
+
+/// The way to a machine.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub struct Route {
+    pub host: String,
+    port: String,
+    /// Its jump hosts or its proxy command.
+    pub relay: Option<String>,
 }
 
 /// Settings, and when they apply.
@@ -114,6 +124,23 @@ impl SshConfig {
         if std::fs::read(path)?.first().is_some_and(|byte| !byte.is_ascii()) {
             return Err(Error::other("ssh cannot read a file with a byte-order mark; save it as UTF-8 without one"));
         }
+        let mut file = File::default();
+        for (alias, span, _) in self.machines() {
+            let here = |text: String| Sp::new(text, span);
+            let ssh_config = Some(here(path.display().to_string()));
+            let connect = Some(ConnectEntry { ssh_config, ..ConnectEntry::default() });
+            let entry = HostEntry { address: Some(here(alias.to_owned())), connect, ..HostEntry::default() };
+            file.hosts.insert(here(host_name(alias)), entry);
+            file.inventory.get_or_insert_with(|| here("ssh-config".to_owned()));
+        }
+        if file.hosts.is_empty() {
+            return Err(Error::other("no `Host` line names a host; patterns such as `web-*` name none"));
+        }
+        Ok(file)
+    }
+
+    /// The first alias of each machine, with its place and its route.
+    fn machines(&self) -> Vec<(&str, Span, Route)> {
         // most blocks name their hosts, and need not be tried on all others
         let (mut named, mut general) = (HashMap::<&str, Vec<usize>>::new(), Vec::new());
         for (at, block) in self.blocks.iter().enumerate() {
@@ -125,40 +152,41 @@ impl SshConfig {
                 _ => general.push(at),
             }
         }
-        let (mut file, mut machines) = (File::default(), HashSet::new());
+        let (mut all, mut seen) = (Vec::new(), HashSet::new());
         for block in &self.blocks {
             let Some(line) = block.conditions.last() else { continue };
-            let here = |text: String| Sp::new(text, line.span);
             for alias in line.aliases().filter(|alias| block.may_apply_to(alias)) {
                 let mut blocks = [named.get(alias).map_or(&[][..], Vec::as_slice), &general].concat();
                 blocks.sort_unstable();
-                if !machines.insert(self.route(alias, &blocks)) {
-                    continue;
-                }
-                let ssh_config = Some(here(path.display().to_string()));
-                let connect = Some(ConnectEntry { ssh_config, ..ConnectEntry::default() });
-                let entry = HostEntry { address: Some(here(alias.to_owned())), connect, ..HostEntry::default() };
-                file.hosts.insert(here(host_name(alias)), entry);
-                file.inventory.get_or_insert_with(|| here("ssh-config".to_owned()));
+                let route = self.route(alias, &blocks);
+                all.extend(seen.insert(route.clone()).then_some((alias, line.span, route)));
             }
         }
-        if file.hosts.is_empty() {
-            return Err(Error::other("no `Host` line names a host; patterns such as `web-*` name none"));
-        }
-        Ok(file)
+        all
+    }
+
+    /// The aliases in the network of a host. Behind another jump host, the same address is another machine.
+    pub fn neighbours(&self, of: &str) -> Vec<(&str, Route)> {
+        let is_decided = |at: &usize| !self.blocks[*at].conditions.iter().any(Line::is_undecided);
+        let own = self.route(of, &(0..self.blocks.len()).filter(is_decided).collect::<Vec<_>>());
+        let is_behind = |route: &Route, jump: &str| route.relay.as_deref().map(last_jump) == Some(jump);
+        let is_near = |(alias, it): &(&str, Route)| {
+            (&it.relay, &it.port) == (&own.relay, &own.port) || is_behind(it, of) || is_behind(&own, alias)
+        };
+        self.machines().into_iter().map(|(alias, _, route)| (alias, route)).filter(is_near).collect()
     }
 
     /// The host, port and jump that these blocks give an alias. As in ssh, the first value of a setting wins.
-    fn route(&self, alias: &str, blocks: &[usize]) -> Vec<String> {
+    fn route(&self, alias: &str, blocks: &[usize]) -> Route {
         let blocks = blocks.iter().map(|at| &self.blocks[*at]).filter(|block| block.may_apply_to(alias));
         let settings: Vec<&Line> = blocks.flat_map(|block| &block.settings).collect();
         let [host, port, jump, command] =
             ROUTE.map(|keyword| settings.iter().find(|line| line.keyword == keyword).map(|line| line.words.join(" ")));
-        vec![
-            host.as_deref().unwrap_or("%h").replace("%h", alias).to_lowercase(),
-            port.unwrap_or_else(|| "22".to_owned()),
-            jump.or(command).unwrap_or_else(|| "none".to_owned()).replace("%n", alias),
-        ]
+        Route {
+            host: host.as_deref().unwrap_or("%h").replace("%h", alias).to_lowercase(),
+            port: port.unwrap_or_else(|| "22".to_owned()),
+            relay: jump.or(command).filter(|relay| relay != "none").map(|relay| relay.replace("%n", alias)),
+        }
     }
 
     /// One file that means the same to ssh, without `Include`.

@@ -6,7 +6,8 @@ use std::time::Duration;
 use tokio::net::lookup_host;
 use tokio::time::timeout;
 
-use super::{HostAddr, Via};
+use super::{Command, HostAddr, HostReader, Via};
+use crate::base::address::last_jump;
 use crate::base::process;
 
 const SSH_TIMEOUT: Duration = Duration::from_secs(5);
@@ -21,6 +22,17 @@ pub struct Destination {
     pub port: Option<u16>,
     /// Whether a jump host or a proxy command is in between.
     pub is_relayed: bool,
+    /// The last jump host, as ssh calls it.
+    pub jump: Option<String>,
+}
+
+/// The IP addresses that a name has for a host. Empty if it cannot tell.
+pub async fn lookup_on(host: &dyn HostReader, name: &str) -> Vec<String> {
+    let argv = Some(["getent", "ahosts", "--", name].map(Into::into).into());
+    let answer = host.ask(&Command { argv, timeout: 2 * DNS_TIMEOUT, ..Command::default() }).await.unwrap_or_default();
+    let text = String::from_utf8_lossy(&answer.stdout);
+    let found = text.split_whitespace().filter_map(|word| word.parse::<IpAddr>().ok()).filter(|ip| !ip.is_loopback());
+    found.map(|ip| ip.to_string()).collect::<indexmap::IndexSet<_>>().into_iter().collect()
 }
 
 impl Destination {
@@ -42,7 +54,18 @@ impl Destination {
             host: value("hostname").filter(|name| !is_here(name)).map(str::to_owned),
             port: value("port").and_then(|port| port.parse().ok()),
             is_relayed: ["proxyjump", "proxycommand"].into_iter().filter_map(value).any(|relay| relay != "none"),
+            jump: value("proxyjump").filter(|hops| *hops != "none").map(|hops| last_jump(hops).to_owned()),
         }
+    }
+
+    /// Like [`Self::names`]. A name behind a jump host may mean nothing here, so a `neighbour` looks that up.
+    pub async fn names_by(&self, neighbour: Option<&dyn HostReader>) -> Vec<String> {
+        let mut names = self.names().await;
+        if let ([name], Some(neighbour), true) = (&names[..], neighbour, self.is_relayed) {
+            let found = lookup_on(neighbour, name).await;
+            names.extend(found);
+        }
+        names
     }
 
     /// The host name, and then its IP addresses.
@@ -59,8 +82,16 @@ mod tests {
 
     #[test]
     fn a_jump_host_relays() {
-        let found = Destination::parse("host db\nhostname 10.0.0.1\nport 2222\nproxyjump bastion\n");
-        assert_eq!(found, Destination { host: Some("10.0.0.1".into()), port: Some(2222), is_relayed: true });
+        let found = Destination::parse("host db\nhostname 10.0.0.1\nport 2222\nproxyjump outer,ops@bastion:22\n");
+        assert_eq!(
+            found,
+            Destination {
+                host: Some("10.0.0.1".into()),
+                port: Some(2222),
+                is_relayed: true,
+                jump: Some("bastion".into())
+            }
+        );
     }
 
     #[test]

@@ -64,6 +64,16 @@ impl Shared {
         failed
     }
 
+    /// The hosts with a link.
+    pub fn reached(&self) -> Vec<HostAddr> {
+        self.links
+            .lock()
+            .values()
+            .filter_map(|tried| tried.get().filter(|it| it.link.is_ok()))
+            .map(|it| it.host.clone())
+            .collect()
+    }
+
     /// Tries the unreachable hosts again and again, so that a [`Handover`] need not wait for them.
     pub async fn keep_trying(&self) -> Infallible {
         let silent = self.failures().into_iter().filter(|(_, error)| matches!(error, LinkError::Unreachable { .. }));

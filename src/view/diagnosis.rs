@@ -101,6 +101,9 @@ pub struct Cause {
 pub struct DutyView {
     pub run: String,
     pub host: String,
+    /// The name of that host in the inventory now.
+    #[serde(skip)]
+    pub server: String,
     pub step: String,
     pub command: CommandLine,
 }

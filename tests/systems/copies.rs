@@ -220,7 +220,13 @@ fn voter_with_open_fence_is_not_healthy() {
         let hosts = vec![typed(json!({ "server": "a", "voter": voter })).unwrap()];
         let (survey, summary, causes, waits_for) = Default::default();
         let mut found = Findings { survey, state: Health::Healthy, summary, hosts, causes, waits_for };
-        let duty = DutyView { run: "1".into(), host: "a".into(), step: step.into(), command: CommandLine::default() };
+        let duty = DutyView {
+            run: "1".into(),
+            host: "10.0.0.1".into(),
+            server: "a".into(),
+            step: step.into(),
+            command: CommandLine::default(),
+        };
         name_open_fences(&mut found, &[duty]);
         found.state
     };

@@ -120,3 +120,12 @@ fn gossip_names_members_and_the_dropped_server() {
     assert_eq!([&server["members"][1]["name"], &server["hints"][0]["name"]], ["c2", "c3"]);
     assert_eq!(found["without"], json!(["consul-2"]));
 }
+
+#[test]
+fn aliases_of_other_networks_do_not_count() {
+    let file = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/jump_hosts.ssh_config");
+    let config = refloat::inventory::SshConfig::read(&file, None).unwrap();
+    let near = |host| config.neighbours(host).into_iter().map(|(alias, _)| alias).collect::<Vec<_>>();
+    assert_eq!([near("gate"), near("db-a")], [["gate", "db-a", "db-b"]; 2]);
+    assert_eq!(near("10.0.0.9"), ["gate"]);
+}

@@ -160,6 +160,7 @@ pub fn sentence<'a>(seen: impl IntoIterator<Item = &'a Seen>) -> String {
 pub fn after_message<'a>(message: &str, seen: impl IntoIterator<Item = &'a Seen>) -> String {
     match in_short(seen).as_str() {
         "" => message.trim().to_owned(),
+        found if found.strip_prefix("found ") == Some(message.trim()) => message.trim().to_owned(),
         found => format!("{} ({found})", message.trim()),
     }
 }

@@ -47,7 +47,8 @@ pub(super) async fn answered(
     for other in others.iter().take(BY_SSH) {
         let to = fleet.destination(other).await;
         // outside of the jump host's network, that address may be another machine's
-        let is_other = (own.is_relayed || !to.is_relayed) && to.host != own.host;
+        let is_its_jump = to.jump.is_some() && (to.jump == own.host || to.jump == Some(fleet.address(vantage).0));
+        let is_other = (own.is_relayed || is_its_jump || !to.is_relayed) && to.host != own.host;
         let place = to.host.zip(to.port).map(|(host, port)| (other.clone(), with_port(&host, port)));
         by_ssh.extend(place.filter(|place| is_other && !looks.contains(place)));
     }

@@ -106,13 +106,15 @@ impl Run {
             let asker = fleet.link(&name).ok().map(|link| LinkAsker::new(link, login, step.id.span));
             all.push((fleet.address(&name).0, name, asker, vars));
         }
+        let neighbour = all.iter().find_map(|(_, name, ..)| fleet.link(name).ok());
+        let neighbour = neighbour.as_ref().map(|link| link.look());
         let mut hosts = Vec::new();
         for (address, name, asker, vars) in &all {
             let (mut host, fleet) = (Host::new(name, address, asker.as_ref().map(|it| it as &dyn Asker)), &fleet);
             hosts.push(async move {
                 // any other host tells its own addresses
                 if !host.is_up() {
-                    host.destination = fleet.destination(name).await.names().await;
+                    host.destination = fleet.destination(name).await.names_by(neighbour).await;
                 }
                 (host, vars.clone())
             });

@@ -107,3 +107,42 @@ fn one_host_name_leads_to_a_recovery() {
     assert_eq!((&after["state"], after["duties"].as_array().map(Vec::len)), (&"degraded".into(), Some(2)), "{after:#}");
     assert_eq!(fs::read_dir(user.env.path("work")).expect("a folder").count(), 1);
 }
+
+#[test]
+fn aliases_behind_a_jump_host_recover() {
+    if !consul() {
+        return;
+    }
+    let lab = TestLab::up(Spec::built_in("consul", 3));
+    let user = Newcomer { lab: &lab, env: TestEnv::new() };
+    until("a healthy cluster", || user.diagnoses("consul-1 --all-members")["state"] == "healthy");
+    // only the lab's hosts can look up consul-3
+    let aliases = "Host gate\n HostName 10.66.0.11\nHost kv-b\n HostName 10.66.0.12\nHost kv-c\n HostName consul-3\n\
+        Host kv-*\n ProxyJump gate\n";
+    let config = user.env.path(".ssh/config");
+    let old = fs::read_to_string(&config).unwrap();
+    fs::write(&config, [aliases, &old[old.find("Host *").unwrap()..]].concat()).unwrap();
+    let found = user.diagnoses("kv-b --all-members");
+    let names: Vec<_> = found["hosts"].as_array().unwrap().iter().map(|row| &row["server"]).collect();
+    assert_eq!(serde_json::json!([found["state"], names]), serde_json::json!(["healthy", ["kv-b", "gate", "kv-c"]]));
+
+    fault(&lab, "power-off consul-2");
+    fault(&lab, "power-off consul-3");
+    until("no leader", || api(&lab, "consul-1", "/v1/status/leader") == "");
+    let mut terminal = Terminal::start(&mut user.types("diagnose gate"));
+    for (question, answer) in [
+        ("also has kv-b, kv-c. Log in there too, to read? [Y/n] ", ""),
+        ("Save these hosts as inventory.yaml? [Y/n] ", ""),
+        ("Start consul/quorum-loss? [y/N] ", "y"),
+        ("Type dc1 to continue", "dc1"),
+    ] {
+        terminal.shows(question);
+        terminal.types(answer);
+    }
+    let (code, screen) = terminal.end();
+    assert_eq!(code, Some(0), "{screen}");
+    assert!(!screen.contains("behind the jump host") && !screen.contains("unlisted="), "{screen}");
+
+    fault(&lab, "power-off consul-1");
+    user.types("diagnose -i inventory.yaml").capture().is(1, "If that is down, kv-b, kv-c may still run");
+}

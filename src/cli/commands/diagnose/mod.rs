@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use clap::Args;
+use futures_util::future::join_all;
 
 use super::run::{Connected, RunArgs};
 use crate::base::exit::Exit;
@@ -25,6 +26,7 @@ use crate::cli::{env, runtime};
 use crate::controller;
 use crate::project;
 use crate::report::{self, escape};
+use crate::transport::destination::Destination;
 use crate::transport::shared::Shared;
 use crate::transport::ssh::Options;
 use crate::transport::{self, LinkError};
@@ -147,10 +149,12 @@ impl Session<'_> {
         });
         // the table says that a silent host cannot be reached, and not why another one is out of reach
         diagnosis.warnings.extend(no_login(links, is_shut_out));
+        diagnosis.warnings.extend(dead_jump_host(links).await);
         print::warnings(&diagnosis.warnings);
         let inventory = search.inventory();
         let sources: Vec<String> = inventory.iter().map(|path| path.display().to_string()).collect();
-        let mut view = diagnosis.view(&sources, check::duties(&owing, &diagnoser.inventory, &inventory), is_complete);
+        let duties = check::duties(&owing, &diagnoser.inventory, &inventory).await;
+        let mut view = diagnosis.view(&sources, duties, is_complete);
         for (one, fit) in view.recommended.iter_mut().zip(&diagnosis.fits) {
             one.failed = check::failed_run(&recent, &fit.recovery.book.name.value, &inventory);
         }
@@ -216,6 +220,21 @@ fn no_login(links: &Shared, such: impl Fn(&LinkError) -> bool) -> Vec<String> {
         format!("{}: {}.{help}", host.name, said.split_whitespace().collect::<Vec<_>>().join(" ").trim_end_matches('.'))
     };
     failed.map(line).collect()
+}
+
+/// Says so if the silent hosts are behind a jump host through which none has answered.
+async fn dead_jump_host(links: &Shared) -> Option<String> {
+    let jumps = |hosts: Vec<transport::HostAddr>| {
+        join_all(hosts.into_iter().take(32).map(|host| async { (Destination::of(&host).await.jump, host) }))
+    };
+    let silent = jumps(links.failures().into_iter().filter(|it| !is_shut_out(&it.1)).map(|it| it.0).collect()).await;
+    let jump = silent.iter().find_map(|(jump, _)| jump.as_ref())?;
+    let works =
+        jumps(links.reached()).await.iter().any(|(own, host)| own.as_ref() == Some(jump) || host.address == *jump);
+    let behind: Vec<&str> = silent.iter().filter(|it| it.0.as_ref() == Some(jump)).map(|it| &*it.1.name).collect();
+    (!works).then(|| {
+        format!("no host behind the jump host {jump} answers. If that is down, {} may still run", behind.join(", "))
+    })
 }
 
 /// Adds the options of this command line that the next one needs too. It finds those of the environment by itself.
