@@ -8,7 +8,7 @@ use crate::facts::last_exit::LastExit;
 /// Errors that follow from any outage, and explain none. In lower case.
 const SYMPTOMS: &str = "no cluster leader|no leader|election timeout|heartbeat timeout|dial tcp|failed to contact|\
     leadership lost|not the leader|deadline exceeded|timed out|took too long|no known consul servers|no nomad servers|\
-    node not active|vault is sealed|health check|autopilot";
+    node not active|vault is sealed|health check|autopilot|nothing new to snapshot|rejecting pre-vote";
 /// The causes that only a server's own words explain.
 const VAGUE: [&str; 6] = ["no_answer", "requests_fail", "no_forwarding", "requests_hang", "catching_up", "election"];
 /// The most characters of a quote.
@@ -22,6 +22,8 @@ pub struct Trouble {
     pub log: Option<String>,
     /// Whether its last start has ended in a panic, or with an error about its data.
     pub is_of_data: bool,
+    /// Whether its log has a gap at its end, and so takes no more entries.
+    pub has_gap: bool,
 }
 
 impl Trouble {
@@ -31,7 +33,8 @@ impl Trouble {
         let reason = exit.reason.as_deref().unwrap_or_default().to_lowercase();
         let is_of_data = mentions(&reason, &["panic", "corrupt", "failed to restore", "existing snapshots", "get log"])
             && !mentions(&reason, &["memory", "permission denied", "no space", "too many open", "read-only"]);
-        Self { request: None, log: exit.errors.iter().find(explains).cloned(), is_of_data }
+        let has_gap = exit.errors.iter().any(|error| error.contains("non-monotonic log entries"));
+        Self { request: None, log: exit.errors.iter().find(explains).cloned(), is_of_data, has_gap }
     }
 }
 

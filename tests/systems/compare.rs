@@ -1,9 +1,11 @@
 //! The comparison of servers with each other, on a table of cases.
 
 use refloat::facts::certificate::{Certificate, Link};
+use refloat::facts::last_exit::LastExit;
 use refloat::quorum::{Kind, Log, Member, Reading, Serves, State};
 use refloat::systems::raft::compare::{Credentials, Profile, compare, digest, refusals};
 use refloat::systems::tls::{Name, Tls, expiry};
+use refloat::systems::trouble::Trouble;
 
 struct Case {
     readings: [Reading; 3],
@@ -136,4 +138,15 @@ fn panic_beside_a_leader_gets_a_new_copy() {
         last.log.state.unwrap()
     };
     assert_eq!([copy(Serves::Ok), copy(Serves::Hung)], [Kind::Damaged, Kind::Read]);
+}
+
+#[test]
+fn log_that_takes_no_entry_is_damaged() {
+    let errors = ["nothing new to snapshot", "non-monotonic log entries: tried to append index 63 after 60"];
+    let trouble = Trouble::of(Some(&LastExit { errors: errors.map(Into::into).into(), ..LastExit::default() }));
+    assert_eq!(trouble.log.as_deref(), Some(errors[1]));
+    let copy = |serves| {
+        compared(|it| (it.readings[0].serves, it.profiles[0].trouble) = (serves, trouble.clone()))[0].log.state
+    };
+    assert_eq!([copy(None), copy(Some(Serves::Ok))], [Some(Kind::Damaged), Some(Kind::Read)]);
 }

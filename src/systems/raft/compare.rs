@@ -188,6 +188,10 @@ pub fn compare(readings: &mut [Reading], profiles: &[Profile], found: &[Credenti
             // nobody can repair that, and the leader has a new copy
             (it.obstacle, it.log.state, it.log.servers) = (None, Some(Kind::Damaged), Vec::new());
             it.why = it.why.take().map(|error| format!("{CANNOT_START}: {error}"));
+        } else if profile.trouble.has_gap && it.state == State::Running && !serves(it) && it.leader.is_none() {
+            // it wins each election, and steps down at its first entry
+            (it.log.state, it.log.servers) = (Some(Kind::Damaged), Vec::new());
+            it.why = Some("its log has lost entries that it has applied, and takes no more".to_owned());
         }
     }
     // the network is not to blame for these
