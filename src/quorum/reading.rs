@@ -91,6 +91,9 @@ pub struct Reading {
     /// A part of it that could not be compared with the other servers, and why. It changes no advice.
     #[serde(skip)]
     pub uncompared: Option<String>,
+    /// The last entry of a copy that a fence has set aside, and the ending of its files. It changes no advice.
+    #[serde(skip)]
+    pub fenced: Option<(Position, String)>,
     /// Whether its disk has no room for an entry.
     #[serde(default)]
     pub full: bool,

@@ -57,6 +57,20 @@ fn question_names_a_better_snapshot() {
 }
 
 #[test]
+fn fenced_copy_is_named_before_a_restore() {
+    let wipe =
+        |all: Recording, host| all.change(host, "raft_log", |log| *log = json!({ "state": "empty", "index": 0 }));
+    let bare = ["nomad-1", "nomad-2", "nomad-3"].into_iter().fold(Recording::of("nomad", "stopped"), wipe);
+    assert_says(&bare.survey()["messages"]["no_data"], "restore a backup");
+    let (used, aside) = ("/var/lib/nomad/server/raft", "/var/lib/nomad/server/raft.fenced-01");
+    let log = json!({ "state": "read", "term": 2, "index": 25 });
+    let fenced = bare.add("nomad-3", &format!("fenced.sh {used}"), &printed(&format!("{aside}\n{used}.fenced-02")));
+    let said = &fenced.add("nomad-3", &json!({ "raft_log": { "path": aside } }).to_string(), &log).survey()["messages"];
+    assert_says(&said["rolled_back"], &format!("put {aside} in place of {used},"));
+    assert_eq!(said["no_data"], "");
+}
+
+#[test]
 fn two_histories_show_both_ways() {
     let forked = Recording::of("nomad", "damaged").change("nomad-2", "raft_log", |log| {
         (log["term"], log["index"], log["terms"]) = (5.into(), 12.into(), json!([{ "term": 5, "index": 10 }]));

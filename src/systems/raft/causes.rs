@@ -99,6 +99,9 @@ pub fn messages(product: &Product, nodes: &[Node], advice: &Advice) -> Messages 
         all.say(code, hosts, words.iter().fold(sentence.to_owned(), |text, (name, word)| text.replace(name, word)));
     }
     super::copies::add(&mut all, product, nodes, advice);
+    if !advice.restore.warning.is_empty() {
+        super::fenced::add(&mut all, product, nodes);
+    }
     let gaps = Gaps::of(nodes);
     if let Some(why) = gaps.refusal() {
         all.when("unasked", true, why + ".");

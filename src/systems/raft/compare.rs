@@ -4,7 +4,7 @@ use futures_util::future::join_all;
 use serde_json::{Value as Json, json};
 use sha2::{Digest as _, Sha256};
 
-use super::entries;
+use super::{entries, fenced};
 use crate::facts::certificate::Certificate;
 use crate::quorum::{Kind, Reading, Role, Serves, State};
 use crate::systems::host::{Host, Printed, Script, ask_if};
@@ -101,6 +101,12 @@ pub async fn check(hosts: &[Host<'_>], servers: Vec<(&mut Reading, Profile)>, is
     let (found, logs) = tokio::join!(join_all(asked.collect::<Vec<_>>()), join_all(logs.collect::<Vec<_>>()));
     compare(&mut readings, &profiles, &found.into_iter().map(Option::unwrap_or_default).collect::<Vec<_>>());
     entries::mark(&mut readings, &logs);
+    let is_bare = |it: &Reading| !is_peer(it) || matches!(it.log.state, Some(Kind::Empty | Kind::Damaged));
+    if is_survey && readings.iter().all(is_bare) {
+        for ((host, it), profile) in hosts.iter().zip(&mut readings).zip(&profiles) {
+            it.fenced = ask_if(is_peer(it), fenced::read(&host.within(10), &profile.raft_log)).await.flatten();
+        }
+    }
     servers.into_iter().zip(readings).for_each(|((old, _), new)| *old = new);
 }
 

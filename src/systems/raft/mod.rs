@@ -7,6 +7,7 @@ pub mod copies;
 pub mod digests;
 pub mod entries;
 pub mod fence;
+mod fenced;
 pub mod finder;
 pub mod force;
 pub mod hints;
