@@ -58,9 +58,11 @@ fn question_names_a_better_snapshot() {
 
 #[test]
 fn fenced_copy_is_named_before_a_restore() {
-    let wipe =
-        |all: Recording, host| all.change(host, "raft_log", |log| *log = json!({ "state": "empty", "index": 0 }));
-    let bare = ["nomad-1", "nomad-2", "nomad-3"].into_iter().fold(Recording::of("nomad", "stopped"), wipe);
+    let tear = |all: Recording, host| {
+        all.change(host, "raft_log", |log| *log = json!({ "state": "damaged", "damage": "torn" }))
+    };
+    let bare = ["nomad-1", "nomad-2", "nomad-3"].into_iter().fold(Recording::of("nomad", "stopped"), tear);
+    let bare = bare.add("nomad-1", "raft.sh", &printed(r#"{ "term": 0, "index": 0 }"#));
     assert_says(&bare.survey()["messages"]["no_data"], "restore a backup");
     let (used, aside) = ("/var/lib/nomad/server/raft", "/var/lib/nomad/server/raft.fenced-01");
     let log = json!({ "state": "read", "term": 2, "index": 25 });
@@ -262,4 +264,19 @@ fn log_store_settings_count() {
     };
     assert_eq!([causes("log_store", "boltdb"), causes("segment_mb", "128")], ["log_store", "disk_full"]);
     assert_eq!(causes("log_store", "wal"), Json::Null);
+}
+
+#[test]
+fn unwritten_node_id_is_no_damage() {
+    let damaged = |why: &str| {
+        Recording::of("consul", "crash-loop")
+            .change("consul-3", "node-id", |it| it["value"] = "".into())
+            .change("consul-3", "last_exit", |it| it["reason"] = format!("failed to setup node ID: {why}").into())
+            .survey()["are"]["damaged"]
+            .take()
+    };
+    assert_eq!(
+        ["uuid string is wrong length", "failed to write NodeID to disk"].map(damaged),
+        [json!(["consul-3"]), json!([])]
+    );
 }

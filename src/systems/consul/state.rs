@@ -116,7 +116,8 @@ async fn read_one(host: &Host<'_>, server: &mut Server, stats: Option<Stats>, ot
         findings.setup = Some(("log_store", "its log is in raft/wal, and its backend is boltdb".to_owned()));
     }
     // Consul does not sync a new node-id. With a leader, the simplest repair is a new copy.
-    if error.contains("setup node ID") && server.node_id.as_deref() == Some("") && others_lead {
+    let is_torn = error.contains("setup node ID") && !error.contains("failed to write");
+    if is_torn && server.node_id.as_deref() == Some("") && others_lead {
         (findings.copy, findings.copy_why) = (LogState::Damaged, Some(error.to_owned()));
     }
     let condition = examine::examine(&subject, &signs, &findings);
