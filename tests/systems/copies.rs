@@ -64,9 +64,13 @@ fn fenced_copy_is_named_before_a_restore() {
     let bare = ["nomad-1", "nomad-2", "nomad-3"].into_iter().fold(Recording::of("nomad", "stopped"), tear);
     let bare = bare.add("nomad-1", "raft.sh", &printed(r#"{ "term": 0, "index": 0 }"#));
     assert_says(&bare.survey()["messages"]["no_data"], "restore a backup");
+    assert_says(&bare.survey()["messages"]["no_data"], "nomad-3: fenced copies not compared");
     let (used, aside) = ("/var/lib/nomad/server/raft", "/var/lib/nomad/server/raft.fenced-01");
     let log = json!({ "state": "read", "term": 2, "index": 25 });
     let fenced = bare.add("nomad-3", &format!("fenced.sh {used}"), &printed(&format!("{aside}\n{used}.fenced-02")));
+    assert_says(&fenced.survey()["messages"]["no_data"], &format!("not compared: {used}.fenced-02"));
+    let later = json!({ "raft_log": { "path": format!("{used}.fenced-02") } }).to_string();
+    let fenced = fenced.add("nomad-3", &later, &json!({ "state": "empty" }));
     let said = &fenced.add("nomad-3", &json!({ "raft_log": { "path": aside } }).to_string(), &log).survey()["messages"];
     assert_says(&said["rolled_back"], &format!("put {aside} in place of {used},"));
     assert_eq!(said["no_data"], "");
@@ -147,6 +151,14 @@ fn other_keys_are_not_healthy() {
     assert_eq!(json!([found["state"], found["causes"]["diverged"]]), json!(["degraded", ["consul-1"]]));
     let is_tie = |found: Json| found["messages"]["diverged"].as_str().unwrap().contains("No majority");
     assert_eq!([found, survey(["8", "7", "6"])].map(is_tie), [false, true]);
+}
+
+#[test]
+fn unconfirmed_difference_is_shown() {
+    let add = |all: Recording, (host, digest)| all.add(host, "keys.sh 12", &printed(digest));
+    let digests = [("consul-1", "8"), ("consul-2", "7"), ("consul-3", "7")];
+    let found = digests.into_iter().fold(Recording::of("consul", "healthy"), add).survey();
+    assert!(found.to_string().contains("data not compared: it seemed to differ"), "{found}");
 }
 
 #[test]

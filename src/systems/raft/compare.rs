@@ -104,7 +104,13 @@ pub async fn check(hosts: &[Host<'_>], servers: Vec<(&mut Reading, Profile)>, is
     let is_bare = |it: &Reading| !is_peer(it) || matches!(it.log.state, Some(Kind::Empty | Kind::Damaged));
     if is_survey && readings.iter().all(is_bare) {
         for ((host, it), profile) in hosts.iter().zip(&mut readings).zip(&profiles) {
-            it.fenced = ask_if(is_peer(it), fenced::read(&host.within(10), &profile.raft_log)).await.flatten();
+            match ask_if(is_peer(it) && host.is_up(), fenced::read(&host.within(10), &profile.raft_log))
+                .await
+                .transpose()
+            {
+                Ok(found) => it.fenced = found.flatten(),
+                Err(why) => it.uncompared = Some(uncompared("fenced copies", why)),
+            }
         }
     }
     servers.into_iter().zip(readings).for_each(|((old, _), new)| *old = new);

@@ -6,12 +6,12 @@
 
 use std::collections::BTreeSet;
 
-use futures_util::future::join_all;
+use futures_util::future::{join_all, try_join_all};
 
 use super::read::Stats;
 use crate::base::BoxFuture;
 use crate::quorum::{Reading, Role, Serves};
-use crate::systems::host::{Answer, Host, Printed, Script};
+use crate::systems::host::{Answer, Host, NoAnswer, Printed, Script};
 use crate::systems::words::uncompared;
 
 /// A server counts an entry as applied a moment before its data shows it.
@@ -48,7 +48,14 @@ impl Digests {
                 Err(why) => reading.uncompared = Some(uncompared("data", why)),
             }
         }
-        let Some((index, found)) = self.differences(found, common).await else { return };
+        let (index, found) = match self.differences(found, common).await {
+            Ok(Some(differences)) => differences,
+            Ok(None) => return,
+            Err(why) => {
+                let remark = uncompared("data", format!("it seemed to differ, and a second reading failed: {why}"));
+                return serving.iter_mut().for_each(|(_, it)| it.uncompared = Some(remark.clone()));
+            }
+        };
         for reading in readings {
             let own = found.iter().find(|(host, _)| host.name == reading.name);
             // a mark is stored with the run, and a digest may give a short secret away
@@ -57,26 +64,28 @@ impl Digests {
         }
     }
 
-    async fn differences<'a>(&self, found: Found<'a>, common: u64) -> Option<(u64, Found<'a>)> {
-        let found = differing(self.unchanged(differing(found)?, common).await)?;
-        let latest = self.applied(&found, false).await.into_iter().collect::<Option<Vec<_>>>()?.into_iter().max()?;
-        let applied = self.applied(&found, true).await;
-        let found = found.into_iter().zip(applied).filter(|(_, own)| *own >= Some(latest)).map(|(it, _)| it).collect();
-        Some((latest, differing(self.unchanged(found, common).await)?))
+    async fn differences<'a>(&self, found: Found<'a>, common: u64) -> Answer<Option<(u64, Found<'a>)>> {
+        let Some(found) = differing(found) else { return Ok(None) };
+        let Some(found) = differing(self.unchanged(found, common).await?) else { return Ok(None) };
+        let latest = self.applied(&found, false).await?.into_iter().fold(0, u64::max);
+        let applied = self.applied(&found, true).await?;
+        let found = found.into_iter().zip(applied).filter(|(_, own)| *own >= latest).map(|(it, _)| it).collect();
+        Ok(differing(self.unchanged(found, common).await?).map(|found| (latest, found)))
     }
 
-    async fn unchanged<'a>(&self, before: Found<'a>, index: u64) -> Found<'a> {
-        let now = join_all(before.iter().map(|(host, _)| (self.up_to)(host, index)).collect::<Vec<_>>()).await;
-        before.into_iter().zip(now).filter(|((_, old), new)| new.as_ref() == Ok(old)).map(|(it, _)| it).collect()
+    async fn unchanged<'a>(&self, before: Found<'a>, index: u64) -> Answer<Found<'a>> {
+        let now = try_join_all(before.iter().map(|(host, _)| (self.up_to)(host, index)).collect::<Vec<_>>()).await?;
+        Ok(before.into_iter().zip(now).filter(|((_, old), new)| new == old).map(|(it, _)| it).collect())
     }
 
-    async fn applied(&self, found: &Found<'_>, settled: bool) -> Vec<Option<u64>> {
+    async fn applied(&self, found: &Found<'_>, settled: bool) -> Answer<Vec<u64>> {
         let each = found.iter().map(|(host, _)| async move {
             if settled {
-                host.script(SETTLE, &[]).await.and_then(Printed::text).ok()?;
+                host.script(SETTLE, &[]).await.and_then(Printed::text)?;
             }
-            Stats::ask(host, self.stats).await.ok()?.applied
+            let applied = Stats::ask(host, self.stats).await?.applied;
+            applied.ok_or_else(|| NoAnswer::Unknown(format!("{} tells no applied index", host.name)))
         });
-        join_all(each.collect::<Vec<_>>()).await
+        try_join_all(each.collect::<Vec<_>>()).await
     }
 }
