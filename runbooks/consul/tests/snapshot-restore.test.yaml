@@ -12,7 +12,7 @@ world:                         # three new machines; the snapshot was copied to 
     ports: { 8300: open }
     http:
       "http://127.0.0.1:8500/v1/status/leader": &leader { json: "10.66.0.11:8300" }
-      "http://127.0.0.1:8500/v1/status/peers": { json: [ "10.66.0.11:8300", "10.66.0.12:8300", "10.66.0.13:8300" ] }
+      "http://127.0.0.1:8500/v1/status/peers": { json: [] }
       "http://127.0.0.1:8500/v1/agent/self": { json: { Config: { Datacenter: dc1, Version: 1.8.7 } } }
       "http://127.0.0.1:8500/v1/operator/raft/configuration":
         json: { Servers: [ { Address: "10.66.0.11:8300", Voter: true }, { Address: "10.66.0.12:8300", Voter: true }, { Address: "10.66.0.13:8300", Voter: true } ] }
@@ -29,7 +29,8 @@ world:                         # three new machines; the snapshot was copied to 
       sync /var/lib/consul: {}
       "cd /var/lib/consul*": { files: { /var/lib/consul/raft: null } }
     after:
-      start: { files: { /var/lib/consul/raft/new: x }, http: { "http://127.0.0.1:8500/v1/status/leader": *leader } }
+      scout: { files: { /var/lib/consul/raft/peers.info: x } }
+      lead: { http: { "http://127.0.0.1:8500/v1/status/leader": *leader } }
       new-data: { commands: { "consul kv get -stale refloat/canary/*": { stdout: "{{run.id}}" } } }
   consul-1:
     files: { /var/tmp/consul.snap: all of it }
@@ -37,8 +38,7 @@ world:                         # three new machines; the snapshot was copied to 
       "consul snapshot inspect *": { stdout: "ID  x\nIndex  4711\n" }
       "tar -xzOf *": { stdout: "dc1\n" }
       holds.sh *: { stdout: maybe }
-      "*consul snapshot restore *": {}
-    after: { start: { log: [ { after: 1s, line: "[INFO]  agent.server: cluster leadership acquired" } ] } }
+      "*raft.seed*": {}
 
 cases:
   - name: new servers get what the snapshot has
@@ -101,7 +101,7 @@ cases:
         services: { consul: stopped }
         http: { "http://127.0.0.1:8500/v1/status/leader": *nobody }
         facts: { settings consul agent: {} }
-        after: { start: { files: { /var/lib/consul/raft/new: null } } }
+        after: { scout: { files: { /var/lib/consul/raft/peers.info: null } } }
     expect: { outcome: refused, step: cluster-safe, message: its folder is not known }
 
   - name: Consul starts with data from another folder, which the snapshot does not replace
@@ -132,19 +132,24 @@ cases:
     expect: { outcome: refused, step: safe, message: a management token that is in the snapshot }
 
   - name: the empty servers join a cluster that works, which keeps its data
+    params: { data_is_useless: true, servers: "consul-1,consul-2" }
+    world: { <<: *useless, consul-2: { http: { "http://127.0.0.1:8500/v1/status/peers": { json: [ "10.66.0.13:8300" ] } } } }
+    expect: { outcome: failed, step: alone, message: whose data the snapshot would replace, undone: [ scout, put-aside, stop ] }
+
+  - name: only one of the servers is named
     params: { data_is_useless: true, servers: consul-1 }
     world: *useless
-    expect: { outcome: failed, step: alone, message: whose data the snapshot would replace, undone: [ start, put-aside, stop ] }
+    expect: { outcome: refused, step: cluster-safe, message: its settings expect more servers }
 
   - name: nobody is elected, and the old data is put back
     params: { data_is_useless: true }
-    world: { consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody }, after: { start: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } } } } }
-    expect: { outcome: failed, step: join, message: it knows no leader, undone: [ start, put-aside, stop ], files: { consul-2: { /var/lib/consul/raft/raft.db: x } } }
+    world: { consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody }, after: { lead: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } } } } }
+    expect: { outcome: failed, step: lead, message: it knows no leader, undone: [ scout, put-aside, stop ], files: { consul-2: { /var/lib/consul/raft/raft.db: x } } }
 
   - name: the snapshot cannot be restored
     params: { data_is_useless: true }
-    world: { consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } }, consul-1: { commands: { "*consul snapshot restore *": { exit: 1 } } } }
-    expect: { outcome: failed, step: restore, undone: [ start, put-aside, stop ] }
+    world: { consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } }, consul-1: { commands: { "*raft.seed*": { exit: 1 } } } }
+    expect: { outcome: failed, step: restore, undone: [ scout, put-aside, stop ] }
 
   - name: a client agent in the group is left alone
     params: { data_is_useless: true }

@@ -60,13 +60,13 @@ variants:
         sudo: true
         wait: { within: 1m, until: { command: nomad-api cli var put -force drill/new a=b } }
 
-  - name: somebody else bootstraps the ACLs, and the old data is back
+  - name: the copy of the snapshot is lost, and the old data is back
     lab: *one
     params: { discard_data: true }
     faults:
       - *down
-      - { before: restore, run: { hosts: nomad-1, command: nomad-api acl/bootstrap -X POST } }
-    expect: { outcome: failed, step: restore, undone: [ start, put-aside ] }
+      - { before: restore, run: { hosts: nomad-1, command: rm /var/lib/nomad/server/*.snap } }
+    expect: { outcome: failed, step: restore, undone: [ put-aside ] }
     verify:
       - { id: again, hosts: nomad-1, sudo: true, service: { name: nomad, state: started } }
       - { id: all, hosts: nomad-1, sudo: true, wait: { within: 1m, until: { command: nomad-api var/drill/late } } }

@@ -16,7 +16,8 @@ world:
       left.sh *: {}
       rm -f *: {}
       "*snapshot inspect*": {}
-      "*snapshot restore*": {}
+      "*raft.seed*": {}
+      "*server join*": {}
       "*.undone-*": {}
       snapshot.sh *:
         stdout: |
@@ -25,13 +26,13 @@ world:
     facts:
       raft_log *: { index: 0 }
     after:
-      start:
+      lead:
         http:
           http://127.0.0.1:4646/v1/status/leader?stale: &leader { json: "10.0.0.1:4647" }
     http:
       http://127.0.0.1:4646/v1/status/leader?stale: { json: "" }
       http://127.0.0.1:4646/v1/status/leader: *leader
-      http://127.0.0.1:4646/v1/status/peers: { json: [ "10.0.0.1:4647", "10.0.0.2:4647" ] }
+      http://127.0.0.1:4646/v1/status/peers?stale: { json: [] }
       http://127.0.0.1:4646/v1/agent/join?address=10.0.0.1%3A4648: {}
       http://127.0.0.1:4646/v1/agent/self: { json: { stats: { raft: { last_snapshot_index: "21" } } } }
       http://127.0.0.1:4646/v1/vars?namespace=*&per_page=1: { json: [ { Path: a/b, Namespace: shop } ] }
@@ -59,7 +60,7 @@ cases:
   - name: all servers are empty
     expect:
       outcome: ok
-      changed: [ from-there, start, restore, joined, unsend, canary ]
+      changed: [ from-there, scout, restore, lead, joined, unsend, canary ]
       skipped: [ new-key ]
       outputs: { index: 20 }
       files: { nomad-1: { /d/keystore/key: kept } }
@@ -174,8 +175,15 @@ cases:
   - name: they join a server that the inventory lacks
     world:
       nomad_servers:
-        http: { "http://127.0.0.1:4646/v1/status/peers": { json: [ "10.0.0.1:4647", "10.0.0.2:4647", "10.0.0.9:4647" ] } }
-    expect: { outcome: failed, step: meet, undone: [ start ] }
+        http: { "http://127.0.0.1:4646/v1/status/peers?stale": { json: [ "10.0.0.2:4647", "10.0.0.9:4647" ] } }
+    expect: { outcome: failed, step: alone, undone: [ scout ] }
+
+  - name: the join list has a server that the inventory lacks
+    world:
+      nomad-1:
+        facts: { settings *: { launch: *stopped, values: { <<: *one, joins: [ 10.0.0.2, "10.0.0.9:4648" ] } } }
+        commands: { "reach.sh *10.0.0.9:4647": { stdout: '{ "not_down": [ "10.0.0.9:4647" ] }' } }
+    expect: { outcome: refused, step: cluster-safe, message: "10.0.0.9:4647: a join list names it", changed: [] }
 
   - name: a client in the group is left alone
     inventory: { nomad-3: { groups: [nomad_servers], address: 10.0.0.3 } }

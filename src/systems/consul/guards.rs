@@ -7,7 +7,7 @@ use super::model::{Cluster, Params, Server, Targets, Way, those};
 use super::ways::{BOOTSTRAPS, NO_DATACENTER, NO_LEADER};
 use crate::quorum::{Advice, State};
 use crate::systems::host::{Host, typed};
-use crate::systems::raft::{fence, read};
+use crate::systems::raft::{fence, read, seed};
 use crate::systems::system::{Context, Refusals};
 use crate::systems::words::{mentions, minus, union};
 
@@ -130,6 +130,14 @@ pub(super) fn restore(servers: &[Server], params: &Params, refusals: &mut Refusa
          with consul/rejoin-after-leave, or first try consul/quorum-loss. If the data is certain to be unusable, add \
          `-p data_is_useless=true`",
     );
+    let bootstrapping = those(servers, |it| it.bootstraps);
+    refusals.on(bootstrapping.get(1..).unwrap_or_default(), BOOTSTRAPS);
+    let needed = |it: &Server| it.seen.bootstrap_expect.unwrap_or(0).max(if it.bootstraps { 1 } else { 2 });
+    refusals.on(
+        those(servers, |it| needed(it) > servers.len()),
+        "its settings expect more servers, whose data the snapshot would replace: name all servers in `servers`, correct \
+         `bootstrap_expect`, or see consul/failed-server-rejoin",
+    );
 }
 
 /// Whether its service starts it again and again, so that its process comes and goes.
@@ -194,9 +202,8 @@ pub(super) fn reads_peers(servers: &[Server], params: &Params, advice: &Advice, 
     let why = "peers.json needs the port of server RPC, found the gossip port 8301";
     refusals.on(those(servers, |it| it.rpc_address.ends_with(":8301")), why);
     refusals.on(those(servers, |it| it.running && !crashes(it) && it.seen.leader.is_none()), NO_ANSWER);
-    let is_id = |id: &String| id.len() == 36 && id.chars().all(|c| matches!(c, '0'..='9' | 'a'..='f' | '-'));
     let why = "a survivor has no valid node-id, so Raft would not know it; name it in `lost`";
-    refusals.on(survivors(&|it| !it.node_id.as_ref().is_some_and(is_id)), why);
+    refusals.on(survivors(&|it| !it.node_id.as_deref().is_some_and(seed::is_node_id)), why);
     let why = "Consul has another address than the inventory says; remove `rpc_address` and `consul_address` there";
     refusals.on(survivors(&|it| it.own_rpc_address.as_ref().is_some_and(|own| *own != it.rpc_address)), why);
     let why = "Consul cannot start with the data of a survivor; name it in `lost`, and add `-p discard_data=true`";

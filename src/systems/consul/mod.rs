@@ -16,7 +16,7 @@ pub use model::{Cluster, Params, Server, Targets, Vars, Way};
 pub use state::ending;
 
 use super::host::{Host, ask_if, typed};
-use super::raft::{Node, census, fence, force};
+use super::raft::{Node, census, fence, force, seed};
 use super::system::{Picture, Refusals, Request, System};
 use super::words::{minus, union};
 use model::{PRODUCT, cluster, nodes};
@@ -28,6 +28,7 @@ pub struct Read {
     servers: Vec<Server>,
     force: force::Read,
     fence: fence::Read,
+    joins: seed::Joins,
     /// The reasons against the way that only a question of its own shows.
     refusals: Refusals,
 }
@@ -93,12 +94,15 @@ impl System for Consul {
         } else if *way == Some(Way::Fence) {
             read.fence = fence::read(&hosts, &nodes, context).await;
             read.refusals = guards::stays_healthy(&hosts, &read.servers, params, context).await;
+        } else if *way == Some(Way::Restore) {
+            let addresses = read.servers.iter().map(|it| &it.rpc_address);
+            read.joins = seed::joins::<Self>(request.hosts.iter().zip(addresses).collect()).await;
         }
         read
     }
 
     fn judge(Request { way, params, context, .. }: &Request<'_, Self>, read: Read) -> Picture<Self> {
-        let Read { servers, force, fence, refusals: mut more } = read;
+        let Read { servers, force, fence, joins, refusals: mut more } = read;
         let (mut found, mut targets, mut refusals) =
             (Cluster::of(&servers, params), Targets::of(&servers, params), Refusals::default());
         let mut needs = union(&[&params.changed, &params.new, &params.left]);
@@ -108,7 +112,11 @@ impl System for Consul {
             Some(Way::Settings | Way::Change) => {}
             Some(Way::Add) => guards::add(&servers, params, &targets, &mut refusals),
             Some(Way::Remove) => guards::remove(&servers, params, &targets, &mut found, &mut refusals),
-            Some(Way::Restore) => guards::restore(&servers, params, &mut refusals),
+            Some(Way::Restore) => {
+                guards::restore(&servers, params, &mut refusals);
+                found.seed = ways::restore(&servers, &joins.addresses, context, &mut targets);
+                more = joins.refusals;
+            }
             Some(Way::Ask) => ways::ask(&servers, params, &mut found, &mut targets),
             Some(Way::Answer) => {
                 found.answer =

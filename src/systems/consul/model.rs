@@ -6,6 +6,7 @@ use serde_json::json;
 use crate::facts::volume::Volume;
 use crate::quorum::{self, Advice, MovedVotes, Reading};
 use crate::systems::host::Host;
+use crate::systems::raft::seed::Seed;
 use crate::systems::raft::{Gaps, Node, Pod, Product, compare, fence, force};
 use crate::systems::words::{Messages, table};
 
@@ -206,6 +207,7 @@ pub(super) struct Seen {
     pub leader: Option<String>,
     pub lacks_token: bool,
     pub protocol: u8,
+    pub bootstrap_expect: Option<usize>,
     /// Whether a peers.json waits.
     pub pending: bool,
     /// Whether its settings make it ignore raft/wal.
@@ -277,8 +279,7 @@ pub struct Cluster {
     /// The other outputs of `consul/survey`.
     pub survey: serde_json::Value,
     pub datacenter: Option<String>,
-    /// All Raft addresses that the servers may have.
-    pub rpc_places: Vec<String>,
+    pub seed: Seed,
     /// The settings of the servers, for people.
     pub overview: String,
     /// Whether a server is shown to have the canary key.
@@ -329,7 +330,6 @@ impl Cluster {
             datacenter: servers.iter().filter(|it| it.outsider.is_none()).find_map(|it| it.datacenter.clone()),
             has_canary: servers.iter().any(|it| !it.is_in(&params.force.lost) && it.canary.as_deref() == Some("yes")),
             expected_voters: servers.iter().filter(|it| !it.observer && !it.shares_zone).count(),
-            rpc_places: servers.iter().flat_map(|it| it.rpc_places.clone()).collect(),
             overview: parts.join("\n"),
             ..Self::default()
         }
@@ -362,6 +362,10 @@ pub struct Targets {
     pub unreadable: Vec<String>,
     /// The servers that start without data.
     pub to_empty: Vec<String>,
+    /// The server that starts with the snapshot.
+    pub founder: Option<String>,
+    /// The server that starts before it, empty, to show that no cluster is in reach.
+    pub scout: Option<String>,
     #[serde(flatten)]
     pub force: force::Targets,
 }

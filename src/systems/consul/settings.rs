@@ -244,6 +244,7 @@ impl Own<'_> {
         server.outsider = is_client.then(|| "a client agent".to_owned());
         let member = member.unwrap_or_default();
         server.raft_protocol = config.raft_protocol.clone().or(member.tags.get("raft_vsn").cloned());
+        server.seen.bootstrap_expect = config.bootstrap_expect.as_ref().and_then(|it| it.parse().ok());
         server.seen.protocol =
             server.raft_protocol.as_ref().and_then(|it| it.parse().ok()).or(params.raft_protocol).unwrap_or(3);
         let slow = client.within(120);

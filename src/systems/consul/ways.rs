@@ -4,6 +4,7 @@ use super::model::{Cluster, Params, Server, Targets, cluster, nodes, those};
 use crate::quorum::{self, Advice, State};
 use crate::systems::host::typed;
 use crate::systems::raft::fence::{self, Late};
+use crate::systems::raft::seed::Seed;
 use crate::systems::raft::{compare, entries};
 use crate::systems::system::{Context, Refusals};
 use crate::systems::words::{both, minus, split_place, union};
@@ -179,4 +180,17 @@ pub(super) fn leave(servers: &[Server], context: &Context, late: &mut Late) {
     late.client = env.map(|(name, value)| format!("{name}={}", value.unwrap_or(""))).chain(["consul".into()]).collect();
     late.remove = ["operator", "raft", "remove-peer", "-id", &late.id].map(Into::into).into();
     late.forget = vec!["force-leave".into(), back.node_name.clone()];
+}
+
+/// Chooses the founder and the scout of a restore. A server that bootstraps must not start empty.
+pub(super) fn restore(servers: &[Server], joins: &[String], context: &Context, targets: &mut Targets) -> Seed {
+    let Some(it) = servers.iter().min_by_key(|it| (!it.bootstraps, it.observer)) else { return Seed::default() };
+    targets.founder = Some(it.name().clone());
+    targets.scout = servers.iter().map(Server::name).find(|name| *name != it.name()).cloned();
+    // without an address in its settings, Consul takes a private one
+    let address = it.rpc_places.iter().max_by_key(|at| {
+        let host = split_place(at).0;
+        (joins.iter().any(|it| it == host), host.parse::<std::net::Ipv4Addr>().is_ok_and(|ip| ip.is_private()))
+    });
+    Seed::of(it.node_id.as_deref(), address.unwrap_or(&it.rpc_address), it.seen.protocol, &context.run)
 }

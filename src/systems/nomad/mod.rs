@@ -13,7 +13,7 @@ mod ways;
 use futures_util::future::join_all;
 
 use super::host::{Host, Script, ask_if, typed};
-use super::raft::{Node, census, compare, fence, force};
+use super::raft::{Node, census, compare, fence, force, seed};
 use super::system::{Context, Picture, Refusals, Request, System};
 use super::words::minus;
 use crate::quorum::{self, Reading, State};
@@ -33,6 +33,7 @@ pub struct Read {
     /// The autopilot's reason against a fence.
     unhealthy: Option<String>,
     left: Vec<snapshot::Left>,
+    joins: seed::Joins,
 }
 
 impl System for Nomad {
@@ -84,6 +85,9 @@ impl System for Nomad {
             None => {}
             Some(Way::Restore) => {
                 read.left = join_all(each.map(|(host, it)| snapshot::read(host, it, params)).collect::<Vec<_>>()).await;
+                let own =
+                    request.hosts.iter().zip(&read.all).filter(|(_, it)| it.is_server && it.other_region.is_none());
+                read.joins = seed::joins::<Self>(own.map(|(host, it)| (host, &it.rpc_address)).collect()).await;
             }
             Some(Way::Fence) => {
                 read.fence = fence::read(&hosts, &nodes, context).await;
@@ -102,7 +106,7 @@ impl System for Nomad {
     }
 
     fn judge(Request { way, params, context, .. }: &Request<'_, Self>, read: Read) -> Picture<Self> {
-        let Read { mut all, mut found, force, fence, unhealthy, left } = read;
+        let Read { mut all, mut found, force, fence, unhealthy, left, joins } = read;
         let (nodes, mut refuse) = (&all.iter().map(Server::node).collect::<Vec<_>>(), Refusals::default());
         let (paused, cluster) = (paused(context), survey::cluster(&all, nodes));
         let only = Some([&params.named[..], &paused].concat());
@@ -116,7 +120,8 @@ impl System for Nomad {
         }
         let (advice, own) = (&found.advice, those(&all, |it| !it.is_in(&found.advice.are.outsiders)));
         let voters = those(&all, |it| it.is_in(&own) && !it.is_in(&advice.are.silent) && !it.seen.config.observer);
-        let guide = if matches!(way, None | Some(Way::Restore)) { voters.first() } else { advice.newest.as_ref() };
+        let founder = voters.iter().min_by_key(|name| !all.iter().any(|it| it.bootstraps && it.reading.name == **name));
+        let guide = if matches!(way, None | Some(Way::Restore)) { founder } else { advice.newest.as_ref() };
         let (awaited, following) = (params.named.clone(), advice.are.led.clone());
         let targets = Targets { guide: guide.cloned(), awaited, following, ..Targets::default() };
         let mut plan = Plan { all: &all, params, advice, targets, refuse };
@@ -151,7 +156,10 @@ impl System for Nomad {
             }
             Some(Way::Fence) if found.late.due => leave(&mut plan, context, &mut found.late, unhealthy),
             Some(Way::Fence) => {}
-            Some(Way::Restore) => found.more = snapshot::judge(&mut plan, &left),
+            Some(Way::Restore) => {
+                found.more = snapshot::judge(&mut plan, &left, &context.run);
+                plan.refuse.0.extend(joins.refusals.0);
+            }
             Some(way) => found.more = plan.mild(*way, &paused),
         }
         let Plan { targets, refuse: refusals, .. } = plan;

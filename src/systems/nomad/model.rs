@@ -199,6 +199,8 @@ pub struct Cluster {
 #[derive(Default, Serialize)]
 pub struct Targets {
     pub guide: Option<String>,
+    /// The server that starts before a restore, empty, to show that no cluster is in reach.
+    pub scout: Option<String>,
     pub awaited: Vec<String>,
     pub following: Vec<String>,
     pub leaderless: Vec<String>,

@@ -5,6 +5,7 @@ use serde_json::{Value as Json, json};
 use super::model::{Params, Server, those};
 use super::ways::Plan;
 use crate::systems::host::{Answer, Host, Printed, Script, ask_if};
+use crate::systems::raft::seed::Seed;
 
 const LEFT: Script = Script {
     name: "left.sh",
@@ -24,7 +25,7 @@ pub(super) async fn read(host: &Host<'_>, it: &Server, params: &Params) -> Left 
     )
 }
 
-pub(super) fn judge(plan: &mut Plan<'_>, left: &[Left]) -> Json {
+pub(super) fn judge(plan: &mut Plan<'_>, left: &[Left], run: &str) -> Json {
     let (mut lines, mut has_keystore, mut new) = (plan.restore(), false, Vec::new());
     let Plan { all, params: Params { snapshot, saved, token, without_keys, .. }, advice, targets, refuse } = plan;
     for (it, (files, is_new)) in all.iter().zip(left).filter(|(it, _)| it.is_in(&targets.awaited)) {
@@ -76,5 +77,10 @@ pub(super) fn judge(plan: &mut Plan<'_>, left: &[Left]) -> Json {
     );
     // its ID ends with the milliseconds since 1970
     let millis = saved["meta"]["ID"].as_str().and_then(|id| id.rsplit('-').next()?.parse::<u64>().ok()).unwrap_or(0);
-    json!({ "index": index, "saved_at": millis / 1000, "keys_lost": keys_lost, "warnings": lines.join("\n") })
+    targets.following.clear();
+    targets.scout = targets.awaited.iter().find(|name| Some(*name) != targets.guide.as_ref()).cloned();
+    let founder = all.iter().find(|it| it.is_in(targets.guide.as_slice()));
+    let seed = founder.map(|it| Seed::of(it.reading.id.as_deref(), &it.rpc_address, 3, run)).unwrap_or_default();
+    let warnings = lines.join("\n");
+    json!({ "index": index, "saved_at": millis / 1000, "keys_lost": keys_lost, "warnings": warnings, "seed": seed })
 }

@@ -14,5 +14,6 @@ pub mod hints;
 mod new_log;
 mod node;
 pub mod read;
+pub mod seed;
 
 pub use node::{Gaps, Node, Pod, Product, those};

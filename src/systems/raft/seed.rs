@@ -1,0 +1,73 @@
+//! Plans a restore. One server, the founder, starts with the snapshot on its disk and elects itself, so no empty cluster
+//! ever takes a write. Its log would replace that of any server that it meets: strangers must be ruled out first.
+
+use futures_util::future::join_all;
+use serde::Serialize;
+use serde_json::json;
+use sha2::{Digest as _, Sha256};
+
+use super::census::{self, Hinting};
+use super::read;
+use crate::systems::host::Host;
+use crate::systems::members::bare;
+use crate::systems::system::Refusals;
+use crate::systems::words::{ip, minus, place, split_place, union};
+
+/// The arguments of seed.sh.
+#[derive(Default, Serialize)]
+pub struct Seed {
+    pub node_id: String,
+    pub configuration: String,
+}
+
+impl Seed {
+    /// A valid node ID stays, since the settings may fix it. With Raft protocol 2, the address stands for it.
+    pub fn of(id: Option<&str>, address: &str, protocol: u8, run: &str) -> Self {
+        let node_id = id.filter(|id| is_node_id(id)).map_or_else(|| new_id(&format!("{run} {address}")), str::to_owned);
+        let voter = json!({ "Suffrage": 0, "ID": if protocol == 2 { address } else { &node_id }, "Address": address });
+        Self { configuration: json!({ "Servers": [voter] }).to_string(), node_id }
+    }
+}
+
+pub fn is_node_id(id: &str) -> bool {
+    id.len() == 36 && id.chars().all(|c| matches!(c, '0'..='9' | 'a'..='f' | '-'))
+}
+
+fn new_id(source: &str) -> String {
+    let digits: Vec<String> = Sha256::digest(source).iter().map(|byte| format!("{byte:02x}")).collect();
+    [0..4, 4..6, 6..8, 8..10, 10..16].map(|part| digits[part].concat()).join("-")
+}
+
+/// The join lists of the servers.
+#[derive(Default)]
+pub struct Joins {
+    pub addresses: Vec<String>,
+    /// The reasons against a restore.
+    pub refusals: Refusals,
+}
+
+/// Tries the Raft port of each other machine in a join list. `servers` has the Raft address of each host.
+pub async fn joins<S: Hinting>(servers: Vec<(&(Host<'_>, S::Vars), &String)>) -> Joins {
+    let hints = servers.iter().map(|((host, vars), _)| async move {
+        let (_, mut hints) = census::read::<S>(host, vars).await;
+        census::resolve(host, &mut hints, &[]).await;
+        hints
+    });
+    let (mut own, mut found) = (Vec::new(), Joins::default());
+    for (((host, _), address), hints) in servers.iter().zip(join_all(hints.collect::<Vec<_>>()).await) {
+        own.extend([host.name, host.address, bare(address)].map(str::to_owned).into_iter().chain(hints.own));
+        for name in hints.joins.iter().map(|it| bare(&it.address)) {
+            found.addresses.extend(hints.resolved.get(name).cloned().unwrap_or(vec![name.to_owned()]));
+        }
+    }
+    let Some(((host, _), address)) = servers.first() else { return found };
+    let others = minus(&union(&[&found.addresses]), &own);
+    let others = others.iter().filter(|it| !ip(it).is_some_and(|ip| ip.is_loopback()));
+    let places: Vec<String> = others.map(|it| place(it, split_place(address).1)).collect();
+    found.refusals.on(
+        read::ports(host, "2", &places).await.not_down,
+        "a join list names it, and it is not shown to be down. The snapshot would replace its data: name it in \
+         `servers`, stop it, or take it out of that list",
+    );
+    found
+}
