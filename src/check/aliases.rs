@@ -15,31 +15,40 @@ const LOOKUPS: usize = 32;
 
 /// Each alias, with the name and the addresses to which it leads.
 #[derive(Default)]
-pub(super) struct Aliases(Vec<(String, Vec<String>)>);
+pub(super) struct Aliases {
+    all: Vec<(String, Vec<String>)>,
+    /// Why one may be missing.
+    pub unknown: Option<String>,
+}
 
 impl Aliases {
     /// The aliases near a host. It looks up the names behind a jump host, which may mean nothing here.
     pub(super) async fn near(host: &HostAddr, reader: Option<&dyn HostReader>) -> Self {
         let home = controller::home();
         let file = host.connect.ssh_config.clone().or(home.as_ref().map(|home| home.join(".ssh/config")));
-        let config = file.filter(|_| host.connect.via == Via::Ssh).map(|file| SshConfig::read(&file, home.as_deref()));
-        // without settings that can be read, members keep their addresses
-        let config = config.and_then(Result::ok).unwrap_or_default();
+        let Some(file) = file.filter(|file| host.connect.via == Via::Ssh && file.exists()) else {
+            return Self::default();
+        };
+        let Ok(config) = SshConfig::read(&file, home.as_deref()) else {
+            return Self { all: Vec::new(), unknown: Some(format!("refloat cannot read {}", file.display())) };
+        };
         let (mut asked, mut lookups) = (Vec::new(), 0..LOOKUPS);
         for (alias, route) in config.neighbours(&host.address).into_iter().filter(|it| inventory::is_name(it.0)) {
             let is_hidden = route.relay.is_some() && route.host.parse::<IpAddr>().is_err();
             let reader = reader.filter(|_| is_hidden && lookups.next().is_some());
             asked.push(async move {
                 let found = if let Some(reader) = reader { lookup_on(reader, &route.host).await } else { Vec::new() };
-                (alias.to_owned(), [vec![route.host], found].concat())
+                let unknown = (is_hidden && found.is_empty()).then(|| format!("the address of `{alias}` is unknown"));
+                ((alias.to_owned(), [vec![route.host], found].concat()), unknown)
             });
         }
-        Self(join_all(asked).await)
+        let (all, unknown): (_, Vec<_>) = join_all(asked).await.into_iter().unzip();
+        Self { all, unknown: unknown.into_iter().flatten().next() }
     }
 
     /// The alias that is a member's address, or else the first that leads there.
     pub(super) fn of(&self, Member { address, .. }: &Member) -> Option<&(String, Vec<String>)> {
-        let leading = self.0.iter().find(|(_, names)| names.iter().any(|name| name.eq_ignore_ascii_case(address)));
-        self.0.iter().find(|(alias, _)| alias == address).or(leading)
+        let leading = self.all.iter().find(|(_, names)| names.iter().any(|name| name.eq_ignore_ascii_case(address)));
+        self.all.iter().find(|(alias, _)| alias == address).or(leading)
     }
 }

@@ -89,6 +89,8 @@ struct Absent {
     /// Its name for ssh, and the addresses to which that leads.
     ssh_name: String,
     destination: Vec<String>,
+    /// Why it may have an alias that was not found.
+    doubt: Option<String>,
 }
 
 impl Absent {
@@ -109,8 +111,10 @@ impl Absent {
             ssh_name = alias;
             destination.extend_from_slice(names);
         }
+        let unknown = aliases.unknown.as_ref().filter(|_| *ssh_name == member.address && aliases.of(member).is_none());
+        let doubt = unknown.map(|why| format!("cannot tell whether ssh has an alias for {ssh_name}: {why}"));
         let is_hint = !cluster.missing.contains(member);
-        Self { survey, member: member.clone(), is_hint, ssh_name: ssh_name.clone(), destination }
+        Self { survey, member: member.clone(), is_hint, ssh_name: ssh_name.clone(), destination, doubt }
     }
 
     /// The one name of its machine, which another system may know by name where this one has an address.
@@ -178,6 +182,7 @@ impl Diagnoser<'_> {
                 ));
             }
         }
+        found.failures.extend(absent.iter().find_map(|it| it.doubt.clone()));
         for (mut system, mut among, without) in chosen {
             among.retain(|name| !system.hosts.iter().chain(&found.twins).any(|host| *name == **host));
             self.place(&mut system, &absent, &among, &without).await;
