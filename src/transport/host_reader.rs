@@ -133,6 +133,16 @@ pub trait HostReader: Send + Sync {
     /// Opens a TCP connection from the host to `host:port`. Needs no program on the host.
     fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<Dialed, LinkError>>;
 
+    /// Connects in a slower way, where `dial` is forbidden. `None` if the host can send the request itself, or has no such way.
+    fn tunnel<'a>(
+        &'a self,
+        _address: &'a str,
+        _tls: bool,
+        _timeout: Duration,
+    ) -> BoxFuture<'a, Result<Option<Dialed>, LinkError>> {
+        Box::pin(std::future::ready(Ok(None)))
+    }
+
     /// Reports an HTTP response received over a dialed connection, for recorders.
     fn page(&self, _url: &str, _status: u16, _body: &str) {}
 

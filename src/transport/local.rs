@@ -12,7 +12,7 @@ use super::runner::RunnerLink;
 use super::session::{RunnerOptions, Session};
 use super::shells::Access;
 use super::ssh::Options;
-use super::{HostAddr, Link, LinkError, Transport};
+use super::{HostAddr, Link, LinkError, Pod, Transport};
 use crate::base::{BoxFuture, process};
 
 /// The timeout for a command that enters a host. It may have to log in first, as kubectl does.
@@ -49,7 +49,7 @@ impl LocalTransport {
         let link =
             RunnerLink::new(Access::new(host, &self.options.passwords), opener, first, terms, self.shell.clone());
         // a container without sudo has only the user that the command enters as
-        let link = if self.enter.is_empty() { link } else { link.of_a_container().await? };
+        let link = if self.enter.is_empty() { link } else { link.of_a_container(Pod::entered_by(&self.enter)).await? };
         Ok(Arc::new(link))
     }
 }

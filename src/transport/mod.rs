@@ -56,6 +56,7 @@ pub mod ssh;
 mod ssh_errors;
 mod ssh_log;
 mod trace;
+mod tunnel;
 pub mod work;
 
 pub use container::LogCommand;

@@ -19,6 +19,16 @@ const AT_ONCE: usize = 32;
 const ASK: &str = include_str!("assets/ports.sh");
 
 impl dyn HostReader + '_ {
+    /// A connection for a request: a forwarded one, or else a tunnel.
+    pub async fn connection(&self, address: &str, tls: bool, timeout: Duration) -> Result<Dialed, LinkError> {
+        match self.dial(address, timeout).await? {
+            forbidden @ Dialed::Forbidden(_) => Ok(self.tunnel(address, tls, timeout).await?.unwrap_or(forbidden)),
+            // a failed write must not hide the alert of a server that refuses us
+            Dialed::Open(stream) if tls => Ok(super::tunnel::held(stream, ())),
+            dialed => Ok(dialed),
+        }
+    }
+
     /// The state of a port as seen from the host.
     pub async fn port(&self, address: &str, patience: Duration) -> Result<Port, LinkError> {
         let all = self.ports(&[address.to_owned()], patience).await?;

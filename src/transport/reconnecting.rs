@@ -254,6 +254,15 @@ impl HostReader for ReconnectingLink {
         })
     }
 
+    fn tunnel<'a>(
+        &'a self,
+        address: &'a str,
+        tls: bool,
+        timeout: Duration,
+    ) -> BoxFuture<'a, Result<Option<Dialed>, LinkError>> {
+        Box::pin(self.looks(move |link| Box::pin(async move { link.tunnel(address, tls, timeout).await })))
+    }
+
     fn pod(&self) -> Option<&Pod> {
         self.pod.as_ref()
     }

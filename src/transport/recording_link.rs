@@ -91,6 +91,15 @@ impl HostReader for RecordingLink {
         self.record(Request::Fact(name, result));
     }
 
+    fn tunnel<'a>(
+        &'a self,
+        address: &'a str,
+        tls: bool,
+        timeout: Duration,
+    ) -> BoxFuture<'a, Result<Option<Dialed>, LinkError>> {
+        self.link.tunnel(address, tls, timeout)
+    }
+
     fn pod(&self) -> Option<&super::Pod> {
         self.link.pod()
     }

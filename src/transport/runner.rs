@@ -22,6 +22,7 @@ use super::quote;
 use super::session::{self, Order, RunnerOptions, Session};
 use super::shells::{Access, Shells};
 use super::trace;
+use super::tunnel::Tunnels;
 use super::work::{Done, Started, Work};
 use crate::base::BoxFuture;
 use crate::base::ids::UnitKey;
@@ -63,6 +64,7 @@ pub(super) struct RunnerLink {
     tailing: tokio::sync::Mutex<()>,
     finished: AtomicBool,
     forbidden: Forbidden,
+    tunnels: Tunnels,
     /// Whether the host lacks sudo, so that work for root runs as the login user.
     no_sudo: bool,
 }
@@ -96,12 +98,14 @@ impl RunnerLink {
             tailing: tokio::sync::Mutex::default(),
             finished: AtomicBool::new(false),
             forbidden: Forbidden::default(),
+            tunnels: Tunnels::default(),
             no_sudo: false,
         }
     }
 
     /// Adapts the link to a container, which often has no sudo.
-    pub(super) async fn of_a_container(mut self) -> Result<Self, LinkError> {
+    pub(super) async fn of_a_container(mut self, pod: Option<super::Pod>) -> Result<Self, LinkError> {
+        self.tunnels.pod = pod;
         let ask = Command { call: "sudo", ..Command::script("command -v sudo >/dev/null") };
         self.no_sudo = self.pool.shells.method() == Method::Sudo && self.do_ask(&ask).await?.exit != 0;
         Ok(self)
@@ -391,6 +395,15 @@ impl RunnerLink {
 impl HostReader for RunnerLink {
     fn ask<'a>(&'a self, ask: &'a Command) -> BoxFuture<'a, Result<Answer, LinkError>> {
         trace::request(&self.name, ("ask", ask.label()), Box::pin(self.do_ask(ask)), |end| format!("exit {}", end.exit))
+    }
+
+    fn tunnel<'a>(
+        &'a self,
+        address: &'a str,
+        tls: bool,
+        timeout: Duration,
+    ) -> BoxFuture<'a, Result<Option<Dialed>, LinkError>> {
+        Box::pin(self.tunnels.open((self, &*self.opener), address, tls, timeout))
     }
 
     fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<Dialed, LinkError>> {

@@ -198,8 +198,9 @@ fn a_client_shows_its_certificate() {
     let server = Mutual::start();
     let (url, files) = (format!("https://127.0.0.1:{}/", server.port), server.files());
     let ca = files.split(',').next().expect("ca");
-    for config in ["", HARDENED] {
+    for (config, hidden) in [("", &[][..]), (HARDENED, &[]), (HARDENED, &["curl"]), (HARDENED, &["curl", "nc"])] {
         let sshd = Sshd::start(config);
+        hide(&sshd, hidden);
         let bench = bench(&sshd);
         let steps = format!(
             "  - {{ id: ask, hosts: far, gather: {{ a: {{ http: {{ url: '{url}', {files} }}, value: result.status }} }} }}\n\
@@ -215,6 +216,9 @@ fn a_client_shows_its_certificate() {
             .output()
             .expect("grep");
         assert_eq!(kept.status.code(), Some(1), "{kept:?}");
+        if !hidden.is_empty() {
+            continue; // nc may end before it has passed a refusal on
+        }
         let without = format!("  - {{ id: ask, hosts: far, http: {{ url: '{url}', {ca} }} }}\n");
         bench.run(&without).failed("it requires a client certificate");
         // who refuses a client has not read what it sent, and its system may end the connection before we have read why

@@ -36,6 +36,15 @@ impl HostReader for Once<'_> {
         self.host.fact(name, result);
     }
 
+    fn tunnel<'a>(
+        &'a self,
+        address: &'a str,
+        tls: bool,
+        timeout: Duration,
+    ) -> BoxFuture<'a, Result<Option<Dialed>, LinkError>> {
+        self.host.tunnel(address, tls, timeout)
+    }
+
     fn pod(&self) -> Option<&Pod> {
         self.host.pod()
     }

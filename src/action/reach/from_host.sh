@@ -33,13 +33,12 @@ fi
 if rf_has nc; then
   case $(nc -h 2>&1) in
   *OpenBSD*) nc "$3" "$4" || rf_code=1 ;;
-  *) # others tell the server when their input ends, and it may give up then
-    { sleep "$8" & echo $!; cat; } | {
+  *) # others tell the server when their input ends, and it may give up then. Alpine's ends only after its input.
+    exec 4>&1
+    rf_code=$({ sleep "$8" 2>&- 4>&- & echo $!; cat; } | {
       read -r rf_nap
-      nc "$3" "$4" || rf_code=1
-      kill "$rf_nap"
-      exit "$rf_code"
-    } || rf_code=1 ;;
+      { nc "$3" "$4" && echo 0 >&5; } | { rf_take 1; kill "$rf_nap" || :; cat; } >&4
+    } 5>&1) ;;
   esac
   [ "$rf_code" = 0 ] || exit 1
   exit 75

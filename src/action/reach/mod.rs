@@ -1,6 +1,6 @@
 //! Sends HTTP requests from a host, so that `127.0.0.1` is that host and nothing needs to be installed there. A request
 //! goes through a channel of the host's connection, and TLS ends in this process. If forwarding is not possible, the
-//! host sends the request itself (`FromHost`).
+//! host sends the request itself (`FromHost`), or lends a tunnel if it has no client for it.
 //!
 //! A client's private key is read into memory for the request, and never stored.
 
@@ -86,7 +86,7 @@ async fn find(sending: &Sending, look: &dyn HostReader, login: &Login, timeout: 
         return Ok(Opened { way: Way::There(there), url, target, request });
     }
     let address = target.address();
-    let stream = match look.dial(&address, timeout).await? {
+    let stream = match look.connection(&address, target.tls, timeout).await? {
         Dialed::Open(stream) => stream,
         Dialed::Refused => return Err(Why::Refused(format!("{address}: connection refused"))),
         Dialed::Silent => return Err(Why::Unasked(format!("{address}: no answer"))),

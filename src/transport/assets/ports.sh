@@ -13,7 +13,7 @@ rf_try() { # ADDRESS PORT
   fi
   if rf_has nc; then
     case $(nc -h 2>&1) in
-    *-z* | *z]*) rf_said=$(nc -v -z "$1" "$2" </dev/null 2>&1) && rf_said=open ;;
+    *-z* | *z]*) rf_said=$(nc -vv -z "$1" "$2" </dev/null 2>&1) && rf_said=open ;; # with one -v, Alpine's hides a refusal
     *) rf_said=$(nc "$1" "$2" -e true </dev/null 2>&1) && rf_said=open ;;
     esac
     echo "$rf_said"

@@ -10,7 +10,9 @@ mod status;
 use std::time::Duration;
 
 use serde_json::{Value, json};
-use tokio::io::AsyncWriteExt as _;
+use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
+use tokio::net::TcpStream;
+use tokio::process::Child;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::LinkError;
@@ -143,13 +145,33 @@ impl Pod {
         serde_json::from_str(&said).map_err(|error| PodError(format!("kubectl printed no JSON: {error}")))
     }
 
-    async fn kubectl(&self, words: &[&str], input: &str) -> Result<String, PodError> {
+    /// Connects to a port on the pod's loopback. The connection ends with the process.
+    pub(super) async fn forward(&self, port: &str) -> Result<(TcpStream, Child), PodError> {
+        let mut child = self.spawn(&["port-forward", "--address=127.0.0.1", &self.0.name, &format!(":{port}")])?;
+        let (mut line, failed) = (String::new(), |error: std::io::Error| PodError(error.to_string()));
+        if let Some(stdout) = &mut child.stdout {
+            let read = timeout(CALL, BufReader::new(stdout).read_line(&mut line)).await;
+            read.map_err(|late| failed(late.into()))?.map_err(failed)?;
+        }
+        // Forwarding from 127.0.0.1:43210 -> 8200
+        if let Some(near) = line.split(' ').find(|word| word.starts_with("127.0.0.1:")) {
+            return Ok((TcpStream::connect(near).await.map_err(failed)?, child));
+        }
+        let _ = child.start_kill();
+        let said = child.wait_with_output().await.map_err(failed)?.stderr;
+        Err(PodError(String::from_utf8_lossy(&said).trim().lines().last().unwrap_or("kubectl failed").to_owned()))
+    }
+
+    fn spawn(&self, words: &[&str]) -> Result<Child, PodError> {
         let Entry { engine, place, .. } = &self.0;
-        let failed = |error: std::io::Error| PodError(format!("cannot run {}: {error}", engine[0]));
         let (verb, rest) = words.split_at(words.iter().position(|word| *word == "--").unwrap_or(words.len()));
         let mut command = process::piped(&engine[0]);
-        let mut child =
-            command.args(&engine[1..]).args(verb).args(place).args(rest).process_group(0).spawn().map_err(failed)?;
+        let child = command.args(&engine[1..]).args(verb).args(place).args(rest).process_group(0).spawn();
+        child.map_err(|error| PodError(format!("cannot run {}: {error}", engine[0])))
+    }
+
+    async fn kubectl(&self, words: &[&str], input: &str) -> Result<String, PodError> {
+        let mut child = self.spawn(words)?;
         let stdin = child.stdin.take();
         let write = async move {
             if let Some(mut stdin) = stdin {
@@ -160,7 +182,7 @@ impl Pod {
         let late = |_| PodError(format!("`kubectl {}` gave no answer within {}s", words[0], CALL.as_secs()));
         let ((), output) =
             timeout(CALL, async { tokio::join!(write, child.wait_with_output()) }).await.map_err(late)?;
-        let output = output.map_err(failed)?;
+        let output = output.map_err(|error| PodError(format!("cannot read from kubectl: {error}")))?;
         let [out, err] = [&output.stdout, &output.stderr].map(|bytes| String::from_utf8_lossy(bytes));
         if output.status.success() {
             return Ok(out.into_owned());

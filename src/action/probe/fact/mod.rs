@@ -153,7 +153,7 @@ fn query(asked: &SettingsFields, default_files: Vec<String>) -> Query {
 /// The certificate that an address serves to the host.
 async fn served(host: &Reader<'_>, address: &str, name: Option<&str>) -> Result<certificate::Certificate, ProbeError> {
     let late = || Unread(format!("{address}: no answer"));
-    let der = match host.look.dial(address, host.left()).await? {
+    let der = match host.look.connection(address, true, host.left()).await? {
         Dialed::Open(stream) => {
             let handshake = certificate::from_handshake(stream, address, name);
             tokio::time::timeout(host.left() / 2, handshake).await.unwrap_or_else(|_| Err(late()))
