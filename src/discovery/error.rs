@@ -54,6 +54,12 @@ pub enum SourceError {
     NoContext(Box<Self>),
     #[error("no pod in namespace {namespace} has the labels {selector}{hint}; set `namespace` and `selector`")]
     NoPods { namespace: String, selector: String, hint: String },
+    #[error("expected `namespace=NAME` or `context=NAME`, found `{0}`")]
+    ChartSetting(String),
+    #[error("no pod there has the labels of the charts of Consul, Vault or OpenBao; see `refloat help containers`")]
+    NoCharts,
+    #[error("choose a namespace that has servers, with --namespace: {0}")]
+    ChartsIn(String),
     #[error("{0} has {1} replicas; the limit is {MAX_NAMES}")]
     TooManyReplicas(String, u64),
     #[error("cannot reach Consul: {0} (see CONSUL_HTTP_ADDR, CONSUL_CACERT and CONSUL_CLIENT_CERT)")]

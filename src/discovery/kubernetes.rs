@@ -19,8 +19,8 @@ use crate::transport::{PodStatus, Run, is_node_down};
 #[derive(Deserialize, Serialize)]
 pub struct Pods {
     inventory: Option<String>,
-    context: Option<String>,
-    namespace: Option<String>,
+    pub(super) context: Option<String>,
+    pub(super) namespace: Option<String>,
     selector: String,
     container: Option<String>,
     /// A folder for refloat's records that outlives the container.
@@ -42,9 +42,6 @@ struct Cluster {
 impl Pods {
     /// Asks kubectl. Returns refloat's YAML.
     pub fn list(&self, timeout: Duration, tell: Tell) -> Result<String> {
-        if process::find("kubectl", &controller::path()).is_none() {
-            return Err(SourceError::NoKubectl);
-        }
         let cluster = self.cluster(timeout)?;
         let (namespace, selector) = (cluster.namespace.as_str(), self.selector.as_str());
         let get = |kind: &str, scope: &[&str]| {
@@ -95,7 +92,25 @@ impl Pods {
         Ok(yaml::block(&self.inventory(&cluster, &hosts, scale.as_deref()), 0))
     }
 
+    /// The namespaces that have such pods, or a stateful set without any: of all, or only this one.
+    pub(super) fn namespaces(&self, only: Option<&str>, timeout: Duration) -> Result<BTreeSet<String>> {
+        let options = self.cluster(timeout)?.options;
+        let scope = only.map_or("--all-namespaces".to_owned(), |name| format!("--namespace={name}"));
+        let get = |kinds: &str| kubectl(&options, &["get", kinds, "-l", &self.selector, &scope], timeout);
+        let list = match get("pods,statefulsets") {
+            Err(why) if why.to_string().contains("(Forbidden)") => get("pods"),
+            list => list,
+        };
+        let task = if only.is_some() { "cannot list the pods" } else { "cannot list the pods without --namespace" };
+        let list = list.map_err(|why| why.during(task))?;
+        let all = list["items"].as_array().into_iter().flatten();
+        Ok(all.filter_map(|it| Some(it["metadata"]["namespace"].as_str()?.to_owned())).collect())
+    }
+
     fn cluster(&self, timeout: Duration) -> Result<Cluster> {
+        if process::find("kubectl", &controller::path()).is_none() {
+            return Err(SourceError::NoKubectl);
+        }
         let named = option("--context", self.context.as_deref());
         let config = match kubectl(&named, &["config", "view", "--minify"], timeout) {
             Ok(config) => config,
@@ -136,7 +151,12 @@ impl Pods {
             let template = set_of(pod).and_then(|set| specs.get(set)?["volumeClaimTemplates"].get(0));
             let claim = template.map(|template| format!("{}-{pod}", name(template))).unwrap_or_default();
             let state = if stopped.contains(&pod.as_str()) { "stopped" } else { "listed" };
-            (pod.clone(), json!({ "address": address.unwrap_or(pod), "vars": { "claim": claim, "pod_state": state } }))
+            let unplaced = unplaced(pods.iter().find(|it| name(it) == pod));
+            let mut vars = json!({ "claim": claim, "pod_state": state });
+            if let Some(why) = unplaced {
+                vars["no_node"] = why.into();
+            }
+            (pod.clone(), json!({ "address": address.unwrap_or(pod), "vars": vars }))
         });
         Ok(hosts.collect())
     }
@@ -173,6 +193,15 @@ fn name(object: &Json) -> &str {
 
 fn node_of(pod: &Json) -> Option<&str> {
     pod["spec"]["nodeName"].as_str()
+}
+
+/// The reason why a pod has no node. The scheduler puts taints in braces, which must not become a template.
+fn unplaced(pod: Option<&Json>) -> Option<String> {
+    let Some(pod) = pod else { return Some("the pod does not exist".to_owned()) };
+    let mut conditions = pod["status"]["conditions"].as_array().into_iter().flatten();
+    let said = conditions.find(|it| it["type"] == "PodScheduled").and_then(|it| it["message"].as_str());
+    let why = said.and_then(|it| it.split(". ").next()).unwrap_or("it is not scheduled yet");
+    node_of(pod).is_none().then(|| why.trim_end_matches('.').replace('{', "(").replace('}', ")"))
 }
 
 /// Whether a pod's volume may be on a node that works. A pod without a node may wait for one that is cordoned.

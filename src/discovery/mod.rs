@@ -4,6 +4,7 @@
 //! Every source ends as text for [`crate::inventory`]: refloat's format, or the JSON of Ansible's `--list`.
 
 mod cache;
+pub mod charts;
 mod consul;
 mod error;
 pub mod host_list;
@@ -81,19 +82,15 @@ pub fn read(path: &Path, earlier: &[PathBuf], refresh: Refresh, tell: Tell) -> R
     })
 }
 
-/// Whether an argument of `-i` is a list of hosts.
-pub fn is_host_list(argument: &Path) -> bool {
-    host_list::of(argument).is_some()
+/// Whether an argument of `-i` needs no file: a list of hosts, or a chart with its settings.
+pub fn is_inline(argument: &Path) -> bool {
+    host_list::of(argument).is_some() || charts::split(argument).is_some()
 }
 
 /// An argument of `-i` in a form that means the same in any folder. A name is looked up as that of a runbook is.
 pub fn locate(argument: &Path) -> PathBuf {
     let found = project::find(argument, "");
-    if is_host_list(argument) || built_in::is_below(&found) {
-        found
-    } else {
-        std::path::absolute(&found).unwrap_or(found)
-    }
+    if is_inline(argument) || built_in::is_below(&found) { found } else { std::path::absolute(&found).unwrap_or(found) }
 }
 
 /// The sources that are an `ssh_config`, by their absolute paths.
@@ -149,7 +146,7 @@ impl Dynamic {
     }
 
     fn refresh(&self, tell: Tell) -> Result<String> {
-        let mut files = vec![self.file.clone()];
+        let mut files = Vec::from_iter((!is_inline(&self.file)).then(|| self.file.clone()));
         if let Source::Plugin(_, inputs) = &self.source {
             files.extend_from_slice(inputs);
         }
@@ -184,7 +181,8 @@ impl Dynamic {
                 if built_in::is_below(&self.file) {
                     let (shown, text) = (&self.shown, text::read(&self.file)?);
                     tell(&format!(
-                        "{shown} is built in. For other settings, save this as a file and name it with -i:\n\n{text}"
+                        "{shown} is built in. For another place, write -i {shown},namespace=NAME,context=NAME. For other \
+                         settings, save this as a file and name it with -i:\n\n{text}"
                     ));
                 }
                 Err(Error::other(why))

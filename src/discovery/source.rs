@@ -10,7 +10,7 @@ use super::consul::Catalog;
 use super::error::{Result, SourceError};
 use super::kubernetes::Pods;
 use super::notice::Tell;
-use super::{plugin, script};
+use super::{charts, plugin, script};
 use crate::base::diag::Diagnostics;
 use crate::base::span::Sources;
 use crate::controller;
@@ -28,6 +28,9 @@ pub enum Source {
 impl Source {
     /// The kind of a file; `None` if it lists hosts itself. `earlier` are the sources before it.
     pub fn of(file: &Path, earlier: impl Iterator<Item = PathBuf>) -> Result<Option<Self>> {
+        if let Some((chart, settings)) = charts::split(file) {
+            return Ok(Some(Self::Kubernetes(charts::pods(chart, settings)?)));
+        }
         if script::is_program(file)? {
             return Ok(Some(Self::Program));
         }
@@ -95,7 +98,7 @@ fn top_level(text: &str, key: &str) -> Option<String> {
 }
 
 /// The settings of a built-in source, or its mistakes with their lines.
-fn settings<T: DeserializeOwned>(text: &str) -> Result<T> {
+pub(super) fn settings<T: DeserializeOwned>(text: &str) -> Result<T> {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
     let tree = text::parse(sources.add("", text), text, &diags);
     let settings = tree.and_then(|tree| text::decode(&text::split(&tree, &["source"]).1, &diags));

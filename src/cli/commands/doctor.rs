@@ -204,7 +204,7 @@ fn inventory(paths: &[PathBuf]) -> Finding {
     let age = |path: &PathBuf| {
         let written = match answered.remove(path) {
             Some(answered) => answered,
-            None if discovery::is_host_list(path) => Ok(now),
+            None if discovery::is_inline(path) => Ok(now),
             None => std::fs::metadata(path).map(|meta| Timestamp(meta.mtime() * 1_000)),
         };
         written.map(|written| now.since(written)).map_err(|error| format!("{}: {error}", path.display()))

@@ -18,7 +18,7 @@ pub fn missing(origin: &Origin) -> Option<&str> {
     // opening a pipe may block
     let is_here = |file: &Path| file.metadata().is_ok_and(|meta| meta.is_file() || meta.is_dir());
     let can_be_read = |file: &Path| is_here(file) && std::fs::File::open(file).is_ok();
-    let needs_no_file = |file: &Path| built_in::get(file).is_some() || discovery::is_host_list(file);
+    let needs_no_file = |file: &Path| built_in::get(file).is_some() || discovery::is_inline(file);
     all.into_iter().find(|file| !needs_no_file(Path::new(file)) && !can_be_read(Path::new(file)))
 }
 

@@ -280,6 +280,7 @@ Exit codes:
 pub const DIAGNOSE: &str = "\
 Examples:
   refloat diagnose consul-1
+  refloat diagnose --namespace vault --context prod    # the pods of a Helm chart
   refloat diagnose -i inventory.yaml
   refloat diagnose consul -i inventory.yaml -p servers=dc2
   refloat diagnose ops@consul-1 --all-members --save evidence.json

@@ -90,6 +90,9 @@ fn pods_are_listed_with_the_lost_ones() {
     }
     let pinged = site.env.refloat(&["hosts", "-i", SOURCE, "--ping"]).out;
     assert!(pinged.contains("the pod has no node"), "{pinged}");
+    assert!(site.ends(1, "diagnose -n consul --context ops").out.contains("consul-server-1 has no node"));
+    assert!(site.ends(3, "diagnose -n infra").err.contains("with --namespace: consul"));
+    site.ask(3, "consul/pods,namespace=infra", &["such pods are in: consul"]);
 
     let with =
         |settings: &str| site.write("k.yaml", &format!("source: kubernetes\nselector: component=server\n{settings}\n"));
@@ -123,5 +126,6 @@ fn wrong_settings_are_named_with_their_line() {
     assert!(site.ends(3, "validate k.yaml").err.contains("`namespace`"));
     site.write("k.yaml", "source: k8s\n");
     site.ask(3, "k.yaml", &["expected `kubernetes` or `consul`"]);
+    site.ask(3, "vault/pods,ns=a", &["expected `namespace=NAME`"]);
     site.ask(3, SOURCE, &["kubectl is not installed", "save this as a file", "source: kubernetes"]);
 }

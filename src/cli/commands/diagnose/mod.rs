@@ -24,6 +24,7 @@ use crate::cli::ui::signals::CancelHandle;
 use crate::cli::ui::{help_text, print};
 use crate::cli::{env, runtime};
 use crate::controller;
+use crate::discovery::charts;
 use crate::project;
 use crate::report::{self, escape};
 use crate::transport::destination::Destination;
@@ -49,6 +50,13 @@ pub struct DiagnoseArgs {
     /// Inventory file, folder, program or list of hosts; repeatable.
     #[arg(short, long, value_name = "FILE")]
     inventory: Vec<PathBuf>,
+    /// Find the pods of Consul, Vault and OpenBao in this Kubernetes namespace.
+    #[arg(short, long, value_name = "NAME", conflicts_with_all = ["inventory", "hosts"])]
+    #[allow(clippy::doc_markdown, reason = "it is a help text")]
+    namespace: Option<String>,
+    /// Find them with this context of kubectl [default: the current one].
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["inventory", "hosts"])]
+    context: Option<String>,
     #[command(flatten)]
     param: Params,
     /// Log in to the other members that these servers name, without asking.
@@ -73,8 +81,18 @@ impl DiagnoseArgs {
             return Err(format!("`{0}` is no area or host; for an inventory, write -i {0}", escape(path)))
                 .or_exit(Exit::Usage);
         }
+        if self.namespace.is_some() || self.context.is_some() {
+            if let Some(word) = hosts.first() {
+                return Err(format!("`{}` is no area; pods need not be named", escape(word))).or_exit(Exit::Usage);
+            }
+            let progress = Progress::show("Looking for pods");
+            let found = charts::find(self.area.as_deref(), self.namespace.as_deref(), self.context.as_deref());
+            progress.erase();
+            self.inventory = found.map_err(|why| escape(&why.to_string())).or_exit(Exit::Text)?;
+        }
         if hosts.is_empty() {
-            return default_inventory::require_or(&mut self.inventory, "name a server: refloat diagnose HOST", common);
+            let ways = "name a server: refloat diagnose HOST\nFor pods: refloat diagnose --namespace NAME";
+            return default_inventory::require_or(&mut self.inventory, ways, common);
         }
         self.inventory = vec![format!("{}{}", hosts.join(","), if hosts.len() == 1 { "," } else { "" }).into()];
         Ok(())

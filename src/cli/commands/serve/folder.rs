@@ -77,14 +77,14 @@ pub async fn follow(folder: Arc<Folder>, given: Vec<PathBuf>, mut settings: watc
 pub fn require_inventories(given: &[PathBuf], settings: &Settings) -> Result<(), NoInventory> {
     let is_missing = |source: &PathBuf| {
         let found = discovery::locate(source);
-        !(found.exists() || text::is_file(&found) || discovery::is_host_list(&found))
+        !(found.exists() || text::is_file(&found) || discovery::is_inline(&found))
     };
     let missing = written(given, settings)?.into_iter().flat_map(|(_, sources)| sources).find(is_missing);
     missing.map_or(Ok(()), |source| Err(NoInventory::Missing(source)))
 }
 
 fn locate(source: &Path, link: &ReleaseLink) -> String {
-    let named = if discovery::is_host_list(source) { source.to_owned() } else { link.name(&project::find(source, "")) };
+    let named = if discovery::is_inline(source) { source.to_owned() } else { link.name(&project::find(source, "")) };
     discovery::locate(&named).to_string_lossy().into_owned()
 }
 
