@@ -119,14 +119,18 @@ impl Spec {
     /// Hosts with these names and groups.
     fn with_hosts(hosts: Vec<(String, String)>, kit: Kit) -> Self {
         let byte = |n: usize| u8::try_from(n).unwrap_or(u8::MAX);
-        let host = |(i, (name, group))| HostSpec {
+        let mut merged = IndexMap::<String, Vec<String>>::new();
+        for (name, group) in hosts {
+            merged.entry(name).or_default().push(group);
+        }
+        let host = |(i, (name, groups))| HostSpec {
             name,
             address: Ipv4Addr::new(10, 66, byte(i / ROW), byte(11 + i % ROW)),
-            groups: vec![group],
+            groups,
             vars: IndexMap::new(),
         };
         Self {
-            hosts: hosts.into_iter().enumerate().map(host).collect(),
+            hosts: merged.into_iter().enumerate().map(host).collect(),
             class: kit.manager().unwrap_or(Class::Runit),
             kit,
             mode: None,
