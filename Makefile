@@ -15,11 +15,11 @@ outages: ## 100 generated outages, counted by verdict; SYSTEM= (consul), DRILL=p
 outages-red: ## plants harms in the runbooks, one at a time; an outage must go red for each; ONLY='NAME ...'
 	@sh tests/scripts/outages-red.sh
 
-pods: build ## twelve outages of Consul in the pods of a real Kubernetes; needs root; ONLY='NAME ...'
+pods: build ## outages of Consul in the pods of a real Kubernetes; needs root; ONLY='NAME ...'
 	@sh tests/scripts/packages.sh kubernetes
 	@bash tests/scripts/pods.sh $(ONLY)
 
-containers: build ## seven outages of Vault in pods, Consul under podman and kubeadm's etcd; needs root; ONLY='NAME ...'
+containers: build ## outages of Vault in pods, Consul under podman and kubeadm's etcd; needs root; ONLY='NAME ...'
 	@sh tests/scripts/packages.sh kubernetes
 	@sh tests/scripts/containers.sh
 

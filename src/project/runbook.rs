@@ -139,8 +139,10 @@ fn templates(
         let scripts = book.own_steps().into_iter().flat_map(Step::probes).filter_map(Probe::script);
         for name in actions(book).flat_map(|action| action.files()).chain(scripts) {
             if let Some((file, content)) = beside(from(name), name, diags) {
-                let other = templates.files.insert(kept_as(&name.value), Arc::clone(&content));
-                if other.is_some_and(|other| other != content) {
+                let kept = templates.files.entry(kept_as(&name.value)).or_insert_with(|| Arc::clone(&content));
+                if is_superseded(name, kept) {
+                    *kept = content;
+                } else if *kept != content && !is_superseded(name, &content) {
                     two_files(name, diags);
                 }
                 if !files.contains(&file) {
@@ -150,6 +152,12 @@ fn templates(
         }
     }
     templates
+}
+
+/// Whether a script is a copy of a built-in one that has been corrected since its release.
+fn is_superseded(name: &str, content: &[u8]) -> bool {
+    use crate::text::built_in::{FROZEN, ROOT, get};
+    get(&Path::new(ROOT).join(FROZEN).join("raft/scripts").join(name)) == Some(content)
 }
 
 /// Every action of the runbook's own steps and of their undo steps.

@@ -18,7 +18,9 @@ mod view;
 
 pub use advice::{Advice, Fence, FromSnapshot, Groups, Health, Refusal, Row, WAYS, Way};
 pub use promise::{Due, due};
-pub use reading::{Cluster, Floor, Kind, Log, Member, MovedVotes, Note, Ports, Position, Reading, Role, Serves, State};
+pub use reading::{
+    Aside, Cluster, Floor, Kind, Log, Member, MovedVotes, Note, Ports, Position, Reading, Role, Serves, State,
+};
 pub use rebuilding::{Copies, ORIGIN, Rebuild, copies};
 
 use serde_json::Value as Json;

@@ -91,9 +91,9 @@ pub struct Reading {
     /// A part of it that could not be compared with the other servers, and why. It changes no advice.
     #[serde(skip)]
     pub uncompared: Option<String>,
-    /// The last entry of a copy that a fence has set aside, and the ending of its files. It changes no advice.
+    /// A copy that an earlier run has left. It changes no advice.
     #[serde(skip)]
-    pub fenced: Option<(Position, String)>,
+    pub fenced: Option<Aside>,
     /// Whether its disk has no room for an entry.
     #[serde(default)]
     pub full: bool,
@@ -227,6 +227,14 @@ pub struct Member {
     pub voter: bool,
 }
 
+/// A log that was moved aside, or a backup of the data folder.
+#[derive(Clone, Debug)]
+pub struct Aside {
+    pub file: String,
+    /// The last entry of a log. A backup is not read.
+    pub last: Option<Position>,
+}
+
 /// The Raft addresses that a host has tried, by their answer.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 #[serde(default, deny_unknown_fields)]
@@ -236,6 +244,9 @@ pub struct Ports {
     pub refused: Vec<String>,
     /// The open ones, and those that could not be tried.
     pub not_down: Vec<String>,
+    /// Each that could not be tried, followed by a space and the reason.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub untried: Vec<String>,
 }
 
 /// The least number of voters that elect a leader and commit an entry.

@@ -64,7 +64,7 @@ impl Tls {
     }
 
     /// Whether it has its name, if that is known. Programs built before Go 1.15 also take the common name.
-    fn has_name(&self) -> Option<bool> {
+    pub fn has_name(&self) -> Option<bool> {
         let (Name::Required(name) | Name::Likely(name)) = &self.name else { return None };
         let wildcard = name.split_once('.').map(|(_, domain)| format!("*.{domain}")).unwrap_or_default();
         let fits = |own: &String| match ip(name) {

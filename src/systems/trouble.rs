@@ -24,6 +24,8 @@ pub struct Trouble {
     pub is_of_data: bool,
     /// Whether its log has a gap at its end, and so takes no more entries.
     pub has_gap: bool,
+    /// Whether the kernel has killed it for memory.
+    pub lacks_memory: bool,
 }
 
 impl Trouble {
@@ -34,7 +36,8 @@ impl Trouble {
         let is_of_data = mentions(&reason, &["panic", "corrupt", "failed to restore", "existing snapshots", "get log"])
             && !mentions(&reason, &["memory", "permission denied", "no space", "too many open", "read-only"]);
         let has_gap = exit.errors.iter().any(|error| error.contains("non-monotonic log entries"));
-        Self { request: None, log: exit.errors.iter().find(explains).cloned(), is_of_data, has_gap }
+        let lacks_memory = reason.contains("out of memory, and was killed");
+        Self { request: None, log: exit.errors.iter().find(explains).cloned(), is_of_data, has_gap, lacks_memory }
     }
 }
 

@@ -49,6 +49,7 @@ esac
 case $what in
     test | gate | nightly)
         needs busybox-static busybox
+        needs netcat-openbsd nc.openbsd
         needs strace strace
         needs git git
         needs python3 python3

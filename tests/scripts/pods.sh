@@ -81,7 +81,7 @@ lose_volumes() {
 edit_settings() { kube get configmap consul-server-config -o json | jq "$@" | kube replace -f - >/dev/null; }
 
 healthy() {
-    diagnose
+    verb diagnose --context lab >"$said" 2>&1 || :
     says 'healthy: There is a leader, and 3 of 3 servers vote'
     verb check consul/kubernetes-quorum-loss -i consul/pods >"$said" 2>&1 || fail 'the nightly check is not ready'
     says 'absent: nothing to recover'
@@ -189,6 +189,44 @@ cordoned() {
     no_force=yes
 }
 
+node_deleted() {
+    lab break power-off $three >/dev/null
+    kube delete node $three >/dev/null
+    make_anew $three
+    await diagnosis_says "$three has no node: 0/2 nodes are available"
+    lacks 'answers on'
+    lab break power-on $three >/dev/null
+    no_force=yes
+}
+
+# The chart is removed, and installed over the old claims.
+reinstalled() {
+    kube get statefulset consul-server -o json | jq 'del(.status, .metadata.uid, .metadata.resourceVersion)' >"$work/set"
+    kube delete statefulset consul-server --cascade=foreground >/dev/null
+    kube create -f "$work/set" >/dev/null
+}
+
+out_of_memory() {
+    kube set resources statefulset consul-server --limits=memory=16Mi >/dev/null
+    await diagnosis_says 'Raise its memory limit'
+    says 16Mi
+    lacks quorum-loss
+    kube rollout undo statefulset consul-server >/dev/null
+    make_anew $three
+    no_force=yes
+}
+
+shell_only() {
+    local image='/var/lib/containerd/*.overlayfs/snapshots/1/fs'
+    on_node $one "cd $image && mv bin/nc usr/local/bin/curl etc/"
+    make_anew $one
+    await in_pod $one sh -c '! command -v curl && ! command -v nc && consul kv get app/1'
+    await diagnosis_says 'healthy: '
+    on_node $one "cd $image && mv etc/nc bin/ && mv etc/curl usr/local/bin/"
+    make_anew $one
+    no_force=yes
+}
+
 all_made_anew() {
     halt $one $two $three
     make_anew $one $two $three
@@ -229,7 +267,7 @@ secure() {
 }
 
 [ $# != 0 ] || set -- healthy missing_rights stop_undone nodes_off volumes_lost bad_setting only_copy_crashes scaled_down \
-    cordoned all_made_anew rollout secure
+    node_deleted reinstalled out_of_memory shell_only cordoned all_made_anew rollout secure
 [ -n "${LAB-}" ] || lab up 3 --kit consul-pods >/dev/null
 await in_pod $one consul kv delete -recurse app/
 for outage; do

@@ -106,7 +106,8 @@ fn fence(recording: Recording, host: &str, since: u64, joined: &str) -> Json {
         .add("consul-1", r#"{"raft_log":{"path":"/var/lib/consul/raft"}}"#, &json!({ "state": "read", "since": since }))
         .add(host, r#"{"read":"/var/lib/consul/refloat-joined"}"#, &json!({ "value": joined }));
     let forced = json!({ "entries": { "consul-1": { "term": 1, "index": 5 } } });
-    let before = json!({ "targets": { "newest": "consul-1" }, "forced": forced });
+    let before =
+        json!({ "targets": { "newest": "consul-1" }, "forced": forced, "each": recording.context.before["each"] });
     recording.context = Context { run: "run-2".into(), subject: Some(host.into()), before, ..Context::default() };
     recording.inspect(Some("fence"), json!({ "lost": [host] }))
 }
@@ -118,6 +119,18 @@ fn fence_takes_only_an_old_follower() {
     assert_eq!(found["late"]["id"], found["each"]["consul-2"]["node_id"]);
     assert_eq!(fence(recorded("healthy"), "consul-2", 9, "run-3")["late"]["due"], false);
     assert!(has(&fence(recorded("healthy"), "consul-2", 1, "run-1")["refusal"], "the recovery did not take place"));
+}
+
+#[test]
+fn fence_spares_a_pod_with_a_new_id() {
+    let due = |(pod_state, old_id): (&str, &Json)| {
+        let mut now = recorded("healthy").set("consul-2", "vars", json!({ "pod_state": pod_state }));
+        let old = json!([{ "id": old_id, "address": "10.66.0.12:8300", "voter": true }]);
+        now.context.before["each"]["consul-1"]["reading"]["log"]["servers"] = old;
+        fence(now, "consul-2", 9, "run-1")["late"]["due"].take()
+    };
+    let (same, other) = (&recorded("healthy").survey()["each"]["consul-2"]["node_id"], &json!("other"));
+    assert_eq!([("listed", other), ("listed", same), ("", other)].map(due), [false, true, true]);
 }
 
 #[test]
@@ -200,5 +213,6 @@ fn stopped_server_with_a_template_has_not_moved() {
         |it: &mut Json| *it = serde_json::from_str(&it.to_string().replace("10.66.0.13", "10.66.5.3")).unwrap();
     let all = recorded("mended").change("consul-3", "datacenter", template).change("consul-3", "raft_log", second);
     assert_eq!(all.survey()["each"]["consul-3"]["serf_address"], "10.66.5.3:8301");
-    assert!(all.inspect(Some("restore"), json!({}))["rpc_places"].to_string().contains("10.66.5.3:8300"));
+    let alone = all.without("consul-1").without("consul-2");
+    assert!(alone.inspect(Some("restore"), json!({}))["seed"].to_string().contains("10.66.5.3:8300"));
 }

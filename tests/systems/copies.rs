@@ -66,6 +66,9 @@ fn fenced_copy_is_named_before_a_restore() {
     assert_says(&bare.survey()["messages"]["no_data"], "restore a backup");
     assert_says(&bare.survey()["messages"]["no_data"], "nomad-3: fenced copies not compared");
     let (used, aside) = ("/var/lib/nomad/server/raft", "/var/lib/nomad/server/raft.fenced-01");
+    let backups = printed("/d.before-01.tar.gz\n/d.before-02.tar.gz.part");
+    let said = &bare.clone().add("nomad-2", &format!("fenced.sh {used}"), &backups).survey()["messages"];
+    assert_says(&said["rolled_back"], "put the files of /d.before-01.tar.gz in place");
     let log = json!({ "state": "read", "term": 2, "index": 25 });
     let fenced = bare.add("nomad-3", &format!("fenced.sh {used}"), &printed(&format!("{aside}\n{used}.fenced-02")));
     assert_says(&fenced.survey()["messages"]["no_data"], &format!("not compared: {used}.fenced-02"));

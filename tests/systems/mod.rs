@@ -9,6 +9,7 @@ mod examine;
 mod machines;
 mod manual;
 mod nomad;
+mod pods;
 mod postgres;
 mod recording;
 mod sizes;

@@ -11,6 +11,7 @@ random:
   answers: { key: "{{values.init.keys}}" }
   labs:
     three: { weight: 1, settle: 12s, inventory: vault/pods, lab: *three }
+    tls: { weight: 1, settle: 12s, inventory: vault/pods, lab: { <<: *three, kit: vault-pods-tls } }
 
   service: vault
   data: /var/lib/vault
@@ -24,6 +25,12 @@ random:
     wipe_data: { weight: 4, causes: [ no_data ] }
     stale_data: { weight: 2 }
     damage_data: { weight: 2, causes: [ no_data, damaged ], path: vault.db }
+    delete_others:             # their nodes register again at a boot
+      like: online_change
+      weight: 0
+      command: |
+        kubectl --kubeconfig=/etc/kubernetes/kubeconfig --namespace vault delete nodes,pods --force --grace-period=0 \
+          --field-selector metadata.name!={{host.name}}
   wait_on: [ election, catching_up ]
   decide_on: [ two_histories, two_leaders, newer_data, rolled_back ]
 

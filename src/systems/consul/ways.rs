@@ -187,10 +187,11 @@ pub(super) fn restore(servers: &[Server], joins: &[String], context: &Context, t
     let Some(it) = servers.iter().min_by_key(|it| (!it.bootstraps, it.observer)) else { return Seed::default() };
     targets.founder = Some(it.name().clone());
     targets.scout = servers.iter().map(Server::name).find(|name| *name != it.name()).cloned();
-    // without an address in its settings, Consul takes a private one
-    let address = it.rpc_places.iter().max_by_key(|at| {
+    // without an address in its settings, Consul takes a private one of its host. The last place is only a guess then
+    let address = it.rpc_places.iter().rev().skip(1).max_by_key(|at| {
         let host = split_place(at).0;
-        (joins.iter().any(|it| it == host), host.parse::<std::net::Ipv4Addr>().is_ok_and(|ip| ip.is_private()))
+        let ip = host.parse::<std::net::Ipv4Addr>().ok().filter(|ip| !ip.is_loopback());
+        (joins.iter().any(|it| it == host), ip.map(|ip| ip.is_private()), **at == it.rpc_address)
     });
     Seed::of(it.node_id.as_deref(), address.unwrap_or(&it.rpc_address), it.seen.protocol, &context.run)
 }

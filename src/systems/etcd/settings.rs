@@ -146,7 +146,8 @@ pub(super) async fn read(host: &Host<'_>, vars: &Vars, before: &Json) -> Server 
     };
     let user = launch.user.clone().unwrap_or(if launch.found.is_some() { "root" } else { "etcd" }.into());
     let (store, certs) = (format!("{}/member", own.data_dir), [or("cert_file", ""), or("peer_cert_file", "")]);
-    let pod = launch.pid.filter(|_| is_static).map(|pid| pid.to_string()).unwrap_or_default();
+    let pod =
+        launch.pid.map(|pid| pid.to_string()).or(launch.service.clone()).filter(|_| is_static).unwrap_or_default();
     let args = [launch.program.as_deref().filter(|_| launch.container.is_none() || is_static).unwrap_or(""), &pod];
     let files = certs.each_ref().map(|file| Some(file.as_str()).filter(|it| !it.is_empty()));
     let (tools, unfit) = (host.script(TOOLS, &args), unfit(host, found, wanted.as_deref()));
@@ -161,6 +162,8 @@ pub(super) async fn read(host: &Host<'_>, vars: &Vars, before: &Json) -> Server 
     let unmounted = " is not mounted, and may have its data: mount it, or take it out of fstab or its mount unit";
     let link = " is a link to nothing, and may lead to its data: repair it, or delete it";
     let unknown = tools.as_ref().err().filter(|_| host.is_up()).map(|why| format!("its programs are unknown: {why}"));
+    let image =
+        if is_static { ", and `ctr` does not find its image: put etcd, etcdctl and etcdutl in PATH" } else { "" };
     let problems = [
         tool("manifest=")
             .filter(|_| !is_static)
@@ -168,7 +171,7 @@ pub(super) async fn read(host: &Host<'_>, vars: &Vars, before: &Json) -> Server 
         unknown.clone().or(unfit),
         volume.error.as_ref().map(|why| format!("its volume cannot be read: {why}")),
         volume.unmounted.clone().map(|path| path + unmounted).or(volume.broken_link.clone().map(|path| path + link)),
-        tool("version=").is_none().then(|| "etcd or etcdctl is not installed".into()),
+        tool("version=").is_none().then(|| format!("etcd or etcdctl is not installed{image}")),
     ];
     (own.problem, own.expired) = (problems.into_iter().flatten().find(|_| host.is_up()), expired);
     (own.client, own.free_bytes) = (client, volume.free_bytes.filter(|_| volume.full != Some(true)).unwrap_or(0));

@@ -210,6 +210,7 @@ impl Server {
         let Self { own, profile, signs, live, .. } = self;
         let listens = split_place(&address(&own.listens)).0.replace("localhost", "127.0.0.1");
         profile.listens = (!own.listens.contains(',')).then_some(listens);
+        profile.etcd_log = json!({ "path": own.data_dir, "wal": own.wal_dir });
         profile.cert.take_if(|_| !own.urls[0].starts_with("https:"));
         profile.name = Name::Likely(split_place(&own.address).0.to_owned());
         profile.trouble = signs.trouble(Some(live.why.clone()).filter(|why| !why.is_empty()));

@@ -12,7 +12,7 @@ const CAUSES: &[(&str, &str)] = &[
     ("two_leaders", "Both LEADERS lead and take writes. Decide which side keeps its data, and stop PRODUCT on the \
         other."),
     ("silent", "HOSTS cannot be reached. If you can, bring THEM back: that loses nothing."),
-    ("pod_stopped", "The container of HOSTS does not run, and its volume cannot be read. Its node works, so its data \
+    ("pod_stopped", "The container of HOSTS does not run, and its volume cannot be read. That volume is not lost, so its data \
         may be the newest. Mend it: `kubectl describe pod` and `kubectl logs` say why it does not start."),
     ("scaled_down", "The StatefulSet was scaled down, and Raft still counts the other servers. Their claims are \
         there, so scaling up loses nothing: `HOSTS`"),
@@ -108,18 +108,37 @@ pub fn messages(product: &Product, nodes: &[Node], advice: &Advice) -> Messages 
     }
     all.when("missing", true, gaps.missing.map(|(_, sentence)| sentence).unwrap_or_default());
     if !are.alive.is_empty() {
-        let (name, alive) = (product.name, are.alive.join(", "));
-        all.say(
-            "silent",
-            &are.silent,
-            format!("HOSTS cannot be reached, but {name} answers on {alive}: repair SSH there."),
-        );
+        all.say("silent", &are.silent, format!("HOSTS cannot be reached{}", may_run(product, nodes, &are.alive)));
     } else if advice.leads && !minus(&are.silent, &are.members).is_empty() {
         let sentence = "HOSTS cannot be reached. With data from before a recovery, a server may lead a second cluster: \
             finish its open duty as soon as it is back.";
         all.say("silent", &are.silent, sentence);
     }
+    let unplaced = nodes.iter().filter(|it| are.silent.contains(&it.name));
+    for (it, why) in unplaced.filter_map(|it| Some((it, it.pod.no_node.as_ref()?))) {
+        all.append("silent", &format!("{} has no node: {why}.", it.name));
+    }
     all
+}
+
+/// The rest of a sentence on silent hosts whose servers answer, or could not be tried.
+fn may_run(Product { name, .. }: &Product, nodes: &[Node], alive: &[String]) -> String {
+    let tries = |host: &Node| -> Vec<Option<&str>> {
+        let at = host.address.clone().unwrap_or_default();
+        let asked = nodes.iter().filter(|it| it.ports.not_down.contains(&at) || it.ports.open.contains(&at));
+        asked.map(|it| it.untried(&at)).collect()
+    };
+    let answering = those(nodes, |it| alive.contains(&it.name) && tries(it).contains(&None));
+    let way = if nodes.iter().any(|it| it.pod.pod_state.is_some()) { "`kubectl exec`" } else { "SSH" };
+    let mut text = match answering.join(", ") {
+        none if none.is_empty() => ".".to_owned(),
+        hosts => format!(", but {name} answers on {hosts}: repair {way} there."),
+    };
+    let unknown = minus(alive, &answering);
+    let why = nodes.iter().filter(|it| unknown.contains(&it.name)).flat_map(tries).flatten().next();
+    let hosts = unknown.join(", ");
+    text.extend(why.map(|why| format!(" {name} may still run on {hosts}, whose port could not be tried: {why}.")));
+    text
 }
 
 /// Completes a product's messages: with the errors of sick servers, and the way on if a repair is not possible.
@@ -155,5 +174,8 @@ pub fn complete(all: &mut Messages, product: &Product, advice: &Advice, servers:
     let spoilt: Vec<String> = spoilt.map(|(it, _)| it.name.clone()).collect();
     if advice.cause("crash").is_empty() {
         all.say("crash", spoilt, format!("{} ends at each start on HOSTS. A new copy may mend that.", product.name));
+    } else if servers.iter().all(|(it, trouble)| trouble.lacks_memory || !advice.cause("crash").contains(&it.name)) {
+        let sentence = "was killed on HOSTS for lack of memory. Raise its memory limit, or give it a larger host.";
+        all.say("crash", advice.cause("crash"), format!("{} {sentence}", product.name));
     }
 }

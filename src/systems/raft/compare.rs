@@ -34,6 +34,8 @@ pub struct Profile {
     pub trouble: Trouble,
     /// The keys of the probe `raft_log`; null if its log has checksums of its own.
     pub raft_log: Json,
+    /// Those of `etcd_log`, for etcd.
+    pub etcd_log: Json,
 }
 
 /// The values by which its peers know and accept a server.
@@ -87,6 +89,7 @@ pub async fn check(hosts: &[Host<'_>], servers: Vec<(&mut Reading, Profile)>, is
         servers.iter().map(|(reading, profile)| ((**reading).clone(), profile.clone())).unzip();
     let peers: Vec<bool> = readings.iter().filter(|it| is_peer(it)).map(serves).collect();
     let is_wanted = is_survey && peers.len() > 1 && peers.contains(&false);
+    super::latest::reread(hosts, &mut readings, &profiles).await;
     let asked = (0..hosts.len())
         .map(|n| ask_if(is_wanted && is_peer(&readings[n]), read(&hosts[n], &readings[n], &profiles[n])));
     let is_copy = |it: &Reading| is_peer(it) && it.log.state == Some(Kind::Read);

@@ -53,7 +53,7 @@ impl Digests {
             Ok(None) => return,
             Err(why) => {
                 let remark = uncompared("data", format!("it seemed to differ, and a second reading failed: {why}"));
-                return serving.iter_mut().for_each(|(_, it)| it.uncompared = Some(remark.clone()));
+                return serving.iter_mut().for_each(|(_, it)| it.why = Some(remark.clone()));
             }
         };
         for reading in readings {

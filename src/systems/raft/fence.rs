@@ -39,6 +39,7 @@ pub struct Read {
     /// The log of the survivor that had the newest data.
     pub kept: RaftLog,
     joins_only_empty: bool,
+    in_pod: bool,
 }
 
 impl Read {
@@ -59,6 +60,7 @@ pub async fn read(hosts: &[Host<'_>], nodes: &[Node], context: &Context) -> Read
     for (host, node) in hosts.iter().zip(nodes) {
         if context.subject.as_ref() == Some(&node.name) {
             read.returned = super::entries::read(&host.within(120), &node.raft_log).await;
+            read.in_pod = node.pod.pod_state.is_some();
             read.joined = Some(host.read(&format!("{}/refloat-joined", node.data_dir)).await);
         } else if node.name == newest(context) {
             read.kept = host.fact(json!({ "raft_log": node.raft_log })).await;
@@ -135,6 +137,14 @@ pub fn judge(
         _ => {}
     }
     let fence = &advice.fence;
+    // a pod with a new claim has a new ID, and joins by itself
+    let old: Vec<Member> =
+        typed(context.before["each"][newest(context)]["reading"]["log"]["servers"].clone()).unwrap_or_default();
+    let is_new = read.in_pod && !old.is_empty() && !counts(&old);
+    let is_ours = counts(&members) || read.joins_only_empty && advice.are.empty.contains(&name);
+    if is_new && is_ours && advice.leads && fence.loses.is_empty() {
+        return (advice, Late::default());
+    }
     refusals.when(
         !fence.hosts.contains(&name),
         "it is a client, a read replica or a server of another cluster, and needs no fence; close this duty",

@@ -1,32 +1,45 @@
-//! Finds the copies that a fence has set aside. If the survivors are lost too, one of those may be newer than any backup.
+//! Finds the copies that earlier runs have set aside. If the data in use is lost, one of those may be newer than any backup.
 
 use serde_json::{Value as Json, json};
 
 use super::node::{Node, Product};
 use crate::facts::LogState;
 use crate::facts::raft::RaftLog;
-use crate::quorum::Position;
+use crate::quorum::{Aside, Position};
 use crate::systems::host::{Answer, Host, NoAnswer, Printed, Script};
 use crate::systems::words::Messages;
 
-/// The IDs of runs sort by time, so the last line is the latest.
-const LIST: Script = Script { name: "fenced.sh", text: r#"ls -d -- "$1".fenced-* 2>/dev/null || true"# };
+/// Lists the logs that were moved aside, and the backups of the data folder. Its argument is the log in use.
+const LIST: Script = Script {
+    name: "fenced.sh",
+    text: r#"ls -d -- "$1".fenced-* "$1".failed-* "$1".old-* "$1".useless-* "$1".replaced-* \
+  "${1%/*}".before-* "${1%/*}"/refloat.before-* 2>/dev/null || true"#,
+};
 /// The keys of the probe `raft_log` that name a copy's files.
 const FILES: [&str; 2] = ["path", "state_file"];
 
-/// The last entry of a server's latest sound copy, and the ending of its files. `keys` are those of the log in use.
-pub(super) async fn read(host: &Host<'_>, keys: &Json) -> Answer<Option<(Position, String)>> {
+/// The IDs of runs sort by time.
+fn run_of(file: &str) -> &str {
+    file.trim_end_matches(".tar.gz").rsplit('-').next().unwrap_or_default()
+}
+
+/// A server's latest copy that is not shown to be useless. `keys` are those of the log in use.
+pub(super) async fn read(host: &Host<'_>, keys: &Json) -> Answer<Option<Aside>> {
     let Some(path) = keys["path"].as_str() else { return Ok(None) };
     let listed = host.script(LIST, &[path]).await.and_then(Printed::text)?;
-    for ending in listed.lines().rev().filter_map(|line| line.strip_prefix(path)) {
-        let [file, state_file] = FILES.map(|key| keys[key].as_str().map(|file| format!("{file}{ending}")));
+    // any other ending is that of an unfinished backup
+    let mut files: Vec<&str> = listed.lines().filter(|file| !run_of(file).contains('.')).collect();
+    files.sort_by_key(|file| run_of(file));
+    for file in files.into_iter().rev() {
+        let Some(ending) = file.strip_prefix(path) else { return Ok(Some(Aside { file: file.into(), last: None })) };
+        let state_file = keys["state_file"].as_str().map(|name| format!("{name}{ending}"));
         let log: RaftLog = host.fact(json!({ "raft_log": { "path": file, "state_file": state_file } })).await;
-        match (log.state, log.term, log.index) {
-            (LogState::Read, Some(term), Some(index)) => {
-                return Ok(Some((Position { term, index }, ending.to_owned())));
+        match (log.state, log.term.zip(log.index)) {
+            (LogState::Read, Some((term, index))) => {
+                return Ok(Some(Aside { file: file.into(), last: Some(Position { term, index }) }));
             }
-            (LogState::Empty | LogState::Damaged, ..) => {}
-            _ => return Err(NoAnswer::Unknown(format!("{path}{ending}: {}", log.error.unwrap_or_default()))),
+            (LogState::Empty | LogState::Damaged, _) => {}
+            _ => return Err(NoAnswer::Unknown(format!("{file}: {}", log.error.unwrap_or_default()))),
         }
     }
     Ok(None)
@@ -35,22 +48,26 @@ pub(super) async fn read(host: &Host<'_>, keys: &Json) -> Answer<Option<(Positio
 /// Names the newest such copy in place of the cause `no_data`. That one gets the searches that failed.
 pub(super) fn add(all: &mut Messages, Product { name, restore, .. }: &Product, nodes: &[Node]) {
     let copies = nodes.iter().filter_map(|it| Some((it.fenced.as_ref()?, it)));
-    let Some(((Position { index, .. }, ending), it)) = copies.max_by_key(|((last, ending), _)| (ending, last)) else {
-        if let Some(sentence) = all.0.get_mut("no_data").filter(|it| !it.is_empty()) {
-            sentence.extend(nodes.iter().filter_map(|it| Some(format!(" {}: {}.", it.name, it.uncompared.as_ref()?))));
+    // a run backs up the copy that it keeps
+    let newest = copies.max_by_key(|(copy, _)| (run_of(&copy.file), copy.last.is_none(), copy.last));
+    let Some((Aside { file, last }, it)) = newest else {
+        for (host, why) in nodes.iter().filter_map(|it| Some((&it.name, it.uncompared.as_ref()?))) {
+            all.append("no_data", &format!("{host}: {why}."));
         }
         return;
     };
-    let files = FILES
-        .iter()
-        .filter_map(|key| it.raft_log[key].as_str())
-        .map(|file| format!("{file}{ending} in place of {file}"));
+    let (copy, way) = if let Some(Position { index, .. }) = last {
+        let ending = file.strip_prefix(it.raft_log["path"].as_str().unwrap_or_default()).unwrap_or_default();
+        let used = FILES.iter().filter_map(|key| it.raft_log[key].as_str());
+        let moves: Vec<String> = used.map(|file| format!("{file}{ending} in place of {file}")).collect();
+        (format!("a sound copy up to index {index}"), moves.join(" and "))
+    } else {
+        ("a backup of its data".to_owned(), format!("the files of {file} in place of those in {}", it.data_dir))
+    };
     let sentence = format!(
-        "No data in use is sound, but {} has a sound copy up to index {index} that a fence has set aside. To go on with \
-         it, stop {name} there, put {}, enable its service, and diagnose again. If your backup is newer, \
-         restore that with {restore}.",
-        it.name,
-        files.collect::<Vec<_>>().join(" and ")
+        "No data in use is sound, but {} has {copy} from an earlier recovery. To go on with it, stop {name} there, put \
+         {way}, enable its service, and diagnose again. If your own backup is newer, restore that with {restore}.",
+        it.name
     );
     all.when("rolled_back", true, sentence);
     all.when("no_data", true, "");

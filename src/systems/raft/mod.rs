@@ -11,6 +11,7 @@ mod fenced;
 pub mod finder;
 pub mod force;
 pub mod hints;
+mod latest;
 mod new_log;
 mod node;
 pub mod read;

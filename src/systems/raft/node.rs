@@ -19,8 +19,14 @@ pub struct Product {
 impl Product {
     /// The input of [`crate::quorum::advise`], without the choices of a person.
     pub fn cluster(&self, nodes: &[Node]) -> Cluster {
-        let reading =
-            |it: &Node| Reading { parked: it.state == State::Silent && it.pod.is_stopped(), ..it.reading.clone() };
+        // a pod without a node does not run, also if nobody could try its port
+        let unplaced = nodes.iter().filter(|it| it.state == State::Silent && it.pod.no_node.is_some());
+        let reading = |it: &Node| {
+            let mut own = Reading { parked: it.state == State::Silent && it.pod.is_stopped(), ..it.reading.clone() };
+            let is_down = |at: &String| unplaced.clone().any(|pod| pod.address.as_ref() == Some(at));
+            own.ports.not_down.retain(|at| !is_down(at) || it.untried(at).is_none());
+            own
+        };
         let gaps = Gaps::of(nodes);
         Cluster {
             concerns: gaps.missing.into_iter().map(|(host, _)| ("missing".to_owned(), vec![host])).collect(),
@@ -40,6 +46,7 @@ impl Product {
 pub struct Pod {
     pub pod_state: Option<String>,
     pub scale_up: Option<String>,
+    pub no_node: Option<String>,
     pub copies_at: Option<String>,
 }
 
@@ -88,6 +95,13 @@ pub struct Node {
     pub data_dir: String,
     /// The keys of the probe `raft_log` for its copy.
     pub raft_log: serde_json::Value,
+}
+
+impl Node {
+    /// Why its host could not try a port.
+    pub fn untried(&self, place: &str) -> Option<&str> {
+        self.ports.untried.iter().find_map(|line| Some(line.strip_prefix(place)?.strip_prefix(' ')?.trim()))
+    }
 }
 
 impl std::ops::Deref for Node {

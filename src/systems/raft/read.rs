@@ -98,7 +98,11 @@ pub async fn note(host: &Host<'_>, copies_at: &str) -> Option<Note> {
 
 /// Tries ports from a host, each for so many seconds. Those that could not be tried are not down.
 pub async fn ports(host: &Host<'_>, seconds: &str, places: &[String]) -> Ports {
-    try_ports(host, seconds, places).await.unwrap_or_else(|_| Ports { not_down: places.to_vec(), ..Ports::default() })
+    try_ports(host, seconds, places).await.unwrap_or_else(|why| Ports {
+        not_down: places.to_vec(),
+        untried: places.iter().map(|place| format!("{place} {why}")).collect(),
+        ..Ports::default()
+    })
 }
 
 /// The same for a guard that needs an answer.
@@ -115,6 +119,7 @@ pub fn joined(one: Ports, other: Ports) -> Ports {
         silent: [one.silent, other.silent].concat(),
         refused: [one.refused, other.refused].concat(),
         not_down: [one.not_down, other.not_down].concat(),
+        untried: [one.untried, other.untried].concat(),
     }
 }
 

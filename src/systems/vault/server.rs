@@ -10,7 +10,7 @@ use crate::quorum::{self, Log, Reading, Serves};
 use crate::systems::examine::{Signs, Subject};
 use crate::systems::host::{Answer, Host, Http, Response};
 use crate::systems::raft::{Gaps, Node, Pod};
-use crate::systems::tls::Tls;
+use crate::systems::tls::{Name, Tls};
 use crate::systems::trouble::Trouble;
 use crate::systems::words::split_place;
 
@@ -195,6 +195,18 @@ impl Server {
         outer.map(|it| it.place(split_place(&self.rpc_address).0, ""))
     }
 
+    /// The URL at which others join it. Helm's chart advertises the pod's address, which certificates lack as a rule.
+    fn join_addr(&self) -> Option<String> {
+        let scheme = if self.certificate.is_some() { "https" } else { "http" };
+        let outside = self.api_places.last().map(|place| format!("{scheme}://{place}"));
+        let lacks_name = |url: &String| {
+            let host = url::Url::parse(url).ok().and_then(|url| Some(url.host()?.to_string()));
+            let name = self.seen.vars.vault_tls_server_name.clone().or(host).map_or(Name::Any, Name::Required);
+            Tls { name, ..self.seen.tls.clone() }.has_name() == Some(false)
+        };
+        self.seen.told.api_addr.iter().filter(|it| is_literal(it)).cloned().chain(outside).min_by_key(lacks_name)
+    }
+
     pub fn unsupported(&self) -> Option<String> {
         let is_other = self.storage.as_ref().is_some_and(|it| it != "raft" && it != "consul");
         let migration = (self.seen.status.migration == Some(true)).then(|| "a seal migration is under way".into());
@@ -226,10 +238,8 @@ impl Server {
 /// Adds the outputs that only runbooks read.
 impl Serialize for Server {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        let Seen { subject: it, vars, near, config, told, disk, settings, .. } = &self.seen;
+        let Seen { subject: it, vars, near, config, disk, settings, .. } = &self.seen;
         let (ids, peers): (Vec<_>, Vec<_>) = self.copy.servers.iter().map(|it| (&it.id, &it.address)).unzip();
-        let scheme = if self.certificate.is_some() { "https" } else { "http" };
-        let outside = self.api_places.last().map(|place| format!("{scheme}://{place}"));
         let raft = json!({ "from": "disk", "term": disk.term, "index": disk.index, "since": disk.since.unwrap_or(0),
             "servers": disk.servers.clone().unwrap_or_default(),
             "leader": if self.active { &self.rpc_address } else { "" } });
@@ -242,7 +252,7 @@ impl Serialize for Server {
             "damage": self.has_data.and(disk.damage.as_ref()), "pending": self.is_pending(), "ids": ids, "peers": peers,
             "unmounted": it.volume.unmounted, "disk_full": it.volume.full == Some(true), "observer": config.observer,
             "unsupported": self.unsupported(), "committed": self.seen.committed, "client_place": self.client_place(),
-            "join_addr": told.api_addr.clone().filter(|it| is_literal(it)).or(outside),
+            "join_addr": self.join_addr(),
             "forwarded_for": near.forwarded_for(), "redacted": near.redact_addresses == Some(true),
             "known_as": [Some(&self.rpc_address), self.own_rpc_address.as_ref().or(self.node_id.as_ref())],
             "is_openbao": self.is_openbao(), "ca": vars.vault_ca, "tls_server_name": vars.vault_tls_server_name,

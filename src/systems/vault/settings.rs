@@ -67,6 +67,10 @@ async fn read_api(host: &Host<'_>, it: &mut Server) {
     let served = ask_if(it.certificate.is_some(), hasty.fact(json!({ "certificate": { "port": it.tls_place } })));
     let (status, leader, served) = tokio::join!(it.get(host, 5, "seal-status"), it.get(host, 5, "leader"), served);
     it.seen.tls.own = served.unwrap_or_default();
+    // a host with curl and without openssl cannot fetch it
+    if it.seen.tls.own.error.as_ref().is_some_and(|why| why.contains("has no openssl")) {
+        it.seen.tls.own = hasty.fact(json!({ "certificate": it.certificate })).await;
+    }
     // 400: the listener takes requests only from a proxy
     let body = |answer: Answer<Response>, usual: &[u16]| -> Answer<Json> {
         answer.and_then(|it| if usual.contains(&it.status) { it.body() } else { it.json() })

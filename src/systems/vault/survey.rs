@@ -58,6 +58,9 @@ fn messages(servers: &[Server], advice: &Advice, is_opaque: bool) -> Messages {
          `vault_http_addr`."
     );
     all.say("api_refuses", advice.cause("api_refuses"), why);
+    let why = "Vault runs on HOSTS, and refloat gets no answer. Check the address of its API, and `vault status` there. \
+        Restart it only if that hangs too: a restart seals it.";
+    all.say("no_answer", advice.cause("no_answer"), why);
     let why = "The certificate has expired on HOSTS. Renew it, and reload Vault there.";
     all.say("certificate_expired", advice.cause("certificate_expired"), why);
     // without an active server, all requests fail

@@ -25,11 +25,34 @@ fn port_that_cannot_be_tried_is_not_down() {
     assert_eq!(found, json!({ "open": [open], "silent": [], "refused": [closed], "not_down": [open] }));
 
     let env = TestEnv::new();
-    for program in ["sort", "awk"] {
+    for program in ["sort", "awk", "tr"] {
         std::os::unix::fs::symlink(format!("/usr/bin/{program}"), env.path(program)).expect("a link");
     }
-    let found = ask("reach.sh", &["60", &closed], |command| {
+    let mut found = ask("reach.sh", &["60", &closed], |command| {
         command.env("PATH", env.root());
     });
-    assert_eq!(found, json!({ "open": [], "silent": [], "refused": [], "not_down": [closed] }));
+    assert!(found["untried"].take().to_string().contains("timeout: not found"));
+    assert_eq!(found, json!({ "open": [], "silent": [], "refused": [], "not_down": [closed], "untried": null }));
+}
+
+#[test]
+fn each_nc_tells_a_closed_port() {
+    let missing = ["/bin/busybox", "/bin/nc.openbsd"].into_iter().find(|file| !std::path::Path::new(file).exists());
+    if !crate::support::tier("busybox", missing.map_or(Ok(()), |file| Err(format!("no {file}")))) {
+        return;
+    }
+    let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
+    let (_held, port) = crate::support::closed(0);
+    let (open, closed) = (listener.local_addr().expect("an address").to_string(), format!("127.0.0.1:{port}"));
+    for nc in ["/bin/busybox".into(), "/bin/nc.openbsd".into(), project("runbooks/kits/containers/alpine-nc.sh")] {
+        let env = TestEnv::new();
+        std::os::unix::fs::symlink(&nc, env.path("nc")).expect("a link");
+        for program in ["sort", "awk", "tr", "timeout", "true"] {
+            std::os::unix::fs::symlink(format!("/usr/bin/{program}"), env.path(program)).expect("a link");
+        }
+        let found = ask("reach.sh", &["60", &open, &closed], |command| {
+            command.env("PATH", env.root()).env("OPENBSD_NC", "/bin/nc.openbsd");
+        });
+        assert_eq!(found, json!({ "open": [open], "silent": [], "refused": [closed], "not_down": [open] }));
+    }
 }
