@@ -61,6 +61,8 @@ pub(in crate::action) async fn open(
     login: &Login,
     timeout: Duration,
 ) -> Result<Opened, Why> {
+    // a tunnel into a pod starts kubectl, which may have to log in
+    let timeout = timeout + Duration::from_secs(if look.pod().is_some() { 15 } else { 0 });
     let late = || Why::Unasked(format!("{}: no answer within {}", sending.to, seconds(timeout)));
     tokio::time::timeout(timeout, find(sending, look, login, timeout)).await.unwrap_or_else(|_| Err(late()))
 }

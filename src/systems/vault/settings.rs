@@ -63,7 +63,7 @@ async fn read_config(host: &Host<'_>, vars: &Vars) -> Server {
 }
 
 async fn read_api(host: &Host<'_>, it: &mut Server) {
-    let hasty = host.within(5);
+    let hasty = host.within(if it.manager.as_deref() == Some("kubernetes") { 20 } else { 5 });
     let served = ask_if(it.certificate.is_some(), hasty.fact(json!({ "certificate": { "port": it.tls_place } })));
     let (status, leader, served) = tokio::join!(it.get(host, 5, "seal-status"), it.get(host, 5, "leader"), served);
     it.seen.tls.own = served.unwrap_or_default();
