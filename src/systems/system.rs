@@ -176,8 +176,18 @@ impl<S: System> AnySystem for S {
                 params: given(input.params)?,
                 context: input.context,
             };
-            let read = S::read(&request).await;
-            let Picture { servers, cluster, targets, refusals, needs } = S::judge(&request, read);
+            let mut read = S::read(&request).await;
+            // an election takes a moment, in which clients only wait: it counts if a second reading finds it too
+            let mut may_repeat = request.way.is_none();
+            let Picture { servers, cluster, targets, refusals, needs } = loop {
+                {
+                    let found = S::judge(&request, read);
+                    if !std::mem::take(&mut may_repeat) || json!(found.cluster)["causes"]["election"][0].is_null() {
+                        break found;
+                    }
+                }
+                read = S::read(&request).await;
+            };
             let mut outputs = json!(cluster);
             outputs["each"] = request.hosts.iter().zip(servers).map(|((host, _), it)| (host.name, json!(it))).collect();
             outputs["targets"] = json!(targets);

@@ -106,8 +106,8 @@ fn fence(recording: Recording, host: &str, since: u64, joined: &str) -> Json {
         .add("consul-1", r#"{"raft_log":{"path":"/var/lib/consul/raft"}}"#, &json!({ "state": "read", "since": since }))
         .add(host, r#"{"read":"/var/lib/consul/refloat-joined"}"#, &json!({ "value": joined }));
     let forced = json!({ "entries": { "consul-1": { "term": 1, "index": 5 } } });
-    let before =
-        json!({ "targets": { "newest": "consul-1" }, "forced": forced, "each": recording.context.before["each"] });
+    let before = json!({ "targets": { "newest": "consul-1" }, "forced": forced, "lost": ["consul-2", "consul-3"],
+        "each": recording.context.before["each"] });
     recording.context = Context { run: "run-2".into(), subject: Some(host.into()), before, ..Context::default() };
     recording.inspect(Some("fence"), json!({ "lost": [host] }))
 }
@@ -134,6 +134,13 @@ fn fence_spares_a_pod_with_a_new_id() {
 }
 
 #[test]
+fn fence_names_the_whole_old_side() {
+    let mut now = recorded("crash-loop");
+    now.context.before["each"]["consul-2"]["rpc_address"] = "10.66.0.12:8300".into();
+    assert_eq!(fence(now, "consul-3", 9, "run-1")["late"]["loses"], json!(["consul-3", "consul-2"]));
+}
+
+#[test]
 fn fence_needs_the_members_of_the_survivor() {
     let blind = recorded("healthy").change("consul-1", "raft.sh", |it| *it = Json::Null);
     assert!(has(&fence(blind, "consul-2", 9, "run-1")["refusal"], "no Raft data that can be read"));
@@ -143,6 +150,12 @@ fn fence_needs_the_members_of_the_survivor() {
 fn fence_spares_a_leader_at_a_new_address() {
     let moved = recorded("healthy").change("consul-3", "settings", |it| it["values"]["address"] = "10.66.9.13".into());
     assert!(has(&fence(moved, "consul-3", 9, "run-1")["refusal"], "it leads the survivors"));
+}
+
+#[test]
+fn short_election_is_no_outage() {
+    let found = recorded("healthy").at_first("raft.sh", "leader_addr = 10.66.0.13:8300", "leader_addr = ").survey();
+    assert_eq!(found["state"], "healthy", "{}", found["causes"]);
 }
 
 #[test]

@@ -1,5 +1,8 @@
 //! Plays the answers of real hosts back to a product. `tests/scripts/answers.sh` makes a recording.
 
+use std::collections::HashSet;
+use std::sync::Mutex;
+
 use futures_util::FutureExt as _;
 use refloat::base::BoxFuture;
 use refloat::systems::host::{Answer, Asker, Host, Manner, NoAnswer, Question};
@@ -10,9 +13,14 @@ use serde_json::{Value as Json, json};
 #[derive(Clone)]
 struct Recorded(Vec<Json>);
 
-impl Asker for Recorded {
+/// A host in one inspection, with the questions that it was asked.
+struct Playing<'a>(&'a [Json], Mutex<HashSet<String>>);
+
+impl Asker for Playing<'_> {
     fn ask<'a>(&'a self, question: &'a Question<'a>, _: &'a Manner) -> BoxFuture<'a, Answer<Json>> {
-        let answer = match self.0.iter().find(|line| line["asked"] == question.to_string()) {
+        let is_first = self.1.lock().unwrap().insert(question.to_string());
+        let fits = |line: &&Json| line["asked"] == question.to_string() && (is_first || line["once"] != true);
+        let answer = match self.0.iter().find(fits) {
             Some(line) if line["answer"].is_null() => Err(serde_json::from_value(line["no_answer"].clone()).unwrap()),
             Some(line) => Ok(line["answer"].clone()),
             // a recording has no digests, so all servers agree unless a test adds some
@@ -63,6 +71,17 @@ impl Recording {
         self
     }
 
+    /// Changes a text in each host's first answer to a question.
+    pub fn at_first(mut self, asked: &str, from: &str, to: &str) -> Self {
+        for Recorded(lines) in &mut self.hosts {
+            let usual = lines.iter().find(|line| line["asked"] == asked).unwrap().to_string();
+            assert!(usual.contains(from), "{usual}");
+            lines.insert(1, serde_json::from_str(&usual.replace(from, to)).unwrap());
+            lines[1]["once"] = true.into();
+        }
+        self
+    }
+
     /// Changes the `host`, `address` or `vars` of a host in the inventory.
     pub fn set(mut self, host: &str, key: &str, value: Json) -> Self {
         self.lines(host)[0][key] = value;
@@ -94,7 +113,8 @@ impl Recording {
 
     /// The outputs of the step `inspect`.
     pub fn inspect(&self, way: Option<&str>, params: Json) -> Json {
-        let hosts = self.hosts.iter().map(|it| {
+        let playing: Vec<_> = self.hosts.iter().map(|it| Playing(&it.0, Mutex::default())).collect();
+        let hosts = playing.iter().map(|it| {
             let [name, address] = ["host", "address"].map(|key| it.0[0][key].as_str().unwrap());
             let vars = it.0[0].get("vars").cloned().unwrap_or(json!({}));
             (Host::new(name, address, (it.0.len() > 1).then_some(it as &dyn Asker)), vars)

@@ -67,7 +67,7 @@ steps:
           - { id: has-written, when: &loses not empty(outputs.now.fence.loses), note: "{{outputs.now.late.question}}" }
           - id: accept-fence
             when: *loses
-            confirm: { loses: outputs.now.fence.loses, message: Fence it? Clients lose the writes that only it has. }
+            confirm: { loses: outputs.now.late.loses, message: Fence it? Clients lose the writes of its side. }
           - id: leave
             why: A returned server gets its vote again, even just after it has stopped. Then it has to run once more.
             when: [ &rejoins not empty(outputs.now.late.client), outputs.back.has_service ]

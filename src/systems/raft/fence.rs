@@ -9,6 +9,7 @@ use crate::facts::raft::RaftLog;
 use crate::quorum::{self, Advice, Cluster, Member, Position, Refusal};
 use crate::systems::host::{Host, NoAnswer, typed};
 use crate::systems::system::{Context, Refusals};
+use crate::systems::words::{minus, union};
 
 /// The output `late`.
 #[derive(Clone, Debug, Default, Serialize)]
@@ -17,6 +18,8 @@ pub struct Late {
     pub due: bool,
     /// The words on what the fence loses; empty if nothing.
     pub question: String,
+    /// The hosts with those writes. Once it stops, the recovered cluster may overrun the rest of its side unasked.
+    pub loses: Vec<String>,
     /// The product's client on the newest survivor, as `env` takes it. It is empty unless the product gives a returned
     /// server its vote again.
     pub client: Vec<String>,
@@ -127,6 +130,7 @@ pub fn judge(
     let (id, is_hidden) = (returned.id.clone(), returned.obstacle.as_deref() == Some("not_mounted"));
     let counts = |members: &[Member]| members.iter().any(|member| id.as_ref() == Some(&member.id));
     let places = [json!(returned.address), context.before["each"][&name]["rpc_address"].clone()];
+    let side = side(&returned.log.servers, context);
     cluster.lost = Some(vec![name.clone()]);
     cluster.recovered_at = kept;
     cluster.recovered_checksums = typed(forced["checksums"].clone()).unwrap_or_default();
@@ -185,15 +189,27 @@ pub fn judge(
         ),
     ];
     let lines: Vec<String> = lines.into_iter().filter(|(hosts, _)| !hosts.is_empty()).map(|(_, line)| line).collect();
+    let loses = if fence.loses.is_empty() { Vec::new() } else { union(&[&fence.loses, &side]) };
     (
         advice,
         Late {
             due: true,
+            loses,
             id: listed.or(id).unwrap_or_else(|| "no ID".to_owned()),
             question: lines.join(" "),
             ..Late::default()
         },
     )
+}
+
+/// The lost servers that the recovery could not fence, among the members in a returned server's log.
+fn side(members: &[Member], Context { before, .. }: &Context) -> Vec<String> {
+    let [lost, fenced] = [&before["lost"], &before["targets"]["fenceable"]]
+        .map(|it| typed::<Vec<String>>(it.clone()).unwrap_or_default());
+    let is_member = |name: &String| {
+        members.is_empty() || members.iter().any(|it| before["each"][name]["rpc_address"] == it.address)
+    };
+    minus(&lost, &fenced).into_iter().filter(is_member).collect()
 }
 
 /// The reason why the advice allows no fence of this server.
