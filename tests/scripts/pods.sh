@@ -220,7 +220,7 @@ shell_only() {
     local image='/var/lib/containerd/*.overlayfs/snapshots/1/fs'
     on_node $one "cd $image && mv bin/nc usr/local/bin/curl etc/"
     make_anew $one
-    await in_pod $one sh -c '! command -v curl && ! command -v nc && consul kv get app/1'
+    await in_pod $one /bin/sh -c '! command -v curl && ! command -v nc && consul kv get app/1'
     await diagnosis_says 'healthy: '
     on_node $one "cd $image && mv etc/nc bin/ && mv etc/curl usr/local/bin/"
     make_anew $one

@@ -154,8 +154,18 @@ fn fence_spares_a_leader_at_a_new_address() {
 
 #[test]
 fn short_election_is_no_outage() {
-    let found = recorded("healthy").at_first("raft.sh", "leader_addr = 10.66.0.13:8300", "leader_addr = ").survey();
+    let found = recorded("healthy")
+        .at_first("raft.sh", "leader_addr = 10.66.0.13:8300", "leader_addr = ")
+        .at_first("http /v1/status/leader", "10.66.0.13:8300", "")
+        .survey();
     assert_eq!(found["state"], "healthy", "{}", found["causes"]);
+}
+
+#[test]
+fn restore_names_a_left_out_host() {
+    let mut two = recorded("mended").without("consul-3");
+    two.context.others.insert("consul-3".into(), Vec::new());
+    assert!(has(&two.inspect(Some("restore"), json!({}))["seed"]["left_out"], "consul-3 is left out"));
 }
 
 #[test]

@@ -193,5 +193,5 @@ pub(super) fn restore(servers: &[Server], joins: &[String], context: &Context, t
         let ip = host.parse::<std::net::Ipv4Addr>().ok().filter(|ip| !ip.is_loopback());
         (joins.iter().any(|it| it == host), ip.map(|ip| ip.is_private()), **at == it.rpc_address)
     });
-    Seed::of(it.node_id.as_deref(), address.unwrap_or(&it.rpc_address), it.seen.protocol, &context.run)
+    Seed::of(it.node_id.as_deref(), address.unwrap_or(&it.rpc_address), it.seen.protocol, context)
 }

@@ -60,7 +60,7 @@ pub(super) fn add(all: &mut Messages, Product { name, restore, .. }: &Product, n
         let ending = file.strip_prefix(it.raft_log["path"].as_str().unwrap_or_default()).unwrap_or_default();
         let used = FILES.iter().filter_map(|key| it.raft_log[key].as_str());
         let moves: Vec<String> = used.map(|file| format!("{file}{ending} in place of {file}")).collect();
-        (format!("a sound copy up to index {index}"), moves.join(" and "))
+        (format!("a sound copy up to index {index}"), moves.join(" and ") + &format!(", likewise any node-id{ending}"))
     } else {
         ("a backup of its data".to_owned(), format!("the files of {file} in place of those in {}", it.data_dir))
     };

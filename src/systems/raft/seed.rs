@@ -1,5 +1,5 @@
 //! Plans a restore. One server, the founder, starts with the snapshot on its disk and elects itself, so no empty cluster
-//! ever takes a write. Its log would replace that of any server that it meets: strangers must be ruled out first.
+//! ever takes a write. Its log and that of a server that it meets would overrun each other: strangers must be ruled out first.
 
 use futures_util::future::join_all;
 use serde::Serialize;
@@ -10,22 +10,32 @@ use super::census::{self, Hinting};
 use super::read;
 use crate::systems::host::Host;
 use crate::systems::members::bare;
-use crate::systems::system::Refusals;
+use crate::systems::system::{Context, Refusals};
 use crate::systems::words::{ip, minus, place, split_place, union};
 
-/// The arguments of seed.sh.
+const FENCE: &str = "stop and disable its service and move its data aside";
+
+/// The arguments of seed.sh, and a line for the question.
 #[derive(Default, Serialize)]
 pub struct Seed {
     pub node_id: String,
     pub configuration: String,
+    /// Names the hosts of the group that are not among the servers. They may be of another cluster.
+    pub left_out: String,
 }
 
 impl Seed {
     /// A valid node ID stays, since the settings may fix it. With Raft protocol 2, the address stands for it.
-    pub fn of(id: Option<&str>, address: &str, protocol: u8, run: &str) -> Self {
+    pub fn of(id: Option<&str>, address: &str, protocol: u8, Context { run, others, .. }: &Context) -> Self {
         let node_id = id.filter(|id| is_node_id(id)).map_or_else(|| new_id(&format!("{run} {address}")), str::to_owned);
         let voter = json!({ "Suffrage": 0, "ID": if protocol == 2 { address } else { &node_id }, "Address": address });
-        Self { configuration: json!({ "Servers": [voter] }).to_string(), node_id }
+        let warn =
+            |name| format!("{name} is left out. If it is of this cluster, {FENCE} first, or its old data may win.\n");
+        Self {
+            left_out: others.keys().map(warn).collect(),
+            configuration: json!({ "Servers": [voter] }).to_string(),
+            node_id,
+        }
     }
 }
 
@@ -66,8 +76,10 @@ pub async fn joins<S: Hinting>(servers: Vec<(&(Host<'_>, S::Vars), &String)>) ->
     let places: Vec<String> = others.map(|it| place(it, split_place(address).1)).collect();
     found.refusals.on(
         read::ports(host, "2", &places).await.not_down,
-        "a join list names it, and it is not shown to be down. The snapshot would replace its data: name it in \
-         `servers`, stop it, or take it out of that list",
+        format!(
+            "a join list names it, and it is not shown to be down. Add it to the servers and see `refloat diagnose`, \
+             or {FENCE}. If it is no server, take it out of that list"
+        ),
     );
     found
 }
