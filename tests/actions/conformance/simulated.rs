@@ -135,6 +135,8 @@ const TRIED: &[Tried] = &[
 const ELSEWHERE: &[(&str, &str)] = &[
     ("authorities", "a simulated host speaks no TLS"),
     ("boot", "author::trying"),
+    ("clients", "a_client_shows_its_certificate; a simulated host has no tunnel"),
+    ("listens", "shell_only in pods.sh"),
     ("identity", "a simulated host speaks no TLS"),
     ("listening", "author::trying"),
     ("pod-records", "recovery::pods; a simulated host is no pod"),

@@ -52,7 +52,6 @@ pub struct DiagnoseArgs {
     inventory: Vec<PathBuf>,
     /// Find the pods of Consul, Vault and OpenBao in this Kubernetes namespace.
     #[arg(short, long, value_name = "NAME", conflicts_with_all = ["inventory", "hosts"])]
-    #[allow(clippy::doc_markdown, reason = "it is a help text")]
     namespace: Option<String>,
     /// Find them with this context of kubectl [default: the current one].
     #[arg(long, value_name = "NAME", conflicts_with_all = ["inventory", "hosts"])]
