@@ -34,12 +34,19 @@ impl Tunnels {
         timeout: Duration,
     ) -> Result<Option<Dialed>, LinkError> {
         let tools = self.tools.get_or_try_init(|| async {
-            let answer = host.ask(&Command { call: "clients", ..Command::script(TOOLS) }).await?;
-            Ok::<_, LinkError>(String::from_utf8_lossy(&answer.stdout).into_owned())
+            match host.ask(&Command { call: "clients", ..Command::script(TOOLS) }).await {
+                Ok(it) if it.exit == 0 && !it.timed_out => Ok(String::from_utf8_lossy(&it.stdout).into_owned()),
+                failed => Err(failed),
+            }
         });
+        let tools = match tools.await {
+            Ok(tools) => tools,
+            // the host's own client may still work, and the next request searches again
+            Err(failed) => return failed.map(|_| None),
+        };
         let (name, port) = address.rsplit_once(':').unwrap_or((address, ""));
         let name = name.trim_matches(['[', ']']);
-        let script = match (tools.await?.lines().next(), &self.pod) {
+        let script = match (tools.lines().next(), &self.pod) {
             (Some("nc"), _) if tls && !name.starts_with('-') => BY_NC,
             (Some("bash"), _) if tls => BY_BASH,
             (None, Some(pod)) if matches!(name, "127.0.0.1" | "::1" | "localhost") => {
@@ -89,4 +96,45 @@ pub(super) fn held(far: impl AsyncRead + AsyncWrite + Send + 'static, process: i
         drop(process);
     });
     Dialed::Open(Box::new(ours))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::host_reader::Answer;
+    use super::*;
+    use crate::base::BoxFuture;
+
+    impl Opener for Answer {
+        fn open(&self, _: String) -> BoxFuture<'_, Result<Channel, LinkError>> {
+            Box::pin(std::future::pending())
+        }
+
+        fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<Dialed, LinkError>> {
+            HostReader::dial(self, address, timeout)
+        }
+
+        fn close(&self) -> BoxFuture<'_, ()> {
+            Box::pin(async {})
+        }
+    }
+
+    impl HostReader for Answer {
+        fn ask<'a>(&'a self, _: &'a Command) -> BoxFuture<'a, Result<Self, LinkError>> {
+            Box::pin(async { Ok(self.clone()) })
+        }
+
+        fn dial<'a>(&'a self, _: &'a str, _: Duration) -> BoxFuture<'a, Result<Dialed, LinkError>> {
+            Box::pin(async { Ok(Dialed::Refused) })
+        }
+    }
+
+    #[tokio::test]
+    async fn failed_search_is_repeated() {
+        let late = Answer { timed_out: true, ..Answer::default() };
+        let tunnels = Tunnels::default();
+        for host in [late, Answer { stdout: b"curl".to_vec(), ..Answer::default() }] {
+            assert!(tunnels.open((&host, &host), "127.0.0.1:1", true, Duration::ZERO).await.unwrap().is_none());
+        }
+        assert_eq!(tunnels.tools.get().unwrap(), "curl");
+    }
 }
