@@ -67,10 +67,15 @@ fn fenced_copy_is_named_before_a_restore() {
     assert_says(&bare.survey()["messages"]["no_data"], "nomad-3: fenced copies not compared");
     let (used, aside) = ("/var/lib/nomad/server/raft", "/var/lib/nomad/server/raft.fenced-01");
     let backups = printed("/d.before-01.tar.gz\n/d.before-02.tar.gz.part");
-    let said = &bare.clone().add("nomad-2", &format!("fenced.sh {used}"), &backups).survey()["messages"];
+    let said =
+        &bare.clone().add("nomad-2", &format!("fenced.sh {used} /var/lib/nomad/server"), &backups).survey()["messages"];
     assert_says(&said["rolled_back"], "put the files of /d.before-01.tar.gz in place");
     let log = json!({ "state": "read", "term": 2, "index": 25 });
-    let fenced = bare.add("nomad-3", &format!("fenced.sh {used}"), &printed(&format!("{aside}\n{used}.fenced-02")));
+    let fenced = bare.add(
+        "nomad-3",
+        &format!("fenced.sh {used} /var/lib/nomad/server"),
+        &printed(&format!("{aside}\n{used}.fenced-02")),
+    );
     assert_says(&fenced.survey()["messages"]["no_data"], &format!("not compared: {used}.fenced-02"));
     let later = json!({ "raft_log": { "path": format!("{used}.fenced-02") } }).to_string();
     let fenced = fenced.add("nomad-3", &later, &json!({ "state": "empty" }));
@@ -294,4 +299,11 @@ fn unwritten_node_id_is_no_damage() {
         ["uuid string is wrong length", "failed to write NodeID to disk"].map(damaged),
         [json!(["consul-3"]), json!([])]
     );
+}
+
+#[test]
+fn restore_warns_of_an_unread_join_list() {
+    // the recording lacks that answer
+    let found = Recording::of("nomad", "stopped").inspect(Some("restore"), json!({})).to_string();
+    assert!(found.contains("The join list of nomad-1 was not read"), "{found}");
 }

@@ -56,3 +56,22 @@ fn lack_of_memory_names_the_limit() {
         "memory limit",
     );
 }
+
+/// One server with `file` storage, as its chart has by default.
+fn standalone(initialized: bool, sealed: bool) -> Json {
+    let status = json!({ "type": "shamir", "initialized": initialized, "sealed": sealed, "storage_type": "file" });
+    let alone = Recording::of("vault", "healthy").without("vault-2").without("vault-3");
+    let alone = alone.change("vault-1", "seal-status", |it| it["body"] = status.to_string().into());
+    let alone = alone.change("vault-1", "sys/leader", |it| it["body"] = r#"{"ha_enabled":false}"#.into());
+    let alone = alone.set("vault-1", "vars", json!({ "vault_expected_servers": 1 }));
+    alone.change("vault-1", "raft_log", |log| *log = json!({ "state": "empty" })).survey()
+}
+
+#[test]
+fn file_storage_gets_a_verdict() {
+    let all @ [_, sealed, empty] = &[standalone(true, false), standalone(true, true), standalone(false, true)];
+    assert_eq!(all.each_ref().map(|it| &it["state"]), ["healthy", "outage", "outage"]);
+    says(sealed, "unsupported", "does not recover that. Run `vault operator unseal` on vault-1");
+    assert_eq!(sealed["start"]["hosts"], json!([]));
+    says(empty, "no_data", "no data in its storage");
+}

@@ -114,7 +114,7 @@ impl System for Consul {
             Some(Way::Remove) => guards::remove(&servers, params, &targets, &mut found, &mut refusals),
             Some(Way::Restore) => {
                 guards::restore(&servers, params, &mut refusals);
-                found.seed = ways::restore(&servers, &joins.addresses, context, &mut targets);
+                found.seed = ways::restore(&servers, &joins, context, &mut targets);
                 more = joins.refusals;
             }
             Some(Way::Ask) => ways::ask(&servers, params, &mut found, &mut targets),

@@ -85,6 +85,7 @@ async fn read_one(host: &Host<'_>, server: &mut Server, stats: Option<Stats>, ot
     let (subject, api) =
         (subject(server), if stats.is_some() || leader.is_some() { Api::Answers } else { Api::Silent });
     let mut signs = examine::signs(host, &subject, api).await;
+    server.seen.profile.copies_at = copies;
     server.seen.profile.raft_log = json!({ "path": server.raft_dir });
     server.seen.profile.trouble = signs.trouble(server.seen.profile.trouble.request.take());
     // since 1.15, a server that is too old runs for a minute without Raft or an API, and then ends

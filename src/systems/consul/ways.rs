@@ -4,7 +4,7 @@ use super::model::{Cluster, Params, Server, Targets, cluster, nodes, those};
 use crate::quorum::{self, Advice, State};
 use crate::systems::host::typed;
 use crate::systems::raft::fence::{self, Late};
-use crate::systems::raft::seed::Seed;
+use crate::systems::raft::seed::{Joins, Seed};
 use crate::systems::raft::{compare, entries};
 use crate::systems::system::{Context, Refusals};
 use crate::systems::words::{both, minus, split_place, union};
@@ -183,7 +183,7 @@ pub(super) fn leave(servers: &[Server], context: &Context, late: &mut Late) {
 }
 
 /// Chooses the founder and the scout of a restore. A server that bootstraps must not start empty.
-pub(super) fn restore(servers: &[Server], joins: &[String], context: &Context, targets: &mut Targets) -> Seed {
+pub(super) fn restore(servers: &[Server], joins: &Joins, context: &Context, targets: &mut Targets) -> Seed {
     let Some(it) = servers.iter().min_by_key(|it| (!it.bootstraps, it.observer)) else { return Seed::default() };
     targets.founder = Some(it.name().clone());
     targets.scout = servers.iter().map(Server::name).find(|name| *name != it.name()).cloned();
@@ -191,7 +191,7 @@ pub(super) fn restore(servers: &[Server], joins: &[String], context: &Context, t
     let address = it.rpc_places.iter().rev().skip(1).max_by_key(|at| {
         let host = split_place(at).0;
         let ip = host.parse::<std::net::Ipv4Addr>().ok().filter(|ip| !ip.is_loopback());
-        (joins.iter().any(|it| it == host), ip.map(|ip| ip.is_private()), **at == it.rpc_address)
+        (joins.addresses.iter().any(|it| it == host), ip.map(|ip| ip.is_private()), **at == it.rpc_address)
     });
-    Seed::of(it.node_id.as_deref(), address.unwrap_or(&it.rpc_address), it.seen.protocol, context)
+    Seed::of(it.node_id.as_deref(), address.unwrap_or(&it.rpc_address), it.seen.protocol, joins, context)
 }

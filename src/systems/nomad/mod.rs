@@ -157,7 +157,7 @@ impl System for Nomad {
             Some(Way::Fence) if found.late.due => leave(&mut plan, context, &mut found.late, unhealthy),
             Some(Way::Fence) => {}
             Some(Way::Restore) => {
-                found.more = snapshot::judge(&mut plan, &left, context);
+                found.more = snapshot::judge(&mut plan, &left, &joins, context);
                 plan.refuse.0.extend(joins.refusals.0);
             }
             Some(way) => found.more = plan.mild(*way, &paused),

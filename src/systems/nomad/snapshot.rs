@@ -5,7 +5,7 @@ use serde_json::{Value as Json, json};
 use super::model::{Params, Server, those};
 use super::ways::Plan;
 use crate::systems::host::{Answer, Host, Printed, Script, ask_if};
-use crate::systems::raft::seed::Seed;
+use crate::systems::raft::seed::{Joins, Seed};
 use crate::systems::system::Context;
 
 const LEFT: Script = Script {
@@ -26,7 +26,7 @@ pub(super) async fn read(host: &Host<'_>, it: &Server, params: &Params) -> Left 
     )
 }
 
-pub(super) fn judge(plan: &mut Plan<'_>, left: &[Left], context: &Context) -> Json {
+pub(super) fn judge(plan: &mut Plan<'_>, left: &[Left], joins: &Joins, context: &Context) -> Json {
     let (mut lines, mut has_keystore, mut new) = (plan.restore(), false, Vec::new());
     let Plan { all, params: Params { snapshot, saved, token, without_keys, .. }, advice, targets, refuse } = plan;
     for (it, (files, is_new)) in all.iter().zip(left).filter(|(it, _)| it.is_in(&targets.awaited)) {
@@ -81,7 +81,8 @@ pub(super) fn judge(plan: &mut Plan<'_>, left: &[Left], context: &Context) -> Js
     targets.following.clear();
     targets.scout = targets.awaited.iter().find(|name| Some(*name) != targets.guide.as_ref()).cloned();
     let founder = all.iter().find(|it| it.is_in(targets.guide.as_slice()));
-    let seed = founder.map(|it| Seed::of(it.reading.id.as_deref(), &it.rpc_address, 3, context)).unwrap_or_default();
+    let seed =
+        founder.map(|it| Seed::of(it.reading.id.as_deref(), &it.rpc_address, 3, joins, context)).unwrap_or_default();
     let warnings = seed.left_out.clone() + &lines.join("\n");
     json!({ "index": index, "saved_at": millis / 1000, "keys_lost": keys_lost, "warnings": warnings, "seed": seed })
 }

@@ -123,6 +123,7 @@ async fn read_one(host: &Host<'_>, it: &mut Server, has_others: bool) {
         serves: it.expired.as_ref().map(|_| Serves::Refused),
         ..condition.reading(host.name)
     };
+    it.seen.profile.copies_at = it.seen.pod.copies_at(&it.data_dir);
     it.seen.profile.raft_log = it.node().raft_log;
     (it.seen.tells_raft, it.seen.profile.trouble) = (stats.is_some(), signs.trouble(error));
     it.unknowns.extend(condition.unknowns.into_iter().chain(it.seen.id_error.clone()));

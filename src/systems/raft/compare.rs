@@ -36,6 +36,8 @@ pub struct Profile {
     pub raft_log: Json,
     /// Those of `etcd_log`, for etcd.
     pub etcd_log: Json,
+    /// The start of the names of its backups.
+    pub copies_at: String,
 }
 
 /// The values by which its peers know and accept a server.
@@ -107,10 +109,7 @@ pub async fn check(hosts: &[Host<'_>], servers: Vec<(&mut Reading, Profile)>, is
     let is_bare = |it: &Reading| !is_peer(it) || matches!(it.log.state, Some(Kind::Empty | Kind::Damaged));
     if is_survey && readings.iter().all(is_bare) {
         for ((host, it), profile) in hosts.iter().zip(&mut readings).zip(&profiles) {
-            match ask_if(is_peer(it) && host.is_up(), fenced::read(&host.within(10), &profile.raft_log))
-                .await
-                .transpose()
-            {
+            match ask_if(is_peer(it) && host.is_up(), fenced::read(&host.within(10), profile)).await.transpose() {
                 Ok(found) => it.fenced = found.flatten(),
                 Err(why) => it.uncompared = Some(uncompared("fenced copies", why)),
             }

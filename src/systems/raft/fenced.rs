@@ -1,7 +1,8 @@
 //! Finds the copies that earlier runs have set aside. If the data in use is lost, one of those may be newer than any backup.
 
-use serde_json::{Value as Json, json};
+use serde_json::json;
 
+use super::compare::Profile;
 use super::node::{Node, Product};
 use crate::facts::LogState;
 use crate::facts::raft::RaftLog;
@@ -9,11 +10,12 @@ use crate::quorum::{Aside, Position};
 use crate::systems::host::{Answer, Host, NoAnswer, Printed, Script};
 use crate::systems::words::Messages;
 
-/// Lists the logs that were moved aside, and the backups of the data folder. Its argument is the log in use.
+/// Lists the logs that were moved aside, and the backups. It takes the log in use and `copies_at`, and fails if the
+/// folder of either cannot be read.
 const LIST: Script = Script {
     name: "fenced.sh",
-    text: r#"ls -d -- "$1".fenced-* "$1".failed-* "$1".old-* "$1".useless-* "$1".replaced-* \
-  "${1%/*}".before-* "${1%/*}"/refloat.before-* 2>/dev/null || true"#,
+    text: r#"for file; do [ ! -e "${file%/*}/" ] || ls "${file%/*}/" >/dev/null || exit; done
+ls -d -- "$1".fenced-* "$1".failed-* "$1".old-* "$1".useless-* "$1".replaced-* "$2".before-* 2>/dev/null || true"#,
 };
 /// The keys of the probe `raft_log` that name a copy's files.
 const FILES: [&str; 2] = ["path", "state_file"];
@@ -23,10 +25,13 @@ fn run_of(file: &str) -> &str {
     file.trim_end_matches(".tar.gz").rsplit('-').next().unwrap_or_default()
 }
 
-/// A server's latest copy that is not shown to be useless. `keys` are those of the log in use.
-pub(super) async fn read(host: &Host<'_>, keys: &Json) -> Answer<Option<Aside>> {
+/// A server's latest copy that is not shown to be useless.
+pub(super) async fn read(
+    host: &Host<'_>,
+    Profile { raft_log: keys, copies_at, .. }: &Profile,
+) -> Answer<Option<Aside>> {
     let Some(path) = keys["path"].as_str() else { return Ok(None) };
-    let listed = host.script(LIST, &[path]).await.and_then(Printed::text)?;
+    let listed = host.script(LIST, &[path, copies_at]).await.and_then(Printed::text)?;
     // any other ending is that of an unfinished backup
     let mut files: Vec<&str> = listed.lines().filter(|file| !run_of(file).contains('.')).collect();
     files.sort_by_key(|file| run_of(file));

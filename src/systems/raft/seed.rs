@@ -20,19 +20,25 @@ const FENCE: &str = "stop and disable its service and move its data aside";
 pub struct Seed {
     pub node_id: String,
     pub configuration: String,
-    /// Names the hosts of the group that are not among the servers. They may be of another cluster.
+    /// Warns of the strangers that cannot be ruled out: other hosts of the group, and those in an unread join list.
     pub left_out: String,
 }
 
 impl Seed {
     /// A valid node ID stays, since the settings may fix it. With Raft protocol 2, the address stands for it.
-    pub fn of(id: Option<&str>, address: &str, protocol: u8, Context { run, others, .. }: &Context) -> Self {
+    pub fn of(
+        id: Option<&str>,
+        address: &str,
+        protocol: u8,
+        joins: &Joins,
+        Context { run, others, .. }: &Context,
+    ) -> Self {
         let node_id = id.filter(|id| is_node_id(id)).map_or_else(|| new_id(&format!("{run} {address}")), str::to_owned);
         let voter = json!({ "Suffrage": 0, "ID": if protocol == 2 { address } else { &node_id }, "Address": address });
         let warn =
             |name| format!("{name} is left out. If it is of this cluster, {FENCE} first, or its old data may win.\n");
         Self {
-            left_out: others.keys().map(warn).collect(),
+            left_out: others.keys().map(warn).chain(joins.unread.clone()).collect(),
             configuration: json!({ "Servers": [voter] }).to_string(),
             node_id,
         }
@@ -54,17 +60,23 @@ pub struct Joins {
     pub addresses: Vec<String>,
     /// The reasons against a restore.
     pub refusals: Refusals,
+    /// A warning for the first list that was not read. It is no refusal, since a start script often works the list out.
+    unread: Option<String>,
 }
 
 /// Tries the Raft port of each other machine in a join list. `servers` has the Raft address of each host.
 pub async fn joins<S: Hinting>(servers: Vec<(&(Host<'_>, S::Vars), &String)>) -> Joins {
     let hints = servers.iter().map(|((host, vars), _)| async move {
-        let (_, mut hints) = census::read::<S>(host, vars).await;
+        let (settings, mut hints) = census::read::<S>(host, vars).await;
         census::resolve(host, &mut hints, &[]).await;
-        hints
+        (settings.error, hints)
     });
     let (mut own, mut found) = (Vec::new(), Joins::default());
-    for (((host, _), address), hints) in servers.iter().zip(join_all(hints.collect::<Vec<_>>()).await) {
+    for (((host, _), address), (error, hints)) in servers.iter().zip(join_all(hints.collect::<Vec<_>>()).await) {
+        let warn = |why| {
+            format!("The join list of {} was not read: {why}. If it names another server, {FENCE} first.\n", host.name)
+        };
+        found.unread = found.unread.or(error.map(warn));
         own.extend([host.name, host.address, bare(address)].map(str::to_owned).into_iter().chain(hints.own));
         for name in hints.joins.iter().map(|it| bare(&it.address)) {
             found.addresses.extend(hints.resolved.get(name).cloned().unwrap_or(vec![name.to_owned()]));

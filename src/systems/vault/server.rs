@@ -49,6 +49,7 @@ pub struct Status {
 #[derive(Clone, Default, Deserialize)]
 #[serde(default)]
 pub struct Standing {
+    pub ha_enabled: Option<bool>,
     pub is_self: bool,
     pub leader_cluster_address: String,
     pub raft_committed_index: Option<u64>,
@@ -147,7 +148,7 @@ pub fn nodes(servers: &[Server]) -> Vec<Node> {
 }
 
 pub fn cluster(servers: &[Server]) -> quorum::Cluster {
-    let stores_elsewhere = servers.iter().any(Server::is_on_consul);
+    let stores_elsewhere = servers.iter().any(Server::stores_elsewhere);
     quorum::Cluster { stores_elsewhere, ..super::model::PRODUCT.cluster(&nodes(servers)) }
 }
 
@@ -158,6 +159,23 @@ impl Server {
 
     pub fn is_on_consul(&self) -> bool {
         self.storage.as_deref() == Some("consul")
+    }
+
+    pub fn stores_elsewhere(&self) -> bool {
+        self.storage.as_ref().is_some_and(|it| it != "raft")
+    }
+
+    pub fn finds_no_data(&self) -> bool {
+        self.stores_elsewhere() && self.seen.status.initialized == Some(false)
+    }
+
+    /// Whether its state cannot be told.
+    pub fn is_opaque(&self) -> bool {
+        if self.foreign.is_some() { self.status.is_none() } else { self.seen.status.migration == Some(true) }
+    }
+
+    pub fn copies_at(&self) -> String {
+        self.seen.vars.pod.copies_at(&self.seen.subject.data_dir)
     }
 
     pub fn is_openbao(&self) -> bool {
@@ -208,10 +226,10 @@ impl Server {
     }
 
     pub fn unsupported(&self) -> Option<String> {
-        let is_other = self.storage.as_ref().is_some_and(|it| it != "raft" && it != "consul");
+        let other = self.storage.as_ref().filter(|it| *it != "raft" && *it != "consul");
         let migration = (self.seen.status.migration == Some(true)).then(|| "a seal migration is under way".into());
         let foreign = self.foreign.map(|owner| format!("{owner} is in charge of Vault"));
-        migration.or(foreign).or(is_other.then(|| "Vault's storage is neither Raft nor Consul".into()))
+        migration.or(foreign).or(other.map(|kind| format!("Vault's storage is `{kind}`, not Raft or Consul")))
     }
 
     /// Gets a path below `/v1/sys/`. The request does not leave the host, so only a given CA is checked.

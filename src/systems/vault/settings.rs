@@ -88,7 +88,9 @@ async fn read_api(host: &Host<'_>, it: &mut Server) {
     };
     it.refusal = status.errors.iter().flatten().next().cloned();
     it.status = it.refusal.is_none().then_some(raw);
-    (it.listens, it.unsealed, it.active) = (true, status.sealed == Some(false), leader.is_self);
+    (it.listens, it.unsealed) = (true, status.sealed == Some(false));
+    // storage such as `file` has no elections
+    it.active = leader.is_self || it.unsealed && leader.ha_enabled == Some(false);
     it.follows = leader.leader_cluster_address.rsplit("://").next().filter(|at| !at.is_empty()).map(Into::into);
     it.storage = status.storage_type.clone().or(it.storage.take());
     it.seal = status.r#type.clone().unwrap_or(it.seal.clone());
@@ -161,7 +163,7 @@ fn judge_copy(it: &mut Server) {
     it.settings_trouble = error.or(no_folder.filter(|_| disk.state != LogState::Read));
     it.has_data = it.unread.is_none().then_some(disk.state != LogState::Empty);
     let (state, error) = match disk.state {
-        _ if it.is_on_consul() => (LogState::Unknown, None),
+        _ if it.stores_elsewhere() => (LogState::Unknown, None),
         _ if it.unread.is_some() => (LogState::Unknown, it.unread.as_deref()),
         LogState::Damaged => (LogState::Damaged, None),
         // a server that has only begun to join has no data yet

@@ -55,7 +55,7 @@ async fn ask(host: &Host<'_>, it: &mut Server, all: &[Server]) {
     let is_starting =
         it.seen.subject.running && !it.listens && it.seen.subject.age_seconds.is_some_and(|age| age <= 120);
     let api = if it.status.is_some() || is_starting { Api::Idle } else { Api::Silent };
-    let (places, copies) = (union(&[&places]), it.seen.vars.pod.copies_at(&it.seen.subject.data_dir));
+    let (places, copies) = (union(&[&places]), it.copies_at());
     let (file, hasty) = ([it.certificate.as_deref()], host.within(5));
     let ca = it.seen.config.join_ca.as_ref().filter(|_| file[0].is_some());
     let (ports, noted, signs, file, ca, request) = tokio::join!(
@@ -176,7 +176,7 @@ fn judge(it: &mut Server, all: &[Server]) {
         ("api_refuses", it.refusal.as_deref()),
         ("seal", it.seal_trouble.as_deref()),
         ("waits_for", it.seen.waits.then_some("Consul shows it no leader")),
-        ("no_data", (it.is_on_consul() && status.initialized == Some(false)).then_some("no data in Consul")),
+        ("no_data", it.finds_no_data().then_some("no data in its storage")),
     ];
     let findings = Findings {
         copy: if spoilt.is_some() { LogState::Damaged } else { disk.state },
@@ -224,8 +224,12 @@ pub async fn read(hosts: &[Host<'_>], servers: &mut [Server], is_survey: bool) {
     for it in &mut *servers {
         judge(it, all);
     }
-    let profile =
-        |it: &Server| Profile { trouble: it.seen.trouble.clone(), raft_log: it.node().raft_log, ..Profile::default() };
+    let profile = |it: &Server| Profile {
+        trouble: it.seen.trouble.clone(),
+        raft_log: it.node().raft_log,
+        copies_at: it.copies_at(),
+        ..Profile::default()
+    };
     let profiles = servers.iter_mut().map(|it| &mut it.reading).zip(all.iter().map(profile));
     compare::check(hosts, profiles.collect(), is_survey).await;
 }

@@ -20,12 +20,19 @@ fn messages(servers: &[Server], advice: &Advice, is_opaque: bool) -> Messages {
     let list = each(&Server::unsupported).join("; ");
     let why = format!("On HOSTS, {list}. refloat does not recover that.");
     all.say("unsupported", unfit, why);
+    let sealed = who(&|it| it.seen.status.sealed == Some(true) && it.stores_elsewhere() && !it.finds_no_data());
+    if !sealed.is_empty() && !is_opaque {
+        all.append("unsupported", &format!("Run `vault operator unseal` on {}, once for each key.", sealed.join(", ")));
+    }
     let why = "Vault keeps its data in Consul, which shows HOSTS no leader. Recover Consul first. Do not restart \
         Vault: that seals it.";
     all.say("waits_for", &waiting, why);
-    let why = "HOSTS finds no data in Consul. Check the `path` of its storage, or restore a snapshot of Consul. Do \
-        not initialize Vault.";
-    all.say("no_data", who(&|it| it.is_on_consul() && it.seen.status.initialized == Some(false)), why);
+    let storage = if servers.iter().any(Server::is_on_consul) { "Consul" } else { "its storage" };
+    let why = format!(
+        "HOSTS finds no data in {storage}. Check the `path` in its settings, or restore a backup of {storage}. Do not \
+         initialize Vault, unless it is new."
+    );
+    all.say("no_data", who(&Server::finds_no_data), why);
     let why = "A restore has not ended on HOSTS, so Vault there may be empty, with keys that nobody has. Resume or \
         undo that run: `refloat runs`. Or run vault/snapshot-restore again, with discard_data=true.";
     all.say("interrupted", who(&|it| it.restoring), why);
@@ -95,7 +102,7 @@ fn messages(servers: &[Server], advice: &Advice, is_opaque: bool) -> Messages {
 pub fn judge(servers: &[Server], found: &mut Cluster) {
     let mut input = cluster(servers);
     input.halted |= servers.iter().any(|it| it.restoring || it.unsupported().is_some());
-    input.opaque = servers.iter().any(|it| it.unsupported().is_some() && (it.foreign.is_none() || it.status.is_none()));
+    input.opaque = servers.iter().any(Server::is_opaque);
     let Advice { are, leader, .. } = quorum::advise(&input);
     let works = servers.iter().any(|it| it.active && it.reading.serves == Some(Serves::Ok));
     let lags = |it: &Server| leader.is_some() && (it.seen.lags || works && it.seen.request != Some(Serves::Ok));
