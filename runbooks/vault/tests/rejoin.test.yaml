@@ -72,6 +72,14 @@ cases:
                 json: { type: shamir, initialized: true, sealed: false, t: 3, progress: 0 }
     expect: { outcome: ok, changed: [ join ] }
 
+  - name: a failed join shows Vault's error
+    world:
+      vault-3:
+        http:
+          https://127.0.0.1:8200/v1/sys/seal-status: { json: { type: shamir, initialized: false, sealed: true } }
+          https://127.0.0.1:8200/v1/sys/storage/raft/join: { status: 500, json: { errors: [ failed to get raft challenge ] } }
+    expect: { outcome: failed, message: "it cannot join: failed to get raft challenge" }
+
   - name: it is a member with its data
     params: { joining: vault-2 }
     expect: { outcome: refused, step: outside, message: vault/unseal is enough }
