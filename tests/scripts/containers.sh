@@ -20,7 +20,8 @@ recovers() { # CASE DRILL OUTAGE FILTER [LAB]; one command of the outage must pa
         and any(.commands[]; $4)" "$result" >/dev/null; then
         jq -r --arg name "$1" '.outages[0] | "\($name): ok, \(.seconds | round) s"' "$result"
     else
-        echo "$1: FAILED; expected full strength, and $4" >&2
+        echo "$1: FAILED; expected full strength, and $4. See $target/outages/$1.json" >&2
+        cp "$result" "$target/outages/$1.json"
         ended=1
     fi
 }
@@ -37,5 +38,6 @@ recovers nodes_deleted vault/pods 'power_off vault-1 vault-2; delete_others vaul
 recovers hosts_off consul/quorum-loss-podman 'power_off leader follower-1' "$(ran consul/quorum-loss)"
 recovers stopped consul/quorum-loss-podman 'stop leader follower-1' "$(ran consul/rejoin-after-leave)"
 recovers control_plane_off etcd/kubeadm 'power_off leader follower-1' "$(ran etcd/quorum-loss-restore)"
+recovers database_damaged etcd/kubeadm 'damage_data leader' "$(ran etcd/backup-restore)" one
 recovers expired etcd/kubeadm 'bad_setting leader follower-1 follower-2' 'any(.found.causes[]?; .code == "certificate")'
 exit "$ended"

@@ -55,7 +55,7 @@ pods-tests          tests pods-tests
 pods-drills         N=1 DRILLS=$(git ls-files 'runbooks/*.drill.yaml' | grep -E "$in_pods") sh tests/scripts/drills.sh
 pods-consul-1       bash tests/scripts/pods.sh nodes_off bad_setting only_copy_crashes scaled_down
 pods-consul-2       bash tests/scripts/pods.sh cordoned all_made_anew rollout secure
-pods-consul-3       bash tests/scripts/pods.sh node_deleted reinstalled out_of_memory shell_only
+pods-consul-3       bash tests/scripts/pods.sh claims_replaced node_deleted reinstalled out_of_memory shell_only
 pods-containers-1   containers 1 2
 pods-containers-2   containers 2 2
 pods-outages-consul outages consul 3 pods

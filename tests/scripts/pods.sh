@@ -67,6 +67,7 @@ follow_once() {
 keys=0
 write() { in_pod "$1" consul kv put "app/$((keys + 1))" kept >/dev/null && keys=$((keys + 1)); }
 has_all_keys() { [ "$(in_pod "$1" consul kv get -stale -keys app/ | grep -c .)" = $keys ]; }
+all_vote() { [ "$(in_pod $one consul operator raft list-peers | grep -c ' true ')" = 3 ]; }
 is_leaderless() { in_pod "$1" consul info | grep -qx '.leader_addr = '; }
 crashes() { kube get pod "$1" | grep -q 'CrashLoopBackOff\|Error'; }
 make_anew() { kube delete pod "$@" --force --grace-period=0 >/dev/null 2>&1; }
@@ -119,6 +120,18 @@ nodes_off() {
     says 'canary = found'
     write $one
     for node in $two $three; do lab break power-on "$node" >/dev/null; done
+}
+
+# The lost pods come back with empty volumes, and join by themselves.
+claims_replaced() {
+    halt $two $three
+    for node in $two $three; do on_node "$node" 'find /var/lib/consul -mindepth 1 -delete && sync'; done
+    nodes_off
+    await all_vote
+    finish_duty @1
+    all_vote || fail 'the duty has fenced a new pod'
+    diagnose
+    says 'healthy: '
 }
 
 volumes_lost() {
@@ -267,7 +280,7 @@ secure() {
 }
 
 [ $# != 0 ] || set -- healthy missing_rights stop_undone nodes_off volumes_lost bad_setting only_copy_crashes scaled_down \
-    node_deleted reinstalled out_of_memory shell_only cordoned all_made_anew rollout secure
+    claims_replaced node_deleted reinstalled out_of_memory shell_only cordoned all_made_anew rollout secure
 [ -n "${LAB-}" ] || lab up 3 --kit consul-pods >/dev/null
 await in_pod $one consul kv delete -recurse app/
 for outage; do

@@ -9,7 +9,12 @@ random:
   area: consul
   hosts: nodes
   labs:
-    three: { weight: 1, settle: 20s, inventory: consul/pods, lab: *three }
+    three: { weight: 3, settle: 20s, inventory: consul/pods, lab: *three }
+    one:
+      weight: 1
+      settle: 20s
+      inventory: consul/pods
+      lab: { kit: consul-pods, hosts: { consul-server-0: { groups: [nodes, consul_servers] }, control-1: { groups: [control] } } }
 
   service: consul
   data: /var/lib/consul

@@ -28,7 +28,8 @@ verify:
 random:
   area: etcd
   labs:
-    three: { weight: 1, settle: 20s, lab: *three }
+    three: { weight: 3, settle: 20s, lab: *three }
+    one: { weight: 1, settle: 20s, lab: { kit: etcd-kubeadm, hosts: { etcd-1: { groups: [etcd, nodes] } } } }
 
   service: etcd
   data: /var/lib/etcd
@@ -36,6 +37,7 @@ random:
     restart: { weight: 1 }
     power_off: { weight: 3, causes: [ silent ] }
     wipe_data: { weight: 2, causes: [ no_data ] }
+    damage_data: { weight: 2, causes: [ no_data, damaged ], path: member/snap/db }
     bad_setting:               # the certificates of server and peer have expired
       weight: 1
       causes: [ certificate ]
@@ -49,8 +51,14 @@ random:
       repair: cd /etc/kubernetes/pki/etcd && for file in server.crt peer.crt; do mv $file.good $file; done
   wait_on: [ election, catching_up ]
   decide_on: [ two_histories, two_leaders, newer_data, diverged ]
+  restore:
+    causes: [ no_data ]
+    runbook: etcd/backup-restore
+    params: { backup: /var/tmp/backup, backup_host: "all[0]", discard_data: "true" }
 
   commands:
+    setup: "! etcdctl version" # only the image has it
+    backup: etcd-admin snapshot save /var/tmp/backup
     write: etcd-admin put "outages/$VALUE/" "$VALUE"
     update: etcd-admin put "outages/$KEY/" "$VALUE"
     delete: etcd-admin del "outages/$KEY/"

@@ -10,8 +10,13 @@ random:
   hosts: nodes
   answers: { key: "{{values.init.keys}}" }
   labs:
-    three: { weight: 1, settle: 12s, inventory: vault/pods, lab: *three }
-    tls: { weight: 1, settle: 12s, inventory: vault/pods, lab: { <<: *three, kit: vault-pods-tls } }
+    three: { weight: 2, settle: 12s, inventory: vault/pods, lab: *three }
+    tls: { weight: 2, settle: 12s, inventory: vault/pods, lab: { <<: *three, kit: vault-pods-tls } }
+    one:
+      weight: 1
+      settle: 12s
+      inventory: vault/pods
+      lab: { kit: vault-pods, hosts: { vault-0: { groups: [nodes, vault_servers] }, control-1: { groups: [control] } } }
 
   service: vault
   data: /var/lib/vault
