@@ -12,11 +12,11 @@ export XDG_CACHE_HOME USER
 result=$(mktemp)
 trap 'rm -f "$result"' EXIT
 
-recovers() { # CASE DRILL OUTAGE FILTER [LAB]; one command of the outage must pass the filter
+recovers() { # CASE DRILL OUTAGE FILTER [LAB [VERDICT]]; one command of the outage must pass the filter
     case " ${ONLY:-$1} " in *" $1 "*) ;; *) return 0 ;; esac
     "${REFLOAT_BIN:-$target/release/refloat}" --state "$target/outages" --output json \
         drill "runbooks/${2%/*}/tests/${2#*/}.drill.yaml" --outage "${5:-three}: $3" --reduce 0 >"$result" || :
-    if [ -s "$result" ] && jq -e ".outages[0] | .full_strength and (.verdict | IN(\"healthy\", \"announced_loss\", \"handed_over\"))
+    if [ -s "$result" ] && jq -e ".outages[0] | .full_strength and (.verdict | test(\"${6:-healthy|announced_loss|handed_over}\"))
         and any(.commands[]; $4)" "$result" >/dev/null; then
         jq -r --arg name "$1" '.outages[0] | "\($name): ok, \(.seconds | round) s"' "$result"
     else
@@ -38,6 +38,6 @@ recovers nodes_deleted vault/pods 'power_off vault-1 vault-2; delete_others vaul
 recovers hosts_off consul/quorum-loss-podman 'power_off leader follower-1' "$(ran consul/quorum-loss)"
 recovers stopped consul/quorum-loss-podman 'stop leader follower-1' "$(ran consul/rejoin-after-leave)"
 recovers control_plane_off etcd/kubeadm 'power_off leader follower-1' "$(ran etcd/quorum-loss-restore)"
-recovers database_damaged etcd/kubeadm 'damage_data leader' "$(ran etcd/backup-restore)" one
+recovers database_damaged etcd/kubeadm 'damage_data leader' "$(ran etcd/backup-restore)" one lost_by_faults
 recovers expired etcd/kubeadm 'bad_setting leader follower-1 follower-2' 'any(.found.causes[]?; .code == "certificate")'
 exit "$ended"

@@ -395,7 +395,7 @@ cases:
           https://127.0.0.1:8200/v1/sys/seal-status: { json: { initialized: false, sealed: true } }
           https://127.0.0.1:8200/v1/sys/leader: { status: 503, json: {} }
           http://127.0.0.1:8500/v1/status/leader: { json: "10.0.0.1:8300" }
-    expect: { outcome: ok, outputs: { state: outage, to_unseal: [], causes: { no_data: "*snapshot of Consul*" } } }
+    expect: { outcome: ok, outputs: { state: outage, to_unseal: [], causes: { no_data: "*backup of Consul*" } } }
 
   - name: a wiped server was initialized anew, and all are sealed
     world:
