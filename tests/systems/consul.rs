@@ -134,6 +134,17 @@ fn fence_spares_a_pod_with_a_new_id() {
 }
 
 #[test]
+fn fence_spares_a_pod_that_is_joining() {
+    let mut now = recorded("healthy").without("consul-1").set("consul-2", "vars", json!({ "pod_state": "listed" }));
+    now = now.set("consul-3", "host", "consul-1".into());
+    now = now.change("consul-2", "status/leader", |it| it["body"] = r#""""#.into());
+    let old = json!([{ "id": "other", "address": "10.66.0.12:8300", "voter": true }]);
+    now.context.before["each"]["consul-1"]["reading"]["log"]["servers"] = old;
+    let found = fence(now, "consul-2", 9, "run-1");
+    assert_eq!([&found["leads"], &found["late"]["due"]], [false, false]);
+}
+
+#[test]
 fn fence_names_the_whole_old_side() {
     let mut now = recorded("crash-loop");
     now.context.before["each"]["consul-2"]["rpc_address"] = "10.66.0.12:8300".into();

@@ -145,8 +145,9 @@ pub fn judge(
     let old: Vec<Member> =
         typed(context.before["each"][newest(context)]["reading"]["log"]["servers"].clone()).unwrap_or_default();
     let is_new = read.in_pod && !old.is_empty() && !counts(&old);
-    let is_ours = counts(&members) || read.joins_only_empty && advice.are.empty.contains(&name);
-    if is_new && is_ours && advice.leads && fence.loses.is_empty() {
+    let is_ours = counts(&members) || advice.are.empty.contains(&name);
+    // other new pods are not read, and may be part of the quorum
+    if is_new && is_ours && !advice.are.led.is_empty() && fence.loses.is_empty() {
         return (advice, Late::default());
     }
     refusals.when(
