@@ -74,4 +74,20 @@ fn file_storage_gets_a_verdict() {
     says(sealed, "unsupported", "does not recover that. Run `vault operator unseal` on vault-1");
     assert_eq!(sealed["start"]["hosts"], json!([]));
     says(empty, "no_data", "no data in its storage");
+    says(empty, "no_data", "Only if this Vault is new, run `vault operator init`");
+}
+
+#[test]
+fn file_storage_has_no_snapshot() {
+    let crash = Recording::of("vault", "crash").without("vault-1").without("vault-2");
+    let file = |it: &mut Json| (it["error"], it["values"]["storages"]) = (Json::Null, json!([{ "label": "file" }]));
+    let found = crash.change("vault-3", "node_id", file).survey();
+    assert!(found["messages"]["crash"].as_str().unwrap().ends_with("and start it."), "{}", found["messages"]);
+}
+
+#[test]
+fn dev_mode_has_plain_http() {
+    let dev =
+        Recording::of("vault", "healthy").change("vault-1", "node_id", |it| it["values"] = json!({ "dev": true }));
+    assert_eq!(dev.survey()["each"]["vault-1"]["http_addr"], "http://127.0.0.1:8200");
 }

@@ -155,7 +155,7 @@ pub fn complete(all: &mut Messages, product: &Product, advice: &Advice, servers:
     all.append("disk_full", "If you cannot, move that folder to a larger volume.");
     all.append("partition", "If you cannot, shut down the hosts of one side and diagnose again.");
     let is_sound = |(it, trouble): &(&Reading, &Trouble)| advice.are.read.contains(&it.name) && !trouble.is_of_data;
-    for code in ["crash", "unread"] {
+    for code in ["crash", "unread"].into_iter().filter(|_| !product.restore.is_empty()) {
         let way = match minus(&advice.are.read, advice.cause(code))[..] {
             _ if advice.leads => format!("copy the leader's data: run {} with discard_data=true", product.rejoin),
             [] if servers.iter().any(is_sound) => {

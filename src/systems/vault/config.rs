@@ -10,6 +10,7 @@ settings! {
         node_id: Option<String> =
             keys ["$BAO_RAFT_NODE_ID", "$VAULT_RAFT_NODE_ID", "storage.raft.node_id", "backend.raft.node_id"],
         seal: Option<String> = keys ["$BAO_SEAL_TYPE", "$VAULT_SEAL_TYPE"],
+        dev: bool = switches "-dev",
         observer: bool = switches ["$BAO_RAFT_RETRY_JOIN_AS_NON_VOTER", "$VAULT_RAFT_RETRY_JOIN_AS_NON_VOTER",
             "storage.raft.retry_join_as_non_voter"],
         data_dir: Option<String> = paths ["$BAO_RAFT_PATH", "$VAULT_RAFT_PATH", "storage.raft.path", "backend.raft.path"],
@@ -103,7 +104,8 @@ impl Config {
         let usable = || all().filter(|it| it.role != "metrics_only" && it.proxy_protocol_behavior != "use_always");
         let near = usable().min_by_key(|it| (it.forwarded_for().is_some(), it.tls_require_and_verify_client_cert));
         let outer = all().find(|it| it.role != "metrics_only" && !it.is_local()).or(usable().next());
-        [near, outer].map(|it| it.or(all().next()).cloned().unwrap_or_default())
+        let usual = Listener { tls_disable: self.dev, ..Listener::default() };
+        [near, outer].map(|it| it.or(all().next()).unwrap_or(&usual).clone())
     }
 }
 

@@ -7,7 +7,7 @@ use super::server::{Server, cluster, nodes, those};
 use super::state::{blocked_api, is_alive};
 use crate::quorum::{self, Advice, Health, Row, Serves, State};
 use crate::systems::raft::force::is_outsider;
-use crate::systems::raft::{causes, copies};
+use crate::systems::raft::{Product, causes, copies};
 use crate::systems::words::{Messages, both, minus, union};
 
 fn messages(servers: &[Server], advice: &Advice, is_opaque: bool) -> Messages {
@@ -30,7 +30,7 @@ fn messages(servers: &[Server], advice: &Advice, is_opaque: bool) -> Messages {
     let storage = if servers.iter().any(Server::is_on_consul) { "Consul" } else { "its storage" };
     let why = format!(
         "HOSTS finds no data in {storage}. Check the `path` in its settings, or restore a backup of {storage}. Do not \
-         initialize Vault, unless it is new."
+         initialize a Vault that has had data."
     );
     all.say("no_data", who(&Server::finds_no_data), why);
     let why = "A restore has not ended on HOSTS, so Vault there may be empty, with keys that nobody has. Resume or \
@@ -95,7 +95,13 @@ fn messages(servers: &[Server], advice: &Advice, is_opaque: bool) -> Messages {
     let why = "Clients or joining servers refuse the certificate of HOSTS. Replace it, and reload Vault there.";
     all.say("certificate", advice.cause("certificate"), why);
     let troubles: Vec<_> = servers.iter().map(|it| (&it.reading, &it.seen.trouble)).collect();
-    causes::complete(&mut all, &PRODUCT, advice, &troubles);
+    let is_new = servers.iter().all(|it| it.seen.status.initialized == Some(false));
+    if is_new {
+        all.append("no_data", "Only if this Vault is new, run `vault operator init`.");
+    }
+    // no runbook replaces the data in other storage
+    let restore = if servers.iter().any(Server::stores_elsewhere) { "" } else { PRODUCT.restore };
+    causes::complete(&mut all, &Product { restore, ..PRODUCT }, advice, &troubles);
     all
 }
 
