@@ -22,6 +22,7 @@ pub(super) fn pods(chart: &str, settings: &str) -> Result<Pods> {
         match setting.split_once('=').filter(|(_, value)| !value.is_empty()) {
             Some(("namespace", value)) => pods.namespace = Some(value.to_owned()),
             Some(("context", value)) => pods.context = Some(value.to_owned()),
+            Some(("release", value)) => pods.choose_release(value),
             _ => return Err(SourceError::ChartSetting(setting.to_owned())),
         }
     }

@@ -50,11 +50,18 @@ pub enum SourceError {
     NoKubectl,
     #[error("kubectl did not print JSON: {0}")]
     KubectlOutput(serde_json::Error),
-    #[error("{0}; set `context` to one of `kubectl config get-contexts`")]
+    #[error("{0}; choose a context from `kubectl config get-contexts`")]
     NoContext(Box<Self>),
     #[error("no pod in namespace {namespace} has the labels {selector}{hint}; set `namespace` and `selector`")]
     NoPods { namespace: String, selector: String, hint: String },
-    #[error("expected `namespace=NAME` or `context=NAME`, found `{0}`")]
+    #[error("the servers were scaled to zero, and their claims are there. To bring them back:\n{0}")]
+    ScaledToZero(String),
+    #[error(
+        "these pods belong to several releases: {0}. Name the inventory with -i, and add `,release=NAME` to it; in a file, \
+         add {1}=NAME to `selector`"
+    )]
+    Releases(String, String),
+    #[error("expected `namespace=NAME`, `context=NAME` or `release=NAME`, found `{0}`")]
     ChartSetting(String),
     #[error("no pod there has the labels of the charts of Consul, Vault or OpenBao; see `refloat help containers`")]
     NoCharts,

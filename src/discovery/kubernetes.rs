@@ -22,6 +22,8 @@ pub struct Pods {
     pub(super) context: Option<String>,
     pub(super) namespace: Option<String>,
     selector: String,
+    /// The label that tells clusters apart. Pods with several values of it are refused.
+    release_label: Option<String>,
     container: Option<String>,
     /// A folder for refloat's records that outlives the container.
     volume: Option<String>,
@@ -39,7 +41,19 @@ struct Cluster {
     options: Vec<String>,
 }
 
+impl Cluster {
+    /// The start of a command for people.
+    fn command(&self) -> String {
+        let options = [option("--context", self.context.as_deref()), option("-n", Some(&self.namespace))].concat();
+        format!("kubectl {}", shlex::try_join(options.iter().map(String::as_str)).unwrap_or_default())
+    }
+}
+
 impl Pods {
+    pub(super) fn choose_release(&mut self, name: &str) {
+        self.selector.extend(self.release_label.as_ref().map(|label| format!(",{label}={name}")));
+    }
+
     /// Asks kubectl. Returns refloat's YAML.
     pub fn list(&self, timeout: Duration, tell: Tell) -> Result<String> {
         let cluster = self.cluster(timeout)?;
@@ -62,6 +76,12 @@ impl Pods {
             }
             Err(why) => return Err(why.during("cannot list the StatefulSets")),
         };
+        let label = self.release_label.as_deref().unwrap_or_default();
+        let releases = pods.iter().chain(&sets).filter_map(|it| it["metadata"]["labels"][label].as_str());
+        let releases = Vec::from_iter(releases.collect::<BTreeSet<_>>());
+        if releases.len() > 1 {
+            return Err(SourceError::Releases(releases.join(", "), label.to_owned()));
+        }
         // both only add detail, and only some users may list them
         let claims = get("persistentvolumeclaims", &["-n", namespace]).unwrap_or_else(|why| {
             if sets.iter().any(|set| set["spec"]["volumeClaimTemplates"].get(0).is_some()) {
@@ -79,14 +99,13 @@ impl Pods {
         let hosts = self.hosts(&pods, &sets, &stopped)?;
         let scale = scale_up(&sets, &claims);
         if hosts.is_empty() {
+            if let Some(scale) = scale {
+                return Err(SourceError::ScaledToZero(format!("{} {scale}", cluster.command())));
+            }
             let all = get("pods", &["--all-namespaces"]).unwrap_or_default();
             let others: BTreeSet<&str> = all.iter().filter_map(|pod| pod["metadata"]["namespace"].as_str()).collect();
             let others = Vec::from_iter(others).join(", ");
-            let hint = match &scale {
-                Some(scale) => format!(" (their claims are there: `kubectl -n {namespace} {scale}`)"),
-                None if others.is_empty() => others,
-                None => format!(" (such pods are in: {others})"),
-            };
+            let hint = if others.is_empty() { others } else { format!(" (such pods are in: {others})") };
             return Err(SourceError::NoPods { namespace: namespace.to_owned(), selector: selector.to_owned(), hint });
         }
         Ok(yaml::block(&self.inventory(&cluster, &hosts, scale.as_deref()), 0))
@@ -163,7 +182,6 @@ impl Pods {
 
     fn inventory(&self, cluster: &Cluster, hosts: &Map<String, Json>, scale: Option<&str>) -> Json {
         let (program, namespace) = (vec!["kubectl".to_owned()], option("-n", Some(&cluster.namespace)));
-        let for_people = [program.clone(), option("--context", cluster.context.as_deref()), namespace.clone()].concat();
         let command = [
             program,
             cluster.options.clone(),
@@ -173,7 +191,7 @@ impl Pods {
             vec!["--".to_owned()],
             option("env", self.volume.as_ref().map(|volume| format!("HOME={volume}")).as_deref()),
         ];
-        let kubectl = shlex::try_join(for_people.iter().map(String::as_str)).unwrap_or_default();
+        let kubectl = cluster.command();
         let scale = scale.map(|scale| format!("{kubectl} {scale}")).unwrap_or_default();
         json!({
             "inventory": self.inventory.as_ref().unwrap_or(&cluster.namespace),

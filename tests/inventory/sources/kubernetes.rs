@@ -113,6 +113,11 @@ fn pods_are_listed_with_the_lost_ones() {
     site.works_with_every_verb("k.yaml", "k.yaml", || {
         kubectl(&site, "scale sts consul-server --replicas 4").expect("scaled");
     });
+    for line in ["label pod consul-server-1 release=a", "label pod consul-injector component=server release=b"] {
+        kubectl(&site, line).expect(line);
+    }
+    site.ask(3, SOURCE, &["several releases: a, b"]);
+    assert_eq!(site.hosts("consul/pods,release=b", &["host"]), ["consul-injector"]);
     drop(servers);
     site.ask(3, SOURCE, &["cannot list the pods", "refused"]);
 }
