@@ -134,10 +134,13 @@ fn fence_spares_a_pod_with_a_new_id() {
 }
 
 #[test]
-fn fence_spares_a_pod_that_is_joining() {
+fn fence_spares_a_new_second_voter() {
     let mut now = recorded("healthy").without("consul-1").set("consul-2", "vars", json!({ "pod_state": "listed" }));
     now = now.set("consul-3", "host", "consul-1".into());
-    now = now.change("consul-2", "status/leader", |it| it["body"] = r#""""#.into());
+    for host in ["consul-1", "consul-2"] {
+        let demote = |text: &str| text.replace("Voter ID:051c", "Nonvoter ID:051c");
+        now = now.change(host, "raft.sh", |it| it["stdout"] = demote(it["stdout"].as_str().unwrap()).into());
+    }
     let old = json!([{ "id": "other", "address": "10.66.0.12:8300", "voter": true }]);
     now.context.before["each"]["consul-1"]["reading"]["log"]["servers"] = old;
     let found = fence(now, "consul-2", 9, "run-1");

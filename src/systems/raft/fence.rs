@@ -146,7 +146,7 @@ pub fn judge(
         typed(context.before["each"][newest(context)]["reading"]["log"]["servers"].clone()).unwrap_or_default();
     let is_new = read.in_pod && !old.is_empty() && !counts(&old);
     let is_ours = counts(&members) || advice.are.empty.contains(&name);
-    // other new pods are not read, and may be part of the quorum
+    // `leads` would not count its own vote
     if is_new && is_ours && !advice.are.led.is_empty() && fence.loses.is_empty() {
         return (advice, Late::default());
     }
