@@ -186,7 +186,8 @@ impl<'a> View<'a> {
         if self.best.is_none() {
             return "There is a leader.".to_owned();
         }
-        let votes = self.those(|it| self.is_voter(it) && (self.is_working(it) || self.is_alive(it))).len()
+        let takes_part = |it: &Reading| self.is_working(it) || self.is_alive(it) || is_leader(it);
+        let votes = self.those(|it| self.is_voter(it) && takes_part(it)).len()
             + self.strangers().iter().filter(|member| member.voter).count();
         let servers = self.those(|server| server.role == Role::Server || self.is_voter(server)).len()
             + self.unlisted().filter(|member| member.voter).count();

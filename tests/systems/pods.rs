@@ -91,3 +91,19 @@ fn dev_mode_has_plain_http() {
         Recording::of("vault", "healthy").change("vault-1", "node_id", |it| it["values"] = json!({ "dev": true }));
     assert_eq!(dev.survey()["each"]["vault-1"]["http_addr"], "http://127.0.0.1:8200");
 }
+
+#[test]
+fn lone_pod_may_move() {
+    let alone = Recording::of("consul", "healthy").without("consul-1").without("consul-2");
+    let others = regex::Regex::new(r" ?\{[^}]*0\.1[12]:8300\} ?").unwrap();
+    let moved = alone.change("consul-3", "raft.sh", |it| {
+        let text = others.replace_all(it["stdout"].as_str().unwrap(), "");
+        it["stdout"] = text.replace("Address:10.66.0.13", "Address:10.66.9.13").into();
+    });
+    for (pod_state, state) in [("listed", "healthy"), ("", "degraded")] {
+        let vars = json!({ "pod_state": pod_state, "consul_expected_servers": 1 });
+        let found = moved.clone().set("consul-3", "vars", vars).survey();
+        assert_eq!(found["state"], state, "{}", found["messages"]);
+        assert!(found["summary"].as_str().unwrap().contains("1 of 1 servers vote"));
+    }
+}

@@ -12,8 +12,16 @@ use crate::systems::words::{Messages, both, minus, union};
 pub(super) fn judge(servers: &[Server], params: &Params, found: &mut Cluster) {
     let is_down = |it: &Server| it.outsider.is_some() && it.reading.leader.is_none() && it.has_data == Some(true);
     let down = those(servers, |it| params.datacenter.is_none() && is_down(it));
-    found.advice =
-        quorum::advise(&quorum::Cluster { can_ask: true, other_is_down: !down.is_empty(), ..cluster(servers) });
+    let mut cluster = quorum::Cluster { can_ask: true, other_is_down: !down.is_empty(), ..cluster(servers) };
+    // each new pod has a new address. No peer dials the old one, and mending it would stop the only server
+    if let ([it], [reading]) = (servers, &mut cluster.servers[..])
+        && let [entry] = &mut reading.log.servers[..]
+        && it.pod.pod_state.is_some()
+        && it.node_id.as_ref() == Some(&entry.id)
+    {
+        entry.address.clone_from(&it.rpc_address);
+    }
+    found.advice = quorum::advise(&cluster);
     let best = servers.iter().find(|it| it.is_in(found.advice.newest.as_slice()));
     found.messages = messages(servers, best, &found.advice, &down);
     found.survey = proposals(servers, best, &found.advice);
