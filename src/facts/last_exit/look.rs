@@ -73,7 +73,9 @@ impl Look {
         let ordered = pod.ordered.as_ref().and_then(|at| time::stamp(at, 0));
         self.fields.extend(ordered.map(|(at, _)| ("ordered".to_owned(), (at / 1000).to_string())));
         let written = self.time("FinishedAt").filter(|_| !pod.is_running);
-        let starts = time::stamp(&text(&pod.end["startedAt"]), 0).map(|(at, _)| at).into_iter().collect();
+        // a container that has ended with its node has this reason
+        let earlier = time::stamp(&text(&pod.end["startedAt"]), 0).map(|(at, _)| at);
+        let starts = earlier.filter(|_| pod.end["reason"] != "Unknown").into_iter().collect();
         self.log =
             pod.log.clone().map(|log| Log { records: record::parse(&log, 0), written, starts, ..Log::default() });
     }

@@ -39,7 +39,7 @@ pub(super) fn restarts(look: &Look, state: &State) -> Vec<u64> {
     };
     // runit counts nothing, and tells when it got its last order
     let ordered = ["ordered", "supervised"].iter().filter_map(|key| time::seconds(look.field(key))).max();
-    let first = ordered.map_or(look.boot, |at| at + ORDERED).max(look.now - RESTARTS);
+    let first = ordered.map_or(0, |at| at + ORDERED).max(look.boot).max(look.now - RESTARTS);
     let logged = look.log.iter().flat_map(|log| &log.starts).rev().copied();
     let all = since.into_iter().chain(logged.filter(|at| since.is_none_or(|since| *at < since - 200)));
     let all = all.take(look.field("NRestarts").parse().unwrap_or(usize::MAX).min(10)).filter(|at| *at > first);

@@ -7,7 +7,7 @@ use proptest::prelude::*;
 use super::{LastExit, read};
 use crate::base::BoxFuture;
 use crate::facts::testing::{Local, finish};
-use crate::facts::{Host, Unread};
+use crate::facts::{Host, Pod, Unread};
 
 const CONSUL_STOPPED: &str = include_str!("samples/consul-stopped.txt");
 const CONSUL_SNAPSHOT: &str = include_str!("samples/consul-snapshot.txt");
@@ -228,6 +228,20 @@ fn ordered_starts_are_no_restarts() {
     let look = runit(1, b'u', 0, 15, &["05:59:20", "05:59:40", "06:00:00"].map(start).concat());
     let restarts = |order: u32| ask(&[format!("ordered={}\n{look}", WRITTEN - order)]).restarts;
     assert_eq!([restarts(40), restarts(0)], [vec![15, 35], vec![]]);
+    let booted = format!("ordered={}\n{}", WRITTEN - 40, look.replace("uptime=900", "uptime=20"));
+    assert_eq!(ask(&[booted]).restarts, [15]);
+}
+
+#[test]
+fn end_with_the_node_is_no_crash() {
+    let starts = |reason: &str| {
+        let mut look = super::Look::parse(b"now=1\nuptime=1").unwrap();
+        let end = serde_json::json!({ "reason": reason, "startedAt": "2026-12-28T05:59:40Z" });
+        let (spec, status, words) = Default::default();
+        look.add(&Pod { spec, status, end, ordered: None, is_running: true, words, log: Ok(String::new()) });
+        look.log.unwrap().starts.len()
+    };
+    assert_eq!(["Error", "Unknown"].map(starts), [1, 0]);
 }
 
 #[test]
