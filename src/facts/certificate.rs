@@ -28,20 +28,30 @@ const FOR_CLIENTS: [ObjectIdentifier; 2] =
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Certificate {
+    /// The reason why it could not be read.
     pub error: Option<String>,
+    /// The common name of its subject.
     pub common_name: Option<String>,
+    /// The full name of its subject.
     pub subject: Option<String>,
+    /// The full name of its issuer.
     pub issuer: Option<String>,
     /// Its DNS names and IP addresses.
     pub names: Option<Vec<String>>,
+    /// The start of its validity, such as `2027-01-31T12:00:00Z`.
     pub not_before: Option<String>,
+    /// The end of its validity.
     pub not_after: Option<String>,
+    /// Whether it has expired, by the clock of the host.
     pub expired: Option<bool>,
+    /// The time until it expires.
     pub seconds_left: Option<i64>,
     /// Whether the clock of the host is between its two times.
     pub valid: Option<bool>,
+    /// Whether a client may log in with it.
     pub for_clients: Option<bool>,
-    /// This certificate and those after it. Empty if one of them cannot be read.
+    /// This certificate and those after it, each with `subject`, `issuer`, `key_id`, `issuer_key_id`, `not_after` and
+    /// `expired`. Empty if one of them cannot be read.
     pub chain: Vec<Link>,
 }
 

@@ -16,22 +16,29 @@ const LEAST_INODES: u64 = 10;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Volume {
+    /// The reason why some of this could not be read.
     pub error: Option<String>,
+    /// Whether the path exists.
     pub exists: Option<bool>,
     /// The path without links.
     pub path: Option<String>,
+    /// The owner of the path.
     pub owner: Option<String>,
     /// The mount point that holds the path itself.
     pub mount: Option<String>,
-    /// A mount point that should hold some of it, and is not mounted.
+    /// A mount point of `/etc/fstab` or a mount unit that should hold some of it, and is not mounted.
     pub unmounted: Option<String>,
+    /// A link to nothing, on the way to the path or in it.
     pub broken_link: Option<String>,
+    /// Whether the file system is mounted for writing.
     pub writable: Option<bool>,
+    /// The free space.
     pub free_bytes: Option<u64>,
-    /// `None` without a limit.
+    /// The free inodes; `None` without a limit.
     pub free_inodes: Option<u64>,
+    /// Whether less than 1 MiB or 10 inodes are left.
     pub full: Option<bool>,
-    /// A file that the user cannot read.
+    /// A file or folder there that `user` cannot read.
     pub denied: Option<String>,
 }
 

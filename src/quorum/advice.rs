@@ -11,7 +11,9 @@ pub(super) type Causes = BTreeMap<String, Vec<String>>;
 
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Advice {
+    /// `healthy`, `degraded`, `outage` or `unknown`.
     pub state: Health,
+    /// The state in a sentence or two.
     pub summary: String,
     /// Whether there is one leader, with enough voters to commit.
     pub leads: bool,
@@ -19,15 +21,21 @@ pub struct Advice {
     pub leader: Option<String>,
     /// The server whose configuration counts: the leader, or else the one with the newest copy.
     pub newest: Option<String>,
+    /// The number of voters that an election needs.
     pub majority: usize,
+    /// The members of the configuration that counts.
     pub members: Vec<Member>,
     /// The members that are no host of the readings, and do not answer.
     pub gone: Vec<Member>,
-    /// The servers that a forced quorum keeps, and those that it fences.
+    /// The servers that a forced quorum keeps.
     pub survivors: Vec<String>,
+    /// The servers that it fences; never outsiders or observers.
     pub lost: Vec<String>,
+    /// The servers, sorted into groups.
     pub are: Groups,
+    /// A row for each server, for the output `hosts` of a survey.
     pub table: Vec<Row>,
+    /// The hosts of each cause and each obstacle, by its code. The part `raft/causes` has the messages.
     pub causes: Causes,
     /// The name of the mildest way that is advised.
     pub next: Option<&'static str>,
@@ -47,6 +55,7 @@ pub struct Advice {
     pub force: Way,
     /// Restore a backup.
     pub restore: Way,
+    /// The advice for a duty.
     pub fence: Fence,
     /// The hosts whose writes each way may lose, by its name.
     pub at_risk: BTreeMap<&'static str, Vec<String>>,
@@ -85,14 +94,18 @@ pub enum Health {
 pub struct Way {
     /// `first` and `later`. Empty if this way is not advised.
     pub hosts: Vec<String>,
+    /// The servers to stop beforehand.
     pub stop: Vec<String>,
     /// The copies that may be overruled.
     pub backup: Vec<String>,
+    /// The servers to act on together. If the copies differ, they are so few that only the newest can win.
     pub first: Vec<String>,
+    /// The servers to act on one by one, once a leader commits.
     pub later: Vec<String>,
     /// The servers that may have acknowledged writes which the cluster will lack.
     pub loses: Vec<String>,
-    /// Those of them that can be reached and are newer, of another history, or unknown.
+    /// Those of them that can be reached and are newer, of another history, or unknown. A run needs `discard_data` for
+    /// them.
     pub gives_up: Vec<String>,
     /// The servers that an election leaves out, since they cannot be reached or read. They may have the last writes if other disks went back in time.
     pub silent: Vec<String>,
@@ -100,6 +113,7 @@ pub struct Way {
     pub warning: String,
     /// Why a quorum is not forced.
     pub refused: Option<Refusal>,
+    /// The `server`, `index` and `term` if a forced quorum starts from a snapshot. Only `inspect` advises that.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub from_snapshot: Option<FromSnapshot>,
 }
@@ -128,6 +142,7 @@ pub enum Refusal {
     NoData,
     /// A copy cannot be read.
     Unread,
+    /// Each of two copies may have writes that the other lacks.
     TwoHistories,
     /// A server that cannot be asked may still vote.
     MayRun,
@@ -146,35 +161,56 @@ pub enum Refusal {
 /// The late fence of lost servers that have returned.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Fence {
+    /// The servers to fence.
     pub hosts: Vec<String>,
     /// Those that have, or may have, entries beyond the copy that the recovery kept.
     pub loses: Vec<String>,
     /// Of these, the ones with an entry that the kept copy has with another content.
     pub differ: Vec<String>,
+    /// The possible loss, in words.
     pub warning: String,
+    /// The reason not to fence: `no_leader` or `needed`.
     pub refused: Option<Refusal>,
 }
 
-/// The servers, sorted by what they are. `docs/quorum.md` explains each.
+/// The servers, sorted by what they are.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Groups {
+    /// Client agents, and servers of other clusters.
     pub outsiders: Vec<String>,
+    /// Servers that SSH does not reach.
     pub silent: Vec<String>,
+    /// Silent servers whose Raft port answers.
     pub alive: Vec<String>,
+    /// Servers without an obstacle.
     pub able: Vec<String>,
+    /// Servers that a partition cuts off.
     pub cut: Vec<String>,
+    /// Servers whose last entry is known.
     pub read: Vec<String>,
+    /// Servers without an entry.
     pub empty: Vec<String>,
+    /// Servers with a corrupt copy.
     pub damaged: Vec<String>,
+    /// Servers whose copy cannot be read.
     pub unknown: Vec<String>,
+    /// Servers outside the cluster that are newer, or of another history.
     pub ahead: Vec<String>,
+    /// Servers that a fellow member has dropped in a later configuration. No way is advised while one of them leads.
     pub stale: Vec<String>,
+    /// Servers in the configuration.
     pub members: Vec<String>,
+    /// Members with a vote.
     pub voters: Vec<String>,
+    /// Members with a new address.
     pub moved: Vec<String>,
+    /// Servers that lead.
     pub leaders: Vec<String>,
+    /// Servers that know a leader.
     pub led: Vec<String>,
+    /// Servers that know a leader, have not moved, and have their vote.
     pub working: Vec<String>,
+    /// Servers that elect a leader once all of them run.
     pub electors: Vec<String>,
 }
 

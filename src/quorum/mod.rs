@@ -1,4 +1,4 @@
-//! Reasons about a Raft cluster: from the readings of its servers to its state, the causes and the ways on.
+//! Reasons about a Raft cluster: from the readings of its servers to its state, the causes and the possible recoveries.
 //!
 //! [`advise`] is pure, and knows no product. It uses nothing else of the crate, so that `make quorums-red` can build it alone.
 //! `docs/quorum.md` has the rules and the assumptions.

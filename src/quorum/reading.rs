@@ -53,6 +53,7 @@ pub enum MovedVotes {
     Always,
     /// It dials the others. So two servers that have both moved cannot talk, and no leader can send it a snapshot.
     WithUnmoved,
+    /// It has no vote at a new address; the default.
     #[default]
     Never,
 }
@@ -62,24 +63,30 @@ pub enum MovedVotes {
 #[serde(deny_unknown_fields)]
 #[expect(clippy::struct_excessive_bools, reason = "they are keys of the language")]
 pub struct Reading {
+    /// The name of the host.
     pub name: String,
+    /// The state of the server.
     pub state: State,
     /// Its ID in Raft.
     pub id: Option<String>,
-    /// The address at which it listens for Raft now.
+    /// The address at which it listens for Raft now; for a silent host, the best guess.
     pub address: Option<String>,
+    /// Its role; `server` by default.
     #[serde(default)]
     pub role: Role,
     /// The address or ID of the leader that it knows.
     pub leader: Option<String>,
+    /// Its log, as the fact `raft_log` gives it; unknown by default.
     #[serde(default)]
     pub log: Log,
-    /// The index of its latest configuration. With it, copies are found that the cluster has gone on without.
+    /// The index of its latest configuration. It shows which servers the cluster has dropped.
     pub since: Option<u64>,
-    /// The checksums of its last entries, for a duty.
+    /// The checksums of its last entries, for a duty. If one differs from the kept copy's at the same term and index, its
+    /// fence loses writes.
     #[serde(default)]
     pub checksums: Vec<Checksums>,
-    /// Its last entry when a recovery began that set copies aside.
+    /// The `term` and `index` that `raft/note-last-entry` has left. No quorum is forced if no copy reaches that entry, or
+    /// if the note is unreadable.
     pub noted: Option<Note>,
     /// Digests by name. Two copies with different digests under one name have different histories.
     #[serde(default)]
@@ -100,17 +107,20 @@ pub struct Reading {
     /// Whether the product keeps it from joining a working cluster with this data.
     #[serde(default)]
     pub too_old: bool,
+    /// The Raft addresses that it has tried, as the lists `open`, `silent`, `refused`, `not_down` and `untried`.
     #[serde(default)]
     pub ports: Ports,
-    /// The result of a consistent read through it, asked as a client would.
+    /// The result of a consistent read through it: `ok`, `hung` or `refused`. The state `healthy` requires it.
     pub serves: Option<Serves>,
-    /// Whether `address` is only what the inventory or the others say.
+    /// Whether `address` is only a guess. If such a server has the newest copy and seems to have moved, no quorum is
+    /// forced.
     #[serde(default)]
     pub address_guessed: bool,
-    /// Whether its data cannot be moved aside, as on a disk that hangs or is read-only.
+    /// Whether its data cannot be moved aside, as on a read-only disk. No quorum is forced that would have to fence it.
     #[serde(default)]
     pub unfenceable: bool,
-    /// Whether it is silent though its disk is known to exist, as a stopped pod on a node that works.
+    /// Whether it is silent though its disk is known to exist, as with a stopped pod. No quorum is forced until a person
+    /// names `lost`.
     #[serde(default)]
     pub parked: bool,
 }
@@ -132,6 +142,7 @@ pub enum State {
 #[derive(Clone, Copy, Debug, Default, Deserialize, Serialize, PartialEq, Eq)]
 #[serde(rename_all = "snake_case")]
 pub enum Role {
+    /// It is meant to vote.
     #[default]
     Server,
     /// It has a copy, and is meant not to vote.

@@ -28,19 +28,23 @@ const READINGS: usize = 4;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct EtcdLog {
+    /// The state of the log.
     pub state: LogState,
-    /// Set exactly if the state is unknown.
+    /// The reason why the state is unknown.
     pub error: Option<String>,
-    /// Set exactly if the state is damaged.
+    /// The reason why the log is damaged.
     pub damage: Option<String>,
     /// Whether `member` is a file, with which etcd cannot start. The state is then empty.
     pub fenced: Option<bool>,
+    /// The cluster's ID, in hex.
     pub cluster: Option<String>,
+    /// The member's ID, in hex.
     pub member: Option<String>,
     /// The term of the last entry.
     pub term: Option<u64>,
+    /// The index of the last entry.
     pub index: Option<u64>,
-    /// The first entry that was read of each of the last terms.
+    /// The start of each of the last 64 terms, as `{ term, index }`.
     pub terms: Vec<Point>,
     /// The last index that is known to be committed.
     pub commit: Option<u64>,
@@ -53,9 +57,9 @@ pub struct EtcdLog {
     /// The first bytes of the first entry with data of each of the last terms, by `TERM@INDEX`. They differ if disks went
     /// back in time, and a term was elected twice.
     pub marks: std::collections::BTreeMap<String, String>,
-    /// The committed entries that were read and remove a member, by its ID.
+    /// The `{ term, index }` of each committed entry that removes a member, by the member's ID.
     pub removed: std::collections::BTreeMap<String, Point>,
-    /// The latest configuration.
+    /// The latest configuration, as a list of `{ id, name, urls, learner }`.
     pub members: Option<Vec<Member>>,
     /// Whether the database has data and is intact.
     pub db: Option<bool>,
@@ -67,7 +71,9 @@ pub struct EtcdLog {
     pub started: Option<bool>,
     /// The bytes of the WAL, the snapshots and the database.
     pub size: Option<u64>,
+    /// The bytes of the database.
     pub db_size: Option<u64>,
+    /// Records that promote the member and commit its whole log, with their place: `{ file, offset, base64 }`.
     pub takeover: Option<Takeover>,
 }
 

@@ -10,6 +10,7 @@ pub struct LastExit {
     pub error: Option<String>,
     /// Whether its last start ended by itself with an error. False if it was stopped or killed, or has run since.
     pub failed: Option<bool>,
+    /// The exit code, if the supervisor keeps it.
     pub code: Option<i32>,
     /// The signal that ended it, such as `KILL`.
     pub signal: Option<String>,
@@ -19,10 +20,11 @@ pub struct LastExit {
     pub lines: Vec<String>,
     /// The error in one line, if it failed.
     pub reason: Option<String>,
-    /// The errors and warnings of the last two minutes, the most repeated error first.
+    /// Up to 10 errors and repeated warnings of the last two minutes, the most repeated error first.
     pub errors: Vec<String>,
     /// The seconds since each restart that its supervisor has made by itself in the last hour, latest first.
     pub restarts: Vec<u64>,
+    /// Its memory limit, in words.
     pub memory_limit: Option<String>,
     /// The limit after which systemd no longer starts it, if that is reached.
     pub start_limit: Option<String>,

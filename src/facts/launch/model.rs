@@ -28,11 +28,15 @@ pub struct Launch {
     pub error: Option<String>,
     /// Whether a process or a service was found.
     pub found: Option<bool>,
+    /// Whether it has a process.
     pub running: Option<bool>,
+    /// The ID of that process.
     pub pid: Option<u32>,
+    /// The age of that process.
     pub age_seconds: Option<u64>,
     /// `systemd`, `runit`, `openrc`, `s6`, `init`, `podman`, `docker`, `kubelet` or `kubernetes`; `None` if no service runs it.
     pub supervisor: Option<String>,
+    /// The name of the service, without `.service`.
     pub service: Option<String>,
     /// systemd's `Type`.
     pub unit_type: Option<String>,
@@ -46,12 +50,13 @@ pub struct Launch {
     pub container: Option<String>,
     /// `/proc/PID/root`, if it runs in another mount namespace.
     pub root: Option<String>,
+    /// The user that it runs as.
     pub user: Option<String>,
     /// Its working directory, as it sees it.
     pub folder: Option<String>,
     /// The program, as the host can run it; `None` if it is not installed there.
     pub program: Option<String>,
-    /// A file, or `journal:UNIT`.
+    /// A file, `journal:UNIT` or `container:`.
     pub log: Option<String>,
     /// The services of the other servers that were found; an empty string for one without a service.
     pub others: Vec<String>,

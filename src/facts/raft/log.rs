@@ -12,27 +12,30 @@ use crate::facts::{Fault, LogState};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct RaftLog {
+    /// The state of the log.
     pub state: LogState,
-    /// Set exactly if the state is unknown.
+    /// The reason why the state is unknown.
     pub error: Option<String>,
-    /// Set exactly if the state is damaged.
+    /// The reason why the log is damaged.
     pub damage: Option<String>,
     /// `raft.db` or `wal`.
     pub store: Option<String>,
     /// The term of the last entry or snapshot; 0 if it is empty.
     pub term: Option<u64>,
+    /// The index of the last entry. A damaged log has its term and index if they could still be read.
     pub index: Option<u64>,
-    /// The first entry that was read of each of the last terms; empty unless the state is read.
+    /// The start of each of the last 64 terms, as `{ term, index }`; empty unless the state is read. Only 1 MiB of entries
+    /// before the snapshot is read.
     pub terms: Vec<Point>,
-    /// The checksums of the last entries that were read.
+    /// On request, the CRC-32C of each command in the last 2,048 entries that were read, as `{ term, index, crc }`.
     pub checksums: Vec<Checksums>,
-    /// The latest configuration; empty if the log has none, as under Raft protocol 2.
+    /// The latest configuration, as a list of `{ id, address, voter }`; empty under Raft protocol 2.
     pub servers: Option<Vec<Server>>,
     /// The index of that configuration.
     pub since: Option<u64>,
     /// The index of the newest snapshot, or the last one that the state file has applied.
     pub applied: Option<u64>,
-    /// That snapshot or state, if it is sound.
+    /// The `term`, `index`, `servers` and `since` of that snapshot or state, if it is sound.
     pub floor: Option<Floor>,
     /// Whether a `peers.json` waits for the next start.
     pub pending: Option<bool>,

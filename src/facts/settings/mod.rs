@@ -31,6 +31,7 @@ const MAX_SHOWN: usize = 3;
 pub struct Settings {
     /// The reason why some source could not be read.
     pub error: Option<String>,
+    /// The fact `launch` of this server.
     pub launch: Launch,
     /// Every name of the query; null if it is not set, or, with an error, not known.
     pub values: serde_json::Map<String, serde_json::Value>,
@@ -40,6 +41,7 @@ pub struct Settings {
     pub folders: Vec<String>,
     /// Whether the default files were used.
     pub defaults: bool,
+    /// The name of the host.
     pub hostname: Option<String>,
     /// The IP addresses of the host, each with its `interface` and `ip`. Loopback is left out.
     pub addresses: Vec<Address>,

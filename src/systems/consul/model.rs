@@ -25,17 +25,23 @@ pub enum Way {
     Settings,
     /// The same, before any change of the servers `changed`.
     Change,
+    /// Adds the servers `new`.
     Add,
+    /// Takes the servers `failed` out of Raft.
     Remove,
+    /// Restores a snapshot.
     Restore,
-    /// Chooses the servers whose logs only a start can show.
+    /// Chooses the servers among `left` whose logs only a start can show.
     Ask,
-    /// Reads such a server while it runs alone.
+    /// With `again`: reads such a server while it runs alone.
     Answer,
-    /// Orders a start, from what `ask` and `answer` have read.
+    /// With `again`: orders the start of `left`, so that the newest copy wins.
     Start,
+    /// Lets the servers `failed` come back, if need be without data.
     Rejoin,
+    /// Forces a quorum without `lost`. The output `forced` has the `question` and the `peers`.
     Force,
+    /// With `again`: judges a lost server that is back. The output `late` says whether a fence is `due`.
     Fence,
 }
 
@@ -338,6 +344,7 @@ impl Cluster {
 
 #[derive(Default, Serialize)]
 pub struct Targets {
+    /// The reachable servers.
     pub up: Vec<String>,
     /// The servers that know a leader, without those that the run is about.
     pub following: Vec<String>,
@@ -347,12 +354,15 @@ pub struct Targets {
     pub too_old: Vec<String>,
     /// The servers that stop while the unknown copies are asked.
     pub paused: Vec<String>,
+    /// The servers that start alone, to tell their last entry.
     pub to_ask: Vec<String>,
     /// The newest copy, if it can only be read while it runs and no start can elect it.
     pub to_keep_running: Vec<String>,
+    /// The servers to stop before a start or a rejoin.
     pub to_stop: Vec<String>,
     /// The servers that start together.
     pub first: Vec<String>,
+    /// The servers that elect the leader.
     pub electors: Vec<String>,
     /// The servers that vote in the end.
     pub returning: Vec<String>,

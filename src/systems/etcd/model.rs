@@ -12,12 +12,19 @@ use crate::systems::words::Messages;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Way {
+    /// Reads only the settings. The programs of each reachable host must answer.
     Settings,
+    /// Starts members, which must form one cluster and be able to elect a leader.
     Start,
+    /// Replaces `member`. The cluster must work without it.
     Replace,
+    /// Frees space. It needs a leader, room, and no alarm CORRUPT.
     Compact,
+    /// Makes a new cluster from the newest copy, if no start would do.
     Force,
+    /// Makes a new cluster from a backup.
     Restore,
+    /// Fences a former member that the new cluster does not need.
     Fence,
 }
 
@@ -123,20 +130,35 @@ pub struct Cluster {
 
 #[derive(Clone, Default, Serialize)]
 pub struct Targets {
+    /// The member with the newest copy.
     pub best: Option<String>,
+    /// The member through which refloat works.
     pub guide: Option<String>,
+    /// The unreachable hosts.
     pub silent: Vec<String>,
+    /// The hosts of this cluster that were read.
     pub known: Vec<String>,
+    /// The members that have their data.
     pub intact: Vec<String>,
+    /// The learners; in a start, those to promote.
     pub learners: Vec<String>,
+    /// The members that a start brings back.
     pub returning: Vec<String>,
+    /// The members with a new address.
     pub moved: Vec<String>,
+    /// The members that start together.
     pub first: Vec<String>,
+    /// The members to stop before a start or a replacement.
     pub to_stop: Vec<String>,
+    /// The copies that a start may overrule.
     pub to_back_up: Vec<String>,
+    /// The members whose writes may be lost.
     pub given_up: Vec<String>,
+    /// The host that joins, or the hosts of a new cluster.
     pub fresh: Vec<String>,
+    /// The members to compact, or the hosts of a new cluster.
     pub working: Vec<String>,
+    /// The members that must take a write at the end.
     pub serving: Vec<String>,
 }
 

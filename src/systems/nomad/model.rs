@@ -19,16 +19,27 @@ pub(super) const PRODUCT: Product = Product {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Way {
+    /// Reads only the settings. All servers must be of one region, unless `mixed` is set.
     Settings,
+    /// Requires one leader.
     Proof,
+    /// Chooses the `named` servers whose logs only a start can show.
     Ask,
+    /// With `again` after `ask`: orders a start, if that is enough.
     Start,
+    /// Adds the `named` servers, which must be new. It needs a leader.
     Add,
+    /// Lets the `named` servers come back, with or without their data. It needs a leader.
     Rejoin,
+    /// Takes the `named` servers out of Raft. It needs a leader.
     Remove,
+    /// Gives the only voter its new address.
     Readdress,
+    /// Forces a quorum.
     Force,
+    /// Judges a lost server that is back.
     Fence,
+    /// Restores a snapshot.
     Restore,
 }
 
@@ -195,21 +206,31 @@ pub struct Cluster {
     pub late: fence::Late,
 }
 
-/// `docs/inspect.md` explains each.
 #[derive(Default, Serialize)]
 pub struct Targets {
+    /// The server that the others join.
     pub guide: Option<String>,
     /// The server that starts before a restore, empty, to show that no cluster is in reach.
     pub scout: Option<String>,
+    /// The servers that must vote in the end.
     pub awaited: Vec<String>,
+    /// The servers that already know the leader.
     pub following: Vec<String>,
+    /// The servers that must know no leader.
     pub leaderless: Vec<String>,
+    /// The servers that stop while the unknown copies are asked.
     pub paused: Vec<String>,
+    /// The servers that start alone, to tell their last entry.
     pub to_ask: Vec<String>,
+    /// The servers to stop. A rejoin moves their data aside.
     pub to_stop: Vec<String>,
+    /// The servers that start together.
     pub first: Vec<String>,
+    /// The servers that start once there is a leader.
     pub later: Vec<String>,
+    /// The servers to start that Raft no longer has.
     pub removed: Vec<String>,
+    /// The servers whose writes a rejoin may lose.
     pub given_up: Vec<String>,
     #[serde(flatten)]
     pub force: force::Targets,

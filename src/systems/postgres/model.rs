@@ -5,14 +5,23 @@ use serde_json::Value as Json;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Way {
+    /// Reads the servers, and compares nothing. It refuses if a question to a host fails.
     Read,
+    /// Finds the other servers.
     Members,
+    /// Starts stopped servers.
     Start,
+    /// Changes whether commits wait for a standby.
     Synchronous,
+    /// Makes a server a standby again.
     Rejoin,
+    /// Chooses the standby to promote. The runbook itself must ask whether a primary runs.
     Failover,
+    /// With `again`: refuses if another standby has more by now, or the old primary answers.
     Promote,
+    /// With `again`: refuses if the new primary cannot be read.
     Promoted,
+    /// With `again`, in a duty: refuses if the returned server may be the only primary, or have the best copy.
     Fence,
 }
 
@@ -246,16 +255,28 @@ pub struct Cluster {
 
 #[derive(Default, Serialize)]
 pub struct Targets {
+    /// The reachable hosts.
     pub up: Vec<String>,
+    /// The unreachable hosts.
     pub silent: Vec<String>,
+    /// The hosts that have the server installed.
     pub installed: Vec<String>,
+    /// The servers with a copy of the data.
     pub copies: Vec<String>,
+    /// The primary.
     pub leader: Option<String>,
+    /// The standby to promote.
     pub candidate: Option<String>,
+    /// The server that lends its `primary_conninfo` to a rejoin.
     pub donor: Option<String>,
+    /// The other standbys in a failover.
     pub followers: Vec<String>,
+    /// The servers to start.
     pub to_start: Vec<String>,
+    /// The standbys to point at the new primary.
     pub to_point: Vec<String>,
+    /// The servers to fence.
     pub to_fence: Vec<String>,
+    /// The standbys that must follow in the end.
     pub to_await: Vec<String>,
 }

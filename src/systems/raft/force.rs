@@ -60,6 +60,7 @@ pub struct Forced {
 
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Targets {
+    /// The survivor with the newest copy; in a restore of Vault, the server that gets the snapshot.
     pub newest: Option<String>,
     /// The lost servers that can be reached.
     pub fenceable: Vec<String>,

@@ -18,13 +18,21 @@ pub const PRODUCT: Product = Product {
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Way {
+    /// Reads only the settings. Params: `will_change`, `needs_raft`.
     Settings,
+    /// Starts and unseals servers. Param: `only`.
     Start,
+    /// Gives the only voter its new address.
     Readdress,
+    /// Lets servers join. Params: `joining`, `discard_data`.
     Rejoin,
+    /// Takes servers out of Raft. Param: `ids`.
     Remove,
+    /// Forces a quorum. Params: `lost`, `unlisted`, `allow_outsider`, `discard_data`.
     Force,
+    /// Restores a snapshot. Params: `lost`, `discard_data`.
     Restore,
+    /// Judges a lost server that is back, in the output `late`. Param: `restored`, the `meta.json` of a snapshot.
     Fence,
 }
 
@@ -61,17 +69,25 @@ pub struct Cluster {
     pub late: fence::Late,
 }
 
-/// `docs/inspect.md` explains each.
 #[derive(Default, Serialize)]
 pub struct Targets {
+    /// The reachable servers.
     pub up: Vec<String>,
+    /// The servers to unseal; for `remove`, the active server.
     pub waking: Vec<String>,
+    /// Those of them that wait for an active server.
     pub later: Vec<String>,
+    /// The servers that stay sealed.
     pub left: Vec<String>,
+    /// The members whose copy is unknown.
     pub unread: Vec<String>,
+    /// The servers to stop before a start.
     pub to_stop: Vec<String>,
+    /// The servers of which one will be active.
     pub may_lead: Vec<String>,
+    /// The servers that do not get the snapshot in a restore.
     pub others: Vec<String>,
+    /// The server to join.
     pub contact: Option<String>,
     #[serde(flatten)]
     pub force: force::Targets,
