@@ -192,23 +192,11 @@ fn every_key_is_explained_and_the_keys_of_runbooks_are_shown() {
     let (env, none) = (TestEnv::with_runbook(""), [] as [&String; 0]);
     let runbook = keys(&env, "runbook");
     assert!(runbook.len() > 100, "{runbook:?}");
-    let reference = manual::read("docs/language.md").text + &manual::read("docs/facts.md").text;
-    assert_eq!(missing(&runbook, &reference), none, "docs/language.md or docs/facts.md explains each key");
-    for (of, page) in [
-        ("drill", "drills"),
-        ("test", "testing"),
-        ("kit", "labs"),
-        ("inventory", "inventories"),
-        ("config", "notifications"),
-    ] {
-        let keys = keys(&env, of);
-        let mut text = manual::read(&format!("docs/{page}.md")).text;
-        if of == "drill" {
-            // `expect` is the same as in a test
-            text += &manual::read("docs/testing.md").text;
-            text += &manual::read("docs/outages.md").text;
-        }
-        assert_eq!(missing(keys.difference(&runbook), &text), none, "{of}");
+    let reference = manual::read("docs/keys.md").text + &manual::read("docs/language.md").text;
+    assert_eq!(missing(&runbook, &reference), none, "docs/keys.md or docs/language.md explains each key");
+    let others = manual::read("docs/file-keys.md").text + &manual::read("docs/drills.md").text;
+    for of in ["drill", "test", "kit", "inventory", "config", "serve"] {
+        assert_eq!(missing(keys(&env, of).difference(&runbook), &others), none, "{of}");
     }
     let pages = ["docs/writing-runbooks.md", "docs/facts.md"].map(manual::read);
     let examples: String = pages.iter().flat_map(Page::blocks).map(|(_, text)| text).collect();
@@ -255,10 +243,10 @@ fn reason_codes_are_listed() {
 }
 
 #[test]
-fn readme_links_every_page() {
-    let readme = manual::read("README.md").text;
-    for page in manual::all().iter().filter(|page| page.name != "README.md") {
-        assert!(readme.contains(&format!("]({})", page.name)), "{}", page.name);
+fn readme_links_every_section() {
+    let (readme, contents) = (manual::read("README.md").text, manual::read("docs/SUMMARY.md").text);
+    for section in contents.lines().skip(1).filter_map(|line| line.strip_prefix("# ")) {
+        assert!(readme.contains(&format!("](docs/SUMMARY.md#{})", anchor(section))), "{section}");
     }
 }
 
@@ -275,4 +263,20 @@ fn contents_link_every_page() {
 fn changelog_has_this_version() {
     let heading = concat!("## ", env!("CARGO_PKG_VERSION"));
     assert!(manual::read("CHANGELOG.md").prose().contains(&heading), "CHANGELOG.md lacks `{heading}`");
+}
+
+#[test]
+fn changelog_is_short() {
+    for version in manual::read("CHANGELOG.md").text.split("\n## ") {
+        assert!(version.lines().count() <= 60, "over 60 lines: {:?}", version.lines().next());
+    }
+}
+
+/// Counts as `wc -w` does, without the command reference and the generated tables.
+#[test]
+fn manual_is_short() {
+    let generated = Regex::new(r"(?s)<!-- \w+ -->.*?<!-- end of \w+ -->").expect("a pattern");
+    let pages = manual::all().into_iter().filter(|page| page.name != "docs/reference.md");
+    let words: usize = pages.map(|page| generated.replace_all(&page.text, "").split_whitespace().count()).sum();
+    assert!(words <= 60_000, "{words} words");
 }

@@ -7,7 +7,6 @@ use std::fs;
 use crate::support::TestEnv;
 use crate::support::manual;
 
-const PAGE: &str = "docs/language.md";
 const EXPRESSIONS: [&str; 2] = ["Expressions", "Functions"];
 
 /// What the examples speak of.
@@ -63,8 +62,8 @@ fn every_key_has_a_valid_example() {
             .1,
     );
 
-    let page = manual::read(PAGE);
-    let examples: Vec<_> = page.examples().into_iter().filter(|(heading, _)| !EXPRESSIONS.contains(heading)).collect();
+    let page = manual::read("docs/keys.md");
+    let examples = page.examples();
     assert!(examples.len() > 100, "{examples:?}");
     let file = |n: usize, way: usize| format!("runbooks/doc/{n}-{way}.yaml");
     for (n, (_, example)) in examples.iter().enumerate() {
@@ -88,7 +87,7 @@ fn every_expression_is_true() {
     let mut runbook =
         "runbook: doc/true\nrisk: read-only\ntargets: { web_hosts: web }\nsteps:\n  - id: all\n    require:\n"
             .to_owned();
-    let page = manual::read(PAGE);
+    let page = manual::read("docs/language.md");
     let examples: Vec<_> = page.examples().into_iter().filter(|(heading, _)| EXPRESSIONS.contains(heading)).collect();
     assert!(examples.len() > 30, "{examples:?}");
     for (_, example) in examples {

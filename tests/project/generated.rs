@@ -1,7 +1,8 @@
-//! Checks the generated parts of the documentation: the command reference and the table of sizes.
+//! Checks the generated parts of the documentation: the command reference and the tables.
 
 use std::fmt::Write as _;
 use std::fs;
+use std::process::Command;
 
 use crate::support::TestEnv;
 use crate::support::manual;
@@ -51,4 +52,12 @@ fn the_reference_is_what_the_program_says() {
              REFLOAT_WRITE=1 cargo test --test all the_reference_is"
         );
     }
+}
+
+/// `REFLOAT_WRITE=1` writes them.
+#[test]
+fn tables_are_current() {
+    let script = manual::root().join("tests/manual/generate.py");
+    let output = Command::new("python3").arg(script).arg(TestEnv::bin()).output().expect("python3");
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
 }

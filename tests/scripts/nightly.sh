@@ -108,7 +108,7 @@ drills() { # SYSTEM I N
 
 worlds() { # I N
     ONLY=$(basename -s .sh tests/scripts/worlds/*.sh | grep -v '\.controller$' | part "$1" "$2" | paste -sd ,) \
-        MARKDOWN=docs/how-it-is-tested.md sh tests/scripts/worlds.sh
+        MARKDOWN=docs/results.md sh tests/scripts/worlds.sh
 }
 
 # A stuck outage is counted, and fails no piece: some always need a person.

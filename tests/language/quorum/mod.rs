@@ -1,4 +1,4 @@
-//! A model of Raft that checks `refloat::quorum::advise`, and shares no code with it. `docs/quorum.md` describes it.
+//! A model of Raft that checks `refloat::quorum::advise`, and shares no code with it. `docs/how-it-is-tested.md` describes it.
 //!
 //! `make quorums` builds this folder without the rest of the tests, so it uses nothing of them but the seed.
 
