@@ -6,7 +6,7 @@ lose() { echo "cannot keep the access list, extended attributes or label of $1: 
 
 # Sets `copier`.
 which_cp() {
-  [ -n "${copier-}" ] || case $(cp --version 2>&1) in
+  [ -n "${copier-}" ] || case $(LC_ALL=C cp --version 2>&1) in
   *GNU*) copier=gnu ;;
   *uutils*) copier=uutils ;;
   *) copier=plain ;;
@@ -45,7 +45,7 @@ not_widened() {
 
 # The SELinux label of a path, or nothing.
 label() {
-  has=$(stat -c %C -- "$1" 2>/dev/null) || has=
+  has=$(LC_ALL=C stat -c %C -- "$1" 2>/dev/null) || has=
   case $has in *:*:*) echo "$has" ;; esac
 }
 

@@ -307,14 +307,14 @@ said=$(sh -ec "$checker" validate "$staged" 2>&1 </dev/null) || { echo "\`valida
 const KEEP: &str = r#"
 keep() {
   if [ -d "$refloat_kept" ]; then :
-  elif [ ! -f "$path" ]; then (umask 077; exec mkdir -- "$refloat_kept")
+  elif [ ! -f "$path" ]; then (umask 077; LC_ALL=C; exec mkdir -- "$refloat_kept")
   else
     [ ! -e "$refloat_kept.new" ] || rm -rf -- "$refloat_kept.new"
-    (umask 077; exec mkdir -- "$refloat_kept.new")
+    (umask 077; LC_ALL=C; exec mkdir -- "$refloat_kept.new")
     not_widened "$path" "$dir"
     copy "$path" "$refloat_kept.new/was" -L
     label "$path" >"$refloat_kept.new/label"
-    mv -- "$refloat_kept.new" "$refloat_kept"
+    LC_ALL=C mv -- "$refloat_kept.new" "$refloat_kept"
   fi
   back_up
 }
@@ -336,7 +336,7 @@ if [ -n "${9-}" ]; then
 fi
 new=; [ -e "$path" ] || new=1
 linked
-mv -f -- "$staged" "$path"
+LC_ALL=C mv -f -- "$staged" "$path"
 [ -z "$new" ] || policy_label "$path"
 LC_ALL=C sync -- "$dir" 2>/dev/null || sync
 echo changed
@@ -419,8 +419,9 @@ elif same; then echo same
 elif [ -e "$path" ]; then
   room
   linked
-  echo "replace $(stat -c 'mode %a, owner %U, group %G, %s bytes' -- "$path")"
-  [ "$(stat -c %s -- "$path")" -gt 65536 ] || cat -- "$path" 2>/dev/null || :
+  was=$(LC_ALL=C stat -c 'mode %a, owner %U, group %G, %s' -- "$path")
+  echo "replace $was bytes"
+  [ "${was##* }" -gt 65536 ] || LC_ALL=C cat -- "$path" 2>/dev/null || :
 else room; echo create; fi
 "#;
 

@@ -64,7 +64,7 @@ u=${4-$1} g=${5-$2}
 [ "$u" = "$1" ] || chown "$u" -- "$staged"
 [ "$g" = "$2" ] || chgrp "$g" -- "$staged"
 if [ $# = 3 ]; then
-  chmod "${mode:-${new_mode:-0644}}" -- "$staged"
+  LC_ALL=C chmod "${mode:-${new_mode:-0644}}" -- "$staged"
 elif [ -z "$mode" ] || [ "${mode#0}" = "$6" ]; then
   copy_attributes "$path" "$staged"
 else

@@ -1,12 +1,17 @@
 //! Defines and parses the frame protocol between the controller and the runner.
 //!
-//! Requests go to the runner's stdin: a header line, sections of announced length (each ends in a newline that is not part
-//! of its content), and a trailer `. Q`. An incomplete or torn request never starts.
-//! - `ask Q TOKEN TIMEOUT LEN LENI`: the sections are the script and its stdin (encoded for `printf %b`)
-//! - `run Q KEY BOOT DEADLINE TIMEOUT GRACE TELL LEN LENI LINES IDLE`: the same sections, then lines `W PATH` (scratch),
-//!   `T TOKEN PATH` (the lock that this and all later requests must hold), `F PATH` or `J UNIT` (logs to take cursors of).
-//!   TELL requests an `S` frame; BOOT `=` means the boot in the greeting
-//! - `lock Q TOKEN OVER LEN`: the section is the owner. OVER is the run whose lock may be taken over, or `-`; `+` is like `-`
+//! Requests go to the runner's stdin, and begin with a header line. An incomplete or torn request never starts.
+//!
+//! `ask` and `run` have a body of LEN bytes: one line of shell, `{ NAME=VALUE …; return; }`, of which no part is valid alone.
+//! It sets the script `_B`, its stdin `_I` (encoded for `printf %b`), and `_end` to Q and the lengths of both.
+//! - `ask Q TOKEN TIMEOUT LEN`
+//! - `run Q KEY BOOT DEADLINE TIMEOUT GRACE TELL LEN IDLE`: the body also sets `_W` to lines `W PATH` (scratch), `_C` to lines
+//!   `F PATH` or `J UNIT` (logs to take cursors of), and `_T` to `TOKEN PATH` (the lock that this and all later requests
+//!   must hold). TELL requests an `S` frame; BOOT `=` means the boot in the greeting
+//!
+//! The other requests end with a line `. Q`.
+//! - `lock Q TOKEN OVER LEN`: a line of LEN bytes has the owner.
+//!   OVER is the run whose lock may be taken over, or `-`; `+` is like `-`
 //!   but refused at once unless the disk has room. Only a `lock` may be followed by another request in the same write
 //! - `cancel Q KEY GRACE`, `fence Q KEY`, `state Q KEY`
 //! - `forget Q [TOKEN]`, `leave Q [TOKEN]`, `hold Q [TOKEN]`, `reap Q [TOKEN]`: these also free the lock of TOKEN

@@ -52,7 +52,7 @@ pub(super) fn file(root: &str) -> String {
 
 /// The request line that tells the runner which lock to check.
 pub(super) fn line(root: &str, token: &str) -> String {
-    format!("T {token} {}", file(root))
+    format!("{token} {}", file(root))
 }
 
 /// A script that fails unless the lock has this token.

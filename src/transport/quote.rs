@@ -16,6 +16,11 @@ pub(super) fn word(text: &str) -> String {
     format!("'{}'", text.replace('\'', r"'\''"))
 }
 
+/// Quotes the value of an assignment in one line, for a runner.
+pub(super) fn value(text: &str) -> String {
+    word(text).replace('\n', "'$_nl'")
+}
+
 /// Encodes bytes for `printf %b`. The result is one line of printable ASCII, so it does not depend on how a shell handles
 /// binary data.
 pub(super) fn percent_b(bytes: &[u8]) -> String {
@@ -24,7 +29,7 @@ pub(super) fn percent_b(bytes: &[u8]) -> String {
         match byte {
             b'\\' => out.push_str("\\\\"),
             b'\n' => out.push_str("\\n"),
-            b' '..=b'~' => out.push(char::from(byte)),
+            b' '..=b'~' if byte != b'\'' => out.push(char::from(byte)),
             _ => {
                 let _ = write!(out, "\\0{byte:03o}");
             }

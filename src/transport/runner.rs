@@ -140,7 +140,7 @@ impl RunnerLink {
         self.open_for_requests()?;
         let user = self.user(work.user.as_deref());
         let token = self.fence(user.as_deref()).await?;
-        let (stdin, lines) = (quote::stdin(&work.stdin)?, lines(work)?);
+        let (stdin, (scratch, logs)) = (quote::stdin(&work.stdin)?, lines(work)?);
         let mut lease = self.pool.lease(&*self.opener, &user).await?;
         let spool = format!("{}/{}", lease.session.hello.spool, self.pool.run());
         let text = match work.text(&kept(&spool, &work.kept)) {
@@ -161,7 +161,8 @@ impl RunnerLink {
             idle: work.idle,
             text,
             stdin,
-            lines,
+            scratch,
+            logs,
             fence: token.map(|token| lock::line(&self.root, token)),
             sources: &work.cursors,
         };
@@ -504,13 +505,14 @@ fn kept(spool: &str, units: &[UnitKey]) -> String {
 }
 
 /// The request lines for scratch paths and log sources.
-fn lines(work: &Work) -> Result<Vec<String>, LinkError> {
+fn lines(work: &Work) -> Result<(String, String), LinkError> {
     let scratch = work.scratch.iter().map(|path| {
         if path.starts_with('/') && !path.contains(['\n', '\0']) {
-            Ok(format!("W {path}"))
+            Ok(format!("W {path}\n"))
         } else {
             Err(LinkError::NotStarted { reason: format!("{path:?} is not an absolute path") })
         }
     });
-    scratch.chain(work.cursors.iter().map(log::line)).collect()
+    let logs = work.cursors.iter().map(|source| log::line(source).map(|line| line + "\n"));
+    Ok((scratch.collect::<Result<_, _>>()?, logs.collect::<Result<_, _>>()?))
 }

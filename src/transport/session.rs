@@ -14,7 +14,7 @@ use super::channel::{Channel, MIXED, NoGreeting, not_linux};
 use super::frame::{self, Frame, Kept, Reader, WorkExit};
 use super::host_reader::Answer;
 use super::lock::{self, Locked, Ticket};
-use super::quote::word;
+use super::quote::{value, word};
 use super::work::Started;
 use super::{Connect, Facts, LinkError, Record, log};
 use crate::base::{crash, ids};
@@ -71,8 +71,10 @@ pub(super) struct Order<'a> {
     pub idle: Option<Duration>,
     pub text: String,
     pub stdin: String,
-    /// `W PATH`, `F PATH`, `J UNIT`.
-    pub lines: Vec<String>,
+    /// Lines `W PATH`.
+    pub scratch: String,
+    /// Lines `F PATH` and `J UNIT`.
+    pub logs: String,
     /// The lock that we must hold, formatted by [`lock::line`].
     pub fence: Option<String>,
     pub sources: &'a [log::LogSource],
@@ -172,8 +174,9 @@ impl Session {
     /// Builds the next request as an `ask`.
     async fn asking(&mut self, text: &str, stdin: &str, limit: Duration) -> Result<(String, Asked), LinkError> {
         let (number, token) = (self.next().await?, ids::nonce());
-        let header = format!("ask {number} {token} {} {} {}", centis(limit), section(text), section(stdin));
-        Ok((request(number, &header, &[text, stdin], ""), Asked { text: text.to_owned(), token, limit }))
+        let body = body(number, text, stdin, &[]);
+        let request = format!("ask {number} {token} {} {}\n{body}", centis(limit), body.len());
+        Ok((request, Asked { text: text.to_owned(), token, limit }))
     }
 
     /// The number of the next request. Drains any unread pipelined answer first.
@@ -227,11 +230,12 @@ impl Session {
     ) -> Result<(WorkExit, Option<(Vec<u8>, Vec<u8>)>), LinkError> {
         self.next().await?;
         let news = order.fence.filter(|fence| self.fence.as_ref() != Some(fence));
-        let lines: Vec<&String> = news.iter().chain(&order.lines).collect();
+        let more = [("_W", &*order.scratch), ("_C", &*order.logs), ("_T", news.as_deref().unwrap_or_default())];
+        let body = body(self.number, &order.text, &order.stdin, &more);
         // omit the runner's own boot ID, since the shell reads byte by byte
         let other_boot = order.boot.filter(|boot| *boot != self.hello.facts.boot_id);
-        let header = format!(
-            "run {} {} {} {} {} {} {} {} {} {} {}",
+        let request = format!(
+            "run {} {} {} {} {} {} {} {} {}\n{body}",
             self.number,
             order.key,
             other_boot.unwrap_or("="),
@@ -239,13 +243,10 @@ impl Session {
             centis(order.timeout),
             order.grace.as_secs().max(1),
             u8::from(started.is_some()),
-            section(&order.text),
-            section(&order.stdin),
-            lines.len(),
+            body.len(),
             order.idle.map_or(0, centis)
         );
-        let lines = lines.into_iter().fold(String::new(), |all, line| all + line + "\n");
-        self.send(&header, &[&order.text, &order.stdin], &lines).await?;
+        self.write(&request).await?;
         self.fence = news.or_else(|| self.fence.take());
         let limit = order.timeout.saturating_add(order.grace).saturating_add(SLACK);
         let mut started = started;
@@ -315,7 +316,7 @@ impl Session {
     /// Builds the next request as a `lock`.
     async fn locking(&mut self, ticket: &Ticket, over: &str) -> Result<String, LinkError> {
         let (number, owner) = (self.next().await?, ticket.owner.replace(|c: char| c.is_control(), " "));
-        Ok(request(number, &format!("lock {number} {} {over} {}", ticket.token, section(&owner)), &[&owner], ""))
+        Ok(format!("lock {number} {} {over} {}\n{owner}\n. {number}\n", ticket.token, owner.len() + 1))
     }
 
     async fn locked(&mut self, ticket: &Ticket, frame: Frame) -> Result<Locked, LinkError> {
@@ -356,10 +357,10 @@ impl Session {
         Ok(Record::Ended { exit: ended.exit })
     }
 
-    /// Sends a request without sections, and reads one frame.
+    /// Sends a request without a body, and reads one frame.
     pub(super) async fn plain(&mut self, op: &str, words: &str, limit: Duration) -> Result<Frame, LinkError> {
-        self.next().await?;
-        self.send(format!("{op} {} {words}", self.number).trim_end(), &[], "").await?;
+        let number = self.next().await?;
+        self.write(&format!("{op} {number} {words}\n. {number}\n")).await?;
         let frame = timeout(limit.saturating_add(SLACK), self.frame()).await.map_err(|_| silent())??;
         self.in_step = true;
         Ok(frame)
@@ -380,10 +381,6 @@ impl Session {
         frame::parse(&line, &self.nonce, self.number)
     }
 
-    async fn send(&mut self, header: &str, sections: &[&str], lines: &str) -> Result<(), LinkError> {
-        self.write(&request(self.number, header, sections, lines)).await
-    }
-
     async fn write(&mut self, text: &str) -> Result<(), LinkError> {
         self.in_step = false;
         crash::point("before a request");
@@ -397,18 +394,14 @@ impl Session {
     }
 }
 
-/// Encodes a request for the wire.
-fn request(number: u64, header: &str, sections: &[&str], lines: &str) -> String {
-    let mut text = String::with_capacity(header.len() + sections.iter().map(|s| s.len() + 1).sum::<usize>() + 32);
-    text.push_str(header);
-    text.push('\n');
-    for part in sections.iter().filter(|part| !part.is_empty()) {
-        text.push_str(part);
-        text.push('\n');
+/// Encodes the body of a request. Empty variables are left out.
+fn body(number: u64, text: &str, stdin: &str, more: &[(&str, &str)]) -> String {
+    let mut line = "{ ".to_owned();
+    for (name, text) in [("_B", text), ("_I", stdin)].iter().chain(more).filter(|(_, text)| !text.is_empty()) {
+        let _ = write!(line, "{name}={} ", value(text));
     }
-    text.push_str(lines);
-    let _ = writeln!(text, ". {number}");
-    text
+    let _ = writeln!(line, "_end='{number} {} {}'; return; }}", text.len(), stdin.len());
+    line
 }
 
 fn greeting(line: &[u8], nonce: &str) -> Option<Hello> {
@@ -433,11 +426,6 @@ fn greeting(line: &[u8], nonce: &str) -> Option<Hello> {
 /// Converts to hundredths of a second, clamped between 1 and a few centuries so that no shell's arithmetic overflows.
 fn centis(time: Duration) -> u64 {
     u64::try_from(time.as_millis() / 10).unwrap_or(u64::MAX).clamp(1, 1_000_000_000_000)
-}
-
-/// The length of a section on the wire: including its newline, or 0 if empty.
-fn section(text: &str) -> usize {
-    if text.is_empty() { 0 } else { text.len() + 1 }
 }
 
 fn silent() -> LinkError {

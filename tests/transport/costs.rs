@@ -82,8 +82,8 @@ fn a_command_takes_three_round_trips_and_a_further_one_takes_one() {
 fn a_file_that_is_in_place_is_not_committed() {
     let Some(sshd) = counting() else { return };
     let step = "  - { id: put, hosts: all, file: { path: HOME/app.conf, content: new, mode: \"0640\" } }\n";
-    assert_eq!(cost(&sshd, step), ("lock ask run run leave".to_owned(), 35));
-    assert_eq!(cost(&sshd, step), ("lock ask run reap".to_owned(), 25));
+    assert_eq!(cost(&sshd, step), ("lock ask run run leave".to_owned(), 27));
+    assert_eq!(cost(&sshd, step), ("lock ask run reap".to_owned(), 18));
     assert_eq!(fs::read_to_string(sshd.path("home/app.conf")).expect("the file"), "new");
 }
 

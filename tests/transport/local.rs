@@ -329,11 +329,13 @@ async fn a_request_that_is_cut_anywhere_starts_nothing() {
     let first = std::fs::read_to_string("/proc/1/stat").expect("the first process");
     let began = first.rsplit(") ").next().and_then(|rest| rest.split(' ').nth(19)).expect("its start");
     let boot = format!("{}.{began}", boot.trim());
-    let (lines, input) = ("W /nowhere/at all", "in\\nput");
-    let head = format!("run 1 key {boot} 0 500 1 1 {} {} 1 0", script.len() + 1, input.len() + 1);
-    let request = format!("{head}\n{script}\n{input}\n{lines}\n. 1\n");
-    let send = |request: &str| {
-        let mut child = std::process::Command::new("/bin/sh")
+    let request = |script: &str| {
+        let (text, length) = (script.replace('\n', "'$_nl'"), script.len());
+        let body = format!("{{ _B='{text}' _I='input' _W='W /nowhere/at all'$_nl _end='1 {length} 5'; return; }}\n");
+        format!("run 1 key {boot} 0 500 1 1 {} 0\n{body}", body.len())
+    };
+    let send = |shell: &str, request: &str| {
+        let mut child = std::process::Command::new(shell)
             .arg("-s")
             .env("HOME", dir.path())
             .stdin(std::process::Stdio::piped())
@@ -348,21 +350,22 @@ async fn a_request_that_is_cut_anywhere_starts_nothing() {
         drop(input);
         child.wait().expect("its end");
     };
-    for cut in (0..request.len() - 1).step_by(3).chain([request.len() - 2]) {
-        send(&request[..cut]);
-        assert!(!effect.exists(), "cut at {cut} of {}", request.len());
-    }
-    // a long text is read in blocks
-    let long = format!("{script}\n#{}\n\n", "x".repeat(5000));
-    let long = format!("run 1 key {boot} 0 500 1 1 {} 0 0 0\n{long}\n. 1\n", long.len() + 1);
-    for cut in [200, 2000].into_iter().chain(long.len() - 9..long.len() - 1) {
-        send(&long[..cut]);
-        assert!(!effect.exists(), "cut at {cut} of {}", long.len());
-    }
-    for whole in [request, long] {
-        send(&whole);
-        std::fs::remove_file(&effect).expect("whole, it is done");
-        std::fs::remove_dir_all(dir.path().join(".refloat")).expect("its claim");
+    let (short, long) = (request(&format!(":\n{script}; :")), request(&format!("{script}\n#{}\n\n", "x".repeat(9000))));
+    // dash parses the pipe itself, and bash reads from it first
+    for shell in ["/bin/sh", "/bin/bash"] {
+        let cuts = (0..short.len() - 1).step_by(3).chain([short.len() - 2]).map(|cut| short[..cut].to_owned());
+        let long_cuts =
+            [200, 8500].into_iter().chain(long.len() - 12..long.len() - 1).map(|cut| long[..cut].to_owned());
+        let gaps = [short.replace("{ _B=':'$_nl'", ""), long.replacen("xx", "", 1)];
+        for torn in cuts.chain(long_cuts).chain(gaps) {
+            send(shell, &torn);
+            assert!(!effect.exists(), "{shell}: {torn}");
+        }
+        for whole in [&short, &long] {
+            send(shell, whole);
+            std::fs::remove_file(&effect).expect("whole, it is done");
+            std::fs::remove_dir_all(dir.path().join(".refloat")).expect("its claim");
+        }
     }
 }
 
@@ -373,11 +376,12 @@ async fn long_requests_arrive_whole_with_any_dd() {
     std::fs::write(dir.path().join("dd"), greedy).expect("a file");
     std::fs::set_permissions(dir.path().join("dd"), std::os::unix::fs::PermissionsExt::from_mode(0o755))
         .expect("a mode");
-    for path in [None, Some("/nowhere".to_owned()), Some(dir.path().display().to_string())] {
+    let paths = [None, Some("/nowhere".to_owned()), Some(dir.path().display().to_string())];
+    for (shell, path) in paths.map(|path| ("/bin/bash", path)).into_iter().chain([("/bin/sh", None)]) {
         let mut host = host(Via::Local);
         host.connect.path = path;
         let options = Options::new(RunId::generate(), PathBuf::from("/nonexistent"));
-        let link = LocalTransport::new(options).connect(&host).await.expect("a link");
+        let link = LocalTransport::with_shell(options, shell).connect(&host).await.expect("a link");
         let text = format!("{}\n\n.\n", "é. \\\n".repeat(3000));
         let ask = Ask { stdin: text.repeat(4).into(), ..Ask::script(format!("printf %s '{text}'; /bin/cat\n\n")) };
         assert_eq!(link.ask(&ask).await.expect("an answer").stdout, text.repeat(5).as_bytes());

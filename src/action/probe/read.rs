@@ -8,7 +8,7 @@ use crate::transport::Answer;
 use super::answer::{self, Asking, Found, NONE_AT, ProbeError};
 use crate::action::Output;
 
-const SCRIPT: &str = r#"if none "$1"; then echo "$1: no such file" >&2; exit 3; fi; exec cat -- "$1""#;
+const SCRIPT: &str = r#"if none "$1"; then echo "$1: no such file" >&2; exit 3; fi; LC_ALL=C; exec cat -- "$1""#;
 
 pub(super) async fn ask(path: &Text<Plain>, asking: Asking<'_>) -> Result<Found, ProbeError> {
     let script = format!("{NONE_AT}{SCRIPT}");

@@ -52,17 +52,15 @@ rf_loop() {
   exec 7<&0 # what is started in the background has no other input
   exec 4>&2 2>/dev/null # what goes wrong here is told in frames
   rf_pid && _M=$_P
+  # these shells run a sourced pipe line by line, without waiting for its end
+  _pipe=; case $_exe in dash|busybox) [ -p /proc/self/fd/0 ] && true </proc/self/fd/0 && _pipe=/proc/self/fd/0;; esac
   echo "main $_M" >&8
   echo "$_N" >&4 # so that the controller sees that this is a stream of its own
   rf_say "$_N K $_boot ${_mid:--} $_U $_exe $_who $_root"
-  while IFS=' ' read -r _op _q _key _a1 _a2 _a3 _a4 _a5 _a6 _a7 _a8 _a9 _rest; do
+  while IFS=' ' read -r _op _q _key _a1 _a2 _a3 _a4 _a5 _a6 _a7 _rest; do
     case $_op in
-    ask) # ask Q TOKEN TIMEOUT LEN LENI
-      { rf_section "$_a2" && _B=$_S && rf_section "$_a3" && _I=$_S && rf_end; } || rf_bad
-      rf_ask;;
-    run) # run Q KEY BOOT DEADLINE TIMEOUT GRACE TELL LEN LENI LINES IDLE
-      { rf_section "$_a6" && _B=$_S && rf_section "$_a7" && _I=$_S && rf_lines "$_a8" && rf_end; } || rf_bad
-      rf_run;;
+    ask) rf_body "$_a2" || rf_bad; rf_ask;;   # ask Q TOKEN TIMEOUT LEN
+    run) rf_body "$_a6" || rf_bad; rf_run;;   # run Q KEY BOOT DEADLINE TIMEOUT GRACE TELL LEN IDLE
     cancel) rf_end || rf_bad; rf_cancel;;     # cancel Q KEY GRACE
     fence) rf_end || rf_bad; rf_fence;;       # fence Q KEY
     state) rf_end || rf_bad; rf_state;;       # state Q KEY
@@ -165,16 +163,15 @@ rf_exact() {
   [ -n "$_dd" ] || case $(dd --version 2>&1 </dev/null) in "dd (coreutils) "*|BusyBox*) _dd=1;; *) _dd=0;; esac
   [ "$_dd" = 1 ]
 }
-# scratch paths, log sources and the lock, one a line: "W /path", "F /path", "J unit", "T token /path"
-rf_lines() {
-  case $1 in ''|*[!0-9]*) return 1;; esac
-  _W=; _C=; _i=0
-  while [ "$_i" -lt "$1" ]; do
-    IFS= read -r _L || return 1
-    case $_L in "W "*) _W=$_W$_L$_nl;; "T "*) _T=${_L#T };; *) _C=$_C$_L$_nl;; esac
-    _i=$((_i+1))
-  done
+# the body of a request, of $1 bytes: one line that sets variables and returns. The shell's parser reads it in blocks, and
+# needs no process for that. Nothing follows a body before its answer, so it cannot read too far
+rf_body() {
+  _end=; _B=; _I=; _W=; _C=
+  # shellcheck disable=SC1090
+  if [ -n "$_pipe" ]; then command . "$_pipe"; else rf_section "$1" && rf_assign; fi
+  [ "$_end" = "$_q ${#_B} ${#_I}" ]
 }
+rf_assign() { eval "$_S"; }
 # standard input. mksh has no printf of its own, and a program's arguments are limited
 rf_put() {
   exec 4>&- 7<&- 8>&-
@@ -302,7 +299,7 @@ rf_supervise() {
   _cur=; [ -z "$_C" ] || rf_cursors
   rf_keep && { echo "S $_M $_b $_t0 ." || { rf_spend && echo "S $_M $_b $_t0 ."; }; } >&3 || { rm -f "$_f"; echo "$_N R $_q nospool"; return 0; }
   [ "$_a5" = 0 ] || printf '%s S %s %s\n%s' "$_N" "$_q" "${#_cur}" "$_cur"
-  echo "arm $((_t0+_a3)) $_a4 ${_a9:-0} $_key" >&8
+  echo "arm $((_t0+_a3)) $_a4 ${_a7:-0} $_key" >&8
   { rf_job; } 5>>"$_f.o" 6>>"$_f.e" || { echo "F ." >&3; echo "$_N R $_q nospool"; }
   echo "done" >&8
   return 0
@@ -431,7 +428,7 @@ rf_scratch() {
 }
 rf_remove() { # lines "W /path"
   while IFS= read -r _L; do
-    case $_L in "W /"*) rm -f -- "${_L#W }";; esac
+    case $_L in "W /"*) _L=${_L#W }; [ ! -e "$_L" ] && [ ! -L "$_L" ] || rm -f -- "$_L";; esac
   done <<RF_END
 $1
 RF_END
@@ -454,13 +451,13 @@ rf_reap() {
   rf_purge "$_r"
   # as long as other runs have something here, so does the reserve
   _y=$_root/reserve; set +f
-  for _f in "$_root"/*; do case $_f in "$_r"|"$_root/reserve"|"$_x") ;; *) _y=;; esac; done
+  for _f in "$_root"/*; do case $_f in "$_r"|"$_root/reserve"|"$_x"|"$_root/*") ;; *) _y=;; esac; done
   # folders only if they are empty then, so that one call does what else takes two; not every rm can
   rm -fd -- "$_r"/* "$_r" ${_x:+"$_x"} ${_y:+"$_y"} "$_root"; set -f
   [ ! -e "$_r" ] || rm -rf -- "$_r"
   [ -z "$_x" ] || [ ! -e "$_x" ] || rm -f -- "$_x"
   [ -z "$_y" ] || [ ! -e "$_y" ] || rm -f -- "$_y"
-  [ ! -d "$_root" ] || rmdir "$_root"
+  [ -z "$_y" ] || [ ! -d "$_root" ] || rmdir "$_root"
   _ready=
 }
 
