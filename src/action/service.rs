@@ -1,5 +1,6 @@
 //! `service`: starts, stops, restarts, reloads, enables, disables or masks a service. Success depends on the state that
-//! is read back and holds for a second, not on the exit code of the manager's tool.
+//! is read back and holds for a second, or the manager vouches for a stop;
+//! not on the exit code of the manager's tool.
 
 use std::time::Duration;
 

@@ -11,8 +11,9 @@ const SYSTEMCTL: &str = r#"#!/bin/sh
 cd "${0%/*}" || exit
 case $1 in
 start) echo active >state; exit;;
+stop) echo inactive >state; exit;;
 reload) [ -e broken ] || exit 0; echo "Job for web.service failed." >&2; exit 1;;
-show) ;;
+show) case $* in *Job*) exec cat ties;; esac;;
 *) exit 9;;
 esac
 n=$(($(cat asked) + 1)); echo $n >asked
@@ -64,4 +65,23 @@ fn a_reload_fails_when_systemctl_does() {
     bench.run(&reloaded).well(&["changed"]);
     fs::write(bench.out("broken"), "").expect("a file");
     bench.run(&reloaded).failed("service web cannot be reloaded: Job for web.service failed.");
+}
+
+#[test]
+fn a_stop_is_watched_unless_systemd_vouches() {
+    for (ties, is_watched) in [
+        ("Job=\nActiveState=inactive\nWantedBy=a.target b.target\nTriggeredBy=", false),
+        ("Job=\nWantedBy=a.target b.service", true),
+        ("Job=\nTriggeredBy=web.socket", true),
+        ("Job=\nUpheldBy=a.target", true),
+        ("Job=\nActiveState=activating", true),
+        ("Job=12", true),
+        ("", true),
+    ] {
+        let bench = bench("");
+        fs::write(bench.out("state"), "active").expect("a file");
+        fs::write(bench.out("ties"), ties).expect("a file");
+        bench.run(&STARTED.replace("started", "stopped")).well(&["changed"]);
+        assert_eq!(asked(&bench) > 7, is_watched, "{ties}");
+    }
 }

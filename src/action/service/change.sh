@@ -9,7 +9,7 @@ case $s in absent*) echo "service $name is not known to $m" >&2; exit 3;; esac
 can_mask "$mask"
 # to be put back when it is undone
 [ -z "$refloat_kept" ] || [ -e "$refloat_kept" ] || { echo "$s"; boot_levels "$name"; } >"$refloat_kept"
-nap() { sleep 0.2 2>/dev/null || sleep 1; }
+nap() { sleep "${1:-0.2}" 2>/dev/null || sleep 1; }
 uptime() { cut -d. -f1 /proc/uptime; }
 look() {
   s=$(state "$name") || s='unknown ? - - -'
@@ -33,7 +33,8 @@ in_time() {
   [ "$t" -ge "$patience" ] || return 0
   ! pauses && [ "$active.$late" = activating. ] && [ "$t" -lt "$limit" ]
 }
-# held WORD: whether it is so in six looks in a row, with the same pid. It ends early when the state is the other one and
+# held WORD: whether it is so in six looks in a row, with the same pid, or the manager vouches for a stop.
+# It ends early when the state is the other one and
 # stays so, for a manager that is at it says so. Each start that systemd is asked for uses up its limit of them, so only
 # `again` repeats the order. A manager that does not answer once, as while it starts itself again, may answer the next time
 held() {
@@ -42,6 +43,7 @@ held() {
   [ -z "$waits" ] || since=$(uptime)
   while :; do
     look; now=none
+    [ "$1.$run" != stopped.stopped ] || ! stays_down || return 0
     if is "$1"; then idle=0; [ "$wanted.$main" = "restarted.$old" ] || now=$main
     else
       case $run in changing) idle=0;; *) idle=$((idle+1));; esac
@@ -52,7 +54,7 @@ held() {
     [ "$now" = none ] || [ "$k" -le 5 ] || return 0
     [ "$idle" -le "$most" ] || return 1
     [ "$now" != none ] || in_time || return 1
-    nap
+    nap 0.2
   done
 }
 # a loss of power must not undo a change of what starts at boot

@@ -29,14 +29,15 @@ stop_or_kill() {
   # noted first: a child that outlives the main process cannot be found afterwards
   noted=$(family "$(main_pid "$name" 2>/dev/null)")
   due=$(($(millis) + $1))
-  order stop >/dev/null 2>&1 &
+  begin_stop >/dev/null 2>&1 &
   stopping=$!
   while look; [ "$run" != stopped ] || [ -n "$(remaining)" ]; do
     if [ "$(millis)" -ge "$due" ]; then
       ! kill_service || echo "service $name did not stop within \`kill_after\`; sending SIGKILL" >&2
+      nap 0.03 # an order that finds it still there may poll slowly
       break
     fi
-    nap
+    if [ "$((due - $(millis)))" -lt 200 ]; then nap 0.05; else nap; fi
   done
   wait "$stopping" || :
   # a manager may have given up before the kill; and this order sets `said`

@@ -13,6 +13,8 @@ common() {
   most=10       # after so many looks without a change, the manager leaves the service as it is
   waits=        # whether an order waits for the service by itself, which does not count as time
   again() { :; }       # gives the order to start once more, where it may be lost
+  stays_down() { false; } # whether it vouches that nothing starts the service again, which it has just called stopped
+  begin_stop() { order stop; } # gives the order to stop, if possible without waiting
   watch_end() { :; }   # sets `late` when the manager ended a service that was not ready in time
   count_ends() { :; }  # raises `ended`, where the manager has seen a service end between two looks
   explain() { :; }     # adds to `why`, where a service does not run

@@ -36,6 +36,9 @@ order() {
   disable) : >"$at/down";;
   esac
 }
+begin_stop() { sv down "$(folder "$name")"; }
+# runsv has answered, and does not want it up. Where none runs, the next one may start it
+stays_down() { [ "$active" = down ]; }
 boot_folders() { folder "$name"; }
 main_pid() { cat "$(folder "$1")/supervise/pid"; }
 # `sv kill` needs no right to signal the process, but reaches none of its children

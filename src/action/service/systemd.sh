@@ -42,6 +42,20 @@ kill_service() {
   systemctl --no-block stop -- "$name" 2>/dev/null || return 1
   systemctl kill --signal=KILL -- "$name" 2>/dev/null || :
 }
+# no job is queued, and only targets pull it in: no socket, timer or other service, which may do so at any time
+stays_down() {
+  ties=$(systemctl show --all -p Job -p TriggeredBy -p UpheldBy -p WantedBy -p RequiredBy -p BoundBy -p OnFailure -p OnSuccess \
+    -p OnFailureOf -p OnSuccessOf -p BusName -p ActiveState -- "$name") || return 1
+  case $ties in *Job=*) ;; *) return 1;; esac
+  for tie in $ties; do
+    case $tie in
+    *=|Job=0|ActiveState=inactive|ActiveState=failed|WantedBy=*.target|RequiredBy=*.target) ;;
+    *=*) return 1;;
+    *.target) ;;
+    *) return 1;;
+    esac
+  done
+}
 clear_failure() { systemctl reset-failed -- "$name" 2>/dev/null || :; }
 property() { systemctl show -p "$1" -- "$name" | sed 's/^[^=]*=//'; }
 # a main process that does not say in time that it is ready is killed, and may be started again
