@@ -68,8 +68,13 @@ pub enum Chosen {
 
 /// The surveys of an area for the inventory, and warnings about runbooks that cannot take part.
 pub fn applicable(area: Option<&str>, diagnoser: &Diagnoser<'_>) -> (Result<Chosen, NoSurvey>, Vec<String>) {
-    let (surveys, warnings) = project::surveys(area.map_or_else(project::catalog, project::area));
     let params = diagnoser.scope.params;
+    let (surveys, warnings) = project::surveys(match area {
+        Some(area) => project::area(area),
+        // a param may be of any area
+        None if !params.is_empty() => project::catalog(),
+        None => project::catalog_for(|survey| project::unmet(survey, &diagnoser.inventory, &[]).is_none()),
+    });
     if let (Some(area), true) = (area, surveys.is_empty()) {
         return (Err(NoSurvey::InArea(area.to_owned())), warnings);
     }
@@ -131,13 +136,17 @@ pub(super) async fn read_early(
 ) -> Vec<Surveyed> {
     let hasty = Arc::new(Hasty::new(Arc::clone(transport)));
     let early = read(plans, &(Arc::clone(&hasty) as Arc<dyn Transport>), cancel).await;
+    if stands(&hasty, &early, cancel).await { early } else { read(plans, transport, cancel).await }
+}
+
+/// Waits for the hosts that an early reading has skipped. Returns whether it was right to do so.
+async fn stands(hasty: &Hasty, early: &[Surveyed], cancel: &Cancel) -> bool {
     // a failure should name the real error of a host
     let has_failed = hasty.has_skipped() && early.iter().any(|one| one.failure.is_some());
-    let stands = tokio::select! {
+    tokio::select! {
         was_right = hasty.was_right() => was_right && !has_failed,
         () = cancel.reached(CancelLevel::NoNewWork) => true,
-    };
-    if stands { early } else { read(plans, transport, cancel).await }
+    }
 }
 
 /// The first line of a failure, with the way on.
@@ -159,14 +168,28 @@ pub struct Fit {
 }
 
 impl Diagnoser<'_> {
-    /// Runs all surveys at once.
+    /// Runs all surveys at once. While silent hosts time out, it plans the recoveries, and gives the first a head start.
     pub async fn diagnose(&mut self, surveys: &[Survey], transport: Arc<dyn Transport>, cancel: &Cancel) -> Diagnosis {
         let params: Vec<_> = surveys.iter().map(|survey| params_of(survey, self.scope.params)).collect();
         let plans: Vec<_> =
             surveys.iter().zip(&params).map(|(one, params)| self.plan(&one.listed.file, params)).collect();
-        let read = read_early(&plans, &transport, cancel).await;
+        let hasty = Arc::new(Hasty::new(Arc::clone(&transport)));
+        let early = read(&plans, &(Arc::clone(&hasty) as Arc<dyn Transport>), cancel).await;
+        let diagnosis = self.conclude(surveys, &params, &early);
+        if let Some(fit) = diagnosis.fits.first().filter(|_| transport.silences().is_some()) {
+            let plan = Arc::clone(&fit.made.plan);
+            Box::pin(exec::find_silences(plan, Arc::clone(&transport), hasty.reached(), cancel.clone())).await;
+        }
+        if stands(&hasty, &early, cancel).await {
+            return diagnosis;
+        }
+        self.conclude(surveys, &params, &read(&plans, &transport, cancel).await)
+    }
+
+    /// Plans the recoveries that fit the readings.
+    fn conclude(&mut self, surveys: &[Survey], params: &[Vec<(String, String)>], read: &[Surveyed]) -> Diagnosis {
         let (mut findings, mut proposals, mut misfits) = (Vec::new(), Vec::new(), Vec::new());
-        for (index, (survey, surveyed)) in surveys.iter().zip(&read).enumerate() {
+        for (index, (survey, surveyed)) in surveys.iter().zip(read).enumerate() {
             let found = survey.findings(&surveyed.outputs, failure(surveyed).as_deref());
             misfits.extend(survey.proposals.iter().filter_map(|(recovery, position)| {
                 Some((recovery.file.clone(), recovery.book.diagnose[*position].why_left_out(&surveyed.outputs)?))
@@ -208,7 +231,7 @@ impl Diagnoser<'_> {
             fits,
             needs_input,
             misfits,
-            readings: read.into_iter().map(|one| one.readings).collect(),
+            readings: read.iter().map(|one| one.readings.clone()).collect(),
             warnings,
         }
     }

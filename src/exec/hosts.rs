@@ -7,9 +7,10 @@ use std::sync::atomic::AtomicBool;
 use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 use indexmap::IndexMap;
-use tokio::sync::{OnceCell, Semaphore};
+use tokio::sync::{OnceCell, Semaphore, oneshot};
+use tokio::time::{Instant, sleep_until};
 
-use crate::action::Ready;
+use crate::action::{ControllerOutcome, Ready};
 use crate::base::ids::RunId;
 use crate::base::reason::{Code, Reason};
 use crate::base::sync::Mutex;
@@ -19,7 +20,7 @@ use crate::journal::{JournalError, RunLog};
 use crate::transport::destination::Destination;
 use crate::transport::recording_link::recording;
 use crate::transport::silences::Silences;
-use crate::transport::{self, Connect, HostAddr, Link, LinkError, Notice, Ticket, Transport};
+use crate::transport::{self, Connect, HostAddr, Link, LinkError, Notice, Ticket, Transport, hasty};
 
 use super::cancel::{Cancel, CancelLevel};
 
@@ -28,6 +29,13 @@ pub(super) const READERS: usize = 5;
 
 /// The link or the connection error of each host.
 pub(super) type Links = IndexMap<String, Result<Arc<dyn Link>, LinkError>>;
+
+/// The result of an `inspect` that was carried out while hosts were still connecting.
+pub(super) struct Inspected {
+    pub(super) step: String,
+    pub(super) outcome: ControllerOutcome,
+    pub(super) ended: Instant,
+}
 
 pub(super) struct Hosts {
     pub(super) links: Links,
@@ -41,7 +49,9 @@ pub(super) struct Hosts {
     /// A permit for each of the [`READERS`].
     pub(super) readers: Semaphore,
     /// Ports that did not answer.
-    pub(super) silences: Silences,
+    pub(super) silences: Arc<Silences>,
+    /// The inspection of a head start, until its step takes it.
+    pub(super) inspected: Mutex<Option<Inspected>>,
     /// The answers of `ssh -G` so far.
     pub(super) destinations: Mutex<BTreeMap<HostName, Destination>>,
 }
@@ -100,12 +110,14 @@ pub(super) fn ticket(state: &RunState, over: Option<&RunId>) -> Ticket {
 }
 
 /// Connects to `hosts` and records each result. A cancel aborts pending connections.
+/// If some hosts need much longer than the first, `early` gets the results so far.
 pub(super) async fn connect(
     hosts: &[HostName],
     inventory: &Inventory,
     transport: &dyn Transport,
     log: &RunLog,
     cancel: &Cancel,
+    mut early: Option<oneshot::Sender<Links>>,
 ) -> Result<Links, JournalError> {
     let hear = super::recorder::hear(log);
     log.activity().send_modify(|activity| activity.connecting = hosts.iter().map(ToString::to_string).collect());
@@ -127,8 +139,19 @@ pub(super) async fn connect(
         })
         .collect();
     let (mut answered, mut records) = (Links::new(), Vec::new());
-    while let Some((addr, link)) = waiting.next().await {
+    let (began, mut late) = (Instant::now(), None);
+    loop {
+        let next = tokio::select! {
+            biased;
+            next = waiting.next() => next,
+            () = sleep_until(late.unwrap_or(began)), if late.is_some() && early.is_some() => {
+                drop(early.take().map(|early| early.send(answered.clone())));
+                continue;
+            }
+        };
+        let Some((addr, link)) = next else { break };
         if let Ok(link) = &link {
+            late = late.or_else(|| hasty::deadline(&addr, began));
             let log = log.clone();
             link.told(Box::new(move |host, notice| report(host, &notice, &log)));
         }

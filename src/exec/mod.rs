@@ -15,6 +15,7 @@ mod engine;
 mod evidence;
 mod gates;
 mod guards;
+mod head_start;
 #[cfg(test)]
 mod history;
 mod hook;
@@ -34,7 +35,7 @@ pub use after::duty::Served;
 pub use after::kept::kept;
 pub use after::options::{FailedStep, Options, Resumes, UnknownStep};
 pub use cancel::{Cancel, CancelLevel, Canceller};
-pub use check::survey::{SurveyError, Surveyed, survey};
+pub use check::survey::{SurveyError, Surveyed, find_silences, survey};
 pub use engine::{
     Claimed, Engine, EngineError, Mark, NewRun, Resumable, ResumeRequest, Resumption, Session, StoredRun, Wiring,
 };

@@ -15,7 +15,6 @@ use crate::plan::{Plan, RunFacts, RunScope};
 use crate::runbook::Step;
 use crate::template::Value;
 use crate::transport::Transport;
-use crate::transport::silences::Silences;
 
 use super::cancel::Cancel;
 use super::hook::Hook;
@@ -95,12 +94,13 @@ impl Run {
         let ticket = log.with_state(|state| hosts::ticket(state, takeover.as_ref()));
         let hosts = Hosts {
             links: Links::new(),
+            silences: transport.silences().unwrap_or_default(),
             transport,
             ticket,
             locked: tokio::sync::OnceCell::new(),
             asked_to_lock: std::sync::atomic::AtomicBool::new(false),
             readers: tokio::sync::Semaphore::new(hosts::READERS),
-            silences: Silences::default(),
+            inspected: Mutex::default(),
             destinations: Mutex::default(),
         };
         let memory = again.map(|again| Memory { state: log.state(), again });
@@ -113,7 +113,7 @@ impl Run {
 
     pub(super) async fn connect(&mut self, at: &Place, hosts: &[HostName]) -> Result<(), JournalError> {
         let (inventory, transport) = (&self.plan.inventory, &*self.hosts.transport);
-        self.hosts.links = hosts::connect(hosts, inventory, transport, &self.log, &self.cancel).await?;
+        self.hosts.links = hosts::connect(hosts, inventory, transport, &self.log, &self.cancel, None).await?;
         self.preflight().restore_users(at);
         Ok(())
     }

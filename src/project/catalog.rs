@@ -56,20 +56,30 @@ pub fn built_in_files() -> impl Iterator<Item = PathBuf> {
 
 /// Those of the folder `runbooks`, and the built-in ones whose names are free, by name.
 pub fn catalog() -> Vec<Listed> {
-    catalog_of(|_| true)
+    catalog_of(|_| true, &[])
 }
 
 /// The same for an area.
 pub fn area(area: &str) -> Vec<Listed> {
-    catalog_of(|name| is_in_area(name, area))
+    catalog_of(|name| is_in_area(name, area), &[])
 }
 
-/// The same for such names. No other file is parsed.
-fn catalog_of(such: impl Fn(&str) -> bool) -> Vec<Listed> {
+/// The catalog without the built-in runbooks of areas whose survey does not apply, if that of another area does.
+pub fn catalog_for(applies: impl Fn(&Runbook) -> bool) -> Vec<Listed> {
+    let surveys = catalog_of(|name| name.ends_with("/survey"), &[]);
+    let books = surveys.iter().filter(|survey| survey.is_built_in()).filter_map(|survey| survey.book.as_ref());
+    let (applying, others): (Vec<&Runbook>, Vec<&Runbook>) = books.partition(|book| applies(book));
+    let idle: Vec<&str> = others.iter().map(|book| book.name.value.trim_end_matches("/survey")).collect();
+    catalog_of(|_| true, if applying.is_empty() { &[] } else { &idle })
+}
+
+/// The runbooks with such names, but no built-in ones of the `idle` areas. No other file is parsed.
+fn catalog_of(such: impl Fn(&str) -> bool, idle: &[&str]) -> Vec<Listed> {
     let files = files_of(FileKind::Runbook, &[], &Diagnostics::new());
     let mut all: Vec<Listed> = files.into_iter().filter(|file| such(&runbook_name(file))).map(Listed::read).collect();
     let taken: Vec<String> = all.iter().map(Listed::name).collect();
-    let is_wanted = |name: &String| such(name) && !taken.contains(name);
+    let is_wanted =
+        |name: &String| such(name) && !taken.contains(name) && !idle.iter().any(|area| is_in_area(name, area));
     all.extend(built_in_files().filter(|file| is_wanted(&runbook_name(file))).map(Listed::read));
     all.sort_by_key(Listed::name);
     all

@@ -15,7 +15,7 @@ mod typed_paths;
 
 pub use applicable::{left_out, param_for, unmet};
 pub use catalog::{
-    COPY_OF, Listed, area, built_in, built_in_digest, built_in_files, catalog, is_in_area, secret_vars,
+    COPY_OF, Listed, area, built_in, built_in_digest, built_in_files, catalog, catalog_for, is_in_area, secret_vars,
     warn_of_old_copy,
 };
 pub use files::{

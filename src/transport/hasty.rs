@@ -14,6 +14,12 @@ use crate::base::{BoxFuture, task};
 /// The shortest time that hosts get after the first one has answered.
 const GRACE: Duration = Duration::from_millis(800);
 
+/// The time from which other hosts are late, if this one has just answered as the first. The controller answers at once, and
+/// says nothing about the network.
+pub fn deadline(first: &HostAddr, began: Instant) -> Option<Instant> {
+    (first.connect.via != super::Via::Local).then(|| Instant::now() + began.elapsed().max(GRACE))
+}
+
 /// Takes a host for unreachable if it needs much longer than the first. Its attempt goes on, so `inner` must cache.
 pub struct Hasty {
     inner: Arc<dyn Transport>,
@@ -21,11 +27,23 @@ pub struct Hasty {
     /// Set by the first link.
     deadline: watch::Sender<Option<Instant>>,
     skipped: Mutex<Vec<HostAddr>>,
+    reached: Mutex<Vec<Arc<dyn Link>>>,
 }
 
 impl Hasty {
     pub fn new(inner: Arc<dyn Transport>) -> Self {
-        Self { inner, began: Instant::now(), deadline: watch::Sender::new(None), skipped: Mutex::default() }
+        Self {
+            inner,
+            began: Instant::now(),
+            deadline: watch::Sender::new(None),
+            skipped: Mutex::default(),
+            reached: Mutex::default(),
+        }
+    }
+
+    /// The links that came in time.
+    pub fn reached(&self) -> Vec<Arc<dyn Link>> {
+        self.reached.lock().clone()
     }
 
     pub fn has_skipped(&self) -> bool {
@@ -57,9 +75,8 @@ impl Transport for Hasty {
                     return Err(LinkError::Unreachable { reason: "no answer yet".to_owned() });
                 }
             };
-            // the controller answers at once, and says nothing about the network
-            if host.connect.via != super::Via::Local {
-                let deadline = Instant::now() + self.began.elapsed().max(GRACE);
+            self.reached.lock().push(Arc::clone(&link));
+            if let Some(deadline) = deadline(host, self.began) {
                 self.deadline.send_if_modified(|known| known.is_none() && known.replace(deadline).is_none());
             }
             Ok(link)

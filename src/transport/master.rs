@@ -114,7 +114,7 @@ impl Master {
             let _ = child.wait().await;
         }
         drop(child);
-        self.log.last_words().await
+        self.log.last_words()
     }
 
     async fn dial_one(&self, address: &str, patience: Duration) -> Result<Dialed, LinkError> {

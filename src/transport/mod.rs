@@ -137,4 +137,9 @@ pub enum Via {
 pub trait Transport: Send + Sync {
     /// Connects, within the transport's own deadline.
     fn connect<'a>(&'a self, host: &'a HostAddr) -> BoxFuture<'a, Result<Arc<dyn Link>, LinkError>>;
+
+    /// The silent ports that go to a run together with the links, if any run may get them.
+    fn silences(&self) -> Option<Arc<silences::Silences>> {
+        None
+    }
 }

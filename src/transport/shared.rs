@@ -6,12 +6,13 @@ use std::convert::Infallible;
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::join_all;
+use futures_util::future::{join, join_all};
 use tokio::sync::OnceCell;
 use tokio::time::{Instant, sleep_until};
 
 use super::recording_link::{Recorder, recording};
 use super::route::Routes;
+use super::silences::Silences;
 use super::ssh::Options;
 use super::{Claims, HostAddr, Link, LinkError, Transport};
 use crate::base::BoxFuture;
@@ -36,6 +37,7 @@ pub struct Shared {
     routes: Routes,
     links: Mutex<HashMap<String, Tried>>,
     recorder: Option<Recorder>,
+    silences: Option<Arc<Silences>>,
 }
 
 fn key(host: &HostAddr) -> String {
@@ -45,7 +47,12 @@ fn key(host: &HostAddr) -> String {
 impl Shared {
     /// `recorder` receives every request.
     pub fn new(options: Options, recorder: Option<Recorder>) -> Self {
-        Self { routes: Routes::new(options), links: Mutex::default(), recorder }
+        Self { routes: Routes::new(options), links: Mutex::default(), recorder, silences: None }
+    }
+
+    /// Says whether a [`Handover`] may follow, so that it is worth finding silent ports for its run.
+    pub fn expecting_run(self, is_expected: bool) -> Self {
+        Self { silences: is_expected.then(Arc::default), ..self }
     }
 
     async fn attempt(&self, host: &HostAddr) -> Attempt {
@@ -74,7 +81,7 @@ impl Shared {
             .collect()
     }
 
-    /// Tries the unreachable hosts again and again, so that a [`Handover`] need not wait for them.
+    /// Tries the unreachable hosts and the silent ports again and again, so that a [`Handover`] need not wait for them.
     pub async fn keep_trying(&self) -> Infallible {
         let silent = self.failures().into_iter().filter(|(_, error)| matches!(error, LinkError::Unreachable { .. }));
         let tries = silent.map(|(host, _)| async move {
@@ -89,8 +96,10 @@ impl Shared {
                 sleep_until(next).await;
             }
         });
-        join_all(tries).await;
-        std::future::pending().await
+        let all: Vec<_> = self.links.lock().values().filter_map(|tried| tried.get()?.link.clone().ok()).collect();
+        let reader = |vantage: &str| Some(all.iter().find(|link| link.host() == vantage)?.look());
+        let silences = self.silences.clone().unwrap_or_default();
+        join(join_all(tries), silences.watch(reader)).await.1
     }
 
     pub async fn close(&self) {
@@ -106,6 +115,10 @@ impl Transport for Shared {
             let tried = Arc::clone(self.links.lock().entry(key(host)).or_default());
             tried.get_or_init(|| self.attempt(host)).await.link.clone()
         })
+    }
+
+    fn silences(&self) -> Option<Arc<Silences>> {
+        self.silences.clone()
     }
 }
 
@@ -126,5 +139,9 @@ impl Transport for Handover {
                 _ => self.0.routes.connect(host).await,
             }
         })
+    }
+
+    fn silences(&self) -> Option<Arc<Silences>> {
+        self.0.silences()
     }
 }

@@ -1,13 +1,14 @@
-//! Shortens repeated waits for silent ports within a run.
+//! Shortens repeated waits for silent ports within a run, and the diagnosis that starts it.
 //!
 //! An answer takes milliseconds; only silence takes seconds. So every check connects anew and reuses no result, but a port
 //! that was just silent for the full timeout may get a short one. A short check does not extend that period.
 
 use std::collections::HashMap;
+use std::convert::Infallible;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use tokio::time::{Instant, sleep_until, timeout};
+use tokio::time::{Instant, sleep_until};
 
 use super::error::LinkError;
 use super::host_reader::{Dialed, HostReader, Port};
@@ -75,16 +76,10 @@ impl Silences {
         reader: impl Fn(&str) -> Option<&'a dyn HostReader>,
         answer: impl Future<Output = T>,
     ) -> T {
-        let places: Vec<(String, String)> = self.0.lock().silent.keys().cloned().collect();
-        let watches = places.iter().map(|place| self.watch(reader(&place.0), place));
-        let watched = async {
-            let _ = timeout(WATCH_FOR, join_all(watches)).await;
-            std::future::pending().await
-        };
         let answer = tokio::select! {
             biased;
             answer = answer => answer,
-            never = watched => never,
+            never = self.watch(reader) => match never {},
         };
         // one check has ended, and the next was under way
         let mut known = self.0.lock();
@@ -93,16 +88,27 @@ impl Silences {
         answer
     }
 
-    async fn watch(&self, reader: Option<&dyn HostReader>, place: &(String, String)) {
-        while let Some(reader) = reader {
+    /// Repeats the full checks of the silent ports, for [`WATCH_FOR`].
+    pub(super) async fn watch<'a>(&self, reader: impl Fn(&str) -> Option<&'a dyn HostReader>) -> Infallible {
+        let end = Instant::now() + WATCH_FOR;
+        while Instant::now() < end {
             let began = Instant::now();
-            if !matches!(reader.dial(&place.1, PATIENCE).await, Ok(Dialed::Silent)) {
-                break;
-            }
-            self.0.lock().silent.entry(place.clone()).and_modify(|silence| silence.began = began);
+            let places: Vec<(String, String)> = self.0.lock().silent.keys().cloned().collect();
+            join_all(places.into_iter().map(|place| self.renew(reader(&place.0), place))).await;
             sleep_until(began + PATIENCE).await;
         }
-        self.0.lock().silent.remove(place);
+        std::future::pending().await
+    }
+
+    async fn renew(&self, reader: Option<&dyn HostReader>, place: (String, String)) {
+        let began = Instant::now();
+        if let Some(reader) = reader
+            && matches!(reader.dial(&place.1, PATIENCE).await, Ok(Dialed::Silent))
+        {
+            self.0.lock().silent.entry(place).and_modify(|silence| silence.began = began);
+        } else {
+            self.0.lock().silent.remove(&place);
+        }
     }
 
     /// Checks all ports concurrently, and only then finds a witness: an answer from before a network failure proves nothing.

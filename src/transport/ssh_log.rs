@@ -7,11 +7,8 @@ use std::collections::VecDeque;
 use std::fmt::Write as _;
 use std::io::{self, ErrorKind, PipeReader};
 use std::sync::Arc;
-use std::time::Duration;
 
 use tokio::net::unix::pipe::Receiver;
-use tokio::sync::Notify;
-use tokio::time::timeout;
 use tracing::Instrument as _;
 
 use super::LinkError;
@@ -44,7 +41,6 @@ pub(super) fn level() -> &'static str {
 pub(super) struct SshLog {
     pipe: Receiver,
     said: Mutex<Said>,
-    news: Notify,
 }
 
 #[derive(Default)]
@@ -63,14 +59,13 @@ impl SshLog {
     /// Reads the pipe line by line until its last writer is gone.
     pub(super) fn listen(reader: PipeReader) -> Result<Arc<Self>, LinkError> {
         let pipe = Receiver::from_owned_fd(reader.into()).map_err(|e| LinkError::local("read ssh's log", e))?;
-        let log = Arc::new(Self { pipe, said: Mutex::default(), news: Notify::new() });
+        let log = Arc::new(Self { pipe, said: Mutex::default() });
         let listener = Arc::clone(&log);
         let listening = async move {
             while listener.pipe.readable().await.is_ok() {
                 if listener.take_in(|bytes| listener.pipe.try_read(bytes)).is_err() {
                     break;
                 }
-                listener.news.notify_one();
             }
         };
         task::spawn(listening.in_current_span());
@@ -92,9 +87,9 @@ impl SshLog {
         }
     }
 
-    /// The whole log after ssh has exited. Waits briefly for the pipe's reader to catch up.
-    pub(super) async fn last_words(&self) -> String {
-        while timeout(Duration::from_millis(50), self.news.notified()).await.is_ok() {}
+    /// The whole log after ssh has exited.
+    pub(super) fn last_words(&self) -> String {
+        let _ = self.take_in(|bytes| Ok(rustix::io::read(&self.pipe, bytes)?));
         self.said.lock().text.clone()
     }
 
@@ -182,6 +177,6 @@ mod tests {
         assert_eq!(log.reasons_since(1), None);
         assert_eq!(log.reasons_since(3).map(|all| all.len()), Some(KEPT - 1));
         drop(ssh);
-        assert!(log.last_words().await.starts_with("Warning: no\nchannel 2: open failed: connect failed"));
+        assert!(log.last_words().starts_with("Warning: no\nchannel 2: open failed: connect failed"));
     }
 }

@@ -94,13 +94,14 @@ async fn first_open(look: &dyn HostReader, looks: Vec<(String, String)>) -> Opti
     None
 }
 
-/// The addresses at which a host may answer: SSH, its ports, and SSH at the addresses of those ports. The last case
+/// The addresses at which a host may answer: its ports, SSH, and SSH at the addresses of those ports. The last case
 /// covers a host whose service the run has stopped, and whose own address is an alias that only ssh knows.
+/// The ports come first, since knocks at an sshd are rationed.
 fn addresses(own: &str, ssh: u16, ports: Vec<String>) -> Vec<String> {
     let beside = |port: &String| Some(with_port(port.rsplit_once(':')?.0.trim_matches(['[', ']']), ssh));
     let beside: Vec<String> = ports.iter().filter_map(beside).collect();
     let mut seen = HashSet::new();
-    let all = std::iter::once(with_port(own, ssh)).chain(ports).chain(beside);
+    let all = ports.into_iter().chain([with_port(own, ssh)]).chain(beside);
     all.filter(|address| seen.insert(address.clone())).collect()
 }
 
@@ -121,8 +122,8 @@ mod tests {
     #[test]
     fn ssh_is_also_asked_where_the_service_listens() {
         let asked = |own, port: &str| addresses(own, 22, vec![port.to_owned()]);
-        assert_eq!(asked("10.0.0.1", "10.0.0.1:8300"), ["10.0.0.1:22", "10.0.0.1:8300"]);
-        assert_eq!(asked("alias", "[fd00::1]:8300"), ["alias:22", "[fd00::1]:8300", "[fd00::1]:22"]);
+        assert_eq!(asked("10.0.0.1", "10.0.0.1:8300"), ["10.0.0.1:8300", "10.0.0.1:22"]);
+        assert_eq!(asked("alias", "[fd00::1]:8300"), ["[fd00::1]:8300", "alias:22", "[fd00::1]:22"]);
     }
 
     #[test]

@@ -32,6 +32,7 @@ struct Heard {
     answers: Vec<Json>,
     /// The failure of the link. It fails the step, whatever the product makes of it.
     lost: Option<LinkError>,
+    lacks_password: bool,
 }
 
 /// A value as JSON, with its secrets in the clear and null for what is unknown.
@@ -81,9 +82,14 @@ impl LinkAsker {
         self.heard.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Whether a question went unanswered for want of a password.
+    pub fn lacks_password(&self) -> bool {
+        self.heard().lacks_password
+    }
+
     /// Each question with its answer, unless the link has failed.
     pub fn finish(&self) -> Result<Vec<Json>, LinkError> {
-        let Heard { answers, lost } = std::mem::take(&mut *self.heard());
+        let Heard { answers, lost, .. } = std::mem::take(&mut *self.heard());
         lost.map_or(Ok(answers), Err)
     }
 
@@ -147,7 +153,9 @@ impl Asker for LinkAsker {
             if let Some(error) = &self.heard().lost {
                 return Err(NoAnswer::Unknown(error.to_string()));
             }
-            let answer = self.answer(question, manner).await.map_err(|error| match error {
+            let answer = self.answer(question, manner).await;
+            self.heard().lacks_password |= matches!(answer, Err(ProbeError::Link(LinkError::Password { .. })));
+            let answer = answer.map_err(|error| match error {
                 // a user that the product has found may not exist, or be out of reach
                 ProbeError::Link(error) if manner.user.is_none() || matches!(error, LinkError::Lost { .. }) => {
                     NoAnswer::Unknown(self.heard().lost.insert(error).to_string())

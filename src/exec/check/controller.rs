@@ -9,7 +9,7 @@ use crate::event::{EventKind, Forecast};
 use crate::exec::evidence;
 use crate::exec::guards::NOT_SHOWN;
 use crate::exec::resume::outputs;
-use crate::exec::steps::inspect::Given;
+use crate::exec::steps::inspect::{Found, Given};
 use crate::exec::walk::halt::Halt;
 use crate::inventory::HostName;
 use crate::plan::View;
@@ -128,7 +128,7 @@ impl Check<'_> {
             return until(step);
         }
         let found = self.run.inspect(self.at, inspect, step, given).await;
-        let (said, evidence) =
+        let Found { outcome: said, evidence, .. } =
             found.inspect_err(|_| self.at.scope.foresee(&step.id.value, place.unwrap_or_default()))?;
         for (host, answers) in evidence.into_iter().filter(|_| self.dry.whole_values) {
             let what = self.run.redactor().redact(format!("answers = {answers}"));

@@ -5,22 +5,25 @@
 use std::sync::Arc;
 
 use futures_util::StreamExt as _;
+use tempfile::TempDir;
 
-use crate::base::BoxFuture;
 use crate::base::clock::{Clock, SystemClock};
 use crate::base::reason::Reason;
 use crate::base::secret::Redactor;
+use crate::base::{BoxFuture, task};
 use crate::event::{Forecast, Foreseen, Phase, RunState, Verdict};
 use crate::exec::cancel::Cancel;
 use crate::exec::engine::{Engine, EngineError, NewRun, Wiring};
 use crate::exec::operator::{Calls, Operator, Question, Reply};
 use crate::exec::run::Dry;
 use crate::exec::walk::execute::Broken;
+use crate::exec::{head_start, hosts};
+use crate::inventory::HostName;
 use crate::journal::Journal;
-use crate::plan::Plan;
+use crate::plan::{self, Plan};
 use crate::runbook::Approvers;
 use crate::template::Value;
-use crate::transport::Transport;
+use crate::transport::{Link, Transport};
 
 /// Result of a survey.
 pub struct Surveyed {
@@ -43,7 +46,8 @@ pub enum SurveyError {
     Broken(#[from] Broken),
 }
 
-pub async fn survey(plan: Arc<Plan>, transport: Arc<dyn Transport>, cancel: Cancel) -> Result<Surveyed, SurveyError> {
+/// An engine whose journal is in memory, and the folder for its blobs.
+fn engine() -> Result<(Engine, TempDir), SurveyError> {
     let mut temporary = tempfile::Builder::new();
     temporary.prefix("refloat-survey-");
     // a full disk must not prevent a diagnosis
@@ -51,9 +55,36 @@ pub async fn survey(plan: Arc<Plan>, transport: Arc<dyn Transport>, cancel: Canc
     let clock: Arc<dyn Clock> = Arc::new(SystemClock::default());
     let journal = Journal::simulated(&folder.path().join("journal"), Arc::clone(&clock), Redactor::default())
         .map_err(EngineError::from)?;
+    Ok((Engine::new(journal, clock).with_locks(None), folder))
+}
+
+/// Begins to check the ports that a run of this plan will want silent, if it has hosts that are not `reached`. That goes on in the
+/// background, and only reads. After a failure the run waits for the ports by itself.
+pub async fn find_silences(
+    plan: Arc<Plan>,
+    transport: Arc<dyn Transport>,
+    mut reached: Vec<Arc<dyn Link>>,
+    cancel: Cancel,
+) {
+    let controller = HostName::from(HostName::CONTROLLER.to_owned());
+    let is_reached = |host: &HostName| *host == controller || reached.iter().any(|link| link.host() == host.as_str());
+    if !head_start::checks_ports(&plan) || plan::touched(&plan).iter().all(is_reached) {
+        return;
+    }
+    reached.extend(transport.connect(&hosts::address(&controller, plan.inventory.host(&controller))).await);
+    // a head start writes nothing, so the folder need not outlive this call
+    if let Ok((engine, _folder)) = engine()
+        && let Ok(session) = engine.head_start(plan, reached).await
+    {
+        task::spawn(session.execute(Wiring::new(transport, Arc::new(Nobody), cancel)));
+    }
+}
+
+pub async fn survey(plan: Arc<Plan>, transport: Arc<dyn Transport>, cancel: Cancel) -> Result<Surveyed, SurveyError> {
+    let (engine, _folder) = engine()?;
     let dry = Dry { whole_values: true, ..Dry::default() };
     let outputs = Arc::clone(&dry.outputs);
-    let session = Engine::new(journal, clock).with_locks(None).check(plan, NewRun::default(), dry).await?;
+    let session = engine.check(plan, NewRun::default(), dry).await?;
     let log = session.run.log.clone();
     let closed = session.execute(Wiring::new(transport, Arc::new(Nobody), cancel)).await?;
     Ok(Surveyed {

@@ -10,6 +10,8 @@ mod stored;
 
 use std::sync::Arc;
 
+use futures_util::FutureExt as _;
+
 pub use error::EngineError;
 pub use resumable::Resumable;
 pub use resumption::{Mark, ResumeRequest, Resumption};
@@ -25,8 +27,10 @@ use crate::controller::{self, login, project};
 use crate::event::{BlobRef, Closed, Commit, Duty, Mode, Opened, Origin, PlannedStep, Resumed, RunState, WORDING};
 use crate::journal::{Filter, Journal, JournalError, Location, RunStatus};
 use crate::plan::{Plan, RunFacts, RunScope};
+use crate::transport::Link;
 
 use super::after::duty::{Served, Service, close_duties, serve_duties};
+use super::head_start;
 use super::locks::runbook::{self, RunbookLock};
 use super::resume::memory::ResumeOptions;
 use super::run::{Dry, Setup};
@@ -114,6 +118,16 @@ impl Engine {
     pub async fn check(&self, plan: Arc<Plan>, new: NewRun<'_>, mut dry: Dry) -> Result<Session<Closed>, EngineError> {
         let claimed = self.begin(plan, new, Some(&mut dry)).await?;
         Ok(claimed.session("check", |setup| Box::pin(execute(Setup { dry, ..setup }))))
+    }
+
+    /// Takes the head start of a run that may follow, over these links.
+    pub(super) async fn head_start(
+        &self,
+        plan: Arc<Plan>,
+        links: Vec<Arc<dyn Link>>,
+    ) -> Result<Session<()>, EngineError> {
+        let claimed = self.begin(plan, NewRun::default(), Some(&mut Dry::default())).await?;
+        Ok(claimed.session("check", |setup| Box::pin(head_start::before_run(setup, links).map(Ok))))
     }
 
     /// Continues an interrupted or failed run.

@@ -36,9 +36,12 @@ impl Run {
                 Stop::bad_expression(place.map_or_else(|| error.to_string(), |host| format!("{host}: {error}")))
             };
             let said = match action.inspection() {
-                Some(inspect) => {
-                    self.inspect(at, inspect, step, Given::of(at, inspect, place).map_err(wrong)?).await?.0
-                }
+                Some(inspect) => match self.inspected(step) {
+                    Some(early) => early,
+                    None => {
+                        self.inspect(at, inspect, step, Given::of(at, inspect, place).map_err(wrong)?).await?.outcome
+                    }
+                },
                 None => action.render(&View::new(&at.scope, place, None)).map_err(wrong)?,
             };
             all.push((place, said));

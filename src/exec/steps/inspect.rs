@@ -30,6 +30,15 @@ pub(crate) struct Given {
     context: Context,
 }
 
+/// The result of an inspection.
+pub(crate) struct Found {
+    pub(crate) outcome: ControllerOutcome,
+    /// The answers of each host.
+    pub(crate) evidence: Vec<(String, Json)>,
+    /// Whether a question went unanswered for want of a password.
+    pub(crate) lacks_password: bool,
+}
+
 fn known(value: &Value) -> Result<Json, EvalError> {
     value.gap().map_or_else(|| Ok(revealed(value)), |gap| Err(EvalError::unknown(0..0, gap)))
 }
@@ -90,14 +99,13 @@ impl Run {
         join_all(others).await.into_iter().collect()
     }
 
-    /// Returns the outputs, and the answers of each host.
     pub(crate) async fn inspect(
         &self,
         at: &Place,
         inspect: &Inspect,
         step: &Step,
         given: Given,
-    ) -> Result<(ControllerOutcome, Vec<(String, Json)>), Stop> {
+    ) -> Result<Found, Stop> {
         let (fleet, mut all) = (self.guards().surface(at, step), Vec::new());
         let context = Context { others: self.left_out(at, &given.hosts).await, ..given.context };
         for (name, vars) in given.hosts {
@@ -125,6 +133,7 @@ impl Run {
             found.map_err(|why| Stop::bad_expression(format!("`inspect` cannot use a param or var: {why}")))?;
         let (mut evidence, mut failed, mut kind) = (Vec::new(), IndexMap::new(), StopKind::Unreachable);
         let silent = all.iter().filter(|(.., asker, _)| asker.is_none()).map(|(_, name, ..)| name.clone()).collect();
+        let lacks_password = all.iter().any(|(.., asker, _)| asker.as_ref().is_some_and(LinkAsker::lacks_password));
         for (_, name, asker, _) in all {
             match asker.map(|asker| asker.finish()) {
                 Some(Ok(answers)) => evidence.push((name, answers.into())),
@@ -145,6 +154,7 @@ impl Run {
         let summary = clip(outputs["summary"].as_str().filter(|it| !it.is_empty()).unwrap_or("reads the servers"));
         let outputs =
             inspect.names.cluster.iter().map(|name| (name.clone(), Value::from_json(&outputs[name]))).collect();
-        Ok((ControllerOutcome { summary, outputs, ..ControllerOutcome::default() }, evidence))
+        let outcome = ControllerOutcome { summary, outputs, ..ControllerOutcome::default() };
+        Ok(Found { outcome, evidence, lacks_password })
     }
 }

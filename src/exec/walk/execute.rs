@@ -39,7 +39,9 @@ pub async fn execute(setup: Setup) -> Result<Closed, Broken> {
     let driver: Box<dyn Driver> = if is_dry { Box::new(DryRun::new(setup.dry.clone())) } else { Box::new(Live) };
     let (mut run, at) = Run::new(setup, driver);
     let hosts = plan::touched(&plan);
-    run.connect(&at, &hosts).await.map_err(|error| Broken { error, changed: false })?;
+    let connected =
+        if is_dry { run.connect(&at, &hosts).await } else { run.connect_with_head_start(&at, &hosts).await };
+    connected.map_err(|error| Broken { error, changed: false })?;
     *run.progress.looked_at.lock() = Some(std::collections::HashSet::new());
     let (cancel, lost) = (run.cancel.clone(), run.log.lost());
     let ended = tokio::select! {

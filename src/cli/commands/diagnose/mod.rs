@@ -115,7 +115,7 @@ pub fn run(args: &DiagnoseArgs, common: &Common) -> Result<Exit, Exit> {
         let handle = CancelHandle::new();
         let (run, passwords) = (RunId::generate(), args.password.read(&handle).await?);
         let options = Options { passwords: Arc::clone(&passwords), ..env::ssh_options(run.clone()) };
-        let links = Arc::new(Shared::new(options, None));
+        let links = Arc::new(Shared::new(options, None).expecting_run(terminal::is_attended(common)));
         let session = Session { args, common, links: &links, handle };
         match session.diagnose(diagnoser, chosen, warnings.is_empty()).await {
             Ok(Next::Start(run_args)) => {

@@ -1,0 +1,148 @@
+//! Uses the time in which silent hosts time out: reads the others, and waits for the ports of the first `down` guards.
+//!
+//! A head start has its own scope, writes no event and decides nothing. The run still judges each guard, with the short timeout
+//! for ports that were [just silent](crate::transport::silences). It keeps the inspection only if no host has answered late.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::sync::oneshot;
+use tokio::time::Instant;
+
+use super::cancel::CancelLevel;
+use super::hosts::{self, Inspected, Links};
+use super::resume::outputs;
+use super::run::{Run, Setup};
+use super::steps::inspect::Given;
+use super::steps::live::Live;
+use super::walk::place::Place;
+use crate::action::guard::{Guard, GuardKind};
+use crate::action::{ControllerAction, ControllerOutcome};
+use crate::inventory::HostName;
+use crate::journal::JournalError;
+use crate::plan::{Plan, RunScope, View};
+use crate::runbook::{Body, Step};
+use crate::transport::{Link, LinkError};
+
+/// The age up to which a run takes the inspection of its head start.
+const FRESH: Duration = Duration::from_secs(5);
+
+/// The first steps, as far as they only read, wait for nothing, and are certain to run.
+fn opening(plan: &Plan) -> impl Iterator<Item = &Step> {
+    let mut has_inspected = false;
+    plan.runbook.steps.iter().take_while(move |step| {
+        let is_plain = step.when.is_empty() && step.guards().next().is_none() && !step.flow.has_items();
+        let reads = match &step.body {
+            _ if step.inspection().is_some() => step.hosts.is_none() && !std::mem::replace(&mut has_inspected, true),
+            Body::Controller(action) => action.key() == "set",
+            Body::Judge(_, guards) => guards.iter().all(|guard| guard.within.is_zero()),
+            body => matches!(body, Body::Pick(_)),
+        };
+        is_plain && reads && !step.sensitive
+    })
+}
+
+fn is_down(guard: &Guard) -> bool {
+    matches!(guard.kind, GuardKind::Down(_))
+}
+
+/// Whether a head start would check ports.
+pub(super) fn checks_ports(plan: &Plan) -> bool {
+    opening(plan).flat_map(Step::own_guards).any(is_down)
+}
+
+/// Takes a head start for a run that may follow. Only the silences of the transport remain of it.
+pub(super) async fn before_run(setup: Setup, reached: Vec<Arc<dyn Link>>) {
+    let (mut run, at) = Run::new(setup, Box::new(Live));
+    let links = reached.into_iter().map(|link| (link.host().to_owned(), Ok(link))).collect();
+    run.head_start(&at, &crate::plan::touched(&run.plan), links).await;
+}
+
+impl Run {
+    /// Connects like [`Run::connect`]. A run that begins with its first step takes a head start.
+    pub(super) async fn connect_with_head_start(&mut self, at: &Place, names: &[HostName]) -> Result<(), JournalError> {
+        let is_new = self.memory.is_none() && self.log.with_state(|state| state.header().from.is_none());
+        let (plan, transport) = (Arc::clone(&self.plan), Arc::clone(&self.hosts.transport));
+        let (log, cancel, (sender, early)) = (self.log.clone(), self.cancel.clone(), oneshot::channel());
+        let connecting = hosts::connect(names, &plan.inventory, &*transport, &log, &cancel, is_new.then_some(sender));
+        let reading = Box::pin(async {
+            let Ok(links) = early.await else { return };
+            tokio::select! {
+                _ = self.head_start(at, names, links) => {}
+                () = cancel.reached(CancelLevel::Leave) => {}
+            }
+        });
+        let (links, ()) = tokio::join!(connecting, reading);
+        let supposed = self.hosts.unreachable();
+        self.hosts.links = links?;
+        if supposed != self.hosts.unreachable() {
+            self.hosts.inspected.lock().take();
+        }
+        self.preflight().restore_users(at);
+        Ok(())
+    }
+
+    /// The result that the head start has for this step, once.
+    pub(super) fn inspected(&self, step: &Step) -> Option<ControllerOutcome> {
+        let early = self.hosts.inspected.lock().take()?;
+        (early.step == step.path && early.ended.elapsed() <= FRESH).then_some(early.outcome)
+    }
+
+    /// Takes hosts without a link for unreachable. Ends at the first failure, which the run will meet and report by itself.
+    async fn head_start(&mut self, at: &Place, names: &[HostName], mut links: Links) -> Option<()> {
+        let late = || Err(LinkError::Unreachable { reason: "no answer yet".to_owned() });
+        let link = |name: &HostName| (name.to_string(), links.swap_remove(name.as_str()).unwrap_or_else(late));
+        self.hosts.links = names.iter().map(link).collect();
+        let at = &Place::start(RunScope::new(Arc::clone(&self.plan), at.scope.run().clone()));
+        for step in opening(&self.plan).collect::<Vec<_>>() {
+            if self.cancel.level() != CancelLevel::Go {
+                break;
+            }
+            let hosts = step.hosts.as_ref().map_or(Ok(Vec::new()), |hosts| at.scope.subjects(hosts)).ok()?;
+            match &step.body {
+                Body::Controller(action) if step.hosts.is_none() => self.set_early(at, &**action, step, None).await?,
+                Body::Controller(action) => {
+                    for host in &hosts {
+                        self.set_early(at, &**action, step, Some(host)).await?;
+                    }
+                }
+                Body::Pick(picks) => {
+                    for pick in picks {
+                        let (chosen, _) = self.choose(at, pick).ok()?;
+                        at.scope.pick(&pick.name.value, chosen.into_iter().map(HostName::from).collect());
+                    }
+                }
+                _ => {
+                    let down: Vec<Guard> = step.own_guards().iter().filter(|guard| is_down(guard)).cloned().collect();
+                    self.guards().judge_once(at, &down, step, &hosts).await.ok()?;
+                }
+            }
+        }
+        Some(())
+    }
+
+    async fn set_early(
+        &self,
+        at: &Place,
+        action: &dyn ControllerAction,
+        step: &Step,
+        host: Option<&str>,
+    ) -> Option<()> {
+        let outcome = if let Some(inspect) = action.inspection() {
+            let found = self.inspect(at, inspect, step, Given::of(at, inspect, host).ok()?).await.ok()?;
+            // the run may yet ask for a password, and earlier steps may give it other values
+            if !found.lacks_password && self.plan.runbook.steps[0].path == step.path {
+                let (step, outcome) = (step.path.clone(), found.outcome.clone());
+                *self.hosts.inspected.lock() = Some(Inspected { step, outcome, ended: Instant::now() });
+            }
+            found.outcome
+        } else {
+            action.render(&View::new(&at.scope, host, None)).ok()?
+        };
+        for (name, value) in outcome.outputs {
+            outputs::found(self.redactor(), at, step, host.unwrap_or_default(), &name, value);
+        }
+        at.scope.outcome(&step.id.value, host.unwrap_or_default(), "ok");
+        Some(())
+    }
+}
