@@ -24,6 +24,7 @@ CONNECT_TIMEOUT = 5
 # The limit of a recovery is the connect timeout, and so many times the script.
 SCRIPTS = 2
 ANSWERS = [("[y/N] ", "y"), ("to stop: ", "dc1")]
+RECOVERED = "recovered in "
 
 API = "http://127.0.0.1:8500/v1"
 NO_LEADER = f"""until [ "$(curl -s {API}/status/leader)" = '""' ]; do sleep 0.1; done"""
@@ -108,12 +109,14 @@ def time_recovery(lab: Lab) -> float:
             screen, answers = "", list(ANSWERS)
             # the end of the last writer is an error on a terminal
             with suppress(OSError):
-                while more := os.read(keys, 4096):
+                while RECOVERED not in screen and (more := os.read(keys, 4096)):
                     screen += more.decode(errors="replace")
-                    if answers and screen.endswith(answers[0][0]):
+                    if answers and answers[0][0] in screen:
                         os.write(keys, f"{answers.pop(0)[1]}\n".encode())
-        os.close(keys)
-        if run.returncode != 0:
+            # hanging up declines whatever it offers next
+            os.close(keys)
+            run.terminate()
+        if RECOVERED not in screen:
             raise SystemExit(f"the recovery ended with {run.returncode}:\n{screen}")
         return written.result() - began
 
