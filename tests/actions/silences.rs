@@ -67,10 +67,11 @@ fn with_slow_host(then: &str) -> (TestEnv, TcpListener) {
     let env = TestEnv::with_runbook("").with_var("REFLOAT_LOG", "refloat=trace").with_var("TERM", "dumb");
     let witness = TcpListener::bind("127.0.0.1:0").expect("a port");
     let (port, go) = (witness.local_addr().expect("an address").port(), env.path("go").display().to_string());
+    let hang = format!("until [ -e {go} ]; do kill -0 $PPID || exit; sleep 0.1; done");
     let inventory = format!(
         "inventory: test\ngroups: {{ web: {{ hosts: 'web-*' }} }}\nhosts:
   web-1: {{ address: 127.0.0.1, port: {port}, connect: {{ via: exec, command: [env] }} }}
-  web-2: {{ address: 127.0.0.1, connect: {{ via: exec, command: [sh, -c, 'until [ -e {go} ]; do sleep 0.1; done; {then}', sh] }} }}\n"
+  web-2: {{ address: 127.0.0.1, connect: {{ via: exec, command: [sh, -c, '{hang}; {then}', sh] }} }}\n"
     );
     env.write("i.yaml", &inventory);
     (env, witness)
