@@ -103,6 +103,11 @@ impl Action for Directory {
         self.owner.iter().chain(&self.group).for_each(|text| visit(text));
     }
 
+    fn brief(&self) -> String {
+        let verb = if matches!(self.state, State::Present) { "create" } else { "delete" };
+        format!("{verb} the folder {}", self.path.source().value)
+    }
+
     fn describe(&self) -> Description {
         let path = written(&self.path);
         let owned = owned(self.owner.as_ref(), self.group.as_ref(), self.mode);

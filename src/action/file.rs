@@ -211,6 +211,11 @@ impl Action for File {
         }
     }
 
+    fn brief(&self) -> String {
+        let verb = if matches!(self.content, Content::Absent) { "delete" } else { "write" };
+        format!("{verb} {}", self.path.source().value)
+    }
+
     fn describe(&self) -> Description {
         let path = written(&self.path);
         let whose = owned(self.owner.as_ref(), self.group.as_ref(), self.mode);

@@ -179,6 +179,10 @@ impl Action for Http {
         }
     }
 
+    fn brief(&self) -> String {
+        format!("{} {}", self.method, self.asked.describe())
+    }
+
     fn describe(&self) -> Description {
         let what = format!("sends {} {}", self.method, self.asked.describe());
         match &self.body {

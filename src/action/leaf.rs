@@ -100,7 +100,7 @@ impl Cx<'_> {
     /// Renders a text that is visible on the host. It must contain no unknown value or secret.
     pub fn render<C: InContext>(&self, text: &Text<C>) -> Result<String, EvalError> {
         let rendered = text.render(self.scope)?;
-        words::visible(if self.holes == Holes::Anywhere { rendered.shown() } else { rendered })
+        words::visible(if self.holes == Holes::Anywhere { rendered.sketched() } else { rendered })
     }
 
     /// Renders a text for stdin or a file. It may contain secrets.
@@ -116,7 +116,7 @@ impl Cx<'_> {
     /// Renders a command, a word of one, or a path. No empty value may shorten a path in it.
     pub(super) fn command<C: InContext>(&self, text: &Text<C>) -> Result<String, EvalError> {
         let rendered = text.render_paths(self.scope)?.with_empty_variables(&self.login.empty).with_whole_paths()?;
-        words::visible(if self.holes == Holes::Anywhere { rendered.shown() } else { rendered })
+        words::visible(if self.holes == Holes::Anywhere { rendered.sketched() } else { rendered })
     }
 
     /// Renders an absolute path.
@@ -184,6 +184,10 @@ pub trait Action: Debug + Send + Sync {
     fn inspect(&self, _name: &Sp<String>, _content: &[u8], _diags: &Diagnostics) {}
     /// Describes the unrendered action for a reader new to refloat.
     fn describe(&self) -> Description;
+    /// The same in a few words: its command, or a verb with its file or service. It is a template.
+    fn brief(&self) -> String {
+        self.describe().what
+    }
     /// Renders the action for one host, without contacting it.
     fn prepare(&self, cx: &Cx<'_>) -> Result<Box<dyn Ready>, EvalError>;
 }

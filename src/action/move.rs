@@ -79,6 +79,10 @@ impl Action for Move {
         visit(&self.to);
     }
 
+    fn brief(&self) -> String {
+        format!("move {} to {}", self.from.source().value, self.to.source().value)
+    }
+
     fn describe(&self) -> Description {
         Description::new(format!("moves {} to {}, which must not exist", written(&self.from), written(&self.to)))
     }

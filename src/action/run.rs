@@ -200,6 +200,10 @@ impl Action for RunCommand {
         ScriptFile::inspect(name, content, diags);
     }
 
+    fn brief(&self) -> String {
+        self.what.command()
+    }
+
     fn describe(&self) -> Description {
         self.description()
     }

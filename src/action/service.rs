@@ -120,6 +120,19 @@ impl Action for Service {
         visit(&self.name);
     }
 
+    fn brief(&self) -> String {
+        let state = self.state.map(|state| match state {
+            Wanted::Started => "start",
+            Wanted::Stopped => "stop",
+            Wanted::Restarted => "restart",
+            Wanted::Reloaded => "reload",
+        });
+        let boot = self.enabled.map(|on| if on { "enable" } else { "disable" });
+        let mask = self.masked.map(|on| if on { "mask" } else { "unmask" });
+        let verbs: Vec<&str> = [state, boot, mask].into_iter().flatten().collect();
+        format!("{} the service {}", verbs.join(" and "), self.name.source().value)
+    }
+
     fn describe(&self) -> Description {
         let name = written(&self.name);
         let now = self.state.map(|state| match state {

@@ -6,7 +6,9 @@ use std::time::Duration;
 pub fn clip(text: &str) -> String {
     const WIDTH: usize = 160;
     let lines = text.split('\n').map(|line| said(line.trim())).filter(|line| !line.is_empty());
-    shorten(&lines.collect::<Vec<_>>().join(" / "), WIDTH)
+    // a client such as etcdctl logs each attempt in JSON before it names the error
+    let (logged, plain): (Vec<&str>, Vec<&str>) = lines.partition(|line| line.starts_with(r#"{"level":"warn""#));
+    shorten(&if plain.is_empty() { logged } else { plain }.join(" / "), WIDTH)
 }
 
 /// At most `width` characters; a longer line ends with `…`.

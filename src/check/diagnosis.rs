@@ -15,7 +15,7 @@ use crate::exec::{self, Cancel, CancelLevel, Surveyed};
 use crate::inventory::Inventory;
 use crate::project::{self, Inputs, Made, Recovery, Survey};
 use crate::report;
-use crate::runbook::{Proposed, ValueType};
+use crate::runbook::{Param, Proposed, ValueType};
 use crate::template::Value;
 use crate::transport::Transport;
 use crate::transport::hasty::Hasty;
@@ -37,6 +37,8 @@ pub struct Diagnosis {
     pub fits: Vec<Fit>,
     /// Those that fit and lack a param, each with the position of its survey.
     needs_input: Vec<(usize, Rc<Recovery>, Proposed)>,
+    /// For each survey, the secret params that it or a recovery needs.
+    pub secrets: Vec<Vec<String>>,
     /// The files of the runbooks that cannot apply to these systems, each with the reason.
     pub misfits: Vec<(PathBuf, String)>,
     /// The readings of each survey.
@@ -102,12 +104,6 @@ pub fn applicable(area: Option<&str>, diagnoser: &Diagnoser<'_>) -> (Result<Chos
     (chosen, warnings)
 }
 
-/// The params of the user, and over them those that name the servers which were found.
-fn params_of(survey: &Survey, given: &[(String, String)]) -> Vec<(String, String)> {
-    let is_free = |(name, _): &&(String, String)| survey.found.iter().all(|(own, _)| own != name);
-    given.iter().filter(is_free).chain(&survey.found).cloned().collect()
-}
-
 /// Runs read-only runbooks at once.
 pub(super) async fn read(
     plans: &[Result<Made, Diagnostic>],
@@ -170,7 +166,7 @@ pub struct Fit {
 impl Diagnoser<'_> {
     /// Runs all surveys at once. While silent hosts time out, it plans the recoveries, and gives the first a head start.
     pub async fn diagnose(&mut self, surveys: &[Survey], transport: Arc<dyn Transport>, cancel: &Cancel) -> Diagnosis {
-        let params: Vec<_> = surveys.iter().map(|survey| params_of(survey, self.scope.params)).collect();
+        let params: Vec<_> = surveys.iter().map(|survey| survey.params(self.scope.params)).collect();
         let plans: Vec<_> =
             surveys.iter().zip(&params).map(|(one, params)| self.plan(&one.listed.file, params)).collect();
         let hasty = Arc::new(Hasty::new(Arc::clone(&transport)));
@@ -203,6 +199,7 @@ impl Diagnoser<'_> {
             (recovery.book.diagnose[*position].rank, recovery.book.name.value.clone(), *position)
         });
         let (mut fits, mut needs_input, mut warnings) = (Vec::new(), Vec::new(), Vec::new());
+        let mut secrets: Vec<_> = read.iter().map(|surveyed| Survey::needs(&surveyed.outputs)).collect();
         for (recovery, position, survey) in proposals {
             let book = &recovery.book;
             let mut warn = |why: String| warnings.push(format!("cannot recommend {}: {why}", book.name.value));
@@ -216,7 +213,13 @@ impl Diagnoser<'_> {
                         let (survey_name, recovery) = (surveys[survey].name.clone(), Rc::clone(recovery));
                         fits.push(Fit { survey, survey_name, recovery, proposed, made });
                     }
-                    Err(error) => warn(error.message),
+                    Err(error) => {
+                        let is_required =
+                            |it: &&Param| !it.limits.optional && it.limits.kind.value == ValueType::Secret;
+                        let required = book.params.values().filter(is_required).map(|it| it.name.value.clone());
+                        secrets[survey].extend(required.filter(|name| proposed.params.iter().all(|it| it.0 != *name)));
+                        warn(error.message);
+                    }
                 },
                 Err(error) => warn(error.to_string()),
             }
@@ -230,6 +233,7 @@ impl Diagnoser<'_> {
             findings,
             fits,
             needs_input,
+            secrets,
             misfits,
             readings: read.iter().map(|one| one.readings.clone()).collect(),
             warnings,
@@ -277,6 +281,12 @@ fn recommendation(survey: &str, recovery: &Recovery, proposed: &Proposed, invent
 }
 
 impl Diagnosis {
+    /// All recoveries that fit, in the order of the view.
+    pub fn recoveries(&self) -> impl Iterator<Item = (&Recovery, &Proposed)> {
+        let lacking = self.needs_input.iter().map(|(_, recovery, proposed)| (&**recovery, proposed));
+        self.fits.iter().map(|fit| (&*fit.recovery, &fit.proposed)).chain(lacking)
+    }
+
     /// Takes back the verdict and the recoveries of a survey that has not seen all servers.
     pub fn doubt(&mut self, survey: usize, summary: String, message: String) {
         self.fits.retain(|fit| fit.survey != survey);

@@ -1,38 +1,21 @@
 //! Lists the open duties that a diagnosis shows.
 
 use std::path::PathBuf;
-use std::time::Duration;
 
 use futures_util::future::join_all;
 
-use super::failed::{is_same, recent};
+use super::failed::is_same;
 use crate::base::health::Health;
 use crate::base::secret::Redacted;
 use crate::event::Verdict;
 use crate::exec;
 use crate::inventory::Inventory;
-use crate::journal::{Journal, JournalError, Listed, Location, RunStatus, RunSummary};
+use crate::journal::{RunStatus, RunSummary};
 use crate::transport::destination::Destination;
 use crate::view::{Cause, CommandLine, DutyView, Findings};
 
-/// The timeout of the journal, whose database may be part of the outage.
-const TIMEOUT: Duration = Duration::from_secs(5);
 /// The most hosts that are looked up in the SSH settings, each with a process of its own.
 const BY_SSH: usize = 32;
-
-/// The runs with open duties, and the recent ones.
-pub async fn earlier_runs(location: Location) -> Result<(Vec<RunSummary>, Vec<Listed>), Box<dyn std::error::Error>> {
-    let read = async {
-        match tokio::task::spawn_blocking(move || Journal::read_at(&location)).await? {
-            Err(JournalError::NoJournal { .. }) => Ok((Vec::new(), Vec::new())),
-            journal => {
-                let journal = journal?;
-                Ok::<_, Box<dyn std::error::Error>>((journal.owing(usize::MAX).await?, recent(&journal).await?))
-            }
-        }
-    };
-    tokio::time::timeout(TIMEOUT, read).await.map_err(|_| "the journal does not answer")?
-}
 
 /// The open duties on the hosts of an inventory, without those of drills and of runs that ended before their first change.
 pub async fn duties(runs: &[RunSummary], inventory: &Inventory, paths: &[PathBuf]) -> Vec<DutyView> {
@@ -93,7 +76,7 @@ pub fn name_open_fences(found: &mut Findings, duties: &[DutyView]) {
 }
 
 /// Whether a run was planned from these sources of an inventory.
-fn has_inventory(run: &RunSummary, paths: &[PathBuf]) -> bool {
+pub fn has_inventory(run: &RunSummary, paths: &[PathBuf]) -> bool {
     let own = run.state.header().origin.iter().flat_map(|origin| &origin.inventory);
     is_same(own.map(Redacted::as_str), paths)
 }

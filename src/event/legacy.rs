@@ -113,7 +113,7 @@ const REWORDED: &[(&str, &str)] = &[
     (r" batches done\. Go on with ", " batches done. Continue with "),
     // the last lines of a confirmation follow from the stored plan
     (r"(\n(Cannot be undone: |Point of no return|Nothing is undone any more once ).*)+$", ""),
-    (r" \(chosen at `", " (picked at `"),
+    (r" \((chosen|picked) at `[^`]*`\)", ""),
     (": no /", ": delete /"),
     // guards
     ("nobody of (.+?) gets an answer from (.+?) on port ", "$2 do not answer $1 on port "),

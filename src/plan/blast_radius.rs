@@ -29,13 +29,18 @@ pub fn blast_radius<'a>(steps: &'a [Step], targets: &mut dyn TargetResolver<'a>)
 }
 
 impl RunScope {
-    /// The blast radius from step `path` on. Inside a loop, the whole outermost loop counts.
-    pub fn blast_after(&self, path: &str) -> BlastRadius {
+    /// The blast radius from step `path` on. Inside a loop, the whole outermost loop counts. `in_duty`: only the
+    /// rest of the duty around it follows.
+    pub fn blast_after(&self, path: &str, in_duty: bool) -> BlastRadius {
         let runbook = &self.plan().runbook;
         let loops = |step: &&Step| step.flow.rolling.is_some() || step.flow.has_items();
         let from = runbook.all_steps().into_iter().filter(loops).find(|step| step.encloses(path));
         let from = from.map_or(path, |step| &step.path);
-        let mut walk = Walk { from: Some(from.to_owned()), stages: runbook.stages(), ..Walk::default() };
+        let duty = runbook
+            .all_steps()
+            .into_iter()
+            .find(|step| in_duty && step.is_late() && (step.path == path || step.encloses(path)));
+        let mut walk = Walk { from: Some(from.to_owned()), duty, stages: runbook.stages(), ..Walk::default() };
         walk.steps(&runbook.steps, &mut RunTargets::new(self));
         walk.done()
     }
@@ -52,6 +57,8 @@ struct Walk<'r> {
     changed: IndexMap<Option<&'r str>, Affected>,
     /// Steps before this path are ignored.
     from: Option<String>,
+    /// Steps outside of this one are ignored.
+    duty: Option<&'r Step>,
 }
 
 impl Walk<'_> {
@@ -70,7 +77,7 @@ impl Walk<'_> {
             if self.from.as_ref() == Some(&step.path) {
                 self.from = None;
             }
-            if self.from.is_none() {
+            if self.from.is_none() && self.duty.is_none_or(|duty| duty.path == step.path || duty.encloses(&step.path)) {
                 self.step(step, targets);
             }
             match &step.body {
@@ -132,7 +139,7 @@ impl Walk<'_> {
 }
 
 /// Describes a step's point of no return, if any, by its guards' messages or its log lines.
-fn no_return_words(step: &Step, stage: Option<&str>) -> Option<String> {
+pub(super) fn no_return_words(step: &Step, stage: Option<&str>) -> Option<String> {
     let entries = step.watch.iter().flat_map(|watch| watch.expect.iter().chain(&watch.never));
     let patterns: Vec<&Pattern> = entries.filter(|entry| entry.no_return).map(|entry| &entry.pattern).collect();
     if patterns.is_empty() && step.no_return.is_empty() {

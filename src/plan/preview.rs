@@ -1,4 +1,4 @@
-//! Previews a plan offline: every step, host and rendered command, with marked holes for values that depend on a step.
+//! Previews a plan offline: every step, host and rendered command, with placeholders for values that depend on a step.
 //! A preview at a gate also uses the run's results so far.
 
 use std::sync::Arc;
@@ -15,23 +15,28 @@ use crate::view::{HostState, HostView, StepView};
 use super::at_gate::{AtGate, list_as_done, with_members};
 use super::condition::{Condition, condition, excluded_hosts, unknown_condition};
 use super::describe::{how, named, set_by_params};
-use super::render::{hole, in_full, log_of, picked_later, sent_along, user, watch_spec, what};
+use super::render::{for_review, hole, in_full, log_of, sent_along, sketch, user, watch_spec, what};
 use super::target_resolver::enter_part;
 use super::{Items, Plan, RunScope, View};
 
 pub fn preview(plan: &Arc<Plan>) -> Vec<StepView> {
     let redactor = plan.redactor();
-    all_steps(RunScope::offline(Arc::clone(plan)), None, &redactor)
+    all_steps(RunScope::offline(Arc::clone(plan)), None, false, &redactor)
+}
+
+/// The same with whole commands, and with a verb for each other action.
+pub fn preview_for_review(plan: &Arc<Plan>) -> Vec<StepView> {
+    all_steps(RunScope::offline(Arc::clone(plan)), None, true, &plan.redactor())
 }
 
 /// Previews a run that waits at a gate, using its results and showing full commands. Finished steps list no hosts.
 pub fn preview_at(gate: &AtGate<'_>, scope: &RunScope, redactor: &Redactor) -> Vec<StepView> {
-    all_steps(scope.ahead(), Some(gate), redactor)
+    all_steps(scope.ahead(), Some(gate), false, redactor)
 }
 
-fn all_steps(mut scope: RunScope, gate: Option<&AtGate<'_>>, redactor: &Redactor) -> Vec<StepView> {
+fn all_steps(mut scope: RunScope, gate: Option<&AtGate<'_>>, is_review: bool, redactor: &Redactor) -> Vec<StepView> {
     let (plan, mut steps) = (Arc::clone(scope.plan()), Vec::new());
-    let around = Around { number: "", perhaps: false, each: &[None], without: &[], gate };
+    let around = Around { number: "", perhaps: false, each: &[None], without: &[], gate, is_review };
     walk(&plan.runbook.steps, 1, around, &mut scope, &mut steps);
     let clean = |text: &mut String| *text = redactor.redact(std::mem::take(text)).to_string();
     for step in &mut steps {
@@ -69,6 +74,7 @@ struct Around<'a> {
     without: &'a [String],
     /// The gate at which the run waits; `None` before the run.
     gate: Option<&'a AtGate<'a>>,
+    is_review: bool,
 }
 
 impl Around<'_> {
@@ -193,7 +199,7 @@ fn one(step: &Step, at: usize, around: Around<'_>, scope: &mut RunScope) -> (Ste
         None => (Vec::new(), None),
         Some(selector) => match scope.subjects(selector) {
             Ok(hosts) => (hosts, None),
-            Err(_) => (Vec::new(), Some(picked_later(selector, scope))),
+            Err(_) => (Vec::new(), Some(selector.words())),
         },
     };
     if let Some(row) = without_hosts(step, scope) {
@@ -205,7 +211,10 @@ fn one(step: &Step, at: usize, around: Around<'_>, scope: &mut RunScope) -> (Ste
     let approved = around.gate.and_then(|gate| gate.items_of(step));
     let (own, wrong) = match Items::of(step, &hosts, scope) {
         _ if approved.is_some() => (Some(vec![approved.cloned()]), None),
-        Ok(None) if step.flow.repeat.is_some() => (Some(vec![Some(Items::first_round(step, &hosts))]), None),
+        // a review must also show the steps of later rounds
+        Ok(None) if step.flow.repeat.is_some() && !around.is_review => {
+            (Some(vec![Some(Items::first_round(step, &hosts))]), None)
+        }
         Ok(items) => (items.map(|items| items.into_iter().map(Some).collect::<Vec<_>>()), None),
         Err(wrong) => (Some(Vec::new()), Some(wrong)),
     };
@@ -237,15 +246,16 @@ fn one(step: &Step, at: usize, around: Around<'_>, scope: &mut RunScope) -> (Ste
         rows.extend(unwatchable(step, &hosts, scope));
     }
     scope.each(None);
-    let whom = |run_on: &Selector| {
-        scope.resolve(run_on).map_or_else(|_| picked_later(run_on, scope), |hosts| hosts.join(", "))
-    };
-    let mut how = [unknown_condition(step, &hosts, scope), how(step, hosts.len(), &whom)].concat();
+    let whom = |run_on: &Selector| scope.resolve(run_on).map_or_else(|_| run_on.words(), |hosts| hosts.join(", "));
+    let unknown = unknown_condition(step, &hosts, scope);
+    let mut items = own.iter().flatten().flatten().flat_map(|items| items.of.values());
+    let is_conditional = !unknown.is_empty() || step.flow.for_each.is_some() && items.all(|item| item.gap().is_some());
+    let mut how = [unknown, how(step, hosts.len(), &whom)].concat();
     how.extend(step.flow.repeat.as_ref().map(|repeat| format!("at most {}", count(repeat.at_most as usize, "round"))));
     how.extend(step.flow.parallel_steps.then(|| "its steps run at the same time".to_owned()));
     how.extend(scope.book().settings_of(step).map(set_by_params));
     how.extend(around.gate.and_then(|gate| gate.pass_of(step)));
-    let shown = StepView { on: later, how, hosts: rows, ..named(step, around.number, at) };
+    let shown = StepView { on: later, is_conditional, how, hosts: rows, ..named(step, around.number, at) };
     (shown, own)
 }
 
@@ -302,10 +312,16 @@ fn row(step: &Step, host: Option<&str>, around: Around<'_>, scope: &RunScope) ->
         let (what, sends) = (in_full(&**action, step, host, scope), sent_along(&**action, step, host, scope));
         return HostView { user, sends, ..on(host, what, false) };
     }
+    if let (Body::Action(action), true) = (&step.body, around.is_review) {
+        return HostView { user, ..on(host, for_review(&**action, step, host, scope), false) };
+    }
     let (what, broken) = match what(step, host, scope) {
         _ if around.hides(step) => ("not shown: the step is sensitive".to_owned(), false),
         Ok(what) => (what, false),
-        Err(error) => hole(&error, host.is_none() && step.hosts.is_some()),
+        Err(error) => match (hole(&error, host.is_none() && step.hosts.is_some()), &step.body) {
+            ((_, false), Body::Action(action)) => (sketch(&**action, step, Some(&View::new(scope, host, None))), false),
+            (why, _) => why,
+        },
     };
     HostView { user, ..on(host, what, broken) }
 }

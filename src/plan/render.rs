@@ -5,22 +5,15 @@ use secrecy::SecretString;
 use crate::action::fleet::Placement;
 use crate::action::guard::Amount;
 use crate::action::transfer::{Route, SourceHost, SourceUser, Transfer};
-use crate::action::{Action, Cx, Description, Holes, Login, Ready, clip, invalid, known, seconds};
+use crate::action::{Action, Cx, Holes, Login, Ready, clip, invalid, known, seconds};
 use crate::base::words::count;
 use crate::inventory::{HostName, Selector};
 use crate::runbook::{Body, Entry, LogName, Pattern, Step, Sudo, Wants, Watch};
-use crate::template::{EvalError, Rendered, Text, UnknownReason};
+use crate::template::{EvalError, Expr, Rendered, Scope, Sketch, Text, UnknownReason};
 use crate::transport::LogSource;
 use crate::watch::matcher;
 
 use super::{RunScope, View};
-
-pub(super) fn picked_later(selector: &Selector, scope: &RunScope) -> String {
-    match scope.waits_for(selector) {
-        Some(step) => format!("{} (picked at `{step}`)", selector.text()),
-        None => selector.text(),
-    }
-}
 
 pub(super) fn user(step: &Step, placement: &Placement, scope: &RunScope) -> Option<String> {
     let view = View::new(scope, Some(&placement.subject), None);
@@ -182,27 +175,49 @@ fn first_placement(step: &Step, host: &str, scope: &RunScope) -> Placement {
     Placement { subject: host.to_owned(), executor: elsewhere.unwrap_or_else(|| host.to_owned()) }
 }
 
-/// The full text of an action on a host, with marked holes for unknown values. Falls back to the text as written.
-pub fn in_full(action: &dyn Action, step: &Step, host: Option<&str>, scope: &RunScope) -> String {
+/// The full text of an action on a host, with placeholders for unknown values.
+pub(super) fn in_full(action: &dyn Action, step: &Step, host: Option<&str>, scope: &RunScope) -> String {
     let placement = host.map(|host| first_placement(step, host, scope));
     if let Ok(ready) = ready(action, step, placement.as_ref(), &Login::default(), scope, Holes::Anywhere) {
         return ready.in_full();
     }
-    let Description { what, text } = action.describe();
-    format!(
-        "as written, since its values are not known: {what}{}",
-        text.map(|text| format!("\n{text}")).unwrap_or_default()
-    )
+    sketch(action, step, Some(&View::new(scope, host, None)))
 }
 
-/// Formats the cwd, environment and stdin of a command. Text with a secret is shown as written.
+/// An action in a few words, with placeholders for the values that `scope` does not know.
+pub fn sketch(action: &dyn Action, step: &Step, scope: Option<&dyn Scope>) -> String {
+    let item = step.flow.for_each.as_ref().and_then(Expr::placeholder);
+    Sketch { scope, item: item.as_deref() }.of(&action.brief()) + &context(action, step, scope)
+}
+
+/// Like [`sketch`], but a command is exactly as the host gets it.
+pub(super) fn for_review(action: &dyn Action, step: &Step, host: Option<&str>, scope: &RunScope) -> String {
+    let (view, placement) = (View::new(scope, host, None), host.map(|host| first_placement(step, host, scope)));
+    match action.invoked().map(|_| ready(action, step, placement.as_ref(), &Login::default(), scope, Holes::Anywhere)) {
+        Some(Ok(ready)) => ready.in_full().trim_end().to_owned() + &context(action, step, Some(&view)),
+        _ => sketch(action, step, Some(&view)),
+    }
+}
+
+/// The folder and the input of a command.
+fn context(action: &dyn Action, step: &Step, scope: Option<&dyn Scope>) -> String {
+    let Some(invoked) = action.invoked() else { return String::new() };
+    let sketch = Sketch { scope: scope.filter(|_| !step.sensitive), item: None };
+    let all = [("in", step.surroundings.cwd.as_ref()), ("input:", invoked.stdin)];
+    all.map(|(label, text)| {
+        text.map(|it| format!(" ({label} {})", sketch.of(it.source()).trim_end())).unwrap_or_default()
+    })
+    .concat()
+}
+
+/// Formats the cwd, environment and stdin of a command. Text with a secret has only placeholders.
 pub(super) fn sent_along(action: &dyn Action, step: &Step, host: Option<&str>, scope: &RunScope) -> Option<String> {
     let (stdin, view) = (action.invoked()?.stdin, View::new(scope, host, None));
     let line = |(label, text): (String, &Text)| {
         let shown = match text.render_unless_null(&view) {
             Ok(None) => return None,
-            Ok(Some(Rendered { text, secret: false, .. })) if !step.sensitive => text,
-            _ => text.source().value.clone(),
+            Ok(Some(open @ Rendered { secret: false, .. })) if !step.sensitive => open.sketched().text,
+            _ => Sketch::default().of(text.source()),
         };
         Some(label + shown.trim_end())
     };
@@ -238,16 +253,15 @@ pub(super) fn what(step: &Step, host: Option<&str>, scope: &RunScope) -> Result<
             format!("watches {log}, within {}", watch.map_or_else(String::new, |w| seconds(w.within)))
         }
         Body::Gate(gate) => gate.with_terms(&match &gate.wants {
-            Wants::Consent(Some(text)) => format!("type `{}` to confirm", text.render(&view)?.text),
+            Wants::Consent(Some(text)) => format!("type `{}` to confirm", text.render(&view)?.sketched().text),
             Wants::Consent(None) => "type `yes` to confirm".to_owned(),
             Wants::Answer { limits, default, found } => match found.resolve(limits, default.as_ref(), &view) {
                 Ok((limits, _)) => format!("answer: {}", limits.in_words()),
                 Err(_) => format!("answer: {}", gate.wants.as_written().unwrap_or_default().0),
             },
             Wants::Deed => {
-                let written = || gate.message.source().value.clone();
-                let text = gate.message.render(&view).map_or_else(|_| written(), |rendered| rendered.text);
-                format!("by hand: {}", clip(&text))
+                let rendered = gate.message.render(&view).map(|rendered| rendered.sketched().text);
+                format!("by hand: {}", clip(&rendered.unwrap_or_else(|_| Sketch::default().of(gate.message.source()))))
             }
         }),
         Body::Use(uses) => uses.runbook.value.clone(),

@@ -29,7 +29,7 @@ pub trait TargetResolver<'a> {
         true
     }
 
-    /// Describes a selector: by host names if known, otherwise by its text and the step that picks it.
+    /// Describes a selector: by host names if known, otherwise in words.
     fn whom(&self, selector: &Selector) -> String {
         self.hosts(selector).map_or_else(|| self.later(selector), |hosts| names(&hosts))
     }
@@ -44,9 +44,7 @@ pub trait TargetResolver<'a> {
                 return meant;
             }
         }
-        let names = selector.names();
-        let chosen = self.book().picks().find(|(_, pick)| names.iter().any(|name| name.value == pick.name.value));
-        chosen.map_or_else(|| words.clone(), |(step, _)| format!("{words} (picked at `{}`)", step.id.value))
+        words
     }
 }
 

@@ -13,7 +13,7 @@ use crate::base::diag::Diagnostics;
 use crate::base::health::Health;
 use crate::base::span::{SourceId, Sources};
 use crate::inventory::Inventory;
-use crate::runbook::{self, Proposal, Runbook};
+use crate::runbook::{self, Param, Proposal, Runbook, ValueType};
 use crate::template::{UnknownReason, Value};
 use crate::text;
 use crate::view::{Cause, Findings};
@@ -40,7 +40,7 @@ pub struct Survey {
     pub listed: Listed,
     /// Each is a runbook and a position in its `diagnose`.
     pub proposals: Vec<(Rc<Recovery>, usize)>,
-    /// The params that name its servers, where these were found among other hosts.
+    /// The params that name its servers, where these were found among other hosts, and the secrets that were typed for it.
     pub found: Vec<(String, String)>,
 }
 
@@ -66,6 +66,24 @@ impl Survey {
     pub fn has_param(&self, name: &str) -> bool {
         let recoveries = self.proposals.iter().map(|(recovery, _)| &recovery.book);
         self.listed.book.iter().chain(recoveries).any(|book| book.params.contains_key(name))
+    }
+
+    /// The params of the user, and over them those that were found.
+    pub fn params(&self, given: &[(String, String)]) -> Vec<(String, String)> {
+        let is_free = |(name, _): &&(String, String)| self.found.iter().all(|(own, _)| own != name);
+        given.iter().filter(is_free).chain(&self.found).cloned().collect()
+    }
+
+    /// A secret param of one of its recoveries, or else of itself.
+    pub fn secret(&self, name: &str) -> Option<&Param> {
+        let books = self.proposals.iter().map(|(recovery, _)| &recovery.book).chain(&self.listed.book);
+        books.filter_map(|book| book.params.get(name)).find(|param| param.limits.kind.value == ValueType::Secret)
+    }
+
+    /// The secrets that a person should give: `token` if the output `needs_token` is true.
+    pub fn needs(outputs: &Value) -> Vec<String> {
+        let needed = entries(outputs).filter(|(_, value)| value.as_bool() == Some(true));
+        needed.filter_map(|(name, _)| Some(name.strip_prefix("needs_")?.to_owned())).collect()
     }
 
     /// The findings in its outputs. With a `failure`, or without a valid state, the state is unknown.

@@ -111,7 +111,7 @@ fn without_recovery(view: &DiagnosisView, look: Look) -> Vec<String> {
             view.recoveries().next().is_some().then(|| format!("No runbook fits the findings for {}.", found.service()))
         }
     };
-    let none = (view.recoveries().next().is_none() && has_fault(view.state))
+    let none = (view.recoveries().next().is_none() && view.duties.is_empty() && has_fault(view.state))
         .then(|| "No runbook fits these findings.".to_owned());
     let all = none.into_iter().chain(view.surveys.iter().filter(lacks).filter_map(sentence));
     all.flat_map(|text| paragraph("", 2, &text, look)).collect()

@@ -1,96 +1,93 @@
-//! Summarises a runbook on two screens of 80 by 24.
+//! Lays a runbook out by stage, for a reviewer.
 
-use super::escape::escape;
-use super::runbook::{WIDTH, paragraphs, runbook_head, runbook_text};
-use super::style::{columns, cut, wrap};
-use crate::view::{Named, RunbookView, StepView};
+use super::escape::{escape, escape_lines};
+use super::runbook::{WIDTH, paragraphs, runbook_text};
+use super::style::{columns, cut, pad, wrap};
+use crate::view::{Change, RunbookView, StageView};
 
 /// Two screens, without the command line, the line that names the file, and the next prompt.
 const ROWS: usize = 45;
-/// The most rows of one sentence about changes, or of one param.
-const SENTENCE: usize = 3;
-/// If space is short, adjacent read-only steps share a line, and then guards do too.
-const READS: [&str; 4] = ["pick", "set", "gather", "note"];
-const GUARDS: [&str; 3] = ["symptom", "require", "wait"];
+/// The width of the column of hosts. Longer words get a line of their own.
+const HOSTS: usize = 10;
+const LEGEND: &str = "(? only if needed; ! no undo; CAPITALS are values of the run. More: --full)";
 
-/// The whole text if it fits. Otherwise the purpose, the changes, the params and a line for each step.
-pub fn runbook_overview(view: &RunbookView) -> String {
+/// The whole text if it fits. Otherwise the purpose, the required params and the stages, with a line for each change.
+pub fn runbook_overview(view: &RunbookView, stages: &[StageView]) -> String {
     let whole = runbook_text(view);
-    if whole.lines().map(rows).sum::<usize>() <= ROWS {
+    if whole.lines().map(|line| columns(line).div_ceil(WIDTH).max(1)).sum::<usize>() <= ROWS {
         return whole;
     }
-    let mut lines: Vec<String> = runbook_head(view).lines().map(str::to_owned).collect();
-    let sentences = |all: &[String]| all.iter().flat_map(|words| sentence(words)).collect::<Vec<_>>();
-    let sections =
-        [("Changes", sentences(&view.reach_words)), ("Input", input(view)), ("History", sentences(&view.past))];
-    for (title, section) in sections {
-        if !section.is_empty() {
-            lines.extend([String::new(), title.to_owned()]);
-            lines.extend(section);
-        }
+    let title = view.title.as_ref().map(|title| format!(": {title}")).unwrap_or_default();
+    let mut lines = paragraph("", &format!("{} ({}){title}", view.runbook, view.risk));
+    lines.extend(view.description.iter().flat_map(|text| paragraph("  ", text)));
+    for param in view.values.iter().filter(|param| view.required.contains(&param.name)) {
+        let about = param.words.split_once("required. ").map_or(&*param.words, |(_, about)| about);
+        lines.extend(paragraph("", &format!("Needs -p {}: {about}", param.name)));
     }
-    lines.extend([String::new(), "Steps".to_owned()]);
-    let used = lines.iter().map(|line| rows(line)).sum::<usize>() + 2;
-    lines.extend(steps(&view.steps, ROWS.saturating_sub(used)));
-    format!("{}\n\nAdd --full for every param, guard and command.\n", lines.join("\n"))
+    format!("{}\n{}", lines.join("\n"), stages_text(stages, false))
 }
 
-fn rows(line: &str) -> usize {
-    columns(line).div_ceil(WIDTH).max(1)
-}
-
-/// A sentence in a few indented rows.
-fn sentence(words: &str) -> Vec<String> {
-    let mut lines = wrap(&escape(&paragraphs(words).join(" ")), WIDTH - 4);
-    let rest = lines.split_off(lines.len().min(SENTENCE) - 1).join(" ");
-    lines.push(cut(&rest, WIDTH - 4));
-    lines.iter().enumerate().map(|(row, line)| format!("{}{line}", if row == 0 { "  " } else { "    " })).collect()
-}
-
-/// The required params in words, and the others by name.
-fn input(view: &RunbookView) -> Vec<String> {
-    let (required, optional): (Vec<&Named>, Vec<&Named>) =
-        view.values.iter().partition(|param| view.required.contains(&param.name));
-    let optional: Vec<&str> = optional.iter().map(|param| param.name.as_str()).collect();
-    let optional = (!optional.is_empty()).then(|| format!("Optional: {}.", optional.join(", ")));
-    let required = required.iter().map(|param| format!("{}: {}", param.name, param.words));
-    required.chain(optional).flat_map(|words| sentence(&words)).collect()
-}
-
-/// The outermost steps in at most `room` lines.
-fn steps(all: &[StepView], room: usize) -> Vec<String> {
-    let outer: Vec<&StepView> = all.iter().filter(|step| step.depth() == 0).collect();
-    let mut runs: Vec<&[&StepView]> = outer.chunks(1).collect();
-    for folded in [READS.to_vec(), [&READS[..], &GUARDS[..]].concat()] {
-        if runs.len() > room {
-            runs = outer.chunk_by(|one, next| folded.contains(&one.action) && folded.contains(&next.action)).collect();
+/// The stages after an empty line, and a legend. Without `in_full`, a change is cut to two lines.
+pub fn stages_text(stages: &[StageView], in_full: bool) -> String {
+    let users: Vec<_> = stages.iter().flat_map(|stage| &stage.changes).map(|change| change.user.as_deref()).collect();
+    let usual = users.first().copied().flatten().filter(|first| users.iter().all(|user| *user == Some(*first)));
+    let mut lines = Vec::new();
+    for stage in stages {
+        let guards = stage.guards.iter().map(String::as_str).collect::<Vec<_>>().join(" ");
+        if stage.changes.is_empty() && !stage.title.is_empty() && !guards.is_empty() {
+            lines.extend(paragraph("", &format!("{}: {guards}", stage.title)));
+        } else {
+            lines.extend(paragraph("", &stage.title));
+            let alike = stage.changes.chunk_by(|one, next| (&one.hosts, one.is_duty) == (&next.hosts, next.is_duty));
+            lines.extend(alike.flat_map(|changes| on_hosts(changes, usual, in_full)));
+            lines.extend(paragraph("  Guards: ", &guards));
         }
+        lines.extend(paragraph("  Point of no return: ", &stage.no_return.join("; or ")));
     }
-    // the last line takes all that are left
-    runs.truncate(room.saturating_sub(1));
-    let rest = &outer[runs.iter().map(|run| run.len()).sum::<usize>()..];
-    runs.extend((!rest.is_empty()).then_some(rest));
-    runs.iter().map(|run| line(run, all)).collect()
+    lines.extend(usual.map(|user| format!("All changes run as {}.", escape(user))));
+    format!("\n{}\n{LEGEND}\n", lines.join("\n"))
 }
 
-/// One step by its title, or several by their IDs.
-fn line(run: &[&StepView], all: &[StepView]) -> String {
-    let ids = |steps: &[&StepView]| steps.iter().map(|step| step.names().0).collect::<Vec<_>>().join(", ");
-    let text = match run {
-        [first, .., last] => format!("{}-{}. {}", first.number, last.number, ids(run)),
-        [step] => {
-            let inside = format!("{}.", step.number);
-            let members: Vec<&StepView> =
-                all.iter().filter(|member| member.depth() == 1 && member.number.starts_with(&inside)).collect();
-            let (id, title) = step.names();
-            let what = match title {
-                "" if members.is_empty() => step.action.to_owned(),
-                "" => ids(&members),
-                title => title.to_owned(),
-            };
-            format!("{}. [{id}] {what}", step.number)
-        }
-        [] => String::new(),
-    };
-    cut(&format!("  {}", escape(&text)), WIDTH)
+/// Changes on the same hosts, which are named once.
+fn on_hosts(changes: &[Change], usual_user: Option<&str>, in_full: bool) -> Vec<String> {
+    let late = if changes[0].is_duty { ", now or when they are back" } else { "" };
+    let (mut hosts, mut lines) = (escape(&changes[0].hosts) + late, Vec::new());
+    if columns(&hosts) > HOSTS {
+        lines.extend(paragraph("  ", &format!("{}:", std::mem::take(&mut hosts))));
+    }
+    for change in changes {
+        let marks = [if change.is_conditional { "?" } else { " " }, if change.has_undo { " " } else { "!" }].concat();
+        let lead = format!("  {}{marks} ", pad(&std::mem::take(&mut hosts), HOSTS));
+        let user = change.user.as_ref().filter(|_| usual_user.is_none()).map(|user| format!("as {user}"));
+        let label =
+            change.title.iter().chain(&user).chain(&change.how).map(String::as_str).collect::<Vec<_>>().join(", ");
+        let label = if label.is_empty() { lead } else { format!("{lead}{}: ", escape(&label)) };
+        let what = escape_lines(&change.what);
+        lines.extend(match &what[..] {
+            [first, rest @ ..] if in_full => {
+                let rest = rest.iter().map(|line| format!("{:HOSTS$}       {line}", ""));
+                std::iter::once(label + first).chain(rest).collect()
+            }
+            [_, _, ..] if change.title.is_some() => two_lines(&format!("{label}a script of {} lines", what.len())),
+            _ => two_lines(&(label + &what.join(" ⏎ "))),
+        });
+    }
+    lines
+}
+
+fn two_lines(text: &str) -> Vec<String> {
+    let mut lines = wrap(text, WIDTH);
+    let rest = lines.split_off(1).join(" ");
+    lines.extend((!rest.is_empty()).then(|| format!("{:HOSTS$}       {rest}", "")));
+    lines.iter().map(|line| cut(line, WIDTH)).collect()
+}
+
+/// A wrapped text behind a label; nothing for an empty one.
+fn paragraph(lead: &str, text: &str) -> Vec<String> {
+    let text = escape(&paragraphs(text).join(" "));
+    let indent = if lead.trim().is_empty() { "  " } else { "    " };
+    let first = wrap(&format!("{lead}{text}"), WIDTH);
+    let rest = wrap(&first[1..].join(" "), WIDTH - indent.len()).into_iter().filter(|line| !line.is_empty());
+    let lines = std::iter::once(first[0].clone()).chain(rest.map(|line| format!("{indent}{line}")));
+    lines.filter(|_| !text.is_empty()).collect()
 }

@@ -43,7 +43,7 @@ pub(crate) fn sections(view: &RunbookView) -> impl Iterator<Item = (&'static str
 }
 
 /// The title, the risk and the description, for a terminal.
-pub(super) fn runbook_head(view: &RunbookView) -> String {
+fn runbook_head(view: &RunbookView) -> String {
     let mut out = String::new();
     let title = view.title.as_deref().unwrap_or(&view.runbook);
     wrapped(&mut out, title, "", "");
@@ -186,7 +186,7 @@ fn markdown_lines(out: &mut String, lines: &[Line]) {
 }
 
 /// Escapes a sentence, but keeps the code between backticks if these are paired.
-fn spans(words: &str) -> String {
+pub(super) fn spans(words: &str) -> String {
     let parts: Vec<&str> = words.split('`').collect();
     if parts.len().is_multiple_of(2) {
         return in_markdown(words);

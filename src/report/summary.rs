@@ -162,6 +162,8 @@ fn headline(view: &RunView, state: &RunState) -> Section {
     let time = view.millis.map(|millis| format!(" {} {}", if good { "in" } else { "after" }, took(millis)));
     let step = view.step.iter().find(|step| !step.is_empty()).map(|step| format!(", at {step}"));
     let text = format!("{}{}{}", view.state, time.unwrap_or_default(), step.unwrap_or_default());
+    // the time of the run says nothing about its duties
+    let text = if good && state.is_in_duty() { format!("{} earlier", view.state) } else { text };
     let failed: IndexSet<&str> = state.left().iter().map(|left| left.host.as_str()).collect();
     let left = [
         (state.open_duties().count(), "duty is open", "duties are open"),
@@ -169,7 +171,9 @@ fn headline(view: &RunView, state: &RunState) -> Section {
     ];
     let left = left.into_iter().filter(|(count, ..)| good && *count > 0 && !state.was_undone());
     let left: Vec<String> = left.map(|(n, one, many)| format!("{n} {}", if n == 1 { one } else { many })).collect();
-    if left.is_empty() {
+    if left.is_empty() && good && state.is_in_duty() {
+        Section::heading(view.mark, &format!("{text}, and no duty is left"))
+    } else if left.is_empty() {
         Section::heading(view.mark, &text)
     } else {
         Section::heading(Mark::Doubt, &format!("{text}, but {}", left.join(" and ")))

@@ -80,7 +80,13 @@ pub(super) fn followers(
             { "that": format!("outputs.{id}.fit_as_whole"), "message": message },
         ]),
     };
-    let refusal = json!({ "id": format!("{id}-safe"), "title": "Is it safe to go on?", "require": guards });
+    let title = match inspect.way.as_deref() {
+        Some("force") => "Is a forced quorum the way that loses least?",
+        Some("fence") => "Can the cluster do without it?",
+        Some("restore") => "Is a restore the way that loses least?",
+        _ => "Is it safe to go on?",
+    };
+    let refusal = json!({ "id": format!("{id}-safe"), "title": title, "require": guards });
     (next, like(refusal, step.id.span))
 }
 

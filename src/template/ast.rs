@@ -22,6 +22,34 @@ impl Ex {
         if let ExKind::Literal(value) = &self.kind { Some(value) } else { None }
     }
 
+    /// The name of its value in capitals, after the path that it comes from.
+    pub(super) fn placeholder(&self) -> String {
+        let name = self.name().unwrap_or_else(|| "value".to_owned());
+        name.to_uppercase().replace(|c: char| !c.is_alphanumeric(), "_")
+    }
+
+    fn name(&self) -> Option<String> {
+        match &self.kind {
+            ExKind::Literal(_) => None,
+            ExKind::Path(path) => {
+                let says_nothing = |key: &str| {
+                    ["outputs", "params", "vars", "targets", "one", "value", "stdout", "answer"].contains(&key)
+                        || key.parse::<i64>().is_ok()
+                };
+                let mut keys = path.segments.iter().rev().filter(|key| !says_nothing(key));
+                let last = keys.next()?;
+                let owner =
+                    keys.next().filter(|_| ["id", "name", "address", "path", "file", "dir"].contains(&last.as_str()));
+                Some(owner.map_or_else(|| last.clone(), |owner| format!("{owner}_{last}")))
+            }
+            // the first argument of these is the list or the condition
+            ExKind::Call(call) if matches!(call.helper.name, "map" | "cond") => {
+                call.args.iter().skip(1).chain(call.args.first()).find_map(Self::name)
+            }
+            ExKind::Call(call) => call.args.iter().find_map(Self::name),
+        }
+    }
+
     /// The origin of the value; the farthest if there are several.
     pub(super) fn origin(&self) -> Origin {
         match &self.kind {

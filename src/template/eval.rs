@@ -76,7 +76,8 @@ impl<'a> Evaluator<'a> {
         if let Some(gap) = value.gap() {
             let start = self.out.text.len();
             self.out.text.push_str(&hole(gap));
-            self.out.unknown.push(Hole { gap: gap.clone(), range: start..self.out.text.len() });
+            let name = gap.step().map(|_| ex.placeholder());
+            self.out.unknown.push(Hole { gap: gap.clone(), range: start..self.out.text.len(), name });
             return Ok(());
         }
         let text =
@@ -188,7 +189,7 @@ impl<'a> Evaluator<'a> {
         } else {
             self.out.text.push_str(&hole(gap));
         }
-        self.out.unknown.push(Hole { gap: gap.clone(), range: start..self.out.text.len() });
+        self.out.unknown.push(Hole { gap: gap.clone(), range: start..self.out.text.len(), name: None });
         Ok(())
     }
 

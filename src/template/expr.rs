@@ -2,6 +2,7 @@
 
 use std::sync::{Arc, LazyLock};
 
+use super::ast::Ex;
 use super::compiled::{CompiledExpr, refuse_invalid};
 use super::context::Context;
 use super::data::Data;
@@ -77,6 +78,11 @@ impl Expr {
     /// The display name of the value: `leader` for `outputs.see.leader`.
     pub fn name(&self, scope: &dyn Scope) -> String {
         self.look(scope).map(|look| look.called()).unwrap_or_default()
+    }
+
+    /// The name of its value in a sketch.
+    pub fn placeholder(&self) -> Option<String> {
+        self.compiled.ex.as_ref().map(Ex::placeholder)
     }
 
     pub fn problems(&self) -> &[Problem] {

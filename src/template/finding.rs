@@ -47,6 +47,12 @@ impl Finding {
         self.found.contains(" and ") && !self.found.ends_with(" more")
     }
 
+    /// Whether it takes more than a glance: it has alternatives, or is long.
+    pub fn is_involved(&self) -> bool {
+        self.has_several() && self.expected.contains(" or ")
+            || self.expected.len() > LONGEST && self.expected.contains(" of the ")
+    }
+
     /// Whether it quotes an expression.
     pub fn has_source(&self) -> bool {
         self.expected.contains('`')

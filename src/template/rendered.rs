@@ -12,6 +12,8 @@ pub struct Hole {
     pub gap: UnknownReason,
     /// Bytes in the rendered text.
     pub range: Range<usize>,
+    /// The placeholder of a single value that a later step will find.
+    pub name: Option<String>,
 }
 
 #[derive(Clone, Default, PartialEq, Eq)]
@@ -84,6 +86,16 @@ impl Rendered {
             self.empty
                 .extend(inner.empty.iter().map(|(at, written)| (start + at.start..start + at.end, written.clone())));
         }
+    }
+
+    /// Like [`Self::shown`], with placeholders such as `DATA_DIR`.
+    pub fn sketched(mut self) -> Self {
+        for hole in self.unknown.iter().rev() {
+            if let Some(name) = &hole.name {
+                self.text.replace_range(hole.range.clone(), name);
+            }
+        }
+        Self { empty: Vec::new(), ..self.shown() }
     }
 
     /// The same with its holes as ordinary text, for a dry run that shows it.

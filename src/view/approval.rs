@@ -92,13 +92,16 @@ impl PendingApproval {
         let params: Vec<String> = gate.params.iter().map(|(name, value)| line(name, value)).collect();
         let list =
             |title: &str, lines: Vec<String>| (!lines.is_empty()).then(|| format!("{title}\n{}", lines.join("\n")));
+        // the question of a procedure names its params and stages already
+        let has_stages = self.plan.steps.iter().filter(|step| step.changes).all(|step| step.stage.is_some())
+            && self.plan.steps.iter().any(|step| step.stage.is_some());
         let blocks = [
             Some(shorten(gate.asked(), MESSAGE)),
             Some(format!("Read the plan and decide: {link}")),
             list("What cannot be undone:", gate.losses.clone().unwrap_or_default()),
             Some(facts.join("\n")),
-            list("Params:", params),
-            list("Changes after the approval:", self.changes()),
+            list("Params:", params).filter(|_| !has_stages),
+            list("Changes after the approval:", self.changes()).filter(|_| !has_stages),
         ];
         blocks.into_iter().flatten().collect::<Vec<_>>().join("\n\n")
     }

@@ -68,6 +68,11 @@ impl Findings {
         self.survey.strip_suffix("/survey").unwrap_or(&self.survey)
     }
 
+    /// Whether the survey has found out nothing at all.
+    pub fn has_failed(&self) -> bool {
+        self.state == Health::Unknown && self.hosts.is_empty() && self.causes.is_empty()
+    }
+
     /// The findings of the services that it waits for.
     pub fn awaited<'a>(&'a self, all: &'a [Self]) -> impl Iterator<Item = &'a Self> {
         all.iter().filter(|other| other.survey != self.survey && self.waits_for.contains(&other.survey))

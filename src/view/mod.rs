@@ -8,9 +8,11 @@ mod approval;
 mod chain;
 mod diagnosis;
 mod hosts;
+mod incident;
 mod mark;
 mod output;
 mod plan;
+mod procedure;
 mod progress;
 mod readiness;
 mod recovery_times;
@@ -28,9 +30,11 @@ pub use approval::{ApprovalView, PendingApproval};
 pub use chain::Because;
 pub use diagnosis::{Cause, CommandLine, DiagnosisView, DutyView, FailedRun, Findings, Recommendation};
 pub use hosts::host_list;
+pub use incident::{IncidentEvent, IncidentView, OutageView};
 pub use mark::Mark;
 pub use output::{DownloadView, LiveOutput};
 pub use plan::{PlanHost, PlanStep, PlanView};
+pub use procedure::{Change, StageView};
 pub use progress::{HostGroup, HostLine, Progress, RunningStep};
 pub use readiness::{LastDrill, Readiness, ReadinessRow, ReadinessView, diagnoses};
 pub use recovery_times::{Durations, RecoveryMonth, RecoveryTimes};
@@ -129,6 +133,9 @@ pub struct StepView {
     /// Whether it is over, in a run that waits at a gate.
     #[serde(skip)]
     pub done: bool,
+    /// Whether the run may find it needless.
+    #[serde(skip)]
+    pub is_conditional: bool,
     /// Its id in the runbook.
     #[serde(skip)]
     pub at: Span,
@@ -302,7 +309,9 @@ impl BlastRadius {
     /// The changes and their hosts, in one sentence.
     pub fn changed(&self) -> String {
         let stage = |(stage, hosts): &(String, Affected)| {
-            let all: Vec<&str> = hosts.hosts.iter().chain(&hosts.later).map(String::as_str).collect();
+            let later = if hosts.hosts.is_empty() { "the hosts that need it" } else { "others if needed" };
+            let later = (!hosts.later.is_empty()).then_some(later);
+            let all: Vec<&str> = hosts.hosts.iter().map(String::as_str).chain(later).collect();
             format!("{stage} ({})", all.join(", "))
         };
         match self.stages.as_slice() {

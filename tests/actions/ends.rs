@@ -129,7 +129,7 @@ fn what_stands_after_a_run_was_killed_is_told_with_what_to_do() {
 fn verify_is_asked_also_where_it_was_done_already() {
     let bench = Bench::new();
     let steps = "  - id: it\n    hosts: a\n    done_when: { command: 'true' }\n    verify: { command: 'test -e OUT/it' }\n    run: 'true'\n";
-    bench.run(steps).failed("`verify` does not hold");
+    bench.run(steps).failed("the check of its result failed");
     std::fs::write(bench.out("it"), "").expect("a file");
     bench.run(steps).well(&["ok"]);
 }

@@ -58,7 +58,7 @@ fn what_is_done_by_hand_is_said_to_be_done_and_is_looked_at() {
     let steps = "  - id: pull\n    manual: { instructions: Pull the plug. }\n    verify: { path: OUT/pulled }\n    hosts: controller\n";
     bench.run(steps).failed("not done by hand: no terminal to ask at; answer with --confirm 'done@");
     bench.answered(steps, "yes").failed("expected `done`, got `yes`");
-    bench.answered(steps, "done").failed("ran, but `verify` does not hold");
+    bench.answered(steps, "done").failed("ran, but the check of its result failed");
     fs::write(bench.out("pulled"), "").expect("a file");
     bench.answered(steps, "done").well(&["ok"]);
 }

@@ -40,7 +40,7 @@ fn what_ends_the_place_it_runs_in_is_done_when_it_was_begun() {
     let not_done = steps
         .replace("test -e OUT/effects", "test -e OUT/never")
         .replace("    done_when", "    timeout: 8s\n    done_when");
-    bench.run(&not_done).failed("ran, but `done_when` does not hold");
+    bench.run(&not_done).failed("ran, but is not shown to be done");
     // and nobody else's end is made up
     let plain = bench.run(&not_done.replace(", ends_connection: true", ""));
     assert_eq!(plain.code, Some(5), "{}", plain.shown);

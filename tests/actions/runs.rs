@@ -51,7 +51,7 @@ fn a_step_that_ends_well_and_is_not_done_is_tried_again_where_it_is_not() {
     bench.run(steps).well(&["ok"]);
     assert_eq!([lines("1"), lines("3")], [1, 3]);
     let never = steps.replace("-ge {{item}}", "-ge 9");
-    bench.run(&never).failed("ran, but `done_when` does not hold");
+    bench.run(&never).failed("ran, but is not shown to be done");
     assert_eq!(lines("1"), 4, "three more attempts");
 }
 

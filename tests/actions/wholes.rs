@@ -54,13 +54,13 @@ fn of_a_group_nothing_runs_where_it_is_done_already() {
 #[test]
 fn after_a_group_it_is_done_and_as_it_must_be_or_the_group_has_failed() {
     let bench = Bench::new();
-    bench.run(&marks("true")).failed("ran, but `done_when` does not hold");
+    bench.run(&marks("true")).failed("ran, but is not shown to be done");
     assert!(bench.out("end-a").exists(), "whatever happened");
     let long = "echo 0123456789 >OUT/{{host.name}}";
-    bench.run(&marks(long)).failed("ran, but `verify` does not hold");
+    bench.run(&marks(long)).failed("ran, but the check of its result failed");
     // it is done already, and still not as it must be
     let again = bench.run(&marks(long));
-    again.failed("ran, but `verify` does not hold");
+    again.failed("ran, but the check of its result failed");
     assert_eq!(started(&again), Vec::<String>::new());
 }
 
@@ -80,7 +80,7 @@ fn a_host_that_is_not_as_it_must_be_leaves_the_group_and_is_put_back() {
 
     fs::remove_file(bench.out("put-controller")).expect("a file");
     let ran = bench.run(&roll("reach: required"));
-    ran.failed("`verify` does not hold");
+    ran.failed("the check of its result failed");
     assert!(!bench.out("put-a").exists() && !bench.out("put-controller").exists(), "{}", ran.shown);
 }
 
@@ -149,7 +149,7 @@ fn a_part_is_done_already_or_for_the_others_and_is_as_it_must_be() {
     ran.well(&["ok", "ok"]);
     assert_eq!((started(&ran), ran.notes()), (Vec::new(), vec!["none"]));
     fs::remove_file(bench.out("put-a")).expect("a file");
-    bench.run(&steps.replace("SIZE", "2")).failed("`verify` does not hold");
+    bench.run(&steps.replace("SIZE", "2")).failed("the check of its result failed");
 }
 
 /// A group in batches whose part fails on one host, which is put back in the part and left behind.

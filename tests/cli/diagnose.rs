@@ -292,9 +292,11 @@ fn screen(hosts: usize) -> (String, String) {
     let mut terminal = Terminal::start(&mut env.command(&["diagnose", "-i", "i.yaml", "-p", &format!("note={note}")]));
     terminal.shows("Start web/force? [y/N] ");
     terminal.types("");
+    terminal.answers("Wait for web-3? [Y/n] ", "n");
     let (code, text) = terminal.end();
     assert_eq!(code, Some(1), "the default is no\n{text}");
     let screen = text.strip_prefix("Reading the hosts with web/survey…\n").expect("a progress line");
+    let screen = screen.split("Wait for").next().unwrap();
     assert!(screen.lines().count() < 24 && screen.lines().all(|line| line.chars().count() <= 80), "{screen}");
     assert!(!screen.contains('\x1b'), "{screen}");
     (screen.to_owned(), note.to_owned())
@@ -329,6 +331,7 @@ fn accepted_offer_still_confirms() {
     terminal.types("y");
     terminal.shows("Type force to continue");
     assert!(!env.path("forced").exists());
+    found(&env, &json!({}));
     terminal.types("force");
     let (code, text) = terminal.end();
     assert_eq!((code, env.read("forced").as_str()), (Some(0), "web-2, web-3\n"), "{text}");

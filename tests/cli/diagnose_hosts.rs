@@ -105,8 +105,10 @@ fn the_run_keeps_the_connections() {
     let before = env.read("connects-1");
     terminal.types("y");
     terminal.shows("Type force to continue");
+    assert_eq!(env.read("connects-1"), before);
+    found(&env, &json!({}));
     terminal.types("force");
-    assert_eq!((terminal.end().0, env.read("connects-1")), (Some(0), before));
+    assert_eq!(terminal.end().0, Some(0));
     env.ends(0, "report --verify");
 }
 

@@ -45,7 +45,7 @@ fn the_limit_fails_with_what_was_found_and_only_a_retry_adds_rounds() {
     let repeat = "repeat: { until: { that: outputs.try.value == '4' }, at_most: 2, delay: 1ms }";
     let env = env(&format!(" [ {{ id: try, hosts: a, run: 'LOG {{{{index}}}}; echo {{{{index}}}}', {repeat} }} ]"));
     let ran = env.refloat(&RUN);
-    ran.is(1, "`until` does not hold after 2 rounds: expected");
+    ran.is(1, "still not done after 2 rounds: expected");
     ran.is(1, "expected 4, found 1 on a");
     assert_eq!(env.report()["code"], "repeat-unmet");
     env.refloat(&RESUME).is(1, "after 2 rounds");

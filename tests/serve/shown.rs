@@ -100,10 +100,10 @@ fn approvers_see_what_they_approve() {
     assert_eq!(gate["facts"]["commit"], format!("{commit} on trunk, with uncommitted changes in inventory.yaml"));
     assert_eq!(gate["params"], json!({ "name": "customers", "key": "[secret]" }));
     assert_eq!(gate["losses"], json!(["Cannot be undone: Drop the database."]));
-    assert_eq!(drop["sends"], "env: COPY=nightly\nenv: KEY={{params.key}}");
+    assert_eq!(drop["sends"], "env: COPY=nightly\nenv: KEY=KEY");
     assert_eq!((&step(&pending, "see")["done"], &pending["plan"]["step_count"]), (&json!(true), &json!(6)));
     let shown = page(&server, "april", &format!("/approvals/{run}"));
-    let command = "echo dropdb -p 5432 -i -U ⟨unknown until later⟩ customers";
+    let command = "echo dropdb -p 5432 -i -U OWNER customers";
     for text in [pending.to_string(), shown] {
         let plain = text.replace('\'', "");
         for wanted in [command, "production", &commit, "Orders since noon are lost."] {
@@ -138,7 +138,7 @@ fn a_gate_in_a_loop_shows_only_its_own_pass() {
         let said = step(&pending, "each/say")["hosts"].to_string().replace('\'', "");
         assert_eq!(
             said,
-            json!([{ "host": host, "user": null, "what": format!("echo {host} ⟨unknown until after⟩") }]).to_string()
+            json!([{ "host": host, "user": null, "what": format!("echo {host} AFTER_NAME") }]).to_string()
         );
         let vote = json!({ "question": pending["gate"]["question"], "approved": true, "reason": "read" });
         server.post("april", &format!("/runs/{run}/votes"), &vote).json();

@@ -16,8 +16,7 @@ const PATIENCE: &str = "120";
 
 /// What a test cannot say of hosts: how much room a file needs, what somebody else changes meanwhile, and what only some of
 /// them do not see.
-const BEYOND: [&str; 3] =
-    ["no room in ", "has been modified since", "gets no answer from any other host, so its view proves nothing"];
+const BEYOND: [&str; 3] = ["no room in ", "has been modified since", "it reaches no other host either"];
 
 /// A controller inside a lab's network.
 pub struct Controller<'a> {

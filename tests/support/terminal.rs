@@ -67,6 +67,27 @@ impl Terminal {
         self.keys.write_all(format!("{line}\n").as_bytes()).expect("it reads");
     }
 
+    pub fn answers(&mut self, question: &str, line: &str) {
+        self.shows(question);
+        self.types(line);
+    }
+
+    /// Waits for a new last line that is a prompt; none if the program ends first.
+    pub fn prompt(&mut self) -> Option<String> {
+        loop {
+            let text = self.text();
+            let last = text[self.read..].rsplit('\n').next().unwrap_or_default();
+            if last.ends_with("] ") || last.ends_with(": ") {
+                self.read = text.len();
+                return Some(last.to_owned());
+            }
+            until("more on the screen", || self.text().len() > text.len() || self.reader.is_finished());
+            if self.reader.is_finished() {
+                return None;
+            }
+        }
+    }
+
     /// Whether what is typed is shown.
     pub fn echoes(&self) -> bool {
         tcgetattr(&self.keys).expect("a terminal").local_modes.contains(LocalModes::ECHO)

@@ -12,18 +12,14 @@ steps:
   - id: lost-answers
     title: Are the servers silent that cannot be fenced?
     require:
-      down: &down
-        hosts: "lost:!fenceable:!in_pods"
-        ports: [ "{{outputs.cluster.forced.ports[host.name]}}" ]
-        from: [ controller, survivors ]
+      down: &down { hosts: "lost:!fenceable:!in_pods", from: [ controller, survivors ],
+        ports: [ "{{outputs.cluster.forced.ports[host.name]}}" ] }
       message: a lost server still answers, and cannot be fenced
 
   - stage: Confirm
     id: agree
-    confirm:
-      loses: outputs.cluster.force.loses
-      message: "{{outputs.cluster.forced.question}}"
-      type: "{{outputs.cluster.forced.word}}"
+    confirm: { loses: outputs.cluster.force.loses, message: "{{outputs.cluster.forced.question}}",
+      type: "{{outputs.cluster.forced.word}}" }
 
   - { id: anew, when: not empty(outputs.cluster.forced.behind), inspect: { again: cluster, require: force } }
   - id: keeps-newest
@@ -57,6 +53,7 @@ steps:
 
   - id: fence
     title: Fence the other lost servers when they come back
+    why: The fence stops such a server, also if it votes. It asks again if writes would be lost.
     hosts: "lost:!fenceable"
     reach: later               # a duty until then
     steps:
@@ -65,20 +62,21 @@ steps:
         when: outputs.now.late.due   # not if a later run has made it a member
         steps:
           - { id: has-written, when: &loses not empty(outputs.now.fence.loses), note: "{{outputs.now.late.question}}" }
-          - id: accept-fence
-            when: *loses
-            confirm: { loses: outputs.now.late.loses, message: Fence it? Clients lose the writes of its side. }
+          - { id: accept-fence, when: *loses, confirm: { loses: outputs.now.late.loses,
+              message: Fence the server that is back? Clients lose the writes of its side. } }
           - id: leave
-            why: A returned server gets its vote again, even just after it has stopped. Then it has to run once more.
+            title: &vote Take its vote
+            why: Stopping a voter could cost the quorum. If it gets its vote again, it has to run once more.
             when: [ &rejoins not empty(outputs.now.late.client), outputs.back.has_service ]
             repeat: { at_most: 4, delay: 100ms, until: { that: outputs.forget.value, message: it keeps its vote } }
             steps:
               - { id: disable, when: not outputs.back.service.contains(":"),   # only a stop disables a container
                   service: { name: &service "{{outputs.back.service}}", enabled: false } }
-              - { id: once-more, when: index > 0, service: { name: *service, state: started, wait: false } }
+              - { id: once-more, title: If it votes again, when: index > 0,
+                  service: { name: *service, state: started, wait: false } }
               - &remove
                 id: fence-vote
-                title: Take it out of Raft, since stopping a voter could cost the quorum
+                title: *vote
                 run_on: newest
                 timeout: 20s
                 retry: { attempts: 10, delay: 1s }   # it may join just after it was removed
@@ -88,7 +86,7 @@ steps:
                   that: not result.value.contains(outputs.now.late.id)
               - { id: halt, service: &halt { name: *service, state: stopped, enabled: false, kill_after: 2s } }
               - id: forget
-                title: Take it out of gossip, so that the leader does not add it again
+                title: Take it out of gossip   # else the leader adds it again
                 run_on: newest
                 parse: bool
                 run:
@@ -100,9 +98,10 @@ steps:
                     peers=$(ask operator raft list-peers) && ! echo "$peers" | grep -qF {{outputs.now.late.id}} &&
                       echo true || echo false
           - { <<: *remove, id: vote-again, when: *rejoins }   # a duty that is tried again repeats no change
-          - { id: has-left, when: *rejoins, require: { <<: *removed, from: newest, message: take it out of Raft } }
+          - { id: has-left, when: *rejoins, require: { <<: *removed, from: newest, message: "it votes: take it out of Raft" } }
           - { id: late-service, when: outputs.back.has_service, service: *halt, verify: *ended }
-          - { id: in-reach, require: { that: empty(outputs.now.late.hidden), message: "{{outputs.now.late.hidden}}" } }
+          - { id: in-reach, title: "Is its data in reach?",
+              require: { that: empty(outputs.now.late.hidden), message: "{{outputs.now.late.hidden}}" } }
           - { <<: *aside, id: late-data, for_each: outputs.back.raft_files }
           - { <<: *remove, id: late-vote, when: *rejoins }
 
@@ -126,7 +125,8 @@ steps:
     file: { path: "{{vars.copies_at}}.last-entry.json", json: "{{outputs.cluster.forced.entries[host.name]}}",
       mode: "0644" }
     undo: none
-  - id: new-log                # for a start from a snapshot: no entries, and a term beyond all old ones
+  - id: new-log                # with a term beyond all old ones
+    title: Make an empty log for the snapshot
     hosts: survivors
     for_each: outputs.cluster.forced.new_log
     run: |

@@ -208,6 +208,11 @@ impl Action for CopyFile {
         [from, to].into_iter().chain(user).chain(owner).chain(group).chain(&self.sha256).for_each(|text| visit(text));
     }
 
+    fn brief(&self) -> String {
+        let from = self.transfer.selector().map(|hosts| format!(" from {}", hosts.words())).unwrap_or_default();
+        format!("copy {}{from} to {}", self.transfer.from.source().value, self.transfer.to.source().value)
+    }
+
     fn describe(&self) -> Description {
         let Transfer { from, to, host, .. } = &self.transfer;
         let host = match host {

@@ -77,7 +77,7 @@ fn judge(hosts: &[String], vantages: &[Vantage], own: &HashMap<String, Own>) -> 
     let verdict = if counting.is_empty() { Truth::Unknown } else { Truth::Holds };
     seen.extend(vantages.iter().filter_map(|v| {
         let why = v.counts.as_ref().err()?;
-        let what = format!("does not count: {why}");
+        let what = format!("is no witness: {why}");
         Some(if verdict == Truth::Unknown {
             unheard(Some(&v.name), what)
         } else {
@@ -177,7 +177,7 @@ mod tests {
             (vec![a(unasked()), b(Silent)], None, Holds, true, "silent"),
             (vec![a(Silent), b(unasked())], None, Holds, true, "silent"),
             (vec![a(unasked()), b(Open)], None, Fails, false, "answers"),
-            (vec![dead(Silent)], None, Unknown, false, "does not count"),
+            (vec![dead(Silent)], None, Unknown, false, "is no witness"),
             (vec![], None, Unknown, false, "`from` names no host"),
             (vec![dead(Silent), vantage("c", Open, false)], None, Fails, false, "answers on port 8300, seen from c"),
             (vec![dead(Refused), b(Silent)], None, Holds, true, "silent, seen from b"),

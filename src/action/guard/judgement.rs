@@ -48,6 +48,7 @@ impl What {
     /// `is_probed`: its names are those of a host's answer, which people know.
     pub(super) fn against(finding: Finding, because: &str, is_probed: bool) -> Self {
         let short = match finding.value() {
+            _ if finding.is_involved() => Some(String::new()),
             None if is_probed && finding.has_several() => None,
             None => Some(String::new()),
             Some(_) if is_probed && !finding.has_source() => None,

@@ -48,7 +48,7 @@ pub(super) struct Loopback {
 pub(super) enum Blind {
     #[error(transparent)]
     NoLink(NoLink),
-    #[error("gets no answer from any other host, so its view proves nothing")]
+    #[error("it reaches no other host either, so its own network may be down")]
     NoWitness,
 }
 

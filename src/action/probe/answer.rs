@@ -10,6 +10,9 @@ use crate::transport::{Answer, HostReader, LinkError};
 use super::model::Probe;
 use super::parse::{Parse, ParseError};
 
+/// Begins a hint on how to write a probe.
+pub const FOR_AUTHOR: &str = "if that is an answer";
+
 /// A probe with its host, login and scope.
 #[derive(Clone, Copy)]
 pub(super) struct Asking<'a> {

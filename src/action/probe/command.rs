@@ -7,7 +7,7 @@ use crate::base::words::last_segment;
 use crate::template::Value;
 use crate::transport::Answer;
 
-use super::answer::{self, Asking, Found, Lack, ProbeError};
+use super::answer::{self, Asking, FOR_AUTHOR, Found, Lack, ProbeError};
 use super::model::Command;
 use super::parse::Parse;
 use crate::action::{Output, errexit};
@@ -94,7 +94,7 @@ pub(super) fn doubt(command: &Command, found: &Found) -> Option<String> {
     let says_no = matches!((stdout, stderr), (Some("" | "0"), Some(""))) && result.get("exit") == Some(&Value::Int(1));
     let is_answer = says_no || stdout != Some("") && answers_by_exit(command);
     if !found.success && (!is_answer || found.seen.ends_with(errexit::NOTE)) {
-        return Some(format!("{}; if that is an answer, read `result.exit` in `that`", found.seen));
+        return Some(format!("{}; {FOR_AUTHOR}, read `result.exit` in `that`", found.seen));
     }
     let is_missing =
         |line: &&str| line.ends_with(": command not found") || line.contains("eval: ") && line.ends_with("not found");

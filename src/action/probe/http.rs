@@ -5,7 +5,7 @@ use crate::action::words::clip;
 use crate::http::Exchange;
 use crate::template::Value;
 
-use super::answer::{self, Asking, Found, Lack, ProbeError};
+use super::answer::{self, Asking, FOR_AUTHOR, Found, Lack, ProbeError};
 use super::parse::Parse;
 use crate::action::Output;
 
@@ -67,7 +67,7 @@ pub(super) fn status_hint(found: &Found) -> Option<String> {
     let Value::Map(fields) = &found.result else { return None };
     let Value::Int(status) = fields.get("status")? else { return None };
     (found.lack == Some(Lack::Unasked) && !matches!(status, 401 | 403))
-        .then(|| format!("; if that is an answer, add `ok_status: [ 200, {status} ]` to the probe"))
+        .then(|| format!("; {FOR_AUTHOR}, add `ok_status: [ 200, {status} ]` to the probe"))
 }
 
 /// Classifies a status: "not found" is an answer, but a denial or an error is not.

@@ -21,7 +21,7 @@ mod service;
 mod tabular;
 mod valid;
 
-pub use answer::{Found, Lack, ProbeError};
+pub use answer::{FOR_AUTHOR, Found, Lack, ProbeError};
 pub(in crate::action) use model::{CommandFields, Fields, KINDS, RequestFields};
 pub use model::{PROBE_KEYS, Probe, ProbeKind};
 pub(in crate::action) use parse::WORDS as PARSE_WORDS;

@@ -16,6 +16,19 @@ fn line(words: &[Text<Plain>]) -> String {
 }
 
 impl What {
+    /// The command or the script, as a template.
+    pub(super) fn command(&self) -> String {
+        let joined =
+            |words: &[Text<Plain>]| words.iter().map(|word| word.source().as_str()).collect::<Vec<_>>().join(" ");
+        let text = match self {
+            Self::Shell(text) => text.source().value.clone(),
+            Self::Argv(words) => joined(words),
+            Self::Script(Source::File(name), args) => format!("{} {}", name.value, joined(args)),
+            Self::Script(Source::Inline(text), _) => return text.trim_end().to_owned(),
+        };
+        text.trim_end().to_owned()
+    }
+
     /// The words of its command line; empty for a script or a compound command.
     pub(super) fn words(&self) -> Vec<String> {
         match self {

@@ -129,4 +129,7 @@ pub struct PlanArgs {
     /// Save the plan, for `refloat run --plan`.
     #[arg(long, value_name = "FILE")]
     pub out: Option<PathBuf>,
+    /// Show every step, also of a runbook with stages.
+    #[arg(long)]
+    pub full: bool,
 }

@@ -20,8 +20,9 @@ use crate::inventory::Inventory;
 use crate::journal::{Listed, Location};
 use crate::plan::Plan;
 use crate::report::escape;
+use crate::transport::passwords::Passwords;
 
-#[derive(Args, Debug)]
+#[derive(Args, Debug, Default)]
 #[command(after_help = help_text::DUTY, mut_arg("param", params::of_secrets))]
 pub struct DutyArgs {
     /// ID or number of a run, such as `@2`; without it, list the duties of all runs.
@@ -52,13 +53,20 @@ pub struct DutyArgs {
 }
 
 pub fn run(args: &DutyArgs, common: &Common) -> Result<Exit, Exit> {
-    let location = runtime::location(common)?;
-    let Some(run) = &args.run else { return runs::duties(common) };
+    if args.run.is_none() {
+        return runs::duties(common);
+    }
+    runtime::block_on_hosts(run_with(args, common, None))?
+}
+
+/// Finishes the duties of a run, with the passwords that a diagnosis has asked for.
+pub async fn run_with(args: &DutyArgs, common: &Common, passwords: Option<Arc<Passwords>>) -> Result<Exit, Exit> {
+    let (location, run) = (runtime::location(common)?, args.run.as_deref().unwrap_or_default());
     let now = (!args.inventory.is_empty()).then(|| load::fresh(&args.inventory, common)).transpose();
     // a page cannot leave -i out, so a job goes by the stored addresses while the inventory is down
     let now = if common.caller.job().is_some() { now.ok().flatten() } else { now? };
     let now = now.map(|(inventory, _)| inventory);
-    runtime::block_on_hosts(finish_duties(args, (run, now), common, &location))?.map_err(|stop| {
+    Box::pin(finish_duties(args, (run, now), passwords, common, &location)).await.map_err(|stop| {
         stop.exit(|error| {
             print::error(error);
             Exit::Unreachable
@@ -69,6 +77,7 @@ pub fn run(args: &DutyArgs, common: &Common) -> Result<Exit, Exit> {
 async fn finish_duties(
     args: &DutyArgs,
     (run, now): (&str, Option<Inventory>),
+    passwords: Option<Arc<Passwords>>,
     common: &Common,
     location: &Location,
 ) -> Result<Exit, Stop> {
@@ -120,7 +129,10 @@ async fn finish_duties(
     let is_confirmed = args.confirm.iter().any(|(answer, _)| answer == "duty");
     let attended = operator::has_terminal() || is_confirmed || common.caller.job().is_some();
     let handle = CancelHandle::new();
-    let passwords = args.password.read(&handle).await?;
+    let passwords = match passwords {
+        Some(passwords) => passwords,
+        None => args.password.read(&handle).await?,
+    };
     let session = engine.duty(plan, run, duties, reason.as_deref(), attended).await?;
     let (served, in_doubt) = execute::attend(session, answers, passwords, handle, common).await?;
     if common.output == Output::Text {

@@ -1,4 +1,4 @@
-//! `refloat plan`: shows every step, host and rendered command, offline.
+//! `refloat plan`: shows the hosts and rendered commands of a run, offline.
 
 use crate::base::exit::Exit;
 use crate::check::Attempt;
@@ -9,6 +9,7 @@ use crate::controller::secrets;
 use crate::discovery::Refresh;
 use crate::plan;
 use crate::project::Inputs;
+use crate::report::stages_text;
 use crate::runbook::SecretFrom;
 
 pub fn run(args: &PlanArgs, common: &Common) -> Result<Exit, Exit> {
@@ -27,7 +28,13 @@ pub fn run(args: &PlanArgs, common: &Common) -> Result<Exit, Exit> {
     }
     match common.output {
         Output::Json => print::json(&serde_json::json!(plan::outline(&plan, steps))),
-        Output::Text => out!("{}", text(&plan, &steps)),
+        Output::Text if args.full || plan.runbook.stages().is_empty() => out!("{}", text(&plan, &steps)),
+        Output::Text => out!(
+            "{}{}",
+            text(&plan, &[]),
+            plan.redactor()
+                .redact(stages_text(&plan::procedure(&plan.runbook, &plan::preview_for_review(&plan)), true))
+        ),
     }
     if let (Some(file), Output::Text) = (&args.out, common.output) {
         plan_file::tell(file, &plan);

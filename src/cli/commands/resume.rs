@@ -1,5 +1,7 @@
 //! `refloat resume`: continues an interrupted or failed run in this process.
 
+use std::sync::Arc;
+
 use clap::Args;
 
 use crate::base::exit::Exit;
@@ -13,8 +15,9 @@ use crate::cli::ui::{drift, help_text, operator};
 use crate::exec::{Engine, EngineError, Mark, ResumeRequest, Resumption};
 use crate::journal::Location;
 use crate::report::escape;
+use crate::transport::passwords::Passwords;
 
-#[derive(Args, Debug)]
+#[derive(Args, Debug, Default)]
 #[command(after_help = help_text::RESUME, mut_arg("param", params::of_secrets))]
 pub struct ResumeArgs {
     /// ID or number of a run, such as `@2` [default: the newest that can be resumed].
@@ -60,11 +63,21 @@ fn unit_and_outcome(text: &str) -> Result<(String, Mark), String> {
 
 pub fn run(args: &ResumeArgs, common: &Common) -> Result<Exit, Exit> {
     operator::can_ask(args.step)?;
-    let location = runtime::location(common)?;
-    runtime::block_on_hosts(resume_run(args, common, &location))?.map_err(|stop| stop.exit(runtime::not_continued))
+    runtime::block_on_hosts(run_with(args, common, None))?
 }
 
-async fn resume_run(args: &ResumeArgs, common: &Common, location: &Location) -> Result<Exit, Stop> {
+/// The same with the passwords that a diagnosis has asked for.
+pub async fn run_with(args: &ResumeArgs, common: &Common, passwords: Option<Arc<Passwords>>) -> Result<Exit, Exit> {
+    let location = runtime::location(common)?;
+    Box::pin(resume_run(args, passwords, common, &location)).await.map_err(|stop| stop.exit(runtime::not_continued))
+}
+
+async fn resume_run(
+    args: &ResumeArgs,
+    passwords: Option<Arc<Passwords>>,
+    common: &Common,
+    location: &Location,
+) -> Result<Exit, Stop> {
     let handle = CancelHandle::new();
     let engine = Engine::open(location, common.caller.job())?;
     let (run, found) = engine.load_resumable(args.run.as_deref()).await?;
@@ -87,7 +100,10 @@ async fn resume_run(args: &ResumeArgs, common: &Common, location: &Location) -> 
     resumption.check_skips(&plan, &run.id)?;
     let answers = Answers::checked(&plan, &args.confirm, args.yes)?.by_step(args.step);
     drift::tell(&plan, run.state.header(), &plan.redactor(), common);
-    let passwords = args.password.read(&handle).await?;
+    let passwords = match passwords {
+        Some(passwords) => passwords,
+        None => args.password.read(&handle).await?,
+    };
     let session = engine.resume(plan, run, resumption).await?;
     Ok(execute::attend(session, answers, passwords, handle, common).await?.verdict.exit())
 }

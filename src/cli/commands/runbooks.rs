@@ -1,5 +1,6 @@
 //! `refloat runbooks`: lists the runbooks that can be run from this folder, and copies built-in ones.
 
+use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 
 use clap::{Args, Subcommand};
@@ -15,7 +16,7 @@ use crate::cli::ui::last_runs::LastRuns;
 use crate::cli::ui::{files, help_text, print};
 use crate::lab::drill::load_drill;
 use crate::lab::test::load_test;
-use crate::project::{self, COPY_OF, FileKind};
+use crate::project::{self, COPY_OF, FileKind, Listed};
 use crate::report::{escape, wrap};
 use crate::runbook::Runbook;
 use crate::text::built_in;
@@ -26,6 +27,9 @@ use crate::text::built_in;
 pub struct RunbooksArgs {
     #[command(subcommand)]
     pub what: Option<What>,
+    /// Also list the surveys, and the runbooks that they and the recoveries use.
+    #[arg(long)]
+    pub all: bool,
 }
 
 #[derive(Subcommand, Debug)]
@@ -47,12 +51,22 @@ pub struct CopyArgs {
 pub fn run(args: &RunbooksArgs, common: &Common) -> Result<Exit, Exit> {
     match &args.what {
         Some(What::Copy(args)) => copy(args, common),
-        None => Ok(list(common)),
+        None => Ok(list(args.all, common)),
     }
 }
 
-fn list(common: &Common) -> Exit {
-    let (all, last_runs) = (project::catalog(), LastRuns::read(common));
+/// The names of the surveys, and of the runbooks that go with one.
+fn inner(all: &[Listed]) -> HashSet<String> {
+    let surveys = all.iter().flat_map(|one| &one.book).flat_map(|book| &book.diagnose).map(|it| &it.survey.value);
+    let areas = surveys.clone().filter_map(|name| name.strip_suffix("/survey"));
+    areas
+        .flat_map(|area| ["members", "server", "proof"].map(|name| format!("{area}/{name}")))
+        .chain(surveys.cloned())
+        .collect()
+}
+
+fn list(with_inner: bool, common: &Common) -> Exit {
+    let (mut all, last_runs) = (project::catalog(), LastRuns::read(common));
     if common.output == Output::Json {
         let each = all.iter().map(|one| {
             json!({
@@ -67,6 +81,8 @@ fn list(common: &Common) -> Exit {
         print::json(&json!({ "runbooks": each.collect::<Vec<_>>() }));
         return Exit::Ok;
     }
+    let inner = inner(&all);
+    all.retain(|one| with_inner || !inner.contains(&one.name()));
     let wide = all.iter().map(|one| one.name().chars().count()).max().unwrap_or_default();
     let title = |book: &Runbook| escape(book.title.as_deref().unwrap_or_default());
     // if any title does not fit beside its name, all titles go below their names
@@ -98,6 +114,9 @@ fn list(common: &Common) -> Exit {
         }
     }
     outln!("\nDescribe one: refloat show NAME\nCopy a built-in one to change it: refloat runbooks copy NAME");
+    if !with_inner {
+        outln!("With surveys and other inner runbooks: refloat runbooks --all");
+    }
     Exit::Ok
 }
 

@@ -15,7 +15,7 @@ use crate::cli::ui::last_runs::LastRuns;
 use crate::cli::ui::print;
 use crate::discovery::Refresh;
 use crate::inventory::Selector;
-use crate::plan::{InventoryTargets, describe, listed};
+use crate::plan::{InventoryTargets, describe, listed, procedure};
 use crate::project::Loaded;
 use crate::report::{runbook_json, runbook_markdown, runbook_overview, runbook_text};
 use crate::runbook::{Runbook, Values};
@@ -78,7 +78,7 @@ pub fn run(args: &ShowArgs, common: &Common) -> Exit {
         Output::Json => print::json(urls.redact_json(runbook_json(&view)).as_value()),
         Output::Text if args.markdown => out!("{}", urls.redact(runbook_markdown(&view))),
         Output::Text if args.full => out!("{}", urls.redact(runbook_text(&view))),
-        Output::Text => out!("{}", urls.redact(runbook_overview(&view))),
+        Output::Text => out!("{}", urls.redact(runbook_overview(&view, &procedure(book, &view.steps)))),
     }
     Exit::Ok
 }

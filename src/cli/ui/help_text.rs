@@ -78,6 +78,7 @@ Exit codes:
 pub const REPORT: &str = "\
 Examples:
   refloat report
+  refloat report --incident
   refloat report --format html > report.html
   refloat report @2 --format markdown > post-mortem.md
   refloat report @2 --as-test > runbooks/web/api-is-down.test.yaml
@@ -288,8 +289,9 @@ Examples:
 With hosts, refloat logs in as `ssh HOST` would, finds the systems that run there, and asks before it goes on to their other \
 members. The manual has more: `refloat help diagnose.md`.
 
-A diagnosis only reads. It recommends the mildest recovery first, and offers to start it at a terminal. That run has \
-the guards, the confirmation and the exit code of `refloat run`.
+A diagnosis only reads, and recommends the mildest recovery first. At a terminal it stays until the cluster is whole: it \
+offers each recovery and duty, looks again, and can wait for hosts. If you leave earlier, the exit code is that of the \
+last run, but never 0 in an outage.
 
 Exit codes:
   · 0    healthy

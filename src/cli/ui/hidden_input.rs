@@ -1,7 +1,7 @@
 //! Reads a line at the terminal without echo. No thread blocks on it, so a cancelled question consumes no later input.
 
 use std::io::{IsTerminal as _, stderr, stdin};
-use std::os::fd::AsFd as _;
+use std::os::fd::{AsFd as _, BorrowedFd};
 use std::sync::{Mutex, PoisonError};
 
 use rustix::termios::{LocalModes, OptionalActions, QueueSelector, Termios, tcflush, tcgetattr, tcgetpgrp, tcsetattr};
@@ -78,13 +78,18 @@ pub async fn line(prompt: &str) -> Option<SecretString> {
     modes.local_modes.insert(LocalModes::ICANON);
     tcsetattr(stdin(), OptionalActions::Flush, &modes).ok()?;
     show(prompt);
+    Some(String::from_utf8_lossy(&read(stdin().as_fd()).await?).strip_suffix('\n')?.into())
+}
+
+/// Waits for input at a terminal; none at its end.
+pub(super) async fn read(terminal: BorrowedFd<'_>) -> Option<Zeroizing<Vec<u8>>> {
     // only to wait on: the terminal stays in blocking mode
-    let terminal = Receiver::from_owned_fd_unchecked(stdin().as_fd().try_clone_to_owned().ok()?).ok()?;
-    terminal.readable().await.ok()?;
+    Receiver::from_owned_fd_unchecked(terminal.try_clone_to_owned().ok()?).ok()?.readable().await.ok()?;
     // a terminal is readable when it has a whole line, which is at most this long
     let mut bytes = Zeroizing::new(vec![0; 4096]);
-    let len = rustix::io::read(stdin(), &mut bytes[..]).ok()?;
-    Some(String::from_utf8_lossy(&bytes[..len]).strip_suffix('\n')?.into())
+    let len = rustix::io::retry_on_intr(|| rustix::io::read(terminal, &mut bytes[..])).ok()?;
+    bytes.truncate(len);
+    (len > 0).then_some(bytes)
 }
 
 /// Writes to the terminal itself if possible, because standard error may be redirected.

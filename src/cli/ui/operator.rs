@@ -2,16 +2,16 @@
 
 use std::collections::VecDeque;
 use std::fs::File;
-use std::io::{BufRead as _, BufReader, IsTerminal as _, Write as _};
+use std::io::{IsTerminal as _, Write as _};
 use std::os::fd::AsFd as _;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use rustix::io::Errno;
 use rustix::termios::{QueueSelector, tcflush, tcgetattr};
-use tokio::sync::{mpsc, watch};
+use tokio::sync::watch;
 
-use super::hidden_input::Muted;
+use super::hidden_input::{self, Muted};
 use super::{plan_text, print};
 use crate::base::BoxFuture;
 use crate::base::exit::Exit;
@@ -199,11 +199,11 @@ fn lock<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-/// The lines that the user types. One thread reads them all, from the first question on: with a thread per question, the
-/// thread of a withdrawn question would consume the next answer.
+/// The lines that the user types. Nothing reads between questions, so a withdrawn question takes no later answer.
 pub struct Lines {
     terminal: Option<File>,
-    lines: tokio::sync::Mutex<Option<mpsc::UnboundedReceiver<String>>>,
+    /// Input that is no whole line yet.
+    typed: tokio::sync::Mutex<Vec<u8>>,
 }
 
 impl Lines {
@@ -213,7 +213,7 @@ impl Lines {
     }
 
     fn at(terminal: Option<File>) -> Self {
-        Self { terminal, lines: tokio::sync::Mutex::new(None) }
+        Self { terminal, typed: tokio::sync::Mutex::default() }
     }
 
     /// Discards input typed before a question, if the terminal supports that.
@@ -221,9 +221,7 @@ impl Lines {
         if let Some(terminal) = &self.terminal {
             let _ = tcflush(terminal, QueueSelector::IFlush);
         }
-        if let Some(lines) = &mut *self.lines.lock().await {
-            while lines.try_recv().is_ok() {}
-        }
+        self.typed.lock().await.clear();
     }
 
     /// Whether the terminal is closed, and not only at the end of its input.
@@ -233,27 +231,15 @@ impl Lines {
 
     /// The next line; `None` at the end.
     pub async fn line(&self) -> Option<String> {
-        let mut lines = self.lines.lock().await;
-        let lines = match &mut *lines {
-            Some(lines) => lines,
-            unread => unread.insert(read_from(self.terminal.as_ref()?.try_clone().ok()?)),
-        };
-        lines.recv().await
-    }
-}
-
-/// Reads lines until the end of input. The thread holds nothing, so it is never joined.
-fn read_from(input: File) -> mpsc::UnboundedReceiver<String> {
-    let (sender, receiver) = mpsc::unbounded_channel();
-    std::thread::spawn(move || {
-        for line in BufReader::new(input).lines() {
-            let Ok(line) = line else { break };
-            if sender.send(line.trim_end_matches('\r').to_owned()).is_err() {
-                break;
+        let (terminal, mut typed) = (self.terminal.as_ref()?, self.typed.lock().await);
+        loop {
+            if let Some(end) = typed.iter().position(|byte| *byte == b'\n') {
+                let line: Vec<u8> = typed.drain(..=end).collect();
+                return Some(String::from_utf8_lossy(&line).trim_end_matches(['\r', '\n']).to_owned());
             }
+            typed.extend(hidden_input::read(terminal.as_fd()).await?.iter());
         }
-    });
-    receiver
+    }
 }
 
 #[cfg(test)]

@@ -15,7 +15,6 @@ use crate::base::privilege::Password;
 use crate::base::secret::SecretError;
 use crate::cli::runtime::OrExit as _;
 use crate::controller::secrets;
-use crate::exec::CancelLevel;
 use crate::report::escape;
 use crate::runbook::SecretFrom;
 use crate::transport::passwords::{Account, Passwords, Provider, Request, Typed};
@@ -37,12 +36,7 @@ pub struct PasswordArgs {
 impl PasswordArgs {
     /// The passwords of this process.
     pub async fn read(&self, handle: &CancelHandle) -> Result<Arc<Passwords>, Exit> {
-        let given = tokio::select! {
-            biased;
-            given = self.given() => given.or_exit(Exit::Usage)?,
-            () = handle.cancel.reached(CancelLevel::NoNewWork) => return Err(Exit::Cancelled),
-            () = handle.cancel.reached(CancelLevel::Leave) => return Err(Exit::Cancelled),
-        };
+        let given = handle.unless_cancelled(self.given()).await?.or_exit(Exit::Usage)?;
         Ok(Arc::new(Passwords::new(Box::<Controller>::default(), given)))
     }
 

@@ -12,7 +12,12 @@ const DONE: &str = "(over)";
 pub fn text(plan: &Plan, steps: &[StepView]) -> String {
     let mut out = String::new();
     let runbook = &plan.runbook;
-    let _ = writeln!(out, "{} · {}", runbook.name.value, escape(runbook.title.as_deref().unwrap_or_default()));
+    let _ = writeln!(
+        out,
+        "{}{}",
+        runbook.name.value,
+        runbook.title.as_ref().map(|it| format!(" · {}", escape(it))).unwrap_or_default()
+    );
     let owner = runbook.owner.as_deref().map(|owner| format!(" · owner {}", escape(owner))).unwrap_or_default();
     let _ = writeln!(out, "risk {}{owner} · plan {}", runbook.risk.value.word(), plan.digest.short());
     for line in runbook.description.iter().flat_map(|text| text.lines()) {

@@ -25,9 +25,28 @@ pub struct CancelHandle {
 
 impl CancelHandle {
     pub fn new() -> Self {
+        Self::with(live_output::announce)
+    }
+
+    /// For work without steps, about which a signal needs no words.
+    pub fn quiet() -> Self {
+        Self::with(|_| {})
+    }
+
+    fn with(announce: fn(&'static str)) -> Self {
         let (canceller, cancel) = Cancel::pair();
-        let signals = Arc::new(listen(canceller.clone()));
+        let signals = Arc::new(listen(canceller.clone(), announce));
         Self { canceller, cancel, signals }
+    }
+
+    /// Waits for something that touches no host, until a signal comes.
+    pub async fn unless_cancelled<T>(&self, work: impl Future<Output = T>) -> Result<T, Exit> {
+        tokio::select! {
+            biased;
+            done = work => Ok(done),
+            () = self.cancel.reached(CancelLevel::NoNewWork) => Err(Exit::Cancelled),
+            () = self.cancel.reached(CancelLevel::Leave) => Err(Exit::Cancelled),
+        }
     }
 
     /// Whether the work was cancelled.
@@ -37,13 +56,15 @@ impl CancelHandle {
 }
 
 /// Applies signals to a run, from the moment that this returns.
-fn listen(canceller: Canceller) -> AbortOnDropHandle<()> {
+fn listen(canceller: Canceller, announce: fn(&'static str)) -> AbortOnDropHandle<()> {
     // nohup starts us with SIGHUP ignored: the run must outlive the terminal
     let hangup = if ignored(SIGHUP) { None } else { Some(signal(SignalKind::hangup())) };
     let others = [SignalKind::interrupt(), SignalKind::terminate()].map(signal);
     task::spawn_owned(async move {
         match (others, hangup.transpose()) {
-            ([Ok(interrupt), Ok(terminate)], Ok(hangup)) => obey(canceller, interrupt, terminate, hangup).await,
+            ([Ok(interrupt), Ok(terminate)], Ok(hangup)) => {
+                obey(canceller, announce, interrupt, terminate, hangup).await;
+            }
             _ => std::future::pending().await,
         }
     })
@@ -65,7 +86,13 @@ async fn next(signal: &mut Option<Signal>) {
     }
 }
 
-async fn obey(canceller: Canceller, mut interrupt: Signal, mut terminate: Signal, mut hangup: Option<Signal>) {
+async fn obey(
+    canceller: Canceller,
+    announce: fn(&'static str),
+    mut interrupt: Signal,
+    mut terminate: Signal,
+    mut hangup: Option<Signal>,
+) {
     loop {
         let ((before, now), insists) = tokio::select! {
             _ = interrupt.recv() => (canceller.more(), true),
@@ -88,7 +115,7 @@ async fn obey(canceller: Canceller, mut interrupt: Signal, mut terminate: Signal
             CancelLevel::Go => continue,
         };
         // a blocked terminal must not delay the end
-        drop(tokio::task::spawn_blocking(move || live_output::announce(words)));
+        drop(tokio::task::spawn_blocking(move || announce(words)));
     }
 }
 

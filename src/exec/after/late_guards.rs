@@ -3,19 +3,18 @@
 //! A duty's own guards (steps of its group, and `require` steps in its `still`) refuse it during the walk. The guards here
 //! describe the outage, and may fail because of the recovery. So a failure asks for confirmation instead of refusing.
 
-use indexmap::IndexSet;
+use indexmap::{IndexMap, IndexSet};
 
-use crate::action::fleet::Placement;
 use crate::action::guard::Truth;
 use crate::base::reason::Code;
 use crate::base::words::clip;
 use crate::event::{Duty, Phase, QuestionKind, Stage};
-use crate::exec::guards::failures;
+use crate::exec::guards::{failures, no_longer_holds};
 use crate::exec::operator::{Expects, Question};
 use crate::exec::run::Run;
 use crate::exec::walk::halt::Halt;
 use crate::exec::walk::place::Place;
-use crate::plan;
+use crate::plan::{self, View};
 use crate::runbook::{Body, Judge, Reach, Risk, Step};
 
 /// The word that confirms duties.
@@ -67,13 +66,13 @@ impl Run {
     /// Asks for confirmation before duties change hosts: if an earlier guard no longer holds, or if the run is destructive and
     /// attended.
     pub(crate) async fn may_serve(&self, at: &Place, duties: &[(&Duty, &Step)], attended: bool) -> Result<(), Halt> {
-        let (mut changes, mut doubts) = (IndexSet::new(), IndexSet::new());
+        let (mut changes, mut doubts) = (IndexMap::<_, Vec<&str>>::new(), IndexSet::new());
         for &(duty, late) in duties {
             let at = self.place_of_duty(at, duty, late);
-            let own = changes_of(&at, late);
+            let own = changes_of(&at, late, &duty.host);
             if !own.is_empty() {
                 doubts.extend(self.doubts(&at, duty, late).await?);
-                changes.extend(own);
+                changes.entry(own).or_default().push(&duty.host);
             }
         }
         let destructive = self.plan.runbook.risk.value == Risk::Destructive;
@@ -82,8 +81,15 @@ impl Run {
         else {
             return Ok(());
         };
-        let mut lines = vec!["A host that is back may have rejoined since the run. These changes are due:".to_owned()];
-        lines.extend(changes.into_iter().chain(doubts.iter().cloned()));
+        let mut lines = vec!["A host that is back may have rejoined since the run.".to_owned()];
+        lines.extend(
+            duties.iter().filter_map(|(_, late)| Some(late.why.as_ref()?.trim().to_owned())).collect::<IndexSet<_>>(),
+        );
+        for (own, hosts) in changes {
+            lines.push(format!("Due on {}:", hosts.join(", ")));
+            lines.extend(own.iter().map(|change| format!("- {change}")));
+        }
+        lines.extend(doubts.iter().cloned());
         let expects = Expects::Consent(DUTY.to_owned());
         let values = duties.iter().map(|(duty, _)| duty.name()).collect();
         let question =
@@ -108,7 +114,7 @@ impl Run {
                 judged.seen.iter().any(|seen| seen.verdict != Truth::Holds && here(&seen.host))
             });
             let why = failures(&judgements, Code::GuardFailed, self.clock.now());
-            doubts.extend(why.map(|why| format!("`{}` no longer holds: {why}", step.id.value)));
+            doubts.extend(why.map(|why| format!("{}: {why}", no_longer_holds(step))));
         }
         Ok(doubts)
     }
@@ -122,24 +128,22 @@ impl Run {
     }
 }
 
-/// Describes the changes that a late step may make, one line for each step and host.
-fn changes_of(at: &Place, late: &Step) -> Vec<String> {
-    let mut lines = Vec::new();
-    for step in late.and_inside().into_iter().filter(|step| step.changes_hosts()) {
-        let (at, Body::Action(action)) = (at.later_at(step), &step.body) else { continue };
-        let Some(selector) = &step.hosts else { continue };
+/// Describes the changes that a late step may make for a host. The title of a step or group stands for its commands.
+fn changes_of(at: &Place, late: &Step, host: &str) -> Vec<String> {
+    let (all, mut lines) = (late.and_inside(), IndexSet::new());
+    for &step in all.iter().filter(|step| step.changes_hosts()) {
+        let (at, Body::Action(action), Some(selector)) = (at.later_at(step), &step.body, &step.hosts) else { continue };
+        let titled = all[1..].iter().find(|it| it.title.is_some() && it.encloses(&step.path)).unwrap_or(&step);
+        let scope = at.scope.ahead();
+        let sketch = |host: Option<&str>| clip(&plan::sketch(&**action, step, Some(&View::new(&scope, host, None))));
         let Ok(hosts) = at.scope.subjects(selector) else {
-            lines.push(format!("{} on {}", step.path, selector.text()));
+            lines.insert(format!("{} (on {})", titled.title.clone().unwrap_or_else(|| sketch(None)), selector.words()));
             continue;
         };
-        for host in hosts.iter().filter(|host| at.includes(host)) {
-            // rendering fails if the action reads outputs of the duty's earlier steps
-            let ready = at.prepare(&**action, step, [&Placement::at(host.as_str())]).ok().and_then(|mut all| all.pop());
-            let with_holes =
-                || step.title.clone().unwrap_or_else(|| clip(&plan::in_full(&**action, step, Some(host), &at.scope)));
-            let what = ready.map_or_else(with_holes, |ready| ready.summary());
-            lines.push(format!("{} on {host}: {what}", step.path));
+        for own in hosts.iter().filter(|own| at.includes(own)) {
+            let what = titled.title.clone().unwrap_or_else(|| sketch(Some(own)));
+            lines.insert(if own == host { what } else { format!("{what} (on {own})") });
         }
     }
-    lines
+    lines.into_iter().collect()
 }

@@ -55,7 +55,7 @@ impl Briefing {
             step.how.extend(skip.map(|skip| skip.explain(log.redactor()).1.to_string()));
         }
         let redact = |text: String| log.redactor().redact(text).to_string();
-        let blast = scope.blast_after(&gate.path);
+        let blast = at.blast_after(&scope, gate);
         Self {
             changes: changes(&blast, state.header()).into_iter().map(redact).collect(),
             params: params(plan).map(|(name, value)| (name.clone(), redact(value))).collect(),

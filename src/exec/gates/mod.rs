@@ -4,6 +4,7 @@
 pub(super) mod approval;
 pub mod approval_socket;
 pub(super) mod briefing;
+mod fit;
 
 use std::time::Duration;
 
@@ -137,7 +138,7 @@ impl Gates<'_> {
     pub(super) async fn approve_first_change(&self, at: &Place, step: &Step) -> Result<(), Halt> {
         let is_missing = |required: &Approvers| !self.log.with_state(|state| approval::was_given(state, required));
         let Some(approvers) = self.required().filter(is_missing) else { return Ok(()) };
-        let blast = at.scope.blast_after(&step.path);
+        let blast = at.blast_after(&at.scope, step);
         let question = Question {
             step: step.path.clone(),
             kind: QuestionKind::Gate,
@@ -321,7 +322,7 @@ impl Gates<'_> {
     ) -> Result<Question, EvalError> {
         let view = View::new(&at.scope, None, None);
         let render = |text: &crate::template::Text| text.render(&view);
-        let known = |text: Rendered| crate::action::known(if holes == Holes::No { text } else { text.shown() });
+        let known = |text: Rendered| crate::action::known(if holes == Holes::No { text } else { text.sketched() });
         let mut message = known(render(&gate.message)?.told())?;
         let mut unnamed = match given_up(at, gate, hosts) {
             Err(error) if holes != Holes::No && error.waits_for().is_some() => Vec::new(),
@@ -333,15 +334,16 @@ impl Gates<'_> {
         }
         let silent: Vec<String> = self.silent.lock().iter().cloned().collect();
         let asks_consent = matches!(gate.wants, Wants::Consent(_)) || gate.approvers.is_some();
-        let blast = asks_consent.then(|| at.scope.blast_after(&step.path));
+        let blast = asks_consent.then(|| at.blast_after(&at.scope, step));
         // the rest of the blast radius follows from the stored plan
         let mut values = serde_json::json!([message, silent, blast.as_ref().map(|blast| &blast.changes.hosts)]);
         if !silent.is_empty() {
-            message = format!("{message}\nNot proved dead, only silent: {}.", silent.join(", "));
+            message = format!("{}\nNot proved dead, only silent: {}.", message.trim_end(), silent.join(", "));
         }
         if let Some(blast) = blast {
             message = format!("{}\n{}", message.trim_end(), self.consequences(&blast).join("\n"));
         }
+        let message = fit::fitted(message, |word| at.scope.plan().inventory.host(word).is_some());
         let expects = match &gate.wants {
             Wants::Consent(Some(text)) => Expects::Consent(known(render(text)?)?),
             Wants::Consent(None) => Expects::Consent("yes".to_owned()),

@@ -14,6 +14,7 @@ use tokio::time::Instant;
 
 use crate::action::fleet::Placement;
 use crate::action::guard::{self, Guard, Judgement, Seen, Truth};
+use crate::action::probe::FOR_AUTHOR;
 use crate::base::clock::{Clock, Timestamp};
 use crate::base::reason::{Code, Reason};
 use crate::event::{EventKind, GuardVerdict};
@@ -203,7 +204,7 @@ impl<'a> Guards<'a> {
             self.write_judgements(&step.path, &judgements).await?;
             self.note_silent(&judgements);
             let why = failures(&judgements, unmet_code(earlier), self.clock.now());
-            failed.extend(why.map(|why| why.prefixed(format!("`{}` no longer holds", id.value))));
+            failed.extend(why.map(|why| why.prefixed(no_longer_holds(earlier))));
         }
         Reason::join(failed).map_or(Ok(()), |why| Err(Stop::of(StopKind::Refused, why).into()))
     }
@@ -231,6 +232,13 @@ impl<'a> Guards<'a> {
         let Some(hosts) = hosts else { return Ok(Vec::new()) };
         Ok(self.judge(at, guards, earlier, &hosts).await?)
     }
+}
+
+/// Says that a guard which has held fails now.
+pub(super) fn no_longer_holds(step: &Step) -> String {
+    let name =
+        step.title.as_ref().map_or_else(|| format!("`{}`", step.id.value), |title| format!("the check \"{title}\""));
+    format!("{name} no longer holds")
 }
 
 /// Returns the observations against a guard, or all observations if there are none.
@@ -263,6 +271,9 @@ pub(super) fn failures(judgements: &[Judgement], unmet: Code, at: Timestamp) -> 
         all.entry(Lead::of(judgement, &seen)).or_default().extend(seen);
     }
     let words: Vec<String> = all.into_iter().map(|(lead, seen)| lead.with(seen)).collect();
+    // a hint for the author stays in the guard's own event
+    let words: Vec<&str> =
+        words.iter().flat_map(|one| one.split("; ")).filter(|it| !it.starts_with(FOR_AUTHOR)).collect();
     let at = at.rfc3339();
     let time = at.get(11..19).unwrap_or(&at);
     Some(cause.reason(first, unmet, format!("{} [seen at {time} UTC]", words.join("; "))))

@@ -71,7 +71,7 @@ impl Guards<'_> {
         }
         let why = failures(&judgements, Code::VerifyFailed, self.clock.now());
         let why = why.unwrap_or_else(|| Reason::new(Code::VerifyFailed, ""));
-        Err(unmet(why.prefixed("ran, but `done_when` does not hold"), &judgements))
+        Err(unmet(why.prefixed("ran, but is not shown to be done"), &judgements))
     }
 
     /// Splits hosts into those where `done_when` already holds and the others.
@@ -105,7 +105,7 @@ impl Guards<'_> {
         let judgements = self.judge(at, &step.verify, step, hosts).await?;
         self.write_judgements(&step.path, &judgements).await?;
         let Some(why) = failures(&judgements, Code::VerifyFailed, self.clock.now()) else { return Ok(()) };
-        Err(unmet(why.prefixed("ran, but `verify` does not hold"), &judgements))
+        Err(unmet(why.prefixed("ran, but the check of its result failed"), &judgements))
     }
 
     /// Checks the result of a step: `done_when` where it ran, `verify` everywhere.

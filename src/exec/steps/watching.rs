@@ -384,7 +384,7 @@ impl Active {
         let within = crate::action::seconds(watch.within);
         if matches!(self.matcher.verdict(run.moment()), Progress::Pending { .. }) {
             let what = self.matcher.open().unwrap_or_else(|| {
-                format!("every line was seen, and must not be revoked for {}", crate::action::seconds(watch.settle))
+                format!("the log is as expected, and must stay so for {}", crate::action::seconds(watch.settle))
             });
             run.note(Some(step), format!("waiting up to {within}: {what}")).await?;
         }

@@ -89,6 +89,15 @@ impl Place {
         Self { late: true, ..self.with(self.scope.around(&step.path)) }
     }
 
+    /// The changes from a step on. In a duty, its other hosts have their own turn.
+    pub(crate) fn blast_after(&self, scope: &RunScope, step: &Step) -> crate::view::BlastRadius {
+        let mut blast = scope.blast_after(&step.path, self.late);
+        for (_, changed) in blast.stages.iter_mut().filter(|_| self.late) {
+            changed.hosts.retain(|host| self.includes(host));
+        }
+        blast
+    }
+
     /// Enters an item of a step.
     pub(crate) fn of_item(&self, items: Items) -> Self {
         let pass = [&self.pass[..], &[items.index]].concat();

@@ -212,7 +212,7 @@ impl Run {
         let (spent, pauses): (Vec<String>, bool) = (with(RoundEnd::Spent).collect(), with(RoundEnd::Again).count() > 0);
         self.record_round(looping, index, ends, (&told, &not_yet)).await.map_err(here)?;
         if let Some(why) = failures(&told, Code::RepeatUnmet, self.clock.now()) {
-            let why = why.prefixed(format!("`until` does not hold after {}", count(index as usize + 1, "round")));
+            let why = why.prefixed(format!("still not done after {}", count(index as usize + 1, "round")));
             let stop = Stop::of(StopKind::Failed, why).on(spent.into_iter().filter(|_| step.hosts.is_some()));
             self.give_up(at, looping, stop).await?;
         }

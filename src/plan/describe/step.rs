@@ -24,7 +24,8 @@ pub(super) fn describe<'a>(
 ) {
     let (outer, group) = around;
     for (at, step) in (first..).zip(steps) {
-        let view = StepView { lines: lines(step, group, targets), ..named(step, outer, at) };
+        let on = step.hosts.as_ref().map(|hosts| targets.whom(hosts));
+        let view = StepView { lines: lines(step, group, targets), on, ..named(step, outer, at) };
         let number = view.number.clone();
         into.push(view);
         let mut inside = 0;
@@ -57,6 +58,7 @@ pub(in crate::plan) fn named(step: &Step, outer: &str, n: usize) -> StepView {
         action: step.body.key(),
         why: step.why.clone(),
         at: step.id.span,
+        is_conditional: !step.when.is_empty() || step.flow.for_each.is_some(),
         ..StepView::default()
     }
 }

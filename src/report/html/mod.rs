@@ -24,9 +24,6 @@ pub const STYLESHEET: &str = include_str!("style.css");
 
 /// The whole file.
 pub fn document(view: &RunView) -> Markup {
-    // browsers hash the text after they have normalised its line ends
-    let digest = base64::engine::general_purpose::STANDARD.encode(Sha256::digest(STYLESHEET.replace("\r\n", "\n")));
-    let policy = format!("default-src 'none'; style-src 'sha256-{digest}'; base-uri 'none'; form-action 'none'");
     let sections = [
         ("Steps", steps(view)),
         ("Output", shown(view)),
@@ -38,6 +35,24 @@ pub fn document(view: &RunView) -> Markup {
         ("Notes", notes(view)),
         ("Record", record(view)),
     ];
+    let main = html! {
+        (heading(view))
+        (summary(view))
+        nav.contents aria-label="Sections" {
+            @for (name, _) in sections.iter().filter(|(_, markup)| !markup.0.is_empty()) {
+                a href={ "#" (name.to_lowercase()) } { (name) } " "
+            }
+        }
+        @for (_, markup) in &sections { (markup) "\n" }
+    };
+    file(&format!("{}: {}", view.runbook, view.ending()), &main)
+}
+
+/// A file around the main part of a report.
+pub(super) fn file(title: &str, main: &Markup) -> Markup {
+    // browsers hash the text after they have normalised its line ends
+    let digest = base64::engine::general_purpose::STANDARD.encode(Sha256::digest(STYLESHEET.replace("\r\n", "\n")));
+    let policy = format!("default-src 'none'; style-src 'sha256-{digest}'; base-uri 'none'; form-action 'none'");
     html! {
         (DOCTYPE)
         html lang="en" {
@@ -45,21 +60,10 @@ pub fn document(view: &RunView) -> Markup {
                 meta charset="utf-8";
                 meta http-equiv="Content-Security-Policy" content=(policy);
                 meta name="viewport" content="width=device-width, initial-scale=1";
-                title { (escape(&view.runbook)) ": " (escape(&view.ending())) }
+                title { (escape(title)) }
                 style { (PreEscaped(STYLESHEET)) }
             }
-            body {
-                main {
-                    (heading(view))
-                    (summary(view))
-                    nav.contents aria-label="Sections" {
-                        @for (name, _) in sections.iter().filter(|(_, markup)| !markup.0.is_empty()) {
-                            a href={ "#" (name.to_lowercase()) } { (name) } " "
-                        }
-                    }
-                    @for (_, markup) in &sections { (markup) "\n" }
-                }
-            }
+            body { main { (main) } }
         }
         "\n"
     }

@@ -146,7 +146,9 @@ impl History {
             EventKind::UnitEnded { key, outcome, .. } if *outcome != Outcome::Changed => {
                 state.unit(key).is_some_and(|unit| in_part(&unit.start.unit.step, unit.start.unit.phase))
             }
-            EventKind::TargetPicked { name, hosts, .. } => hosts.is_empty() || in_part(name, Phase::Apply),
+            EventKind::TargetPicked { name, hosts, .. } => {
+                hosts.is_empty() || state.header().has_stages() || in_part(name, Phase::Apply)
+            }
             kind => kind.shown().is_some(),
         };
         folded && is_routine(&event.kind)
@@ -165,7 +167,11 @@ impl History {
             view.more.extend(output_lines(unit));
         }
         let item = of.item.map_or_else(String::new, |item| format!("[{item}] "));
-        let work = Some((millis, format!("{item}{}", unit.start.summary)));
+        // under a stage, no heading has the title of the step
+        let title = state.step(&of.step, of.phase).map(|step| step.title.as_str());
+        let title =
+            title.filter(|it| self.folds && stage(&of.step, of.phase, state).is_some() && !of.step.ends_with(it));
+        let work = Some((millis, title.map_or_else(|| format!("{item}{}", unit.start.summary), str::to_owned)));
         self.held.entry(Some(heading(&of.step, of.phase, self.folds, state))).or_default().push(Entry { view, work });
     }
 
@@ -299,11 +305,18 @@ fn entry_lines(same: &[&Entry], look: Look) -> Vec<String> {
         // the time helps to find it in other logs
         more.extend(matches!(view.mark, Mark::Bad | Mark::Doubt).then(|| format!("at {}", time_of_day(view.at))));
     } else {
-        lines.push(format!("  {symbol} {hosts}{gap}{what}"));
+        let mut rows = wrap_prose(format!("{hosts}{gap}{what}"), room).into_iter();
+        lines.push(format!("  {symbol} {}", rows.next().unwrap_or_default()));
+        more.splice(..0, rows);
     }
     let quiet = matches!(view.mark, Mark::Good | Mark::Fact | Mark::Skip);
-    // they may hold tables, and commands to copy, so only the terminal wraps them
-    let more = more.into_iter().filter(|line| !line.is_empty());
+    let more = more.into_iter().filter(|line| !line.is_empty()).flat_map(|line| wrap_prose(line, room));
     lines.extend(more.map(|line| format!("      {}", if quiet { look.paint(DIM, &line) } else { line })));
     lines
+}
+
+/// Wraps a sentence. Other lines may be rows of a table or commands to copy, so only the terminal wraps those.
+fn wrap_prose(line: String, width: usize) -> Vec<String> {
+    let is_sentence = line.ends_with(['.', '?']) && !line.ends_with(" .") || line.ends_with(" UTC]");
+    if is_sentence && !line.contains("  ") { wrap(&line, width) } else { vec![line] }
 }

@@ -132,6 +132,7 @@ fn proposals(servers: &[Server], best: Option<&Server>, advice: &Advice) -> Json
         "discard": !are.damaged.is_empty() && minus(&force.gives_up, &are.damaged).is_empty(),
         "forced": (voting.len() < servers.len()).then_some(voting),
         "unknown_copies": minus(&union(&[&are.silent, &are.damaged, &gone]), &advice.survivors),
+        "needs_token": servers.iter().any(|it| it.acls_deny && matches!(it.token.as_deref(), Some("none" | "recovery"))),
         "outsider": is_outsider(&nodes(servers), advice),
     })
 }

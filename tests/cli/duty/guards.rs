@@ -85,7 +85,7 @@ fn a_destructive_duty_asks_at_a_terminal() {
     let env = recovered(&[FENCE, RECOVER]);
     for (answer, code) in [("no", 4), ("duty", 0)] {
         let mut terminal = Terminal::start(&mut env.command(&["duty", "@1"]));
-        terminal.shows("fence on b: rm -f");
+        terminal.shows("Due on b: | - rm -f");
         terminal.shows("Type duty to continue");
         assert!(!env.out("fenced"));
         terminal.types(answer);

@@ -34,7 +34,14 @@ fn every_shipped_runbook_passes_its_test() {
     std::thread::scope(|scope| {
         for test in &tests {
             scope.spawn(move || {
-                let output = TestEnv::in_repository().command(&["test"]).arg(test).capture();
+                let output = TestEnv::in_repository().command(&["test", "--output", "json"]).arg(test).capture();
+                let all: serde_json::Value = serde_json::from_str(&output.out).expect("JSON");
+                for case in all["cases"].as_array().expect("cases") {
+                    let is_plain = ["{{", "outputs.", "picked at", " => ", "result."]
+                        .iter()
+                        .all(|it| !case["reason"].to_string().contains(it));
+                    assert!(case["passed"] == true && is_plain, "{case:#}");
+                }
                 assert!(output.success(), "{}", output.out);
             });
         }

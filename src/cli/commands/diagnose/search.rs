@@ -5,7 +5,9 @@ use std::sync::Arc;
 
 use indexmap::IndexSet;
 
-use super::{DiagnoseArgs, is_shut_out, no_login, terminal};
+use super::args::DiagnoseArgs;
+use super::terminal;
+use super::unreached::{is_shut_out, no_login};
 use crate::base::exit::Exit;
 use crate::base::health::Health;
 use crate::base::nearest::nearest;
@@ -25,8 +27,7 @@ use crate::transport::shared::Shared;
 pub struct Search<'a> {
     args: &'a DiagnoseArgs,
     common: &'a Common,
-    links: &'a Arc<Shared>,
-    handle: &'a CancelHandle,
+    handle: CancelHandle,
     /// The hosts, if they come as a list and not from files.
     list: Option<String>,
     /// One for each survey that has servers.
@@ -38,14 +39,23 @@ pub struct Search<'a> {
 }
 
 impl<'a> Search<'a> {
-    pub fn new(args: &'a DiagnoseArgs, common: &'a Common, links: &'a Arc<Shared>, handle: &'a CancelHandle) -> Self {
+    pub fn new(args: &'a DiagnoseArgs, common: &'a Common, handle: CancelHandle) -> Self {
         let list = if let [only] = &args.inventory[..] { host_list::of(only).map(str::to_owned) } else { None };
-        Self { args, common, links, handle, list, systems: Vec::new(), added: Vec::new(), twins: Vec::new() }
+        Self { args, common, handle, list, systems: Vec::new(), added: Vec::new(), twins: Vec::new() }
     }
 
     /// The sources of the inventory, with the members that were added.
     pub fn inventory(&self) -> Vec<PathBuf> {
         self.list.as_ref().map_or_else(|| self.args.inventory.clone(), |list| vec![list.into()])
+    }
+
+    pub fn has_searched(&self) -> bool {
+        !self.systems.is_empty()
+    }
+
+    /// Whether each member of each cluster is among the hosts.
+    pub fn has_all_members(&self) -> bool {
+        self.systems.iter().all(|system| system.missing.is_empty() && (system.is_complete || self.list.is_none()))
     }
 
     /// The surveys whose systems run on the hosts, each with its servers.
@@ -54,9 +64,10 @@ impl<'a> Search<'a> {
         diagnoser: &mut Diagnoser<'_>,
         mut surveys: Vec<Survey>,
         none: &NoSurvey,
+        links: &Arc<Shared>,
     ) -> Result<Vec<Survey>, Exit> {
-        let mut failures = self.look(diagnoser, &mut surveys, true).await?;
-        let silent = self.links.failures().into_iter().map(|(host, _)| host.name).collect::<Vec<_>>();
+        let mut failures = self.look(diagnoser, &mut surveys, links, true).await?;
+        let silent = links.failures().into_iter().map(|(host, _)| host.name).collect::<Vec<_>>();
         let (mut offered, typed) = (IndexSet::new(), diagnoser.inventory.hosts().len());
         while let Some(list) = self.with_members(&mut offered).await? {
             self.list = Some(list);
@@ -64,10 +75,10 @@ impl<'a> Search<'a> {
             self.added = diagnoser.inventory.hosts().skip(typed).map(|host| host.name.to_string()).collect();
             // only the host itself can confirm a hint, or show that two systems mean one machine
             let waits = self.systems.len() > 1 || self.systems.iter().any(|it| it.is_hinted || it.is_short());
-            failures = self.look(diagnoser, &mut surveys, waits).await?;
+            failures = self.look(diagnoser, &mut surveys, links, waits).await?;
         }
         if surveys.is_empty() {
-            return Err(self.nothing_found(&failures, none));
+            return Err(self.nothing_found(&failures, none, links));
         }
         print::warnings(&failures);
         self.drop_needless(diagnoser)?;
@@ -81,6 +92,11 @@ impl<'a> Search<'a> {
             let is_all = system.hosts.len() == diagnoser.inventory.hosts().len() && self.list.is_some();
             let (_, param) = survey.servers().unwrap_or_default();
             survey.found = vec![(param.to_owned(), if is_all { "all".to_owned() } else { system.hosts.join(",") })];
+        }
+        if let Some(list) = self.with_named().await? {
+            (self.list, self.added) = (Some(list), Vec::new());
+            (diagnoser.inventory, diagnoser.sources) = load::fresh(&self.inventory(), self.common)?;
+            return Box::pin(self.servers(diagnoser, surveys, none, links)).await;
         }
         let is_stray = |host: &&String| self.systems.iter().all(|system| !system.hosts.contains(host));
         let strays: Vec<&str> = silent.iter().filter(is_stray).map(String::as_str).collect();
@@ -118,10 +134,11 @@ impl<'a> Search<'a> {
         &mut self,
         diagnoser: &mut Diagnoser<'_>,
         surveys: &mut Vec<Survey>,
+        links: &Arc<Shared>,
         waits: bool,
     ) -> Result<Vec<String>, Exit> {
         let progress = Progress::show("Looking for servers");
-        let found = diagnoser.search(surveys, self.links.clone(), waits, &self.added, &self.handle.cancel).await;
+        let found = diagnoser.search(surveys, links.clone(), waits, &self.added, &self.handle.cancel).await;
         if self.handle.is_cancelled() {
             return Err(Exit::Cancelled);
         }
@@ -139,13 +156,29 @@ impl<'a> Search<'a> {
         let new: Vec<String> = missing.filter(|name| offered.insert((*name).clone())).cloned().collect();
         let Some(list) = self.list.as_ref().filter(|_| !new.is_empty()) else { return Ok(None) };
         let question = format!("The cluster also has {}. Log in there too, to read?", escape(&new.join(", ")));
-        let agrees =
-            self.args.all_members || terminal::is_attended(self.common) && terminal::agrees(&question, true).await?;
+        let agrees = self.args.all_members
+            || terminal::is_attended(self.common) && terminal::agrees(&question, true, &self.handle).await?;
         Ok(agrees.then(|| host_list::extended(list, &new)))
     }
 
-    fn nothing_found(&self, failures: &[String], none: &NoSurvey) -> Exit {
-        let no_login = no_login(self.links, |_| true);
+    /// Asks for the members that no server knows. Returns the list with them, if the user names some.
+    async fn with_named(&mut self) -> Result<Option<String>, Exit> {
+        let Some(list) = self.list.as_ref().filter(|_| terminal::is_attended(self.common)) else { return Ok(None) };
+        for system in self.systems.iter_mut().filter(|system| !system.is_complete && system.missing.is_empty()) {
+            errln!("Found {}. None of them knows all members.", escape(&system.hosts.join(", ")));
+            let typed = terminal::line("Name the other servers, or type none (Enter skips): ", &self.handle).await?;
+            let typed = typed.unwrap_or_default().replace(',', " ");
+            match &typed.split_whitespace().map(str::to_owned).collect::<Vec<_>>()[..] {
+                [] => {}
+                [word] if word.eq_ignore_ascii_case("none") => system.is_complete = true,
+                names => return Ok(Some(host_list::extended(list, names))),
+            }
+        }
+        Ok(None)
+    }
+
+    fn nothing_found(&self, failures: &[String], none: &NoSurvey, links: &Shared) -> Exit {
+        let no_login = no_login(links, |_| true);
         let unread: Vec<String> = no_login.iter().chain(failures).map(|why| format!("\n  {}", escape(why))).collect();
         if self.list.is_none() {
             print::error(format!("found no server on these hosts{}\n{none}", unread.concat()));
@@ -166,8 +199,8 @@ impl<'a> Search<'a> {
     }
 
     /// Takes back the verdicts about clusters of which a member was not asked.
-    pub fn doubt(&self, diagnosis: &mut Diagnosis) {
-        let failures = self.links.failures().into_iter().filter(|(_, error)| is_shut_out(error));
+    pub fn doubt(&self, diagnosis: &mut Diagnosis, links: &Shared) {
+        let failures = links.failures().into_iter().filter(|(_, error)| is_shut_out(error));
         let shut_out: Vec<String> = failures.map(|(host, _)| host.name).collect();
         for (survey, system) in self.systems.iter().enumerate() {
             let missing = system.missing.join(", ");
@@ -211,7 +244,7 @@ impl<'a> Search<'a> {
     }
 
     /// Saves the hosts and their groups: to the file of `--save-inventory`, or at a terminal if the user agrees.
-    pub async fn offer_to_save(&self, surveys: &[Survey]) -> Result<(), Exit> {
+    pub async fn offer_to_save(&self, surveys: &[Survey]) -> Result<Option<PathBuf>, Exit> {
         let Some(list) = self.list.as_ref().filter(|_| !self.systems.is_empty()) else {
             let unused = self
                 .args
@@ -219,7 +252,7 @@ impl<'a> Search<'a> {
                 .iter()
                 .map(|_| "--save-inventory needs named hosts; nothing was saved".to_owned());
             print::warnings(&unused.collect::<Vec<_>>());
-            return Ok(());
+            return Ok(None);
         };
         // with a member too few, the next diagnosis would take it for gone
         let is_whole = self.systems.iter().all(|system| system.missing.is_empty() && !system.is_short());
@@ -229,8 +262,12 @@ impl<'a> Search<'a> {
                 return Err("not all members are known; no inventory was saved").or_exit(Exit::Failed);
             }
             Some(file) => file.clone(),
-            None if offers && terminal::agrees(&format!("Save these hosts as {SAVED}?"), true).await? => SAVED.into(),
-            None => return Ok(()),
+            None if offers
+                && terminal::agrees(&format!("Save these hosts as {SAVED}?"), true, &self.handle).await? =>
+            {
+                SAVED.into()
+            }
+            None => return Ok(None),
         };
         let groups = surveys
             .iter()
@@ -243,6 +280,6 @@ impl<'a> Search<'a> {
             errln!("Saved. Next time: refloat diagnose -i {}", escape(&file.display().to_string()));
         }
         // a folder that cannot be written must not stand in the way of a recovery
-        if self.args.save_inventory.is_some() { saved } else { Ok(()) }
+        if self.args.save_inventory.is_some() { saved.and(Ok(Some(file))) } else { Ok(saved.ok().and(Some(file))) }
     }
 }

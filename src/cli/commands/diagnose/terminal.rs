@@ -2,12 +2,16 @@
 
 use std::io::IsTerminal as _;
 
-use tokio::signal::unix::{SignalKind, signal};
+use secrecy::ExposeSecret as _;
 
 use crate::base::exit::Exit;
 use crate::cli::args::{Common, Output};
 use crate::cli::ui::operator::{self, Lines};
-use crate::cli::ui::print;
+use crate::cli::ui::signals::CancelHandle;
+use crate::cli::ui::{hidden_input, print};
+use crate::report::{escape, wrap};
+use crate::runbook::{Param, ValueType};
+use crate::template::Value;
 
 /// Whether a person reads the output, and can answer.
 pub fn is_attended(common: &Common) -> bool {
@@ -15,22 +19,42 @@ pub fn is_attended(common: &Common) -> bool {
 }
 
 /// Asks for yes or no. An empty line gives the default, and the end of the input means no.
-pub async fn agrees(question: &str, default: bool) -> Result<bool, Exit> {
-    let [Ok(mut interrupt), Ok(mut terminate)] = [SignalKind::interrupt(), SignalKind::terminate()].map(signal) else {
-        return Ok(false);
-    };
-    Lines::here().discard().await;
-    print::tell(&format!("{question} {} ", if default { "[Y/n]" } else { "[y/N]" }));
-    // exactly one line: the next ones answer the next questions
-    let line = tokio::task::spawn_blocking(|| std::io::stdin().lines().next());
-    tokio::select! {
-        line = line => {
-            let answer = line.ok().flatten().and_then(Result::ok).map(|answer| answer.trim().to_lowercase());
-            return Ok(answer.is_some_and(|answer| matches!(answer.as_str(), "y" | "yes") || answer.is_empty() && default));
-        }
-        _ = interrupt.recv() => {}
-        _ = terminate.recv() => {}
+pub async fn agrees(question: &str, default: bool, handle: &CancelHandle) -> Result<bool, Exit> {
+    let answer = line(&format!("{question} {} ", if default { "[Y/n]" } else { "[y/N]" }), handle).await?;
+    let answer = answer.map(|answer| answer.trim().to_lowercase());
+    Ok(answer.is_some_and(|answer| matches!(answer.as_str(), "y" | "yes") || answer.is_empty() && default))
+}
+
+/// Asks for the value of a param until it fits. None for an empty line.
+pub async fn value(user: &str, param: &Param, handle: &CancelHandle) -> Result<Option<String>, Exit> {
+    let (name, kind) = (escape(&param.name.value), param.limits.kind.value);
+    let about = param.description.as_ref().map(|about| format!(" {}.", about.trim().trim_end_matches('.')));
+    let example = param.example.as_ref().map(|example| format!(" For example: {example}"));
+    let text = format!("{user} needs `{name}`.{}{}", about.unwrap_or_default(), example.unwrap_or_default());
+    errln!("{}", wrap(&escape(&text), print::look().width).join("\n"));
+    if kind == ValueType::Secret {
+        let typed = handle.unless_cancelled(hidden_input::line(&format!("{name} (not shown; Enter skips): "))).await?;
+        return Ok(typed.map(|typed| typed.expose_secret().to_owned()).filter(|typed| !typed.is_empty()));
     }
-    print::tell("\n");
-    Err(Exit::Cancelled)
+    loop {
+        let typed = line(&format!("{name} (Enter skips): "), handle).await?.unwrap_or_default().trim().to_owned();
+        match param.limits.typed(&Value::str(typed.as_str())) {
+            _ if typed.is_empty() => return Ok(None),
+            // the plan judges the values that are not plain text
+            Err(why) if matches!(kind, ValueType::String | ValueType::Path) => errln!("{}", escape(&why.to_string())),
+            _ => return Ok(Some(typed)),
+        }
+    }
+}
+
+/// The line that is typed after a prompt; none at the end of the input.
+pub async fn line(prompt: &str, handle: &CancelHandle) -> Result<Option<String>, Exit> {
+    let lines = Lines::here();
+    lines.discard().await;
+    print::tell(prompt);
+    let line = handle.unless_cancelled(lines.line()).await;
+    if !matches!(line, Ok(Some(_))) {
+        print::tell("\n");
+    }
+    line
 }

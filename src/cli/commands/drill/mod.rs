@@ -48,7 +48,7 @@ pub struct DrillArgs {
     /// Repeat each drill N times.
     #[arg(short = 'n', long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=1000))]
     pub times: u32,
-    /// Keep the lab running afterwards.
+    /// Keep the lab running afterwards; of outages, keep all files.
     #[arg(long)]
     pub keep: bool,
     /// Use the running lab of this folder as it is, and keep it; a setup that has run there does not run again.
@@ -78,7 +78,7 @@ pub fn run(args: &DrillArgs, common: &Common) -> Result<Exit, Exit> {
         return inside::run(file, args.variant.as_deref(), (args.quiet, args.keep), common, dir);
     }
     if args.random.is_given() {
-        return random::run(&args.files, &args.random, common);
+        return random::run(&args.files, &args.random, args.keep, common);
     }
     let location = runtime::location(common)?;
     if args.history {

@@ -34,11 +34,11 @@ const INHERITED: [&str; 7] = ["PATH", "HOME", "USER", "LOGNAME", "TMPDIR", "XDG_
 pub struct RandomArgs {
     /// Generate N outages, follow `refloat diagnose` in each, and judge the results.
     #[arg(long, value_name = "N", group = "outages", value_parser = clap::value_parser!(u32).range(1..=100_000))]
-    #[arg(conflicts_with_all = ["variant", "times", "keep", "history"])]
+    #[arg(conflicts_with_all = ["variant", "times", "history"])]
     random: Option<u32>,
     /// Play this outage instead, such as `three: kill db-1; power_off db-2`.
     #[arg(long, value_name = "FAULTS", group = "outages")]
-    #[arg(conflicts_with_all = ["variant", "times", "keep", "history", "seed"])]
+    #[arg(conflicts_with_all = ["variant", "times", "history", "seed"])]
     outage: Option<String>,
     /// Seed of the first outage; the next has S+1 [default: from the clock].
     #[arg(long, value_name = "S", requires = "outages")]
@@ -77,7 +77,7 @@ struct Played {
     variant: Option<String>,
 }
 
-pub fn run(files: &[PathBuf], args: &RandomArgs, common: &Common) -> Result<Exit, Exit> {
+pub fn run(files: &[PathBuf], args: &RandomArgs, keep: bool, common: &Common) -> Result<Exit, Exit> {
     let [file] = files else {
         print::error("name one drill to generate outages from, such as `consul/outages`");
         return Err(Exit::Usage);
@@ -93,7 +93,7 @@ pub fn run(files: &[PathBuf], args: &RandomArgs, common: &Common) -> Result<Exit
         env: INHERITED.into_iter().filter_map(|name| Some((name, controller::var(name)?))).collect(),
         is_cancelled: &is_cancelled,
     };
-    let player = Player { file, random: &random, program, folder, args, common };
+    let player = Player { file, random: &random, program, folder, args, keep, common };
     let all = player.play_all(outages).or_exit(Exit::Unreachable)?;
     let count = |such: &dyn Fn(&Judgement) -> bool| all.iter().filter(|one| such(&one.judgement)).count();
     let counts = Verdict::ALL.map(|verdict| (verdict, count(&|found| found.verdict == verdict)));
@@ -174,6 +174,8 @@ struct Player<'a> {
     /// The parent of each outage's folder.
     folder: PathBuf,
     args: &'a RandomArgs,
+    /// Whether the files of good outages stay too.
+    keep: bool,
     common: &'a Common,
 }
 
@@ -225,7 +227,7 @@ impl Player<'_> {
             seconds: clock.elapsed().as_secs_f64(),
             commands: record.commands(),
             steps: record.steps.clone(),
-            kept: (!is_plain).then(|| folder.keep().display().to_string()),
+            kept: (self.keep || !is_plain).then(|| folder.keep().display().to_string()),
             reduced: None,
             variant: None,
         };

@@ -11,7 +11,7 @@ use crate::cli::args::{Common, Output};
 use crate::cli::runtime::{self, OrExit as _, Stop};
 use crate::cli::ui::{help_text, print};
 use crate::journal::{Damage, Journal, JournalError, Location};
-use crate::report::{Recorded, html, markdown, run_junit};
+use crate::report::{Recorded, html, incident, markdown, run_junit};
 
 /// The formats of the report of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -25,6 +25,7 @@ pub enum Format {
 
 #[derive(Args, Debug)]
 #[command(after_help = help_text::REPORT)]
+#[expect(clippy::struct_excessive_bools, reason = "they are flags")]
 pub struct ReportArgs {
     /// ID or number of a run, such as `@2` [default: the latest run].
     #[arg(value_name = "RUN")]
@@ -47,6 +48,9 @@ pub struct ReportArgs {
     /// Print the output that steps have shown, without cuts.
     #[arg(long, conflicts_with_all = ["verify", "format", "as_test", "downloads"])]
     pub shown: bool,
+    /// Report the whole incident: its diagnoses, runs and duties.
+    #[arg(long, conflicts_with_all = ["verify", "as_test", "downloads", "shown"])]
+    pub incident: bool,
 }
 
 pub fn run(args: &ReportArgs, common: &Common) -> Result<Exit, Exit> {
@@ -59,6 +63,10 @@ pub fn run(args: &ReportArgs, common: &Common) -> Result<Exit, Exit> {
 
 async fn show_run(args: &ReportArgs, common: &Common, location: &Location) -> Result<Exit, Stop> {
     let journal = Journal::read_at(location)?;
+    let format = if common.output == Output::Json { Format::Json } else { args.format };
+    if args.incident {
+        return show_incident(&journal, args.run.as_deref(), format).await;
+    }
     let run = runtime::find_run(&journal, args.run.as_deref()).await?;
     if let Some(folder) = &args.downloads {
         return downloads::save(&journal, &run, folder, common).await;
@@ -87,7 +95,6 @@ async fn show_run(args: &ReportArgs, common: &Common, location: &Location) -> Re
         });
     }
     let recorded = Recorded::read(&journal, &run).await?;
-    let format = if common.output == Output::Json { Format::Json } else { args.format };
     match format {
         Format::Text => out!("{}", recorded.report().text()),
         Format::Json => print::json(&recorded.report().json()),
@@ -98,4 +105,23 @@ async fn show_run(args: &ReportArgs, common: &Common, location: &Location) -> Re
     let Some(damage) = recorded.damage else { return Ok(Exit::Ok) };
     print::error(format!("the history of run {run} is damaged; the report covers only the part before that: {damage}"));
     Ok(Exit::Failed)
+}
+
+async fn show_incident(journal: &Journal, run: Option<&str>, format: Format) -> Result<Exit, Stop> {
+    let run = match run {
+        Some(run) => Some(journal.find(run).await?),
+        None => None,
+    };
+    let none = "found no incident; one begins with a run, or with a diagnosis that finds trouble";
+    let view = incident::load(journal, run.as_ref()).await?.ok_or(none).or_exit(Exit::Unreachable)?;
+    match format {
+        Format::Text => out!("{}", incident::text(&view, print::look())),
+        Format::Json => print::json(&serde_json::json!(view)),
+        Format::Markdown => out!("{}", incident::markdown(&view)),
+        Format::Html => out!("{}", incident::html(&view).into_string()),
+        Format::Junit => {
+            Err("an incident has no JUnit format; use text, markdown, html or json").or_exit(Exit::Usage)?;
+        }
+    }
+    Ok(Exit::Ok)
 }

@@ -65,7 +65,7 @@ pub(super) fn a_vantage_that_sees_nothing(outage: &Outage<'_>) {
     fault(lab, "partition consul-1 / consul-2 consul-3 consul-4");
     let before = outage.state();
     let ran = run();
-    let text = "consul-1: does not count: gets no answer from any other host";
+    let text = "consul-1: is no witness: it reaches no other host";
     outage.unchanged("a vantage that sees nothing", &ran, &before, "gone", text);
     assert!(ran.events("guard_judged").any(|judged| judged["verdict"] == "unknown"), "{:#}", ran.report);
     fault(lab, "heal");
@@ -88,7 +88,7 @@ pub(super) fn the_operators_network_is_dead(outage: &Outage<'_>) {
         fault(lab, &format!("mend-link {host}"));
     }
     outage.nobody_leads();
-    let text = "does not count: gets no answer from any other host";
+    let text = "is no witness: it reaches no other host";
     outage.unchanged("the operator's network is dead", &ran, &before, "lost-is-down", text);
     let asked = ran.events("asked").next().expect("a question")["message"].as_str().unwrap().to_owned();
     assert!(asked.contains("Not proved dead, only silent: consul-3, consul-4."), "{asked}");

@@ -1,0 +1,96 @@
+//! Reads what a diagnosis needs from the journal, and notes its verdicts there.
+
+use std::error::Error;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use super::failed::recent;
+use crate::base::clock::Timestamp;
+use crate::base::health::Health;
+use crate::base::secret::Redactor;
+use crate::discovery;
+use crate::journal::{Journal, JournalError, Listed, Location, PastDiagnosis, RunSummary, places};
+use crate::view::Findings;
+
+/// The timeout of the journal, whose database may be part of the outage.
+const TIMEOUT: Duration = Duration::from_secs(5);
+
+#[derive(Default)]
+pub struct Past {
+    /// The runs with open duties.
+    pub owing: Vec<RunSummary>,
+    pub recent: Vec<Listed>,
+    diagnoses: Vec<PastDiagnosis>,
+    /// None if the journal could not be read.
+    location: Option<Location>,
+}
+
+impl Past {
+    pub async fn read(location: Location) -> Result<Self, Box<dyn Error>> {
+        let empty = Self { location: Some(location.clone()), ..Self::default() };
+        in_time(async {
+            let journal = match tokio::task::spawn_blocking(move || Journal::read_at(&location)).await? {
+                Err(JournalError::NoJournal { .. }) => return Ok(empty),
+                journal => journal?,
+            };
+            let (owing, diagnoses) = (journal.owing(usize::MAX).await?, journal.diagnoses().await?);
+            Ok(Self { owing, recent: recent(&journal).await?, diagnoses, ..empty })
+        })
+        .await
+    }
+
+    /// The last recent run that has changed these hosts, if it has stopped halfway.
+    pub fn halfway(&self, inventory: &[PathBuf]) -> Option<&Listed> {
+        let own = places_of(inventory);
+        // the hosts of the run may have been saved as this inventory
+        let linked =
+            self.diagnoses.iter().map(|it| &it.places).filter(|all| all.iter().any(|place| own.contains(place)));
+        let here: Vec<&String> = linked.flatten().chain(&own).collect();
+        let is_here =
+            |run: &&Listed| !run.untouched && places(&run.inventory).iter().any(|place| here.contains(&place));
+        self.recent.iter().filter(is_here).max_by_key(|run| run.opened).filter(|run| run.has_stopped())
+    }
+
+    /// Notes the findings that are news. Each of `inventories` has the sources of the same hosts.
+    pub async fn note(
+        &self,
+        all: &[Findings],
+        inventories: &[&[PathBuf]],
+        at: Timestamp,
+    ) -> Result<(), Box<dyn Error>> {
+        let places: Vec<String> = inventories.iter().copied().flat_map(places_of).collect();
+        // a survey that has failed says nothing about the cluster
+        let all = all.iter().filter(|found| !found.has_failed()).map(|found| PastDiagnosis {
+            at,
+            survey: found.survey.clone(),
+            state: found.state,
+            summary: clean(&found.summary),
+            causes: found.causes.iter().map(|cause| clean(&cause.message)).collect(),
+            places: places.clone(),
+            hosts: found.hosts.iter().filter_map(|row| Some(clean(row.values().next()?.as_str()?))).collect(),
+        });
+        // after a run, it is news that the trouble is still there
+        let last = self.diagnoses.last().map(|last| last.at);
+        let follows_run = self.recent.iter().any(|run| run.verdict.is_some() && Some(run.updated) > last);
+        let news: Vec<_> =
+            all.filter(|it| it.is_news(&self.diagnoses) || follows_run && it.state != Health::Healthy).collect();
+        let Some(location) = self.location.clone().filter(|_| !news.is_empty()) else { return Ok(()) };
+        in_time(async {
+            let journal = tokio::task::spawn_blocking(move || Journal::write_at(&location)).await??;
+            Ok(journal.add_diagnoses(&news).await?)
+        })
+        .await
+    }
+}
+
+fn clean(text: &str) -> String {
+    Redactor::of_process().redact(text).to_string()
+}
+
+fn places_of(inventory: &[PathBuf]) -> Vec<String> {
+    places(&inventory.iter().map(|path| clean(&discovery::locate(path).to_string_lossy())).collect::<Vec<_>>())
+}
+
+async fn in_time<T>(work: impl Future<Output = Result<T, Box<dyn Error>>>) -> Result<T, Box<dyn Error>> {
+    tokio::time::timeout(TIMEOUT, work).await.map_err(|_| "the journal does not answer")?
+}

@@ -1,0 +1,260 @@
+//! Stays at a terminal until the cluster is whole: offers what comes next, carries it out, and looks again.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use indexmap::IndexSet;
+
+use super::look::{Look, Looker};
+use super::terminal::{agrees, value};
+use crate::base::exit::Exit;
+use crate::base::health::Health;
+use crate::check::{self, Offer};
+use crate::cli::commands::duty::{self, DutyArgs};
+use crate::cli::commands::resume::{self, ResumeArgs};
+use crate::cli::commands::run::{self, Connected, RunArgs};
+use crate::cli::ui::operator::Lines;
+use crate::controller;
+use crate::project::Params;
+use crate::report::escape;
+use crate::runbook::ValueType;
+use crate::view::{CommandLine, Findings, host_list};
+
+/// The first pause between two looks during a wait, and the longest.
+const PAUSES: [Duration; 2] = [Duration::from_secs(2), Duration::from_secs(15)];
+/// The most columns of the hosts in a question.
+const HOSTS: usize = 40;
+
+enum Choice {
+    Run(Box<RunArgs>),
+    Resume(Box<ResumeArgs>),
+    Duty(Box<DutyArgs>),
+    LookAgain,
+    Wait,
+    Leave,
+}
+
+struct Sitting<'a> {
+    looker: Looker<'a>,
+    /// The exit code of the last run or duty.
+    last: Option<Exit>,
+    /// The last recovery that was started.
+    started: Option<Box<RunArgs>>,
+    /// The secrets that the person has gone without, each with its survey.
+    skipped: HashSet<(String, String)>,
+    /// Whether the person has agreed to wait, and was offered nothing since.
+    waits: bool,
+}
+
+/// Goes on from the first diagnosis, which has been shown.
+pub(super) async fn stay(looker: Looker<'_>, mut look: Look) -> Exit {
+    let mut sitting = Sitting { looker, last: None, started: None, skipped: HashSet::new(), waits: false };
+    let ended = sitting.until_whole(&mut look).await;
+    look.links.close().await;
+    let is_whole = ended.is_ok() && look.view.state == Health::Healthy;
+    if sitting.last.is_some() {
+        let report = CommandLine::default().with(&["refloat", "report", "--incident"]);
+        errln!("The whole incident: {}", escape(&sitting.looker.with_journal(report).line()));
+    }
+    if !is_whole && sitting.looker.search.has_all_members() {
+        errln!("To go on: {}", sitting.looker.again());
+    }
+    let last = sitting.last.filter(|exit| *exit != Exit::Ok || look.view.state != Health::Outage);
+    ended.err().unwrap_or(if is_whole { Exit::Ok } else { last.unwrap_or(Exit::Failed) })
+}
+
+impl Sitting<'_> {
+    async fn until_whole(&mut self, look: &mut Look) -> Result<(), Exit> {
+        loop {
+            let choice = look.while_trying(self.choose(look)).await?;
+            let (common, passwords) = (self.looker.common, Arc::clone(&self.looker.passwords));
+            self.waits = matches!(choice, Choice::Wait);
+            let ran = match choice {
+                Choice::Leave => return Ok(()),
+                Choice::LookAgain | Choice::Wait => None,
+                Choice::Run(args) => {
+                    let connected = Connected { run: look.run.clone(), links: Arc::clone(&look.links), passwords };
+                    Some(run::run_connected(self.started.insert(args), common, connected).await)
+                }
+                Choice::Resume(args) => Some(resume::run_with(&args, common, Some(passwords)).await),
+                Choice::Duty(args) => Some(duty::run_with(&args, common, Some(passwords)).await),
+            };
+            look.links.close().await;
+            if let Some(Ok(exit) | Err(exit)) = ran {
+                self.last = Some(exit);
+                if exit == Exit::Refused {
+                    self.forget_secrets();
+                }
+                let handle = &self.looker.handle;
+                // a failure stays on the screen until it is read
+                let leaves = handle.is_cancelled() || matches!(exit, Exit::Detached | Exit::Cancelled | Exit::Bug);
+                if leaves || exit != Exit::Ok && !agrees("Look again?", true, handle).await? {
+                    return Err(exit);
+                }
+            }
+            errln!("");
+            *look = if self.waits { self.wait(look).await? } else { self.looker.look_again(true).await? };
+            self.looker.show(look);
+            self.looker.note(look).await;
+        }
+    }
+
+    async fn choose(&mut self, look: &Look) -> Result<Choice, Exit> {
+        if self.ask_for_secret(look).await? {
+            return Ok(Choice::LookAgain);
+        }
+        if let Some(choice) = self.offer_resume(look).await? {
+            return Ok(choice);
+        }
+        for offer in check::offers(&look.view, &look.away) {
+            self.waits = false;
+            let choice = match offer {
+                Offer::Duty { run, hosts } => self.offer_duty(look, run, hosts).await?,
+                Offer::Recovery(at) => self.offer_recovery(look, at).await?,
+            };
+            if let Some(choice) = choice {
+                return Ok(choice);
+            }
+        }
+        // no wait mends a mistake in the command, or brings the members that refloat may not ask
+        let is_mistake =
+            self.last.is_none() && look.away.is_empty() && look.view.surveys.iter().all(Findings::has_failed);
+        if look.view.state == Health::Healthy || is_mistake || !self.looker.search.has_all_members() {
+            return Ok(Choice::Leave);
+        }
+        let question = format!("Wait for {}?", awaited(look));
+        let waits = self.waits || agrees(&question, true, &self.looker.handle).await?;
+        Ok(if waits { Choice::Wait } else { Choice::Leave })
+    }
+
+    /// Asks for the secrets that a service in trouble needs, and says whether one was typed.
+    async fn ask_for_secret(&mut self, look: &Look) -> Result<bool, Exit> {
+        let looker = &mut self.looker;
+        let all = looker.surveys.iter_mut().zip(&look.diagnosis.findings).zip(&look.diagnosis.secrets);
+        for ((survey, found), names) in all.filter(|((_, found), _)| found.state != Health::Healthy) {
+            for name in names {
+                let (key, Some(param)) = ((survey.name.clone(), name.clone()), survey.secret(name)) else { continue };
+                let is_given = survey.params(&looker.args.param).iter().any(|(own, _)| own == name)
+                    || param.env.as_deref().and_then(controller::var).is_some()
+                    || param.from.is_some();
+                // only a survey that gets a secret can find it wrong
+                let is_tried = survey.listed.book.as_ref().is_some_and(|book| book.params.contains_key(name));
+                if is_given && !is_tried || self.skipped.contains(&key) {
+                    continue;
+                }
+                if is_given {
+                    errln!("The present `{}` does not work.", escape(name));
+                }
+                if let Some(typed) = value(found.service(), param, &looker.handle).await? {
+                    survey.found.retain(|(own, _)| own != name);
+                    survey.found.push((name.clone(), typed));
+                    return Ok(true);
+                }
+                self.skipped.insert(key);
+            }
+        }
+        Ok(false)
+    }
+
+    /// A refusal may be for a secret that was mistyped or skipped, so all are asked for again.
+    fn forget_secrets(&mut self) {
+        self.skipped.clear();
+        for survey in &mut self.looker.surveys {
+            let found = std::mem::take(&mut survey.found);
+            survey.found = found.into_iter().filter(|(name, _)| survey.secret(name).is_none()).collect();
+        }
+    }
+
+    async fn offer_recovery(&self, look: &Look, at: usize) -> Result<Option<Choice>, Exit> {
+        let Some((recovery, proposed)) = look.diagnosis.recoveries().nth(at) else { return Ok(None) };
+        let (book, handle, mut params) = (&recovery.book, &self.looker.handle, proposed.params.clone());
+        let is_same = |run: &RunArgs| run.runbook == Some(recovery.argument().into()) && run.param.starts_with(&params);
+        if self.last == Some(Exit::Ok) && self.started.as_deref().is_some_and(is_same) {
+            errln!("This has just run, and the trouble is still there.");
+        }
+        if !agrees(&format!("Start {}?", escape(&book.name.value)), false, handle).await? {
+            return Ok(None);
+        }
+        for name in &proposed.lacks {
+            let Some(typed) = value("It", &book.params[name], handle).await? else { return Ok(None) };
+            params.push((name.clone(), typed));
+        }
+        Ok(Some(Choice::Run(Box::new(RunArgs {
+            runbook: Some(recovery.argument().into()),
+            inventory: self.looker.search.inventory(),
+            param: params.into_iter().collect(),
+            ..RunArgs::default()
+        }))))
+    }
+
+    async fn offer_duty(&self, look: &Look, run: String, hosts: IndexSet<String>) -> Result<Option<Choice>, Exit> {
+        let looker = &self.looker;
+        let Some(owing) = look.past.owing.iter().find(|it| it.run().as_str() == run) else { return Ok(None) };
+        let runbook = &owing.state.header().runbook;
+        let question = format!("Finish the duty of {runbook} on {}?", host_list(&hosts, HOSTS));
+        if !agrees(&escape(&question), false, &looker.handle).await? {
+            return Ok(None);
+        }
+        Ok(Some(Choice::Duty(Box::new(DutyArgs {
+            run: Some(run),
+            duties: hosts.into_iter().collect(),
+            inventory: Some(looker.search.inventory())
+                .filter(|paths| check::has_inventory(owing, paths))
+                .unwrap_or_default(),
+            param: self.secrets(runbook),
+            ..DutyArgs::default()
+        }))))
+    }
+
+    /// A new run may not fit the hosts that an earlier one has left halfway.
+    async fn offer_resume(&self, look: &Look) -> Result<Option<Choice>, Exit> {
+        let run = look.past.halfway(&self.looker.search.inventory()).filter(|_| look.view.state != Health::Healthy);
+        let Some(run) = run else { return Ok(None) };
+        errln!("Run {} has stopped halfway ({}).", run.run, run.state);
+        let resumes = agrees(&format!("Resume {}?", escape(&run.runbook)), false, &self.looker.handle).await?;
+        Ok(resumes.then(|| {
+            Choice::Resume(Box::new(ResumeArgs {
+                run: Some(run.run.to_string()),
+                retry_failed: !run.is_cut_off(),
+                param: self.secrets(&run.runbook),
+                ..ResumeArgs::default()
+            }))
+        }))
+    }
+
+    /// The secret params of a recovery. Its run has stored all others.
+    fn secrets(&self, runbook: &str) -> Params {
+        let secrets = self.looker.surveys.iter().find_map(|survey| {
+            let (recovery, _) = survey.proposals.iter().find(|(it, _)| it.book.name.value == runbook)?;
+            let is_secret = |name: &String| {
+                recovery.book.params.get(name).is_some_and(|it| it.limits.kind.value == ValueType::Secret)
+            };
+            Some(survey.params(&self.looker.args.param).into_iter().filter(|(name, _)| is_secret(name)).collect())
+        });
+        secrets.unwrap_or_default()
+    }
+
+    /// Looks until something has changed, or the person presses Enter.
+    async fn wait(&self, before: &Look) -> Result<Look, Exit> {
+        let (gist, lines, [mut pause, longest]) = (check::gist(&before.view, &before.away), Lines::here(), PAUSES);
+        lines.discard().await;
+        errln!("Waiting for {}. Enter looks now; Ctrl-C leaves.", awaited(before));
+        loop {
+            match self.looker.handle.unless_cancelled(tokio::time::timeout(pause, lines.line())).await? {
+                Ok(Some(_)) => return self.looker.look_again(true).await,
+                Ok(None) => return Err(Exit::Cancelled),
+                Err(_) => pause = longest.min(pause + Duration::from_secs(1)),
+            }
+            let look = self.looker.look_again(false).await?;
+            if check::gist(&look.view, &look.away) != gist {
+                return Ok(look);
+            }
+            look.links.close().await;
+        }
+    }
+}
+
+fn awaited(look: &Look) -> String {
+    if look.away.is_empty() { "a repair or a change".to_owned() } else { escape(&host_list(&look.away, HOSTS)) }
+}

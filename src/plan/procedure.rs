@@ -1,0 +1,110 @@
+//! Reduces a runbook to what a reviewer reads: by stage, the changes, the questions and guards, and the point of no return.
+
+use std::collections::HashMap;
+
+use indexmap::{IndexMap, IndexSet};
+
+use super::blast_radius::{can_be_undone, no_return_words};
+use super::render::sketch;
+use crate::action::guard::Guard;
+use crate::runbook::{Body, Runbook, Step, Sudo, Wants};
+use crate::template::Sketch;
+use crate::view::{Change, HostState, StageView, StepView, host_list};
+
+/// The most columns of a list of hosts.
+const HOSTS: usize = 60;
+
+/// `views` are those of a description or a preview. A step that they lack is skipped.
+pub fn procedure(book: &Runbook, views: &[StepView]) -> Vec<StageView> {
+    let views: HashMap<&str, &StepView> = views.iter().map(|view| (view.step.as_str(), view)).collect();
+    let (titles, mut stages) = (book.stages(), Vec::<StageView>::new());
+    let mut around: Vec<&Step> = Vec::new();
+    for step in book.all_steps() {
+        around.retain(|group| group.encloses(&step.path));
+        around.push(step);
+        let Some(view) = views.get(step.path.as_str()).filter(|view| !is_skipped(view)) else { continue };
+        let title = titles.get(step.path.as_str()).copied();
+        let same = stages.pop_if(|stage| stage.title == title.unwrap_or_default());
+        let mut stage =
+            same.unwrap_or_else(|| StageView { title: title.unwrap_or_default().to_owned(), ..Default::default() });
+        let is_conditional = around.iter().any(|it| views.get(it.path.as_str()).is_some_and(|it| it.is_conditional));
+        stage.changes.extend(changes(step, view, &around, is_conditional));
+        stage.guards.extend(guards(step));
+        stage.no_return.extend(no_return_words(step, title));
+        stages.push(stage);
+    }
+    stages
+}
+
+fn is_skipped(view: &StepView) -> bool {
+    !view.hosts.is_empty() && view.hosts.iter().all(|row| row.state == HostState::Skipped)
+}
+
+/// One change for the hosts that do the same. `around` ends with the step itself.
+fn changes(step: &Step, view: &StepView, around: &[&Step], is_conditional: bool) -> Vec<Change> {
+    let (Body::Action(action), true) = (&step.body, step.changes_hosts()) else { return Vec::new() };
+    let mut alike: IndexMap<String, IndexSet<&String>> = IndexMap::new();
+    for row in view.hosts.iter().filter(|row| row.state != HostState::Skipped) {
+        alike.entry(row.what.clone()).or_default().extend(&row.host);
+    }
+    if view.hosts.is_empty() && view.on.is_some() {
+        alike.entry(sketch(&**action, step, None)).or_default();
+    }
+    let written = match &step.surroundings.sudo {
+        Some(Sudo::User(user)) => Some(Sketch::default().of(user.source())),
+        _ => None,
+    };
+    let user = written.or_else(|| view.hosts.iter().find_map(|row| row.user.clone()));
+    let how = [
+        step.flow.run_on.as_ref().map(|hosts| format!("from {}", hosts.words())),
+        around.iter().any(|it| it.flow.rolling.is_some()).then(|| "in batches".to_owned()),
+        step.flow.repeat.as_ref().map(|repeat| format!("up to {} times", repeat.at_most)),
+    ];
+    let change = |(what, hosts)| Change {
+        hosts: view.on.clone().unwrap_or_else(|| host_list(hosts, HOSTS)),
+        is_duty: around.iter().any(|it| it.is_late()),
+        is_conditional,
+        user: user.clone(),
+        has_undo: can_be_undone(step) || step.is_undone_by_itself(),
+        how: how.iter().flatten().cloned().collect(),
+        title: step.title.clone(),
+        what,
+    };
+    alike.into_iter().map(change).collect()
+}
+
+/// A sentence for each way in which a step can hold up the run.
+fn guards(step: &Step) -> Vec<String> {
+    let (verb, guards) = match &step.body {
+        Body::Judge(_, guards) => ("Stops if", guards),
+        Body::Wait(wait) => ("Waits while", &wait.until),
+        Body::Gate(gate) => {
+            let asks = match gate.wants {
+                _ if gate.approvers.is_some() => "Asks for approval",
+                Wants::Consent(_) => "Asks you to confirm",
+                Wants::Answer { .. } => "Asks for a value",
+                Wants::Deed => "Asks you to do something by hand",
+            };
+            return vec![sentence(step.title.as_deref().unwrap_or(asks))];
+        }
+        _ => return Vec::new(),
+    };
+    if let Some(title) = &step.title {
+        return vec![sentence(title)];
+    }
+    let finding = |guard: &Guard| {
+        let message = Sketch::default().of(guard.message.as_ref()?.source());
+        // the rest of a message is advice
+        let first = [": ", "; ", ". "].iter().fold(message.trim(), |text, end| text.split(end).next().unwrap_or(text));
+        first.contains(char::is_lowercase).then(|| format!("{verb} {first}"))
+    };
+    let subject = |guard: &Guard| {
+        guard.probe().map_or_else(|| format!("\"{}\"", step.id.value), |it| Sketch::default().of(&it.asked()))
+    };
+    let words = |guard| finding(guard).unwrap_or_else(|| format!("Checks {}", subject(guard)));
+    guards.iter().map(|guard| sentence(&words(guard))).collect()
+}
+
+fn sentence(words: &str) -> String {
+    format!("{words}{}", if words.ends_with(['.', '?']) { "" } else { "." })
+}

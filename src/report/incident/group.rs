@@ -1,0 +1,141 @@
+//! Finds the diagnoses and runs that belong to one incident, and its times without service. Pure.
+
+use std::collections::HashSet;
+use std::time::Duration;
+
+use crate::base::clock::Timestamp;
+use crate::base::health::Health;
+use crate::journal::{Listed, PastDiagnosis, places};
+
+/// The time without news after which new trouble is a new incident.
+const QUIET: Duration = Duration::from_hours(24);
+
+#[derive(Clone, Debug, PartialEq)]
+pub enum Entry {
+    Diagnosis(PastDiagnosis),
+    Run(Box<Listed>),
+}
+
+impl Entry {
+    pub(super) fn at(&self) -> Timestamp {
+        match self {
+            Self::Diagnosis(one) => one.at,
+            Self::Run(run) => run.opened,
+        }
+    }
+
+    fn places(&self) -> Vec<String> {
+        match self {
+            Self::Diagnosis(one) => one.places.clone(),
+            Self::Run(run) => places(&run.inventory),
+        }
+    }
+}
+
+/// From the first diagnosis of trouble until each troubled cluster is healthy again. A run outside of that stands alone.
+#[derive(Debug, Default)]
+pub struct Incident {
+    pub entries: Vec<Entry>,
+    /// The last diagnosis of each cluster that is still in trouble.
+    pub troubled: Vec<PastDiagnosis>,
+    /// The time of its last news.
+    last: Timestamp,
+}
+
+/// A time in which a service took no writes.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Outage {
+    pub service: String,
+    /// The first diagnosis that found it.
+    pub found: Timestamp,
+    /// The end of the run that recovered it, or else the first diagnosis that found it over.
+    pub over: Option<Timestamp>,
+    pub by_run: bool,
+}
+
+impl Incident {
+    /// The incident that has `anchor`, which is one of `all`.
+    pub fn around(anchor: &Entry, mut all: Vec<Entry>) -> Self {
+        // a diagnosis that has saved its hosts as an inventory links the two
+        let (mut here, mut known): (HashSet<String>, _) = (anchor.places().into_iter().collect(), 0);
+        while std::mem::replace(&mut known, here.len()) < here.len() {
+            let linked = all.iter().map(Entry::places).filter(|own| own.iter().any(|place| here.contains(place)));
+            let linked: Vec<String> = linked.flatten().collect();
+            here.extend(linked);
+        }
+        all.retain(|entry| entry == anchor || entry.places().iter().any(|place| here.contains(place)));
+        all.sort_by_key(Entry::at);
+        let (mut incident, mut has_anchor) = (Self::default(), false);
+        for entry in all {
+            if incident.ends_before(&entry) {
+                if has_anchor {
+                    break;
+                }
+                incident = Self::default();
+            }
+            has_anchor |= entry == *anchor;
+            incident.add(entry);
+        }
+        incident
+    }
+
+    fn ends_before(&self, entry: &Entry) -> bool {
+        let is_no_worse = matches!(entry, Entry::Diagnosis(one) if one.state == Health::Healthy
+            || self.troubled.iter().any(|last| last.is_same_cluster(one) && one.state < Health::Outage));
+        self.troubled.is_empty() || entry.at().since(self.last) > QUIET && !is_no_worse
+    }
+
+    fn add(&mut self, entry: Entry) {
+        let last = match &entry {
+            Entry::Run(run) => run.updated,
+            Entry::Diagnosis(one) => {
+                let before = self.troubled.extract_if(.., |last| last.is_same_cluster(one)).last();
+                self.troubled.extend((one.state != Health::Healthy).then(|| one.clone()));
+                let is_same = |last: PastDiagnosis| (last.state, &last.summary) == (one.state, &one.summary);
+                // after a run, it is news that nothing has changed
+                let follows_run = matches!(self.entries.last(), Some(Entry::Run(_)));
+                if before.map_or(one.state == Health::Healthy, |last| is_same(last) && !follows_run) {
+                    return;
+                }
+                one.at
+            }
+        };
+        self.last = self.last.max(last);
+        self.entries.push(entry);
+    }
+
+    pub fn outages(&self) -> Vec<Outage> {
+        let (mut open, mut all) = (Vec::<(&PastDiagnosis, Outage)>::new(), Vec::new());
+        for entry in &self.entries {
+            match entry {
+                Entry::Run(run) if run.has_succeeded() && !run.untouched => {
+                    let is_its = |it: &&mut Outage| run.runbook.split('/').next() == it.service.split('/').next();
+                    for outage in open.iter_mut().map(|it| &mut it.1).filter(is_its).filter(|it| !it.by_run) {
+                        (outage.over, outage.by_run) = (Some(run.ended()), true);
+                    }
+                }
+                Entry::Run(_) => {}
+                Entry::Diagnosis(one) => match (open.iter().position(|it| it.0.is_same_cluster(one)), one.state) {
+                    // an outage after a recovery is another one
+                    (at, Health::Outage) if at.is_none_or(|at| open[at].1.over.is_some_and(|over| over <= one.at)) => {
+                        all.extend(at.map(|at| open.remove(at).1));
+                        let service = service(&one.survey).to_owned();
+                        open.push((one, Outage { service, found: one.at, over: None, by_run: false }));
+                    }
+                    (Some(at), Health::Healthy | Health::Degraded) => {
+                        let (_, outage) = open.remove(at);
+                        all.push(Outage { over: outage.over.or(Some(one.at)), ..outage });
+                    }
+                    _ => {}
+                },
+            }
+        }
+        all.extend(open.into_iter().map(|(_, outage)| outage));
+        all.sort_by_key(|outage| outage.found);
+        all
+    }
+}
+
+pub(super) fn service(survey: &str) -> &str {
+    survey.strip_suffix("/survey").unwrap_or(survey)
+}

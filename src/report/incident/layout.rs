@@ -1,0 +1,78 @@
+//! An incident as text, Markdown and HTML.
+
+use maud::{Markup, html};
+
+use crate::report::escape::{escape, in_markdown};
+use crate::report::html as parts;
+use crate::report::runbook::spans;
+use crate::report::style::{Look, wrap};
+use crate::view::IncidentView;
+
+fn title(view: &IncidentView) -> String {
+    let of = if view.services.is_empty() { String::new() } else { format!(" of {}", view.services.join(", ")) };
+    format!("Incident{of}, {}", day(&view.began))
+}
+
+fn day(time: &str) -> &str {
+    time.get(..10).unwrap_or(time)
+}
+
+fn hour(time: &str) -> &str {
+    time.get(11..19).unwrap_or(time)
+}
+
+pub fn text(view: &IncidentView, look: Look) -> String {
+    const INDENT: usize = 12;
+    let mut lines = vec![escape(&title(view))];
+    let summary = view.summary.iter().flat_map(|words| wrap(&escape(words), look.width.saturating_sub(2)));
+    lines.extend(summary.map(|line| format!("  {line}")));
+    for events in view.timeline.chunk_by(|one, next| day(&one.at) == day(&next.at)) {
+        lines.push(format!("\n{} (UTC)", day(&events[0].at)));
+        for event in events {
+            let mut lead = format!("{}  {} ", hour(&event.at), look.symbol(event.mark));
+            for words in std::iter::once(&event.what).chain(&event.more) {
+                for line in wrap(&escape(words), look.width.saturating_sub(INDENT)) {
+                    lines.push(std::mem::replace(&mut lead, " ".repeat(INDENT)) + &line);
+                }
+            }
+        }
+    }
+    lines.join("\n") + "\n"
+}
+
+pub fn markdown(view: &IncidentView) -> String {
+    let mut lines = vec![format!("# {}\n", in_markdown(&title(view)))];
+    lines.extend(view.summary.iter().map(|words| format!("- {}", spans(words))));
+    lines.push("\n## Timeline (UTC)\n".to_owned());
+    for event in &view.timeline {
+        lines.push(format!(
+            "- {} {} {} {}",
+            day(&event.at),
+            hour(&event.at),
+            event.mark.symbol(),
+            in_markdown(&event.what)
+        ));
+        lines.extend(event.more.iter().map(|words| format!("  - {}", spans(words))));
+    }
+    lines.join("\n") + "\n"
+}
+
+pub fn html(view: &IncidentView) -> Markup {
+    let timeline = html! {
+        dl.pairs {
+            @for event in &view.timeline {
+                dt { (parts::timed(&event.at)) }
+                dd {
+                    (parts::badge(event.mark, event.kind)) " " (parts::text(&event.what))
+                    @for words in &event.more { p.meta { (parts::text(words)) } }
+                }
+            }
+        }
+    };
+    let body = html! {
+        h1 { (parts::text(&title(view))) }
+        @for words in &view.summary { p { (parts::text(words)) } }
+        (parts::section("timeline", "Timeline", &timeline))
+    };
+    parts::file(&title(view), &body)
+}

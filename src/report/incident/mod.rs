@@ -1,0 +1,171 @@
+//! The report of an incident: the diagnoses, runs and duties that belong together, and the time without service.
+
+mod group;
+mod layout;
+
+use indexmap::IndexSet;
+
+use super::events::verdict_mark;
+use super::style::between;
+use crate::base::clock::{Timestamp, millis};
+use crate::base::health::Health;
+use crate::base::ids::RunId;
+use crate::event::{Event, EventKind, Mode, Note, Resumed};
+use crate::journal::{Filter, Journal, JournalError, Listed, PastDiagnosis, places};
+use crate::view::{IncidentEvent, IncidentView, Mark, OutageView};
+
+use group::service;
+pub use group::{Entry, Incident, Outage};
+pub use layout::{html, markdown, text};
+
+/// The incident of a run or check, or else the latest. None if the journal has no run and no trouble.
+pub async fn load(journal: &Journal, run: Option<&RunId>) -> Result<Option<IncidentView>, JournalError> {
+    let rows = journal.list(&Filter { drill: Some(false), ..Filter::default() }).await?;
+    let named = run.map(|run| rows.iter().find(|row| row.run == *run).cloned().and_then(entry));
+    let diagnoses = journal.diagnoses().await?.into_iter().map(Entry::Diagnosis);
+    let all: Vec<Entry> = diagnoses.chain(rows.into_iter().rev().filter_map(entry)).collect();
+    let is_trouble = |it: &&Entry| matches!(it, Entry::Diagnosis(one) if one.state != Health::Healthy);
+    let latest = |such: &dyn Fn(&&Entry) -> bool| all.iter().filter(such).max_by_key(|it| it.at()).cloned();
+    let anchor = named.unwrap_or_else(|| latest(&is_trouble).or_else(|| latest(&|it| matches!(it, Entry::Run(_)))));
+    let Some(anchor) = anchor else { return Ok(None) };
+    let (incident, mut timeline) = (Incident::around(&anchor, all), Vec::new());
+    for entry in &incident.entries {
+        match entry {
+            Entry::Diagnosis(one) => timeline.push(diagnosed(one)),
+            Entry::Run(run) => timeline.extend(ran(run, &journal.events(&run.run).await?)),
+        }
+    }
+    timeline.sort_by(|one, other| one.at.cmp(&other.at));
+    let mut said = IndexSet::new();
+    for event in timeline.iter_mut().filter(|event| event.run.is_none()) {
+        event.more.retain(|cause| said.insert(cause.clone()));
+    }
+    Ok(incident.entries.first().map(|first| view(&incident, first.at(), timeline)))
+}
+
+/// A run, or the diagnosis that a check has made.
+fn entry(row: Listed) -> Option<Entry> {
+    if row.mode == Mode::Run {
+        return Some(Entry::Run(Box::new(row)));
+    }
+    let found = row.check?.diagnosis?;
+    Some(Entry::Diagnosis(PastDiagnosis {
+        at: row.opened,
+        survey: found.survey,
+        state: found.state,
+        summary: found.summary,
+        causes: found.causes,
+        places: places(&row.inventory),
+        hosts: Vec::new(),
+    }))
+}
+
+fn view(incident: &Incident, began: Timestamp, timeline: Vec<IncidentEvent>) -> IncidentView {
+    let (mut services, mut healthy, mut open_duties) = (IndexSet::new(), None, Vec::new());
+    for entry in &incident.entries {
+        match entry {
+            Entry::Diagnosis(one) => {
+                services.insert(service(&one.survey).to_owned());
+                healthy = incident.troubled.is_empty().then_some(one.at);
+            }
+            Entry::Run(run) => open_duties.extend(run.owed().iter().map(|duty| format!("{} {}", run.run, duty.name()))),
+        }
+    }
+    let outages = incident.outages();
+    let mut summary: Vec<String> = outages.iter().map(without_service).collect();
+    summary.push(
+        match (services.is_empty(), outages.is_empty()) {
+            (true, _) => "No diagnosis belongs to this run, so the time without service is not known.",
+            (_, true) => "No diagnosis found an outage.",
+            _ => "An outage begins before its diagnosis; refloat does not know when.",
+        }
+        .to_owned(),
+    );
+    summary.extend(healthy.map(|at| format!("Found healthy again {} after the first diagnosis.", between(began, at))));
+    let troubled = incident.troubled.iter();
+    summary.extend(troubled.map(|last| format!("Last diagnosis of {}: {}.", service(&last.survey), last.state.word())));
+    summary.extend(open_duties.iter().map(|duty| format!("Still open: refloat duty {duty}")));
+    let outage = |Outage { service, found, over, .. }| OutageView {
+        service,
+        found: found.rfc3339(),
+        over: over.map(Timestamp::rfc3339),
+        millis: over.map(|over| millis(over.since(found))),
+    };
+    IncidentView {
+        services: services.into_iter().collect(),
+        began: began.rfc3339(),
+        healthy: healthy.map(Timestamp::rfc3339),
+        outages: outages.into_iter().map(outage).collect(),
+        summary,
+        timeline,
+    }
+}
+
+fn without_service(Outage { service, found, over, by_run }: &Outage) -> String {
+    let at = jiff::Timestamp::from(*found).strftime("%T UTC").to_string();
+    let end = if *by_run { "the end of the recovery" } else { "the one that found it working" };
+    match over {
+        Some(over) => {
+            format!(
+                "{service} was without service for {}, from the diagnosis at {at} to {end}.",
+                between(*found, *over)
+            )
+        }
+        None => format!("{service} has not been seen working since the diagnosis at {at}."),
+    }
+}
+
+fn diagnosed(one: &PastDiagnosis) -> IncidentEvent {
+    IncidentEvent {
+        at: one.at.rfc3339(),
+        kind: "diagnosis",
+        state: one.state.word().to_owned(),
+        mark: one.state.into(),
+        run: None,
+        what: format!("{}: {}. {}", service(&one.survey), one.state.word(), one.summary),
+        more: one.causes.clone(),
+    }
+}
+
+/// The starts and ends of a run, the losses that people accepted in it, and the ends of its duties.
+fn ran(run: &Listed, events: &[Event]) -> Vec<IncidentEvent> {
+    let line = |at: Timestamp, kind, state: &str, mark, what| IncidentEvent {
+        at: at.rfc3339(),
+        kind,
+        state: state.to_owned(),
+        mark,
+        run: Some(run.run.to_string()),
+        what,
+        more: Vec::new(),
+    };
+    let (book, mut verb) = (&run.runbook, Resumed::RESUME);
+    let mut own = line(run.opened, "run", "started", Mark::Start, format!("{} started {book}", run.operator));
+    own.more = run.reason.iter().map(ToString::to_string).chain([format!("refloat report {}", run.run)]).collect();
+    let later = events.iter().filter_map(|event| match &event.kind {
+        EventKind::RunResumed(session) => {
+            verb = &session.verb;
+            let what = format!("{} began to {verb} {book}", session.operator);
+            [Resumed::RESUME, Resumed::UNDO].contains(&verb).then(|| line(event.at, "run", verb, Mark::Start, what))
+        }
+        // other sessions end as the run did before
+        EventKind::RunClosed(closed) if verb == Resumed::RESUME => {
+            let (state, why) = (closed.verdict.words(), closed.reason.as_str().lines().next());
+            let end = line(event.at, "run", state, verdict_mark(closed.verdict), format!("{book}: {state}"));
+            Some(IncidentEvent {
+                more: why.filter(|_| !closed.verdict.is_good()).map(str::to_owned).into_iter().collect(),
+                ..end
+            })
+        }
+        EventKind::Noted { note: Some(Note::LossAccepted { .. }), text, .. } => {
+            Some(line(event.at, "loss", "accepted", Mark::Doubt, text.to_string()))
+        }
+        EventKind::DutyClosed { step, host, by, done: true, .. } => {
+            Some(line(event.at, "duty", "done", Mark::Good, format!("{by} finished the duty {host}/{step}")))
+        }
+        EventKind::DutyClosed { step, host, by, reason, .. } => {
+            Some(line(event.at, "duty", "closed", Mark::Skip, format!("{by} closed the duty {host}/{step}: {reason}")))
+        }
+        _ => None,
+    });
+    std::iter::once(own).chain(later).collect()
+}

@@ -1,0 +1,105 @@
+//! `refloat report --incident`.
+
+use refloat::base::clock::Timestamp;
+use refloat::base::health::Health::{self, Degraded, Healthy, Outage, Unknown};
+use refloat::journal::{PastDiagnosis, places};
+use refloat::report::incident::{Entry, Incident};
+use serde_json::{Value, json};
+
+use crate::support::TestEnv;
+use crate::support::diagnosis::{found, lose, write_runbooks};
+use crate::support::history::json;
+
+const START: &str = "run web/start -i i.yaml -p stopped=web-1";
+
+fn env() -> TestEnv {
+    let env = TestEnv::with_runbook("");
+    let hosts = "inventory: shop\nhosts: { web-1: { connect: { via: local } }, web-2: { connect: { via: exec, command: [env] } } }\ngroups: { web: { hosts: 'web-*' } }\n";
+    env.write("i.yaml", hosts);
+    env.write("other.yaml", hosts);
+    write_runbooks(&env);
+    env
+}
+
+fn states(incident: &Value) -> Vec<&str> {
+    incident["timeline"].as_array().unwrap().iter().map(|event| event["state"].as_str().unwrap()).collect()
+}
+
+#[test]
+fn has_what_belongs_together() {
+    let env = env();
+    env.ends(0, START);
+    lose(&env, &["web-2"]);
+    env.ends(1, "diagnose -i i.yaml");
+    env.ends(1, "diagnose -i i.yaml");
+    env.ends(0, &START.replace("i.yaml", "other.yaml"));
+    env.ends(0, START);
+    env.ends(1, "diagnose -i i.yaml");
+    env.ends(0, "report --incident").is(0, "web has not been seen working");
+    env.ends(0, START);
+    found(&env, &json!({}));
+    env.ends(0, "diagnose -i i.yaml");
+    env.ends(0, START);
+    let incident = json(&env, 0, "report --incident");
+    assert_eq!(states(&incident), ["outage", "started", "recovered", "outage", "started", "recovered", "healthy"]);
+    let outages: Vec<_> = (0..2).flat_map(|n| ["found", "over"].map(|key| &incident["outages"][n][key])).collect();
+    assert_eq!(outages, [0, 2, 3, 5].map(|n| &incident["timeline"][n]["at"]));
+    assert_eq!(json(&env, 0, "report @2 --incident"), incident);
+    env.ends(0, "report @5 --incident").is(0, "the time without service is not known");
+}
+
+#[test]
+fn a_check_counts_as_a_diagnosis() {
+    let env = env();
+    lose(&env, &["web-2"]);
+    env.refloat(&["check", "web", "-i", "i.yaml"]);
+    env.ends(0, START);
+    assert_eq!(states(&json(&env, 0, "report --incident")), ["outage", "started", "recovered"]);
+}
+
+#[test]
+fn text_of_a_survey_stays_text() {
+    let env = env();
+    found(&env, &json!({ "state": "outage", "summary": "<b>\u{1b}[2J", "causes": { "login": "hunter22" } }));
+    env.ends(1, "diagnose -i i.yaml -p token=hunter22");
+    for (format, words) in [("text", "<b>"), ("markdown", "b"), ("html", "&lt;b&gt;")] {
+        let report = env.ends(0, &format!("report --incident --format {format}")).out;
+        assert!(report.contains(words) && !report.contains('\u{1b}') && !report.contains("hunter22"), "{report}");
+        assert_eq!(report.contains("<b>"), format == "text", "{report}");
+    }
+}
+
+const HOUR: i64 = 3_600_000;
+
+/// The hours of the incident around the first of these diagnoses, and of the end of its first outage.
+fn hours(all: &[(i64, &str, &str, Health)]) -> (Vec<i64>, Option<i64>) {
+    let entry = |&(hour, inventories, host, state): &(i64, &str, &str, Health)| {
+        let places = inventories.split(' ').flat_map(|one| places(&[one.to_owned()])).collect();
+        let (survey, summary, hosts) = ("web/survey".to_owned(), String::new(), vec![host.to_owned()]);
+        Entry::Diagnosis(PastDiagnosis {
+            at: Timestamp(hour * HOUR),
+            survey,
+            state,
+            summary,
+            causes: Vec::new(),
+            places,
+            hosts,
+        })
+    };
+    let incident = Incident::around(&entry(&all[0]), all.iter().map(entry).collect());
+    let hour = |entry: &Entry| if let Entry::Diagnosis(one) = entry { one.at.0 / HOUR } else { -1 };
+    (incident.entries.iter().map(hour).collect(), incident.outages()[0].over.map(|at| at.0 / HOUR))
+}
+
+#[test]
+fn only_its_own_cluster_ends_an_outage() {
+    let others = [(0, "/i", "a", Outage), (1, "/i", "b", Healthy), (2, "/j", "a", Healthy), (3, "/i", "a", Unknown)];
+    assert_eq!(hours(&others), (vec![0, 3], None));
+    let saved = [(0, "ops@a,b", "a", Outage), (1, "b,a /i", "a", Degraded), (50, "/i", "a", Healthy)];
+    assert_eq!(hours(&saved), (vec![0, 1, 50], Some(1)));
+}
+
+#[test]
+fn outage_after_a_quiet_day_is_new() {
+    assert_eq!(hours(&[(30, "/i", "a", Outage), (0, "/i", "a", Outage), (1, "/i", "a", Degraded)]), (vec![30], None));
+}
