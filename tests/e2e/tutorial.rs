@@ -1,24 +1,29 @@
-//! The README and the tutorial, word for word, from an empty folder: `tests/scripts/follow.sh` does what they say.
+//! The README and the tutorial, word for word, from an empty folder.
 
 use std::fs;
 use std::path::Path;
+use std::process::Command;
 
 use crate::support::lab::{consul, web};
 use crate::support::manual;
+use crate::support::terminal::Terminal;
 use crate::support::{Capture as _, CommandOutput, TestEnv};
+
+fn shell(env: &TestEnv) -> Command {
+    let program = Path::new(TestEnv::bin()).parent().expect("a folder").display().to_string();
+    let path = std::env::var("PATH").expect("a path");
+    let mut shell = env.program("sh", &[]);
+    shell.env("PATH", format!("{program}:{path}")).env("HOME", env.root()).env("NO_COLOR", "1");
+    shell.env("REFLOAT_STATE", env.path("state")).env_remove("XDG_STATE_HOME");
+    shell.env("XDG_CACHE_HOME", env!("CARGO_TARGET_TMPDIR"));
+    shell
+}
 
 /// Does all that a page says, from an empty folder on.
 fn follow(page: &Path) -> CommandOutput {
     let env = TestEnv::new().folded();
     let lab = Lab(&env);
-    let program = Path::new(TestEnv::bin()).parent().expect("a folder").display().to_string();
-    let path = std::env::var("PATH").expect("a path");
-    let mut shell = env.program("sh", &[]);
-    shell.arg(manual::root().join("tests/scripts/follow.sh")).arg(page);
-    shell.env("PATH", format!("{program}:{path}")).env("HOME", env.root()).env("NO_COLOR", "1");
-    shell.env("REFLOAT_STATE", env.path("state")).env_remove("XDG_STATE_HOME");
-    shell.env("XDG_CACHE_HOME", env!("CARGO_TARGET_TMPDIR"));
-    let output = shell.capture();
+    let output = shell(&env).arg(manual::root().join("tests/scripts/follow.sh")).arg(page).capture();
     assert!(!lab.is_up() || !output.success(), "the page takes its lab down");
     output
 }
@@ -31,11 +36,33 @@ fn succeeds(page: &str, commands: usize) {
     assert_eq!(said.lines().filter(|line| line.starts_with("$ ")).count(), commands, "{said}");
 }
 
+/// Its second block is typed while the diagnosis waits, and its third afterwards.
 #[test]
 fn the_readme_recovers_a_cluster() {
-    if consul() {
-        succeeds("README.md", 4);
+    if !consul() {
+        return;
     }
+    let (env, readme) = (TestEnv::new(), manual::read("README.md").text);
+    let section = readme.split("\n## ").find(|section| section.starts_with("Install and run")).unwrap();
+    let blocks: Vec<&str> = section
+        .split("```sh\n")
+        .skip(1)
+        .map(|rest| &rest[rest.find("refloat ").unwrap()..rest.find("```").unwrap()])
+        .collect();
+    let (_lab, mut power_on) = (Lab(&env), Some(blocks[1]));
+    let mut terminal = Terminal::start(shell(&env).args(["-ec", blocks[0]]));
+    while let Some(prompt) = terminal.prompt() {
+        assert!(!prompt.starts_with("Look again"), "a run has failed");
+        if let Some(block) = power_on.take_if(|_| {
+            prompt.starts_with("Wait for") && shell(&env).args(["-c", "refloat duty"]).capture().out.contains("fence")
+        }) {
+            shell(&env).args(["-ec", block]).capture().is(0, "");
+        }
+        terminal.types(prompt.strip_prefix("Type ").and_then(|rest| rest.split(' ').next()).unwrap_or("y"));
+    }
+    let (code, screen) = terminal.end();
+    assert!(code == Some(0) && screen.contains("3 of 3 servers vote"), "{screen}");
+    shell(&env).args(["-ec", blocks[2]]).capture().is(0, "consul was without service for");
 }
 
 #[test]
@@ -59,6 +86,7 @@ impl Drop for Lab<'_> {
         if self.is_up() {
             let _ = self.0.command(&["lab", "--dir", "lab", "down"]).status();
         }
+        let _ = shell(self.0).args(["-c", "refloat lab down"]).output();
     }
 }
 

@@ -1,5 +1,6 @@
 #!/bin/sh
-# The demo: a Consul datacenter on this machine loses two of its three servers. refloat finds the recovery, and runs it.
+# The demo: a Consul datacenter on this machine loses two of its three servers. refloat finds the recovery, runs it, and
+# goes on until three servers vote again.
 #
 # Everything is in one temporary folder, the lab's hosts are in namespaces of their own, and at the end the script looks
 # whether anything is left. REFLOAT_BIN names a refloat that is built already.
@@ -108,21 +109,29 @@ if on consul-1 consul kv put demo/lost x >"$dir/said" 2>&1; then
 fi
 quote <"$dir/said"
 
-say "What is wrong, and what recovers it?"
-echo '   $ refloat diagnose -i inventory.yaml'
-if lab run -- "$REFLOAT_BIN" diagnose -i "$dir/lab/inventory.yaml" --state "$dir/state" >"$dir/said" </dev/null; then
-    fail "the diagnosis is healthy although two of three servers are gone"
-fi
-quote <"$dir/said"
-recommended=$(sed -n 's/^  refloat run //p' "$dir/said" | head -n 1)
-[ -n "$recommended" ] || fail "no recovery is recommended"
-eval "set -- $recommended"
+diagnose() {
+    echo '   $ refloat diagnose -i inventory.yaml'
+    healthy=true
+    lab run -- "$REFLOAT_BIN" diagnose -i "$dir/lab/inventory.yaml" --state "$dir/state" >"$dir/said" </dev/null || healthy=false
+    quote <"$dir/said"
+}
 
-plan=$("$REFLOAT_BIN" --output json plan "$@" | sed -n 's/^  "plan": "\([0-9a-f]*\)".*/\1/p')
-[ -n "$plan" ] || fail "there is no plan"
-say "The recommended command is run; without a person at the terminal its question is answered for plan $(short "$plan") only"
+# Runs the first recovery of the last diagnosis. Without a terminal, its question is answered for that plan only.
+follow() { # ANSWER
+    answer=$1 recommended=$(sed -n 's/^  refloat run //p' "$dir/said" | head -n 1)
+    [ -n "$recommended" ] || fail "no recovery is recommended"
+    eval "set -- $recommended"
+    plan=$("$REFLOAT_BIN" --output json plan "$@" | sed -n 's/^  "plan": "\([0-9a-f]*\)".*/\1/p')
+    [ -n "$plan" ] || fail "there is no plan"
+    say "The recommended command is run: $1, plan $(short "$plan")"
+    lab run -- "$REFLOAT_BIN" run "$@" --confirm "$answer@$plan" --reason "make demo" </dev/null
+}
+
+say "What is wrong, and what recovers it?"
+diagnose
+! $healthy || fail "the diagnosis is healthy although two of three servers are gone"
 began=$(date +%s)
-lab run -- "$REFLOAT_BIN" run "$@" --confirm "dc1@$plan" --reason "make demo" </dev/null
+follow dc1
 recovered=$(date +%s)
 
 say "The evidence"
@@ -142,6 +151,21 @@ on consul-2 sudo ls /var/lib/consul | quote
 on consul-2 sudo test ! -e /var/lib/consul/raft || fail "consul-2 still has its data"
 echo "the journal is whole:"
 refloat report --verify | quote
+
+say "consul-3 has its power again; the run has left its fence as a duty"
+lab break power-on consul-3
+lab run -- "$REFLOAT_BIN" --state "$dir/state" duty @1 --confirm "duty@$plan" --confirm "yes@$plan" </dev/null
+
+say "What comes next? At a terminal, one \`refloat diagnose\` offers all of this"
+diagnose
+follow yes
+diagnose
+$healthy || fail "the datacenter is not healthy"
+[ "$(on consul-1 consul operator raft list-peers | awk '$5 == "true"' | wc -l)" = 3 ] || fail "three servers were to vote"
+on consul-3 consul kv export -stale demo/0 >"$dir/copy.json"
+on consul-1 consul kv export demo/0 | cmp - "$dir/copy.json" >&2 || fail "consul-3 has other keys"
+echo '   $ refloat report --incident'
+refloat report --incident | quote
 
 say "Recovery took $((recovered - began)) s; the outage lasted $((recovered - outage)) s"
 

@@ -20,6 +20,7 @@ browser             tests browser
 hosts               tests hosts
 labs                tests labs
 recoveries          tests recoveries
+sittings            tests sittings
 load                tests load
 mutants             tests mutants
 needs-consul        tests needs-consul

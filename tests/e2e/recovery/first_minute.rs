@@ -1,15 +1,15 @@
-//! A newcomer who is not root goes from one host name and an empty folder to a recovered Consul.
+//! A newcomer who is not root goes from one host name and an empty folder to a recovered cluster.
 
 use std::fs;
 use std::process::Command;
 
-use refloat::lab::Spec;
+use refloat::lab::{Kit, Spec};
 use serde_json::Value;
 
 use crate::support::controller::{api, fault};
-use crate::support::lab::{TestLab, consul};
+use crate::support::lab::{TestLab, consul, machine, systemd};
 use crate::support::terminal::Terminal;
-use crate::support::{Capture as _, TestEnv, until};
+use crate::support::{Capture as _, TestEnv, tier, until};
 
 /// Gives a user a home with the lab's keys, in mounts of its own, and runs refloat as that user. Arguments: the home, the lab, the
 /// program, the user's ID, and the words for refloat. ssh finds its settings by the home in /etc/passwd.
@@ -94,6 +94,7 @@ fn one_host_name_leads_to_a_recovery() {
         ("Save these hosts as inventory.yaml? [Y/n] ", ""),
         ("Start consul/quorum-loss? [y/N] ", "y"),
         ("Type dc1 to continue", "dc1"),
+        ("? [Y/n] ", "n"),
     ] {
         terminal.shows(question);
         terminal.types(answer);
@@ -135,6 +136,7 @@ fn aliases_behind_a_jump_host_recover() {
         ("Save these hosts as inventory.yaml? [Y/n] ", ""),
         ("Start consul/quorum-loss? [y/N] ", "y"),
         ("Type dc1 to continue", "dc1"),
+        ("? [Y/n] ", "n"),
     ] {
         terminal.shows(question);
         terminal.types(answer);
@@ -145,4 +147,88 @@ fn aliases_behind_a_jump_host_recover() {
 
     fault(&lab, "power-off consul-1");
     user.types("diagnose -i inventory.yaml").capture().is(1, "If that is down, kv-b, kv-c may still run");
+}
+
+/// The unseal keys or the management token of a lab, without end.
+fn secrets(lab: &TestLab) -> impl Iterator<Item = String> {
+    let values = fs::read_to_string(lab.inventory_path().with_file_name("values.json")).unwrap_or_default();
+    let values: Value = serde_json::from_str(&values).unwrap_or_default();
+    let keys = values["values"]["init"]["map"]["keys"]["list"].as_array().into_iter().flatten();
+    let tokens = lab.env().unwrap().into_iter().filter(|(name, _)| name == "CONSUL_HTTP_TOKEN").map(|(_, token)| token);
+    keys.map(|key| key["secret"].as_str().unwrap().to_owned()).chain(tokens).collect::<Vec<_>>().into_iter().cycle()
+}
+
+/// The `lost` hosts have no power until refloat offers to wait for them. The person agrees to all that it asks.
+fn one_sitting(kit: &str, from: &str, lost: &[&str]) -> Option<String> {
+    let (missing, system) = (Kit::built_in(kit).missing(&machine()), kit.split('-').next().unwrap());
+    if !(systemd() && tier(system, if missing.is_empty() { Ok(()) } else { Err(format!("{missing:?}")) })) {
+        return None;
+    }
+    let lab = TestLab::up(Spec::built_in(kit, 3));
+    let (user, mut secrets) = (Newcomer { lab: &lab, env: TestEnv::new() }, secrets(&lab));
+    let look = || user.diagnoses(&format!("{system} -i {system}-1,{system}-2,{system}-3 -p servers=all --state probe"));
+    until("a healthy cluster", || look()["state"] == "healthy");
+    let power = |how: &str| lost.iter().for_each(|host| fault(&lab, &format!("power-{how} {host}")));
+    power("off");
+    until("an outage", || look()["state"] == "outage");
+    // a standby knows only its primary
+    let mut others = [format!("{system}-3"), "none".to_owned()].into_iter();
+
+    let (mut terminal, mut are_back) = (Terminal::start(&mut user.types(&format!("diagnose {from}"))), false);
+    for _ in 0..40 {
+        let Some(prompt) = terminal.prompt() else { break };
+        assert!(!prompt.starts_with("Look again"), "a run has failed");
+        if prompt.starts_with("Wait for") && !std::mem::replace(&mut are_back, true) {
+            power("on");
+        }
+        terminal.types(&match prompt.strip_prefix("Type ") {
+            Some(rest) if rest.contains(", or no to stop") => rest.split(' ').next().unwrap().to_owned(),
+            _ if prompt.starts_with("Name the other") => others.next().unwrap(),
+            _ if prompt.ends_with("] ") => "y".to_owned(),
+            _ => secrets.next().expect("no question for a secret"),
+        });
+    }
+    let (code, screen) = terminal.end();
+    println!("{screen}");
+    assert_eq!((code, are_back), (Some(0), true));
+    assert!(secrets.take(5).all(|secret| !screen.contains(&secret)));
+    let after = user.diagnoses("-i inventory.yaml");
+    let found = (&after["state"], after["hosts"].as_array().map(Vec::len), after["duties"].as_array().map(Vec::len));
+    assert_eq!(found, (&"healthy".into(), Some(3), Some(0)), "{after:#}");
+    let report = user.types("report --incident").capture();
+    for words in ["was without service for", "finished the duty", "Found healthy again"] {
+        report.is(0, words);
+    }
+    Some(screen)
+}
+
+#[test]
+fn sitting_mends_consul() {
+    one_sitting("consul", "consul-1", &["consul-2", "consul-3"]);
+}
+
+#[test]
+fn sitting_asks_once_for_the_token() {
+    let screen = one_sitting("consul-secure", "consul-1", &["consul-2", "consul-3"]);
+    assert!(screen.is_none_or(|screen| screen.matches("consul needs `token`").count() == 1));
+}
+
+#[test]
+fn sitting_mends_etcd() {
+    one_sitting("etcd", "etcd-1", &["etcd-2", "etcd-3"]);
+}
+
+#[test]
+fn sitting_mends_nomad() {
+    one_sitting("nomad", "nomad-1", &["nomad-2", "nomad-3"]);
+}
+
+#[test]
+fn sitting_mends_postgres() {
+    one_sitting("postgres", "postgres-2", &["postgres-1"]);
+}
+
+#[test]
+fn sitting_mends_vault() {
+    one_sitting("vault", "vault-1", &["vault-2", "vault-3"]);
 }
