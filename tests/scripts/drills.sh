@@ -27,6 +27,7 @@ ended=0
 printf '%s\n' ${DRILLS:-$(git ls-files 'runbooks/*.drill.yaml')} |
     xargs -P "${JOBS:-1}" -n 1 "$REFLOAT_BIN" --state "$state" drill --quiet -n "${N:-5}" ${VARIANT:+--variant "$VARIANT"} ||
     ended=$?
+python3 tests/scripts/plain_words.py "$REFLOAT_BIN" "$state" || ended=1
 "$REFLOAT_BIN" --state "$state" drill --history
 if [ -n "${MARKDOWN-}" ]; then
     "$REFLOAT_BIN" --state "$state" drill --history --format markdown | sh tests/scripts/table.sh drills "$MARKDOWN"

@@ -68,7 +68,7 @@ fixed() {
     }
     # shellcheck disable=SC2016  # for the inner shell
     xargs -d '\n' -P "${JOBS:-2}" -n 1 sh -c \
-        '"$0" --state "$1" --output json drill "$2" --reduce 0 --outage "$4" >"$3/$$.json" || true' \
+        '"$0" --state "$1" --output json drill "$2" --keep --reduce 0 --outage "$4" >"$3/$$.json" || true' \
         "$REFLOAT_BIN" "$target/outages" "$system/$drill" "$work" <"$work/chosen"
     record "$work"/*.json
     cat "$work"/*.json | jq -rs --rawfile all "$work/all" --rawfile chosen "$work/chosen" '
@@ -76,6 +76,7 @@ fixed() {
         | $all | split("\n")[] | split("\t") | select(.[2] | IN($chosen | split("\n")[])) as [$_, $expected, $outage]
         | ($played[$outage].verdict // "no verdict") | select(IN($expected | split(" ")[]) | not)
         | "\($outage): expected \($expected), got \(.)"' | grep . >&2 && ended=1
+    jq -r '.outages[].kept + "/state"' "$work"/*.json | xargs -d '\n' python3 tests/scripts/plain_words.py "$REFLOAT_BIN" || ended=1
     [ "$FIXED" != . ] || steps
 }
 
