@@ -14,7 +14,7 @@ from collections.abc import Iterator
 from typing import Any
 
 INNER = re.compile(
-    r"\{\{|⟨|picked at|as written|unknown until|\b(outputs|targets|params|vars|result)\.[a-z]"
+    r"\{\{|⟨|picked at|\bas written|unknown until|\b(outputs|targets|params|vars|result)\.[a-z]"
     r"| => | == | != |\bempty\(|to be true (or|and)|`(done_when|verify|until|that|ok_status)\b"
 )
 # 80 by 24, less the indent, the heading, the expected answer and the prompt
