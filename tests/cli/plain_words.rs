@@ -146,3 +146,11 @@ fn inner_runbooks_are_listed_on_request() {
         assert_eq!(has, [true, has_inner, has_inner, has_inner], "{line}");
     }
 }
+
+#[test]
+fn a_refusal_says_its_reason_once() {
+    let step = "{ id: safe, require: { that: empty(params.why), message: '{{params.why}}' } }";
+    let params = format!("{{ why: {{ type: string, default: {}end }} }}", "word ".repeat(30));
+    let env = env(&format!("runbook: db/ask\nrisk: read-only\nparams: {params}\nsteps: [ {step} ]\n"));
+    env.ends(4, "run r.yaml -i i.yaml").is(4, "word end [seen at");
+}

@@ -159,9 +159,13 @@ pub fn sentence<'a>(seen: impl IntoIterator<Item = &'a Seen>) -> String {
 
 /// The author's message, and in brackets what was found: `too few voters (found 1 on consul-1)`.
 pub fn after_message<'a>(message: &str, seen: impl IntoIterator<Item = &'a Seen>) -> String {
+    // the value may be the message itself, or its shortened form
+    let is_echo = |value: &str| {
+        value == message.trim() || value.strip_suffix('…').is_some_and(|start| message.starts_with(start))
+    };
     match in_short(seen).as_str() {
         "" => message.trim().to_owned(),
-        found if found.strip_prefix("found ") == Some(message.trim()) => message.trim().to_owned(),
+        found if found.strip_prefix("found ").is_some_and(is_echo) => message.trim().to_owned(),
         found => format!("{} ({found})", message.trim()),
     }
 }
