@@ -154,7 +154,7 @@ vars: { place: { type: path, default: "{{outputs.seen.place}}" } }
 targets: { both: [ a, b ] }
 "#;
     let plan = bench.plan(&format!("{SEEN}{steps}"));
-    assert!(plan.contains("a: unknown until `read`"), "{plan}");
+    assert!(plan.contains("a: test PLACE = /of/a/2"), "{plan}");
     let ran = bench.run(&format!("{SEEN}{steps}"));
     ran.well(&["ok", "ok", "ok", "changed", "ok"]);
     assert_eq!(ran.notes(), ["2: /of/a/2, /written"], "what the inventory says counts more than what was read");

@@ -25,7 +25,7 @@ fn an_empty_folder_has_all_built_in_runbooks() {
     env.write("i.yaml", servers);
     let run = env.ends(0, "run consul/server -i i.yaml");
     assert!(run.err.contains("Using the built-in runbook consul/server."), "{}", run.err);
-    let listed = env.ends(0, "runbooks").out;
+    let listed = env.ends(0, "runbooks --all").out;
     assert!(listed.contains("Last run "), "{listed}");
     // so is a part of a runbook of one's own
     let own =
@@ -60,7 +60,7 @@ fn a_copy_replaces_the_built_in_runbook_and_knows_when_it_is_old() {
     let text = fs::read_to_string(&file).expect("written").replace("title: Recover", "title: Here, recover");
     fs::write(&file, &text).expect("written");
     let shown = env.ends(0, "show consul/quorum-loss");
-    assert!(shown.out.starts_with("Here, recover"), "{}", shown.out);
+    assert!(shown.out.contains(": Here, recover"), "{}", shown.out);
     assert_eq!(shown.err, "Using runbooks/consul/quorum-loss.yaml, not the built-in runbook consul/quorum-loss.\n");
     // a later refloat has another one
     let (first, rest) = text.split_once('\n').expect("lines");

@@ -114,7 +114,7 @@ fn each_step_has_its_verdict_and_nothing_is_touched() {
     let text = |step: &str| all.iter().find(|(word, _)| word.starts_with(step)).map(|(_, text)| text.as_str()).unwrap();
     assert!(text("put").ends_with("\n+one\n+two"), "{}", text("put"));
     assert!(text("tell").contains("+the log: ⟨unknown until go⟩"), "{}", text("tell"));
-    assert!(text("agree").contains("Is ⟨unknown until go⟩ right?"), "{}", text("agree"));
+    assert!(text("agree").contains("Is LOG right?"), "{}", text("agree"));
     assert_eq!(text("off"), "two is 2");
     assert!(fs::read_dir(env.path("out")).expect("a folder").next().is_none(), "it wrote something");
     assert!(!env.path(".refloat").exists(), "it claimed something");
