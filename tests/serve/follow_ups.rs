@@ -136,7 +136,7 @@ fn duties_are_carried_out_or_closed() {
     assert_eq!(exit(&server, &press(&server, &run, "close-duty", "duty=web-2/wipe&reason=rebuilt")), 0);
     fs::remove_file(team.path("web-2/down")).expect("removed");
     let job = press(&server, &run, "duties", "");
-    assert!(answer(&server, &run, "duty").contains("fence on web-2"));
+    assert!(answer(&server, &run, "duty").contains("Due on web-2:"));
     assert_eq!((exit(&server, &job), team.read("web-2/done")), (json!(0), "fence\n".to_owned()));
     let html = shown(&server, "ruth", &run);
     assert!(
