@@ -171,7 +171,7 @@ fn one_sitting(kit: &str, from: &str, lost: &[&str]) -> Option<String> {
     let power = |how: &str| lost.iter().for_each(|host| fault(&lab, &format!("power-{how} {host}")));
     power("off");
     until("an outage", || look()["state"] == "outage");
-    // a standby knows only its primary
+    // without the primary, refloat asks for further servers until there are none
     let mut others = [format!("{system}-3"), "none".to_owned()].into_iter();
 
     let (mut terminal, mut are_back) = (Terminal::start(&mut user.types(&format!("diagnose {from}"))), false);
