@@ -24,6 +24,7 @@ pub mod sync;
 pub mod task;
 pub mod tls;
 pub mod unmet;
+mod url_passwords;
 pub mod words;
 
 use tokio::io::{AsyncRead, AsyncWrite};

@@ -16,6 +16,7 @@ use serde_json::Value as Json;
 use super::digest::Digest;
 use super::process::ProgramError;
 use super::spelling::{Finder, Spelling, forms_of, plain};
+use super::url_passwords;
 
 /// The replacement for a secret.
 pub const MASK: &str = "[secret]";
@@ -181,7 +182,7 @@ impl Redactor {
         for range in self.finder().map(|finder| finder.find(text.as_bytes())).unwrap_or_default().into_iter().rev() {
             text.replace_range(range, MASK);
         }
-        for range in url_passwords(text.as_bytes()).into_iter().rev() {
+        for range in url_passwords::find(text.as_bytes(), MASK).into_iter().rev() {
             text.replace_range(range, MASK);
         }
         if text.contains(CUT) {
@@ -241,7 +242,7 @@ impl Redactor {
     /// no secret lies across two pieces.
     pub fn redact_bytes(&self, bytes: &[u8]) -> Vec<u8> {
         let bytes = self.without_known(bytes);
-        masked(&bytes, url_passwords(&bytes))
+        masked(&bytes, url_passwords::find(&bytes, MASK))
     }
 
     /// The bytes without the secrets that it has learned, for what must work again later, such as a plan.
@@ -293,29 +294,6 @@ fn masked(bytes: &[u8], ranges: Vec<Range<usize>>) -> Vec<u8> {
     out
 }
 
-/// The passwords in `scheme://user:password@host` and `scheme://host?password=…`, also where the text was cut inside one.
-/// Variables, placeholders and the tags of images are none.
-fn url_passwords(text: &[u8]) -> Vec<Range<usize>> {
-    static URL: LazyLock<regex::bytes::Regex> = LazyLock::new(|| {
-        let login = r#":\\?/\\?/[^\s/:"\[]*:([^\s/"]+)@(sha256:)?|://[^\s/:@"\[]*:(\d*[A-Za-z][^\s/"@]*)(?u:…)"#;
-        let query = r#"[?&](?i:password|passwd|pwd)=([^\s&"']+)"#;
-        regex::bytes::Regex::new(&format!("(?-u){login}|{query}")).expect("a valid pattern")
-    });
-    // most texts have no URL, and need not wait for the pattern
-    if !contains(text, b"://") && !contains(text, br":\/\/") {
-        return Vec::new();
-    }
-    let password = |url: regex::bytes::Captures<'_>| {
-        let found = [1, 3, 4].into_iter().find_map(|n| url.get(n)).filter(|_| url.get(2).is_none())?;
-        let is_open = ["{{", "$", "<", "⟨", MASK].iter().any(|start| found.as_bytes().starts_with(start.as_bytes()));
-        let is_port = found.as_bytes().split(|byte| !byte.is_ascii_digit()).next().is_some_and(|digits| {
-            !digits.is_empty() && matches!(found.as_bytes().get(digits.len()), Some(b'?' | b',' | b'\''))
-        });
-        (!is_open && !is_port).then(|| found.range())
-    };
-    URL.captures_iter(text).filter_map(password).collect()
-}
-
 /// Masks prefixes of secrets that end at a truncation mark.
 fn without_beginnings(text: &str, forms: &[SecretString]) -> String {
     let pieces: Vec<&str> = text.split(CUT).collect();
@@ -351,9 +329,10 @@ fn parts_of(secret: &str) -> Vec<String> {
     if let Ok(value @ (Json::Array(_) | Json::Object(_))) = serde_json::from_str(secret) {
         leaves(&value, &mut parts);
     }
-    // scheme://user:password@host
+    // scheme://user:password@host, where the password may look like a port or a variable
     let login = secret.split_once("://").and_then(|(_, rest)| rest.split(['/', '?', '#']).next()?.rsplit_once('@'));
-    if let Some((_, password)) = login.and_then(|(login, _)| login.split_once(':')) {
+    let others = url_passwords::find(secret.as_bytes(), MASK).into_iter().map(|range| &secret[range]);
+    for password in login.and_then(|(login, _)| Some(login.split_once(':')?.1)).into_iter().chain(others) {
         parts.extend([password.to_owned(), plain(password, Spelling::Percent)]);
     }
     parts

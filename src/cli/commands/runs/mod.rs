@@ -14,6 +14,7 @@ use clap::Args;
 use crate::base::clock::{Clock as _, SystemClock};
 use crate::base::exit::Exit;
 use crate::base::ids::RunId;
+use crate::base::secret::Redactor;
 use crate::cli::args::{Common, Output};
 use crate::cli::commands::notify::tell_of_run;
 use crate::cli::runtime;
@@ -221,6 +222,11 @@ async fn export(
         journal.give_away(run, &format!("{file} by {}", controller::operator())).await?;
     }
     let bytes = journal.export(run).await?;
+    let plan = journal.blob(run, &journal.summary(run).await?.state.header().stored).await?.unwrap_or_default();
+    if Redactor::default().redact_bytes(&plan) != plan {
+        let advice = "keep the file secret, and give such a URL in a param of `type: secret`";
+        print::warnings(&[format!("the plan in {file} has the password of a URL, since a resume needs it; {advice}")]);
+    }
     made.write_all(&bytes).and_then(|()| made.sync_all()).map_err(MoveError::file(file))
 }
 
