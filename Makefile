@@ -63,9 +63,9 @@ rebuilds: ## times a release build after a commit, and after an edit to a runboo
 picture: ## records a recovery in a lab for the README: docs/run.svg
 	@sh tests/scripts/picture.sh
 
-screenshots: ## plays an incident in a browser, and copies its pictures to docs: board.png, approval.png, run.png
+screenshots: ## plays an incident in a browser, and copies its pictures to docs: board.png, approval.png, run.png, clusters.png
 	@sh tests/scripts/packages.sh gate
-	REFLOAT_WRITE=1 REFLOAT_REQUIRE=all cargo test --locked --test all e2e::recovery::incident
+	REFLOAT_WRITE=1 REFLOAT_REQUIRE=all cargo test --locked --test all -- e2e::recovery::incident serve::browser::trouble
 
 book: ## the manual as a site with search, in target/book/site; needs mdBook or micromamba
 	@sh tests/scripts/book.sh

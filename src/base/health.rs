@@ -96,3 +96,13 @@ impl<T> Diagnosed<T> {
         }
     }
 }
+
+/// The part of a runbook's name before the slash.
+pub fn area(runbook: &str) -> &str {
+    runbook.split('/').next().unwrap_or_default()
+}
+
+/// The name of a survey's service: `consul` for `consul/survey`.
+pub fn service(survey: &str) -> &str {
+    survey.strip_suffix("/survey").unwrap_or(survey)
+}

@@ -39,9 +39,9 @@ impl Hook<'_> {
         }
     }
 
-    fn outbox(self) -> Digest {
+    fn outbox(self) -> String {
         let (Self::Command(text) | Self::Url(text)) = self;
-        Digest::of_parts([self.flag(), text])
+        Digest::of_parts([self.flag(), text]).to_string()
     }
 
     /// Stores a change in the hook's outbox.

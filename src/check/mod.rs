@@ -19,6 +19,7 @@ mod members;
 mod next;
 mod past;
 mod planned;
+mod readings;
 mod select;
 mod since_last;
 mod surveys;

@@ -15,7 +15,8 @@ use crate::inventory::{Inventory, Reader};
 use crate::notify::Config;
 use crate::plan::Plan;
 use crate::project::{self, Inputs, Made, Params};
-use crate::runbook::Risk;
+use crate::runbook::{Risk, as_typed};
+use crate::template::Value;
 use crate::text::built_in;
 
 /// A plan to run or check.
@@ -116,13 +117,18 @@ pub fn origin(inputs: Inputs<'_>, plan: &Arc<Plan>) -> Origin {
     };
     let inventory =
         inputs.inventory.iter().map(|path| redactor.redact(discovery::locate(path).to_string_lossy())).collect();
-    let params = inputs.params.iter().map(|(name, value)| redactor.redact(format!("{name}={value}"))).collect();
+    let written = |(name, value): &(String, String)| redactor.redact(format!("{name}={value}"));
+    let is_default = |(name, value): &&(String, String)| {
+        let param = plan.runbook.params.get(name).filter(|param| !inputs.dry && !param.is_given_elsewhere());
+        param.and_then(|param| param.default.as_ref()).is_some_and(|tree| as_typed(&Value::as_written(tree)) == *value)
+    };
     let vars = Inventory::vars_folders(inputs.inventory, &controller::environment());
     Origin {
         runbook: whole(&project::find(inputs.runbook, ".yaml")),
         inventory,
         vars: vars.iter().map(|folder| whole(folder)).collect(),
-        params,
+        params: inputs.params.iter().map(written).collect(),
+        defaults: inputs.params.iter().filter(is_default).map(written).collect(),
         limit: inputs.limit.map(str::to_owned),
     }
 }

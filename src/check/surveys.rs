@@ -5,28 +5,29 @@ use std::sync::Arc;
 
 use super::diagnosis::{Diagnoser, Diagnosis, Fit};
 use super::planned::{Planned, Scope};
+use super::readings::{diagnosed, runbooks};
 use super::select::{Occasion, Plans};
 use super::table::Table;
+use crate::base::clock::{Clock as _, SystemClock};
 use crate::base::diag::Diagnostics;
 use crate::base::exit::Exit;
-use crate::base::health::{Advised, Diagnosed, Health};
+use crate::base::health::Health;
 use crate::base::span::Sources;
-use crate::discovery;
 use crate::exec::Cancel;
+use crate::journal::Journal;
 use crate::project::{self, Listed, Survey};
-use crate::report;
-use crate::transport::Transport;
-use crate::view::{Findings, Recommendation};
+use crate::transport::shared::Shared;
 
 /// Gives each runbook with `diagnose` the findings of its survey, and a proposed one the plan with the found params. Moves
-/// those that cannot apply to the table. Returns warnings.
+/// those that cannot apply to the table, and stores the readings. Returns warnings.
 ///
 /// A check with a limit, or with params that the survey lacks, asks about those. So it gets no survey.
 pub async fn apply_surveys(
     (plans, table): (&mut Plans, &mut Table),
     (named, occasion): (&[PathBuf], Occasion),
     scope: Scope<'_>,
-    transport: Arc<dyn Transport>,
+    journal: Option<&Journal>,
+    transport: &Arc<Shared>,
     cancel: &Cancel,
 ) -> Vec<String> {
     if scope.limit.is_some() {
@@ -43,7 +44,8 @@ pub async fn apply_surveys(
         return Vec::new();
     };
     let is_read = |survey: &Survey, file: &Path| survey.proposals.iter().any(|(recovery, _)| recovery.file == file);
-    let (mut surveys, left_out) = project::surveys(runbooks(recoveries.iter().map(|(file, _)| file)));
+    let (mut surveys, left_out) =
+        project::surveys(runbooks(recoveries.iter().map(|(file, _)| file), project::catalog()));
     surveys.retain(|survey| {
         let has = |name: &String| survey.listed.book.as_ref().is_some_and(|book| book.params.contains_key(name));
         recoveries.iter().any(|(file, _)| is_read(survey, file))
@@ -51,10 +53,16 @@ pub async fn apply_surveys(
             && survey.unmet(&inventory, scope.params).is_none()
     });
     let mut diagnoser = Diagnoser { inventory, sources, scope };
-    let Diagnosis { findings, fits, misfits, warnings, .. } = diagnoser.diagnose(&surveys, transport, cancel).await;
+    let at = SystemClock::default().now();
+    let mut diagnosis = diagnoser.diagnose(&surveys, transport.clone(), cancel).await;
+    if let Some(journal) = journal
+        && let Err(why) = diagnoser.store((&diagnosis, at), journal, transport, cancel).await
+    {
+        diagnosis.warnings.push(format!("cannot store the state of the clusters: {why}"));
+    }
+    let Diagnosis { findings, fits, misfits, warnings, .. } = diagnosis;
     // the command is pasted elsewhere: from an alert, or the board
-    let located: Vec<String> =
-        scope.inventory.iter().map(|path| discovery::locate(path).display().to_string()).collect();
+    let located = diagnoser.located();
     for (file, planned) in recoveries {
         let own = fits.iter().find(|fit| fit.recovery.file == file);
         let read = (0..surveys.len()).filter(|index| is_read(&surveys[*index], &file));
@@ -66,7 +74,11 @@ pub async fn apply_surveys(
         }
         if let Ok(planned) = planned {
             let fitting: Vec<&Fit> = fits.iter().filter(|fit| fit.survey == index).collect();
-            planned.diagnosis = Some(diagnosed(&findings[index], &fitting, own.is_some(), &located));
+            let found = planned.diagnosis.insert(diagnosed(&findings[index], &fitting, own.is_some(), &located));
+            // every check stores this, so it stays short
+            if found.state == Health::Healthy {
+                (found.hosts, found.causes) = (Vec::new(), Vec::new());
+            }
         }
     }
     plans.retain(|(file, planned)| {
@@ -86,32 +98,4 @@ fn recovery(file: &Path, planned: &Result<Planned, Exit>, occasion: Occasion) ->
     let listed = (occasion != Occasion::Typed).then(|| Listed::read(project::find(file, ".yaml")))?;
     let diagnoses = listed.book.as_ref().is_some_and(|book| !book.diagnose.is_empty());
     (diagnoses && listed.lacks_param(&[])).then_some(listed.file)
-}
-
-/// The findings that a check stores. Those of a healthy system are short, since every check stores them.
-fn diagnosed(found: &Findings, fits: &[&Fit], proposed: bool, inventory: &[String]) -> Diagnosed {
-    let advised = |fit: &&Fit| {
-        let Recommendation { params, does, loses, loses_hosts, .. } = fit.recommendation(inventory);
-        Advised { runbook: fit.recovery.book.name.value.clone(), params, does, loses, loses_hosts }
-    };
-    let is_wrong = found.state != Health::Healthy;
-    Diagnosed {
-        survey: found.survey.clone(),
-        state: found.state,
-        summary: found.summary.clone(),
-        command: fits.first().map(|fit| fit.recommendation(inventory).command.line()),
-        proposed,
-        hosts: if is_wrong { report::diagnosis_cells(&found.hosts) } else { Vec::new() },
-        causes: found.causes.iter().filter(|_| is_wrong).map(|cause| cause.message.clone()).collect(),
-        recoveries: fits.iter().map(advised).collect(),
-    }
-}
-
-/// The runbooks to check and all others, since a milder recovery may be among those.
-fn runbooks<'a>(files: impl Iterator<Item = &'a PathBuf>) -> Vec<Listed> {
-    let checked: Vec<Listed> = files.cloned().map(Listed::read).collect();
-    let mut all = project::catalog();
-    all.retain(|one| one.book.is_some() && !checked.iter().any(|own| own.name() == one.name()));
-    all.extend(checked);
-    all
 }

@@ -16,7 +16,7 @@ use crate::event::RunState;
 use crate::notify::{Handover, Server};
 use crate::plan::Plan;
 use crate::runbook::Runbook;
-use crate::serve::jobs::Assignment;
+use crate::serve::jobs::{Assignment, Errand};
 
 /// The time that a process may take to detach.
 const GRACE: Duration = Duration::from_secs(20);
@@ -59,6 +59,11 @@ impl Caller {
             Some(job) if job.diagnosis => Occasion::ServerDiagnosis,
             Some(_) => Occasion::ServerCheck,
         }
+    }
+
+    /// The work that a server wants in place of a whole check.
+    pub fn errand(&self) -> Option<&Errand> {
+        self.assignment.as_ref()?.errand.as_ref()
     }
 
     /// The server that the messages of a check link to.

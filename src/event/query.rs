@@ -112,6 +112,11 @@ impl RunState {
         self.duties.iter().filter(|duty| duty.end.is_none())
     }
 
+    /// Its open duties, unless it ended before its first change: then it owes nothing.
+    pub fn owed_duties(&self) -> impl Iterator<Item = &Duty> {
+        self.open_duties().filter(|_| self.closed().is_none_or(|(_, closed)| closed.verdict.may_owe()))
+    }
+
     /// The hosts that failed and were left behind, in order, without those that were retried since.
     pub fn left(&self) -> &[Left] {
         &self.left

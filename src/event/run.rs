@@ -104,6 +104,9 @@ pub struct Origin {
     /// The given params, as `name=value`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub params: Vec<Redacted>,
+    /// Those of them that only repeat their default.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub defaults: Vec<Redacted>,
     /// The selector of `--limit`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub limit: Option<String>,
@@ -237,6 +240,11 @@ pub enum Verdict {
 }
 
 impl Verdict {
+    /// Whether duties count after this end. A run that ended before its first change owes nothing.
+    pub fn may_owe(self) -> bool {
+        !matches!(self, Self::Refused | Self::Unreachable)
+    }
+
     /// The exit code that goes with it.
     pub fn exit(self) -> Exit {
         match self {

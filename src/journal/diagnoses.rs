@@ -1,4 +1,4 @@
-//! Keeps the verdicts of `refloat diagnose` while a cluster is in trouble, for the report of the incident.
+//! Keeps the verdicts of surveys while a cluster is in trouble, for the report of the incident.
 
 use super::Journal;
 use super::error::JournalError;

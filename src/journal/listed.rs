@@ -41,6 +41,10 @@ pub struct Listed {
     #[serde(default)]
     #[schemars(with = "Option<String>")]
     pub params_digest: Option<Digest>,
+    /// The same without those that only repeat their default, if there are such.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<String>")]
+    pub chosen_digest: Option<Digest>,
     /// The user who started it.
     pub operator: String,
     /// The value of `--reason`.
@@ -191,6 +195,8 @@ impl Listed {
             reason: duty.reason.to_string(),
         });
         let params: BTreeSet<&str> = origin.iter().flat_map(|origin| &origin.params).map(Redacted::as_str).collect();
+        let defaults: BTreeSet<&str> =
+            origin.iter().flat_map(|origin| &origin.defaults).map(Redacted::as_str).collect();
         Self {
             run: header.run.clone(),
             seq: state.last_seq(),
@@ -199,6 +205,7 @@ impl Listed {
             drill: header.drill,
             partial: header.from.is_some() || origin.is_some_and(|origin| origin.limit.is_some()),
             inventory: origin.iter().flat_map(|origin| &origin.inventory).map(ToString::to_string).collect(),
+            chosen_digest: (!defaults.is_empty()).then(|| Digest::of_parts(&params - &defaults)),
             params_digest: Some(Digest::of_parts(params)),
             operator: header.operator.clone(),
             reason,
@@ -245,13 +252,15 @@ impl Listed {
 
     /// Whether it has done the work of an earlier run on the same inventory. With other params, that is not certain.
     pub fn makes_good(&self, earlier: &Self) -> bool {
-        let differs = self.params_digest.zip(earlier.params_digest).is_some_and(|(own, other)| own != other);
+        let chosen = |run: &Self| run.chosen_digest.or(run.params_digest);
+        let differs = self.params_digest.zip(earlier.params_digest).is_some_and(|(own, other)| own != other)
+            && chosen(self) != chosen(earlier);
         self.has_succeeded() && !self.undone && self.runbook == earlier.runbook && !differs
     }
 
     /// Its open duties, unless it ended before its first change: then it owes nothing.
     pub fn owed(&self) -> &[OpenDuty] {
-        if matches!(self.verdict, Some(Verdict::Refused | Verdict::Unreachable)) { &[] } else { &self.duties }
+        if self.verdict.is_none_or(Verdict::may_owe) { &self.duties } else { &[] }
     }
 
     /// When it ended, without duties that were finished later; else the time of its last event.

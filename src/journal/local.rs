@@ -33,6 +33,7 @@ impl Local {
             // a lock's name may be anything; its file's name may not
             LockName::Runbook(name) => format!("locks/{}", Digest::of(name)),
             LockName::Notify(key) => format!("notify-{key:.16}.lock"),
+            LockName::Survey(id) => format!("survey-{id}.lock"),
             LockName::Prune => "prune.lock".to_owned(),
         })
     }

@@ -19,6 +19,8 @@ pub enum LockName<'a> {
     Runbook(&'a str),
     /// The notifications with this digest.
     Notify(&'a str),
+    /// The survey of the cluster with this ID.
+    Survey(&'a str),
     /// Deleting old runs, and making a backup.
     Prune,
 }

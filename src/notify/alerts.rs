@@ -53,9 +53,9 @@ pub(super) enum Change {
     Forgotten(Alert),
 }
 
-/// Applies a round to the open alerts of its inventory. `scope` keeps their keys apart from those of other inventories.
-pub(super) fn update(open: &mut Vec<Alert>, round: &Round<'_>, scope: &str) -> Vec<Change> {
-    let mut found = round.findings();
+/// Applies the findings of a round to the open alerts of its inventory. `scope` keeps their keys apart from those of other inventories.
+pub(super) fn update(open: &mut Vec<Alert>, round: &Round<'_>, mut found: Vec<Finding>, scope: &str) -> Vec<Change> {
+    follow_moved_files(open, round);
     // halfway through its recovery, no runbook may fit an outage that people know of
     if round.is_busy && open.iter().flat_map(|alert| &alert.findings).any(|one| one.topic == Topic::Outage) {
         found.retain(|one| !one.is_of_survey());
@@ -108,6 +108,15 @@ pub(super) fn update(open: &mut Vec<Alert>, round: &Round<'_>, scope: &str) -> V
         open.push(alert);
     }
     changes
+}
+
+/// Gives the findings of a runbook whose file has moved to its new check. On a server, a name stands for one runbook.
+fn follow_moved_files(open: &mut [Alert], round: &Round<'_>) {
+    for old in open.iter_mut().flat_map(|alert| &mut alert.findings).filter(|_| round.server.is_some()) {
+        if let Some(check) = round.checks.iter().find(|check| check.runbook == old.runbook && check.file != old.file) {
+            (old.file, old.check) = (check.file.clone(), check.id());
+        }
+    }
 }
 
 impl Alert {

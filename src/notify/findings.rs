@@ -27,7 +27,7 @@ pub struct Round<'a> {
 }
 
 /// The details that a message needs to link to the pages of a server.
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Server {
     /// Without a slash at its end.
     pub url: String,
@@ -156,9 +156,12 @@ impl Check<'_> {
         }
         let Some(state) = self.complete() else { return Vec::new() };
         let (mut found, mut blocked, mut dead) = (Vec::new(), Vec::new(), HashSet::new());
+        // after a step that could not be rehearsed, the others lack its results
+        let mut is_rehearsed = true;
         for obstacle in state.obstacles() {
+            is_rehearsed &= obstacle.reason.code != Some(Code::NotRehearsed);
             let missed = state.behind(&obstacle);
-            if missed.is_empty() && obstacle.reason.code != Some(Code::NotRehearsed) {
+            if missed.is_empty() && is_rehearsed {
                 blocked.push(finding(Topic::Blocked, obstacle.host, obstacle.reason.draft()));
             }
             let new = missed.into_iter().filter(|(host, _)| dead.insert(*host));

@@ -4,6 +4,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::base::clock::Timestamp;
+use crate::base::health::area;
 use crate::base::reason::{Code, stored_code};
 use crate::http::is_url;
 
@@ -25,19 +26,64 @@ pub struct Message {
     pub at: Timestamp,
     pub hosts: Vec<String>,
     pub runbooks: Vec<String>,
+    #[serde(flatten)]
+    pub about: About,
     /// The recipients of a mail who have it already.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub reached: Vec<String>,
-    /// Whether the message before it says the same. It only opens an alert, which a chat does not have.
+    /// Whether it only opens or closes an alert, which a chat does not have. A message before it says the same.
     #[serde(skip)]
     pub is_echo: bool,
+}
+
+/// The subject of a message, as far as it decides which channels get it.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct About {
+    /// A server's name for the inventory.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub inventory: Option<String>,
+    /// The survey of the cluster.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub survey: Option<String>,
+    /// The channel that does not work.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub channel: Option<String>,
+}
+
+impl About {
+    pub fn inventory(name: Option<&str>) -> Self {
+        Self { inventory: name.map(str::to_owned), ..Self::default() }
+    }
+
+    pub fn cluster(inventory: &str, survey: &str) -> Self {
+        Self { survey: Some(survey.to_owned()), ..Self::inventory(Some(inventory)) }
+    }
 }
 
 impl Message {
     /// A message about no host and no runbook.
     pub fn new(key: String, topics: Vec<Topic>, status: Status, subject: String, text: String, at: Timestamp) -> Self {
         let (hosts, runbooks, reached) = (Vec::new(), Vec::new(), Vec::new());
-        Self { key, topics, status, code: None, subject, text, at, hosts, runbooks, reached, is_echo: false }
+        Self {
+            key,
+            topics,
+            status,
+            code: None,
+            subject,
+            text,
+            at,
+            hosts,
+            runbooks,
+            about: About::default(),
+            reached,
+            is_echo: false,
+        }
+    }
+
+    /// The area of its cluster, or else those of its runbooks.
+    pub(super) fn areas(&self) -> impl Iterator<Item = &str> {
+        let names = if self.about.survey.is_some() { self.about.survey.as_slice() } else { &self.runbooks };
+        names.iter().map(|name| area(name))
     }
 
     /// The subject behind a sign for its status, for chats.
@@ -67,9 +113,9 @@ impl Message {
 pub enum Topic {
     /// A survey finds an outage, or the symptom of a runbook is present and no survey finds that clients are served.
     Outage,
-    /// The symptom of a runbook is present, but clients are served.
+    /// A part of a cluster has failed, but clients are served.
     Degraded,
-    /// A runbook needs a host that cannot be reached.
+    /// A host cannot be reached, or the state of a cluster is unknown.
     Unreachable,
     /// A runbook is not ready for another reason.
     Blocked,

@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! checks → findings → alerts, one for each cause ┐
+//! the states of a server's clusters              │
 //! runs that have ended, and their duties         ├→ messages → an outbox for each channel → the service
 //! warnings about refloat itself                  ┘
 //! ```
@@ -10,6 +11,7 @@
 //! removed after the service has accepted it: a crash can repeat a message, but cannot lose one.
 
 mod alerts;
+mod clusters;
 mod failure;
 mod findings;
 mod mail;
@@ -18,6 +20,7 @@ mod notifier;
 mod outbox;
 mod retry;
 mod runs;
+mod served;
 mod settings;
 mod source;
 mod space;
@@ -26,13 +29,15 @@ mod warning;
 mod web;
 mod wording;
 
+pub use clusters::{Hold, Watched};
 pub use failure::Failure;
 pub use findings::{Check, Round, Server};
-pub use message::{Message, Status, Topic};
+pub use message::{About, Message, Status, Topic};
 pub use notifier::{Handover, Notifier};
 pub use outbox::{Delivery, Outbox};
 pub use retry::{Queued, patiently};
 pub use runs::Run;
+pub use served::{Served, ServedInventory};
 pub use settings::{Config, Settings};
 pub use source::{Context, SettingError, hide_secrets};
 pub(crate) use source::{Source, validate_secret};

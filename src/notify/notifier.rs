@@ -1,6 +1,6 @@
 //! Queues messages and delivers them to all channels.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use futures_util::future::join_all;
 use indexmap::IndexMap;
@@ -8,12 +8,14 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::alerts::{self, Alert};
+use super::clusters::{Clusters, Watched};
 use super::failure::Failure;
 use super::findings::Round;
 use super::message::{Message, Status, Topic};
 use super::outbox::{Delivery, Outbox, load, lock};
 use super::retry::patiently;
 use super::runs::{Run, Told};
+use super::served::{self, Served};
 use super::settings::{Channel, Settings};
 use super::source::Context;
 use super::warning::{self, Warning};
@@ -25,6 +27,10 @@ use crate::journal::{Journal, JournalError};
 const ALERTS: &str = "alerts";
 const RUNS: &str = "told-runs";
 const WARNINGS: &str = "warnings";
+const CLUSTERS: &str = "told-clusters";
+const SERVED: &str = "served";
+/// By the path of a file that has moved, the path under which its alerts are stored.
+const MOVED: &str = "first path";
 
 /// The channels of one settings file.
 #[derive(Clone, Debug)]
@@ -72,13 +78,54 @@ impl Notifier {
 
     /// Queues a message for each cause that is new or gone, and returns them.
     pub async fn observe(&self, journal: &Journal, round: &Round<'_>) -> Result<Vec<Message>, JournalError> {
-        let (key, controller) = (self.key(ALERTS, &round.inventory.join("\n")).to_string(), &self.context.controller);
+        let sources = round.inventory.join("\n");
+        let first = load(journal, MOVED, &self.key(journal, MOVED, &sources).await?).await?.unwrap_or(sources);
+        let (key, controller) = (self.key(journal, ALERTS, &first).await?, &self.context.controller);
+        let served = self.served(journal).await?;
+        let served = served.as_ref().and_then(|served| served.inventory(&round.inventory));
+        let found = served::findings(round, served, &journal.readings().await?);
         let update = |open: &mut Vec<Alert>| {
             // two sites may have the same paths and host names, and one pager
-            let changes = alerts::update(open, round, &format!("{controller} {key}"));
-            changes.iter().map(|one| wording::message(one, open, round, controller)).collect()
+            let changes = alerts::update(open, round, found.clone(), &format!("{controller} {key}"));
+            let mut all: Vec<Message> =
+                changes.iter().map(|one| wording::message(one, open, round, controller)).collect();
+            for one in all.iter_mut().filter(|one| one.about.inventory.is_none()) {
+                one.about.inventory = served.map(|served| served.name.clone());
+            }
+            all
         };
         self.remember(journal, ALERTS, &key, Vec::new(), update).await
+    }
+
+    /// Queues the changes of state. These are all clusters of the server that were ever read.
+    pub async fn observe_clusters(&self, journal: &Journal, all: &[Watched]) -> Result<(), JournalError> {
+        let (key, now) = (self.key(journal, CLUSTERS, "").await?, SystemClock::default().now());
+        let scope = format!("{} {key}", self.context.controller);
+        self.remember_changes(journal, CLUSTERS, &key, Clusters::default(), |told| told.update(all, &scope, now))
+            .await
+            .map(drop)
+    }
+
+    /// Stores a server's note. Alerts and outboxes follow the files that have moved since its note `before`.
+    pub async fn publish(&self, journal: &Journal, now: &Served, before: Option<&Served>) -> Result<(), JournalError> {
+        if let Some(before) = before.filter(|before| before.file != now.file) {
+            journal.put(MOVED, &now.file.to_string_lossy(), &first_path(journal, &before.file).await?.into()).await?;
+        }
+        for old in before.iter().flat_map(|before| &before.inventories) {
+            let new = now.inventories.iter().find(|new| new.name == old.name).and_then(|new| new.sources.first());
+            if let Some((old, new)) = old.sources.first().zip(new).filter(|(old, new)| old != new) {
+                let first = journal.get(MOVED, &self.key(journal, MOVED, &old.join("\n")).await?).await?;
+                let key = self.key(journal, MOVED, &new.join("\n")).await?;
+                journal.put(MOVED, &key, &first.unwrap_or_else(|| old.join("\n").into())).await?;
+            }
+        }
+        journal.put(SERVED, &self.key(journal, SERVED, "").await?, &serde_json::json!(now)).await
+    }
+
+    /// The note of a running server with the same channels.
+    async fn served(&self, journal: &Journal) -> Result<Option<Served>, JournalError> {
+        let served = load::<Served>(journal, SERVED, &self.key(journal, SERVED, "").await?).await?;
+        Ok(served.filter(|served| served.is_alive(SystemClock::default().now())))
     }
 
     /// Queues and returns the news about runs. The first call ever ignores runs that ended before `since`.
@@ -88,13 +135,22 @@ impl Notifier {
         runs: &[Run],
         since: Timestamp,
     ) -> Result<Vec<Message>, JournalError> {
-        let (key, now) = (self.key(RUNS, "").to_string(), SystemClock::default().now());
-        self.remember_changes(journal, RUNS, &key, Told::new(since), |told| told.update(runs, now)).await
+        let (key, now) = (self.key(journal, RUNS, "").await?, SystemClock::default().now());
+        let (served, mut runs) = (self.served(journal).await?, runs.to_vec());
+        for run in runs.iter_mut().filter(|run| run.page.is_none()) {
+            if let Some(served) = &served
+                && let Some(inventory) = served.inventory(&run.row.inventory)
+            {
+                (run.inventory, run.page) =
+                    (inventory.name.clone(), Some(format!("{}/runs/{}", served.url, run.row.run)));
+            }
+        }
+        self.remember_changes(journal, RUNS, &key, Told::new(since), |told| told.update(&runs, now)).await
     }
 
     /// The IDs of the runs whose failure or duties people know of, and that are not resolved.
     pub async fn open_runs(&self, journal: &Journal) -> Result<Vec<String>, JournalError> {
-        let told = load::<Told>(journal, RUNS, &self.key(RUNS, "").to_string()).await?;
+        let told = load::<Told>(journal, RUNS, &self.key(journal, RUNS, "").await?).await?;
         Ok(told.as_ref().map(Told::open).unwrap_or_default())
     }
 
@@ -105,7 +161,7 @@ impl Notifier {
         group: &str,
         warnings: Vec<Warning>,
     ) -> Result<Vec<Message>, JournalError> {
-        let (key, now) = (self.key(WARNINGS, group).to_string(), SystemClock::default().now());
+        let (key, now) = (self.key(journal, WARNINGS, group).await?, SystemClock::default().now());
         let scope = format!("{} {key}", self.context.controller);
         self.remember_changes(journal, WARNINGS, &key, Vec::new(), |open| warning::update(open, &warnings, &scope, now))
             .await
@@ -116,10 +172,10 @@ impl Notifier {
         let Context { file, controller, .. } = &self.context;
         let warning = |name: &String| Warning {
             id: name.clone(),
-            includes: &[],
-            topic: Topic::Invalid,
+            topic: Some(Topic::Invalid),
             subject: wording::line(&format!("The channel `{name}` has a mistake, so somebody is not notified")),
             text: format!("To find it, run on {controller}: refloat validate {}", file.display()),
+            ..Warning::default()
         };
         self.invalid.iter().map(warning).collect()
     }
@@ -160,9 +216,9 @@ impl Notifier {
     pub async fn queue(&self, journal: &Journal, messages: &[Message]) -> Result<(), JournalError> {
         for (name, channel) in &self.channels {
             let wanted: Vec<_> =
-                channel.select(messages).into_iter().map(|one| (one.key.clone(), one.clone())).collect();
+                channel.select(name, messages).into_iter().map(|one| (one.key.clone(), one.clone())).collect();
             if !wanted.is_empty() {
-                self.outbox(journal, name).add(wanted).await?;
+                self.outbox(journal, name).await?.add(wanted).await?;
             }
         }
         Ok(())
@@ -170,7 +226,23 @@ impl Notifier {
 
     /// The number of messages that wait for a channel.
     pub async fn waiting(&self, journal: &Journal, channel: &str) -> Result<usize, JournalError> {
-        self.outbox(journal, channel).waiting().await
+        self.outbox(journal, channel).await?.waiting().await
+    }
+
+    /// Why the last delivery to a channel failed.
+    pub async fn failure(&self, journal: &Journal, channel: &str) -> Result<Option<String>, JournalError> {
+        self.outbox(journal, channel).await?.failure().await
+    }
+
+    /// Drops the messages that wait for a channel.
+    pub async fn clear(&self, journal: &Journal, channel: &str) -> Result<(), JournalError> {
+        self.outbox(journal, channel).await?.clear().await
+    }
+
+    /// The inventories and the areas to which a channel is limited.
+    pub fn limits(&self, channel: &str) -> [&[String]; 2] {
+        let Some(Channel { inventories, areas, .. }) = self.channels.get(channel) else { return [&[], &[]] };
+        [inventories, areas].map(|names| names.as_ref().map(|names| names.0.as_slice()).unwrap_or_default())
     }
 
     /// Sends the waiting messages to all channels concurrently.
@@ -178,7 +250,7 @@ impl Notifier {
         let mut all = Vec::new();
         for (name, channel) in &self.channels {
             all.push(async move {
-                let outbox = self.outbox(journal, name);
+                let outbox = self.outbox(journal, name).await?;
                 Ok((name.as_str(), outbox.deliver(|message| channel.send(message, &self.context)).await?))
             });
         }
@@ -201,12 +273,17 @@ impl Notifier {
         join_all(all).await
     }
 
-    fn outbox<'a>(&self, journal: &'a Journal, channel: &str) -> Outbox<'a, Message> {
-        Outbox::new(journal, self.key("channel", channel))
+    async fn outbox<'a>(&self, journal: &'a Journal, channel: &str) -> Result<Outbox<'a, Message>, JournalError> {
+        Ok(Outbox::new(journal, self.key(journal, "channel", channel).await?))
     }
 
     /// Several settings files may share a journal.
-    fn key(&self, kind: &str, name: &str) -> Digest {
-        Digest::of_parts([&*self.context.file.to_string_lossy(), kind, name])
+    async fn key(&self, journal: &Journal, kind: &str, name: &str) -> Result<String, JournalError> {
+        Ok(Digest::of_parts([&*first_path(journal, &self.context.file).await?, kind, name]).to_string())
     }
+}
+
+async fn first_path(journal: &Journal, file: &Path) -> Result<String, JournalError> {
+    let path = file.to_string_lossy();
+    Ok(load(journal, MOVED, &path).await?.unwrap_or_else(|| path.into_owned()))
 }

@@ -33,6 +33,9 @@ struct Stored<T> {
     not_before: Timestamp,
     /// Each with its key, oldest first.
     waiting: Vec<(String, T)>,
+    /// Why the last delivery failed.
+    #[serde(default)]
+    failure: Option<String>,
 }
 
 /// The outbox of one channel. One process at a time sends from it; others can add to it meanwhile.
@@ -43,17 +46,29 @@ pub struct Outbox<'a, T> {
 }
 
 impl<'a, T: Queued> Outbox<'a, T> {
-    pub fn new(journal: &'a Journal, channel: Digest) -> Self {
-        Self { journal, key: channel.to_string(), holds: PhantomData }
+    pub fn new(journal: &'a Journal, key: String) -> Self {
+        Self { journal, key, holds: PhantomData }
     }
 
     pub async fn waiting(&self) -> Result<usize, JournalError> {
         Ok(self.read().await?.waiting.len())
     }
 
+    /// Why the last delivery failed.
+    pub async fn failure(&self) -> Result<Option<String>, JournalError> {
+        Ok(self.read().await?.failure)
+    }
+
+    /// Drops the waiting messages, and the failure with them.
+    pub async fn clear(&self) -> Result<(), JournalError> {
+        self.change(|stored| (stored.waiting, stored.failure) = (Vec::new(), None)).await
+    }
+
     /// Stores messages, each with the key of its subject.
     pub async fn add(&self, messages: Vec<(String, T)>) -> Result<(), JournalError> {
         self.change(|Stored { waiting, .. }| {
+            // the end is still sent, since a message whose answer was lost may have arrived
+            waiting.retain(|(key, _)| !messages.iter().any(|(own, new)| own == key && new.cancels()));
             let old = waiting.len();
             waiting.extend(messages);
             let dropped = waiting.drain(..waiting.len().saturating_sub(MAX_WAITING).min(old)).count();
@@ -75,7 +90,7 @@ impl<'a, T: Queued> Outbox<'a, T> {
         }
         let _sending = lock(self.journal, &Digest::of_parts(["sending", &self.key]).to_string()).await?;
         loop {
-            let Stored { not_before, waiting } = self.read().await?;
+            let Stored { not_before, waiting, .. } = self.read().await?;
             let pause = not_before.since(clock.now());
             if !pause.is_zero() && pause <= MAX_PAUSE {
                 delivery.failure = Some(Failure::RateLimited(pause));
@@ -106,19 +121,23 @@ impl<'a, T: Queued> Outbox<'a, T> {
                 break;
             }
         }
+        let failure = delivery.failure.as_ref().map(ToString::to_string);
+        if (failure.is_some() || delivery.sent > 0) && failure != self.failure().await? {
+            self.change(|stored| stored.failure = failure).await?;
+        }
         Ok(Delivery { waiting: self.waiting().await?, ..delivery })
     }
 
     async fn read(&self) -> Result<Stored<T>, JournalError> {
         let stored = load(self.journal, KIND, &self.key).await?;
-        Ok(stored.unwrap_or(Stored { not_before: Timestamp::default(), waiting: Vec::new() }))
+        Ok(stored.unwrap_or(Stored { not_before: Timestamp::default(), waiting: Vec::new(), failure: None }))
     }
 
     async fn change(&self, edit: impl FnOnce(&mut Stored<T>)) -> Result<(), JournalError> {
         let _lock = lock(self.journal, &self.key).await?;
         let mut stored = self.read().await?;
         edit(&mut stored);
-        if stored.waiting.is_empty() {
+        if stored.waiting.is_empty() && stored.failure.is_none() {
             return self.journal.remove(KIND, &self.key).await;
         }
         self.journal.put(KIND, &self.key, &serde_json::json!(stored)).await

@@ -7,7 +7,7 @@ use serde::de::DeserializeOwned;
 use tokio::time::Instant;
 
 use super::failure::Failure;
-use super::message::Message;
+use super::message::{Message, Status, Topic};
 
 /// The pauses after temporary failures.
 const PAUSES: [Duration; 3] = [Duration::from_secs(1), Duration::from_secs(3), Duration::from_secs(6)];
@@ -21,6 +21,11 @@ const MAX_WAITS: usize = 2;
 pub trait Queued: Clone + PartialEq + Serialize + DeserializeOwned {
     /// Keeps further attempts from these recipients, who have it.
     fn spare(&mut self, _recipients: &[String]) {}
+
+    /// Whether it makes the waiting messages about the same subject a false alarm.
+    fn cancels(&self) -> bool {
+        false
+    }
 }
 
 impl Queued for serde_json::Value {}
@@ -28,6 +33,10 @@ impl Queued for serde_json::Value {}
 impl Queued for Message {
     fn spare(&mut self, recipients: &[String]) {
         self.reached.extend_from_slice(recipients);
+    }
+
+    fn cancels(&self) -> bool {
+        self.status == Status::Resolved && self.topics.contains(&Topic::Outage)
     }
 }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::message::{Message, Status, Topic};
+use super::message::{About, Message, Status, Topic};
 use super::wording::{line, some, time};
 use crate::base::clock::Timestamp;
 use crate::base::words::shorten;
@@ -189,7 +189,8 @@ impl Run {
         let details = self.page.clone().unwrap_or_else(|| format!("refloat report {run}"));
         let text = format!("{}\n\nDetails: {details}", paragraphs.join("\n\n"));
         let message = Message::new(format!("refloat-{run}"), vec![topic], status, subject, text, now);
-        Message { runbooks: vec![runbook.clone()], ..message }
+        let about = About::inventory(self.page.as_ref().map(|_| self.inventory.as_str()));
+        Message { runbooks: vec![runbook.clone()], about, ..message }
     }
 }
 

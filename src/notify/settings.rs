@@ -65,6 +65,16 @@ impl Settings {
         }
     }
 
+    /// Finds the limits that name no inventory of a server. Such a channel would stay silent.
+    pub fn validate_inventories(&self, known: &[&str], diags: &Diagnostics) {
+        for names in self.channels().0.values().flat_map(|channel| &channel.inventories) {
+            for name in names.0.iter().filter(|name| !known.contains(&name.as_str())) {
+                let help = format!("this server has {}", known.join(", "));
+                diags.error("unknown-name", names.span, format!("unknown inventory `{name}`")).help(help);
+            }
+        }
+    }
+
     /// The usable channels, and the names of those with a mistake. A channel with a wrong recipient is in both.
     pub(super) fn channels(&self) -> (IndexMap<String, Channel>, Vec<String>) {
         let (mut usable, mut invalid) = (IndexMap::new(), Vec::new());
@@ -122,6 +132,10 @@ pub(super) struct Channel {
     webhook: Option<Webhook>,
     /// The topics that this channel gets; by default, all.
     only: Option<Sp<OneOrMany<Topic>>>,
+    /// The inventories of a server that this channel hears of; by default, all.
+    pub inventories: Option<Sp<OneOrMany<String>>>,
+    /// The areas that this channel hears of, such as `consul`; by default, all.
+    pub areas: Option<Sp<OneOrMany<String>>>,
     /// A PEM file with the authorities to trust instead of those of this machine.
     ca: Option<Sp<String>>,
 }
@@ -133,7 +147,7 @@ fn one_service(schema: &mut Schema) {
 impl Channel {
     /// Finds the mistakes that keep the whole channel from being used.
     fn validate(&self, name: &str, span: Span, diags: &Diagnostics) {
-        let Self { mail, slack, teams, pagerduty, webhook, only, ca } = self;
+        let Self { mail, slack, teams, pagerduty, webhook, only, inventories, areas, ca } = self;
         let set = [mail.is_some(), slack.is_some(), teams.is_some(), pagerduty.is_some(), webhook.is_some()];
         let services = set.into_iter().filter(|set| *set).count();
         if services != 1 && !diags.has_errors_within(span) {
@@ -148,6 +162,11 @@ impl Channel {
         if let Some(only) = only.as_ref().filter(|only| only.0.is_empty() && !diags.has_errors_within(only.span)) {
             let message = format!("`{name}` has no topic, so it hears of no check and no run");
             diags.warning("setting-ignored", only.span, message).help("for all topics, remove `only`");
+        }
+        for names in
+            inventories.iter().chain(areas).filter(|all| all.0.is_empty() && !diags.has_errors_within(all.span))
+        {
+            diags.error("wrong-value", names.span, "expected at least one name").help("for all, remove the key");
         }
         if let Some(ca) = ca.as_ref().filter(|_| self.is_unencrypted()) {
             diags.warning("setting-ignored", ca.span, format!("`ca` has no effect: `{name}` does not use TLS"));
@@ -166,10 +185,21 @@ impl Channel {
     }
 
     /// The messages that it gets of these.
-    pub(super) fn select<'a>(&self, messages: &'a [Message]) -> Vec<&'a Message> {
+    pub(super) fn select<'a>(&self, name: &str, messages: &'a [Message]) -> Vec<&'a Message> {
         let has_alerts = self.pagerduty.is_some() || self.webhook.is_some();
-        let is_told = |at: usize| !has_alerts && messages[at].is_echo && at > 0 && self.wants(&messages[at - 1]);
-        messages.iter().enumerate().filter(|(at, one)| self.wants(one) && !is_told(*at)).map(|(_, one)| one).collect()
+        let wants = |one: &Message| self.wants(one) && self.covers(one) && one.about.channel.as_deref() != Some(name);
+        let is_told = |at: usize| !has_alerts && messages[at].is_echo && (at == 0 || wants(&messages[at - 1]));
+        messages.iter().enumerate().filter(|(at, one)| wants(one) && !is_told(*at)).map(|(_, one)| one).collect()
+    }
+
+    /// Whether a message is within its inventories and areas. One that names none is.
+    fn covers(&self, message: &Message) -> bool {
+        let allows = |limit: &Option<Sp<OneOrMany<String>>>, names: Vec<&str>| {
+            names.is_empty()
+                || limit.as_ref().is_none_or(|limit| limit.0.iter().any(|one| names.contains(&one.as_str())))
+        };
+        allows(&self.inventories, Vec::from_iter(message.about.inventory.as_deref()))
+            && allows(&self.areas, message.areas().collect())
     }
 
     fn wants(&self, message: &Message) -> bool {

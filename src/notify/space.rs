@@ -17,9 +17,10 @@ pub fn space_warnings(shortage: Option<&Shortage>, location: &Location, controll
         Warning {
             id: id.to_owned(),
             includes,
-            topic: Topic::Storage,
+            topic: Some(Topic::Storage),
             subject: format!("The journal {journal} {state}"),
             text: format!("Warning: {what}.\n{}", Shortage::ADVICE),
+            ..Warning::default()
         }
     };
     (format!("space {journal}"), shortage.map(warning).into_iter().collect())

@@ -1,17 +1,19 @@
 //! Warnings about refloat itself, which last until they are fixed. Pure.
 
-use super::message::{Message, Status, Topic};
+use super::message::{About, Message, Status, Topic};
 use crate::base::clock::Timestamp;
 use crate::base::digest::Digest;
 
 /// Something that is wrong now.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Warning {
     /// The same for as long as it is the same problem.
     pub id: String,
     /// The IDs of milder warnings, which stay open as long as this one does.
     pub includes: &'static [&'static str],
-    pub topic: Topic,
+    /// Without a topic, every channel gets it.
+    pub topic: Option<Topic>,
+    pub about: About,
     pub subject: String,
     pub text: String,
 }
@@ -33,9 +35,10 @@ pub(super) fn update(open: &mut Vec<Message>, warnings: &[Warning], scope: &str,
     let mut messages: Vec<Message> = gone.map(resolved).collect();
     for warning in warnings {
         if !open.iter().any(|told| is_about(told, warning)) {
-            let Warning { id, topic, subject, text, .. } = warning.clone();
+            let Warning { id, topic, about, subject, text, .. } = warning.clone();
             let key = format!("refloat{}{}", part(scope), part(&id));
-            let message = Message::new(key, vec![topic], Status::Firing, subject, text, at);
+            let message =
+                Message { about, ..Message::new(key, Vec::from_iter(topic), Status::Firing, subject, text, at) };
             open.push(message.clone());
             messages.push(message);
         }
@@ -48,7 +51,7 @@ mod tests {
     use super::*;
 
     fn warning(id: &str, includes: &'static [&'static str]) -> Warning {
-        Warning { id: id.into(), includes, topic: Topic::Invalid, subject: id.into(), text: "t".into() }
+        Warning { id: id.into(), includes, subject: id.into(), ..Warning::default() }
     }
 
     #[test]

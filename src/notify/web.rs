@@ -137,11 +137,17 @@ impl PagerDuty {
             trigger["links"] = message.links().map(|(line, url)| json!({ "href": url, "text": line })).collect();
             trigger["payload"] = json!({
                 "summary": message.subject,
-                "source": message.hosts.first().unwrap_or(&context.controller),
+                "source": message.hosts.first().or(message.about.inventory.as_ref()).unwrap_or(&context.controller),
                 "severity": severity,
                 "timestamp": message.at.rfc3339(),
                 "custom_details": { "text": message.text },
             });
+            for (field, value) in [("group", message.about.inventory.as_deref()), ("component", message.areas().next())]
+            {
+                if let Some(value) = value {
+                    trigger["payload"][field] = json!(value);
+                }
+            }
             post(&url, trigger.to_string(), None, ca, context).await?;
         }
         if message.status != Status::Firing {

@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use indexmap::{IndexMap, IndexSet};
 
 use super::alerts::{Alert, Change};
-use super::findings::{Finding, Round};
-use super::message::{Message, Status, Topic};
+use super::findings::{Finding, Round, Server};
+use super::message::{About, Message, Status, Topic};
 use crate::base::clock::Timestamp;
-use crate::base::health::{Diagnosed, Health};
+use crate::base::health::{Diagnosed, Health, area};
 use crate::base::words::{clip, shorten};
 use crate::report::escape;
 use crate::view::start_path;
@@ -90,6 +90,7 @@ pub(super) fn message(change: &Change, open: &[Alert], round: &Round<'_>, contro
         at: round.at,
         hosts: alert.hosts.iter().cloned().collect(),
         runbooks: alert.runbooks.union(&alert.symptoms).cloned().collect(),
+        about: About::inventory(round.server.map(|server| server.inventory.as_str())),
         reached: Vec::new(),
         is_echo: matches!(change, Change::Remains(_)),
     }
@@ -98,21 +99,21 @@ pub(super) fn message(change: &Change, open: &[Alert], round: &Round<'_>, contro
 /// A paragraph for each survey behind the alert that found something wrong, and one for its other outages. Commands and
 /// links are never cut.
 fn findings(alert: &Alert, round: &Round<'_>) -> Vec<String> {
-    let mut paragraphs: IndexSet<String> = diagnoses(alert, round).iter().map(|found| advice(found, round)).collect();
+    let mut paragraphs: IndexSet<String> =
+        diagnoses(alert, round).iter().map(|found| advice(found, round.server)).collect();
     if paragraphs.is_empty() {
         let outages = alert.findings.iter().filter(|one| one.topic == Topic::Outage).take(REASONS);
-        paragraphs.extend(outages.filter_map(|one| start_link(&one.runbook, &IndexMap::new(), round)));
+        paragraphs.extend(outages.filter_map(|one| start_link(&one.runbook, &IndexMap::new(), round.server)));
     }
     paragraphs.into_iter().collect()
 }
 
 /// The unhealthy diagnoses of the alert's areas.
 fn diagnoses(alert: &Alert, round: &Round<'_>) -> Vec<Diagnosed> {
-    let area = |runbook: &str| runbook.split('/').next().map(str::to_owned);
     let areas: BTreeSet<_> = alert.findings.iter().map(|one| area(&one.runbook)).collect();
     let found = round.checks.iter().filter_map(|check| {
         let found = check.diagnosis()?;
-        (areas.contains(&area(check.runbook)) || areas.contains(&area(&found.survey))).then_some(found)
+        (areas.contains(area(check.runbook)) || areas.contains(area(&found.survey))).then_some(found)
     });
     found.filter(|found| found.state != Health::Healthy).collect()
 }
@@ -124,11 +125,11 @@ fn outage_subject(alert: &Alert, round: &Round<'_>) -> Option<String> {
     Some(format!("Outage on {}: {}", server.inventory, found.summary))
 }
 
-fn advice(found: &Diagnosed, round: &Round<'_>) -> String {
+pub(super) fn advice(found: &Diagnosed, server: Option<&Server>) -> String {
     let mut lines = vec![shorten(&escape(&found.summary), SUMMARY)];
     let best = found.recoveries.first();
-    let link = best.and_then(|best| start_link(&best.runbook, &best.params, round));
-    if link.is_some() {
+    let link = best.and_then(|best| start_link(&best.runbook, &best.params, server));
+    if server.is_some() {
         // people follow a link at once, so milder options come first
         lines.extend(found.causes.iter().take(REASONS).map(|cause| line(cause)));
         lines.extend(best.and_then(|best| best.loses.as_ref()).map(|loses| line(&format!("May lose: {loses}"))));
@@ -139,8 +140,8 @@ fn advice(found: &Diagnosed, round: &Round<'_>) -> String {
 }
 
 /// The line that leads to the start form of a runbook, if a server offers it.
-fn start_link(runbook: &str, params: &IndexMap<String, String>, round: &Round<'_>) -> Option<String> {
-    let server = round.server.filter(|server| server.runbooks.iter().any(|name| name == runbook))?;
+fn start_link(runbook: &str, params: &IndexMap<String, String>, server: Option<&Server>) -> Option<String> {
+    let server = server.filter(|server| server.runbooks.iter().any(|name| name == runbook))?;
     Some(format!("Start it: {}{}", server.url, start_path(runbook, &server.inventory, params)))
 }
 

@@ -1,5 +1,6 @@
 //! Lists the runbooks that can be run by name from the working directory, and copies built-in ones.
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use super::files::{FileKind, built_in_runbook, files_of, runbook_name};
@@ -62,6 +63,13 @@ pub fn catalog() -> Vec<Listed> {
 /// The same for an area.
 pub fn area(area: &str) -> Vec<Listed> {
     catalog_of(|name| is_in_area(name, area), &[])
+}
+
+/// The files of an area, none of which is parsed.
+pub fn area_files(area: &str) -> Vec<PathBuf> {
+    let files = built_in_files().chain(files_of(FileKind::Runbook, &[], &Diagnostics::new()));
+    let named = files.map(|file| (runbook_name(&file), file)).filter(|(name, _)| is_in_area(name, area));
+    named.collect::<BTreeMap<_, _>>().into_values().collect()
 }
 
 /// The catalog without the built-in runbooks of areas whose survey does not apply, if that of another area does.

@@ -15,8 +15,8 @@ mod typed_paths;
 
 pub use applicable::{left_out, param_for, unmet};
 pub use catalog::{
-    COPY_OF, Listed, area, built_in, built_in_digest, built_in_files, catalog, catalog_for, is_in_area, secret_vars,
-    warn_of_old_copy,
+    COPY_OF, Listed, area, area_files, built_in, built_in_digest, built_in_files, catalog, catalog_for, is_in_area,
+    secret_vars, warn_of_old_copy,
 };
 pub use files::{
     FileKind, built_in_kit, built_in_runbook, companion, config, files, files_of, find, find_kit, find_runbook, flat,
@@ -26,4 +26,4 @@ pub use params::{Params, Place};
 pub use plan::{Inputs, Made, inventory, needs_inventory, plan, plan_for};
 pub use revision::{inventory_revision, revision, used_files};
 pub use runbook::{Loaded, complete, own_files, parse, read, runbook};
-pub use surveys::{Recovery, Survey, SurveyCheck, surveys};
+pub use surveys::{Applicable, Recovery, Survey, SurveyCheck, is_inner, surveys};

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 
 use indexmap::IndexMap;
+use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
 
 use super::catalog::Listed;
@@ -163,6 +164,30 @@ pub fn surveys(runbooks: Vec<Listed>) -> (Vec<Survey>, Vec<String>) {
         }
     }
     (all.into_values().collect(), warnings)
+}
+
+/// Whether a runbook is this survey, or one of the inner ones that go with it.
+pub fn is_inner(runbook: &str, survey: &str) -> bool {
+    let rest = survey.strip_suffix("/survey").and_then(|area| runbook.strip_prefix(area));
+    runbook == survey || matches!(rest, Some("/members" | "/server" | "/proof"))
+}
+
+/// The surveys that apply to an inventory, and the runbooks that do not.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Applicable {
+    pub surveys: Vec<String>,
+    pub left_out: Vec<String>,
+}
+
+impl Applicable {
+    pub fn of(inventory: &Inventory, runbooks: Vec<Listed>) -> Self {
+        let books = runbooks.iter().filter_map(|one| one.book.as_ref());
+        let left_out = books.filter(|book| super::unmet(book, inventory, &[]).is_some());
+        let left_out = left_out.map(|book| book.name.value.clone()).collect();
+        // a survey that needs a param cannot run on its own
+        let applies = |one: &Survey| one.unmet(inventory, &[]).is_none() && !one.listed.lacks_param(&[]);
+        Self { surveys: surveys(runbooks).0.into_iter().filter(applies).map(|one| one.name).collect(), left_out }
+    }
 }
 
 /// Checks proposals against their surveys, and parses each survey once.

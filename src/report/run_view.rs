@@ -40,6 +40,7 @@ pub(super) fn run_view(state: &RunState, status: RunStatus, evidence: &Evidence)
         evidence: evidence.lines().into_iter().map(|(_, line)| line).collect(),
         kind: kind(header),
         started: state.opened(),
+        owes: state.owed_duties().next().is_some(),
         ..RunView::default()
     };
     if let Some(closed) = closed {
@@ -255,7 +256,7 @@ pub(super) fn kept_on(state: &RunState, list: impl Fn(&[String]) -> String) -> V
 
 /// The command for the open duties.
 fn duty_words(state: &RunState) -> Option<String> {
-    let hosts: IndexSet<&str> = state.open_duties().map(|duty| duty.host.as_str()).collect();
+    let hosts: IndexSet<&str> = state.owed_duties().map(|duty| duty.host.as_str()).collect();
     let run = &state.header().run;
     let is_back = |host: &&str| matches!(state.hosts().get(*host), Some(HostStatus::Reached(_)));
     match hosts.len() {

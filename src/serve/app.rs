@@ -1,5 +1,6 @@
 //! Server state shared by all requests.
 
+use std::collections::HashMap;
 use std::sync::Arc;
 
 use tokio_util::sync::CancellationToken;
@@ -10,6 +11,7 @@ use super::jobs::Jobs;
 use super::reload::LiveSettings;
 use crate::base::sync::Mutex;
 use crate::journal::Journal;
+use crate::project::Applicable;
 use crate::report::space::Shortage;
 
 /// One server. Its methods are in [`super::team`].
@@ -21,11 +23,31 @@ pub struct App {
     pub settings: Arc<LiveSettings>,
     /// Whether the journal was running out of room when it was last measured.
     pub shortage: Mutex<Option<Shortage>>,
+    /// By the name of each inventory that has been read.
+    pub listings: Mutex<HashMap<String, Listing>>,
     /// Cancelled when the server stops.
     pub stopping: CancellationToken,
 }
 
+/// The clusters that an inventory had when it was last read with success.
+#[derive(Clone, Debug, Default)]
+pub struct Listing {
+    pub applicable: Applicable,
+    /// Why it cannot be read now.
+    pub error: Option<String>,
+}
+
 impl App {
+    /// Whether each inventory has been searched for clusters.
+    pub fn is_listed(&self) -> bool {
+        self.folder.inventories().keys().all(|name| self.listings.lock().contains_key(name))
+    }
+
+    /// Whether a runbook is known not to apply to an inventory.
+    pub fn is_left_out(&self, runbook: &String, inventory: &str) -> bool {
+        self.listings.lock().get(inventory).is_some_and(|listing| listing.applicable.left_out.contains(runbook))
+    }
+
     pub fn shortage(&self) -> Option<Shortage> {
         self.shortage.lock().clone()
     }

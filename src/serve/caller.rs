@@ -5,6 +5,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::problem::Problem;
+pub use crate::base::health::area;
 
 /// A set of permissions. Every role includes `view`, and `run` includes `check`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
@@ -92,6 +93,11 @@ impl Scope {
         Self { runbook: runbook.to_owned(), hosts: Hosts::Other }
     }
 
+    /// For the server as a whole. Only a role in all areas and on all inventories will do.
+    pub fn everywhere() -> Self {
+        Self::elsewhere("")
+    }
+
     /// The server's name for the hosts.
     pub fn inventory(&self) -> Option<&str> {
         if let Hosts::Inventory(name) = &self.hosts { Some(name) } else { None }
@@ -125,6 +131,11 @@ impl Caller {
         self.grants.iter().any(|grant| grant.covers(scope) && grant.role.includes(role))
     }
 
+    /// Whether they have any role on an inventory.
+    pub fn knows(&self, inventory: &str) -> bool {
+        self.grants.iter().any(|grant| grant.inventory.as_ref().is_none_or(|own| own == inventory))
+    }
+
     /// Whether they may add notes: any role but `view` does.
     pub fn may_note(&self, scope: &Scope) -> bool {
         self.may(Role::Check, scope) || self.may(Role::Approve, scope)
@@ -141,13 +152,8 @@ impl Caller {
             Hosts::Any | Hosts::Other => " on all inventories".to_owned(),
         };
         let (name, role, area) = (&self.name, role.word(), area(&scope.runbook));
-        let message =
-            format!("{name} lacks the role `{role}` in the area `{area}`{hosts}; roles are set in serve.yaml");
+        let area = if area.is_empty() { "all areas".to_owned() } else { format!("the area `{area}`") };
+        let message = format!("{name} lacks the role `{role}` in {area}{hosts}; roles are set in serve.yaml");
         Err(Problem::new(StatusCode::FORBIDDEN, message))
     }
-}
-
-/// The part of a runbook's name before the slash.
-pub fn area(runbook: &str) -> &str {
-    runbook.split('/').next().unwrap_or_default()
 }

@@ -10,9 +10,11 @@ use tokio::time::Instant;
 use crate::base::clock::{Clock as _, SystemClock};
 use crate::base::diag::{Diagnostics, Severity};
 use crate::base::digest::Digest;
+use crate::base::health::area;
 use crate::base::span::Sources;
 use crate::project::{self, FileKind, Listed};
-use crate::text::built_in;
+use crate::runbook::Risk;
+use crate::text::{self, built_in};
 
 /// A runbook is reread after this time anyway: a new template may have replaced a built-in one.
 const TRUSTED: Duration = Duration::from_mins(1);
@@ -24,8 +26,9 @@ pub struct Entry {
     pub file: PathBuf,
     pub title: Option<String>,
     pub owner: Option<String>,
-    /// Whether it has the key `diagnose`.
-    pub diagnoses: bool,
+    /// The surveys that its key `diagnose` names.
+    pub surveys: Vec<String>,
+    pub is_read_only: bool,
     /// Whether a check needs a param that `rehearse` does not set.
     pub lacks_param: bool,
     /// The revision of its files; none until they were read.
@@ -44,11 +47,23 @@ impl Entry {
             file: file.to_owned(),
             title: book.and_then(|book| book.title.clone()),
             owner: book.and_then(|book| book.owner.clone()),
-            diagnoses: book.is_some_and(|book| !book.diagnose.is_empty()),
+            surveys: book.iter().flat_map(|book| &book.diagnose).map(|one| one.survey.value.clone()).collect(),
+            is_read_only: book.is_some_and(|book| book.risk.value == Risk::ReadOnly),
             lacks_param,
             revision: None,
             error: None,
         }
+    }
+
+    pub fn diagnoses(&self) -> bool {
+        !self.surveys.is_empty()
+    }
+
+    /// Whether it is about the cluster that a survey reads.
+    pub fn belongs_to(&self, survey: &str) -> bool {
+        let goes_with = project::is_inner(&self.name, survey) || built_in::is_below(&self.file);
+        self.surveys.iter().any(|own| own == survey)
+            || (!self.diagnoses() && goes_with && area(&self.name) == area(survey))
     }
 
     /// Its drill, if there is one.
@@ -69,7 +84,13 @@ fn files(named: &[PathBuf]) -> Vec<PathBuf> {
     if files.is_empty() && named.is_empty() {
         return BUILT_IN.clone();
     }
-    files.iter().map(|file| project::find(file, ".yaml")).collect()
+    files.iter().flat_map(|file| of_area(file).unwrap_or_else(|| vec![project::find(file, ".yaml")])).collect()
+}
+
+/// The runbooks of an area, such as `consul`. A file, folder or runbook of that name comes first.
+pub(super) fn of_area(named: &Path) -> Option<Vec<PathBuf>> {
+    let is_free = !named.exists() && !text::is_file(&project::find(named, ".yaml"));
+    Some(project::area_files(named.to_str().filter(|_| is_free)?)).filter(|files| !files.is_empty())
 }
 
 fn by_name(mut all: Vec<Entry>) -> Vec<Entry> {

@@ -1,6 +1,6 @@
 //! The runbooks and inventories that a server offers. Requests name them, and never a file.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -11,6 +11,7 @@ use super::entries::Shelf;
 pub use super::entries::{Entry, entries};
 use super::problem::Problem;
 use super::release::ReleaseLink;
+use crate::base::health::area;
 use crate::base::sync::Mutex;
 use crate::journal::{Journal, JournalError};
 
@@ -71,6 +72,11 @@ impl Folder {
     pub async fn has_offered(&self, is_meant: impl Fn(&str) -> bool) -> Result<bool, Problem> {
         self.runbooks().await?;
         Ok(self.offered.lock().keys().any(|name| is_meant(name)))
+    }
+
+    /// The areas in which the project has or had a runbook.
+    pub fn offered_areas(&self) -> HashSet<String> {
+        self.offered.lock().keys().map(|name| area(name).to_owned()).collect()
     }
 
     /// The one runbook of a name.

@@ -26,6 +26,7 @@ pub mod retention;
 pub mod settings;
 pub mod team;
 pub mod upkeep;
+mod watch;
 
 use std::sync::Arc;
 

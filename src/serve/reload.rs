@@ -17,8 +17,19 @@ use crate::base::sync::Mutex;
 use crate::text;
 
 /// The keys whose changes count at once. The others need a restart.
-const RELOADED: [&str; 10] =
-    ["users", "tokens", "oidc", "roles", "approvals", "schedules", "notify", "inventories", "runbooks", "retention"];
+const RELOADED: [&str; 11] = [
+    "users",
+    "tokens",
+    "oidc",
+    "roles",
+    "approvals",
+    "schedules",
+    "notify",
+    "inventories",
+    "runbooks",
+    "retention",
+    "watch",
+];
 
 /// A text is used only if it is the same in two polls, so that a half-written file is never loaded.
 const LOOK_EVERY: Duration = Duration::from_millis(400);

@@ -10,10 +10,11 @@ use serde::Deserialize;
 use super::access::settings::{Limits, Names, Oidc, Rule, Tls, Token, User};
 use super::access::validate::validate;
 use super::approval_rule::{ApprovalRule, Required};
-use super::folder::Entry;
+use super::entries::{Entry, of_area};
 use super::jobs::JobSettings;
 use super::jobs::schedule::ScheduleSettings;
 use super::retention::Retention;
+use super::watch::WatchSettings;
 use crate::base::diag::{Diagnostic, Diagnostics};
 use crate::base::digest::Digest;
 use crate::base::span::Sources;
@@ -47,10 +48,12 @@ pub struct Settings {
     pub limits: Option<Limits>,
     /// Inventories by name, each with sources as `-i` takes them.
     pub inventories: Option<IndexMap<String, OneOrMany<String>>>,
-    /// Runbook files, folders, and names of built-in ones; by default the folder `runbooks`.
+    /// Runbook files, folders, names and areas; by default the folder `runbooks`.
     pub runbooks: Option<Vec<Sp<String>>>,
     /// Checks and drills at fixed times, by name.
     pub schedules: Option<IndexMap<String, ScheduleSettings>>,
+    /// How often the state of each cluster is read.
+    pub watch: Option<WatchSettings>,
     /// Settings for the jobs that carry out checks, drills and runs.
     pub jobs: Option<JobSettings>,
     /// Time to keep history; by default for ever.
@@ -73,6 +76,8 @@ impl Settings {
         let settings = Self { written, ..text::decode(&tree, diags)? };
         validate(&settings, diags);
         settings.notify.as_ref().inspect(|notify| notify.validate(diags));
+        settings.notify.as_ref().inspect(|notify| notify.validate_inventories(&settings.inventory_names(), diags));
+        settings.watch.as_ref().inspect(|watch| watch.validate(diags));
         settings.validate_jobs(diags);
         for rule in settings.approvals.iter().flatten() {
             rule.validate(&settings.inventory_names(), diags);
@@ -85,7 +90,7 @@ impl Settings {
     pub fn validate_names(&self, runbooks: &[Entry], diags: &Diagnostics) {
         for named in self.runbooks.iter().flatten() {
             let found = project::find(named.value.as_ref(), ".yaml");
-            if !found.is_dir() && !text::is_file(&found) {
+            if !found.is_dir() && !text::is_file(&found) && of_area(named.value.as_ref()).is_none() {
                 let error = Diagnostic::error("no-runbook", named.span, format!("no runbook `{}`", named.value));
                 diags.push(error.help("list them with `refloat runbooks`"));
             }

@@ -27,3 +27,11 @@ pub fn start_path(runbook: &str, inventory: &str, params: &IndexMap<String, Stri
     }
     format!("{}?{}#start", runbook_path(runbook), query.finish())
 }
+
+/// The page of a cluster.
+pub fn cluster_path(inventory: &str, survey: &str) -> String {
+    format!(
+        "/cluster?{}",
+        Serializer::new(String::new()).extend_pairs([("inventory", inventory), ("survey", survey)]).finish()
+    )
+}

@@ -44,6 +44,9 @@ pub struct ApprovalView {
     pub earlier: IndexMap<String, String>,
     /// The votes so far, with time and reason.
     pub votes: Vec<String>,
+    /// Whether only a rule of the server asks, and not the runbook.
+    #[serde(default)]
+    pub by_rule: bool,
     /// The number of missing approvals.
     pub missing: usize,
     /// Why the reader cannot approve.

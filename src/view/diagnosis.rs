@@ -5,7 +5,7 @@ use serde::Serialize;
 use serde_json::{Map, Value};
 
 use super::mark::Mark;
-use crate::base::health::Health;
+use crate::base::health::{Health, service};
 
 /// The findings of all surveys, with recommendations.
 #[derive(Debug, Serialize)]
@@ -65,7 +65,7 @@ pub struct Findings {
 impl Findings {
     /// The name of its service: `consul` for `consul/survey`.
     pub fn service(&self) -> &str {
-        self.survey.strip_suffix("/survey").unwrap_or(&self.survey)
+        service(&self.survey)
     }
 
     /// Whether the survey has found out nothing at all.

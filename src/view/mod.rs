@@ -25,7 +25,7 @@ use serde_json::Value;
 
 use crate::base::span::Span;
 
-pub use address::{EMPTY_FIELD, PARAM_FIELD, runbook_path, start_path};
+pub use address::{EMPTY_FIELD, PARAM_FIELD, cluster_path, runbook_path, start_path};
 pub use approval::{ApprovalView, PendingApproval};
 pub use chain::Because;
 pub use diagnosis::{Cause, CommandLine, DiagnosisView, DutyView, FailedRun, Findings, Recommendation};
@@ -328,7 +328,11 @@ impl BlastRadius {
             let steps: Vec<&str> = self.for_good_words.iter().map(String::as_str).collect();
             words.push(format!("Cannot be undone: {}.", steps.join("; ")));
         } else if !self.for_good_words.is_empty() {
-            words.push("Some changes cannot be undone.".to_owned());
+            let is_final = !self.no_return_words.is_empty();
+            words.push(
+                if is_final { "Some changes cannot be undone." } else { "An undo leaves some steps as they are." }
+                    .to_owned(),
+            );
         }
         if !self.no_return_words.is_empty() {
             let points = self.no_return_words.join("; or ");

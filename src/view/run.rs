@@ -54,6 +54,9 @@ pub struct RunView {
     /// When it began.
     #[schemars(with = "i64")]
     pub started: Timestamp,
+    /// Whether it has duties to finish. A refused run has none, whatever it had put off.
+    #[serde(skip)]
+    pub owes: bool,
     /// From its start to the recovery, in milliseconds, without later duties; none: it recovered nothing.
     pub recovery_millis: Option<u64>,
     /// Its key figures.
@@ -334,7 +337,7 @@ impl RunView {
             .map(|answer| (answer.name, [answer.words.clone()].into_iter().chain(answer.why.clone()).collect()));
         let lists: [(_, Vec<String>); 5] = [
             ("may have run", of(HostState::MayHaveRun)),
-            ("open duties", of(HostState::Duty)),
+            ("open duties", if self.owes { of(HostState::Duty) } else { Vec::new() }),
             ("kept", self.kept.clone()),
             (
                 "outputs",

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::api::{ASKS, QUICK, answer_question, runbook};
 use super::server::{Server, Team, token};
-use crate::support::tier;
+use crate::support::{diagnosis, tier};
 
 /// Each has one role in all areas, but dora has all roles in another area.
 const ANYBODY: &[&str] = &["vera", "chris", "april", "ruth", "dora"];
@@ -56,7 +56,12 @@ fn scene() -> (Team, Server, Vec<Case>) {
         &format!("{}  gone: {{ connect: {{ via: exec, command: ['false'] }} }}\n", team.read("inventory.yaml")),
     );
     runbook(&team, "web/owes", &QUICK.replace("hosts: web", "hosts: gone, reach: later"));
+    diagnosis::write_runbooks(&team);
     let server = team.serve(&[]);
+    server
+        .post("chris", "/alerts", &json!({ "alerts": [{ "labels": { "refloat_area": "wbe" } }] }))
+        .refused(404, "wbe");
+    let board = server.wait_for("/board", |board| board["clusters"][0].is_object());
     let [done, failed, changed, owes, closes] =
         ["web/quick", "web/fails", "web/changes", "web/owes", "web/owes"].map(|name| {
             let run = server.start_run("ruth", name);
@@ -108,6 +113,8 @@ fn scene() -> (Team, Server, Vec<Case>) {
         post("/alerts", "", alerts.clone(), CHECK),
         Case { method: "PUT", ..post("/alerts", "", alerts, CHECK) },
         post("/runs/{id}/dismiss", &failed, json!({}), RUN),
+        post("/mutes", "", json!({ "survey": "web/survey", "duration": "1h", "reason": "new disks" }), RUN),
+        post("/dismissals", "", json!({ "id": board["alarms"][0]["id"] }), RUN),
         post("/drills", "", subject.clone(), CHECK),
         post("/plans", "", subject.clone(), RUN),
         post("/runs", "", json!({ "subject": subject, "plan": plan["plan"] }), RUN),

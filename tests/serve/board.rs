@@ -82,16 +82,17 @@ fn alert_leads_to_the_filled_in_form() {
     );
     let board = idle(server);
     assert_eq!(servers[1].post("chris", "/alerts", &firing).json()["jobs"], json!([]));
-    assert_eq!(team.read("reads"), "read\n");
+    assert_eq!(server.get("vera", "/runs?runbook=web/start").json()["runs"].as_array().map(Vec::len), Some(1));
     assert!(!team.path("started").exists(), "no alert starts a recovery");
     assert_eq!(board["findings"][0]["found"]["recoveries"][0]["params"], json!({ "stopped": "web-2" }), "{board}");
 
     let path = "/runbooks/web/start?inventory=default&param.stopped=web-2";
-    let text = texts.recv_timeout(Duration::from_mins(1)).expect("a message");
+    let mut texts = std::iter::from_fn(|| texts.recv_timeout(Duration::from_mins(1)).ok());
+    let text = texts.find(|text| text.contains("Outage")).expect("a message");
     assert!(text.contains(&format!("{}{path}#start", server.url)), "{text}");
     let shown = page(server, "ruth", "/");
     assert!(shown.contains(&path.replace('&', "&amp;")) && shown.contains("<td>no</td>"), "{shown}");
-    assert!(shown.find("&lt;Down&gt;.").expect("the summary") < shown.find("Not ready").expect("the figures"));
+    assert!(shown.find("&lt;Down&gt;.").expect("the summary") < shown.find("Last check").expect("the runbooks"));
     assert!(!page(server, "vera", "/").contains("param.stopped"), "she may not start it");
     let form = page(server, "ruth", path);
     assert!(form.contains(r#"value="web-2" checked>"#) && form.contains(r#"value="web-1">"#), "{form}");

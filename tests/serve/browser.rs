@@ -1,7 +1,7 @@
 //! The pages of `refloat serve`. Each test is a scene of `pages.js`; `e2e::recovery::incident` has a whole incident.
 
 use crate::support::TestEnv;
-use crate::support::browser::Browser;
+use crate::support::browser::{Browser, publish};
 
 fn play(scene: &str) {
     let Some(browser) = Browser::find() else { return };
@@ -32,4 +32,10 @@ fn typed_text_is_not_lost() {
 #[test]
 fn hostile_texts_stay_text_on_every_page() {
     play("hostile");
+}
+
+#[test]
+fn trouble_among_twenty_clusters_is_on_the_first_screen() {
+    play("clusters");
+    publish("clusters.png");
 }

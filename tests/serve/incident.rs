@@ -273,3 +273,58 @@ fn restore_in_another_folder_keeps_duties() {
         .json();
     assert_eq!(idle(&server)["duties"], json!([]));
 }
+
+#[test]
+fn default_param_repairs_a_failure_without_it() {
+    let team = Team::new("");
+    runbook(&team, "web/fix", "{ id: it, hosts: web-1, run: 'test -e ~/{{params.db}}', undo: none, why: a test }");
+    team.write(
+        "runbooks/web/fix.yaml",
+        &(team.read("runbooks/web/fix.yaml") + "params: { db: { type: string, default: a } }"),
+    );
+    let server = team.serve(&[]);
+    let run = server.start_run("ruth", "web/fix");
+    assert_eq!(idle(&server)["attention"][0]["run"]["run"], run);
+    team.write("web-1/a", "");
+    team.ends(0, "run web/fix -i inventory.yaml -p db=a");
+    assert_eq!(idle(&server)["attention"], json!([]));
+}
+
+#[test]
+fn refused_run_offers_no_duty() {
+    let team = Team::new("");
+    add_dead_host(&team);
+    let fence = QUICK.replace("hosts: web", "hosts: gone, reach: later");
+    runbook(&team, "web/owes", &format!("{fence}, {{ id: safe, hosts: web-1, require: {{ command: 'false' }} }}"));
+    let server = team.serve(&[]);
+    let run = server.start_run("ruth", "web/owes");
+    let refused = server.wait_for(&format!("/runs/{run}"), |run| run["summary"]["state"] == "refused");
+    assert_eq!(refused["summary"]["duties"][0]["host"], "gone");
+    for path in [&format!("/runs/{run}"), "/history"] {
+        let shown = page(&server, "ruth", path);
+        assert!(!shown.contains("Carry out") && !shown.contains("open dut"), "{shown}");
+    }
+}
+
+#[test]
+fn export_warns_of_a_password() {
+    let team = Team::new("");
+    runbook(&team, "web/url", "{ id: it, hosts: web-1, run: 'echo {{params.url}}', undo: none, why: a test }");
+    team.write("runbooks/web/url.yaml", &(team.read("runbooks/web/url.yaml") + "params: { url: { type: string } }"));
+    for line in ["run web/url -i inventory.yaml -v -p url=postgres://shop:Ab3/xY9zQ7@db/shop", "report --format json"] {
+        assert!(!team.ends(0, line).all().contains("xY9zQ7"), "{line}");
+    }
+    assert!(team.ends(0, "runs --export @1 file").all().contains("has the password of a URL"));
+}
+
+#[test]
+fn failed_rehearsal_raises_no_alert() {
+    let (mut inbox, team, _silent) = Inbox::with_team("");
+    diagnosis::write_runbooks(&team);
+    let steps = "  - { id: safe, require: { that: len(targets.lost) == 0 } }
+  - { id: next, hosts: web-1, gather: { it: { command: 'false' } } }\n  - { id: agree";
+    team.write("runbooks/web/force.yaml", &team.read("runbooks/web/force.yaml").replace("  - { id: agree", steps));
+    diagnosis::found(&team, &json!({ "state": "degraded", "summary": "One is stopped.", "stopped": ["web-1"] }));
+    team.ends(1, "check web/force web/start -i inventory.yaml --config serve.yaml");
+    assert_eq!(inbox.about("").iter().map(|one| &one["topics"][0]).collect::<Vec<_>>(), ["degraded"]);
+}

@@ -5,6 +5,7 @@ mod api;
 mod api_routes;
 mod board;
 mod browser;
+mod clusters;
 mod follow_ups;
 mod gates;
 mod incident;

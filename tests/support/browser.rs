@@ -79,6 +79,7 @@ fn install() -> Result<(), String> {
 fn succeed(command: &mut Command) -> Result<(), String> {
     let output = command.output().map_err(|error| error.to_string())?;
     if output.status.success() {
+        print!("{}", String::from_utf8_lossy(&output.stdout));
         Ok(())
     } else {
         Err(String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned())

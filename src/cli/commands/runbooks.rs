@@ -58,11 +58,7 @@ pub fn run(args: &RunbooksArgs, common: &Common) -> Result<Exit, Exit> {
 /// The names of the surveys, and of the runbooks that go with one.
 fn inner(all: &[Listed]) -> HashSet<String> {
     let surveys = all.iter().flat_map(|one| &one.book).flat_map(|book| &book.diagnose).map(|it| &it.survey.value);
-    let areas = surveys.clone().filter_map(|name| name.strip_suffix("/survey"));
-    areas
-        .flat_map(|area| ["members", "server", "proof"].map(|name| format!("{area}/{name}")))
-        .chain(surveys.cloned())
-        .collect()
+    all.iter().map(Listed::name).filter(|name| surveys.clone().any(|survey| project::is_inner(name, survey))).collect()
 }
 
 fn list(with_inner: bool, common: &Common) -> Exit {

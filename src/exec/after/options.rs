@@ -67,7 +67,7 @@ pub struct UnknownStep {
 impl Options {
     /// Without its plan, a run has nothing to skip or undo.
     pub fn of(plan: Option<&Plan>, state: &RunState) -> Self {
-        let duties = !state.was_undone() && (state.open_duties().next().is_some() || state.unproved().is_some());
+        let duties = !state.was_undone() && (state.owed_duties().next().is_some() || state.unproved().is_some());
         let mut options = Self { duties, ..Self::default() };
         let unknown = unknown(state);
         let is_done = state.recovery().is_some() && unknown.is_empty();

@@ -25,7 +25,7 @@ use crate::exec::walk::progress::Loops;
 use crate::exec::walk::skip::Skips;
 use crate::journal::RunLog;
 use crate::plan::Plan;
-use crate::runbook::{Approvers, Step};
+use crate::runbook::{Approvers, Body, Step};
 use crate::template::Value;
 use crate::view::ApprovalView;
 
@@ -257,6 +257,7 @@ impl Poll<'_> {
             losses: Some(briefing.losses.clone()),
             earlier: briefing.earlier.clone(),
             votes: votes.map(|(at, vote)| format!("{} {}: {}", at.rfc3339(), vote.words(), vote.reason)).collect(),
+            by_rule: !matches!(step.body, Body::Gate(_)) && self.request.answer.is_none(),
             missing: self.missing(state),
             cannot_approve: self.cannot_approve(state, reader).map(|why| why.to_string()),
         }

@@ -143,7 +143,10 @@ impl Gates<'_> {
             step: step.path.clone(),
             kind: QuestionKind::Gate,
             values: serde_json::json!(blast.changes.hosts),
-            message: format!("The run is about to change hosts.\n{}", self.consequences(&blast).join("\n")),
+            message: format!(
+                "A rule of the server requires an approval before the first change.\n{}",
+                self.consequences(&blast).join("\n")
+            ),
             expects: Expects::Deed,
         };
         let asked = question.stored(&at.pass, self.log.redactor());

@@ -71,6 +71,7 @@ fn key(name: LockName<'_>) -> String {
     match name {
         LockName::Runbook(name) => format!("runbook {}", Digest::of(name)),
         LockName::Notify(key) => format!("notify {key}"),
+        LockName::Survey(id) => format!("survey {id}"),
         LockName::Prune => "the prune".to_owned(),
     }
 }

@@ -114,7 +114,7 @@ impl RunningDrill<'_> {
         self.break_first(first).await?;
         let surprised = !later.is_empty();
         self.outcome.broken = Some(self.dry_run(&recover, Dry { now: true, ..Dry::default() }).await?);
-        let ran = self.recover(recover, later, answers).await?;
+        let ran = Box::pin(self.recover(recover, later, answers)).await?;
         let well_done = ran.closed.verdict == Verdict::Recovered;
         self.judge(&expect, &ran, surprised);
         let verified = self.steps(Part::Verify, verify, Arc::new(Idle)).await?;

@@ -4,7 +4,7 @@ use maud::{Markup, html};
 
 use super::parts::{badge, folded, pairs, section, text, timed, tone};
 use crate::base::clock::Timestamp;
-use crate::view::{EventView, HostState, Mark, Named, RunKind, RunView};
+use crate::view::{EventView, Mark, Named, RunKind, RunView};
 
 /// The run's title, runbook and start time.
 pub fn heading(view: &RunView) -> Markup {
@@ -24,7 +24,7 @@ pub fn heading(view: &RunView) -> Markup {
 /// The verdict, the key figures and the remaining work.
 pub fn summary(view: &RunView) -> Markup {
     let aftermath = view.aftermath();
-    let owes = view.hosts.iter().any(|row| row.state == HostState::Duty && row.outcome == "open");
+    let owes = view.owes;
     let (mark, ending) = match view.mark {
         Mark::Good if owes => (Mark::Doubt, format!("{}, but duties are open", view.ending())),
         mark => (mark, view.ending()),

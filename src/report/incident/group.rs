@@ -4,7 +4,7 @@ use std::collections::HashSet;
 use std::time::Duration;
 
 use crate::base::clock::Timestamp;
-use crate::base::health::Health;
+use crate::base::health::{Health, service};
 use crate::journal::{Listed, PastDiagnosis, places};
 
 /// The time without news after which new trouble is a new incident.
@@ -134,8 +134,4 @@ impl Incident {
         all.sort_by_key(|outage| outage.found);
         all
     }
-}
-
-pub(super) fn service(survey: &str) -> &str {
-    survey.strip_suffix("/survey").unwrap_or(survey)
 }

@@ -8,13 +8,12 @@ use indexmap::IndexSet;
 use super::events::verdict_mark;
 use super::style::between;
 use crate::base::clock::{Timestamp, millis};
-use crate::base::health::Health;
+use crate::base::health::{Health, service};
 use crate::base::ids::RunId;
 use crate::event::{Event, EventKind, Mode, Note, Resumed};
 use crate::journal::{Filter, Journal, JournalError, Listed, PastDiagnosis, places};
 use crate::view::{IncidentEvent, IncidentView, Mark, OutageView};
 
-use group::service;
 pub use group::{Entry, Incident, Outage};
 pub use layout::{html, markdown, text};
 

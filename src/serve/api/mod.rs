@@ -40,6 +40,8 @@ fn table() -> Vec<Route> {
         Route::post("/diagnoses", "Start a diagnosis", work::diagnose),
         Route::post("/alerts", "Receive alerts", work::alerts),
         Route::put("/alerts", "Receive alerts from Grafana", work::alerts),
+        Route::post("/mutes", "Mute a cluster", work::mute),
+        Route::post("/dismissals", "Dismiss an alert or an alarm", work::dismiss_entry),
         Route::post("/drills", "Start a drill", work::drill),
         Route::post("/plans", "Plan a run", work::plan),
         Route::post("/runs", "Start a run", work::start),

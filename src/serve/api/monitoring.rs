@@ -11,12 +11,14 @@ use axum::response::{IntoResponse as _, Response};
 use indexmap::IndexMap;
 
 use super::route::refusal;
+use crate::base::health::Health;
 use crate::journal::{Filter, Listed};
 use crate::report::Gauges;
 use crate::serve::app::App;
 use crate::serve::caller::Caller;
 use crate::serve::jobs::JobState;
 use crate::serve::problem::Problem;
+use crate::serve::team::{AlarmKind, Board};
 
 const HEALTH_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -46,6 +48,8 @@ async fn gauges(app: &App, caller: &Caller) -> Result<Gauges, Problem> {
         gauges.runs(&row.runbook, &row.inventory, &[], &settlements);
     }
     gauges.health(board.findings.iter().map(|one| (one.inventory.as_str(), &one.found)));
+    add_clusters(&mut gauges, &board);
+    add_alarms(&mut gauges, app, &board);
     // also those of a runbook that is gone
     let mut by_subject: IndexMap<_, Vec<&Listed>> = IndexMap::new();
     for run in &runs {
@@ -74,4 +78,39 @@ async fn gauges(app: &App, caller: &Caller) -> Result<Gauges, Problem> {
     let low = ("refloat_store_low_on_space", "Whether the server warns that the journal is running out of room.");
     gauges.set(low, &[], &u8::from(app.shortage().is_some()));
     Ok(gauges)
+}
+
+fn add_clusters(gauges: &mut Gauges, board: &Board) {
+    for one in &board.clusters {
+        let [survey, inventory] = [("survey", one.survey.as_str()), ("inventory", one.inventory.as_str())];
+        for state in Health::ALL {
+            let is = u8::from(one.state().filter(|_| !one.outdated).unwrap_or(Health::Unknown) == state);
+            gauges.set(
+                ("refloat_cluster_state", "The state of the cluster."),
+                &[survey, inventory, ("state", state.word())],
+                &is,
+            );
+        }
+        gauges.set(
+            ("refloat_cluster_muted", "Whether the cluster is muted."),
+            &[survey, inventory],
+            &u8::from(one.mute.is_some()),
+        );
+        if let Some(read) = one.read {
+            let gauge = ("refloat_cluster_last_read_timestamp_seconds", "When the last survey began.");
+            gauges.set(gauge, &[survey, inventory], &read.as_second());
+        }
+    }
+}
+
+fn add_alarms(gauges: &mut Gauges, app: &App, board: &Board) {
+    for (kind, word) in AlarmKind::ALL {
+        let count = board.alarms.iter().filter(|one| one.kind == kind).count();
+        gauges.set(("refloat_alarms", "Reasons why an outage could go unnoticed."), &[("kind", word)], &count);
+    }
+    let Some(notifier) = app.channels.current() else { return };
+    for name in notifier.names() {
+        let fails = u8::from(board.alarms.iter().any(|one| one.about.channel.as_deref() == Some(name)));
+        gauges.set(("refloat_channel_failing", "Whether the channel misses messages."), &[("channel", name)], &fails);
+    }
 }

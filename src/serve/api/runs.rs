@@ -71,6 +71,8 @@ impl RunFilter {
 pub struct RunQuery {
     #[serde(flatten)]
     filter: RunFilter,
+    /// Only runs on the inventory with this name.
+    inventory: Option<String>,
     /// Only runs with open duties.
     #[serde(default)]
     duties: bool,
@@ -89,7 +91,10 @@ pub struct RunPage {
 pub async fn list(call: Call, query: RunQuery) -> Result<RunPage, Problem> {
     let (Call { app, caller, .. }, limit) = (call, query.limit.get()?);
     let filter = Filter { limit: Some(limit + 1), ..query.filter.resolve()? };
-    let mut runs = if query.duties { app.owing(&caller, filter).await? } else { app.runs(&caller, filter).await? };
+    let on = query.inventory.as_deref();
+    let mut runs =
+        if query.duties { app.owing(&caller, filter).await? } else { app.runs_on(&caller, filter, on).await? };
+    runs.retain(|run| on.is_none() || app.scope(run).inventory() == on);
     let next = (runs.len() > limit).then(|| runs[limit - 1].run.to_string());
     runs.truncate(limit);
     Ok(RunPage { runs, next })

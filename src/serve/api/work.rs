@@ -7,7 +7,9 @@ use super::paging::Limit;
 use super::route::{Call, Nothing};
 use crate::serve::jobs::Job;
 use crate::serve::problem::Problem;
-use crate::serve::team::{Act, Board, NewCheck, NewDiagnosis, NewRun, Notification, RunbookDetails, Subject};
+use crate::serve::team::{
+    Act, Board, Cluster, NewCheck, NewDiagnosis, NewMute, NewRun, Notification, RunbookDetails, Subject,
+};
 use crate::view::PlanView;
 
 pub async fn board(call: Call, _: Nothing) -> Result<Board, Problem> {
@@ -48,6 +50,24 @@ pub async fn alerts(call: Call, notification: Notification) -> Result<AlertJobs,
 pub async fn dismiss(call: Call, _: Nothing) -> Result<Board, Problem> {
     call.app.dismiss(&call.caller, &call.id).await?;
     call.app.board(&call.caller).await
+}
+
+/// An entry of the board to dismiss.
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewDismissal {
+    /// That of an alert, an alarm, or a cluster whose survey no longer applies.
+    id: String,
+}
+
+/// Answers with the board.
+pub async fn dismiss_entry(call: Call, new: NewDismissal) -> Result<Board, Problem> {
+    call.app.dismiss_entry(&call.caller, &new.id).await?;
+    call.app.board(&call.caller).await
+}
+
+pub async fn mute(call: Call, new: NewMute) -> Result<Cluster, Problem> {
+    call.app.mute(&call.caller, new).await
 }
 
 /// A drill to start.

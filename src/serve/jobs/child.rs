@@ -10,6 +10,7 @@ use std::time::Duration;
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncBufReadExt as _, BufReader};
+use tokio::time::timeout;
 
 use super::decide::End;
 use super::job::{Lane, Work};
@@ -26,12 +27,17 @@ use crate::serve::channels::Channels;
 use crate::serve::folder::Folder;
 use crate::serve::problem::Problem;
 use crate::serve::reload::LiveSettings;
+use crate::serve::watch::SURVEY_TIMEOUT;
+use crate::text::Dur;
 
 /// The most errors of a process that its job keeps.
 const ERRORS: usize = 10;
 
+/// The wait for the errors of a process that has ended. A program that it started may keep the pipe open.
+const LAST_WORDS: Duration = Duration::from_secs(5);
+
 /// The details of a job that its process gets in addition to the command line.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Default, Serialize, Deserialize)]
 pub struct Assignment {
     /// The name of the job in the journal.
     pub label: String,
@@ -53,6 +59,16 @@ pub struct Assignment {
     /// The rules of approval for a new run.
     #[serde(default)]
     pub approvers: Vec<Required>,
+    pub errand: Option<Errand>,
+}
+
+/// A part of a check that a server needs often. It is no job, and leaves no run in the journal.
+#[derive(Debug, Serialize, Deserialize)]
+pub enum Errand {
+    /// Prints what applies to the inventory, and touches no host.
+    List,
+    /// Runs this survey, and stores its reading.
+    Survey(String),
 }
 
 impl Assignment {
@@ -134,11 +150,49 @@ impl Launcher {
         if operands.is_empty() {
             return Err(Problem::not_found("this server no longer has these runbooks"));
         }
+        Ok(self.command_line(verb, options, operands))
+    }
+
+    fn command_line(&self, verb: &str, mut options: Vec<String>, operands: Vec<PathBuf>) -> Vec<OsString> {
         if let Some(file) = self.settings.become_pass_file.as_ref().filter(|_| verb != "drill") {
             options.push(format!("--become-pass-file={file}"));
         }
         let words = [verb.to_owned()].into_iter().chain(options).chain(["--".to_owned()]);
-        Ok(words.map(OsString::from).chain(operands.into_iter().map(OsString::from)).collect())
+        words.map(OsString::from).chain(operands.into_iter().map(OsString::from)).collect()
+    }
+
+    fn command(&self, arguments: Vec<OsString>, by: &str, assignment: &Assignment) -> tokio::process::Command {
+        let mut command = process::piped(process::THIS_PROGRAM);
+        command.arg0("refloat").args(arguments).envs(self.variables.clone()).env("REFLOAT_SERVED_FOR", by);
+        command
+            .env(Assignment::VARIABLE, serde_json::json!(assignment).to_string())
+            .env("NO_COLOR", "1")
+            .kill_on_drop(false);
+        command
+    }
+
+    /// Runs an errand to its end, and returns its output.
+    pub(super) async fn errand(
+        &self,
+        errand: Errand,
+        inventory: &str,
+        files: Vec<PathBuf>,
+    ) -> Result<Vec<u8>, Problem> {
+        let label = format!("the watch of {inventory}");
+        let arguments = self.command_line("check", self.subject(inventory, &IndexMap::new())?, files);
+        let assignment = Assignment { label: label.clone(), errand: Some(errand), ..Assignment::default() };
+        let failed = |error: io::Error| Problem::unavailable(format!("cannot run its process: {error}"));
+        let mut child = self.command(arguments, "refloat serve", &assignment).spawn().map_err(failed)?;
+        let (_lifeline, errors) = (child.stdin.take(), task::spawn_owned(errors(child.stderr.take(), label)));
+        let late = |_| Problem::unavailable(format!("it took more than {}", Dur(SURVEY_TIMEOUT)));
+        let output = timeout(SURVEY_TIMEOUT, child.wait_with_output()).await.map_err(late)?.map_err(failed)?;
+        if output.status.success() {
+            return Ok(output.stdout);
+        }
+        let error = timeout(LAST_WORDS, errors).await.ok().and_then(Result::ok).flatten();
+        Err(Problem::conflict(
+            error.map_or_else(|| format!("its process ended ({})", output.status), |error| error.text),
+        ))
     }
 
     fn subject(&self, inventory: &str, params: &IndexMap<String, String>) -> Result<Vec<String>, Problem> {
@@ -178,15 +232,13 @@ impl Launcher {
             diagnosis,
             server,
             channels,
+            errand: None,
             approvers: match &job.work {
                 Work::Run { inventory, .. } => self.logins.current().approvers(inventory),
                 _ => Vec::new(),
             },
         };
-        let mut command = process::piped(process::THIS_PROGRAM);
-        command.arg0("refloat").args(arguments).envs(self.variables.clone()).env("REFLOAT_SERVED_FOR", &job.by);
-        command.env(Assignment::VARIABLE, serde_json::to_string(&assignment)?).env("NO_COLOR", "1");
-        let mut child = command.stdout(Stdio::null()).kill_on_drop(false).spawn()?;
+        let mut child = self.command(arguments, &job.by, &assignment).stdout(Stdio::null()).spawn()?;
         let (lifeline, stderr) = (child.stdin.take(), child.stderr.take());
         let errors = task::spawn(errors(stderr, job.label()));
         tokio::select! {
@@ -197,8 +249,7 @@ impl Launcher {
         let Some(exit) = status.code() else {
             return Ok(End::error(Code::ControllerError, format!("its process was killed ({status})")));
         };
-        // a program that it started may keep the pipe open
-        let errors = tokio::time::timeout(Duration::from_secs(5), errors).await.ok().and_then(Result::ok);
+        let errors = timeout(LAST_WORDS, errors).await.ok().and_then(Result::ok);
         Ok(End { exit: exit.try_into().ok(), error: errors.flatten().filter(|_| exit != 0) })
     }
 }

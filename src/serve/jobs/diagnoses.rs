@@ -2,7 +2,7 @@
 //!
 //! The controllers share a document for each inventory and set of runbooks. The controller that swaps it queues the job.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 
 use jiff::{SignedDuration, Timestamp};
 use schemars::JsonSchema;
@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::job::{Job, JobState, Work, now};
+use super::moved::DIAGNOSES;
 use super::records::{Record, Records};
 use crate::base::digest::Digest;
 use crate::base::ids::RunId;
@@ -32,13 +33,21 @@ const UNSTORED: SignedDuration = SignedDuration::from_mins(10);
 const RETRY_AFTER: SignedDuration = SignedDuration::from_mins(5);
 
 /// An alert counts as firing for so long after it was last sent. Alertmanager and Grafana repeat theirs every 4 hours.
-const FIRES_FOR: SignedDuration = SignedDuration::from_hours(5);
+pub const FIRES_FOR: SignedDuration = SignedDuration::from_hours(5);
 
-const KIND: &str = "diagnosis";
+/// The last request for a diagnosis.
+pub struct Asked {
+    pub inventory: String,
+    pub runbooks: Vec<String>,
+    pub at: Timestamp,
+    pub firing: Option<FiringAlerts>,
+}
 
 /// Alerts that have not been resolved.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct FiringAlerts {
+    /// The ID for a dismissal.
+    pub id: String,
     pub inventory: String,
     /// The runbooks that diagnose them.
     pub runbooks: Vec<String>,
@@ -67,6 +76,8 @@ pub struct Wanted {
 pub struct Signal {
     /// Stable across repetitions.
     pub id: String,
+    /// The same for all alerts with its labels, whenever they began.
+    pub series: String,
     pub firing: bool,
     /// The time it began or ended, by its sender's clock.
     pub since: Option<Timestamp>,
@@ -78,6 +89,9 @@ struct State {
     last: Option<Job>,
     /// Whether each alert was firing when last received, and the time of that.
     alerts: BTreeMap<String, (bool, Timestamp)>,
+    /// The series of each firing alert. An end may name another start than the alert did.
+    #[serde(default)]
+    series: BTreeMap<String, String>,
     /// The last alerts that fired, in a few words.
     #[serde(default)]
     cause: Option<String>,
@@ -114,15 +128,17 @@ impl State {
         last.state == JobState::Ended && is_unexplained && now.duration_since(last.queued) >= RETRY_AFTER
     }
 
-    fn firing(self, now: Timestamp) -> Option<FiringAlerts> {
-        let Work::Diagnose { runbooks, inventory, .. } = self.last?.work else { return None };
-        let received = self.alerts.into_values().filter(|(firing, _)| *firing).map(|(_, at)| at).max()?;
-        (now.duration_since(received) < FIRES_FOR).then_some(FiringAlerts {
-            inventory,
-            runbooks,
+    fn asked(self, id: String, now: Timestamp) -> Option<Asked> {
+        let Job { work: Work::Diagnose { runbooks, inventory, .. }, queued, .. } = self.last? else { return None };
+        let received = self.alerts.into_values().filter(|(firing, _)| *firing).map(|(_, at)| at).max();
+        let firing = received.filter(|at| now.duration_since(*at) < FIRES_FOR).map(|received| FiringAlerts {
+            id,
+            inventory: inventory.clone(),
+            runbooks: runbooks.clone(),
             cause: self.cause,
             received,
-        })
+        });
+        Some(Asked { inventory, runbooks, at: queued, firing })
     }
 
     fn hear(&mut self, alerts: &[Signal], now: Timestamp) {
@@ -130,14 +146,20 @@ impl State {
         if self.alerts.len() > REMEMBERED {
             self.alerts.retain(|_, (firing, _)| *firing);
         }
+        let ended: HashSet<&String> = alerts.iter().filter(|alert| !alert.firing).map(|alert| &alert.series).collect();
+        self.alerts.extend(
+            self.series.iter().filter(|(_, own)| ended.contains(own)).map(|(id, _)| (id.clone(), (false, now))),
+        );
         self.alerts.extend(alerts.iter().map(|alert| (alert.id.clone(), (alert.firing, now))));
+        self.series.extend(alerts.iter().map(|alert| (alert.id.clone(), alert.series.clone())));
+        self.series.retain(|id, _| self.alerts.get(id).is_some_and(|(firing, _)| *firing));
     }
 }
 
 /// Returns the job that covers the request, or `None` if its alerts are already known.
 pub(super) async fn queue(records: &Records, wanted: &Wanted) -> Result<Option<Job>, JournalError> {
     let Wanted { runbooks, inventory, cause, by, .. } = wanted;
-    let kind = records.kind(KIND);
+    let kind = records.kind(DIAGNOSES);
     let key = Digest::of_parts([inventory].into_iter().chain(runbooks).map(String::as_str)).to_string();
     loop {
         let stored = records.journal.get(&kind, &key).await?;
@@ -174,9 +196,13 @@ pub(super) async fn queue(records: &Records, wanted: &Wanted) -> Result<Option<J
     }
 }
 
-pub(super) async fn firing(records: &Records) -> Result<Vec<FiringAlerts>, JournalError> {
-    let all = records.journal.documents(&records.kind(KIND)).await?.into_iter();
-    Ok(all.filter_map(|(_, json)| serde_json::from_value::<State>(json).ok()?.firing(now())).collect())
+pub(super) async fn asked(records: &Records) -> Result<Vec<Asked>, JournalError> {
+    let all = records.journal.documents(&records.kind(DIAGNOSES)).await?.into_iter();
+    Ok(all.filter_map(|(id, json)| serde_json::from_value::<State>(json).ok()?.asked(id, now())).collect())
+}
+
+pub(super) async fn dismiss(records: &Records, id: &str) -> Result<(), JournalError> {
+    records.journal.remove(&records.kind(DIAGNOSES), id).await
 }
 
 /// Reloads a job of the document. Stores it if it is missing and recent.
@@ -193,17 +219,26 @@ pub(super) async fn after_run(records: &Records, folder: &Folder, run: &RunId) -
     let filter = Filter { run: Some(run.clone()), ..Filter::default() };
     let Some(run) = records.journal.list(&filter).await?.pop() else { return Ok(()) };
     let Some(inventory) = folder.inventory_name(&run.inventory) else { return Ok(()) };
+    again(records, folder, (&inventory, area(&run.runbook)), format!("{} has ended", run.runbook)).await
+}
+
+pub(super) async fn again(
+    records: &Records,
+    folder: &Folder,
+    (inventory, wanted): (&str, &str),
+    cause: String,
+) -> Result<(), Problem> {
     let all = last_checks::load(&records.journal, folder, now()).await?;
     let is_near = |check: &&LastCheck| {
-        let can_be_checked = check.entry.diagnoses || !check.entry.lacks_param;
-        check.inventory == inventory && area(&check.entry.name) == area(&run.runbook) && can_be_checked
+        let can_be_checked = check.entry.diagnoses() || !check.entry.lacks_param;
+        check.inventory == inventory && area(&check.entry.name) == wanted && can_be_checked
     };
     let near: Vec<&LastCheck> = all.iter().filter(is_near).filter(|check| check.row.is_some()).collect();
     if last_checks::show_trouble(&near) {
         let wanted = Wanted {
             runbooks: near.iter().map(|check| check.entry.name.clone()).collect(),
-            inventory,
-            cause: Some(format!("{} has ended", run.runbook)),
+            inventory: inventory.to_owned(),
+            cause: Some(cause),
             by: "refloat serve".to_owned(),
             alerts: Vec::new(),
             shows_trouble: true,
@@ -235,7 +270,7 @@ mod tests {
         let job = Job::new(Work::Drill { runbook: String::new() }, "");
         let minute = SignedDuration::from_mins(1);
         let (before, after) = (Some(job.queued - minute), Some(job.queued + minute));
-        let alert = |id: &str, firing, since| Signal { id: id.to_owned(), firing, since };
+        let alert = |id: &str, firing, since| Signal { id: id.to_owned(), series: id.to_owned(), firing, since };
         let mut state = State { last: Some(job), ..State::default() };
         state.hear(&[alert("told", true, before), alert("over", false, before)], now());
         state.alerts.insert("old".to_owned(), (true, now() - FORGOTTEN));

@@ -20,6 +20,7 @@ mod settings;
 mod standing;
 mod worker;
 
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -45,9 +46,10 @@ use records::{Record, Records};
 use schedule::{Schedules, failures};
 use worker::Worker;
 
-pub use child::{Assignment, ErrorLine, Launcher};
-pub use diagnoses::{FiringAlerts, Signal, Wanted};
+pub use child::{Assignment, Errand, ErrorLine, Launcher};
+pub use diagnoses::{Asked, FIRES_FOR, FiringAlerts, Signal, Wanted};
 pub use job::{Job, JobState, Work};
+pub use moved::{MUTES, SERVER_NOTE, STRAY_ALERTS};
 pub use records::open_runs;
 pub use settings::JobSettings;
 
@@ -196,8 +198,29 @@ impl Jobs {
         Ok(job)
     }
 
-    pub async fn firing_alerts(&self) -> Result<Vec<FiringAlerts>, Problem> {
-        Ok(diagnoses::firing(&self.worker.records).await?)
+    /// The last request for each diagnosis, with its alerts.
+    pub async fn asked(&self) -> Result<Vec<Asked>, Problem> {
+        Ok(diagnoses::asked(&self.worker.records).await?)
+    }
+
+    /// Takes the alerts of a diagnosis for resolved, until they are sent again.
+    pub async fn dismiss_alerts(&self, id: &str) -> Result<(), Problem> {
+        Ok(diagnoses::dismiss(&self.worker.records, id).await?)
+    }
+
+    /// Checks an area again if its checks show trouble.
+    pub async fn check_again(&self, inventory: &str, area: &str, cause: String) -> Result<(), Problem> {
+        diagnoses::again(&self.worker.records, &self.worker.launcher.folder, (inventory, area), cause).await
+    }
+
+    /// Runs an errand at once, beside all jobs. Returns its output.
+    pub async fn errand(&self, errand: Errand, inventory: &str, files: Vec<PathBuf>) -> Result<Vec<u8>, Problem> {
+        self.worker.launcher.errand(errand, inventory, files).await
+    }
+
+    /// The kind under which this project stores such documents.
+    pub fn kind(&self, what: &str) -> String {
+        self.worker.records.kind(what)
     }
 
     /// Ends a waiting job, or stops a check or drill, on any server. Returns a message for the user.

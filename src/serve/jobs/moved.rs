@@ -13,8 +13,15 @@ use crate::serve::folder::INVENTORY_NAME;
 /// By project, the identity of the journal that it last used.
 const SERVED: &str = "project journal";
 
+/// The kinds of the documents that move with a project.
+pub(super) const DIAGNOSES: &str = "diagnosis";
+pub const MUTES: &str = "mute";
+pub const SERVER_NOTE: &str = "server note";
+pub const STRAY_ALERTS: &str = "stray alert";
+
 /// Another project of the journal.
 struct Other {
+    project: String,
     /// Its names of inventories, by their sources.
     names: Vec<(String, Value)>,
     /// Whether its inventories are gone from this machine, and the journal serves no other.
@@ -48,11 +55,21 @@ pub(super) async fn adopt(journal: &Journal, project: &str) -> Result<(), Journa
             let is_gone = journal.location().store.is_none()
                 && !files.is_empty()
                 && files.iter().all(|file| matches!(Path::new(file).try_exists(), Ok(false)));
-            others.push(Other { names, is_gone, is_left_behind });
+            others.push(Other { project: kind[INVENTORY_NAME.len()..].to_owned(), names, is_gone, is_left_behind });
         }
-        for (sources, name) in former(others).into_iter().flat_map(|former| former.names) {
+        let Some(former) = former(others) else { return stamp(journal, project).await };
+        for what in [DIAGNOSES, MUTES, SERVER_NOTE, STRAY_ALERTS] {
+            for (key, document) in journal.documents(&format!("{what} {}", former.project)).await? {
+                journal.put(&format!("{what} {project}"), &key, &document).await?;
+            }
+        }
+        for (sources, name) in former.names {
             tracing::warn!("the project has moved: earlier runs on {sources} count as runs on the inventory {name}");
             journal.put(&own, &sources, &name).await?;
+            // after another move, there must be one former project again
+            if former.is_gone {
+                journal.remove(&format!("{INVENTORY_NAME}{}", former.project), &sources).await?;
+            }
         }
     }
     stamp(journal, project).await
@@ -75,6 +92,7 @@ mod tests {
     fn only_a_certain_predecessor_is_adopted() {
         let adopted = |all: &[(bool, bool)]| {
             let other = |(n, &(is_gone, is_left_behind))| Other {
+                project: String::new(),
                 names: vec![(String::new(), json!(n))],
                 is_gone,
                 is_left_behind,

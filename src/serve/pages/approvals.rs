@@ -8,16 +8,18 @@ use axum::response::{Redirect, Response};
 use maud::{Markup, html};
 
 use super::form::{Visit, hidden};
+use super::grid;
 use super::layout::{Page, post};
 use super::live::{self, Section};
 use super::parts::{self, empty, prose, risk, run_link, runbook_link};
 use super::plan::plan;
+use crate::base::clock::{Clock as _, SystemClock};
 use crate::base::words::count;
 use crate::report::html::{badge, text, timed};
 use crate::serve::caller::Caller;
 use crate::serve::problem::Problem;
 use crate::serve::team::NewVote;
-use crate::view::{ApprovalView, Mark, PendingApproval};
+use crate::view::{ApprovalView, Mark, PendingApproval, cluster_path};
 
 /// The facts that say where a run is, whose, and why.
 const PLACE: [&str; 3] = ["inventory", "run by", "reason"];
@@ -35,9 +37,30 @@ pub(super) async fn updates(visit: Visit) -> Response {
     live::poll(visit, Duration::from_secs(3), |visit| async move { waiting(&visit).await })
 }
 
-/// This page is not live: the question must not change under the reader's finger.
+/// Only the state of the cluster is live: the question must not change under the reader's finger.
 pub(super) async fn show(Path(run): Path<String>, visit: Visit) -> Result<Page, Page> {
     Ok(page(&visit, &run, "").await?)
+}
+
+pub(super) async fn state_updates(Path(run): Path<String>, visit: Visit) -> Response {
+    live::poll(visit, Duration::from_secs(3), move |visit| {
+        let run = run.clone();
+        async move { states(&visit, &run).await }
+    })
+}
+
+/// The present state of the clusters of a run, which may have changed since it asked.
+async fn states(Visit { app, caller, .. }: &Visit, id: &str) -> Result<Section, Problem> {
+    let clusters = app.clusters_of(caller, &app.run(caller, id).await?).await?;
+    let body = html! {
+        @for one in &clusters {
+            p {
+                a href=(cluster_path(&one.inventory, &one.survey)) { (text(&one.name())) } " "
+                (grid::state(one, SystemClock::default().now().into()))
+            }
+        }
+    };
+    Ok(Section::new("state", &body))
 }
 
 pub(super) async fn vote(Path(run): Path<String>, visit: Visit) -> Result<Redirect, Page> {
@@ -83,12 +106,13 @@ async fn waiting(visit: &Visit) -> Result<Section, Problem> {
     Ok(Section::new("approvals", &body))
 }
 
-async fn page(Visit { app, caller, .. }: &Visit, id: &str, reason: &str) -> Result<Page, Problem> {
-    let run = app.run(caller, id).await?;
+async fn page(visit @ Visit { app, caller, .. }: &Visit, id: &str, reason: &str) -> Result<Page, Problem> {
+    let (run, states) = (app.run(caller, id).await?, states(visit, id).await?);
     let body = match app.approval(caller, id).await {
         Ok(pending) => html! {
             p.meta { (runbook_link(&run.runbook)) " " (risk(&pending.plan.risk)) }
             h1 { "Approve this run?" }
+            (states)
             (decision(&pending, caller, reason))
             section.card { (details(&pending.gate)) }
             p { "Read the commands below, or " a href={ "/runs/" (id) } { "see the run so far" } "." }
@@ -96,13 +120,14 @@ async fn page(Visit { app, caller, .. }: &Visit, id: &str, reason: &str) -> Resu
         },
         Err(problem) if problem.status == StatusCode::CONFLICT => html! {
             h1 { "Nothing to approve" }
+            (states)
             p.meta { "This run does not wait for approval now. Its page shows who decided what." }
-            (parts::runs(std::slice::from_ref(&run), false))
+            (parts::runs(&app.folder, std::slice::from_ref(&run), false))
             @if !reason.is_empty() { p { "Your reason:" } pre { (text(reason)) } }
         },
         Err(problem) => return Err(problem),
     };
-    Ok(Page::new(&format!("Approval of {}", run.runbook), body))
+    Ok(Page::new(&format!("Approval of {}", run.runbook), body).live(format!("/live/approvals/{}", run.run)))
 }
 
 /// The briefing for an approver: the inventory, the loss, the changes, and the params that were given. `alone`: the page has
@@ -118,16 +143,17 @@ fn question(gate: &ApprovalView, alone: bool) -> Markup {
             }
         }
         div.losses id=[alone.then_some("losses")] {
-            h3 { "What may be lost" }
+            h3 { @if gate.by_rule { "Why you are asked" } @else { "What may be lost" } }
             p.lines { (prose(gate.own_words())) }
-            @for words in gate.losses.iter().flatten() { p.point { (prose(words)) } }
+            @for words in gate.losses.iter().flatten() { p.point[!gate.by_rule] { (prose(words)) } }
             @if gate.losses.as_ref().is_some_and(Vec::is_empty) { p.meta { "Every change after this gate can be undone." } }
         }
         dl.pairs.facts id=[alone.then_some("subject")] {
             // the params have a row of their own
             @if let Some(words) = gate.changes.last() { dt { "changes" } dd { (prose(words)) } }
             @if gate.params.iter().any(|param| is_given(&param)) { dt { "params" } dd { (params(gate.params.iter().filter(is_given))) } }
-            @for (name, words) in facts(&SUBJECT) { dt { (text(name)) } dd { code { (text(words)) } } }
+            // a rule asks about the whole run, and not about the first item of its first step
+            @for (name, words) in facts(&SUBJECT).filter(|(name, _)| !gate.by_rule || !["item", "batch"].contains(&name.as_str())) { dt { (text(name)) } dd { code { (text(words)) } } }
             @for (step, words) in &gate.earlier { dt { "earlier, at " (text(step)) } dd.lines { (prose(words)) } }
             @for vote in &gate.votes { dt { "vote" } dd { (timed(vote)) } }
         }

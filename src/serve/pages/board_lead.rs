@@ -1,22 +1,22 @@
-//! The top of the board: outages, open duties, and runs that need attention.
+//! The top of the board: alarms, clusters, outages, open duties, and runs that need attention.
 
 use indexmap::{IndexMap, IndexSet};
 use jiff::Timestamp;
 use maud::{Markup, html};
 
-use super::board::relative;
 use super::form::hidden;
+use super::grid::grid;
 use super::layout::post;
-use super::parts::{self, run_link};
-use crate::base::health::{Advised, Health};
+use super::parts::{self, age, prose, run_link};
+use crate::base::health::{Advised, Diagnosed, Health, area, service};
+use crate::base::words::count;
 use crate::journal::Listed;
-use crate::report::ago;
 use crate::report::html::{badge, section, text, tone};
 use crate::serve::app::App;
 use crate::serve::caller::{Caller, Role, Scope};
 use crate::serve::jobs::FiringAlerts;
-use crate::serve::team::{Awaited, Board, BoardRow, BoardRun, Finding};
-use crate::view::{Mark, Readiness, ReadinessRow, start_path};
+use crate::serve::team::{Alarm, AlarmKind, Awaited, Board, BoardRow, BoardRun, Cluster, Finding};
+use crate::view::{Mark, Readiness, ReadinessRow, cluster_path, start_path};
 
 /// The most runs that a list shows before it folds.
 const SHOWN: usize = 5;
@@ -32,32 +32,21 @@ pub(super) struct Lead<'a> {
 
 impl Lead<'_> {
     pub fn render(&self) -> Markup {
-        let Board { findings, alerts, duties, attention, rows, .. } = self.board;
+        let Board { clusters, alarms, findings, alerts, duties, attention, rows, .. } = self.board;
         let symptoms: Vec<&BoardRow> = rows.iter().filter(|row| row.last.as_ref().is_some_and(is_outage)).collect();
-        let is_explained = |inventory: &String| {
-            findings.iter().any(|one| one.inventory == *inventory)
-                || symptoms.iter().any(|row| row.inventory == *inventory)
+        let troubles = findings.iter().map(|one| (&one.inventory, &one.found.survey));
+        let troubles: Vec<_> = troubles.chain(symptoms.iter().map(|row| (&row.inventory, &row.runbook))).collect();
+        let is_explained = |one: &FiringAlerts| {
+            troubles
+                .iter()
+                .any(|(on, name)| **on == one.inventory && one.runbooks.iter().any(|own| area(own) == area(name)))
         };
-        let unexplained: Vec<&FiringAlerts> = alerts.iter().filter(|one| !is_explained(&one.inventory)).collect();
-        let is_quiet = findings.is_empty()
-            && symptoms.is_empty()
-            && alerts.is_empty()
-            && duties.is_empty()
-            && attention.is_empty();
-        let mut checked =
-            rows.iter().filter_map(|row| row.last.as_ref()).filter(|last| last.mark() != Mark::Skip).peekable();
-        let is_clear = is_quiet && checked.peek().is_some() && checked.all(|last| last.mark() == Mark::Good);
+        let is_quiet =
+            troubles.is_empty() && alerts.is_empty() && alarms.is_empty() && duties.is_empty() && attention.is_empty();
+        let (unchecked, alarms): (Vec<_>, Vec<_>) = alarms.iter().partition(|one| one.kind == AlarmKind::Unchecked);
         html! {
-            @if !findings.is_empty() || !symptoms.is_empty() {
-                div #findings {
-                    @for finding in findings { (self.finding(finding)) }
-                    @for row in symptoms { (self.symptom(row)) }
-                }
-            }
-            @for one in unexplained { (self.alert(one)) }
-            (section("duties", "Open duties", &folded(duties, |one| self.duties(one))))
-            (section("attention", "Needs attention", &folded(attention, |one| self.attention(one))))
-            @if is_clear {
+            @if !alarms.is_empty() { p.error #alarmed { a href="#alarms" { (prose(&alarms[0].subject)) @if alarms.len() > 1 { ", and " (alarms.len() - 1) " more" } } } }
+            @if is_quiet && clusters.iter().all(Cluster::is_fine) && self.is_all_checked() {
                 section.card #all-clear {
                     div.banner.good {
                         h2 { (badge(Mark::Good, "All clear")) }
@@ -65,42 +54,112 @@ impl Lead<'_> {
                     }
                 }
             }
+            @if !self.app.is_listed() { p.meta { "Looking for clusters in the inventories…" } }
+            (grid(self.board))
+            @if let Some(first) = unchecked.first() {
+                p #unchecked { (badge(Mark::Doubt, &format!("No recent check has read {}.", count(unchecked.len(), "cluster")))) " " (prose(&first.text)) }
+            }
+            @if !troubles.is_empty() {
+                div #findings {
+                    @for finding in findings { (self.finding(finding)) }
+                    @for row in symptoms { (self.symptom(row)) }
+                }
+            }
+            @for one in alerts.iter().filter(|one| !is_explained(one)) { (self.alert(one, false)) }
+            (section("alarms", "Alarms", &html! { @for one in alarms { (self.alarm(one)) } }))
+            (self.open_runs(|_| true))
+        }
+    }
+
+    /// Whether something was checked on each inventory, and all of that is ready.
+    fn is_all_checked(&self) -> bool {
+        let Board { clusters, rows, .. } = self.board;
+        let rows = rows.iter().filter(|row| row.applies);
+        let checked = rows.clone().filter(|row| row.last.is_some()).map(|row| &row.inventory);
+        let checked: IndexSet<&String> = checked.chain(clusters.iter().map(|one| &one.inventory)).collect();
+        let is_good = |row: &BoardRow| {
+            checked.contains(&row.inventory) && row.last.as_ref().is_none_or(|last| last.mark() == Mark::Good)
+        };
+        self.app.is_listed() && !checked.is_empty() && rows.clone().all(is_good)
+    }
+
+    /// The lists of such runs that have duties, or need attention.
+    pub fn open_runs(&self, such: impl Fn(&&BoardRun) -> bool) -> Markup {
+        let [duties, attention] =
+            [&self.board.duties, &self.board.attention].map(|all| all.iter().filter(&such).collect::<Vec<_>>());
+        html! {
+            (section("duties", "Open duties", &folded(&duties, |one| self.duties(one))))
+            (section("attention", "Needs attention", &folded(&attention, |one| self.attention(one))))
         }
     }
 
     fn finding(&self, Finding { inventory, checked, run, found }: &Finding) -> Markup {
-        let mark = Mark::from(found.state);
+        let (mark, survey) = (Mark::from(found.state), &found.survey);
         html! {
             section.card {
                 div.banner.(tone(mark)) {
-                    h2 { (badge(mark, &title(found.state, inventory))) }
+                    h2 { (badge(mark, &format!("{} ({})", title(found.state, inventory), service(survey)))) }
                     p { (text(&found.summary)) }
-                    p.meta { (run_link(run.as_deref(), &text(&found.survey))) " · " (self.when(*checked)) }
+                    p.meta {
+                        @if self.board.cluster(inventory, survey).is_some() {
+                            a href=(cluster_path(inventory, survey)) { "Open the cluster" }
+                        } @else {
+                            (run_link(run.as_deref(), &text(survey)))
+                        }
+                        " · last reading: " (self.when(*checked))
+                    }
                 }
-                @if !found.causes.is_empty() { div { @for cause in &found.causes { p { (badge(Mark::Doubt, cause)) } } } }
-                @for (rank, one) in found.recoveries.iter().enumerate() {
-                    div.advice { (self.recovery(one, inventory, rank == 0)) }
-                }
-                @if let Some((columns, rows)) = found.hosts.split_first() { (hosts(columns, rows)) }
-                @if let Some(command) = &found.command {
-                    p.meta { "At a terminal: " code { (text(command)) } }
-                } @else if found.state != Health::Unknown {
-                    p { "No runbook fits these findings." }
+                (self.details(found, inventory))
+            }
+        }
+    }
+
+    /// The causes, recoveries and servers of a reading, as parts of a card.
+    pub fn details(&self, found: &Diagnosed, inventory: &str) -> Markup {
+        html! {
+            @if !found.causes.is_empty() { div { @for cause in &found.causes { p { (badge(Mark::Doubt, cause)) } } } }
+            @for (rank, one) in found.recoveries.iter().enumerate() {
+                div.advice { (self.recovery(one, inventory, rank == 0)) }
+            }
+            @if let Some((columns, rows)) = found.hosts.split_first() { (hosts(columns, rows)) }
+            @if let Some(command) = &found.command {
+                p.meta { "At a terminal: " code { (text(command)) } }
+            } @else if matches!(found.state, Health::Degraded | Health::Outage) {
+                p { "No runbook fits these findings." }
+            }
+        }
+    }
+
+    pub fn alert(
+        &self,
+        FiringAlerts { id, inventory, runbooks, cause, received }: &FiringAlerts,
+        is_explained: bool,
+    ) -> Markup {
+        html! {
+            section.card.alert {
+                div.banner.doubt.advice {
+                    div {
+                        h2 { (badge(Mark::Doubt, &format!("An alert fires{}", place(inventory)))) }
+                        @if !is_explained { p { "The checks have found no cause so far." } }
+                        p.meta { @if let Some(cause) = cause { (text(cause)) " · " } (self.when(*received)) }
+                    }
+                    @if runbooks.iter().all(|name| self.caller.may(Role::Run, &Scope::on(name, inventory))) { (self.dismiss(id, "Dismiss")) }
                 }
             }
         }
     }
 
-    fn alert(&self, FiringAlerts { inventory, cause, received, .. }: &FiringAlerts) -> Markup {
+    fn alarm(&self, one: &Alarm) -> Markup {
         html! {
-            section.card.alert {
-                div.banner.doubt {
-                    h2 { (badge(Mark::Doubt, &format!("An alert fires{}", place(inventory)))) }
-                    p { "The checks have found no cause so far." }
-                    p.meta { @if let Some(cause) = cause { (text(cause)) " · " } (self.when(*received)) }
-                }
+            div.advice data-key=(one.id) {
+                div { p { b { (prose(&one.subject)) } } p.lines { (prose(&one.text)) } }
+                @if one.dismissible && self.caller.may(Role::Run, &Scope::everywhere()) { (self.dismiss(&one.id, "Dismiss")) }
             }
         }
+    }
+
+    pub fn dismiss(&self, id: &str, label: &str) -> Markup {
+        html! { div.actions { (post(self.caller, "/dismissals", &html! { (hidden("id", id)) button { (label) } })) } }
     }
 
     fn recovery(&self, one: &Advised, inventory: &str, is_best: bool) -> Markup {
@@ -200,7 +259,7 @@ impl Lead<'_> {
     }
 
     fn when(&self, at: Timestamp) -> Markup {
-        relative(at, &ago(at, self.board.at))
+        age(at, self.board.at)
     }
 }
 
@@ -211,7 +270,7 @@ fn is_outage(last: &ReadinessRow) -> bool {
 }
 
 fn title(state: Health, inventory: &str) -> String {
-    let (first, rest) = state.word().split_at(1);
+    let (first, rest) = if state == Health::Unknown { "unknown state" } else { state.word() }.split_at(1);
     format!("{}{rest}{}", first.to_uppercase(), place(inventory))
 }
 
@@ -230,8 +289,8 @@ fn hosts(columns: &[String], rows: &[Vec<String>]) -> Markup {
     }
 }
 
-fn folded(runs: &[BoardRun], render: impl Fn(&BoardRun) -> Markup) -> Markup {
-    let list = |runs: &[BoardRun]| html! { @for one in runs { div.advice data-key=(one.run.run) { (render(one)) } } };
+fn folded(runs: &[&BoardRun], render: impl Fn(&BoardRun) -> Markup) -> Markup {
+    let list = |runs: &[&BoardRun]| html! { @for one in runs { div.advice data-key=(one.run.run) { (render(one)) } } };
     let (shown, others) = runs.split_at(runs.len().min(SHOWN));
     html! {
         (list(shown))

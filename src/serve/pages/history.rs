@@ -14,6 +14,7 @@ use crate::event::Mode;
 use crate::journal::{Filter, Listed};
 use crate::report::html::{badge, names, text};
 use crate::report::took;
+use crate::serve::app::App;
 use crate::serve::problem::Problem;
 use crate::serve::team::Act;
 use crate::view::{Mark, RecoveryTimes};
@@ -26,16 +27,20 @@ const TABS: [(&str, &str); 3] =
 
 pub(super) async fn runs(Visit { app, caller, fields }: Visit) -> Page {
     let found = match filter(&fields) {
-        Ok(filter) => app.runs(&caller, Filter { limit: Some(ROWS + 1), ..filter }).await,
+        Ok(filter) => app.runs_on(&caller, Filter { limit: Some(ROWS + 1), ..filter }, fields.get("inventory")).await,
         Err(problem) => Err(problem),
     };
+    let inventories = app.folder.inventories();
     let search = html! {
         label.grow { "Search" input type="search" name="text" value=(fields.text("text")) placeholder="Runbook, person, reason, failure or ID"; }
-        (fields.select("Kind", "kind", ["run", "check", "drill"]))
+        @if inventories.len() > 1 {
+            (fields.select("Inventory", "inventory", inventories.keys().map(String::as_str).filter(|name| caller.knows(name))))
+        }
+        label { "Kind" select name="kind" { option value="" { "run or drill" } (fields.options("kind", ["run", "check", "drill", "all"])) } }
         (fields.select("State", "state", Listed::STATES))
         (scope(&fields))
     };
-    page("Runs", &search, found.map(|found| run_list(&found, &fields)))
+    page("Runs", &search, found.map(|found| run_list(&app, &found, &fields)))
 }
 
 pub(super) async fn recovery_times(Visit { app, caller, fields }: Visit) -> Page {
@@ -88,10 +93,12 @@ fn scope(fields: &Fields) -> Markup {
 fn filter(fields: &Fields) -> Result<Filter, Problem> {
     let zone = fields.get("zone").and_then(|name| TimeZone::get(name).ok()).unwrap_or(TimeZone::UTC);
     let (mode, drill) = match fields.get("kind") {
-        None => (None, None),
+        // checks would bury the runs, but only they have these states
+        None if !["ready", "not ready"].contains(&fields.text("state")) => (Some(Mode::Run), None),
+        None | Some("all") => (None, None),
         Some("check") => (Some(Mode::Check), None),
         Some(kind @ ("run" | "drill")) => (Some(Mode::Run), Some(kind == "drill")),
-        Some(other) => return Err(Problem::invalid(format!("expected run, check or drill, got `{other}`"))),
+        Some(other) => return Err(Problem::invalid(format!("expected run, check, drill or all, got `{other}`"))),
     };
     Ok(Filter {
         runbook: fields.owned("runbook"),
@@ -114,12 +121,12 @@ fn midnight(day: &str, after: i32, zone: &TimeZone) -> Result<Timestamp, Problem
     Ok(Timestamp(start.timestamp().as_millisecond()))
 }
 
-fn run_list(found: &[Listed], fields: &Fields) -> Markup {
+fn run_list(app: &App, found: &[Listed], fields: &Fields) -> Markup {
     let shown = &found[..found.len().min(ROWS)];
     html! {
         @if let Some(oldest) = shown.last() {
             form action="/history/compare" {
-                (parts::runs(shown, true))
+                (parts::runs(&app.folder, shown, true))
                 div.actions.below {
                     button { "Compare" }
                     span.meta.grow { "Select two runs, or one to compare it with the one before." }
@@ -129,9 +136,9 @@ fn run_list(found: &[Listed], fields: &Fields) -> Markup {
                 }
             }
         } @else if fields.all().any(|(name, _)| name != "zone") {
-            (empty("No run matches", "Try fewer words, or fewer filters."))
+            (empty("No run matches", "Try fewer words, or fewer filters. For checks, choose that kind."))
         } @else {
-            (empty("No runs yet", "Checks, drills and runs appear here, also those from a terminal."))
+            (empty("No runs yet", "Runs and drills appear here, also those from a terminal. For checks, choose that kind."))
         }
     }
 }

@@ -118,7 +118,7 @@ async fn content(Visit { app, caller, .. }: &Visit, job: &Job, runs: &[Listed]) 
                 (post(caller, &format!("/jobs/{}/cancel", job.id), &html! { div.way { button.danger { "Cancel the " (kind) } } }))
             }
         }
-        (section("runs", "Runs", &parts::runs(runs, false)))
+        (section("runs", "Runs", &parts::runs(&app.folder, runs, false)))
     };
     Ok(Section::new("job", &body))
 }

@@ -5,15 +5,18 @@
 mod approvals;
 mod board;
 mod board_lead;
+mod cluster;
 mod compare;
 mod feed;
 mod form;
+mod grid;
 mod history;
 mod job;
 mod layout;
 mod live;
 mod parts;
 mod plan;
+mod readiness;
 mod run;
 mod run_controls;
 mod run_next;
@@ -39,6 +42,8 @@ use layout::Page;
 pub(super) fn routes(app: &Arc<App>) -> Router {
     Router::new()
         .route("/", get(board::show))
+        .route("/cluster", get(cluster::show))
+        .route("/mutes", post(cluster::mute))
         .route("/runbooks/{*name}", get(runbook::show))
         .route("/checks", post(runbook::check))
         .route("/diagnoses", post(board::diagnose))
@@ -61,6 +66,8 @@ pub(super) fn routes(app: &Arc<App>) -> Router {
         .route("/history/acts", get(history::acts))
         .route("/live/board", get(board::updates))
         .route("/live/approvals", get(approvals::updates))
+        .route("/live/approvals/{run}", get(approvals::state_updates))
+        .route("/live/cluster", get(cluster::updates))
         .route("/live/jobs/{id}", get(job::updates))
         .route("/live/runs/{id}", get(run::updates))
         .route(

@@ -5,13 +5,23 @@ use maud::{Markup, html};
 
 use crate::journal::Listed;
 use crate::report::html::{badge, text};
-use crate::report::{took, verdict_mark};
+use crate::report::{ago, took, verdict_mark};
+use crate::serve::folder::Folder;
 use crate::view::Mark;
 pub(super) use crate::view::runbook_path;
 
 /// The day and the minute in UTC. `live.js` shows it in the reader's zone.
 pub(super) fn moment(at: Timestamp) -> Markup {
     html! { time datetime=(format!("{at:.0}")) { (at.strftime("%Y-%m-%d %H:%M UTC").to_string()) } }
+}
+
+pub(super) fn relative(at: Timestamp, words: &str) -> Markup {
+    html! { time datetime=(format!("{at:.0}")) title=(at.strftime("%Y-%m-%d %H:%M UTC").to_string()) { (words) } }
+}
+
+/// The age of something.
+pub(super) fn age(at: Timestamp, now: Timestamp) -> Markup {
+    relative(at, &ago(at, now))
 }
 
 /// Renders a plain sentence, with text between paired backticks as code.
@@ -57,7 +67,7 @@ pub(super) fn state(run: &Listed) -> Markup {
 }
 
 /// Runs as a table; with `pick`, each has a checkbox.
-pub(super) fn runs(all: &[Listed], pick: bool) -> Markup {
+pub(super) fn runs(folder: &Folder, all: &[Listed], pick: bool) -> Markup {
     let rows = html! {
         @for run in all {
             @let id = run.run.as_str();
@@ -68,6 +78,9 @@ pub(super) fn runs(all: &[Listed], pick: bool) -> Markup {
                         @if pick { input type="checkbox" name="run" value=(id) aria-label={ "Select " (id) }; }
                         div {
                             (run_link(Some(id), &text(&run.runbook))) " " span.pill.quiet { (run.kind()) }
+                            @if let Some(name) = folder.inventory_name(&run.inventory).filter(|name| name != "default") {
+                                " " span.pill.quiet { (text(&name)) }
+                            }
                             // the reason of a check is the ID of its job
                             @if let Some(reason) = run.reason.as_ref().filter(|_| run.kind() != "check") {
                                 p.meta { (text(reason)) }
@@ -77,7 +90,7 @@ pub(super) fn runs(all: &[Listed], pick: bool) -> Markup {
                 }
                 td.whole {
                     (state(run))
-                    @if !run.duties.is_empty() { " " span.pill.doubt { "open duties" } }
+                    @if !run.owed().is_empty() { " " span.pill.doubt { "open duties" } }
                     @if let Some(why) = blocked.or(run.failure.as_ref()) { p.meta { (text(why)) } }
                 }
                 td { (text(&run.operator)) }

@@ -207,7 +207,7 @@ impl Forms<'_> {
     }
 
     fn duties(&self, may: bool) -> Markup {
-        let open = &self.run.duties;
+        let open = self.run.owed();
         let title = match open.len() {
             0 => "The proof is in doubt".to_owned(),
             1 => "1 open duty".to_owned(),

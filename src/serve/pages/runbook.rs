@@ -4,11 +4,11 @@ use axum::extract::Path;
 use axum::response::Redirect;
 use maud::html;
 
-use super::board;
 use super::form::{Visit, address, hidden};
 use super::layout::{Page, post};
 use super::parts::{self, empty, risk, runbook_link, runbook_path};
 use super::plan::plan;
+use super::readiness;
 use super::runbook_text;
 use super::start_form::{self, subject};
 use crate::journal::Filter;
@@ -115,7 +115,7 @@ async fn page(visit: &Visit, name: &str) -> Result<Page, Problem> {
                 @if !caller.may(Role::Run, &Scope::anywhere(name)) { p.meta { "Starting a run needs the role " code { "run" } "." } }
             }
             div {
-                (section("readiness", "Readiness", &board::rows(&rows, all.at)))
+                (section("readiness", "Readiness", &readiness::rows(&rows, &all)))
                 (runbook_text::details(view))
                 (runbook_text::steps(view))
             }
@@ -125,9 +125,9 @@ async fn page(visit: &Visit, name: &str) -> Result<Page, Problem> {
             @if runs.is_empty() {
                 (empty("No runs yet", "A check changes nothing, and tells whether a run would work."))
             } @else {
-                (parts::runs(&runs, false))
+                (parts::runs(&app.folder, &runs, false))
                 div.actions {
-                    a.button href=(address("/history", [("runbook", name)])) { "All runs" }
+                    a.button href=(address("/history", [("runbook", name), ("kind", "all")])) { "All runs" }
                     a.button href=(address("/history/recovery-times", [("runbook", name)])) { "Recovery times" }
                 }
             }

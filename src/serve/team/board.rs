@@ -1,13 +1,15 @@
-//! The data of the board: current findings, and each runbook on each inventory.
+//! The data of the board: the clusters, the alarms, and each runbook on each inventory.
 
 use std::cmp::Reverse;
 
-use indexmap::IndexSet;
+use indexmap::{IndexMap, IndexSet};
 use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::Serialize;
 
+use super::alarms::Alarm;
 use super::attention::BoardRun;
+use super::clusters::Cluster;
 use crate::base::clock::{Clock as _, SystemClock};
 use crate::base::health::{Diagnosed, Health};
 use crate::serve::app::App;
@@ -15,14 +17,17 @@ use crate::serve::caller::{Caller, Role, Scope, area};
 use crate::serve::jobs::FiringAlerts;
 use crate::serve::last_checks::{self, LastCheck};
 use crate::serve::problem::Problem;
-use crate::view::{ReadinessRow, diagnoses};
+use crate::view::{Readiness, ReadinessRow, diagnoses};
 
-/// The readiness of runbooks, as of the last checks.
+/// The state of the clusters, and the readiness of runbooks as of the last checks.
 #[derive(Clone, Debug, Serialize, JsonSchema)]
 pub struct Board {
     #[schemars(with = "String")]
     pub at: Timestamp,
-    /// The problems that surveys found at their last checks, the worst first.
+    /// The worst first.
+    pub clusters: Vec<Cluster>,
+    pub alarms: Vec<Alarm>,
+    /// The problems that the last surveys found, the worst first.
     pub findings: Vec<Finding>,
     /// The alerts that fire, whatever the checks have found.
     pub alerts: Vec<FiringAlerts>,
@@ -40,7 +45,7 @@ pub struct Finding {
     pub inventory: String,
     #[schemars(with = "String")]
     pub checked: Timestamp,
-    /// The check that has it.
+    /// The last check that has found the same state.
     pub run: Option<String>,
     pub found: Diagnosed,
 }
@@ -61,6 +66,10 @@ pub struct BoardRow {
     /// Null if no schedule checks it.
     #[schemars(with = "Option<String>")]
     pub next_check: Option<Timestamp>,
+    /// False if it is known not to apply to the inventory.
+    pub applies: bool,
+    /// Whether it only reads, so that "ready" says nothing about the hosts.
+    pub read_only: bool,
 }
 
 impl App {
@@ -69,6 +78,11 @@ impl App {
         let mut checks = last_checks::load(&self.journal, &self.folder, at).await?;
         checks.retain(|check| caller.may(Role::View, &Scope::on(&check.entry.name, &check.inventory)));
         let row = |LastCheck { entry, inventory, row, changed }| BoardRow {
+            applies: match &row {
+                Some(last) if !changed => last.state != Readiness::LeftOut,
+                _ => !self.is_left_out(&entry.name, &inventory),
+            },
+            read_only: entry.is_read_only,
             area: area(&entry.name).to_owned(),
             next_check: self.jobs.next_check(&entry.name, &inventory, at),
             runbook: entry.name,
@@ -80,24 +94,49 @@ impl App {
         };
         let rows: Vec<BoardRow> = checks.into_iter().map(row).collect();
         let (duties, attention) = self.open_runs(caller).await?;
-        let mut alerts = self.jobs.firing_alerts().await?;
+        let mut alerts: Vec<FiringAlerts> = self.jobs.asked().await?.into_iter().filter_map(|one| one.firing).collect();
         alerts.retain(|one| one.runbooks.iter().any(|name| caller.may(Role::View, &Scope::on(name, &one.inventory))));
-        Ok(Board { at, findings: findings(&rows), alerts, duties, attention, rows })
+        let clusters = self.clusters(caller).await?;
+        let (alarms, findings) = (self.alarms(caller, &clusters).await?, findings(&clusters, &rows));
+        Ok(Board { at, clusters, alarms, findings, alerts, duties, attention, rows })
     }
 }
 
-fn findings(rows: &[BoardRow]) -> Vec<Finding> {
-    let mut all = Vec::new();
+impl Board {
+    pub fn cluster(&self, inventory: &str, survey: &str) -> Option<&Cluster> {
+        self.clusters.iter().find(|one| one.inventory == inventory && one.survey == survey)
+    }
+
+    /// The cluster on whose page a runbook is listed.
+    pub fn cluster_of(&self, row: &BoardRow) -> Option<&Cluster> {
+        self.clusters.iter().find(|one| one.inventory == row.inventory && one.runbooks.contains(&row.runbook))
+    }
+}
+
+/// The readings with trouble. A check counts only where there is no reading, as when its params name the servers.
+fn findings(clusters: &[Cluster], rows: &[BoardRow]) -> Vec<Finding> {
+    let mut all: IndexMap<(&String, &String), Finding> = IndexMap::new();
     for inventory in rows.iter().map(|row| &row.inventory).collect::<IndexSet<_>>() {
         let checks = rows.iter().filter(|row| row.inventory == *inventory).filter_map(|row| row.last.as_ref());
-        let wrong = diagnoses(checks).into_iter().filter(|(_, found)| found.state != Health::Healthy);
-        all.extend(wrong.map(|(last, found)| Finding {
-            inventory: inventory.clone(),
-            checked: last.checked,
-            run: last.run.clone(),
-            found: found.clone(),
-        }));
+        for (last, found) in diagnoses(checks) {
+            let finding = Finding {
+                inventory: inventory.clone(),
+                checked: last.checked,
+                run: last.run.clone(),
+                found: found.clone(),
+            };
+            all.insert((inventory, &found.survey), finding);
+        }
     }
+    for Cluster { inventory, survey, found, read, .. } in clusters {
+        let Some((found, checked)) = found.clone().zip(*read) else { continue };
+        let check = all.shift_remove(&(inventory, survey)).filter(|check| check.found.state == found.state);
+        all.insert(
+            (inventory, survey),
+            Finding { inventory: inventory.clone(), checked, run: check.and_then(|check| check.run), found },
+        );
+    }
+    let mut all: Vec<Finding> = all.into_values().filter(|one| one.found.state != Health::Healthy).collect();
     all.sort_by_key(|one| Reverse(one.found.state));
     all
 }

@@ -8,8 +8,10 @@ use serde::Deserialize;
 use serde_json::json;
 
 use super::acts::Act;
+use super::strays::Stray;
 use crate::base::clock::{Clock as _, SystemClock};
 use crate::base::digest::Digest;
+use crate::base::secret::Redactor;
 use crate::base::words::shorten;
 use crate::serve::app::App;
 use crate::serve::caller::{Caller, Role, Scope, area};
@@ -34,10 +36,13 @@ pub struct NewDiagnosis {
 
 /// The body of Alertmanager's webhook. Other fields are ignored.
 #[derive(Debug, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
 pub struct Notification {
     /// For the alerts that have none; by default `firing`.
     status: Option<AlertStatus>,
     alerts: Vec<Alert>,
+    /// The number of alerts that the sender has left out. If any, all that the caller may check is diagnosed.
+    truncated_alerts: Option<u64>,
 }
 
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -74,6 +79,7 @@ impl Alert {
         let since = if self.is_firing() { &self.starts_at } else { &self.ends_at };
         Signal {
             id: format!("{id:.16}"),
+            series: format!("{:.16}", Digest::of(json!(self.labels).to_string()).to_string()),
             firing: self.is_firing(),
             since: since.as_ref().and_then(|at| at.parse().ok()),
         }
@@ -85,7 +91,11 @@ fn cause(alerts: &[&Alert]) -> String {
     let fires = alerts.iter().any(|alert| alert.is_firing());
     let told = alerts.iter().filter(|alert| alert.is_firing() == fires);
     let names: IndexSet<&str> = told.map(|alert| alert.label("alertname").unwrap_or("without a name")).collect();
-    format!("{}alert {}", if fires { "" } else { "resolved " }, shorten(&Vec::from_iter(names).join(", "), 100))
+    format!("{}alert {}", if fires { "" } else { "resolved " }, shown(&Vec::from_iter(names).join(", ")))
+}
+
+fn shown(label: &str) -> String {
+    shorten(Redactor::default().redact(label).as_str(), 100)
 }
 
 impl App {
@@ -115,6 +125,13 @@ impl App {
                 groups.entry((inventory, wanted)).or_default().push(alert);
             }
         }
+        // the alerts that were left out may be about anything
+        if notification.truncated_alerts > Some(0) {
+            for inventory in inventories.keys().filter(|name| entries.iter().any(|one| may_check(caller, one, name))) {
+                groups.entry((inventory, None)).or_default();
+            }
+        }
+        self.note_strays(caller, &notification.alerts, &entries).await?;
         let (mut jobs, mut refusals) = (Vec::new(), Vec::new());
         for ((inventory, wanted), alerts) in groups {
             // labels can have any number of wrong values; one refusal is enough
@@ -129,6 +146,46 @@ impl App {
         }
         // Alertmanager sends again after a 5xx
         refusals.into_iter().max_by_key(|problem| problem.status).map_or(Ok(jobs), Err)
+    }
+
+    /// Remembers the alerts for which nothing is diagnosed. Only a caller with the role `check` can raise that alarm.
+    async fn note_strays(&self, caller: &Caller, alerts: &[Alert], entries: &[Entry]) -> Result<(), Problem> {
+        if !entries.iter().any(|entry| caller.may(Role::Check, &Scope::anywhere(&entry.name))) {
+            return Ok(());
+        }
+        let mut groups: IndexMap<_, Vec<&Alert>> = IndexMap::new();
+        for alert in alerts {
+            groups.entry((alert.label(INVENTORY_LABEL), alert.label(AREA_LABEL))).or_default().push(alert);
+        }
+        let strays = groups.into_iter().filter_map(|(labels, alerts)| {
+            let (why, id) = (self.misfit(caller, entries, labels)?, Digest::of(json!(labels).to_string()).short());
+            Some(Stray::new(id, cause(&alerts), why, &alerts.iter().map(|one| one.signal()).collect::<Vec<_>>()))
+        });
+        let (strays, heard) = (strays.collect::<Vec<_>>(), alerts.iter().map(|one| one.signal().series).collect());
+        self.hear_strays(&heard, &strays).await
+    }
+
+    /// Why an alert with these labels leads to no runbook.
+    fn misfit(
+        &self,
+        caller: &Caller,
+        entries: &[Entry],
+        (inventory, wanted): (Option<&str>, Option<&str>),
+    ) -> Option<String> {
+        let inventories = self.folder.inventories();
+        let unknown = |label: &str, value: Option<&str>, known: IndexSet<&str>| {
+            let value = shown(value.filter(|value| !known.contains(value))?);
+            Some(format!("Its label {label} is `{value}`, and this server has {}.", Vec::from_iter(known).join(", ")))
+        };
+        let meant = inventories.keys().filter(|name| inventory.is_none_or(|one| one == *name));
+        let pairs = meant.flat_map(|name| in_area(entries, wanted).map(move |entry| (entry, name)));
+        let allowed: Vec<_> = pairs.filter(|(entry, name)| may_check(caller, entry, name)).collect();
+        let place = format!("{} on {}", wanted.unwrap_or("any area"), inventory.unwrap_or("any inventory"));
+        let is_idle = allowed.iter().all(|(entry, name)| self.is_left_out(&entry.name, name));
+        unknown(INVENTORY_LABEL, inventory, inventories.keys().map(String::as_str).collect())
+            .or_else(|| unknown(AREA_LABEL, wanted, entries.iter().map(|entry| area(&entry.name)).collect()))
+            .or_else(|| allowed.is_empty().then(|| format!("{} lacks the role `check` for {place}.", caller.name)))
+            .or_else(|| is_idle.then(|| format!("No runbook applies to {place}.")))
     }
 
     async fn request(
@@ -166,7 +223,11 @@ impl App {
     async fn shows_trouble(&self, runbooks: &[String], inventory: &str) -> Result<bool, Problem> {
         let all = last_checks::load(&self.journal, &self.folder, SystemClock::default().now().into()).await?;
         let is_meant = |check: &&LastCheck| check.inventory == inventory && runbooks.contains(&check.entry.name);
-        Ok(last_checks::show_trouble(&all.iter().filter(is_meant).collect::<Vec<_>>()))
+        let clusters = self.clusters(&Caller::reader()).await?;
+        let is_sick = clusters
+            .iter()
+            .any(|one| one.is_in_trouble() && runbooks.iter().any(|name| one.is_hit_by(name, inventory)));
+        Ok(is_sick || last_checks::show_trouble(&all.iter().filter(is_meant).collect::<Vec<_>>()))
     }
 }
 
@@ -188,7 +249,7 @@ fn choose(caller: &Caller, entries: &[Entry], inventory: &str, wanted: Option<&s
         let place = wanted.map(|wanted| format!(" in the area `{}`", shorten(wanted, 100))).unwrap_or_default();
         return Err(Problem::not_found(format!("this server has no runbook{place}")));
     }
-    let rank = |entry: &Entry| (entry.diagnoses, entry.diagnoses || !entry.lacks_param);
+    let rank = |entry: &Entry| (entry.diagnoses(), entry.diagnoses() || !entry.lacks_param);
     let is_best = |entry: &&&Entry| {
         allowed.iter().all(|other| area(&other.name) != area(&entry.name) || rank(other) <= rank(entry))
     };

@@ -259,7 +259,7 @@ fn unknown_key(options: &Options, name: &str) -> Result<String, Problem> {
 
 /// The open duties with these names or hosts; all of them without a name.
 fn open_duties(run: &Listed, wanted: &[String]) -> Result<Vec<String>, Problem> {
-    let open: Vec<(&String, String)> = run.duties.iter().map(|duty| (&duty.host, duty.name())).collect();
+    let open: Vec<(&String, String)> = run.owed().iter().map(|duty| (&duty.host, duty.name())).collect();
     let is = |(host, name): &(&String, String), wanted: &String| *host == wanted || name == wanted;
     if let Some(missing) = wanted.iter().find(|wanted| !open.iter().any(|duty| is(duty, wanted))) {
         let names: Vec<&str> = open.iter().map(|(_, name)| name.as_str()).collect();

@@ -2,9 +2,12 @@
 //! and acts recorded in one place.
 
 pub mod acts;
+mod alarms;
 mod attention;
 mod board;
+mod clusters;
 mod diagnose;
+mod dismiss;
 mod follow_up;
 mod gates;
 mod hosts;
@@ -15,13 +18,19 @@ mod runbooks;
 mod runs;
 mod scope;
 mod start;
+mod strays;
+mod surveyor;
+mod watcher;
 
 pub use acts::Act;
+pub use alarms::{Alarm, AlarmKind};
 pub use attention::{Awaited, BoardRun};
 pub use board::{Board, BoardRow, Finding};
+pub use clusters::{Cluster, NewMute};
 pub use diagnose::{NewDiagnosis, Notification};
 pub use follow_up::{FollowUps, NewDuties, NewResume, NewUndo};
 pub use gates::{Approvals, NewAnswer, NewVote, OpenQuestion};
 pub use hosts::KnownHost;
 pub use runbooks::{ParamField, RunbookDetails};
 pub use start::{NewCheck, NewRun, Subject};
+pub use watcher::Watcher;

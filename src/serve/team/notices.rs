@@ -10,13 +10,14 @@ use tokio_util::task::AbortOnDropHandle;
 use super::reminders;
 use crate::base::clock::Timestamp;
 use crate::base::diag::{Diagnostic, Diagnostics};
+use crate::base::health::Health;
 use crate::base::ids::RunId;
 use crate::base::task;
 use crate::journal::{Filter, Journal, Listed};
 use crate::notify::{Notifier, Run, Topic, Warning};
 use crate::report::escape;
 use crate::serve::app::App;
-use crate::serve::caller::area;
+use crate::serve::caller::{Caller, area};
 use crate::serve::problem::Problem;
 
 const EVERY: Duration = Duration::from_secs(3);
@@ -24,12 +25,18 @@ const EVERY: Duration = Duration::from_secs(3);
 /// The delay before messages that a channel refused are sent again.
 const RETRY_AFTER: Duration = Duration::from_mins(1);
 
+/// The time after a start for which messages wait for the first readings.
+const FIRST_READING: Duration = Duration::from_secs(30);
+
 /// The number of recent runs that each poll reads, besides those known to be open.
 const RECENT: usize = 100;
 
 /// Never returns. `url` is the address of the server, without a slash at its end. It has begun to serve at `since`.
 pub async fn send(app: Arc<App>, url: String, since: Timestamp) {
     let (mut logged, mut limit) = (Vec::new(), None);
+    if has_old_outage(&app).await {
+        sleep(FIRST_READING).await;
+    }
     let mut senders: HashMap<String, AbortOnDropHandle<()>> = HashMap::new();
     loop {
         let mut looks = vec![tell_of_settings(&app, &mut logged).await];
@@ -51,6 +58,12 @@ pub async fn send(app: Arc<App>, url: String, since: Timestamp) {
         }
         sleep(EVERY).await;
     }
+}
+
+/// Whether the server has stopped long ago, during an outage. A page may still wait, and the outage may be over.
+async fn has_old_outage(app: &App) -> bool {
+    let clusters = app.clusters(&Caller::reader()).await.unwrap_or_default();
+    clusters.iter().any(|one| one.outdated && one.state() == Some(Health::Outage))
 }
 
 /// Sends to one channel, so that a slow channel blocks no other. A failure is retried on a new message or after a delay.
@@ -98,10 +111,10 @@ async fn tell_of_runs(
 async fn tell_of_settings(app: &App, logged: &mut Vec<Warning>) -> Result<(), Problem> {
     let warning = |id: String, subject: &str, text: &str| Warning {
         id,
-        includes: &[],
-        topic: Topic::Invalid,
+        topic: Some(Topic::Invalid),
         subject: escape(subject),
         text: escape(text),
+        ..Warning::default()
     };
     let mut warnings = Vec::new();
     for Diagnostic { message, .. } in stale_names(app).await? {

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::attention::Awaited;
 use super::gates::running;
@@ -13,7 +13,7 @@ use crate::base::ids::RunId;
 use crate::base::words::{clip, shorten};
 use crate::event::{Event, EventKind, Verdict, Vote};
 use crate::journal::JournalError;
-use crate::notify::{Message, Notifier, Status, Topic};
+use crate::notify::{About, Message, Notifier, Status, Topic};
 use crate::report::{escape, escape_lines};
 use crate::serve::app::App;
 use crate::serve::caller::Caller;
@@ -36,24 +36,52 @@ const UNATTENDED: Duration = Duration::from_mins(5);
 pub(super) async fn queue(app: &App, notifier: &Notifier, url: &str) -> Result<(), Problem> {
     let mut sent: HashMap<_, _> = app.journal.documents(KIND).await?.into_iter().collect();
     let (now, at) = (app.approvals(&Caller::reader()).await?, SystemClock::default().now());
-    // of several servers, the one that swaps the document sends
-    for message in now.waiting.iter().map(|pending| waits(pending, url, at)) {
-        if sent.remove(&message.key).is_none()
-            && app.journal.swap(KIND, &message.key, None, Some(&json!(message))).await?
-        {
-            notifier.queue(&app.journal, &[message]).await?;
-        }
+    for mut message in now.waiting.iter().map(|pending| waits(pending, url, at)) {
+        // for a run on other hosts, it is a path
+        message.about.inventory.take_if(|name| !app.folder.inventories().contains_key(name));
+        ask(app, notifier, KIND, sent.remove(&message.key), message).await?;
     }
     for (key, before) in sent {
         let is_undecided =
             now.silent.iter().any(|run| key.contains(run)) || is_interrupted(app, &key).await.unwrap_or(true);
         if !is_undecided && app.journal.swap(KIND, &key, Some(&before), None).await? {
             let votes = votes(app, &key).await.unwrap_or_default();
-            let over = serde_json::from_value(before).ok().map(|before| is_over(before, &votes, at));
-            notifier.queue(&app.journal, over.as_slice()).await?;
+            let Ok(before) = serde_json::from_value(before) else { continue };
+            // in an incident, a chat hears of the run's end next
+            let is_echo = votes.last().is_some_and(|vote| vote.approved) && is_in_incident(app, &before).await;
+            notifier.queue(&app.journal, &[Message { is_echo, ..is_over(before, &votes, at) }]).await?;
         }
     }
     queue_questions(app, notifier, url, at).await
+}
+
+/// Queues a question that is new, or has waited for long since it was `sent`. Of several servers, one does.
+async fn ask(
+    app: &App,
+    notifier: &Notifier,
+    kind: &str,
+    sent: Option<Value>,
+    mut message: Message,
+) -> Result<(), Problem> {
+    if let Some(sent) = &sent {
+        if message.at.since(Timestamp(sent["at"].as_i64().unwrap_or_default())) < app.watch().remind() {
+            return Ok(());
+        }
+        message.subject.insert_str(0, "Reminder: ");
+    }
+    if app.journal.swap(kind, &message.key, sent.as_ref(), Some(&json!(message))).await? {
+        notifier.queue(&app.journal, &[message]).await?;
+    }
+    Ok(())
+}
+
+/// Whether a question is about a cluster in trouble.
+async fn is_in_incident(app: &App, question: &Message) -> bool {
+    let Some((runbook, inventory)) = question.runbooks.first().zip(question.about.inventory.as_ref()) else {
+        return false;
+    };
+    let clusters = app.clusters(&Caller::reader()).await.unwrap_or_default();
+    clusters.iter().any(|one| one.is_in_trouble() && one.is_hit_by(runbook, inventory))
 }
 
 /// A step that asks in rounds, as for unseal keys, gets one message.
@@ -73,21 +101,18 @@ async fn queue_questions(app: &App, notifier: &Notifier, url: &str, at: Timestam
         let Some(asked) = state.questions().last() else { continue };
         let key = format!("refloat-{}-{}", row.run, Digest::of(&asked.step).short());
         let is_open = asked.answer.is_none();
-        if (is_open || state.asks_in_rounds(asked)) && sent.remove(&key).is_some() {
-            continue;
-        }
+        let before = if is_open || state.asks_in_rounds(asked) { sent.remove(&key) } else { None };
         let is_for_anybody =
             state.header().planned(&asked.step).is_some_and(|step| ["ask", "manual"].contains(&&*step.action));
-        if is_open && (is_for_anybody || at.since(row.updated) >= UNATTENDED) {
+        if is_open && (before.is_some() || is_for_anybody || at.since(row.updated) >= UNATTENDED) {
             let place = app.inventory_of(row).map(|name| format!(" on {name}")).unwrap_or_default();
             let subject = escape(&format!("{} waits for an answer{place}", row.runbook));
             let question = escape_lines(&shorten(asked.message.as_str(), QUESTION)).join("\n");
             let text = format!("{question}\n\nAnswer it: {url}/runs/{}", row.run);
             let message = Message::new(key, vec![Topic::Approval], Status::Firing, subject, text, at);
-            let message = Message { runbooks: vec![row.runbook.clone()], ..message };
-            if app.journal.swap(QUESTIONS, &message.key, None, Some(&json!(message))).await? {
-                notifier.queue(&app.journal, &[message]).await?;
-            }
+            let about = About::inventory(app.folder.inventory_name(&row.inventory).as_deref());
+            ask(app, notifier, QUESTIONS, before, Message { runbooks: vec![row.runbook.clone()], about, ..message })
+                .await?;
         }
     }
     for (key, before) in sent.into_iter().filter(|(key, _)| !pausing.iter().any(|run| key.contains(run.as_str()))) {
@@ -163,6 +188,7 @@ fn waits(pending: &PendingApproval, url: &str, at: Timestamp) -> Message {
         at,
         hosts: Vec::new(),
         runbooks: vec![gate.runbook.clone()],
+        about: About::inventory(gate.facts.get("inventory").map(String::as_str)),
         reached: Vec::new(),
         is_echo: false,
     }

@@ -9,7 +9,7 @@ use crate::event::{Note, legacy};
 use crate::journal::{Answer, Filter, Listed, Reply, RunSummary, Want};
 use crate::report::recovery_times;
 use crate::serve::app::App;
-use crate::serve::caller::{Caller, Role};
+use crate::serve::caller::{Caller, Role, Scope};
 use crate::serve::jobs::{Job, JobState, Work};
 use crate::serve::problem::Problem;
 use crate::view::RecoveryTimes;
@@ -23,13 +23,27 @@ const PAGE: usize = 1_000;
 impl App {
     /// The runs that pass a filter, newest first.
     pub async fn runs(&self, caller: &Caller, filter: Filter) -> Result<Vec<Listed>, Problem> {
+        self.runs_on(caller, filter, None).await
+    }
+
+    /// The same on one inventory, if it is named.
+    pub async fn runs_on(
+        &self,
+        caller: &Caller,
+        filter: Filter,
+        inventory: Option<&str>,
+    ) -> Result<Vec<Listed>, Problem> {
+        inventory.map(|name| self.folder.inventory(Some(name))).transpose()?;
+        let is_wanted = |scope: Scope| {
+            caller.may(Role::View, &scope) && inventory.is_none_or(|name| scope.inventory() == Some(name))
+        };
         let (limit, mut filter) = (filter.limit.unwrap_or(usize::MAX), visible(caller, filter));
         let mut found = Vec::new();
         // a store filters by area; the runs of other inventories are left out here, and more are read in their place
         loop {
             let page = self.journal.list(&filter).await?;
             let oldest = page.last().filter(|_| Some(page.len()) == filter.limit).map(|run| run.run.clone());
-            found.extend(page.into_iter().filter(|run| caller.may(Role::View, &self.scope(run))));
+            found.extend(page.into_iter().filter(|run| is_wanted(self.scope(run))));
             if oldest.is_none() || found.len() >= limit {
                 found.truncate(limit);
                 return Ok(found);

@@ -111,7 +111,7 @@ pub fn messages(product: &Product, nodes: &[Node], advice: &Advice) -> Messages 
         all.say("silent", &are.silent, format!("HOSTS cannot be reached{}", may_run(product, nodes, &are.alive)));
     } else if advice.leads && !minus(&are.silent, &are.members).is_empty() {
         let sentence = "HOSTS cannot be reached. With data from before a recovery, a server may lead a second cluster: \
-            finish its open duty as soon as it is back.";
+            if a recovery has left a duty for it, finish that as soon as it is back.";
         all.say("silent", &are.silent, sentence);
     }
     let unplaced = nodes.iter().filter(|it| are.silent.contains(&it.name));

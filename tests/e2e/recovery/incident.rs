@@ -15,7 +15,7 @@ fn alertmanager_and_nginx() -> bool {
 }
 
 #[test]
-fn two_people_go_from_the_alert_to_a_quiet_pager() {
+fn two_people_go_from_the_alert_to_three_servers() {
     if !(consul() && alertmanager_and_nginx()) {
         return;
     }
@@ -36,7 +36,7 @@ fn two_people_go_from_the_alert_to_a_quiet_pager() {
 
     // Consul's own client agrees with the board
     assert_eq!(lab.say("consul-3", "consul kv get shop/orders"), "4711");
-    assert_eq!(lab.say("consul-3", "consul operator raft list-peers | awk '$5 == \"true\"' | wc -l"), "1");
+    assert_eq!(lab.say("consul-3", "consul operator raft list-peers | awk '$5 == \"true\"' | wc -l"), "3");
     assert_ne!(postgres.sql("SELECT count(*) FROM refloat.events"), "0", "{}", pooler.log());
     for name in ["board.png", "approval.png", "run.png"] {
         publish(name);

@@ -3,6 +3,7 @@
 mod explain;
 mod exports;
 mod notify;
+mod survey;
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -113,6 +114,9 @@ pub struct Shown {
 }
 
 pub fn run(args: &CheckArgs, common: &Common) -> Result<Exit, Exit> {
+    if let Some(errand) = common.caller.errand() {
+        return survey::run(errand, &args.runbooks, args.scope(), &args.password, common);
+    }
     args.notify.can_sign()?;
     let mut table = Table::new(&args.inventory);
     let plans = match &args.plan {
@@ -157,8 +161,14 @@ async fn check_all(args: &CheckArgs, common: &Common, mut table: Table, mut plan
     }
     if args.plan.is_none() {
         let named = (&args.runbooks[..], common.caller.occasion());
-        let surveyed =
-            check::apply_surveys((&mut plans, &mut table), named, args.scope(), transport.clone(), &handle.cancel);
+        let surveyed = check::apply_surveys(
+            (&mut plans, &mut table),
+            named,
+            args.scope(),
+            journal.as_ref(),
+            &transport,
+            &handle.cancel,
+        );
         print::warnings(&surveyed.await);
     }
     let shows_steps = args.shows_steps(plans.len(), common);

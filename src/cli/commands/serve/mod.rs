@@ -30,7 +30,7 @@ use crate::serve::channels::Channels;
 use crate::serve::folder::Folder;
 use crate::serve::reload::LiveSettings;
 use crate::serve::settings::Settings;
-use crate::serve::team::notices;
+use crate::serve::team::{Watcher, notices};
 use crate::serve::{self, App, upkeep};
 use logins::LoginCommand;
 
@@ -114,17 +114,20 @@ async fn serve(args: &ServeArgs, common: &Common, settings: &Arc<Settings>, fold
         channels,
         settings: Arc::clone(&live),
         shortage: Mutex::default(),
+        listings: Mutex::default(),
         stopping,
     });
     task::spawn(folder::follow(Arc::clone(&app.folder), args.inventory.clone(), live.subscribe()));
     task::spawn(live.follow(Arc::clone(&listener.site.logins)));
 
     let (url, since) = (listener.site.url(), SystemClock::default().now());
+    let watcher = Watcher::new(Arc::clone(&app), url.clone()).await.or_exit(Exit::Unreachable)?;
     logins::announce(&listener.site, &app.journal).await?;
 
     app.jobs.start();
     task::spawn(app.stopping.clone().run_until_cancelled_owned(upkeep::prune(Arc::clone(&app))));
     task::spawn(upkeep::watch_space(Arc::clone(&app), space::thresholds()));
+    task::spawn(app.stopping.clone().run_until_cancelled_owned(watcher.run()));
     task::spawn(notices::send(Arc::clone(&app), url, since));
 
     listener.serve(serve::routes(&app), app.journal.clone(), app.stopping.clone()).await;

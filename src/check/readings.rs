@@ -1,0 +1,110 @@
+//! Turns a diagnosis into the readings that the journal keeps as the state of each cluster.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use super::diagnosis::{Diagnoser, Diagnosis, Fit};
+use super::duties::{duties, has_inventory, name_open_fences};
+use crate::base::clock::{Clock as _, SystemClock, Timestamp};
+use crate::base::health::{Advised, Diagnosed, area};
+use crate::base::secret::Redactor;
+use crate::discovery;
+use crate::exec::{Cancel, CancelLevel};
+use crate::journal::{Journal, JournalError, Reading, RunSummary};
+use crate::project::{self, Listed};
+use crate::report;
+use crate::transport::shared::Shared;
+use crate::view::{Findings, Recommendation};
+
+impl Diagnoser<'_> {
+    /// Runs one survey alone, and stores its reading. `files` are recoveries that the catalog may lack.
+    pub async fn read_cluster(
+        &mut self,
+        (name, files): (&str, &[PathBuf]),
+        journal: &Journal,
+        links: &Arc<Shared>,
+        cancel: &Cancel,
+    ) -> Result<(), JournalError> {
+        let (at, catalog) = (SystemClock::default().now(), project::catalog_for(|survey| survey.name.value == name));
+        let survey = project::surveys(runbooks(files.iter(), catalog)).0.into_iter().rfind(|one| one.name == name);
+        let unmet = match &survey {
+            Some(survey) => survey.unmet(&self.inventory, &[]).map(|why| format!("it no longer applies: {why}")),
+            None => Some("it is missing, or no valid runbook names it".to_owned()),
+        };
+        if let Some(why) = unmet {
+            return journal
+                .add_reading(Reading { is_gone: true, ..Reading::failed(&self.located(), name, &why, at) })
+                .await;
+        }
+        let diagnosis = self.diagnose(survey.as_slice(), links.clone(), cancel).await;
+        self.store((&diagnosis, at), journal, links, cancel).await
+    }
+
+    /// The sources of the inventory, with absolute paths.
+    pub(super) fn located(&self) -> Vec<String> {
+        self.scope.inventory.iter().map(|path| discovery::locate(path).display().to_string()).collect()
+    }
+
+    /// Stores a diagnosis that began `at`, unless it was cancelled. With params, it may be about other servers.
+    pub(super) async fn store(
+        &self,
+        (diagnosis, at): (&Diagnosis, Timestamp),
+        journal: &Journal,
+        links: &Shared,
+        cancel: &Cancel,
+    ) -> Result<(), JournalError> {
+        if cancel.level() > CancelLevel::Go || !self.scope.params.is_empty() {
+            return Ok(());
+        }
+        let (located, failures) = (self.located(), links.failures());
+        for (index, found) in diagnosis.findings.iter().enumerate() {
+            let mut owing = journal.owing(usize::MAX).await?;
+            owing.retain(|run| area(&run.state.header().runbook) == area(&found.survey) && self.is_here(run));
+            let (duties, mut found) = (duties(&owing, &self.inventory, self.scope.inventory).await, found.clone());
+            name_open_fences(&mut found, &duties);
+            let servers = found.hosts.iter().filter_map(|row| Some(row.values().next()?.as_str()?.to_owned()));
+            let (unreachable, mut back): (Vec<_>, Vec<_>) =
+                servers.partition(|name| failures.iter().any(|(host, _)| host.name == *name));
+            back.retain(|name| duties.iter().any(|duty| duty.server == *name));
+            let fits: Vec<&Fit> = diagnosis.fits.iter().filter(|fit| fit.survey == index).collect();
+            let found = diagnosed(&found, &fits, !fits.is_empty(), &located);
+            let found = found.map(|text| Redactor::of_process().redact(text).to_string());
+            journal.add_reading(Reading { unreachable, back, ..Reading::new(&located, found, at) }).await?;
+        }
+        Ok(())
+    }
+
+    /// Whether a run was on this inventory, or on one that has moved since. Another may have hosts of the same names.
+    fn is_here(&self, run: &RunSummary) -> bool {
+        let sources = run.state.header().origin.iter().flat_map(|origin| &origin.inventory);
+        let has_moved =
+            sources.map(|source| Path::new(source.as_str())).any(|file| file.is_absolute() && !file.exists());
+        has_moved || has_inventory(run, self.scope.inventory)
+    }
+}
+
+/// The findings in the form that is stored.
+pub(super) fn diagnosed(found: &Findings, fits: &[&Fit], proposed: bool, inventory: &[String]) -> Diagnosed {
+    let advised = |fit: &&Fit| {
+        let Recommendation { params, does, loses, loses_hosts, .. } = fit.recommendation(inventory);
+        Advised { runbook: fit.recovery.book.name.value.clone(), params, does, loses, loses_hosts }
+    };
+    Diagnosed {
+        survey: found.survey.clone(),
+        state: found.state,
+        summary: found.summary.clone(),
+        command: fits.first().map(|fit| fit.recommendation(inventory).command.line()),
+        proposed,
+        hosts: report::diagnosis_cells(&found.hosts),
+        causes: found.causes.iter().map(|cause| cause.message.clone()).collect(),
+        recoveries: fits.iter().map(advised).collect(),
+    }
+}
+
+/// These files and the others of a catalog, since a milder recovery may be among those.
+pub(super) fn runbooks<'a>(files: impl Iterator<Item = &'a PathBuf>, mut all: Vec<Listed>) -> Vec<Listed> {
+    let checked: Vec<Listed> = files.cloned().map(Listed::read).collect();
+    all.retain(|one| one.book.is_some() && !checked.iter().any(|own| own.name() == one.name()));
+    all.extend(checked);
+    all
+}

@@ -1,0 +1,243 @@
+//! Decides which changes of a cluster's state to send, and words them. Pure.
+//!
+//! A cluster has two alerts: the page for an outage, and a warning for other trouble. So a pager closes the first when
+//! clients are served again, though servers are still missing.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::findings::Server;
+use super::message::{About, Message, Status, Topic};
+use super::wording::{advice, line, some, time};
+use crate::base::clock::Timestamp;
+use crate::base::digest::Digest;
+use crate::base::health::{Health, service};
+use crate::journal::Reading;
+use crate::view::cluster_path;
+
+/// A cluster as a server sees it now.
+pub struct Watched {
+    pub server: Server,
+    pub reading: Reading,
+    /// Whether an alert fires for it.
+    pub has_alert: bool,
+    pub hold: Option<Hold>,
+}
+
+/// A reason to keep news back.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Hold {
+    /// Alerts only end.
+    Muted,
+    /// A run may have stopped servers for a moment, so a worse state needs a second reading.
+    Run,
+    /// The reading is too old to say anything.
+    Outdated,
+}
+
+/// What people know of each cluster.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Clusters(BTreeMap<String, Told>);
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+struct Told {
+    /// The last trouble that was sent.
+    state: Option<Health>,
+    /// The reading of the last message. Another controller may still have an earlier one.
+    read: Timestamp,
+    /// Whether a survey has found an outage, and none has found its end.
+    is_down: bool,
+    page: Option<Message>,
+    warning: Option<Message>,
+    back: Vec<String>,
+}
+
+impl Clusters {
+    /// Returns the news. `scope` keeps new keys apart from those of other sites.
+    pub(super) fn update(&mut self, all: &[Watched], scope: &str, now: Timestamp) -> Vec<Message> {
+        let (mut before, mut messages) = (std::mem::take(&mut self.0), Vec::new());
+        for one in all {
+            let mut told = before.remove(&one.name()).unwrap_or_default();
+            if !told.waits(one, now) {
+                messages.extend(told.update(one, scope, now));
+            }
+            self.0.insert(one.name(), told);
+        }
+        for (name, told) in before {
+            let (subject, text) =
+                (format!("No longer watched: {name}"), "The server has no such cluster now. Its trouble may last.");
+            messages.extend(as_one(
+                told.page.into_iter().chain(told.warning).map(|open| resolved(open, &subject, text, now)),
+            ));
+        }
+        messages
+    }
+}
+
+impl Told {
+    fn waits(&self, Watched { reading, hold, .. }: &Watched, now: Timestamp) -> bool {
+        let is_worse = reading.found.state > self.state.unwrap_or(Health::Healthy);
+        (reading.at < self.read && self.read <= now)
+            || *hold == Some(Hold::Outdated)
+            || (*hold == Some(Hold::Run) && is_worse && reading.at == reading.since)
+    }
+
+    fn update(&mut self, cluster: &Watched, scope: &str, now: Timestamp) -> Vec<Message> {
+        let (reading, name, is_muted) = (&cluster.reading, cluster.name(), cluster.hold == Some(Hold::Muted));
+        let (state, mut messages) = (reading.found.state, Vec::new());
+        // to lose sight of an outage does not end it
+        self.is_down = state == Health::Outage || (state == Health::Unknown && self.is_down);
+        let pages = self.is_down || (state == Health::Unknown && cluster.has_alert);
+        let subject = match state {
+            Health::Healthy => format!("Resolved: {name} is healthy again"),
+            Health::Unknown => format!("Resolved: the alert on {name} has ended, and its state is unknown"),
+            _ => format!("Resolved: the outage on {name} is over, and it is degraded"),
+        };
+        for open in self.page.take_if(|_| !pages).into_iter().chain(self.warning.take_if(|_| state == Health::Healthy))
+        {
+            let text = format!("{}\nFirst seen {}.", cluster.text(), time(open.at));
+            messages.push(resolved(open, &subject, &text, now));
+            self.state = None;
+        }
+        let open = if pages { &mut self.page } else { &mut self.warning };
+        if state != Health::Healthy && !is_muted && (self.state != Some(state) || open.is_none()) {
+            let mut new = cluster.trouble(pages, scope, now);
+            let first = open.get_or_insert_with(|| Message { text: String::new(), at: reading.since, ..new.clone() });
+            // its end goes to each channel that has heard of it
+            first.topics.retain(|topic| !new.topics.contains(topic));
+            first.topics.extend(&new.topics);
+            new.key.clone_from(&first.key);
+            messages.push(new);
+            self.state = Some(state);
+        }
+        if !is_muted {
+            messages
+                .extend(reading.back.iter().any(|host| !self.back.contains(host)).then(|| cluster.back(scope, now)));
+            self.back.clone_from(&reading.back);
+        }
+        if !messages.is_empty() {
+            self.read = reading.at;
+        }
+        as_one(messages.into_iter())
+    }
+}
+
+/// Marks all but the first as saying the same.
+fn as_one(messages: impl Iterator<Item = Message>) -> Vec<Message> {
+    messages.enumerate().map(|(n, one)| Message { is_echo: n > 0, ..one }).collect()
+}
+
+fn resolved(open: Message, subject: &str, text: &str, at: Timestamp) -> Message {
+    Message { status: Status::Resolved, subject: line(subject), text: text.to_owned(), at, ..open }
+}
+
+impl Watched {
+    fn name(&self) -> String {
+        format!("{} ({})", self.server.inventory, service(&self.reading.found.survey))
+    }
+
+    fn trouble(&self, pages: bool, scope: &str, now: Timestamp) -> Message {
+        let Reading { found, unreachable, .. } = &self.reading;
+        let (what, topic) = match found.state {
+            Health::Outage => ("Outage", Some(Topic::Outage)),
+            Health::Unknown if pages => ("Possible outage", Some(Topic::Outage)),
+            Health::Unknown => ("Unknown state", None),
+            _ => ("Degraded", Some(Topic::Degraded)),
+        };
+        let away = (found.state == Health::Unknown || !unreachable.is_empty()).then_some(Topic::Unreachable);
+        let subject = format!("{what} on {}: {}", self.name(), found.summary);
+        let message = self.message([scope, if pages { "page" } else { "warning" }], &subject, now);
+        Message { topics: away.into_iter().chain(topic).collect(), hosts: unreachable.clone(), ..message }
+    }
+
+    fn back(&self, scope: &str, now: Timestamp) -> Message {
+        let message = self.message([scope, "back"], &format!("Duties are due on {}", self.name()), now);
+        Message { status: Status::Info, topics: vec![Topic::Duty], hosts: self.reading.back.clone(), ..message }
+    }
+
+    fn message(&self, [scope, kind]: [&str; 2], subject: &str, now: Timestamp) -> Message {
+        let (found, key) = (&self.reading.found, Digest::of_parts([scope, kind, &self.name()]).to_string());
+        let mut runbooks: Vec<String> = found.recoveries.iter().map(|one| one.runbook.clone()).collect();
+        runbooks.extend(runbooks.is_empty().then(|| found.survey.clone()));
+        let message =
+            Message::new(format!("refloat-{key:.24}"), Vec::new(), Status::Firing, line(subject), self.text(), now);
+        Message { runbooks, about: About::cluster(&self.server.inventory, &found.survey), ..message }
+    }
+
+    fn text(&self) -> String {
+        const HOSTS: usize = 5;
+        let (Reading { found, at, back, .. }, Server { url, inventory, .. }) = (&self.reading, &self.server);
+        let hosts = some(back.iter().cloned(), HOSTS).join(", ");
+        let paragraphs = [
+            (self.has_alert && found.state == Health::Unknown)
+                .then(|| "An alert fires, and refloat cannot tell why.".to_owned()),
+            (!back.is_empty()).then(|| line(&format!("Reachable, with open duties: {hosts}."))),
+            Some(advice(found, Some(&self.server))),
+            Some(format!("The state now: {url}{}\nRead {}.", cluster_path(inventory, &found.survey), time(*at))),
+        ];
+        paragraphs.into_iter().flatten().collect::<Vec<_>>().join("\n\n")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use Health::{Degraded, Healthy, Outage, Unknown};
+
+    use super::*;
+
+    const NOW: Timestamp = Timestamp(9);
+
+    fn is(state: Health) -> Watched {
+        let mut reading = Reading::failed(&[], "db/survey", "", Timestamp(5));
+        reading.found.state = state;
+        let server = Server { url: String::new(), inventory: "prod".to_owned(), runbooks: Vec::new() };
+        Watched { server, reading, has_alert: false, hold: None }
+    }
+
+    fn held(hold: Hold, state: Health) -> Watched {
+        Watched { hold: Some(hold), ..is(state) }
+    }
+
+    /// For each reading, the alerts that open (`+`) and close (`-`), by their topics.
+    fn news<const N: usize>(readings: [Watched; N]) -> [String; N] {
+        let mut told = Clusters::default();
+        let word =
+            |one: &Message| format!("{}{:?}", if one.status == Status::Resolved { '-' } else { '+' }, one.topics);
+        readings.map(|one| told.update(&[one], "", NOW).iter().map(word).collect())
+    }
+
+    #[test]
+    fn each_change_is_sent_once() {
+        let sent = news([Healthy, Degraded, Degraded, Outage, Degraded, Healthy, Healthy].map(is));
+        assert_eq!(sent, ["", "+[Degraded]", "", "+[Outage]", "-[Outage]+[Degraded]", "-[Degraded]", ""]);
+    }
+
+    #[test]
+    fn unknown_state_ends_no_outage() {
+        assert_eq!(
+            news([Outage, Unknown, Healthy].map(is)),
+            ["+[Outage]", "+[Unreachable, Outage]", "-[Unreachable, Outage]"]
+        );
+    }
+
+    #[test]
+    fn unknown_state_pages_during_an_alert() {
+        let sent = news([is(Unknown), Watched { has_alert: true, ..is(Unknown) }, is(Unknown)]);
+        assert_eq!(sent, ["+[Unreachable]", "+[Unreachable, Outage]", "-[Unreachable, Outage]+[Unreachable]"]);
+    }
+
+    #[test]
+    fn mute_only_postpones() {
+        let sent = news([held(Hold::Muted, Outage), is(Outage), held(Hold::Muted, Degraded), is(Degraded)]);
+        assert_eq!(sent, ["", "+[Outage]", "-[Outage]", "+[Degraded]"]);
+    }
+
+    #[test]
+    fn doubtful_readings_wait() {
+        let mut second = held(Hold::Run, Outage);
+        second.reading.at = Timestamp(6);
+        let sent = news([held(Hold::Outdated, Outage), held(Hold::Run, Outage), second, is(Healthy)]);
+        assert_eq!(sent, ["", "", "+[Outage]", ""], "the last is older than the third");
+    }
+}

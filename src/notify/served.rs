@@ -1,0 +1,82 @@
+//! The inventories and clusters that a server reports on. Checks with the same channels leave those to it. Pure.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+
+use super::findings::{Check, Finding, Round};
+use super::message::Topic;
+use crate::base::clock::Timestamp;
+use crate::base::health::{Health, area};
+use crate::journal::Reading;
+
+/// A server's note to other processes, and to itself after a move.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Served {
+    pub at: Timestamp,
+    /// The settings with its channels.
+    pub file: PathBuf,
+    pub url: String,
+    pub inventories: Vec<ServedInventory>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ServedInventory {
+    pub name: String,
+    /// All sources that it has had, the present ones first.
+    pub sources: Vec<Vec<String>>,
+    /// The surveys of its clusters, and of the muted ones.
+    pub surveys: Vec<String>,
+    pub muted: Vec<String>,
+}
+
+impl Served {
+    /// The interval at which a server renews it.
+    pub const RENEWED: Duration = Duration::from_secs(30);
+
+    pub(super) fn is_alive(&self, now: Timestamp) -> bool {
+        now.since(self.at) < 3 * Self::RENEWED
+    }
+
+    pub(super) fn inventory(&self, sources: &[String]) -> Option<&ServedInventory> {
+        self.inventories.iter().find(|one| one.sources.iter().any(|own| own == sources))
+    }
+}
+
+/// The survey whose reading a check has stored, and the state that it found.
+fn stored(check: &Check<'_>) -> Option<(String, Health)> {
+    let header = check.result.as_ref().ok()?.header();
+    let found = header.diagnosis.as_ref().filter(|_| header.origin.iter().all(|origin| origin.params.is_empty()))?;
+    Some((found.survey.clone(), found.state))
+}
+
+/// The findings of a round. Those on a cluster that is in trouble or muted raise no alert.
+pub(super) fn findings(round: &Round<'_>, served: Option<&ServedInventory>, readings: &[Reading]) -> Vec<Finding> {
+    let (mut all, read): (_, Vec<_>) = (round.findings(), round.checks.iter().filter_map(stored).collect());
+    let ServedInventory { mut sources, mut surveys, muted, .. } = served.cloned().unwrap_or_default();
+    sources.push(round.inventory.clone());
+    // a server may not know of the first reading of its own check yet
+    surveys.extend(read.iter().filter(|_| round.server.is_some()).map(|(survey, _)| survey.clone()));
+    for reading in surveys.iter().filter_map(|survey| Reading::newest(readings, survey, &sources)) {
+        let survey = &reading.found.survey;
+        let worst = read.iter().filter(|(own, _)| own == survey).fold(reading.found.state, |worst, it| worst.max(it.1));
+        for check in &round.checks {
+            let own = stored(check).map(|(own, _)| own);
+            if own.as_ref().map_or_else(|| area(check.runbook) != area(survey), |own| own != survey) {
+                continue;
+            }
+            let has_changed = check.result.as_ref().is_ok_and(|state| reading.since > state.opened());
+            let is_explained = |one: &Finding| match one.topic {
+                // the survey may not look at what this runbook is for
+                Topic::Outage if own.is_none() => worst == Health::Outage,
+                _ => worst != Health::Healthy || has_changed,
+            };
+            let id = check.id();
+            for one in all.iter_mut().filter(|one| one.check == id) {
+                one.leads &= !is_explained(one) && !muted.contains(survey);
+            }
+        }
+    }
+    all
+}

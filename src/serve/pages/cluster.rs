@@ -1,0 +1,143 @@
+//! The page of a cluster: its state and servers, its recoveries, its runbooks and its history.
+
+use std::time::Duration;
+
+use axum::response::{Redirect, Response};
+use maud::{Markup, html};
+
+use super::board_lead::Lead;
+use super::form::{Fields, Visit, address, hidden};
+use super::layout::{Page, post};
+use super::live::{self, Section};
+use super::parts::{self, age, moment, table};
+use super::{grid, readiness};
+use crate::base::health::{Health, area};
+use crate::journal::{Filter, Listed};
+use crate::report::html::{badge, section, text, tone};
+use crate::serve::caller::Role;
+use crate::serve::problem::Problem;
+use crate::serve::team::{Board, Cluster, NewMute};
+use crate::view::cluster_path;
+
+/// The most runs, and the most changes of state, that the page lists.
+const HISTORY: usize = 10;
+
+pub(super) async fn show(visit: Visit) -> Result<Page, Page> {
+    Ok(page(&visit).await?)
+}
+
+pub(super) async fn updates(visit: Visit) -> Response {
+    live::poll(visit, Duration::from_secs(3), |visit| async move {
+        let board = visit.app.board(&visit.caller).await?;
+        content(&visit, &board, find(&board, &visit.fields)?).await
+    })
+}
+
+pub(super) async fn mute(visit: Visit) -> Result<Redirect, Page> {
+    let Visit { app, caller, fields } = &visit;
+    let (survey, duration) = (fields.text("survey").to_owned(), fields.text("duration").to_owned());
+    match app
+        .mute(
+            caller,
+            NewMute { inventory: fields.owned("inventory"), survey, duration, reason: fields.owned("reason") },
+        )
+        .await
+    {
+        Ok(cluster) => Ok(Redirect::to(&cluster_path(&cluster.inventory, &cluster.survey))),
+        Err(problem) => Err(page(&visit).await.unwrap_or_else(Page::from).refused(problem)),
+    }
+}
+
+fn find<'a>(board: &'a Board, fields: &Fields) -> Result<&'a Cluster, Problem> {
+    let found = board.cluster(fields.text("inventory"), fields.text("survey"));
+    found.ok_or_else(|| Problem::not_found("this server has no such cluster, or you have no role for it"))
+}
+
+fn names(one: &Cluster) -> Markup {
+    html! { (hidden("inventory", &one.inventory)) (hidden("survey", &one.survey)) }
+}
+
+async fn page(visit: &Visit) -> Result<Page, Problem> {
+    let Visit { app, caller, fields } = visit;
+    let board = app.board(caller).await?;
+    let one = find(&board, fields)?;
+    let content = content(visit, &board, one).await?;
+    let mute = html! {
+        (names(one))
+        p.meta { "Its state and its checks then notify nobody. Runs and their questions are still sent." }
+        label { "For" select name="duration" { (fields.options("duration", ["1h", "4h", "1d", "7d"])) } }
+        label { "Reason" input name="reason" required value=(fields.text("reason")); }
+        button { "Mute" }
+    };
+    let body = html! {
+        header.heading {
+            h1 { (text(&one.name())) }
+            @if caller.may(Role::Check, &one.scope()) {
+                (post(caller, "/diagnoses", &html! { (names(one)) (hidden("area", area(&one.survey))) div.actions { button { "Diagnose" } } }))
+            }
+        }
+        @if caller.may(Role::Run, &one.scope()) {
+            details.unfold #mute open[fields.get("duration").is_some()] { summary { "Mute…" } (post(caller, "/mutes", &mute)) }
+        }
+        (content)
+    };
+    Ok(Page::new(&one.name(), body)
+        .live(address("/live/cluster", [("inventory", &*one.inventory), ("survey", &*one.survey)])))
+}
+
+async fn content(Visit { app, caller, .. }: &Visit, board: &Board, one: &Cluster) -> Result<Section, Problem> {
+    let mut runs = app.runs_on(caller, Filter::real_runs(), Some(&one.inventory)).await?;
+    runs.retain(|run| one.is_hit_by(&run.runbook, &one.inventory));
+    let running: Vec<Listed> = runs.iter().filter(|run| run.state == Listed::RUNNING).cloned().collect();
+    runs.truncate(HISTORY);
+    let (changes, lead) = (app.changes(one).await?, Lead { app, caller, board, running: &running });
+    let changes = html! {
+        @for change in changes.iter().take(HISTORY) {
+            tr { td { (moment(change.at.into())) } td { (badge(change.state.into(), change.state.word())) } td.whole { (text(&change.summary)) } }
+        }
+    };
+    let alerts =
+        board.alerts.iter().filter(|alerts| alerts.runbooks.iter().any(|name| one.is_hit_by(name, &alerts.inventory)));
+    let body = html! {
+        (state(&lead, one))
+        @for alerts in alerts { (lead.alert(alerts, one.is_in_trouble())) }
+        (lead.open_runs(|run| run.inventory.as_ref().is_some_and(|inventory| one.is_hit_by(&run.run.runbook, inventory))))
+        (section("runbooks", "Runbooks", &readiness::rows(&grid::runbooks(one, board), board)))
+        section #history {
+            h2 { "History" }
+            @if !changes.0.is_empty() { (table("changes", &["Read", "State", "Summary"], &changes)) }
+            (parts::runs(&app.folder, &runs, false))
+            @if changes.0.is_empty() && runs.is_empty() { p.meta { "No trouble and no run so far." } }
+            div.actions { a.button href=(address("/history", [("inventory", &*one.inventory)])) { "All runs on " (text(&one.inventory)) } }
+        }
+    };
+    Ok(Section::new("cluster", &body))
+}
+
+fn state(lead: &Lead<'_>, one: &Cluster) -> Markup {
+    let (mark, may_run) = (grid::mark(one), lead.caller.may(Role::Run, &one.scope()));
+    html! {
+        section.card #state {
+            div.banner.(tone(mark)) {
+                h2 { (badge(mark, one.state().map_or("never checked", Health::word))) }
+                @if let Some(reading) = &one.reading {
+                    p { (text(&reading.found.summary)) }
+                    p.meta {
+                        "Last reading: " (age(reading.at.into(), lead.board.at)) " · in this state since " (moment(reading.since.into()))
+                        @if one.outdated { " " span.pill.doubt { "outdated" } }
+                    }
+                }
+            }
+            @if one.mute.is_some() {
+                div.advice {
+                    p { (grid::mute(one)) }
+                    @if may_run { (post(lead.caller, "/mutes", &html! { (names(one)) (hidden("duration", "0s")) div.actions { button { "Unmute" } } })) }
+                }
+            }
+            @if let Some(found) = &one.found { (lead.details(found, &one.inventory)) }
+            @if may_run && one.reading.as_ref().is_some_and(|reading| reading.is_gone) {
+                div.advice { p { "If this cluster was retired, take it from the board." } (lead.dismiss(&one.id, "Forget the cluster")) }
+            }
+        }
+    }
+}

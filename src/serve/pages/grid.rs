@@ -1,0 +1,111 @@
+//! The clusters at a glance: inventories by systems.
+
+use std::collections::BTreeSet;
+
+use indexmap::IndexSet;
+use jiff::Timestamp;
+use maud::{Markup, html};
+
+use super::parts::{age, moment};
+use crate::base::health::{Health, service};
+use crate::base::words::clip;
+use crate::project;
+use crate::report::html::{badge, text, tone};
+use crate::serve::team::{Board, BoardRow, Cluster};
+use crate::view::{Mark, Readiness, cluster_path};
+
+/// A table, with the worst inventory first. On a phone the stylesheet makes it a list, with the worst cluster first.
+pub(super) fn grid(board: &Board) -> Markup {
+    let inventories: IndexSet<&str> = board.clusters.iter().map(|one| one.inventory.as_str()).collect();
+    let surveys: BTreeSet<&str> = board.clusters.iter().map(|one| one.survey.as_str()).collect();
+    html! {
+        @if !inventories.is_empty() {
+            table #clusters aria-label="Clusters" {
+                thead { tr { th scope="col" { "Inventory" } @for survey in &surveys { th scope="col" { (text(service(survey))) } } } }
+                tbody {
+                    @for inventory in inventories {
+                        tr data-key=(inventory) {
+                            th scope="row" { (text(inventory)) }
+                            @for survey in &surveys { @if let Some(one) = board.cluster(inventory, survey) { (cell(one, board)) } @else { td {} } }
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn cell(one: &Cluster, board: &Board) -> Markup {
+    let rank = if one.is_in_trouble() {
+        one.state().map_or("", Health::word)
+    } else if one.is_fine() {
+        "fine"
+    } else {
+        "open"
+    };
+    html! {
+        td data-rank=(rank) {
+            a.(tone(mark(one))) href=(cluster_path(&one.inventory, &one.survey)) {
+                b { (text(&one.name())) } " "
+                span { (state(one, board.at)) } " "
+                span.meta {
+                    @if one.alert { span.pill.bad { "alert" } " " }
+                    @if one.duties > 0 { span.pill.doubt { (one.duties) @if one.duties == 1 { " duty" } @else { " duties" } } " " }
+                    (readiness(one, board))
+                }
+                (mute(one))
+            }
+        }
+    }
+}
+
+/// An old reading is never green.
+pub(super) fn mark(one: &Cluster) -> Mark {
+    one.state().filter(|_| one.is_in_trouble() || !one.outdated).map_or(Mark::Doubt, Mark::from)
+}
+
+/// The state with its age.
+pub(super) fn state(one: &Cluster, now: Timestamp) -> Markup {
+    html! {
+        (badge(mark(one), one.state().map_or("never checked", Health::word)))
+        @if let Some(read) = one.read { span.meta { " · " (age(read, now)) } }
+        @if one.outdated { " " span.pill.doubt { "outdated" } }
+    }
+}
+
+pub(super) fn mute(one: &Cluster) -> Markup {
+    html! {
+        @if let Some(mute) = &one.mute {
+            span.meta.muted { "Muted by " (text(&mute.by)) " until " (moment(mute.until)) ": " (text(&clip(&mute.reason))) }
+        }
+    }
+}
+
+/// The runbooks that apply to a cluster. Its survey and other inner ones show only if they are invalid.
+pub(super) fn runbooks<'a>(one: &Cluster, board: &'a Board) -> Vec<&'a BoardRow> {
+    let is_invalid = |row: &BoardRow| row.last.as_ref().is_some_and(|last| last.state == Readiness::Invalid);
+    let own = board
+        .rows
+        .iter()
+        .filter(|row| row.applies && row.inventory == one.inventory && one.runbooks.contains(&row.runbook));
+    own.filter(|row| !project::is_inner(&row.runbook, &one.survey) || is_invalid(row)).collect()
+}
+
+/// In trouble, only the recommended recovery counts.
+fn readiness(one: &Cluster, board: &Board) -> Markup {
+    let best = one.found.iter().flat_map(|found| &found.recoveries).next();
+    let rows: Vec<&BoardRow> = runbooks(one, board).into_iter().filter(|row| !row.read_only).collect();
+    let checks: Vec<_> = rows.iter().filter_map(|row| row.last.as_ref()).collect();
+    let ready = checks.iter().filter(|last| last.state == Readiness::Ready && !last.outdated).count();
+    html! {
+        @if let Some(best) = best {
+            "next: " (text(best.runbook.rsplit('/').next().unwrap_or_default()))
+        } @else if one.is_in_trouble() {
+            "no recommendation"
+        } @else if checks.is_empty() {
+            "runbooks not checked"
+        } @else {
+            span.doubt.pill[ready < rows.len()] { (ready) " of " (rows.len()) " ready" }
+        }
+    }
+}

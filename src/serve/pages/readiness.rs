@@ -1,0 +1,103 @@
+//! The table of runbooks, with their last checks and drills.
+
+use jiff::Timestamp;
+use maud::{Markup, html};
+
+use super::form::address;
+use super::parts::{relative, run_link, runbook_path, table};
+use crate::report::html::{badge, text};
+use crate::report::{ago, took};
+use crate::serve::team::{Board, BoardRow, Cluster};
+use crate::view::{LastDrill, Mark, Readiness, ReadinessRow};
+
+/// Rows of the board as a table.
+pub(super) fn rows(all: &[&BoardRow], board: &Board) -> Markup {
+    let now = board.at;
+    let rows = html! {
+        @for row in all {
+            @let last = row.last.as_ref();
+            tr {
+                th scope="row" {
+                    a href=(address(&runbook_path(&row.runbook), [("inventory", row.inventory.as_str())])) { (text(&row.runbook)) }
+                    @if row.inventory != "default" { " " span.pill.quiet { (text(&row.inventory)) } }
+                    @if let Some(title) = &row.title { p.meta { (text(title)) } }
+                }
+                td.whole { @if let Some(last) = last { (readiness(last, row, board)) } @else { (badge(Mark::Doubt, "never checked")) } }
+                td data-label="Symptom" {
+                    @match last.and_then(|last| last.symptom) {
+                        Some("absent") => "absent",
+                        Some(symptom) => (badge(Mark::Doubt, symptom)),
+                        None => span.meta { "–" },
+                    }
+                }
+                td data-label="Last drill" {
+                    @match last.map(|last| &last.drill) {
+                        Some(Some(last)) => (drill(last, now)),
+                        Some(None) => span.meta { "never" },
+                        None => span.meta { "–" },
+                    }
+                }
+                td data-label="Next check" {
+                    @if let Some(at) = row.next_check { (relative(at, &ahead(at, now))) } @else { span.meta { "no schedule" } }
+                }
+            }
+        }
+    };
+    table("board", &["Runbook", "Last check", "Symptom", "Last drill", "Next check"], &rows)
+}
+
+fn readiness(last: &ReadinessRow, row: &BoardRow, board: &Board) -> Markup {
+    let (changed, now) = (row.changed, board.at);
+    let (mark, words) = match last.state {
+        // green would pass for its answer
+        Readiness::Ready if row.read_only && board.cluster_of(row).is_some_and(Cluster::is_in_trouble) => {
+            (Mark::Fact, "can start")
+        }
+        // the symptom has a column of its own
+        Readiness::Ready if !last.outdated => (Mark::Good, last.state.words()),
+        state => (last.mark(), state.words()),
+    };
+    html! {
+        (run_link(last.run.as_deref(), &badge(mark, words)))
+        span.meta { " · " (relative(last.checked, &ago(last.checked, now))) }
+        @if last.outdated { " " span.pill.doubt { @if changed { "files changed since" } @else { "outdated" } } }
+        @if let Some(reason) = &last.reason {
+            p.meta[last.state == Readiness::LeftOut] {
+                (text(reason)) @if last.more_reasons > 0 { span.meta { " (and " (last.more_reasons) " more)" } }
+            }
+        }
+    }
+}
+
+fn drill(last: &LastDrill, now: Timestamp) -> Markup {
+    let result = match last.recovery_millis.last() {
+        _ if !last.passed => badge(Mark::Bad, "failed"),
+        Some(millis) => badge(Mark::Good, &took(*millis)),
+        None => badge(Mark::Good, "passed"),
+    };
+    html! {
+        div.drill {
+            div { (run_link(last.run.as_deref(), &result)) p.meta { (relative(last.at, &ago(last.at, now))) } }
+            @if last.recovery_millis.len() > 1 { (curve(&last.recovery_millis)) }
+        }
+    }
+}
+
+/// Two or more times, on an axis from zero.
+fn curve(millis: &[u64]) -> Markup {
+    let longest = millis.iter().copied().max().unwrap_or(0).max(1);
+    let point =
+        |(n, one): (usize, &u64)| format!("{},{}", n * 80 / (millis.len() - 1), 28 - one.saturating_mul(26) / longest);
+    let points = millis.iter().enumerate().map(point).collect::<Vec<_>>().join(" ");
+    html! {
+        svg.curve viewBox="0 0 80 28" role="img" {
+            title { "Recovery times, oldest first: " (millis.iter().copied().map(took).collect::<Vec<_>>().join(", ")) }
+            polygon points={ "0,28 " (points) " 80,28" } {}
+            polyline points=(points) {}
+        }
+    }
+}
+
+fn ahead(at: Timestamp, now: Timestamp) -> String {
+    format!("in {}", ago(now, at).strip_suffix(" ago").unwrap_or("under 1 min"))
+}

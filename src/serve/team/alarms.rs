@@ -1,0 +1,139 @@
+//! Finds the reasons why an outage could go unnoticed.
+
+use schemars::JsonSchema;
+use serde::Serialize;
+
+use super::clusters::Cluster;
+use crate::base::health::Health;
+use crate::notify::About;
+use crate::serve::app::App;
+use crate::serve::caller::{Caller, Role, Scope};
+use crate::serve::problem::Problem;
+
+/// A failure of the monitoring itself.
+#[derive(Clone, Debug, Serialize, JsonSchema)]
+pub struct Alarm {
+    /// The same for as long as it is the same problem.
+    pub id: String,
+    pub kind: AlarmKind,
+    pub subject: String,
+    pub text: String,
+    pub about: About,
+    /// Whether a dismissal ends it.
+    pub dismissible: bool,
+}
+
+/// The part of the monitoring that has failed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum AlarmKind {
+    /// A channel does not take its messages.
+    Channel,
+    /// An alert fits nothing that the server has.
+    Alert,
+    /// An inventory cannot be read.
+    Inventory,
+    /// A cluster has no recent reading.
+    Unchecked,
+    /// The state of a cluster is unknown while an alert fires.
+    Unreachable,
+}
+
+impl AlarmKind {
+    pub const ALL: [(Self, &str); 5] = [
+        (Self::Channel, "channel"),
+        (Self::Alert, "alert"),
+        (Self::Inventory, "inventory"),
+        (Self::Unchecked, "unchecked"),
+        (Self::Unreachable, "unreachable"),
+    ];
+}
+
+impl Alarm {
+    fn new(kind: AlarmKind, id: String, about: About, subject: String, text: &str) -> Self {
+        Self { id, kind, subject, text: text.to_owned(), about, dismissible: false }
+    }
+
+    fn of_cluster(one: &Cluster) -> Option<Self> {
+        let name = one.name();
+        let (kind, subject, text) = match one.state() {
+            Some(Health::Unknown) if one.alert => (
+                AlarmKind::Unreachable,
+                format!("An alert fires on {name}, and its state is unknown"),
+                "Treat it as an outage.",
+            ),
+            // its first survey is under way
+            None if one.timing.every.is_some() => return None,
+            Some(_) if !one.outdated => return None,
+            _ => (
+                AlarmKind::Unchecked,
+                format!("No recent check has read {name}"),
+                "Press Diagnose on the board. In serve.yaml, add a schedule, or `watch: { healthy: 5m }`.",
+            ),
+        };
+        Some(Self::new(kind, one.id.clone(), About::cluster(&one.inventory, &one.survey), subject, text))
+    }
+}
+
+impl App {
+    /// The alarms of the server, and of these clusters.
+    pub(super) async fn alarms(&self, caller: &Caller, clusters: &[Cluster]) -> Result<Vec<Alarm>, Problem> {
+        let mut all = self.channel_alarms().await?;
+        // a stray may be meant for anybody, and its labels are not for everybody
+        let sees_all = caller.may(Role::View, &Scope::everywhere());
+        all.extend(self.strays().await?.into_iter().map(|stray| {
+            let subject = format!(
+                "{} fits nothing on this server",
+                if sees_all { format!("The {}", stray.cause) } else { "An alert".to_owned() }
+            );
+            let text = if sees_all { &stray.why } else { "Somebody with a role in all areas can see which." };
+            Alarm { dismissible: true, ..Alarm::new(AlarmKind::Alert, stray.id, About::default(), subject, text) }
+        }));
+        let listings = self.listings.lock().clone();
+        for name in self.folder.inventories().keys() {
+            if let Some(why) =
+                listings.get(name).and_then(|listing| listing.error.as_ref()).filter(|_| caller.knows(name))
+            {
+                let subject = format!("The inventory {name} cannot be read");
+                all.push(Alarm::new(
+                    AlarmKind::Inventory,
+                    format!("inventory {name}"),
+                    About::inventory(Some(name)),
+                    subject,
+                    why,
+                ));
+            }
+        }
+        all.extend(clusters.iter().filter_map(Alarm::of_cluster));
+        Ok(all)
+    }
+
+    async fn channel_alarms(&self) -> Result<Vec<Alarm>, Problem> {
+        let Some(notifier) = self.channels.current() else { return Ok(Vec::new()) };
+        let (inventories, areas, mut all) = (self.folder.inventories(), self.folder.offered_areas(), Vec::new());
+        for name in notifier.names() {
+            let alarm = |id: String, what: &str, text: &str| {
+                let about = About { channel: Some(name.to_owned()), ..About::default() };
+                Alarm::new(AlarmKind::Channel, id, about, format!("The channel `{name}` {what}"), text)
+            };
+            if let Some(why) = notifier.failure(&self.journal, name).await? {
+                let text =
+                    format!("{why}\nThe server tries again every minute. A dismissal drops the messages that wait.");
+                all.push(Alarm {
+                    dismissible: true,
+                    ..alarm(format!("channel {name}"), "fails, so somebody is not notified", &text)
+                });
+            }
+            let [on, within] = notifier.limits(name);
+            let unknown = on
+                .iter()
+                .filter(|one| !inventories.contains_key(*one))
+                .chain(within.iter().filter(|one| !areas.contains(*one)));
+            all.extend(unknown.map(|one| {
+                let what = format!("is limited to `{one}`, which this server does not have");
+                alarm(format!("limit {name} {one}"), &what, "Correct its `inventories` or `areas`.")
+            }));
+        }
+        Ok(all)
+    }
+}

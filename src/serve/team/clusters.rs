@@ -1,0 +1,246 @@
+//! The clusters of a server: one for each survey on each inventory. Board, metrics and channels all take their state from here.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeSet, HashMap};
+use std::time::Duration;
+
+use jiff::Timestamp;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::acts::Act;
+use super::start::check_reason;
+use crate::base::clock::{self, Clock as _, SystemClock};
+use crate::base::digest::Digest;
+use crate::base::health::{Diagnosed, Health, area, service};
+use crate::base::secret::Redactor;
+use crate::base::words::clip;
+use crate::journal::{Filter, Listed, PastDiagnosis, Reading, places};
+use crate::serve::app::App;
+use crate::serve::caller::{Caller, Role, Scope};
+use crate::serve::folder::Entry;
+use crate::serve::jobs::{Asked, MUTES};
+use crate::serve::problem::Problem;
+use crate::serve::watch::{Timing, WatchSettings};
+use crate::text::Dur;
+
+/// The longest mute.
+const MUTE_DAYS: u64 = 30;
+
+/// A system on an inventory.
+#[derive(Clone, Debug, Default, Serialize, JsonSchema)]
+pub struct Cluster {
+    /// The same for as long as the names of its inventory and its survey are.
+    pub id: String,
+    pub inventory: String,
+    pub survey: String,
+    /// Its last reading; null if it was never read.
+    pub found: Option<Diagnosed>,
+    /// The start of that survey.
+    #[schemars(with = "Option<String>")]
+    pub read: Option<Timestamp>,
+    /// Whether a newer reading is overdue.
+    pub outdated: bool,
+    /// Whether an alert fires for it.
+    pub alert: bool,
+    /// The number of its open duties.
+    pub duties: usize,
+    pub mute: Option<Mute>,
+    pub runbooks: Vec<String>,
+    #[serde(skip)]
+    pub reading: Option<Reading>,
+    #[serde(skip)]
+    pub(super) timing: Timing,
+}
+
+/// A time in which the state and the checks of a cluster raise no alert.
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
+pub struct Mute {
+    pub by: String,
+    pub reason: String,
+    #[schemars(with = "String")]
+    pub until: Timestamp,
+}
+
+/// A cluster to mute.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewMute {
+    /// May be left out if the server has only one.
+    pub inventory: Option<String>,
+    /// Such as `consul/survey`.
+    pub survey: String,
+    /// Such as `2h`, and at most `30d`. `0s` ends a mute.
+    pub duration: String,
+    /// Needed unless it ends a mute.
+    pub reason: Option<String>,
+}
+
+impl Cluster {
+    fn new(inventory: &str, survey: &str, reading: Option<&Reading>, entries: &[Entry]) -> Self {
+        Self {
+            id: format!("{:.16}", Digest::of_parts([inventory, survey]).to_string()),
+            inventory: inventory.to_owned(),
+            survey: survey.to_owned(),
+            found: reading.map(|one| one.found.clone()),
+            read: reading.map(|one| one.at.into()),
+            runbooks: entries.iter().filter(|entry| entry.belongs_to(survey)).map(|entry| entry.name.clone()).collect(),
+            reading: reading.cloned(),
+            ..Self::default()
+        }
+    }
+
+    pub fn state(&self) -> Option<Health> {
+        self.found.as_ref().map(|found| found.state)
+    }
+
+    pub fn is_in_trouble(&self) -> bool {
+        self.state() > Some(Health::Healthy)
+    }
+
+    /// Whether it is known to be healthy, and nothing waits.
+    pub fn is_fine(&self) -> bool {
+        self.state() == Some(Health::Healthy) && !self.outdated && !self.alert && self.duties == 0
+    }
+
+    /// `production (consul)`
+    pub fn name(&self) -> String {
+        format!("{} ({})", self.inventory, service(&self.survey))
+    }
+
+    /// Whether a run or an alert for this runbook concerns it.
+    pub fn is_hit_by(&self, runbook: &str, inventory: &str) -> bool {
+        self.inventory == inventory
+            && (area(runbook) == area(&self.survey) || self.runbooks.iter().any(|own| own == runbook))
+    }
+
+    pub fn scope(&self) -> Scope {
+        Scope::on(&self.survey, &self.inventory)
+    }
+
+    /// Adds its alerts and runs, and with them the time of its next reading. Each run has its inventory, and whether it waits.
+    fn add_activity(
+        &mut self,
+        asked: &[Asked],
+        runs: &[(Listed, String, bool)],
+        watch: &WatchSettings,
+        now: clock::Timestamp,
+    ) {
+        let asked: Vec<_> =
+            asked.iter().filter(|one| one.runbooks.iter().any(|name| self.is_hit_by(name, &one.inventory))).collect();
+        let runs = runs.iter().filter(|(run, inventory, _)| self.is_hit_by(&run.runbook, inventory));
+        let (running, stopped): (Vec<_>, Vec<_>) = runs.partition(|(run, ..)| run.state == Listed::RUNNING);
+        self.alert = asked.iter().any(|one| one.firing.is_some());
+        self.duties = stopped.iter().map(|(run, ..)| run.owed().len()).sum();
+        self.timing = Timing {
+            read: self.reading.as_ref().map(|reading| reading.at),
+            every: watch.every(self.is_in_trouble() || self.alert || self.duties > 0 || !running.is_empty()),
+            ran: stopped.iter().map(|(run, ..)| run.updated).max(),
+            asked: asked.iter().map(|one| clock::Timestamp(one.at.as_millisecond())).max(),
+            works: running.iter().filter(|(.., waits)| !waits).map(|(run, ..)| run.updated).max(),
+        };
+        self.outdated = self.timing.read.is_some_and(|read| now.since(read) > watch.max_age(self.is_in_trouble()));
+    }
+}
+
+impl App {
+    pub(super) fn watch(&self) -> WatchSettings {
+        self.settings.current().watch.unwrap_or_default()
+    }
+
+    /// The clusters that a caller may see, the worst first.
+    pub async fn clusters(&self, caller: &Caller) -> Result<Vec<Cluster>, Problem> {
+        let mut all = self.known_clusters().await?;
+        all.retain(|one| {
+            one.runbooks
+                .iter()
+                .chain([&one.survey])
+                .any(|name| caller.may(Role::View, &Scope::on(name, &one.inventory)))
+        });
+        if all.is_empty() {
+            return Ok(all);
+        }
+        let (asked, mut runs, now) = (self.jobs.asked().await?, Vec::new(), SystemClock::default().now());
+        for run in self.journal.list(&Filter::real_runs()).await? {
+            let waits = run.state == Listed::RUNNING && self.awaited(&run).await?.is_some();
+            runs.extend(self.folder.inventory_name(&run.inventory).map(|inventory| (run, inventory, waits)));
+        }
+        let mut mutes: HashMap<_, _> = self.journal.documents(&self.jobs.kind(MUTES)).await?.into_iter().collect();
+        for one in &mut all {
+            one.add_activity(&asked, &runs, &self.watch(), now);
+            let mute = mutes.remove(&one.id).and_then(|json| serde_json::from_value::<Mute>(json).ok());
+            one.mute = mute.filter(|mute| mute.until > Timestamp::from(now));
+        }
+        all.sort_by_key(|one| (Reverse(one.state().unwrap_or(Health::Healthy)), one.is_fine()));
+        Ok(all)
+    }
+
+    /// Those that an inventory has, and those that were ever read: neither a broken file nor a lost group hides one.
+    async fn known_clusters(&self) -> Result<Vec<Cluster>, Problem> {
+        let (entries, mut readings) = (self.folder.runbooks().await?, self.journal.readings().await?);
+        let (areas, listings) = (self.folder.offered_areas(), self.listings.lock().clone());
+        readings.retain(|Reading { found, .. }| {
+            areas.contains(area(&found.survey)) || entries.iter().any(|entry| entry.surveys.contains(&found.survey))
+        });
+        let mut all = Vec::new();
+        for name in self.folder.inventories().keys() {
+            let sources = self.folder.recorded_as(name);
+            let read = readings.iter().filter(|one| sources.contains(&one.inventory)).map(|one| &one.found.survey);
+            let listed = listings.get(name).into_iter().flat_map(|listing| &listing.applicable.surveys);
+            for survey in read.chain(listed).collect::<BTreeSet<_>>() {
+                all.push(Cluster::new(name, survey, Reading::newest(&readings, survey, &sources), &entries));
+            }
+        }
+        Ok(all)
+    }
+
+    /// The clusters that a run concerns.
+    pub async fn clusters_of(&self, caller: &Caller, run: &Listed) -> Result<Vec<Cluster>, Problem> {
+        let (inventory, mut all) = (self.folder.inventory_name(&run.inventory), self.clusters(caller).await?);
+        all.retain(|one| inventory.as_ref().is_some_and(|inventory| one.is_hit_by(&run.runbook, inventory)));
+        Ok(all)
+    }
+
+    /// The changes of a cluster's state, newest first.
+    pub async fn changes(&self, cluster: &Cluster) -> Result<Vec<PastDiagnosis>, Problem> {
+        let own: Vec<String> =
+            self.folder.recorded_as(&cluster.inventory).iter().flat_map(|sources| places(sources)).collect();
+        let mut all = self.journal.diagnoses().await?;
+        all.retain(|one| one.survey == cluster.survey && one.places.iter().any(|place| own.contains(place)));
+        all.dedup_by_key(|one| one.state);
+        all.reverse();
+        Ok(all)
+    }
+
+    pub async fn mute(&self, caller: &Caller, new: NewMute) -> Result<Cluster, Problem> {
+        let (inventory, _) = self.folder.inventory(new.inventory.as_deref())?;
+        let length = new.duration.trim().parse::<Dur>().map_err(|why| Problem::invalid(format!("duration: {why}")))?.0;
+        let act =
+            Act::new(&caller.name, if length.is_zero() { "unmute" } else { "mute" }, std::slice::from_ref(&new.survey));
+        let work = async {
+            caller.require(Role::Run, &Scope::on(&new.survey, &inventory))?;
+            let cluster = self
+                .clusters(caller)
+                .await?
+                .into_iter()
+                .find(|one| one.inventory == inventory && one.survey == new.survey);
+            let none =
+                || Problem::not_found(format!("{inventory} has no cluster with the survey `{}`", clip(&new.survey)));
+            let (cluster, kind) = (cluster.ok_or_else(none)?, self.jobs.kind(MUTES));
+            if length.is_zero() {
+                self.journal.remove(&kind, &cluster.id).await?;
+                return Ok(Cluster { mute: None, ..cluster });
+            }
+            if length > Duration::from_hours(24 * MUTE_DAYS) {
+                return Err(Problem::invalid(format!("a mute lasts at most {MUTE_DAYS}d")));
+            }
+            let reason =
+                check_reason(new.reason.clone())?.ok_or_else(|| Problem::invalid("give a reason for the mute"))?;
+            let until = Timestamp::from(SystemClock::default().now()) + length;
+            let mute = Mute { by: caller.name.clone(), reason: Redactor::default().redact(reason).to_string(), until };
+            self.journal.put(&kind, &cluster.id, &serde_json::json!(mute)).await?;
+            Ok(Cluster { mute: Some(mute), ..cluster })
+        };
+        act.on(&inventory).perform(&self.journal, work).await
+    }
+}

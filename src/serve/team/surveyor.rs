@@ -1,0 +1,131 @@
+//! Starts the processes that list the clusters of each inventory, and read those that are due.
+
+use std::collections::HashMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::sync::Semaphore;
+use tokio::time::{sleep, timeout};
+use tokio_util::task::AbortOnDropHandle;
+
+use super::clusters::Cluster;
+use crate::base::clock::{Clock as _, SystemClock};
+use crate::base::digest::Digest;
+use crate::base::health::{Health, area};
+use crate::base::secret::Redactor;
+use crate::base::task;
+use crate::controller;
+use crate::journal::{LockName, Reading};
+use crate::project::{self, Applicable};
+use crate::serve::app::App;
+use crate::serve::folder::{Entry, blocking};
+use crate::serve::jobs::Errand;
+use crate::serve::problem::Problem;
+
+/// The interval at which a dynamic inventory may show new clusters. A change to a file shows at once.
+const LIST_EVERY: Duration = Duration::from_hours(1);
+
+/// Limits on concurrent processes. Healthy clusters have their own, so they do not delay one in trouble.
+static URGENT: Semaphore = Semaphore::const_new(8);
+static ROUTINE: Semaphore = Semaphore::const_new(2);
+
+/// The longest wait for a routine turn.
+const PATIENCE: Duration = Duration::from_secs(10);
+
+#[derive(Default)]
+pub(super) struct Surveyor {
+    /// By inventory, with the revision of the files that each lists.
+    listers: HashMap<String, (Digest, AbortOnDropHandle<()>)>,
+    /// By the ID of a cluster.
+    surveys: HashMap<String, AbortOnDropHandle<()>>,
+}
+
+impl Surveyor {
+    /// Lists each inventory that is new, or whose files or runbooks have changed.
+    pub async fn list(&mut self, app: &Arc<App>) -> Result<(), Problem> {
+        let (entries, inventories) = (app.folder.runbooks().await?, app.folder.inventories());
+        self.listers.retain(|name, _| inventories.contains_key(name));
+        let runbooks = serde_json::json!(entries.iter().map(|entry| entry.revision).collect::<Vec<_>>()).to_string();
+        let revisions = blocking(move || {
+            let env = controller::environment();
+            let of = |sources: &[String]| {
+                Digest::of(format!("{} {sources:?} {runbooks}", project::inventory_revision(sources, &env)))
+            };
+            inventories.iter().map(|(name, sources)| (name.clone(), of(sources))).collect::<Vec<_>>()
+        });
+        for (name, revision) in revisions.await? {
+            if self.listers.get(&name).is_none_or(|(listed, _)| *listed != revision) {
+                let lister = task::spawn_owned(keep_listing(Arc::clone(app), name.clone(), Arc::clone(&entries)));
+                self.listers.insert(name, (revision, lister));
+            }
+        }
+        Ok(())
+    }
+
+    /// Starts the survey of a cluster, unless this server is at it.
+    pub fn read(&mut self, app: &Arc<App>, cluster: &Cluster) {
+        self.surveys.retain(|_, survey| !survey.is_finished());
+        self.surveys.entry(cluster.id.clone()).or_insert_with(|| {
+            let (app, cluster) = (Arc::clone(app), cluster.clone());
+            task::spawn_owned(async move {
+                if let Err(problem) = read(&app, &cluster).await {
+                    tracing::warn!("cannot read {}: {problem}", cluster.name());
+                    sleep(app.watch().trouble()).await;
+                }
+            })
+        });
+    }
+}
+
+async fn keep_listing(app: Arc<App>, inventory: String, entries: Arc<[Entry]>) {
+    loop {
+        let listed = list(&app, &inventory, &entries).await;
+        let pause = if listed.is_ok() { LIST_EVERY } else { app.watch().trouble() };
+        let mut listing = app.listings.lock().get(&inventory).cloned().unwrap_or_default();
+        listing.error = listed.map(|new| listing.applicable = new).err().map(|problem| clean(&problem));
+        app.listings.lock().insert(inventory.clone(), listing);
+        sleep(pause).await;
+    }
+}
+
+async fn list(app: &App, inventory: &str, entries: &[Entry]) -> Result<Applicable, Problem> {
+    if !entries.iter().any(Entry::diagnoses) {
+        return Ok(Applicable::default());
+    }
+    let _turn = ROUTINE.acquire().await;
+    let printed =
+        app.jobs.errand(Errand::List, inventory, entries.iter().map(|entry| entry.file.clone()).collect()).await?;
+    serde_json::from_slice(&printed).map_err(|error| Problem::unavailable(format!("bug in refloat: {error}")))
+}
+
+async fn read(app: &App, cluster: &Cluster) -> Result<(), Problem> {
+    let is_urgent =
+        cluster.is_in_trouble() || cluster.alert || cluster.timing.ran.max(cluster.timing.asked) > cluster.timing.read;
+    // when many hosts fall silent at once, the routine turns are not enough
+    let routine = if is_urgent { None } else { timeout(PATIENCE, ROUTINE.acquire()).await.ok() };
+    let _turn = if let Some(turn) = routine { turn } else { URGENT.acquire().await };
+    let (Cluster { id, inventory, survey, .. }, sources) = (cluster, app.folder.recorded_as(&cluster.inventory));
+    // of several controllers, the first with the lock reads; the next finds a new reading
+    let Some(_lock) = app.journal.try_lock(LockName::Survey(id), "").await? else { return Ok(()) };
+    if Reading::newest(&app.journal.readings().await?, survey, &sources) != cluster.reading.as_ref() {
+        return Ok(());
+    }
+    let (at, entries) = (SystemClock::default().now(), app.folder.runbooks().await?);
+    let files = entries.iter().filter(|entry| entry.surveys.contains(survey)).map(|entry| entry.file.clone()).collect();
+    if let Err(problem) = app.jobs.errand(Errand::Survey(survey.clone()), inventory, files).await {
+        let (_, sources) = app.folder.inventory(Some(inventory))?;
+        return Ok(app.journal.add_reading(Reading::failed(&sources, survey, &clean(&problem), at)).await?);
+    }
+    let readings = app.journal.readings().await?;
+    let new = Reading::newest(&readings, survey, &sources).filter(|new| new.at >= at);
+    let new = new.ok_or_else(|| Problem::unavailable("its survey has stored no reading"))?;
+    // its checks still tell of the trouble
+    if cluster.is_in_trouble() && new.found.state == Health::Healthy {
+        app.jobs.check_again(inventory, area(survey), format!("{} is healthy again", cluster.name())).await?;
+    }
+    Ok(())
+}
+
+fn clean(problem: &Problem) -> String {
+    Redactor::default().redact(problem.message.lines().next().unwrap_or_default()).to_string()
+}

@@ -1,0 +1,155 @@
+//! Keeps the state of each cluster current, and tells the channels of its changes and of alarms.
+
+use std::collections::HashSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::time::{Instant, sleep, timeout};
+
+use super::alarms::{Alarm, AlarmKind};
+use super::clusters::Cluster;
+use super::surveyor::Surveyor;
+use crate::base::clock::{Clock as _, SystemClock};
+use crate::notify::{Hold, Notifier, Served, ServedInventory, Server, Topic, Warning, Watched};
+use crate::report::{escape, escape_lines, readiness};
+use crate::serve::app::App;
+use crate::serve::caller::Caller;
+use crate::serve::jobs::SERVER_NOTE;
+use crate::serve::problem::Problem;
+use crate::view::diagnoses;
+
+const TICK: Duration = Duration::from_secs(2);
+
+/// The timeout of one tick.
+const PATIENCE: Duration = Duration::from_mins(1);
+
+/// The number of intervals after a start in which surveys and schedules can catch up, before a missing reading is sent.
+const GRACE: u32 = 5;
+
+pub struct Watcher {
+    app: Arc<App>,
+    /// The address of the server, without a slash at its end.
+    url: String,
+    started: Instant,
+    surveyor: Surveyor,
+    published: Option<Served>,
+    /// The inventories and surveys of the last checks. An earlier version has stored no readings with them.
+    checked: HashSet<(String, String)>,
+}
+
+impl Watcher {
+    /// Call it before anything notifies, since it finds the alerts of a project that has moved.
+    pub async fn new(app: Arc<App>, url: String) -> Result<Self, Problem> {
+        let rows =
+            readiness::load(&app.journal, SystemClock::default().now().into(), readiness::MAX_AGE).await?.runbooks;
+        let checked = diagnoses(&rows).into_iter();
+        let checked = checked
+            .filter_map(|(row, found)| Some((app.folder.inventory_name(&row.inventory)?, found.survey.clone())))
+            .collect();
+        let mut watcher =
+            Self { app, url, started: Instant::now(), surveyor: Surveyor::default(), published: None, checked };
+        if let Some(notifier) = watcher.app.channels.current() {
+            let clusters = watcher.app.clusters(&Caller::reader()).await?;
+            watcher.publish(&notifier, &clusters).await?;
+        }
+        Ok(watcher)
+    }
+
+    /// Never returns.
+    pub async fn run(mut self) {
+        let mut is_failing = false;
+        loop {
+            let done = timeout(PATIENCE, self.tick())
+                .await
+                .unwrap_or_else(|_| Err(Problem::unavailable("the journal does not answer")));
+            if let (Err(problem), false) = (&done, is_failing) {
+                tracing::warn!("the clusters are not watched: {problem}");
+            }
+            is_failing = done.is_err();
+            sleep(TICK).await;
+        }
+    }
+
+    async fn tick(&mut self) -> Result<(), Problem> {
+        self.surveyor.list(&self.app).await?;
+        let is_listed = self.app.is_listed();
+        let (clusters, now) = (self.app.clusters(&Caller::reader()).await?, SystemClock::default().now());
+        for one in &clusters {
+            let was_checked =
+                one.reading.is_none() && self.checked.contains(&(one.inventory.clone(), one.survey.clone()));
+            if was_checked || one.timing.is_due(now) {
+                self.surveyor.read(&self.app, one);
+            }
+        }
+        let Some(notifier) = self.app.channels.current() else { return Ok(()) };
+        self.publish(&notifier, &clusters).await?;
+        let watched: Vec<Watched> = clusters.iter().filter_map(|one| self.watched(one)).collect();
+        notifier.observe_clusters(&self.app.journal, &watched).await?;
+        self.raise_alarms(clusters, is_listed).await
+    }
+
+    fn watched(&self, one: &Cluster) -> Option<Watched> {
+        let holds =
+            [(one.outdated, Hold::Outdated), (one.mute.is_some(), Hold::Muted), (one.timing.overlaps_run(), Hold::Run)];
+        Some(Watched {
+            server: Server { url: self.url.clone(), inventory: one.inventory.clone(), runbooks: one.runbooks.clone() },
+            reading: one.reading.clone()?,
+            has_alert: one.alert,
+            hold: holds.into_iter().find_map(|(applies, hold)| applies.then_some(hold)),
+        })
+    }
+
+    /// An unknown state during an alert is left out here: it is the page of its cluster.
+    async fn raise_alarms(&self, mut clusters: Vec<Cluster>, is_listed: bool) -> Result<(), Problem> {
+        clusters.retain(|one| one.mute.is_none());
+        let (app, has_caught_up) =
+            (&self.app, is_listed && self.started.elapsed() >= GRACE * self.app.watch().trouble());
+        let alarms = app.alarms(&Caller::reader(), &clusters).await?;
+        for (kind, group) in AlarmKind::ALL {
+            let topic = match kind {
+                AlarmKind::Channel | AlarmKind::Alert => None,
+                AlarmKind::Inventory if is_listed => Some(Topic::Invalid),
+                AlarmKind::Unchecked if has_caught_up => Some(Topic::Invalid),
+                _ => continue,
+            };
+            let warning = |Alarm { id, subject, text, about, .. }: &Alarm| Warning {
+                id: id.clone(),
+                includes: &[],
+                topic,
+                about: about.clone(),
+                subject: escape(subject),
+                text: format!("{}\n\nThe board: {}/", escape_lines(text).join("\n"), self.url),
+            };
+            let warnings = alarms.iter().filter(|one| one.kind == kind).map(warning).collect();
+            app.channels.hold(&app.journal, &format!("{group} alarms"), warnings).await?;
+        }
+        Ok(())
+    }
+
+    /// Tells checks which clusters this server reports on.
+    async fn publish(&mut self, notifier: &Notifier, clusters: &[Cluster]) -> Result<(), Problem> {
+        let App { journal, folder, jobs, .. } = &*self.app;
+        let inventory = |name: &String| {
+            let own = clusters.iter().filter(|one| one.inventory == *name);
+            let muted = own.clone().filter(|one| one.mute.is_some()).map(|one| one.survey.clone()).collect();
+            let surveys = own.map(|one| one.survey.clone()).collect();
+            ServedInventory { name: name.clone(), sources: folder.recorded_as(name), surveys, muted }
+        };
+        let (at, inventories) = (SystemClock::default().now(), folder.inventories().keys().map(inventory).collect());
+        let now = Served { at, file: notifier.context.file.clone(), url: self.url.clone(), inventories };
+        if self
+            .published
+            .clone()
+            .is_some_and(|last| at.since(last.at) < Served::RENEWED && Served { at, ..last } == now)
+        {
+            return Ok(());
+        }
+        let kind = jobs.kind(SERVER_NOTE);
+        let before: Option<Served> =
+            journal.get(&kind, "last").await?.and_then(|json| serde_json::from_value(json).ok());
+        notifier.publish(journal, &now, before.as_ref()).await?;
+        journal.put(&kind, "last", &serde_json::json!(now)).await?;
+        self.published = Some(now);
+        Ok(())
+    }
+}

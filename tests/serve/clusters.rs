@@ -1,0 +1,344 @@
+//! The state of each cluster, and the alarms about the watch itself.
+
+use std::fmt::Write as _;
+use std::fs;
+use std::net::TcpListener;
+use std::sync::atomic::Ordering;
+
+use serde_json::{Value, json};
+
+use super::api::{QUICK, metrics, runbook};
+use super::notices::Inbox;
+use super::pages::page;
+use super::server::{Response, Server, Team};
+use crate::support::postgres::Postgres;
+use crate::support::until;
+
+/// Reports the word in the file `state`, and counts its readings.
+const SURVEY: &str = "runbook: app/survey
+risk: read-only
+applies_to: { group: web }
+steps: [{ id: see, hosts: web, gather: { state: { command: 'echo >> ~/reads; cat ~/state' } } }]
+targets: { one: web }
+outputs: { state: targets.one.one.outputs.see.state, summary: 'concat(\"It is \", targets.one.one.outputs.see.state)' }
+";
+
+/// Its check waits while the file `slow` exists.
+const MEND: &str = "runbook: app/mend
+risk: reversible
+applies_to: { group: web }
+diagnose: { survey: app/survey, rank: start, when: found.state == \"outage\", does: Mend it }
+steps:
+  - { id: down, hosts: web, symptom: { command: grep -q outage ~/state } }
+  - { id: slow, hosts: web, require: { command: 'while [ -e ~/slow ]; do sleep 0.1; done', timeout: 10m } }
+  - { id: fit, hosts: web, require: { command: test ! -e ~/unfit } }
+  - { id: mend, hosts: web, run: printf healthy > ~/state, undo: none, why: a test }
+";
+
+const QUICKLY: &str = "watch: { trouble: 1s }";
+const ALWAYS: &str = "watch: { healthy: 1s }";
+const CLUSTER: &str = "/cluster?inventory=production&survey=app/survey";
+
+/// The system `app` on `production` and `staging`, with a bot that hears all, and a pager for outages on `production`.
+fn site(more: &str) -> (Team, Inbox, Inbox) {
+    let mut settings = "inventories: { production: production.yaml, staging: staging.yaml }\nnotify:\n".to_owned();
+    let [bot, pager] =
+        [("bot", ""), ("pager", ", only: outage, inventories: production, areas: app")].map(|(name, limits)| {
+            let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
+            let address = listener.local_addr().expect("an address");
+            let _ = writeln!(
+                settings,
+                "  {name}: {{ webhook: {{ url: 'http://{address}/', secret: {{ file: key }} }}{limits} }}"
+            );
+            Inbox::on(listener)
+        });
+    let team = Team::new(&format!("{settings}{more}\n"));
+    for name in ["production", "staging"] {
+        let host =
+            json!({ "connect": { "via": "exec", "command": ["env", format!("HOME={}", team.path(name).display())] } });
+        team.write(
+            &format!("{name}.yaml"),
+            &format!("inventory: {name}\ngroups: {{ web: {{ hosts: box }} }}\nhosts: {{ box: {host} }}\n"),
+        );
+        set(&team, name, "healthy");
+    }
+    for (file, text) in
+        [("key", "key-of-the-hook"), ("runbooks/app/survey.yaml", SURVEY), ("runbooks/app/mend.yaml", MEND)]
+    {
+        team.write(file, text);
+    }
+    (team, bot, pager)
+}
+
+fn set(team: &Team, inventory: &str, state: &str) {
+    team.write(&format!("{inventory}/next"), state);
+    fs::rename(team.path(&format!("{inventory}/next")), team.path(&format!("{inventory}/state"))).expect("moved");
+}
+
+fn alert(server: &Server, status: &str, inventory: &str) -> Response {
+    let labels = json!({ "alertname": "Few", "refloat_inventory": inventory, "refloat_area": "app" });
+    // an end may name another start
+    let start = format!("2026-01-0{}T00:00:00Z", status.len());
+    server.post("chris", "/alerts", &json!({ "status": status, "alerts": [{ "labels": labels, "startsAt": start }] }))
+}
+
+fn check(server: &Server, inventory: &str, runbook: &str) {
+    server.post("chris", "/checks", &json!({ "runbooks": [runbook], "inventory": inventory })).json();
+    server.wait_for("/jobs", |open| open["jobs"] == json!([]));
+}
+
+/// Waits until the cluster on `production` has a state, and returns it.
+fn becomes(server: &Server, state: &str) -> Value {
+    let is_it = |one: &&Value| one["inventory"] == "production" && one["found"]["state"] == state;
+    let find = |board: &Value| board["clusters"].as_array()?.iter().find(is_it).cloned();
+    find(&server.wait_for("/board", |board| find(board).is_some())).expect("found")
+}
+
+#[track_caller]
+fn assert_has(text: &str, part: &str) {
+    assert!(text.contains(part), "no {part} in {text}");
+}
+
+#[test]
+fn state_follows_the_cluster_under_one_alert() {
+    let (team, mut bot, mut pager) = site(QUICKLY);
+    let server = team.serve(&[]);
+    set(&team, "production", "degraded");
+    // the rehearsal of the alert's diagnosis never ends
+    team.write("production/slow", "");
+    alert(&server, "firing", "production").json();
+    bot.message("Degraded on production (app)");
+    set(&team, "production", "outage");
+    let paged = pager.message("Outage on production (app)");
+    assert_has(
+        &metrics(&server, "vera"),
+        r#"refloat_cluster_state{survey="app/survey",inventory="production",state="outage"} 1"#,
+    );
+    assert_has(&page(&server, "ruth", CLUSTER), "Start app/mend");
+    assert_eq!(server.get("dora", "/board").json()["clusters"], json!([]));
+    set(&team, "production", "healthy");
+    assert_eq!(pager.message("is healthy again")["key"], paged["key"]);
+    assert_eq!((pager.about("").len(), &server.get("vera", "/board").json()["findings"]), (2, &json!([])));
+    alert(&server, "resolved", "production").json();
+    assert_eq!(server.get("vera", "/board").json()["alerts"], json!([]));
+    assert!(!team.path("staging/reads").exists(), "nothing asks for a survey there");
+    assert_has(&team.ends(0, "report --incident").out, "app was without service for");
+}
+
+#[test]
+fn run_at_a_terminal_renews_the_state() {
+    let (team, mut bot, mut pager) = site("watch: { trouble: 1d }");
+    let server = team.serve(&[]);
+    set(&team, "production", "outage");
+    check(&server, "production", "app/mend");
+    pager.message("Outage");
+    team.ends(0, "check app/mend -i production.yaml --config serve.yaml");
+    team.ends(0, "run app/mend -i production.yaml");
+    pager.message("is healthy again");
+    assert_eq!((pager.about("").len(), bot.about("Outage").len()), (2, 1), "the terminal's check pages no second time");
+    let history =
+        |query: &str| page(&server, "vera", &format!("/history?{query}")).matches("type=\"checkbox\"").count();
+    assert_eq!([history(""), history("inventory=production"), history("inventory=staging")], [1, 1, 0]);
+    assert!(history("kind=all") > 2);
+}
+
+#[test]
+fn checks_are_quiet_during_trouble() {
+    let (team, mut bot, _pager) = site(QUICKLY);
+    runbook(&team, "app/other", &format!("{{ id: is, hosts: web, symptom: {{ path: / }} }}, {QUICK}"));
+    team.write("production/unfit", "");
+    set(&team, "production", "degraded");
+    let server = team.serve(&[]);
+    check(&server, "production", "app/mend");
+    check(&server, "production", "app/other");
+    bot.message("Outage: the symptom of app/other");
+    assert_eq!(bot.about("not ready"), [Value::Null; 0]);
+    set(&team, "production", "healthy");
+    bot.message("app/mend is not ready");
+}
+
+#[test]
+fn unknown_state_pages_during_an_alert() {
+    let (team, mut bot, mut pager) = site(ALWAYS);
+    let server = team.serve(&[]);
+    becomes(&server, "healthy");
+    team.write("production.yaml", "hosts: [");
+    bot.message("Unknown state on production");
+    bot.message("The inventory production cannot be read");
+    assert_eq!(pager.about("").len(), 0);
+    alert(&server, "firing", "production").json();
+    pager.message("Possible outage on production");
+    assert_has(&metrics(&server, "vera"), r#"refloat_alarms{kind="unreachable"} 1"#);
+    let id = server.get("vera", "/board").json()["alerts"][0]["id"].take();
+    assert_eq!(server.post("ruth", "/dismissals", &json!({ "id": id })).json()["alerts"], json!([]));
+    pager.message("Resolved: the alert on production");
+}
+
+#[test]
+fn refusing_pager_is_an_alarm_and_pages_not_late() {
+    let (team, mut bot, mut pager) = site(ALWAYS);
+    pager.refuses.store(true, Ordering::Relaxed);
+    set(&team, "production", "outage");
+    let server = team.serve(&[]);
+    assert_has(&bot.message("The channel `pager` fails")["text"].to_string(), "HTTP 400");
+    assert_has(&metrics(&server, "vera"), r#"refloat_channel_failing{channel="pager"} 1"#);
+    assert_has(&page(&server, "vera", "/"), "HTTP 400");
+    set(&team, "production", "healthy");
+    bot.message("is healthy again");
+    pager.refuses.store(false, Ordering::Relaxed);
+    team.ends(0, "notify --config serve.yaml");
+    bot.message("Resolved: The channel `pager`");
+    assert_eq!(pager.about("").iter().map(|one| &one["status"]).collect::<Vec<_>>(), ["resolved"]);
+}
+
+#[test]
+fn alert_that_fits_nothing_is_an_alarm() {
+    let (team, _bot, mut pager) = site("watch: { healthy: 1h }");
+    let server = team.serve(&[]);
+    let is_clear = || page(&server, "vera", "/").contains("All clear");
+    until("all is clear", is_clear);
+    alert(&server, "firing", "prod").refused(404, "production");
+    assert!(!is_clear());
+    assert_has(&pager.message("The alert Few fits nothing")["text"].to_string(), "refloat_inventory is `prod`");
+    assert_has(&metrics(&server, "vera"), r#"refloat_alarms{kind="alert"} 1"#);
+    alert(&server, "resolved", "prod").refused(404, "production");
+    pager.message("Resolved: The alert Few");
+    assert!(is_clear());
+}
+
+#[test]
+fn truncated_alerts_diagnose_everything() {
+    let (team, ..) = site("");
+    let jobs = team.serve(&[]).post("chris", "/alerts", &json!({ "alerts": [], "truncatedAlerts": 3 })).json();
+    assert_eq!([0, 1].map(|n| &jobs["jobs"][n]["work"]["inventory"]), ["production", "staging"]);
+}
+
+#[test]
+fn unchecked_cluster_is_an_alarm() {
+    let (team, mut bot, _pager) = site(QUICKLY);
+    let server = team.serve(&[]);
+    check(&server, "production", "app/mend");
+    bot.message("No recent check has read staging (app)");
+    assert!(!page(&server, "vera", "/").contains("All clear"));
+    check(&server, "staging", "app/mend");
+    bot.message("Resolved: No recent check has read staging");
+    assert_has(&page(&server, "vera", "/"), "All clear");
+}
+
+#[test]
+fn limits_and_mutes_keep_the_pager_quiet() {
+    let (team, mut bot, mut pager) = site(ALWAYS);
+    let server = team.serve(&[]);
+    becomes(&server, "healthy");
+    let mute = |duration: &str, reason: &str| {
+        let new = json!({ "inventory": "production", "survey": "app/survey", "duration": duration, "reason": reason });
+        server.post("ruth", "/mutes", &new)
+    };
+    mute("1h", " ").refused(422, "reason");
+    mute("31d", "long").refused(422, "at most 30d");
+    mute("1h", "<b>new disks").json();
+    set(&team, "production", "outage");
+    assert_eq!(becomes(&server, "outage")["mute"]["by"], "ruth");
+    set(&team, "staging", "outage");
+    assert_eq!(bot.message("Outage")["inventory"], "staging");
+    assert_has(&page(&server, "vera", "/"), "&lt;b&gt;new disks");
+    mute("1s", "almost done").json();
+    assert_eq!(pager.message("")["inventory"], "production");
+
+    let settings = team.read("serve.yaml");
+    team.write("serve.yaml", &settings.replace("areas: app", "areas: apq"));
+    bot.message("`pager` is limited to `apq`");
+    team.write("serve.yaml", &settings.replace("inventories: production", "inventories: prod"));
+    assert_has(&team.ends(3, "validate serve.yaml").all(), "unknown inventory `prod`");
+}
+
+#[test]
+fn waiting_question_is_repeated() {
+    let (team, mut bot, _pager) = site("watch: { trouble: 1s, remind: 1s }\napprovals: [{ areas: [app] }]");
+    set(&team, "production", "outage");
+    let (server, subject) = (team.serve(&[]), json!({ "runbook": "app/mend", "inventory": "production" }));
+    let plan = server.post("ruth", "/plans", &subject).json();
+    server.post("ruth", "/runs", &json!({ "subject": subject, "plan": plan["plan"] })).json();
+    assert_eq!(bot.message("Reminder: app/mend waits")["key"], bot.message("waits for approval")["key"]);
+    set(&team, "production", "healthy");
+    let run = server.wait_for("/approvals", |all| all["waiting"][0].is_object())["waiting"][0]["gate"]["run"].take();
+    let path = format!("/approvals/{}", run.as_str().expect("an ID"));
+    until("the approver sees that it has healed", || page(&server, "april", &path).contains(">healthy<"));
+    assert!(!page(&server, "april", &path).contains("What may be lost"));
+}
+
+#[test]
+fn alerts_outlast_a_move() {
+    let (team, mut bot, mut pager) = site(QUICKLY);
+    set(&team, "production", "outage");
+    team.write("staging/unfit", "");
+    let server = team.serve(&[]);
+    check(&server, "production", "app/mend");
+    check(&server, "staging", "app/mend");
+    let (paged, blocked, id) =
+        (pager.message("Outage"), bot.message("is not ready"), becomes(&server, "outage")["id"].take());
+    drop(server);
+    team.write("new/serve.yaml", &team.read("serve.yaml").replace("staging.yaml", "stage.yaml"));
+    for file in ["key", "runbooks", "production.yaml", "staging.yaml"] {
+        fs::rename(team.path(file), team.path("new").join(file.replace("staging", "stage"))).expect("moved");
+    }
+    set(&team, "production", "healthy");
+    fs::remove_file(team.path("staging/unfit")).expect("a file");
+    let server = Server::start(team.line("serve --listen 127.0.0.1:0").current_dir(team.path("new")));
+    assert_eq!((&pager.message("is healthy again")["key"], &becomes(&server, "healthy")["id"]), (&paged["key"], &id));
+    check(&server, "staging", "app/mend");
+    until("the other alert ends", || bot.about("Resolved").iter().any(|one| one["key"] == blocked["key"]));
+}
+
+#[test]
+fn lost_group_hides_no_cluster() {
+    let (team, mut bot, _pager) = site(ALWAYS);
+    let server = team.serve(&[]);
+    becomes(&server, "healthy");
+    team.write("next.yaml", &team.read("production.yaml").replace("web:", "other:"));
+    fs::rename(team.path("next.yaml"), team.path("production.yaml")).expect("moved");
+    bot.message("it no longer applies");
+    server.post("ruth", "/dismissals", &json!({ "id": becomes(&server, "unknown")["id"] })).json();
+    bot.message("No longer watched: production (app)");
+    assert!(!page(&server, "vera", "/").contains("app/mend"));
+}
+
+#[test]
+fn one_of_several_controllers_surveys() {
+    let Some(database) = Postgres::start() else { return };
+    let (team, mut bot, _pager) = site("");
+    set(&team, "production", "outage");
+    // a survey lasts until each controller has had time to start another
+    team.write(
+        "runbooks/app/survey.yaml",
+        &SURVEY.replace("; cat ~/state'", "; while [ -e ~/slow ]; do sleep 0.1; done; cat ~/state', timeout: 2m"),
+    );
+    team.write("production/slow", "");
+    let servers = [(); 3].map(|()| team.serve(&["--store", &database.url()]));
+    team.write("serve.yaml", &(team.read("serve.yaml") + "watch: { trouble: 1d, healthy: 1d }"));
+    for server in &servers {
+        server.wait_for("/board", |board| {
+            board["alarms"] == json!([]) && board["clusters"][1]["found"]["state"] == "healthy"
+        });
+    }
+    alert(&servers[0], "firing", "prod");
+    bot.message("fits nothing");
+    fs::remove_file(team.path("production/slow")).expect("a file");
+    bot.message("Outage");
+    assert_eq!((team.read("production/reads"), team.read("staging/reads")), ("\n".to_owned(), "\n".to_owned()));
+}
+
+#[test]
+fn board_lists_only_what_applies() {
+    let team = Team::new("runbooks: [runbooks, consul, postgres]\n");
+    team.write(
+        "inventory.yaml",
+        &team.read("inventory.yaml").replace("groups: {", "groups: { consul_servers: { hosts: web-1 },"),
+    );
+    let server = team.serve(&[]);
+    server.wait_for("/board", |board| board["clusters"][0]["survey"] == "consul/survey");
+    let (board, cluster) =
+        (page(&server, "vera", "/"), page(&server, "vera", "/cluster?inventory=default&survey=consul/survey"));
+    assert!(board.contains("db/health") && !board.contains("postgres") && !board.contains("single-server"), "{board}");
+    assert!(cluster.contains("consul/single-server-restart") && !cluster.contains("consul/members"), "{cluster}");
+}
