@@ -23,7 +23,7 @@ from pathlib import Path
 from history import fill, refloat
 
 TOKEN = "refloat_token-for-this-benchmark-0123456789"
-PAGES = ["/", "/history", "/history?text=absent", "/history/recovery-times", "/runbooks/bench/history-0"]
+PAGES = ["/", "/history", "/history?kind=all&text=absent", "/history/recovery-times", "/runbooks/bench/history-0"]
 Figures = dict[str, float]
 
 

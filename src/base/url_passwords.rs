@@ -24,10 +24,10 @@ static PATTERNS: LazyLock<Patterns> = LazyLock::new(|| {
     let new = |pattern: &str| Regex::new(&format!("(?-u){pattern}")).expect("a valid pattern");
     Patterns {
         login: new(r#"(?:(https?|wss?|docker|oci|ssh|git)|):\\?/\\?/[^\s/:"\[]*:"#),
-        end: new(r#"\s|"(?:[,:]\\?["\[{]|[\]}>]+(?:[,<\s]|$))|:\\?/\\?/|@sha256:|(@)[\w.:/-]+\?\w+="#),
+        end: new(r#"\s|"(?:[,:]\\?["\[{]|[\]}>]+(?:[,<\s]|$))|:\\?/\\?/|@sha256:|(@)[\w.:-]+/[\w./-]*\?\w+="#),
         words: new(r"^[^\s/@:,]+(?: [^\s@:,]+){1,4}@"),
-        open: new(r"^(?:\{\{|\$[{(]|\$(?:[A-Z_][A-Z_\d]*|[a-z_]+|\d)(?:[\s@/]|$)|<[\w -]+>|(?u:⟨))"),
-        port: new(r#"^[1-9]\d{0,4}(?:[\s?,'"\\)]|/[^@\s]*[?,]|(/))"#),
+        open: new(r"^(?:\{\{|\$[{(]|\$(?:[A-Z_][A-Z_\d]*|[a-z_]+|\d)(?:[\s@/]|$)|<[\w -]+>(?:/|$)|(?u:⟨))"),
+        port: new(r#"^[1-9]\d{0,4}(?:\s|\\?['"][,:;>)\]}]|(?:/[^@\s]*)?\?\w+=|(/))"#),
         other: new(r#"[?&](?i:password|passwd|pwd)=([^\s&"']+)|://[^\s/:@"\[]*:(\d*[A-Za-z][^\s"@]*)(?u:…)"#),
     }
 });
@@ -71,7 +71,9 @@ mod tests {
     #[test]
     fn password_may_have_any_character() {
         let forms = |c: char| [format!("Ab3{c}xY9"), format!("{c}Ab3xY9"), format!("Ab3xY9{c}"), format!("a@b{c}c/d")];
-        let odd = ["12/Ab3+x==", "correct horse battery", "1234"].map(str::to_owned);
+        let odd =
+            ["12/Ab3+x==", "correct horse battery", "1234", "2024?Winter", "12,ab", "1\"abc", "<abc>9x", "p@ss?x=1y"]
+                .map(str::to_owned);
         for password in ('!'..='~').chain(['ü']).flat_map(forms).chain(odd) {
             for rest in ["", ":5432/shop?user=me@corp", " as me@corp", r#"","by":"me@corp""#, ",redis://me@b"] {
                 assert_eq!(found(&format!("at postgres://shop:{password}@db{rest}")), [&password], "{rest}");

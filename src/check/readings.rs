@@ -32,9 +32,11 @@ impl Diagnoser<'_> {
             None => Some("it is missing, or no valid runbook names it".to_owned()),
         };
         if let Some(why) = unmet {
-            return journal
-                .add_reading(Reading { is_gone: true, ..Reading::failed(&self.located(), name, &why, at) })
-                .await;
+            let mut gone = Reading { is_gone: true, ..Reading::failed(&self.located(), name, &why, at) };
+            gone.found
+                .causes
+                .push("If that is intended, open the cluster's page, and press Forget the cluster.".to_owned());
+            return journal.add_reading(gone).await;
         }
         let diagnosis = self.diagnose(survey.as_slice(), links.clone(), cancel).await;
         self.store((&diagnosis, at), journal, links, cancel).await

@@ -1,73 +1,14 @@
 //! Keeps the newest reading of each survey on each inventory: the state of a cluster.
 
-use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::Journal;
 use super::error::JournalError;
-use super::past_diagnosis::{PastDiagnosis, places};
-use crate::base::clock::Timestamp;
+use super::reading::Reading;
 use crate::base::digest::Digest;
-use crate::base::health::{Diagnosed, Health};
+use crate::base::health::Health;
 
 const KIND: &str = "reading";
-
-/// The result of one survey. It must hold no secret.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Reading {
-    /// The sources of the inventory.
-    pub inventory: Vec<String>,
-    /// The start of the survey.
-    pub at: Timestamp,
-    /// The first reading with this state.
-    pub since: Timestamp,
-    pub found: Diagnosed,
-    pub unreachable: Vec<String>,
-    /// The servers that answer and have an open duty.
-    pub back: Vec<String>,
-    /// Whether the survey is missing, or no longer applies to the inventory.
-    pub is_gone: bool,
-}
-
-impl Reading {
-    pub fn new(inventory: &[String], found: Diagnosed, at: Timestamp) -> Self {
-        let inventory = inventory.to_vec();
-        Self { inventory, at, since: at, found, unreachable: Vec::new(), back: Vec::new(), is_gone: false }
-    }
-
-    /// A survey that could not run. The state is then unknown, whatever it was before.
-    pub fn failed(inventory: &[String], survey: &str, why: &str, at: Timestamp) -> Self {
-        let found = Diagnosed {
-            survey: survey.to_owned(),
-            state: Health::Unknown,
-            summary: format!("The survey {survey} failed: {why}"),
-            command: None,
-            proposed: false,
-            hosts: Vec::new(),
-            causes: Vec::new(),
-            recoveries: Vec::new(),
-        };
-        Self::new(inventory, found, at)
-    }
-
-    /// The newest of a survey on an inventory that has had these sources.
-    pub fn newest<'a>(all: &'a [Self], survey: &str, sources: &[Vec<String>]) -> Option<&'a Self> {
-        all.iter().filter(|one| one.found.survey == survey && sources.contains(&one.inventory)).max_by_key(|one| one.at)
-    }
-
-    fn for_history(self) -> PastDiagnosis {
-        let Diagnosed { survey, state, summary, causes, .. } = self.found;
-        PastDiagnosis {
-            at: self.at,
-            survey,
-            state,
-            summary,
-            causes,
-            places: places(&self.inventory),
-            hosts: Vec::new(),
-        }
-    }
-}
 
 fn key(survey: &str, inventory: &[String]) -> String {
     Digest::of_parts(inventory.iter().map(String::as_str).chain([survey])).to_string()

@@ -12,7 +12,7 @@ use super::message::{About, Message, Status, Topic};
 use super::wording::{advice, line, some, time};
 use crate::base::clock::Timestamp;
 use crate::base::digest::Digest;
-use crate::base::health::{Health, service};
+use crate::base::health::{Health, area, service};
 use crate::journal::Reading;
 use crate::view::cluster_path;
 
@@ -36,7 +36,7 @@ pub enum Hold {
     Outdated,
 }
 
-/// What people know of each cluster.
+/// What a channel knows of each cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Clusters(BTreeMap<String, Told>);
 
@@ -55,7 +55,7 @@ struct Told {
 
 impl Clusters {
     /// Returns the news. `scope` keeps new keys apart from those of other sites.
-    pub(super) fn update(&mut self, all: &[Watched], scope: &str, now: Timestamp) -> Vec<Message> {
+    pub(super) fn update(&mut self, all: &[&Watched], scope: &str, now: Timestamp) -> Vec<Message> {
         let (mut before, mut messages) = (std::mem::take(&mut self.0), Vec::new());
         for one in all {
             let mut told = before.remove(&one.name()).unwrap_or_default();
@@ -65,8 +65,10 @@ impl Clusters {
             self.0.insert(one.name(), told);
         }
         for (name, told) in before {
-            let (subject, text) =
-                (format!("No longer watched: {name}"), "The server has no such cluster now. Its trouble may last.");
+            let (subject, text) = (
+                format!("No longer watched: {name}"),
+                "It has left the server, or this channel's limits. Its trouble may last.",
+            );
             messages.extend(as_one(
                 told.page.into_iter().chain(told.warning).map(|open| resolved(open, &subject, text, now)),
             ));
@@ -133,6 +135,11 @@ fn resolved(open: Message, subject: &str, text: &str, at: Timestamp) -> Message 
 }
 
 impl Watched {
+    /// The areas of its survey and of its runbooks.
+    pub(super) fn areas(&self) -> Vec<&str> {
+        self.server.runbooks.iter().chain([&self.reading.found.survey]).map(|name| area(name)).collect()
+    }
+
     fn name(&self) -> String {
         format!("{} ({})", self.server.inventory, service(&self.reading.found.survey))
     }
@@ -204,7 +211,7 @@ mod tests {
         let mut told = Clusters::default();
         let word =
             |one: &Message| format!("{}{:?}", if one.status == Status::Resolved { '-' } else { '+' }, one.topics);
-        readings.map(|one| told.update(&[one], "", NOW).iter().map(word).collect())
+        readings.map(|one| told.update(&[&one], "", NOW).iter().map(word).collect())
     }
 
     #[test]

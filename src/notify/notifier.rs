@@ -98,12 +98,20 @@ impl Notifier {
     }
 
     /// Queues the changes of state. These are all clusters of the server that were ever read.
+    ///
+    /// Each channel has a record of its own, so a new channel or a changed limit opens and closes what it should.
     pub async fn observe_clusters(&self, journal: &Journal, all: &[Watched]) -> Result<(), JournalError> {
-        let (key, now) = (self.key(journal, CLUSTERS, "").await?, SystemClock::default().now());
-        let scope = format!("{} {key}", self.context.controller);
-        self.remember_changes(journal, CLUSTERS, &key, Clusters::default(), |told| told.update(all, &scope, now))
-            .await
-            .map(drop)
+        let scope = format!("{} {}", self.context.controller, first_path(journal, &self.context.file).await?);
+        for (name, channel) in &self.channels {
+            let own: Vec<&Watched> =
+                all.iter().filter(|one| channel.covers(Some(&one.server.inventory), one.areas())).collect();
+            let alone = Self { channels: [(name.clone(), channel.without_limits())].into(), ..self.clone() };
+            let (key, now) = (self.key(journal, CLUSTERS, name).await?, SystemClock::default().now());
+            alone
+                .remember_changes(journal, CLUSTERS, &key, Clusters::default(), |told| told.update(&own, &scope, now))
+                .await?;
+        }
+        Ok(())
     }
 
     /// Stores a server's note. Alerts and outboxes follow the files that have moved since its note `before`.

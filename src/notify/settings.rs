@@ -187,19 +187,27 @@ impl Channel {
     /// The messages that it gets of these.
     pub(super) fn select<'a>(&self, name: &str, messages: &'a [Message]) -> Vec<&'a Message> {
         let has_alerts = self.pagerduty.is_some() || self.webhook.is_some();
-        let wants = |one: &Message| self.wants(one) && self.covers(one) && one.about.channel.as_deref() != Some(name);
+        // a pager may have been limited while an alert was open, and ignores the end of one that it lacks
+        let is_covered = |one: &Message| {
+            (self.pagerduty.is_some() && one.status == Status::Resolved)
+                || self.covers(one.about.inventory.as_deref(), one.areas().collect())
+        };
+        let wants = |one: &Message| self.wants(one) && is_covered(one) && one.about.channel.as_deref() != Some(name);
         let is_told = |at: usize| !has_alerts && messages[at].is_echo && (at == 0 || wants(&messages[at - 1]));
         messages.iter().enumerate().filter(|(at, one)| wants(one) && !is_told(*at)).map(|(_, one)| one).collect()
     }
 
-    /// Whether a message is within its inventories and areas. One that names none is.
-    fn covers(&self, message: &Message) -> bool {
+    /// Whether something is within its inventories and areas. What names none is.
+    pub(super) fn covers(&self, inventory: Option<&str>, areas: Vec<&str>) -> bool {
         let allows = |limit: &Option<Sp<OneOrMany<String>>>, names: Vec<&str>| {
             names.is_empty()
                 || limit.as_ref().is_none_or(|limit| limit.0.iter().any(|one| names.contains(&one.as_str())))
         };
-        allows(&self.inventories, Vec::from_iter(message.about.inventory.as_deref()))
-            && allows(&self.areas, message.areas().collect())
+        allows(&self.inventories, Vec::from_iter(inventory)) && allows(&self.areas, areas)
+    }
+
+    pub(super) fn without_limits(&self) -> Self {
+        Self { inventories: None, areas: None, ..self.clone() }
     }
 
     fn wants(&self, message: &Message) -> bool {

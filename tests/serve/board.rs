@@ -89,7 +89,7 @@ fn alert_leads_to_the_filled_in_form() {
     let path = "/runbooks/web/start?inventory=default&param.stopped=web-2";
     let mut texts = std::iter::from_fn(|| texts.recv_timeout(Duration::from_mins(1)).ok());
     let text = texts.find(|text| text.contains("Outage")).expect("a message");
-    assert!(text.contains(&format!("{}{path}#start", server.url)), "{text}");
+    assert!(servers.iter().any(|either| text.contains(&format!("{}{path}#start", either.url))), "{text}");
     let shown = page(server, "ruth", "/");
     assert!(shown.contains(&path.replace('&', "&amp;")) && shown.contains("<td>no</td>"), "{shown}");
     assert!(shown.find("&lt;Down&gt;.").expect("the summary") < shown.find("Last check").expect("the runbooks"));

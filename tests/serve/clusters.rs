@@ -248,6 +248,9 @@ fn limits_and_mutes_keep_the_pager_quiet() {
     let settings = team.read("serve.yaml");
     team.write("serve.yaml", &settings.replace("areas: app", "areas: apq"));
     bot.message("`pager` is limited to `apq`");
+    assert_eq!(pager.message("No longer watched")["key"], pager.message("Outage")["key"]);
+    team.write("serve.yaml", &settings);
+    until("the corrected channel hears of the outage", || pager.about("Outage").len() == 2);
     team.write("serve.yaml", &settings.replace("inventories: production", "inventories: prod"));
     assert_has(&team.ends(3, "validate serve.yaml").all(), "unknown inventory `prod`");
 }
@@ -341,4 +344,28 @@ fn board_lists_only_what_applies() {
         (page(&server, "vera", "/"), page(&server, "vera", "/cluster?inventory=default&survey=consul/survey"));
     assert!(board.contains("db/health") && !board.contains("postgres") && !board.contains("single-server"), "{board}");
     assert!(cluster.contains("consul/single-server-restart") && !cluster.contains("consul/members"), "{cluster}");
+}
+
+#[test]
+fn diagnosis_at_a_terminal_renews_the_state() {
+    let (team, _bot, mut pager) = site("");
+    let server = team.serve(&[]);
+    check(&server, "production", "app/mend");
+    set(&team, "production", "outage");
+    team.ends(1, "diagnose app -i production.yaml");
+    assert_eq!(pager.message("Outage")["survey"], "app/survey");
+}
+
+#[test]
+fn symptom_that_was_kept_back_pages_later() {
+    let (team, _bot, mut pager) = site(QUICKLY);
+    runbook(&team, "app/other", &format!("{{ id: is, hosts: web, symptom: {{ path: / }} }}, {QUICK}"));
+    set(&team, "production", "outage");
+    let server = team.serve(&[]);
+    check(&server, "production", "app/mend");
+    pager.message("Outage on");
+    check(&server, "production", "app/other");
+    assert_eq!(pager.about("").len(), 1);
+    set(&team, "production", "degraded");
+    pager.message("the symptom of app/other");
 }

@@ -173,11 +173,16 @@ fn the_history_has_pages_and_filters() {
     team.ends(0, "check many -i inventory.yaml");
     let server = team.serve(&[]);
     let rows = |query: &str| page(&server, "vera", &format!("/history?{query}")).matches("type=\"checkbox\"").count();
-    let first = page(&server, "vera", "/history");
+    let first = page(&server, "vera", "/history?kind=all");
     let older = first.split("rel=\"next\" href=\"/history?").nth(1).and_then(|rest| rest.split('"').next());
-    assert_eq!(["", older.expect("a link"), "text=N-50", "runbook=many/n-1"].map(rows), [50, 1, 1, 1]);
     assert_eq!(
-        ["kind=check", "kind=run", "state=failed", "from=2020-01-01", "to=2020-01-01"].map(rows),
+        ["", &older.expect("a link").replace("&amp;", "&"), "kind=all&text=N-50", "kind=all&runbook=many/n-1"]
+            .map(rows),
+        [0, 1, 1, 1]
+    );
+    assert_eq!(
+        ["kind=check", "kind=run", "kind=all&state=failed", "state=ready&from=2020-01-01", "kind=all&to=2020-01-01"]
+            .map(rows),
         [50, 0, 0, 50, 0]
     );
 }

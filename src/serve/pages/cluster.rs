@@ -136,7 +136,7 @@ fn state(lead: &Lead<'_>, one: &Cluster) -> Markup {
             }
             @if let Some(found) = &one.found { (lead.details(found, &one.inventory)) }
             @if may_run && one.reading.as_ref().is_some_and(|reading| reading.is_gone) {
-                div.advice { p { "If this cluster was retired, take it from the board." } (lead.dismiss(&one.id, "Forget the cluster")) }
+                div.advice { p { "Was this cluster retired, or its survey renamed?" } (lead.dismiss(&one.id, "Forget the cluster")) }
             }
         }
     }

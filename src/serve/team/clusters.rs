@@ -203,13 +203,29 @@ impl App {
 
     /// The changes of a cluster's state, newest first.
     pub async fn changes(&self, cluster: &Cluster) -> Result<Vec<PastDiagnosis>, Problem> {
-        let own: Vec<String> =
-            self.folder.recorded_as(&cluster.inventory).iter().flat_map(|sources| places(sources)).collect();
-        let mut all = self.journal.diagnoses().await?;
-        all.retain(|one| one.survey == cluster.survey && one.places.iter().any(|place| own.contains(place)));
+        let mut all: Vec<_> = self.diagnoses_of(cluster, &self.journal.diagnoses().await?).cloned().collect();
         all.dedup_by_key(|one| one.state);
         all.reverse();
         Ok(all)
+    }
+
+    pub(super) fn diagnoses_of<'a>(
+        &self,
+        cluster: &'a Cluster,
+        all: &'a [PastDiagnosis],
+    ) -> impl Iterator<Item = &'a PastDiagnosis> {
+        let own: Vec<String> =
+            self.folder.recorded_as(&cluster.inventory).iter().flat_map(|sources| places(sources)).collect();
+        all.iter().filter(move |one| one.survey == cluster.survey && one.places.iter().any(|place| own.contains(place)))
+    }
+
+    /// Repeats the checks of a cluster that show trouble. They may be stale, or their alerts may have been kept back.
+    pub(super) async fn check_again(&self, cluster: &Cluster, now: &str) -> Result<(), Problem> {
+        let areas: BTreeSet<&str> = cluster.runbooks.iter().chain([&cluster.survey]).map(|name| area(name)).collect();
+        for area in areas {
+            self.jobs.check_again(&cluster.inventory, area, format!("{} is {now} now", cluster.name())).await?;
+        }
+        Ok(())
     }
 
     pub async fn mute(&self, caller: &Caller, new: NewMute) -> Result<Cluster, Problem> {

@@ -11,7 +11,7 @@ use tokio_util::task::AbortOnDropHandle;
 use super::clusters::Cluster;
 use crate::base::clock::{Clock as _, SystemClock};
 use crate::base::digest::Digest;
-use crate::base::health::{Health, area};
+use crate::base::health::Health;
 use crate::base::secret::Redactor;
 use crate::base::task;
 use crate::controller;
@@ -21,6 +21,7 @@ use crate::serve::app::App;
 use crate::serve::folder::{Entry, blocking};
 use crate::serve::jobs::Errand;
 use crate::serve::problem::Problem;
+use crate::serve::watch::Timing;
 
 /// The interval at which a dynamic inventory may show new clusters. A change to a file shows at once.
 const LIST_EVERY: Duration = Duration::from_hours(1);
@@ -119,9 +120,10 @@ async fn read(app: &App, cluster: &Cluster) -> Result<(), Problem> {
     let readings = app.journal.readings().await?;
     let new = Reading::newest(&readings, survey, &sources).filter(|new| new.at >= at);
     let new = new.ok_or_else(|| Problem::unavailable("its survey has stored no reading"))?;
-    // its checks still tell of the trouble
-    if cluster.is_in_trouble() && new.found.state == Health::Healthy {
-        app.jobs.check_again(inventory, area(survey), format!("{} is healthy again", cluster.name())).await?;
+    // a run of this server has asked for new checks already
+    let Timing { read, ran, asked, .. } = cluster.timing;
+    if new.found.state <= Health::Degraded && Some(new.found.state) < cluster.state() && !(ran > read && asked > ran) {
+        app.check_again(cluster, new.found.state.word()).await?;
     }
     Ok(())
 }

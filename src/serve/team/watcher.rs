@@ -35,6 +35,8 @@ pub struct Watcher {
     published: Option<Served>,
     /// The inventories and surveys of the last checks. An earlier version has stored no readings with them.
     checked: HashSet<(String, String)>,
+    /// The IDs of the clusters that were muted at the last tick.
+    muted: HashSet<String>,
 }
 
 impl Watcher {
@@ -46,8 +48,15 @@ impl Watcher {
         let checked = checked
             .filter_map(|(row, found)| Some((app.folder.inventory_name(&row.inventory)?, found.survey.clone())))
             .collect();
-        let mut watcher =
-            Self { app, url, started: Instant::now(), surveyor: Surveyor::default(), published: None, checked };
+        let mut watcher = Self {
+            app,
+            url,
+            started: Instant::now(),
+            surveyor: Surveyor::default(),
+            published: None,
+            muted: HashSet::new(),
+            checked,
+        };
         if let Some(notifier) = watcher.app.channels.current() {
             let clusters = watcher.app.clusters(&Caller::reader()).await?;
             watcher.publish(&notifier, &clusters).await?;
@@ -74,10 +83,14 @@ impl Watcher {
         self.surveyor.list(&self.app).await?;
         let is_listed = self.app.is_listed();
         let (clusters, now) = (self.app.clusters(&Caller::reader()).await?, SystemClock::default().now());
+        let diagnoses = if clusters.is_empty() { Vec::new() } else { self.app.journal.diagnoses().await? };
         for one in &clusters {
+            // by `refloat diagnose`, which stores no reading
+            let has_news =
+                self.app.diagnoses_of(one, &diagnoses).any(|it| Some(it.at) > one.timing.read && it.at <= now);
             let was_checked =
                 one.reading.is_none() && self.checked.contains(&(one.inventory.clone(), one.survey.clone()));
-            if was_checked || one.timing.is_due(now) {
+            if was_checked || has_news || one.timing.is_due(now) {
                 self.surveyor.read(&self.app, one);
             }
         }
@@ -85,6 +98,13 @@ impl Watcher {
         self.publish(&notifier, &clusters).await?;
         let watched: Vec<Watched> = clusters.iter().filter_map(|one| self.watched(one)).collect();
         notifier.observe_clusters(&self.app.journal, &watched).await?;
+        for one in &clusters {
+            if one.mute.is_some() {
+                self.muted.insert(one.id.clone());
+            } else if self.muted.remove(&one.id) {
+                self.app.check_again(one, "unmuted").await?;
+            }
+        }
         self.raise_alarms(clusters, is_listed).await
     }
 
