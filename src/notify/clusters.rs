@@ -179,7 +179,7 @@ impl Watched {
         let paragraphs = [
             (self.has_alert && found.state == Health::Unknown)
                 .then(|| "An alert fires, and refloat cannot tell why.".to_owned()),
-            (!back.is_empty()).then(|| line(&format!("Reachable, with open duties: {hosts}."))),
+            (!back.is_empty()).then(|| line(&format!("Reachable, with open duties: {hosts}. Finish those first."))),
             Some(advice(found, Some(&self.server))),
             Some(format!("The state now: {url}{}\nRead {}.", cluster_path(inventory, &found.survey), time(*at))),
         ];

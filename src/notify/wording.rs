@@ -17,7 +17,7 @@ use crate::view::start_path;
 const RUNBOOKS: usize = 8;
 const HOSTS: usize = 5;
 const REASONS: usize = 3;
-/// The longest summary of a survey, in characters.
+/// The longest summary or cause of a survey, in characters.
 const SUMMARY: usize = 400;
 
 /// The message of a change. `open` are the alerts that remain.
@@ -131,7 +131,7 @@ pub(super) fn advice(found: &Diagnosed, server: Option<&Server>) -> String {
     let link = best.and_then(|best| start_link(&best.runbook, &best.params, server));
     if server.is_some() {
         // people follow a link at once, so milder options come first
-        lines.extend(found.causes.iter().take(REASONS).map(|cause| line(cause)));
+        lines.extend(found.causes.iter().take(REASONS).map(|cause| shorten(&escape(cause), SUMMARY)));
         lines.extend(best.and_then(|best| best.loses.as_ref()).map(|loses| line(&format!("May lose: {loses}"))));
     }
     lines.extend(link);

@@ -116,7 +116,19 @@ impl Lead<'_> {
 
     /// The causes, recoveries and servers of a reading, as parts of a card.
     pub fn details(&self, found: &Diagnosed, inventory: &str) -> Markup {
+        let reading = self
+            .board
+            .cluster(inventory, &found.survey)
+            .filter(|one| one.duties > 0)
+            .and_then(|one| one.reading.as_ref());
+        let back: IndexSet<&str> = reading.iter().flat_map(|reading| &reading.back).map(String::as_str).collect();
         html! {
+            @if !back.is_empty() {
+                div.advice {
+                    p { b { "First: " } "finish the open duties on " (text(&some(&back))) ", which can be reached now." }
+                    a.button.primary href="#duties" { "Show the duties" }
+                }
+            }
             @if !found.causes.is_empty() { div { @for cause in &found.causes { p { (badge(Mark::Doubt, cause)) } } } }
             @for (rank, one) in found.recoveries.iter().enumerate() {
                 div.advice { (self.recovery(one, inventory, rank == 0)) }

@@ -68,6 +68,7 @@ impl Watcher {
     pub async fn run(mut self) {
         let mut is_failing = false;
         loop {
+            let began = Instant::now();
             let done = timeout(PATIENCE, self.tick())
                 .await
                 .unwrap_or_else(|_| Err(Problem::unavailable("the journal does not answer")));
@@ -75,7 +76,8 @@ impl Watcher {
                 tracing::warn!("the clusters are not watched: {problem}");
             }
             is_failing = done.is_err();
-            sleep(TICK).await;
+            // with large inventories or many runs, a tick takes longer
+            sleep((10 * began.elapsed()).clamp(TICK, 5 * TICK)).await;
         }
     }
 
