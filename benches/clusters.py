@@ -20,6 +20,7 @@ from pathlib import Path
 from typing import Any
 
 from outage import cluster, row
+
 from serve import TOKEN, get, started, timed
 
 BOARD_SECONDS = 0.3
