@@ -82,6 +82,7 @@ programs() { # PIECE
     case $1 in
         hosts) set -- openssh uutils sudo-rs-0.2.8 sudo-rs-0.2.15 ;;
         pods-*) set -- kubernetes etcd-3.5 vault-2.0 ;;
+        sittings) set -- etcd-3.5 nomad vault-2.0 ;;
         *-etcd | outages-red-*) set -- etcd-3.5 ;;
         *-nomad | labs) set -- nomad ;;
         *-postgres) set -- postgresql-18 ;;
