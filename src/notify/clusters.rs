@@ -36,7 +36,7 @@ pub enum Hold {
     Outdated,
 }
 
-/// What a channel knows of each cluster.
+/// The alerts that one channel has received, by cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Clusters(BTreeMap<String, Told>);
 
