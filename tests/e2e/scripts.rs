@@ -1,7 +1,16 @@
 //! The demo, as a test of the pool.
 
-use crate::support::lab::consul;
-use crate::support::{TestEnv, script};
+use std::fs;
+use std::os::unix::fs::chown;
+use std::os::unix::process::CommandExt as _;
+use std::path::Path;
+use std::process::Command;
+
+use crate::support::lab::{consul, consul_program};
+use crate::support::manual::root;
+use crate::support::{TestEnv, script, tier};
+
+const NOBODY: u32 = 65534;
 
 /// The last lines of an output: a long report is cut before its cause.
 fn end(output: &str) -> String {
@@ -9,21 +18,52 @@ fn end(output: &str) -> String {
     lines[lines.len().saturating_sub(40)..].join("\n")
 }
 
-fn passes(name: &str) {
-    if !consul() {
-        return;
-    }
-    let output = script(name).env("REFLOAT_BIN", TestEnv::bin()).output().expect("a shell");
+fn passes(command: &mut Command) {
+    let output = command.output().expect("a shell");
     let (out, err) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
     assert!(output.status.success(), "{}\n{}", end(&out), end(&err));
 }
 
+/// The demo as `nobody`. It runs from copies in `home`, since the checkout may be closed to that user.
+fn demo_as_nobody(home: &Path) -> Command {
+    fs::create_dir_all(home.join("tests/scripts")).unwrap();
+    for file in ["tests/scripts/demo.sh", "tests/scripts/packages.sh"] {
+        fs::copy(root().join(file), home.join(file)).unwrap();
+    }
+    fs::copy(TestEnv::bin(), home.join("refloat")).unwrap();
+    fs::copy(consul_program().unwrap(), home.join("consul")).unwrap();
+    chown(home, Some(NOBODY), Some(NOBODY)).unwrap();
+    let mut demo = Command::new("/bin/sh");
+    demo.arg("tests/scripts/demo.sh").current_dir(home).uid(NOBODY).gid(NOBODY);
+    demo.env_clear().env("PATH", "/usr/bin:/bin").env("HOME", home);
+    demo.env("REFLOAT_BIN", home.join("refloat")).env("REFLOAT_CONSUL", home.join("consul"));
+    demo
+}
+
+/// Runs as an ordinary user, unless this machine gives namespaces to root alone.
 #[test]
 fn demo_recovers() {
-    passes("demo.sh");
+    if !consul() {
+        return;
+    }
+    if rustix::process::geteuid().is_root() && nobody_gets_namespaces() {
+        passes(&mut demo_as_nobody(tempfile::tempdir().unwrap().path()));
+    } else {
+        passes(script("demo.sh").env("REFLOAT_BIN", TestEnv::bin()));
+    }
+}
+
+fn nobody_gets_namespaces() -> bool {
+    let mut probe = Command::new("/usr/bin/unshare");
+    probe.args(["--user", "--map-root-user", "--net", "--mount", "true"]).uid(NOBODY).gid(NOBODY);
+    let output = probe.output().expect("unshare");
+    let why = String::from_utf8_lossy(&output.stderr).into_owned();
+    tier("user-namespaces", if output.status.success() { Ok(()) } else { Err(why) })
 }
 
 #[test]
 fn two_demos_leave_nothing() {
-    passes("demo-twice.sh");
+    if consul() {
+        passes(script("demo-twice.sh").env("REFLOAT_BIN", TestEnv::bin()));
+    }
 }

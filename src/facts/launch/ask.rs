@@ -33,6 +33,12 @@ impl Answer {
         self.get(part).map(|text| text.trim_end_matches('\n'))
     }
 
+    /// The name in the part `user`, or the ID of a user without a name.
+    pub fn user(&self) -> Option<String> {
+        let (id, name) = self.line("user")?.split_once(' ')?;
+        Some(if name == "UNKNOWN" { id } else { name }.into())
+    }
+
     /// The text of the file at `path`; `None` if it is missing.
     pub fn file(&self, part: &str, path: &str) -> Result<Option<&str>, Unread> {
         match self.get(part) {

@@ -80,6 +80,7 @@ service() {
     file run "$at/$1/run"
     file logger "$at/$1/log/run"
     file pid "$at/$1/supervise/pid"
+    output user stat -c '%u %U' "$at/$1/supervise/pid" # runsv writes this file anew with each change
     [ ! -e "$at/$1/down" ] || part down
     break
   done

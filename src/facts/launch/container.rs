@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::ask::Answers;
+use super::ask::{Answer, Answers};
 use super::model::{Launch, Subject, UNRESOLVED, base};
 use super::mounts;
 use super::script::{Place, Start};
@@ -131,8 +131,7 @@ pub(super) fn in_pod(answers: &Answers, subject: &Subject, pod: &Pod, mut found:
     if first.pid.is_some() {
         container.claim(first);
     } else if let Some(mut launch) = container.follow(answers, subject) {
-        let user = own.and_then(|own| own.line("user")?.split_once(' '));
-        launch.user = user.map(|(id, name)| if name == "UNKNOWN" { id } else { name }.into());
+        launch.user = own.and_then(Answer::user);
         launch.running = Some(pod.is_running);
         *first = launch;
     }

@@ -83,7 +83,6 @@ impl<'a> Table<'a> {
         let mut launch = self.service(pid, answer, named, container.is_some());
         let uptime = self.host.get("uptime").and_then(|text| text.split('.').next()?.parse::<u64>().ok());
         let variables = answer.get("environ").unwrap_or_default().split('\0').filter_map(|pair| pair.split_once('='));
-        let user = answer.line("user").and_then(|line| line.split_once(' '));
         let chroot = answer.line("chroot").unwrap_or_default().trim_end_matches('/');
         let folder =
             answer.line("cwd").map(|cwd| cwd.strip_prefix(chroot).unwrap_or(cwd).trim_end_matches(" (deleted)"));
@@ -92,7 +91,7 @@ impl<'a> Table<'a> {
         launch.age_seconds = uptime.map(|uptime| uptime.saturating_sub(process.started / TICKS));
         launch.root =
             (self.differs(answer, "mnt") || self.differs(answer, "root")).then(|| format!("/proc/{pid}/root"));
-        launch.user = user.map(|(id, name)| if name == "UNKNOWN" { id } else { name }.into());
+        launch.user = answer.user();
         launch.folder = folder.map(|folder| if folder.is_empty() { "/" } else { folder }.into());
         launch.log = log.filter(|_| container.is_none()).map(Into::into).or(launch.log);
         launch.container = container.map(Into::into);

@@ -165,6 +165,8 @@ impl<'a> Service<'a> {
         let text = self.answer.file(if is_init { "init" } else { "run" }, &path)?.unwrap_or_default();
         start.scope.params = [path.clone()].into_iter().chain(is_init.then(|| "start".into())).collect();
         start.state.folder = Some(self.folder().into());
+        // the script starts as the supervisor's user, who need not be root
+        start.state.user = self.answer.user().or(start.state.user.take());
         if supervisor == "openrc" {
             start.scope.values.extend(["RC_SVCNAME", "SVCNAME"].map(|name| (name.into(), self.name.into())));
             start.read(&path, OPENRC);

@@ -188,3 +188,12 @@ fn engine_without_answer_is_not_an_empty_host() {
     let host = Recorded::new().with("host", &[("engines", "")]).with("containers", &[("docker", ""), ("docker!", "")]);
     is(&host.best(), &json!({ "found": null, "error": "cannot read the containers of docker" }));
 }
+
+#[test]
+fn script_starts_as_supervisors_user() {
+    let user = |run, parts| Recorded::new().runit("vault", run).with("service vault", parts).best().user.unwrap();
+    assert_eq!(user("exec vault server", &[("user", "1000 ops\n")]), "ops");
+    assert_eq!(user("exec vault server", &[("user", "1000 UNKNOWN\n")]), "1000");
+    assert_eq!(user("exec chpst -u db vault server", &[("user", "0 root\n")]), "db");
+    assert_eq!(user("exec vault server", &[("user!", "")]), "root");
+}
