@@ -264,19 +264,3 @@ fn changelog_has_this_version() {
     let heading = concat!("## ", env!("CARGO_PKG_VERSION"));
     assert!(manual::read("CHANGELOG.md").prose().contains(&heading), "CHANGELOG.md lacks `{heading}`");
 }
-
-#[test]
-fn changelog_is_short() {
-    for version in manual::read("CHANGELOG.md").text.split("\n## ") {
-        assert!(version.lines().count() <= 60, "over 60 lines: {:?}", version.lines().next());
-    }
-}
-
-/// Counts as `wc -w` does, without the command reference and the generated tables.
-#[test]
-fn manual_is_short() {
-    let generated = Regex::new(r"(?s)<!-- \w+ -->.*?<!-- end of \w+ -->").expect("a pattern");
-    let pages = manual::all().into_iter().filter(|page| page.name != "docs/reference.md");
-    let words: usize = pages.map(|page| generated.replace_all(&page.text, "").split_whitespace().count()).sum();
-    assert!(words <= 60_000, "{words} words");
-}

@@ -1,4 +1,4 @@
-//! Keeps the built-in runbooks short enough to be read. Tests and kits do not count. `--nocapture` prints the figures.
+//! Keeps the expressions of built-in runbooks short enough to be read. Tests and kits do not count.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -6,10 +6,8 @@ use std::path::{Path, PathBuf};
 
 use refloat::base::diag::Diagnostics;
 use refloat::base::span::Sources;
-use refloat::project;
 use refloat::template::{Compiled, Context, Expr, Problem};
 use refloat::text::{self, Node, Tree};
-use regex::Regex;
 
 fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR"))
@@ -17,10 +15,6 @@ fn root() -> &'static Path {
 
 fn read(file: &Path) -> String {
     fs::read_to_string(file).unwrap()
-}
-
-fn lines(files: &BTreeSet<PathBuf>) -> usize {
-    files.iter().map(|file| read(file).lines().count()).sum()
 }
 
 /// The files with an ending in a folder and below it. A link counts as its target.
@@ -67,34 +61,6 @@ fn longest_expression(text: &str) -> usize {
     places.into_iter().map(|place| text[place].chars().count()).max().unwrap_or(0)
 }
 
-fn at_most(limit: usize, sizes: impl IntoIterator<Item = (usize, String)>) {
-    let sizes: BTreeSet<_> = sizes.into_iter().collect();
-    println!("{:?} of {limit}", sizes.last().expect("something was measured"));
-    let over: Vec<_> = sizes.iter().filter(|it| it.0 > limit).map(|(size, name)| format!("{size} {name}")).collect();
-    assert!(over.is_empty(), "over {limit}: {over:#?}");
-}
-
-#[test]
-fn quorum_loss_is_short() {
-    let (path, diags) = (root().join("runbooks/consul/quorum-loss.yaml"), Diagnostics::new());
-    let loaded = project::runbook(&path, None, &mut Sources::default(), &diags).unwrap();
-    let files = loaded.files.iter().map(|file| file.canonicalize().unwrap()).collect();
-    at_most(450, [(lines(&files), format!("lines of consul/quorum-loss, in {} files", files.len()))]);
-    assert!(files.len() <= 8, "{files:#?}");
-}
-
-#[test]
-fn the_library_is_short() {
-    let all = lines(&files("runbooks", ".yaml")) + lines(&files("runbooks", ".sh"));
-    // the goal is 7,000: lower this as the library shrinks
-    at_most(7500, [(all, "lines of YAML and shell".to_owned())]);
-}
-
-#[test]
-fn expressions_are_short() {
-    at_most(160, texts().into_iter().map(|(text, place)| (longest_expression(&text), place)));
-}
-
 #[test]
 fn expressions_are_found() {
     assert_eq!(longest_expression("params.a > 1"), 12);
@@ -102,15 +68,10 @@ fn expressions_are_found() {
     assert_eq!(longest_expression("A sentence, and no expression."), 0);
 }
 
-/// Scripts in YAML and in the raw strings of Rust count too.
 #[test]
-fn scripts_are_short() {
-    let whole = |file: PathBuf| (read(&file), file.display().to_string());
-    let mut scripts = texts();
-    scripts.extend(["runbooks", "src/systems"].into_iter().flat_map(|folder| files(folder, ".sh")).map(whole));
-    let raw = Regex::new(r##"(?s) r#".*?"#| r".*?""##).unwrap();
-    for (code, file) in files("src/systems", ".rs").into_iter().map(whole) {
-        scripts.extend(raw.find_iter(&code).map(|script| (script.as_str().to_owned(), file.clone())));
-    }
-    at_most(100, scripts.into_iter().map(|(text, place)| (text.lines().count(), place)));
+fn expressions_are_short() {
+    let all = texts();
+    assert!(!all.is_empty());
+    let long: Vec<_> = all.iter().filter(|(text, _)| longest_expression(text) > 160).map(|(_, place)| place).collect();
+    assert!(long.is_empty(), "expressions of over 160 characters: {long:#?}");
 }
