@@ -46,7 +46,7 @@ install-test: ## installs the release build on clean root file systems; WAYS='de
 	@sh tests/scripts/install.sh $(WAYS)
 
 release-test: ## before a release: installs the real packages, and builds from git and from the crate
-	@PROFILE=dist sh tests/scripts/install.sh static bundle image deb git package
+	@PROFILE=dist sh tests/scripts/install.sh static bundle image deb path git package
 
 reworded: ## builds a copy with other sentences, which must still resume, cancel and notify
 	@sh tests/scripts/reworded.sh
@@ -57,7 +57,7 @@ fuzz: ## fuzzes the parsers and the rendering of diagnostics for ten minutes, or
 bench: ## beside an unguarded floor and its peers, on up to 1,000 real sshds; ROUNDS=N, ONLY=w2-50,..., WHO=refloat,pdsh,...
 	@sh tests/scripts/bench.sh
 
-rebuilds: ## times a release build after a commit, and after an edit to a runbook or to src/facts
+rebuilds: ## times a build after a commit, and after an edit to a runbook or to src/systems
 	@sh tests/scripts/rebuilds.sh
 
 picture: ## records a recovery in a lab for the README: docs/run.svg
@@ -65,7 +65,7 @@ picture: ## records a recovery in a lab for the README: docs/run.svg
 
 screenshots: ## plays an incident in a browser, and copies its pictures to docs: board.png, approval.png, run.png, clusters.png
 	@sh tests/scripts/packages.sh gate
-	REFLOAT_WRITE=1 REFLOAT_REQUIRE=all cargo test --locked --test all -- e2e::recovery::incident serve::browser::trouble
+	REFLOAT_WRITE=1 REFLOAT_REQUIRE=all cargo test --locked --test all -- --ignored e2e::recovery::incident serve::browser::trouble
 
 book: ## the manual as a site with search, in target/book/site; needs mdBook or micromamba
 	@sh tests/scripts/book.sh

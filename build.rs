@@ -1,18 +1,13 @@
 //! Names the commit in the version, and has cargo watch it and the built-in files.
-//!
-//! Cargo rebuilds the library each time that this script runs. So in a checkout, `.cargo/rustc.sh` does both instead.
 
 use std::path::Path;
 use std::process::Command;
 
 fn main() {
-    let is_stamped = std::env::var("RUSTC_WORKSPACE_WRAPPER")
-        .is_ok_and(|wrapper| wrapper.ends_with("rustc.sh") || wrapper.ends_with("clippy.sh"));
-    let watched: &[&str] = if is_stamped { &["build.rs"] } else { &["runbooks", "templates", "frozen", "docs"] };
-    for path in watched {
+    for path in ["runbooks", "templates", "src/frozen", "docs"] {
         println!("cargo::rerun-if-changed={path}");
     }
-    let commit = (!is_stamped).then(commit).flatten().map(|commit| format!(" ({commit})")).unwrap_or_default();
+    let commit = commit().map(|commit| format!(" ({commit})")).unwrap_or_default();
     println!("cargo::rustc-env=REFLOAT_VERSION={}{commit}", env!("CARGO_PKG_VERSION"));
 }
 

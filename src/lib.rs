@@ -4,31 +4,44 @@
 //! against an inventory ([`inventory`], [`plan`]), executes it over plain SSH ([`transport`], [`exec`]), and keeps every
 //! decision in a durable journal ([`event`], [`journal`]) from which all output is made ([`view`], [`report`]).
 //!
-//! The modules are layers: `docs/architecture.md` has the picture of which may import which, and a test holds it.
+//! Each module is a crate of the workspace; `docs/architecture.md` shows which depends on which.
 
-pub mod action;
-pub mod base;
-pub mod check;
-pub mod cli;
-pub mod controller;
-pub mod discovery;
-pub mod event;
-pub mod exec;
-pub mod facts;
-pub mod http;
-pub mod inventory;
-pub mod journal;
-pub mod lab;
-pub mod notify;
-pub mod plan;
-pub mod project;
-pub mod quorum;
-pub mod report;
-pub mod runbook;
-pub mod serve;
-pub mod systems;
-pub mod template;
-pub mod text;
-pub mod transport;
-pub mod view;
-pub mod watch;
+pub use refloat_action as action;
+pub use refloat_base as base;
+pub use refloat_check as check;
+pub use refloat_cli as cli;
+pub use refloat_controller as controller;
+pub use refloat_discovery as discovery;
+pub use refloat_event as event;
+pub use refloat_exec as exec;
+pub use refloat_facts as facts;
+pub use refloat_http as http;
+pub use refloat_inspect as inspect;
+pub use refloat_inventory as inventory;
+pub use refloat_journal as journal;
+pub use refloat_lab as lab;
+pub use refloat_notify as notify;
+pub use refloat_plan as plan;
+pub use refloat_project as project;
+pub use refloat_quorum as quorum;
+pub use refloat_report as report;
+pub use refloat_runbook as runbook;
+pub use refloat_serve as serve;
+pub use refloat_systems as systems;
+pub use refloat_template as template;
+pub use refloat_text as text;
+pub use refloat_transport as transport;
+pub use refloat_view as view;
+pub use refloat_watch as watch;
+
+use include_dir::{Dir, include_dir};
+
+static RUNBOOKS: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/runbooks");
+static TEMPLATES: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/templates");
+static FROZEN: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/src/frozen");
+
+/// Gives the engine the products and the built-in files. Call it before you load a runbook.
+pub fn register() {
+    inspect::register(systems::all());
+    text::built_in::install(&RUNBOOKS, &TEMPLATES, &FROZEN);
+}

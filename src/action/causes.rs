@@ -4,10 +4,10 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::action::words::{clip, invalid};
-use crate::base::diag::Diagnostics;
-use crate::template::{AnyText, EvalError, Expr, Plain, Scope, Text, Value};
-use crate::text::{self, OneOrMany, Sp, Tree};
+use crate::words::{clip, invalid};
+use refloat_base::diag::Diagnostics;
+use refloat_template::{AnyText, EvalError, Expr, Plain, Scope, Text, Value};
+use refloat_text::{self as text, OneOrMany, Sp, Tree};
 
 use super::Description;
 use super::controller_action::{ControllerAction, ControllerOutcome};

@@ -1,7 +1,7 @@
 //! Dry-run predictions for one action on one host, and the effect of earlier actions on later predictions.
 
-use crate::base::reason::{Code, Reason};
-use crate::base::words::last_segment;
+use refloat_base::reason::{Code, Reason};
+use refloat_base::words::last_segment;
 
 /// The verdict of a dry run for one unit.
 #[derive(Clone, Debug, PartialEq, Eq)]

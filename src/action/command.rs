@@ -1,10 +1,10 @@
 //! Validation of commands, shared by the `run` action and the `command` probe.
 
-use crate::base::diag::Diagnostics;
-use crate::base::span::Span;
-use crate::base::words::last_segment;
-use crate::template::{Plain, Shell, Text, check_stdin};
-use crate::text::{self, Sp, Tree};
+use refloat_base::diag::Diagnostics;
+use refloat_base::span::Span;
+use refloat_base::words::last_segment;
+use refloat_template::{Plain, Shell, Text, check_stdin};
+use refloat_text::{self as text, Sp, Tree};
 
 use super::script_file::{Shebang, Source};
 
@@ -28,7 +28,7 @@ pub enum Program<'a> {
 /// Reports an empty `argv`, and expressions in words that another interpreter would parse.
 pub fn argv(words: Vec<Text<Plain>>, span: Span, diags: &Diagnostics) -> Vec<Text<Plain>> {
     some(words.first().map_or("", |word| word.source()), span, diags);
-    for (n, problem) in crate::template::check_words(&words.iter().collect::<Vec<_>>()) {
+    for (n, problem) in refloat_template::check_words(&words.iter().collect::<Vec<_>>()) {
         diags.push(problem.locate(|_| words[n].source().span));
     }
     words

@@ -5,11 +5,11 @@ use std::sync::Arc;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::action::words::{invalid, known};
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::span::Span;
-use crate::template::{AnyText, Compiled, Context, Data, EvalError, Rendered};
-use crate::text::{Sp, Tree};
+use crate::words::{invalid, known};
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::span::Span;
+use refloat_template::{AnyText, Compiled, Context, Data, EvalError, Rendered};
+use refloat_text::{Sp, Tree};
 
 use super::probe::Parse;
 use super::{Cx, Holes};

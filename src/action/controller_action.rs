@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use indexmap::IndexMap;
 
-use crate::template::{AnyText, Data, EvalError, Scope, Value};
+use refloat_template::{AnyText, Data, EvalError, Scope, Value};
 
 use super::Description;
 

@@ -1,7 +1,7 @@
 //! Descriptions of unrendered actions, for a reader new to refloat.
 
-use crate::template::{AnyText, Plain, Text};
-use crate::text::FileMode;
+use refloat_template::{AnyText, Plain, Text};
+use refloat_text::FileMode;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Description {

@@ -4,13 +4,13 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::action::words::{absolute, invalid, owners};
-use crate::base::BoxFuture;
-use crate::base::diag::Diagnostics;
-use crate::base::ids::UnitKey;
-use crate::template::{AnyText, EvalError, Plain, Text, Value};
-use crate::text::{self, FileMode, Tree};
-use crate::transport::{Answer, HostReader, HostWriter, Work};
+use crate::words::{absolute, invalid, owners};
+use refloat_base::BoxFuture;
+use refloat_base::diag::Diagnostics;
+use refloat_base::ids::UnitKey;
+use refloat_template::{AnyText, EvalError, Plain, Text, Value};
+use refloat_text::{self as text, FileMode, Tree};
+use refloat_transport::{Answer, HostReader, HostWriter, Work};
 
 use super::check::{Makes, Prediction};
 use super::describe::owned;

@@ -3,13 +3,13 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::action::words::{absolute, clip, invalid};
-use crate::base::BoxFuture;
-use crate::base::diag::Diagnostics;
-use crate::base::digest::Digest;
-use crate::template::{AnyText, EvalError, Plain, Text, Value};
-use crate::text::{self, Tree};
-use crate::transport::{Answer, HostReader, HostWriter, LinkError, Work};
+use crate::words::{absolute, clip, invalid};
+use refloat_base::BoxFuture;
+use refloat_base::diag::Diagnostics;
+use refloat_base::digest::Digest;
+use refloat_template::{AnyText, EvalError, Plain, Text, Value};
+use refloat_text::{self as text, Tree};
+use refloat_transport::{Answer, HostReader, HostWriter, LinkError, Work};
 
 use super::check::{Makes, Missing, Prediction};
 use super::leaf::{Decode, Entry};

@@ -6,12 +6,12 @@ use std::sync::LazyLock;
 use schemars::{JsonSchema, json_schema};
 use serde::Deserialize;
 
-use crate::action::words::{absolute, clip, invalid};
-use crate::base::diag::Diagnostics;
-use crate::base::digest::Digest;
-use crate::base::sync::Mutex;
-use crate::template::{AnyText, Data, EvalError, Plain, Regex, Shell, Text, Value};
-use crate::text::{self, Node, OneOrMany, Sp, Tree, schema};
+use crate::words::{absolute, clip, invalid};
+use refloat_base::diag::Diagnostics;
+use refloat_base::digest::Digest;
+use refloat_base::sync::Mutex;
+use refloat_template::{AnyText, Data, EvalError, Plain, Regex, Shell, Text, Value};
+use refloat_text::{self as text, Node, OneOrMany, Sp, Tree, schema};
 
 use super::check::Makes;
 use super::file::Target;
@@ -296,7 +296,7 @@ impl Edit {
                 let whole = line.as_deref().unwrap_or_default();
                 let pattern = matches.as_ref().map(|pattern| cx.render(pattern)).transpose()?;
                 let find = pattern.clone().unwrap_or_else(|| format!("^{}$", regex::escape(whole)));
-                let find = crate::template::pattern(&find).map_err(|why| invalid(why.to_string()))?;
+                let find = refloat_template::pattern(&find).map_err(|why| invalid(why.to_string()))?;
                 let shown = if secret { "with a secret".to_owned() } else { format!("`{}`", masked(whole)) };
                 let words = match (absent, pattern) {
                     (false, _) => format!("set the line {shown}"),

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use crate::base::reason::{Code, Reason};
-use crate::template::Value;
-use crate::transport::{Answer, Done, LinkError, Work};
+use refloat_base::reason::{Code, Reason};
+use refloat_template::Value;
+use refloat_transport::{Answer, Done, LinkError, Work};
 
 use super::check::{Missing, Prediction};
 use super::permissions;

@@ -3,8 +3,8 @@
 
 use std::sync::{Arc, LazyLock};
 
-use crate::base::memo::Memo;
-use crate::template::ShellScript;
+use refloat_base::memo::Memo;
+use refloat_template::ShellScript;
 
 use super::script_file::is_launch;
 

@@ -9,16 +9,16 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::action::content::{Content, Forms, State, Validate};
-use crate::action::words::{absolute, invalid, owners};
-use crate::base::BoxFuture;
-use crate::base::diag::Diagnostics;
-use crate::base::diff::diff;
-use crate::base::digest::Digest;
-use crate::base::ids::UnitKey;
-use crate::template::{AnyText, Compiled, Context, EvalError, Plain, Text, Value};
-use crate::text::{self, FileMode, Sp, Tree, schema};
-use crate::transport::{Answer, Command, Done, HostReader, HostWriter, LinkError, MAX_STDIN, Work};
+use crate::content::{Content, Forms, State, Validate};
+use crate::words::{absolute, invalid, owners};
+use refloat_base::BoxFuture;
+use refloat_base::diag::Diagnostics;
+use refloat_base::diff::diff;
+use refloat_base::digest::Digest;
+use refloat_base::ids::UnitKey;
+use refloat_template::{AnyText, Compiled, Context, EvalError, Plain, Text, Value};
+use refloat_text::{self as text, FileMode, Sp, Tree, schema};
+use refloat_transport::{Answer, Command, Done, HostReader, HostWriter, LinkError, MAX_STDIN, Work};
 
 use super::check::{Makes, Prediction};
 use super::copy::{self, CopyFile};

@@ -3,15 +3,15 @@
 use std::fmt;
 use std::sync::Arc;
 
-use crate::base::BoxFuture;
-use crate::base::diag::Diagnostic;
-use crate::inventory::Selector;
-use crate::template::{EvalError, Scope, Value};
-use crate::transport::destination::Destination;
-use crate::transport::{Link, LinkError};
+use refloat_base::BoxFuture;
+use refloat_base::diag::Diagnostic;
+use refloat_inventory::Selector;
+use refloat_template::{EvalError, Scope, Value};
+use refloat_transport::destination::Destination;
+use refloat_transport::{Link, LinkError};
 
 use super::Login;
-use crate::transport::silences::{Patience, Silences};
+use refloat_transport::silences::{Patience, Silences};
 
 /// The host that an action or probe is about, and the host on which it runs.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

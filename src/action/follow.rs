@@ -1,8 +1,8 @@
 //! `follow`: names the ways of a `quorum` step that the later steps carry out. The engine holds them to that advice.
 
-use crate::base::diag::Diagnostics;
-use crate::template::{AnyText, EvalError, Expr, Scope};
-use crate::text::{self, OneOrMany, Tree};
+use refloat_base::diag::Diagnostics;
+use refloat_template::{AnyText, EvalError, Expr, Scope};
+use refloat_text::{self as text, OneOrMany, Tree};
 
 use super::Description;
 use super::controller_action::{ControllerAction, ControllerOutcome};
@@ -25,7 +25,7 @@ pub(super) const ENTRY: Entry = Entry {
 /// The ID of the step and the name of the way in `outputs.STEP.WAY`.
 fn way(written: &Expr) -> Option<(&str, &str)> {
     let (step, way) = written.source().trim().strip_prefix("outputs.")?.split_once('.')?;
-    crate::quorum::WAYS.contains(&way).then_some((step, way))
+    refloat_quorum::WAYS.contains(&way).then_some((step, way))
 }
 
 fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn ControllerAction>> {
@@ -36,7 +36,7 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn ControllerAction>>
     for wrong in ways.iter().filter(|one| way(one).is_none()).map(Expr::source) {
         diags
             .error("wrong-value", wrong.span, format!("`{}` is no way of a `quorum` step", wrong.value))
-            .help(format!("write `outputs.STEP.WAY`; the ways are {}", crate::quorum::WAYS.join(", ")));
+            .help(format!("write `outputs.STEP.WAY`; the ways are {}", refloat_quorum::WAYS.join(", ")));
     }
     Some(Box::new(Follow(ways)))
 }

@@ -9,17 +9,17 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::action::reach::{self, Asked, Opened, Parts, Sending, Unanswered, Why};
-use crate::action::words::clip;
-use crate::base::BoxFuture;
-use crate::base::diag::Diagnostics;
-use crate::base::digest::Digest;
-use crate::base::ids;
-use crate::base::reason::Code;
-use crate::http::Exchange;
-use crate::template::{AnyText, Data, EvalError, Plain, Text, Url, Value};
-use crate::text::{self, OneOrMany, Sp, Tree};
-use crate::transport::{Answer, Command, HostReader, HostWriter, LinkError, Work};
+use crate::reach::{self, Asked, Opened, Parts, Sending, Unanswered, Why};
+use crate::words::clip;
+use refloat_base::BoxFuture;
+use refloat_base::diag::Diagnostics;
+use refloat_base::digest::Digest;
+use refloat_base::ids;
+use refloat_base::reason::Code;
+use refloat_http::Exchange;
+use refloat_template::{AnyText, Data, EvalError, Plain, Text, Url, Value};
+use refloat_text::{self as text, OneOrMany, Sp, Tree};
+use refloat_transport::{Answer, Command, HostReader, HostWriter, LinkError, Work};
 
 use super::Output;
 use super::check::Prediction;

@@ -6,13 +6,13 @@ use std::time::Duration;
 
 use schemars::{Schema, SchemaGenerator};
 
-use crate::base::BoxFuture;
-use crate::base::diag::Diagnostics;
-use crate::base::digest::Digest;
-use crate::base::ids::UnitKey;
-use crate::template::{AnyText, Compiled, Context, EvalError, InContext, Plain, Rendered, Scope, Text};
-use crate::text::{Sp, Tree};
-use crate::transport::{HostReader, HostWriter, LogSource, Started};
+use refloat_base::BoxFuture;
+use refloat_base::diag::Diagnostics;
+use refloat_base::digest::Digest;
+use refloat_base::ids::UnitKey;
+use refloat_template::{AnyText, Compiled, Context, EvalError, InContext, Plain, Rendered, Scope, Text};
+use refloat_text::{Sp, Tree};
+use refloat_transport::{HostReader, HostWriter, LogSource, Started};
 
 use super::command::Invoked;
 use super::controller_action::ControllerAction;
@@ -267,7 +267,7 @@ pub trait Ready: Debug + Send + Sync {
         None
     }
     /// Reverts `apply` from the records that these units kept on the host
-    /// ([`Work::kept`](crate::transport::Work::kept)). The oldest record wins; without a record, nothing was changed.
+    /// ([`Work::kept`](refloat_transport::Work::kept)). The oldest record wins; without a record, nothing was changed.
     /// It is idempotent, and fails rather than overwrite a later change from outside.
     fn undo<'a>(
         &'a self,

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use secrecy::SecretString;
 
-use crate::base::digest::Digest;
-use crate::transport::{Answer, Command, HostReader, LinkError, Work};
+use refloat_base::digest::Digest;
+use refloat_transport::{Answer, Command, HostReader, LinkError, Work};
 
 /// The rendered user and environment of one step on one host.
 #[derive(Clone, Debug, Default)]

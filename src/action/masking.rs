@@ -4,8 +4,8 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use crate::base::secret::MASK;
-use crate::inventory::looks_secret;
+use refloat_base::secret::MASK;
+use refloat_inventory::looks_secret;
 
 /// The last line of a diff without values.
 const HIDDEN: &str = "values are not shown, since the file is private; to show them, add `show_values: true`\n";

@@ -1,10 +1,10 @@
 //! `note`: adds a text to the timeline.
 
-use crate::action::words::clip;
-use crate::base::diag::Diagnostics;
-use crate::base::secret::MASK;
-use crate::template::{AnyText, EvalError, Plain, Scope, Text};
-use crate::text::{self, Tree};
+use crate::words::clip;
+use refloat_base::diag::Diagnostics;
+use refloat_base::secret::MASK;
+use refloat_template::{AnyText, EvalError, Plain, Scope, Text};
+use refloat_text::{self as text, Tree};
 
 use super::Description;
 use super::controller_action::{ControllerAction, ControllerOutcome};

@@ -2,7 +2,7 @@
 
 use std::borrow::Cow;
 
-use crate::template::{UnknownReason, Value};
+use refloat_template::{UnknownReason, Value};
 
 /// The output of a program, the content of a file, or the body of a response.
 #[derive(Debug)]

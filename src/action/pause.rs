@@ -1,10 +1,10 @@
 //! `pause`: waits for a fixed time; a cancel ends it at once. Prefer `wait` if a condition can be checked: it continues
 //! as soon as the condition holds, and fails if it never does.
 
-use crate::action::words::seconds;
-use crate::base::diag::Diagnostics;
-use crate::template::{AnyText, DurText, EvalError, Scope};
-use crate::text::{self, Dur, Tree};
+use crate::words::seconds;
+use refloat_base::diag::Diagnostics;
+use refloat_template::{AnyText, DurText, EvalError, Scope};
+use refloat_text::{self as text, Dur, Tree};
 
 use super::controller_action::{ControllerAction, ControllerOutcome};
 use super::leaf::{Decode, Entry};

@@ -1,6 +1,6 @@
 //! Shell functions for ownership, permissions and free space, shared by the actions on files, folders and links.
 
-use crate::transport::HostWriter;
+use refloat_transport::HostWriter;
 
 /// `writable FOLDER` exits if the user cannot write there, and `holds_more FOLDER` if no inode is free. `holds_more`
 /// and `space FOLDER` set `free`, in KiB; it is 99999 if the space is large or unknown.

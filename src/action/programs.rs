@@ -3,9 +3,9 @@
 use std::collections::HashSet;
 use std::sync::{Arc, LazyLock};
 
-use crate::base::memo::Memo;
-use crate::base::words::last_segment;
-use crate::template::{Call, Need, Plain, Shell, ShellScript, Text};
+use refloat_base::memo::Memo;
+use refloat_base::words::last_segment;
+use refloat_template::{Call, Need, Plain, Shell, ShellScript, Text};
 
 use super::check::MayCreate;
 use super::command::{Invoked, Program};

@@ -1,12 +1,12 @@
-//! `quorum`: gives the readings of a cluster's servers to [`crate::quorum`], and makes its advice the outputs.
+//! `quorum`: gives the readings of a cluster's servers to [`refloat_quorum`], and makes its advice the outputs.
 
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::action::words::{clip, invalid};
-use crate::base::diag::Diagnostics;
-use crate::template::{AnyText, Data, EvalError, Scope, Value};
-use crate::text::{self, Tree};
+use crate::words::{clip, invalid};
+use refloat_base::diag::Diagnostics;
+use refloat_template::{AnyText, Data, EvalError, Scope, Value};
+use refloat_text::{self as text, Tree};
 
 use super::Description;
 use super::controller_action::{ControllerAction, ControllerOutcome};
@@ -49,7 +49,7 @@ pub(super) const ENTRY: Entry = Entry {
     simulated: &[],
 };
 
-/// The fields of [`crate::quorum::Advice`].
+/// The fields of [`refloat_quorum::Advice`].
 const OUTPUTS: [&str; 24] = [
     "state",
     "summary",
@@ -100,7 +100,7 @@ impl ControllerAction for Quorum {
     }
 
     fn render(&self, scope: &dyn Scope) -> Result<ControllerOutcome, EvalError> {
-        let advice = crate::quorum::advise_json(self.0.known(scope)?.to_json()).map_err(invalid)?;
+        let advice = refloat_quorum::advise_json(self.0.known(scope)?.to_json()).map_err(invalid)?;
         let outputs = OUTPUTS.map(|name| (name.to_owned(), Value::from_json(&advice[name]))).into_iter().collect();
         let summary = clip(advice["summary"].as_str().unwrap_or_default());
         Ok(ControllerOutcome { summary, outputs, ..ControllerOutcome::default() })

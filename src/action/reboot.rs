@@ -10,12 +10,12 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::action::words::{clip, seconds};
-use crate::base::BoxFuture;
-use crate::base::diag::Diagnostics;
-use crate::template::{AnyText, EvalError, Value};
-use crate::text::{self, Dur, Tree};
-use crate::transport::{Answer, Command, HostReader, HostWriter, LinkError, Work};
+use crate::words::{clip, seconds};
+use refloat_base::BoxFuture;
+use refloat_base::diag::Diagnostics;
+use refloat_template::{AnyText, EvalError, Value};
+use refloat_text::{self as text, Dur, Tree};
+use refloat_transport::{Answer, Command, HostReader, HostWriter, LinkError, Work};
 
 use super::check::Prediction;
 use super::leaf::{Decode, Entry};
@@ -157,7 +157,7 @@ impl Ready for Restart {
 
     fn body(&self) -> String {
         // keep this spelling: journals store its digest
-        super::body(&self.work, &["reboot".to_owned(), crate::base::words::without_hours(self.within)])
+        super::body(&self.work, &["reboot".to_owned(), refloat_base::words::without_hours(self.within)])
     }
 
     fn sends(&self) -> Vec<String> {

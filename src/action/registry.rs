@@ -1,8 +1,8 @@
 //! The registry of actions. Each entry has the action's schema, decoder, documentation and simulation.
 
-use crate::base::diag::Diagnostics;
-use crate::text::Tree;
-use crate::transport::Answer;
+use refloat_base::diag::Diagnostics;
+use refloat_text::Tree;
+use refloat_transport::Answer;
 
 use super::leaf::Decode;
 use super::simulated::{Call, Machine, bad};
@@ -33,7 +33,7 @@ pub fn decode(key: &str, tree: &Tree, diags: &Diagnostics) -> Option<Leaf> {
 }
 
 /// Simulates a script of an action, probe or guard.
-pub(crate) fn simulate(call: &Call<'_>, host: &mut Machine) -> Answer {
+pub fn simulate(call: &Call<'_>, host: &mut Machine) -> Answer {
     let actions = ACTIONS.iter().map(|entry| entry.simulated);
     let mut all = actions.chain([probe::SIMULATED, guard::SIMULATED, reach::SIMULATED]).flatten();
     match all.find(|(name, _)| *name == call.name) {

@@ -7,14 +7,14 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::Deserialize;
 use tokio::sync::oneshot;
 
-use crate::action::script_file::{ScriptFile, Shebang, Source, is_launch};
-use crate::action::words::{clip, exit_words, shell_name};
-use crate::base::BoxFuture;
-use crate::base::diag::Diagnostics;
-use crate::base::reason::Code;
-use crate::template::{AnyText, EvalError, Plain, Shell, Text, UnknownReason, Value, without_newline};
-use crate::text::{self, Node, Sp, Tree, schema};
-use crate::transport::{Done, HostReader, HostWriter, LinkError, Started, Work};
+use crate::script_file::{ScriptFile, Shebang, Source, is_launch};
+use crate::words::{clip, exit_words, shell_name};
+use refloat_base::BoxFuture;
+use refloat_base::diag::Diagnostics;
+use refloat_base::reason::Code;
+use refloat_template::{AnyText, EvalError, Plain, Shell, Text, UnknownReason, Value, without_newline};
+use refloat_text::{self as text, Node, Sp, Tree, schema};
+use refloat_transport::{Done, HostReader, HostWriter, LinkError, Started, Work};
 
 use super::check::{Makes, Prediction};
 use super::command::inline_script;

@@ -5,7 +5,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use super::guard;
 use super::probe;
 use super::reach;
-use crate::text::schema::{self, forms};
+use refloat_text::schema::{self, forms};
 
 forms! {
     /// A shell command, or its long form.

@@ -3,12 +3,12 @@
 
 use std::sync::Arc;
 
-use crate::action::words::invalid;
-use crate::base::diag::Diagnostics;
-use crate::base::words::last_segment;
-use crate::template::EvalError;
-use crate::text::{self, Sp};
-use crate::transport::Command;
+use crate::words::invalid;
+use refloat_base::diag::Diagnostics;
+use refloat_base::words::last_segment;
+use refloat_template::EvalError;
+use refloat_text::{self as text, Sp};
+use refloat_transport::Command;
 
 /// The size limit of a script, which must fit, quoted, in one environment string on the host.
 pub const MAX_SCRIPT_FILE: usize = 100_000;

@@ -7,13 +7,13 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::action::words::{clip, invalid, seconds};
-use crate::base::BoxFuture;
-use crate::base::diag::Diagnostics;
-use crate::base::ids::UnitKey;
-use crate::template::{AnyText, EvalError, Plain, Text, Value};
-use crate::text::{self, Dur, Sp, Tree};
-use crate::transport::{Done, HostReader, HostWriter, Work};
+use crate::words::{clip, invalid, seconds};
+use refloat_base::BoxFuture;
+use refloat_base::diag::Diagnostics;
+use refloat_base::ids::UnitKey;
+use refloat_template::{AnyText, EvalError, Plain, Text, Value};
+use refloat_text::{self as text, Dur, Sp, Tree};
+use refloat_transport::{Done, HostReader, HostWriter, Work};
 
 use super::check::{Makes, Missing, Prediction};
 use super::leaf::{Decode, Entry};

@@ -3,10 +3,10 @@
 use indexmap::IndexMap;
 use schemars::json_schema;
 
-use crate::action::words::clip;
-use crate::base::diag::Diagnostics;
-use crate::template::{AnyText, Data, EvalError, Scope, UnknownReason};
-use crate::text::{self, Sp, Tree};
+use crate::words::clip;
+use refloat_base::diag::Diagnostics;
+use refloat_template::{AnyText, Data, EvalError, Scope, UnknownReason};
+use refloat_text::{self as text, Sp, Tree};
 
 use super::Description;
 use super::controller_action::{ControllerAction, ControllerOutcome};

@@ -9,8 +9,8 @@ use std::path::Path;
 
 use indexmap::{IndexMap, IndexSet};
 
-use crate::base::ids::UnitKey;
-use crate::transport::Answer;
+use refloat_base::ids::UnitKey;
+use refloat_transport::Answer;
 
 pub use files::{Content, Files, Item, ItemForm, sha256};
 

@@ -1,7 +1,7 @@
 //! The source and destination of a file transfer, both unrendered and resolved for one placement.
 
-use crate::inventory::{HostName, Selector};
-use crate::template::{Plain, Text};
+use refloat_inventory::{HostName, Selector};
+use refloat_template::{Plain, Text};
 
 /// The unrendered source and destination.
 #[derive(Debug)]

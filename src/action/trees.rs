@@ -1,8 +1,8 @@
 //! Guards against recursive actions on system folders and mount points.
 
-use crate::action::words::invalid;
-use crate::base::diag::Diagnostics;
-use crate::template::{EvalError, Plain, Text};
+use crate::words::invalid;
+use refloat_base::diag::Diagnostics;
+use refloat_template::{EvalError, Plain, Text};
 
 use super::Cx;
 

@@ -1,8 +1,8 @@
 //! Runs the undo scripts of actions.
 
-use crate::base::ids::UnitKey;
-use crate::template::Value;
-use crate::transport::{HostWriter, Work};
+use refloat_base::ids::UnitKey;
+use refloat_template::Value;
+use refloat_transport::{HostWriter, Work};
 
 use super::{ActionError, Applied, Printed, Script, succeed};
 

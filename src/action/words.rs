@@ -2,11 +2,11 @@
 
 use std::fmt::Display;
 
-use crate::base::diag::Diagnostics;
-pub use crate::base::words::{clip, seconds};
-use crate::template::{EvalError, EvalErrorKind, Plain, Rendered, Text};
-use crate::text::Sp;
-use crate::transport::Answer;
+use refloat_base::diag::Diagnostics;
+pub use refloat_base::words::{clip, seconds};
+use refloat_template::{EvalError, EvalErrorKind, Plain, Rendered, Text};
+use refloat_text::Sp;
+use refloat_transport::Answer;
 
 /// The rendered text. Fails if it contains an unknown value.
 pub fn known(rendered: Rendered) -> Result<String, EvalError> {
@@ -51,7 +51,7 @@ pub fn is_relative(path: &Text<Plain>) -> bool {
 pub fn owners<'a>(names: impl IntoIterator<Item = &'a Text<Plain>>, diags: &Diagnostics) {
     for name in names {
         let Sp { value, span } = name.source();
-        if name.is_literal() && !crate::base::privilege::is_user(value) {
+        if name.is_literal() && !refloat_base::privilege::is_user(value) {
             let message = format!("`{value}` is not the name of a user or group");
             diags.error("wrong-value", *span, message);
         }

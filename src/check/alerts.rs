@@ -4,14 +4,14 @@ use std::collections::{HashMap, HashSet};
 
 use super::checked::Checked;
 use super::select::Plans;
-use crate::base::clock::{Clock as _, SystemClock};
-use crate::base::health::Health;
-use crate::base::reason::Reason;
-use crate::event::RunState;
-use crate::journal::{Filter, Journal, JournalError, Listed};
-use crate::notify::{Check, Round, Server};
-use crate::project;
-use crate::view::{Readiness, ReadinessView};
+use refloat_base::clock::{Clock as _, SystemClock};
+use refloat_base::health::Health;
+use refloat_base::reason::Reason;
+use refloat_event::RunState;
+use refloat_journal::{Filter, Journal, JournalError, Listed};
+use refloat_notify::{Check, Round, Server};
+use refloat_project as project;
+use refloat_view::{Readiness, ReadinessView};
 
 /// The checks of one call. Messages link to the pages of `server`.
 pub fn round<'a>(checked: &'a [Checked], table: &'a ReadinessView, server: Option<&'a Server>) -> Round<'a> {

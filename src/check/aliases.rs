@@ -5,10 +5,10 @@ use std::net::IpAddr;
 use futures_util::future::join_all;
 
 use super::clusters::Member;
-use crate::controller;
-use crate::inventory::{self, SshConfig};
-use crate::transport::destination::lookup_on;
-use crate::transport::{HostAddr, HostReader, Via};
+use refloat_controller as controller;
+use refloat_inventory::{self as inventory, SshConfig};
+use refloat_transport::destination::lookup_on;
+use refloat_transport::{HostAddr, HostReader, Via};
 
 /// The most names that a host is asked to look up.
 const LOOKUPS: usize = 32;

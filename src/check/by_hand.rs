@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use crate::base::digest::Digest;
-use crate::event::Mode;
-use crate::journal::{Filter, Journal, JournalError};
-use crate::project;
-use crate::view::{Readiness, ReadinessRow};
+use refloat_base::digest::Digest;
+use refloat_event::Mode;
+use refloat_journal::{Filter, Journal, JournalError};
+use refloat_project as project;
+use refloat_view::{Readiness, ReadinessRow};
 
 /// The command line of a check without a sign of a schedule.
 #[derive(Clone, Copy)]

@@ -6,11 +6,11 @@ use std::path::PathBuf;
 use serde_json::Value;
 
 use super::planned::Planned;
-use crate::base::exit::Exit;
-use crate::event::{RunState, Verdict};
-use crate::project;
-use crate::report::{self, Unchecked};
-use crate::view::{ReadinessView, diagnoses};
+use refloat_base::exit::Exit;
+use refloat_event::{RunState, Verdict};
+use refloat_project as project;
+use refloat_report::{self as report, Unchecked};
+use refloat_view::{ReadinessView, diagnoses};
 
 /// The result of one runbook.
 pub struct Checked {

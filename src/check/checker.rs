@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use super::planned::Planned;
 use super::since_last::{Earlier, SinceLast};
-use crate::base::clock::SystemClock;
-use crate::base::ids::RunId;
-use crate::base::reason::{Code, Reason};
-use crate::event::{Closed, RunState};
-use crate::exec::{Dry, Engine, EngineError, NewRun, Session};
-use crate::journal::{Journal, JournalError};
+use refloat_base::clock::SystemClock;
+use refloat_base::ids::RunId;
+use refloat_base::reason::{Code, Reason};
+use refloat_event::{Closed, RunState};
+use refloat_exec::{Dry, Engine, EngineError, NewRun, Session};
+use refloat_journal::{Journal, JournalError};
 
 /// The journal and the earlier checks, which all runbooks of one call share.
 pub struct Checker<'a> {

@@ -7,19 +7,19 @@ use std::sync::Arc;
 use futures_util::future::join_all;
 
 use super::planned::Scope;
-use crate::base::diag::{Diagnostic, Diagnostics, Severity};
-use crate::base::health::Health;
-use crate::base::reason::{Code, Reason};
-use crate::base::span::Sources;
-use crate::exec::{self, Cancel, CancelLevel, Surveyed};
-use crate::inventory::Inventory;
-use crate::project::{self, Inputs, Made, Recovery, Survey};
-use crate::report;
-use crate::runbook::{Param, Proposed, ValueType};
-use crate::template::Value;
-use crate::transport::Transport;
-use crate::transport::hasty::Hasty;
-use crate::view::{Cause, CommandLine, DiagnosisView, DutyView, Findings, Recommendation};
+use refloat_base::diag::{Diagnostic, Diagnostics, Severity};
+use refloat_base::health::Health;
+use refloat_base::reason::{Code, Reason};
+use refloat_base::span::Sources;
+use refloat_exec::{self as exec, Cancel, CancelLevel, Surveyed};
+use refloat_inventory::Inventory;
+use refloat_project::{self as project, Inputs, Made, Recovery, Survey};
+use refloat_report as report;
+use refloat_runbook::{Param, Proposed, ValueType};
+use refloat_template::Value;
+use refloat_transport::Transport;
+use refloat_transport::hasty::Hasty;
+use refloat_view::{Cause, CommandLine, DiagnosisView, DutyView, Findings, Recommendation};
 
 /// The hosts and params of a diagnosis. The inventory is read once for all plans.
 pub struct Diagnoser<'a> {

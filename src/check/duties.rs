@@ -5,14 +5,14 @@ use std::path::PathBuf;
 use futures_util::future::join_all;
 
 use super::failed::is_same;
-use crate::base::health::Health;
-use crate::base::secret::Redacted;
-use crate::event::Verdict;
-use crate::exec;
-use crate::inventory::Inventory;
-use crate::journal::{RunStatus, RunSummary};
-use crate::transport::destination::Destination;
-use crate::view::{Cause, CommandLine, DutyView, Findings};
+use refloat_base::health::Health;
+use refloat_base::secret::Redacted;
+use refloat_event::Verdict;
+use refloat_exec as exec;
+use refloat_inventory::Inventory;
+use refloat_journal::{RunStatus, RunSummary};
+use refloat_transport::destination::Destination;
+use refloat_view::{Cause, CommandLine, DutyView, Findings};
 
 /// The most hosts that are looked up in the SSH settings, each with a process of its own.
 const BY_SSH: usize = 32;

@@ -3,17 +3,17 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use crate::base::clock::{Clock as _, SystemClock, Timestamp};
-use crate::event::Verdict;
-use crate::journal::{Filter, Journal, JournalError, Listed};
-use crate::view::FailedRun;
+use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
+use refloat_event::Verdict;
+use refloat_journal::{Filter, Journal, JournalError, Listed};
+use refloat_view::FailedRun;
 
 /// The age up to which a run counts.
 const RECENT: Duration = Duration::from_hours(1);
 
 /// The recent runs on real hosts.
 pub(super) async fn recent(journal: &Journal) -> Result<Vec<Listed>, JournalError> {
-    let since = SystemClock::default().now().0.saturating_sub_unsigned(crate::base::clock::millis(RECENT));
+    let since = SystemClock::default().now().0.saturating_sub_unsigned(refloat_base::clock::millis(RECENT));
     journal.list(&Filter { since: Some(Timestamp(since)), limit: Some(50), ..Filter::real_runs() }).await
 }
 

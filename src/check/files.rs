@@ -2,9 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::base::diag::Diagnostics;
-use crate::project::{self, FileKind, Listed};
-use crate::text;
+use refloat_base::diag::Diagnostics;
+use refloat_project::{self as project, FileKind, Listed};
+use refloat_text as text;
 
 /// The files to check. Without an argument and without a folder `runbooks`, they are the built-in ones.
 pub fn runbooks(named: &[PathBuf], params: &[(String, String)], diags: &Diagnostics) -> Vec<PathBuf> {

@@ -10,11 +10,11 @@ use rustix::process::{Pid, Signal, kill_process_group};
 use serde_json::Value;
 
 use super::since_last;
-use crate::base::digest::Digest;
-use crate::base::process;
-use crate::controller;
-use crate::journal::{Journal, JournalError};
-use crate::notify::{Delivery, Failure, Outbox, patiently, post_signed};
+use refloat_base::digest::Digest;
+use refloat_base::process;
+use refloat_controller as controller;
+use refloat_journal::{Journal, JournalError};
+use refloat_notify::{Delivery, Failure, Outbox, patiently, post_signed};
 
 /// The timeout of the command.
 const TIMEOUT: Duration = Duration::from_secs(30);

@@ -8,11 +8,11 @@ use std::sync::Arc;
 use serde_json::json;
 
 use super::since_last::SinceLast;
-use crate::base::clock::{Clock as _, SystemClock};
-use crate::base::reason::Code;
-use crate::base::secret::Redactor;
-use crate::controller;
-use crate::journal::Journal;
+use refloat_base::clock::{Clock as _, SystemClock};
+use refloat_base::reason::Code;
+use refloat_base::secret::Redactor;
+use refloat_controller as controller;
+use refloat_journal::Journal;
 
 /// The file in the state folder: a list of paths.
 const FILE: &str = "wrong-texts.json";

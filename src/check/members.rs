@@ -9,13 +9,13 @@ use serde::Deserialize;
 use super::aliases::Aliases;
 use super::clusters::{Cluster, Member, Server, clusters, merge_twins};
 use super::diagnosis::{Diagnoser, failure, read, read_early};
-use crate::exec::{self, Cancel};
-use crate::inventory::{self, Host, HostName};
-use crate::plan;
-use crate::project::Survey;
-use crate::transport::Transport;
-use crate::transport::destination::Destination;
-use crate::transport::hasty::Hasty;
+use refloat_exec::{self as exec, Cancel};
+use refloat_inventory::{self as inventory, Host, HostName};
+use refloat_plan as plan;
+use refloat_project::Survey;
+use refloat_transport::Transport;
+use refloat_transport::destination::Destination;
+use refloat_transport::hasty::Hasty;
 
 /// The most hosts that are searched.
 const MOST: usize = 200;

@@ -2,8 +2,8 @@
 
 use indexmap::IndexSet;
 
-use crate::base::health::Health;
-use crate::view::{DiagnosisView, Findings};
+use refloat_base::health::Health;
+use refloat_view::{DiagnosisView, Findings};
 
 /// A change that a person can start.
 #[derive(Debug, PartialEq, Eq)]

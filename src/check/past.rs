@@ -5,12 +5,12 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use super::failed::recent;
-use crate::base::clock::Timestamp;
-use crate::base::health::Health;
-use crate::base::secret::Redactor;
-use crate::discovery;
-use crate::journal::{Journal, JournalError, Listed, Location, PastDiagnosis, RunSummary, places};
-use crate::view::Findings;
+use refloat_base::clock::Timestamp;
+use refloat_base::health::Health;
+use refloat_base::secret::Redactor;
+use refloat_discovery as discovery;
+use refloat_journal::{Journal, JournalError, Listed, Location, PastDiagnosis, RunSummary, places};
+use refloat_view::Findings;
 
 /// The timeout of the journal, whose database may be part of the outage.
 const TIMEOUT: Duration = Duration::from_secs(5);

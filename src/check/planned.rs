@@ -3,21 +3,21 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::base::diag::{Diagnostic, Diagnostics, Severity};
-use crate::base::health::Diagnosed;
-use crate::base::reason::Reason;
-use crate::base::secret::Redactor;
-use crate::base::span::Sources;
-use crate::controller::{self, secrets, trust};
-use crate::discovery;
-use crate::event::Origin;
-use crate::inventory::{Inventory, Reader};
-use crate::notify::Config;
-use crate::plan::Plan;
-use crate::project::{self, Inputs, Made, Params};
-use crate::runbook::{Risk, as_typed};
-use crate::template::Value;
-use crate::text::built_in;
+use refloat_base::diag::{Diagnostic, Diagnostics, Severity};
+use refloat_base::health::Diagnosed;
+use refloat_base::reason::Reason;
+use refloat_base::secret::Redactor;
+use refloat_base::span::Sources;
+use refloat_controller::{self as controller, secrets, trust};
+use refloat_discovery as discovery;
+use refloat_event::Origin;
+use refloat_inventory::{Inventory, Reader};
+use refloat_notify::Config;
+use refloat_plan::Plan;
+use refloat_project::{self as project, Inputs, Made, Params};
+use refloat_runbook::{Risk, as_typed};
+use refloat_template::Value;
+use refloat_text::built_in;
 
 /// A plan to run or check.
 pub struct Planned {

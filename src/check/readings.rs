@@ -5,16 +5,16 @@ use std::sync::Arc;
 
 use super::diagnosis::{Diagnoser, Diagnosis, Fit};
 use super::duties::{duties, has_inventory, name_open_fences};
-use crate::base::clock::{Clock as _, SystemClock, Timestamp};
-use crate::base::health::{Advised, Diagnosed, area};
-use crate::base::secret::Redactor;
-use crate::discovery;
-use crate::exec::{Cancel, CancelLevel};
-use crate::journal::{Journal, JournalError, Reading, RunSummary};
-use crate::project::{self, Listed};
-use crate::report;
-use crate::transport::shared::Shared;
-use crate::view::{Findings, Recommendation};
+use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
+use refloat_base::health::{Advised, Diagnosed, area};
+use refloat_base::secret::Redactor;
+use refloat_discovery as discovery;
+use refloat_exec::{Cancel, CancelLevel};
+use refloat_journal::{Journal, JournalError, Reading, RunSummary};
+use refloat_project::{self as project, Listed};
+use refloat_report as report;
+use refloat_transport::shared::Shared;
+use refloat_view::{Findings, Recommendation};
 
 impl Diagnoser<'_> {
     /// Runs one survey alone, and stores its reading. `files` are recoveries that the catalog may lack.

@@ -7,12 +7,12 @@ use std::path::PathBuf;
 use super::files;
 use super::planned::{Attempt, Planned, Scope};
 use super::table::Table;
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::exit::Exit;
-use crate::base::span::Sources;
-use crate::project::{self, Inputs};
-use crate::runbook::Runbook;
-use crate::view::Readiness;
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::exit::Exit;
+use refloat_base::span::Sources;
+use refloat_project::{self as project, Inputs};
+use refloat_runbook::Runbook;
+use refloat_view::Readiness;
 
 /// The runbook files, each with its plan or the exit code of why there is none.
 pub type Plans = Vec<(PathBuf, Result<Planned, Exit>)>;

@@ -4,11 +4,11 @@ use std::collections::{BTreeSet, HashMap};
 
 use serde_json::{Value, json};
 
-use crate::base::digest::Digest;
-use crate::base::ids::RunId;
-use crate::event::{BlockedStep, Change, Mode, Opened, RunState, Symptom};
-use crate::journal::{Journal, JournalError};
-use crate::report::escape;
+use refloat_base::digest::Digest;
+use refloat_base::ids::RunId;
+use refloat_event::{BlockedStep, Change, Mode, Opened, RunState, Symptom};
+use refloat_journal::{Journal, JournalError};
+use refloat_report::escape;
 
 /// The most packed checks that are searched for a complete one.
 const PACKED: usize = 100;

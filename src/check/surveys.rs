@@ -8,15 +8,15 @@ use super::planned::{Planned, Scope};
 use super::readings::{diagnosed, runbooks};
 use super::select::{Occasion, Plans};
 use super::table::Table;
-use crate::base::clock::{Clock as _, SystemClock};
-use crate::base::diag::Diagnostics;
-use crate::base::exit::Exit;
-use crate::base::health::Health;
-use crate::base::span::Sources;
-use crate::exec::Cancel;
-use crate::journal::Journal;
-use crate::project::{self, Listed, Survey};
-use crate::transport::shared::Shared;
+use refloat_base::clock::{Clock as _, SystemClock};
+use refloat_base::diag::Diagnostics;
+use refloat_base::exit::Exit;
+use refloat_base::health::Health;
+use refloat_base::span::Sources;
+use refloat_exec::Cancel;
+use refloat_journal::Journal;
+use refloat_project::{self as project, Listed, Survey};
+use refloat_transport::shared::Shared;
 
 /// Gives each runbook with `diagnose` the findings of its survey, and a proposed one the plan with the found params. Moves
 /// those that cannot apply to the table, and stores the readings. Returns warnings.

@@ -6,17 +6,17 @@ use std::path::{Path, PathBuf};
 use super::by_hand::ByHand;
 use super::checked::Checked;
 use super::select::Plans;
-use crate::base::clock::{Clock as _, SystemClock};
-use crate::base::exit::Exit;
-use crate::base::reason::Code;
-use crate::controller;
-use crate::discovery;
-use crate::journal::{Journal, JournalError, Listed};
-use crate::plan::Plan;
-use crate::project;
-use crate::report::readiness::{self, Revision};
-use crate::text;
-use crate::view::{Readiness, ReadinessRow, ReadinessView};
+use refloat_base::clock::{Clock as _, SystemClock};
+use refloat_base::exit::Exit;
+use refloat_base::reason::Code;
+use refloat_controller as controller;
+use refloat_discovery as discovery;
+use refloat_journal::{Journal, JournalError, Listed};
+use refloat_plan::Plan;
+use refloat_project as project;
+use refloat_report::readiness::{self, Revision};
+use refloat_text as text;
+use refloat_view::{Readiness, ReadinessRow, ReadinessView};
 
 /// The rows of one call, each with the file of its runbook.
 pub struct Table {

@@ -5,18 +5,18 @@ use std::time::Duration;
 
 use rustix::process::{Signal, getpid, kill_process, setsid};
 
-use crate::base::exit::Exit;
-use crate::base::ids::RunId;
-use crate::base::process::SecretVariable;
-use crate::base::reason::Code;
-use crate::check::Occasion;
-use crate::cli::ui::print;
-use crate::controller;
-use crate::event::RunState;
-use crate::notify::{Handover, Server};
-use crate::plan::Plan;
-use crate::runbook::Runbook;
-use crate::serve::jobs::{Assignment, Errand};
+use crate::ui::print;
+use refloat_base::exit::Exit;
+use refloat_base::ids::RunId;
+use refloat_base::process::SecretVariable;
+use refloat_base::reason::Code;
+use refloat_check::Occasion;
+use refloat_controller as controller;
+use refloat_event::RunState;
+use refloat_notify::{Handover, Server};
+use refloat_plan::Plan;
+use refloat_runbook::Runbook;
+use refloat_serve::jobs::{Assignment, Errand};
 
 /// The time that a process may take to detach.
 const GRACE: Duration = Duration::from_secs(20);

@@ -3,15 +3,15 @@
 use std::path::PathBuf;
 
 use super::args::Common;
-use crate::base::crash;
-use crate::base::ids::RunId;
-use crate::base::process::SecretVariable;
-use crate::controller;
-use crate::journal::{Location, Patience};
-use crate::lab::{Lab, Machine};
-use crate::report::Verbosity;
-use crate::transport::HostAddr;
-use crate::transport::ssh::Options;
+use refloat_base::crash;
+use refloat_base::ids::RunId;
+use refloat_base::process::SecretVariable;
+use refloat_controller as controller;
+use refloat_journal::{Location, Patience};
+use refloat_lab::{Lab, Machine};
+use refloat_report::Verbosity;
+use refloat_transport::HostAddr;
+use refloat_transport::ssh::Options;
 
 /// There is no default state folder.
 #[derive(Debug, thiserror::Error)]

@@ -9,10 +9,10 @@ use tokio::runtime::Builder;
 use super::args::Common;
 use super::env;
 use super::ui::print;
-use crate::base::exit::Exit;
-use crate::base::ids::RunId;
-use crate::exec::EngineError;
-use crate::journal::{Journal, JournalError, Location};
+use refloat_base::exit::Exit;
+use refloat_base::ids::RunId;
+use refloat_exec::EngineError;
+use refloat_journal::{Journal, JournalError, Location};
 
 /// Why the work of a verb stops.
 pub enum Stop {
@@ -33,9 +33,15 @@ impl From<EngineError> for Stop {
     }
 }
 
-impl<E: Into<JournalError>> From<E> for Stop {
-    fn from(error: E) -> Self {
-        Self::Engine(EngineError::Journal(error.into()))
+impl From<JournalError> for Stop {
+    fn from(error: JournalError) -> Self {
+        Self::Engine(EngineError::Journal(error))
+    }
+}
+
+impl From<refloat_event::Illegal> for Stop {
+    fn from(error: refloat_event::Illegal) -> Self {
+        JournalError::from(error).into()
     }
 }
 

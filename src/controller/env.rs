@@ -4,11 +4,11 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use crate::base::ids::RunId;
-use crate::inventory::Environment;
-use crate::transport::local::LocalTransport;
-use crate::transport::ssh::Options;
-use crate::transport::{Connect, HostAddr, Link, LinkError, Transport as _, Via};
+use refloat_base::ids::RunId;
+use refloat_inventory::Environment;
+use refloat_transport::local::LocalTransport;
+use refloat_transport::ssh::Options;
+use refloat_transport::{Connect, HostAddr, Link, LinkError, Transport as _, Via};
 
 /// A variable that is set and not empty.
 pub fn var(name: &str) -> Option<String> {

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use super::program;
-use crate::base::process;
+use refloat_base::process;
 
 const TIMEOUT: Duration = Duration::from_secs(10);
 

@@ -6,8 +6,8 @@
 use std::time::Duration;
 
 use super::env;
-use crate::base::process;
-use crate::runbook::Approvers;
+use refloat_base::process;
+use refloat_runbook::Approvers;
 
 /// The time limit for a directory service.
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(5);

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use rustix::process::{Pid, Signal, kill_process};
 
-use crate::base::process::{self, ProgramError};
+use refloat_base::process::{self, ProgramError};
 
 /// The timeout, long enough for a program that asks the user for a passphrase.
 pub const TIMEOUT: Duration = Duration::from_mins(2);

@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use crate::text::built_in;
+use refloat_text::built_in;
 
 /// The folder around the `runbooks` that a runbook lies in, else the folder of its file. A repository that is itself called
 /// `runbooks` is the project. A built-in runbook has none.

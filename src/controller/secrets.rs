@@ -2,9 +2,9 @@
 
 use super::env::{home, var};
 use super::program;
-use crate::base::secret::SecretError;
-use crate::runbook::SecretFrom;
-use crate::text;
+use refloat_base::secret::SecretError;
+use refloat_runbook::SecretFrom;
+use refloat_text as text;
 
 pub fn read(from: &SecretFrom) -> Result<Option<String>, SecretError> {
     let bytes = match from {

@@ -8,8 +8,8 @@ use std::path::{Path, PathBuf};
 use secrecy::{ExposeSecret as _, SecretString};
 
 use super::{env, program, trust};
-use crate::base::process;
-use crate::inventory::{Vault, VaultError};
+use refloat_base::process;
+use refloat_inventory::{Vault, VaultError};
 
 const PROGRAM: &str = "ansible-vault";
 

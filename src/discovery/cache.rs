@@ -5,9 +5,9 @@ use std::io::Result;
 use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
 
-use crate::base::clock::{Clock as _, SystemClock, Timestamp};
-use crate::base::digest::Digest;
-use crate::controller;
+use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
+use refloat_base::digest::Digest;
+use refloat_controller as controller;
 
 /// The size of an answer in bytes. Cloud plugins print several KiB for each host.
 pub const MAX_ANSWER: usize = 32 << 20;
@@ -34,7 +34,7 @@ pub fn write(file: &Path, text: &str) -> Result<()> {
 impl Cached {
     pub fn read(file: PathBuf) -> Option<Self> {
         let meta = file.metadata().ok().filter(|meta| meta.is_file() && meta.len() <= MAX_ANSWER as u64)?;
-        let text = crate::text::from_bytes(&std::fs::read(&file).ok()?).ok()?;
+        let text = refloat_text::from_bytes(&std::fs::read(&file).ok()?).ok()?;
         Some(Self { text, at: Timestamp(meta.mtime() * 1_000), file })
     }
 

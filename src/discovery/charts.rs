@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use super::error::{Result, SourceError};
 use super::kubernetes::Pods;
 use super::{TIMEOUT, source};
-use crate::text::{self, built_in};
+use refloat_text::{self as text, built_in};
 
 const CHARTS: [&str; 3] = ["consul/pods", "vault/pods", "vault/openbao-pods"];
 

@@ -11,11 +11,11 @@ use tokio::runtime::Builder;
 
 use super::error::{Result, SourceError};
 use super::notice::Tell;
-use crate::action::{Login, reach};
-use crate::controller;
-use crate::inventory::host_name;
-use crate::template::percent;
-use crate::transport::HostReader;
+use refloat_action::{Login, reach};
+use refloat_controller as controller;
+use refloat_inventory::host_name;
+use refloat_template::percent;
+use refloat_transport::HostReader;
 
 /// Which Consul to ask. Token and TLS come from the variables that `consul` itself reads.
 #[derive(Deserialize, Serialize)]

@@ -4,8 +4,8 @@ use std::io;
 use std::path::PathBuf;
 use std::process::ExitStatus;
 
-use crate::base::process::ProgramError;
-use crate::inventory::MAX_NAMES;
+use refloat_base::process::ProgramError;
+use refloat_inventory::MAX_NAMES;
 
 const TOKEN: &str = "set CONSUL_HTTP_TOKEN to a token that may read all nodes and the service `consul`";
 
@@ -30,7 +30,7 @@ pub enum SourceError {
     #[error(transparent)]
     Io(#[from] io::Error),
     #[error(transparent)]
-    NotText(#[from] crate::text::NotText),
+    NotText(#[from] refloat_text::NotText),
     /// The operation, and its error.
     #[error("{0}: {1}")]
     While(String, Box<Self>),

@@ -8,8 +8,8 @@ use indexmap::IndexSet;
 use serde_json::{Map, Value, json};
 
 use super::error::{Result, SourceError};
-use crate::inventory::{host_name, is_name};
-use crate::text::yaml;
+use refloat_inventory::{host_name, is_name};
+use refloat_text::yaml;
 
 /// The list, if the argument is one: it has a comma, and is no path.
 pub fn of(argument: &Path) -> Option<&str> {

@@ -8,12 +8,12 @@ use serde_json::{Map, Value as Json, json};
 
 use super::error::{Result, SourceError};
 use super::notice::Tell;
-use crate::base::process;
-use crate::controller::{self, program};
-use crate::inventory::MAX_NAMES;
-use crate::report::escape;
-use crate::text::yaml;
-use crate::transport::{PodStatus, Run, is_node_down};
+use refloat_base::process;
+use refloat_controller::{self as controller, program};
+use refloat_inventory::MAX_NAMES;
+use refloat_report::escape;
+use refloat_text::yaml;
+use refloat_transport::{PodStatus, Run, is_node_down};
 
 /// Which pods, and how to enter them.
 #[derive(Deserialize, Serialize)]

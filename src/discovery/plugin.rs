@@ -8,10 +8,10 @@ use serde_json::{Map, Value as Json};
 
 use super::error::{Result, SourceError};
 use super::notice::Tell;
-use crate::base::process;
-use crate::controller::{self, program};
-use crate::inventory::Inventory;
-use crate::report::escape;
+use refloat_base::process;
+use refloat_controller::{self as controller, program};
+use refloat_inventory::Inventory;
+use refloat_report::escape;
 
 /// Variables that choose the account or region that one configuration lists.
 pub const ACCOUNT: [&str; 9] = [
@@ -49,7 +49,7 @@ pub fn list(config: &Path, inputs: &[PathBuf], timeout: Duration, tell: Tell) ->
         ("ANSIBLE_FORCE_COLOR", "false"),
         ("ANSIBLE_VERBOSITY", "0"),
     ]);
-    if !crate::text::read(config).is_ok_and(|text| text.contains("use_vars_plugins")) {
+    if !refloat_text::read(config).is_ok_and(|text| text.contains("use_vars_plugins")) {
         // refloat reads `group_vars` itself: they stay current, and vaults are not decrypted into the cache
         command.env("ANSIBLE_VARS_ENABLED", ",");
     }

@@ -10,9 +10,9 @@ use indexmap::IndexSet;
 use serde_json::{Map, Value as Json, json};
 
 use super::error::{Result, SourceError};
-use crate::base::process;
-use crate::controller::program::{self, Finished};
-use crate::text;
+use refloat_base::process;
+use refloat_controller::program::{self, Finished};
+use refloat_text as text;
 
 /// The top-level keys of refloat's format.
 const KEYS: [&str; 5] = ["inventory", "vars", "connect", "hosts", "groups"];

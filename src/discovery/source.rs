@@ -11,10 +11,10 @@ use super::error::{Result, SourceError};
 use super::kubernetes::Pods;
 use super::notice::Tell;
 use super::{charts, plugin, script};
-use crate::base::diag::Diagnostics;
-use crate::base::span::Sources;
-use crate::controller;
-use crate::text;
+use refloat_base::diag::Diagnostics;
+use refloat_base::span::Sources;
+use refloat_controller as controller;
+use refloat_text as text;
 
 /// Something that is asked for hosts.
 pub enum Source {

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use crate::base::ids::UnitKey;
-use crate::base::secret::Redacted;
+use refloat_base::ids::UnitKey;
+use refloat_base::secret::Redacted;
 
 /// A snapshot of the process that executes a run.
 #[derive(Clone, Debug, Default)]

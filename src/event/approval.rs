@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::base::digest::Digest;
-use crate::base::secret::Redacted;
+use refloat_base::digest::Digest;
+use refloat_base::secret::Redacted;
 
 /// One approver's vote on one question.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -12,9 +12,9 @@ use super::outcome::Forecast;
 use super::records::{Foreseen, HostStatus};
 use super::run::Verdict;
 use super::state::RunState;
-use crate::base::health::{Diagnosed, Health};
-use crate::base::reason::Reason;
-use crate::base::secret::Redacted;
+use refloat_base::health::{Diagnosed, Health};
+use refloat_base::reason::Reason;
+use refloat_base::secret::Redacted;
 
 /// The wording of the reasons of dry runs. Releases without codes compare two dry runs by their sentences if it is equal.
 pub const WORDING: u32 = 2;

@@ -4,8 +4,8 @@ use indexmap::IndexSet;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::base::secret::Redacted;
-use crate::base::words::count;
+use refloat_base::secret::Redacted;
+use refloat_base::words::count;
 
 /// The hosts of a `symptom` step, by what the check found on them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,6 +1,6 @@
 //! Errors for illegal events.
 
-use crate::base::ids::UnitKey;
+use refloat_base::ids::UnitKey;
 
 /// An event that the state does not allow: a bug in the writer, or a damaged journal.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -11,11 +11,11 @@ use super::outcome::{Forecast, Outcome, StepOutcome};
 use super::question_key::QuestionKey;
 use super::run::{Closed, Opened, Resumed};
 use super::unit::{Phase, Stream, Unit, UnitStart};
-use crate::base::clock::Timestamp;
-use crate::base::digest::Digest;
-use crate::base::ids::{RunId, UnitKey};
-use crate::base::reason::Reason;
-use crate::base::secret::{Redacted, RedactedJson};
+use refloat_base::clock::Timestamp;
+use refloat_base::digest::Digest;
+use refloat_base::ids::{RunId, UnitKey};
+use refloat_base::reason::Reason;
+use refloat_base::secret::{Redacted, RedactedJson};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Event {

@@ -13,10 +13,10 @@ use super::kind::EventKind;
 use super::note::Note;
 use super::outcome::{Forecast, SkipReason, StepOutcome};
 use super::run::Resumed;
-use crate::base::digest::Digest;
-use crate::base::reason::Reason;
-use crate::base::secret::{Redacted, Redactor};
-use crate::base::unmet::lasting;
+use refloat_base::digest::Digest;
+use refloat_base::reason::Reason;
+use refloat_base::secret::{Redacted, Redactor};
+use refloat_base::unmet::lasting;
 
 /// Fills in the typed fields that an earlier version did not write. An event that has them stays as it is.
 pub fn upgrade(event: &mut EventKind) {

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::blob::BlobRef;
 use super::findings::{SymptomHosts, Unchecked};
 use super::kind::EventKind;
-use crate::base::secret::Redacted;
+use refloat_base::secret::Redacted;
 
 /// The `code` of a note, with its values. Decisions read this, and people read the text.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::base::reason::Reason;
-use crate::base::secret::Redacted;
+use refloat_base::reason::Reason;
+use refloat_base::secret::Redacted;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "outcome", rename_all = "snake_case")]

@@ -9,9 +9,9 @@ use super::run::{Closed, Opened, Resumed};
 use super::state::RunState;
 use super::step::{StepState, UnitState};
 use super::unit::{Phase, Unit};
-use crate::base::clock::Timestamp;
-use crate::base::ids::{RunId, UnitKey};
-use crate::base::secret::{Redacted, RedactedJson};
+use refloat_base::clock::Timestamp;
+use refloat_base::ids::{RunId, UnitKey};
+use refloat_base::secret::{Redacted, RedactedJson};
 
 impl RunState {
     pub fn header(&self) -> &Opened {

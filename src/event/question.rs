@@ -3,7 +3,7 @@
 use super::kind::{Answer, EventKind};
 use super::legacy;
 use super::question_key::QuestionKey;
-use crate::base::secret::Redacted;
+use refloat_base::secret::Redacted;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Question {

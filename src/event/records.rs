@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use super::outcome::Forecast;
 use super::run::Closed;
 use super::unit::Unit;
-use crate::base::clock::Timestamp;
-use crate::base::ids::RunId;
-use crate::base::reason::Reason;
-use crate::base::secret::Redacted;
+use refloat_base::clock::Timestamp;
+use refloat_base::ids::RunId;
+use refloat_base::reason::Reason;
+use refloat_base::secret::Redacted;
 
 /// Whether a host answered.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -4,12 +4,12 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::blob::BlobRef;
-use crate::base::digest::Digest;
-use crate::base::exit::Exit;
-use crate::base::health::Diagnosed;
-use crate::base::ids::RunId;
-use crate::base::reason::Reason;
-use crate::base::secret::{Redacted, RedactedJson};
+use refloat_base::digest::Digest;
+use refloat_base::exit::Exit;
+use refloat_base::health::Diagnosed;
+use refloat_base::ids::RunId;
+use refloat_base::reason::Reason;
+use refloat_base::secret::{Redacted, RedactedJson};
 
 /// The header of a run, fixed when it begins.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

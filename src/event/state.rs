@@ -37,9 +37,9 @@ use super::records::{Duty, DutyEnd, Foreseen, HostStatus, Left, Matched, Recover
 use super::run::{Closed, Mode, Opened, Resumed, Verdict};
 use super::step::{Opening, Output, Stage, StepState, UnitEnd, UnitState};
 use super::unit::{Phase, Unit, UnitStart};
-use crate::base::clock::Timestamp;
-use crate::base::ids::UnitKey;
-use crate::base::secret::{Redacted, RedactedJson};
+use refloat_base::clock::Timestamp;
+use refloat_base::ids::UnitKey;
+use refloat_base::secret::{Redacted, RedactedJson};
 
 /// The state of a run, folded from its events by [`RunState::open`] or [`RunState::fold`].
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
-use crate::base::clock::Timestamp;
-use crate::base::ids::UnitKey;
-use crate::base::secret::{Redacted, RedactedJson};
+use refloat_base::clock::Timestamp;
+use refloat_base::ids::UnitKey;
+use refloat_base::secret::{Redacted, RedactedJson};
 
 use super::blob::BlobRef;
 use super::note::Note;

@@ -7,12 +7,12 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use proptest::prelude::*;
 
 use super::*;
-use crate::base::clock::Timestamp;
-use crate::base::digest::Digest;
-use crate::base::exit::Exit;
-use crate::base::ids::RunId;
-use crate::base::reason::{Code, Reason};
-use crate::base::secret::{Redacted, RedactedJson, Redactor};
+use refloat_base::clock::Timestamp;
+use refloat_base::digest::Digest;
+use refloat_base::exit::Exit;
+use refloat_base::ids::RunId;
+use refloat_base::reason::{Code, Reason};
+use refloat_base::secret::{Redacted, RedactedJson, Redactor};
 
 fn failure(text: &str) -> Reason {
     Redactor::default().reason(Code::ActionFailed, text)

@@ -5,7 +5,7 @@ use super::run::Resumed;
 use super::state::RunState;
 use super::step::UnitState;
 use super::unit::{Phase, Unit};
-use crate::base::ids::UnitKey;
+use refloat_base::ids::UnitKey;
 
 impl RunState {
     /// Whether a unit is undone: its undo began after it, and all entries ended well.

@@ -5,9 +5,9 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::base::digest::Digest;
-use crate::base::ids::{RunId, UnitKey};
-use crate::base::secret::{Redacted, RedactedJson};
+use refloat_base::digest::Digest;
+use refloat_base::ids::{RunId, UnitKey};
+use refloat_base::secret::{Redacted, RedactedJson};
 
 /// Whether a unit does its step or undoes it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]

@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 
 use indexmap::IndexMap;
 
-use crate::action::guard::{Guard, GuardKind, Seen};
-use crate::action::probe::Probe;
-use crate::base::secret::{Redacted, RedactedJson, Redactor};
-use crate::event::UnitStart;
-use crate::plan::View;
-use crate::runbook::{Body, Pick, Step};
-use crate::template::{Expr, Reference};
+use refloat_action::guard::{Guard, GuardKind, Seen};
+use refloat_action::probe::Probe;
+use refloat_base::secret::{Redacted, RedactedJson, Redactor};
+use refloat_event::UnitStart;
+use refloat_plan::View;
+use refloat_runbook::{Body, Pick, Step};
+use refloat_template::{Expr, Reference};
 
 use super::walk::place::Place;
 

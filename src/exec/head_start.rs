@@ -1,7 +1,7 @@
 //! Uses the time in which silent hosts time out: reads the others, and waits for the ports of the first `down` guards.
 //!
 //! A head start has its own scope, writes no event and decides nothing. The run still judges each guard, with the short timeout
-//! for ports that were [just silent](crate::transport::silences). It keeps the inspection only if no host has answered late.
+//! for ports that were [just silent](refloat_transport::silences). It keeps the inspection only if no host has answered late.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,13 +16,13 @@ use super::run::{Run, Setup};
 use super::steps::inspect::Given;
 use super::steps::live::Live;
 use super::walk::place::Place;
-use crate::action::guard::{Guard, GuardKind};
-use crate::action::{ControllerAction, ControllerOutcome};
-use crate::inventory::HostName;
-use crate::journal::JournalError;
-use crate::plan::{Plan, RunScope, View};
-use crate::runbook::{Body, Step};
-use crate::transport::{Link, LinkError};
+use refloat_action::guard::{Guard, GuardKind};
+use refloat_action::{ControllerAction, ControllerOutcome};
+use refloat_inventory::HostName;
+use refloat_journal::JournalError;
+use refloat_plan::{Plan, RunScope, View};
+use refloat_runbook::{Body, Step};
+use refloat_transport::{Link, LinkError};
 
 /// The age up to which a run takes the inspection of its head start.
 const FRESH: Duration = Duration::from_secs(5);
@@ -55,7 +55,7 @@ pub(super) fn checks_ports(plan: &Plan) -> bool {
 pub(super) async fn before_run(setup: Setup, reached: Vec<Arc<dyn Link>>) {
     let (mut run, at) = Run::new(setup, Box::new(Live));
     let links = reached.into_iter().map(|link| (link.host().to_owned(), Ok(link))).collect();
-    run.head_start(&at, &crate::plan::touched(&run.plan), links).await;
+    run.head_start(&at, &refloat_plan::touched(&run.plan), links).await;
 }
 
 impl Run {

@@ -1,10 +1,10 @@
 //! Test helpers that build sequences of events.
 
-use crate::base::clock::Timestamp;
-use crate::base::digest::Digest;
-use crate::base::ids::RunId;
-use crate::base::secret::{RedactedJson, Redactor};
-use crate::event::{BlobRef, Event, EventKind, Mode, Opened, Outcome, Phase, RunState, StepOutcome, Unit, UnitStart};
+use refloat_base::clock::Timestamp;
+use refloat_base::digest::Digest;
+use refloat_base::ids::RunId;
+use refloat_base::secret::{RedactedJson, Redactor};
+use refloat_event::{BlobRef, Event, EventKind, Mode, Opened, Outcome, Phase, RunState, StepOutcome, Unit, UnitStart};
 
 pub(super) fn unit(step: &str, host: &str, phase: Phase) -> Unit {
     Unit {

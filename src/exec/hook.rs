@@ -1,7 +1,7 @@
 //! Callbacks before and after a step, which the run awaits. Drills use them to inject faults.
 
-use crate::base::BoxFuture;
-use crate::plan::RunScope;
+use refloat_base::BoxFuture;
+use refloat_plan::RunScope;
 
 /// Awaited at the boundaries of each step and each group, in the order of the run.
 pub trait Hook: Send + Sync {

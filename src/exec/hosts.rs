@@ -10,17 +10,17 @@ use indexmap::IndexMap;
 use tokio::sync::{OnceCell, Semaphore, oneshot};
 use tokio::time::{Instant, sleep_until};
 
-use crate::action::{ControllerOutcome, Ready};
-use crate::base::ids::RunId;
-use crate::base::reason::{Code, Reason};
-use crate::base::sync::Mutex;
-use crate::event::{EventKind, Note, RunState};
-use crate::inventory::{Host, HostName, Inventory, Via};
-use crate::journal::{JournalError, RunLog};
-use crate::transport::destination::Destination;
-use crate::transport::recording_link::recording;
-use crate::transport::silences::Silences;
-use crate::transport::{self, Connect, HostAddr, Link, LinkError, Notice, Ticket, Transport, hasty};
+use refloat_action::{ControllerOutcome, Ready};
+use refloat_base::ids::RunId;
+use refloat_base::reason::{Code, Reason};
+use refloat_base::sync::Mutex;
+use refloat_event::{EventKind, Note, RunState};
+use refloat_inventory::{Host, HostName, Inventory, Via};
+use refloat_journal::{JournalError, RunLog};
+use refloat_transport::destination::Destination;
+use refloat_transport::recording_link::recording;
+use refloat_transport::silences::Silences;
+use refloat_transport::{self as transport, Connect, HostAddr, Link, LinkError, Notice, Ticket, Transport, hasty};
 
 use super::cancel::{Cancel, CancelLevel};
 

@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use serde_json::{Map, Value, json};
 
-use crate::action::reach::url_variables;
-use crate::journal::RunLog;
-use crate::transport::Port;
-use crate::transport::recording_link::{Recorder, Request};
+use refloat_action::reach::url_variables;
+use refloat_journal::RunLog;
+use refloat_transport::Port;
+use refloat_transport::recording_link::{Recorder, Request};
 
 /// Maximum bytes kept of each output stream of a program.
 const MOST: usize = 64 << 10;

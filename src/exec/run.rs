@@ -2,19 +2,19 @@
 
 use std::sync::{Arc, OnceLock};
 
-use crate::base::clock::Clock;
-use crate::base::health::Diagnosed;
-use crate::base::ids::RunId;
-use crate::base::reason::Reason;
-use crate::base::secret::{RedactedJson, Redactor};
-use crate::base::sync::Mutex;
-use crate::event::EventKind;
-use crate::inventory::HostName;
-use crate::journal::{JournalError, RunLog};
-use crate::plan::{Plan, RunFacts, RunScope};
-use crate::runbook::Step;
-use crate::template::Value;
-use crate::transport::Transport;
+use refloat_base::clock::Clock;
+use refloat_base::health::Diagnosed;
+use refloat_base::ids::RunId;
+use refloat_base::reason::Reason;
+use refloat_base::secret::{RedactedJson, Redactor};
+use refloat_base::sync::Mutex;
+use refloat_event::EventKind;
+use refloat_inventory::HostName;
+use refloat_journal::{JournalError, RunLog};
+use refloat_plan::{Plan, RunFacts, RunScope};
+use refloat_runbook::Step;
+use refloat_template::Value;
+use refloat_transport::Transport;
 
 use super::cancel::Cancel;
 use super::hook::Hook;

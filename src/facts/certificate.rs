@@ -15,8 +15,8 @@ use x509_cert::ext::pkix::{AuthorityKeyIdentifier, ExtendedKeyUsage, SubjectAltN
 
 use super::disk::{Disk as _, Files};
 use super::{Host, Unread};
-use crate::base::Stream;
-use crate::base::tls::Check;
+use refloat_base::Stream;
+use refloat_base::tls::Check;
 
 /// The most bytes that are read of a file.
 const LIMIT: usize = 1 << 20;
@@ -85,7 +85,7 @@ pub async fn judged(host: &dyn Host, place: &str, der: Result<Vec<Vec<u8>>, Unre
 
 /// The certificates of a PEM text; any other bytes stay as they are.
 fn split(bytes: Vec<u8>) -> Vec<Vec<u8>> {
-    let text = crate::text::from_bytes(&bytes).unwrap_or_default();
+    let text = refloat_text::from_bytes(&bytes).unwrap_or_default();
     let all: Vec<_> =
         CertificateDer::pem_slice_iter(text.as_bytes()).map_while(Result::ok).map(|it| it.to_vec()).collect();
     if all.is_empty() { vec![bytes] } else { all }
@@ -183,10 +183,10 @@ openssl s_client -showcerts -connect "$1" ${2:+-servername "$2"} </dev/null 2>/d
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::facts::testing::{Local, finish};
+    use crate::testing::{Local, finish};
 
     fn fixture(name: &str) -> String {
-        format!("{}/tests/fixtures/tls/{name}", env!("CARGO_MANIFEST_DIR"))
+        format!("{}/../../tests/fixtures/tls/{name}", env!("CARGO_MANIFEST_DIR"))
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! Folders and byte ranges of files on a host.
 
 use super::{Host, Unread};
-use crate::base::BoxFuture;
+use refloat_base::BoxFuture;
 
 /// The most bytes that one [`Disk::read`] returns.
 pub const MAX_RANGE: usize = 8 << 20;
@@ -94,7 +94,7 @@ fn entry(line: &str) -> Option<Entry> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::facts::testing::{Local, finish};
+    use crate::testing::{Local, finish};
 
     #[test]
     fn reads_any_range() {

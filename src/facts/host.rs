@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::base::BoxFuture;
+use refloat_base::BoxFuture;
 
 /// A host that runs read-only scripts.
 pub trait Host: Sync {

@@ -8,7 +8,7 @@ use proptest::prelude::ProptestConfig;
 
 use super::disk::{Disk, Entry, MAX_RANGE};
 use super::{Host, Unread};
-use crate::base::BoxFuture;
+use refloat_base::BoxFuture;
 
 /// The settings of a property test: few cases, unless `PROPTEST_CASES` names a number.
 pub(super) fn few_cases(few: u32) -> ProptestConfig {
@@ -27,7 +27,7 @@ pub(super) struct Local;
 
 impl Host for Local {
     fn run<'a>(&'a self, script: &'a str, args: &'a [&'a str]) -> BoxFuture<'a, Result<Vec<u8>, Unread>> {
-        let said = crate::base::process::blocking("sh").args(["-ec", script, "sh"]).args(args).output().unwrap();
+        let said = refloat_base::process::blocking("sh").args(["-ec", script, "sh"]).args(args).output().unwrap();
         let error = || Unread(String::from_utf8_lossy(&said.stderr).trim().to_owned());
         let result = if said.status.success() { Ok(said.stdout.clone()) } else { Err(error()) };
         Box::pin(async { result })
@@ -45,7 +45,7 @@ pub(super) struct Memory {
 impl Memory {
     /// Unpacks `tests/fixtures/facts/NAME.tar.gz` below `/`.
     pub fn fixture(name: &str) -> Self {
-        let path = format!("{}/tests/fixtures/facts/{name}.tar.gz", env!("CARGO_MANIFEST_DIR"));
+        let path = format!("{}/../../tests/fixtures/facts/{name}.tar.gz", env!("CARGO_MANIFEST_DIR"));
         let mut archive = tar::Archive::new(flate2::read::GzDecoder::new(std::fs::File::open(path).unwrap()));
         let entries = archive.entries().unwrap().map(Result::unwrap);
         let files = entries.filter(|entry| entry.header().entry_type().is_file()).map(|mut entry| {

@@ -185,8 +185,8 @@ pub(super) fn unescaped(field: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::BoxFuture;
-    use crate::facts::testing::{Local, finish};
+    use crate::testing::{Local, finish};
+    use refloat_base::BoxFuture;
 
     /// This machine, with more lines in its tables.
     struct With(String);

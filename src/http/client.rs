@@ -12,9 +12,9 @@ use super::proxy::Proxy;
 use super::target::Target;
 use super::tls::Trust;
 use super::tls_words;
-use crate::base::Stream;
-use crate::base::tls::SYSTEM_CA_FILES;
-use crate::text;
+use refloat_base::Stream;
+use refloat_base::tls::SYSTEM_CA_FILES;
+use refloat_text as text;
 
 /// A request from this machine. URL, headers and body may hold secrets.
 pub struct Request<'a> {

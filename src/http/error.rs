@@ -6,7 +6,7 @@ use std::time::Duration;
 use tokio_rustls::rustls;
 use tokio_rustls::rustls::pki_types::pem;
 
-use crate::base::words::seconds;
+use refloat_base::words::seconds;
 
 /// A failed request. It names host and port only: the rest of a URL may be a secret.
 #[derive(Debug, thiserror::Error)]

@@ -11,8 +11,8 @@ use hyper::body::Bytes;
 use hyper_util::rt::TokioIo;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
-use crate::base::Stream;
-use crate::text::Size;
+use refloat_base::Stream;
+use refloat_text::Size;
 
 use super::target::Target;
 

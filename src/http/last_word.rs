@@ -7,7 +7,7 @@ use std::task::{Context, Poll, ready};
 
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
-use crate::base::Stream;
+use refloat_base::Stream;
 
 pub struct LastWord<S> {
     stream: S,

@@ -10,7 +10,7 @@ use url::Url;
 
 use super::error::Cause;
 use super::target::{Target, percent_decoded};
-use crate::base::words::clip;
+use refloat_base::words::clip;
 
 /// The most that is read of a proxy's answer.
 const MAX_HEAD: usize = 64 * 1024;

@@ -3,7 +3,7 @@
 use hyper::Uri;
 use url::form_urlencoded;
 
-use crate::base::address::with_port;
+use refloat_base::address::with_port;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Target {

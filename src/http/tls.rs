@@ -8,8 +8,8 @@ use tokio_rustls::rustls::ClientConfig;
 use tokio_rustls::rustls::pki_types::pem::PemObject as _;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName};
 
-use crate::base::Stream;
-use crate::base::tls::{Authorities, Check};
+use refloat_base::Stream;
+use refloat_base::tls::{Authorities, Check};
 
 use super::error::Cause;
 use super::last_word::LastWord;

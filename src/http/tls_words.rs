@@ -5,7 +5,7 @@ use std::error::Error as StdError;
 use tokio_rustls::rustls::pki_types::UnixTime;
 use tokio_rustls::rustls::{AlertDescription, CertificateError, Error as Tls};
 
-use crate::base::tls::wrong_form;
+use refloat_base::tls::wrong_form;
 
 /// Why an exchange with `host` failed. `place` is the location of the trusted authorities, `cert` that of the client's
 /// certificate.

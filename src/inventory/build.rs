@@ -18,9 +18,9 @@ use super::layers::Words;
 use super::model::{HostName, is_name};
 use super::range::Range;
 use super::var::Layer;
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::span::Span;
-use crate::text::{Node, Sp, Tree, is_snake};
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::span::Span;
+use refloat_text::{Node, Sp, Tree, is_snake};
 
 /// One file and the folder that its relative paths begin at.
 pub(super) struct Part {

@@ -8,8 +8,8 @@ use super::file::ConnectEntry;
 use super::layers::Words;
 use super::model::{ConnectSettings, Via};
 use super::privilege;
-use crate::base::diag::Diagnostics;
-use crate::text::{OneOrMany, Sp};
+use refloat_base::diag::Diagnostics;
+use refloat_text::{OneOrMany, Sp};
 
 /// Settings by name. Paths are resolved against the folder of the file that gives them.
 pub(super) fn settings(entry: &ConnectEntry, folder: &Path, diags: &Diagnostics) -> IndexMap<String, Words> {

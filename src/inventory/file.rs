@@ -5,8 +5,8 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::model::Via;
-use crate::base::privilege::{Literal, Method};
-use crate::text::{OneOrMany, Sp, Tree};
+use refloat_base::privilege::{Literal, Method};
+use refloat_text::{OneOrMany, Sp, Tree};
 
 /// The hosts that refloat can reach.
 #[derive(Debug, Default, Deserialize, JsonSchema)]

@@ -3,7 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::base::diag::{Diagnostic, Severity};
+use refloat_base::diag::{Diagnostic, Severity};
 
 /// The files below a folder, in the order of their names. `wanted` is asked of files and of folders.
 pub(super) fn walk(folder: &Path, wanted: &dyn Fn(&Path) -> bool) -> io::Result<Vec<PathBuf>> {

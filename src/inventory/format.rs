@@ -6,8 +6,8 @@ use regex::Regex;
 
 use super::ansible::{ini, var_files};
 use super::ssh_config::SshConfig;
-use crate::base::span::SourceId;
-use crate::text::{Node, Tree, pasted, yaml11};
+use refloat_base::span::SourceId;
+use refloat_text::{Node, Tree, pasted, yaml11};
 
 const OWN_KEYS: [&str; 5] = ["inventory", "vars", "connect", "hosts", "groups"];
 

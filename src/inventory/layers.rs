@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use indexmap::IndexMap;
 
-use crate::base::span::Span;
-use crate::text::{Node, Sp, Tree};
+use refloat_base::span::Span;
+use refloat_text::{Node, Sp, Tree};
 
 /// One group's settings, with the groups that it is in.
 pub(super) struct Layer<'a, T> {

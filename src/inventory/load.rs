@@ -15,9 +15,9 @@ use super::model::Inventory;
 use super::reader::{Environment, Files, Reader};
 use super::ssh_config::SshConfig;
 use super::{passwords, source_files};
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::span::{SourceId, Sources, Span};
-use crate::text::{self, Sp, yaml11};
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::span::{SourceId, Sources, Span};
+use refloat_text::{self as text, Sp, yaml11};
 
 impl Inventory {
     /// Loads files and folders of any format as one inventory. Returns the readable part even if `diags` has errors; `None` if

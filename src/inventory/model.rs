@@ -11,9 +11,9 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::vars::Vars;
-use crate::base::privilege::Privilege;
-use crate::base::span::Span;
-use crate::text::{Node, Sp};
+use refloat_base::privilege::Privilege;
+use refloat_base::span::Span;
+use refloat_text::{Node, Sp};
 
 /// The name of a host of the inventory, or `controller`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]

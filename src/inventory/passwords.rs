@@ -6,8 +6,8 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use crate::base::span::{SourceId, Sources, Span};
-use crate::text::{Node, Tree};
+use refloat_base::span::{SourceId, Sources, Span};
+use refloat_text::{Node, Tree};
 
 /// Whether Ansible logs in or becomes a user with this var.
 fn is_password(name: &str) -> bool {

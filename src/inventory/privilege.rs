@@ -4,9 +4,9 @@ use indexmap::IndexMap;
 
 use super::file::{ConnectEntry, PasswordEntry};
 use super::layers::Words;
-use crate::base::diag::Diagnostics;
-use crate::base::privilege::{Literal, Method, Password, Privilege, is_user};
-use crate::text::Sp;
+use refloat_base::diag::Diagnostics;
+use refloat_base::privilege::{Literal, Method, Password, Privilege, is_user};
+use refloat_text::Sp;
 
 /// The keys that an entry sets, as words.
 pub(super) fn settings(entry: &ConnectEntry, diags: &Diagnostics) -> impl Iterator<Item = (String, Words)> + use<> {

@@ -4,7 +4,7 @@ use std::io::Result;
 use std::path::{Path, PathBuf};
 
 use super::vault::{Decrypt, VaultError};
-use crate::text;
+use refloat_text as text;
 
 /// Gives the text of each source, which may mean running a program.
 pub trait Reader {

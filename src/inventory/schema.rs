@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use super::file::File;
 use super::selector::Selector;
-use crate::text::schema;
+use refloat_text::schema;
 
 pub fn schema() -> Value {
     schema::whole(schema::fields::<File>)

@@ -7,8 +7,8 @@ use super::ansible::project::Project;
 use super::folder::{skipped, unreadable, walk};
 use super::format::Format;
 use super::reader::Environment;
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::text;
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_text as text;
 
 /// The names that Ansible skips in a folder, and Kubespray's `*.creds`, whose secrets would pass for hosts.
 const SKIPPED_NAMES: [&str; 3] = ["group_vars", "host_vars", "vars_plugins"];

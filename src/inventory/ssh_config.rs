@@ -10,9 +10,9 @@ use globset::Glob;
 
 use super::file::{ConnectEntry, File, HostEntry};
 use super::host_name::host_name;
-use crate::base::address::last_jump;
-use crate::base::span::{SourceId, Sources, Span};
-use crate::text::{self, Sp};
+use refloat_base::address::last_jump;
+use refloat_base::span::{SourceId, Sources, Span};
+use refloat_text::{self as text, Sp};
 
 /// The depth to which ssh follows `Include`.
 const MAX_DEPTH: usize = 16;

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use indexmap::IndexMap;
 
 use super::passwords::Secrecy;
-use crate::base::span::Span;
-use crate::text::{Sp, Tree};
+use refloat_base::span::Span;
+use refloat_text::{Sp, Tree};
 
 /// The vars that one group, host or file sets. All hosts that get them share it.
 pub(super) type Layer = IndexMap<String, Arc<Tree>>;

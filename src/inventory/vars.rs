@@ -9,8 +9,8 @@ use indexmap::{IndexMap, IndexSet};
 use super::ansible::scope::HostScope;
 use super::var::{InVault, Layer, Var};
 use super::vault::{Need, VaultError};
-use crate::base::span::Span;
-use crate::text::{Node, Sp, Tree};
+use refloat_base::span::Span;
+use refloat_text::{Node, Sp, Tree};
 
 #[derive(Clone, Default)]
 pub struct Vars {

@@ -12,7 +12,7 @@ use super::folder::{Folder, open_private};
 use super::packing::PACKED;
 use super::store::blocking;
 use super::{Journal, blobs, drills, pack_table, queries};
-use crate::base::ids::RunId;
+use refloat_base::ids::RunId;
 
 impl Journal {
     /// Makes a new state folder that holds this local journal, whole or not at all. Returns the number of its runs.

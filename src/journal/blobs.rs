@@ -11,10 +11,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use super::error::JournalError;
 use super::folder::open_private;
-use crate::base::crash;
-use crate::base::digest::Digest;
-use crate::base::sync::Mutex;
-use crate::event::BlobRef;
+use refloat_base::crash;
+use refloat_base::digest::Digest;
+use refloat_base::sync::Mutex;
+use refloat_event::BlobRef;
 
 /// One append-only file of a run.
 #[derive(Debug)]

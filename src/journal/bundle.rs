@@ -21,9 +21,9 @@ use super::listed::Listed;
 use super::locks::HeldRun;
 use super::store::{Batch, Head, Row, blocking, wait};
 use super::{Journal, transcript};
-use crate::base::digest::Digest;
-use crate::base::ids::RunId;
-use crate::event::BlobRef;
+use refloat_base::digest::Digest;
+use refloat_base::ids::RunId;
+use refloat_event::BlobRef;
 
 impl Journal {
     /// A run as one file, for another machine. Refused while a process executes it, and when it is damaged.

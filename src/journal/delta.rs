@@ -159,7 +159,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::base::digest::Digest;
+    use refloat_base::digest::Digest;
 
     /// Lines that deflate cannot shorten much, each with a time.
     fn lines(time: usize) -> Vec<u8> {

@@ -3,7 +3,7 @@
 use super::Journal;
 use super::error::JournalError;
 use super::past_diagnosis::PastDiagnosis;
-use crate::base::ids::RunId;
+use refloat_base::ids::RunId;
 
 const KIND: &str = "diagnosis";
 /// The most that are kept.

@@ -9,8 +9,8 @@ use super::Journal;
 use super::error::JournalError;
 use super::listed::Filter;
 use super::store::blocking;
-use crate::base::ids::RunId;
-use crate::event::{Mode, Verdict};
+use refloat_base::ids::RunId;
+use refloat_event::{Mode, Verdict};
 
 pub(super) const KIND: &str = "drill";
 

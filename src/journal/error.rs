@@ -6,8 +6,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use crate::base::ids::RunId;
-use crate::event::Illegal;
+use refloat_base::ids::RunId;
+use refloat_event::Illegal;
 
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum JournalError {
@@ -111,7 +111,7 @@ pub enum JournalError {
     },
     /// A unit that may not be taken up again.
     #[error("unit {0} was not open when this process took the run over")]
-    NotReclaimable(crate::base::ids::UnitKey),
+    NotReclaimable(refloat_base::ids::UnitKey),
     /// An event that the state machine refuses: a bug.
     #[error("refused an event that is impossible here; this is a bug in refloat")]
     Illegal(#[from] Illegal),
@@ -143,7 +143,7 @@ pub enum Damage {
     Blob { seq: u64, file: String },
     /// The head that was kept elsewhere is not in the chain.
     #[error("the head {head} is not in this history: it was shortened or rewritten")]
-    Head { head: crate::base::digest::Digest },
+    Head { head: refloat_base::digest::Digest },
 }
 
 impl JournalError {

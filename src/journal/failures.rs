@@ -7,7 +7,7 @@ use std::hash::Hash;
 use serde_json::{Value, json};
 
 use super::listed::Listed;
-use crate::base::ids::RunId;
+use refloat_base::ids::RunId;
 
 /// The end of a failure.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -62,7 +62,7 @@ pub(super) fn ending(run: &Listed) -> Value {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::digest::Digest;
+    use refloat_base::digest::Digest;
 
     fn run(id: char, state: &str, params: &str) -> Listed {
         let row = json!({

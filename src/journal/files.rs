@@ -1,9 +1,9 @@
 //! The storage interface for the files of runs: the plan, output, downloads and the transcript.
 
 use super::store::Pending;
-use crate::base::digest::Digest;
-use crate::base::ids::RunId;
-use crate::event::BlobRef;
+use refloat_base::digest::Digest;
+use refloat_base::ids::RunId;
+use refloat_event::BlobRef;
 
 pub(super) const PLAN: &str = "plan";
 pub(super) const OUTPUT: &str = "output";

@@ -17,7 +17,7 @@ use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, OpenOptionsExt as 
 use std::path::{Path, PathBuf};
 
 use super::error::JournalError;
-use crate::base::ids::RunId;
+use refloat_base::ids::RunId;
 
 /// The folder, proved to be ours alone and local.
 #[derive(Clone, Debug)]

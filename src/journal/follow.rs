@@ -10,8 +10,8 @@ use tokio::time::{Interval, interval};
 use super::error::JournalError;
 use super::history::decode;
 use super::store::{Pending, Row, Store, ready};
-use crate::base::ids::RunId;
-use crate::event::Event;
+use refloat_base::ids::RunId;
+use refloat_event::Event;
 
 /// The polling interval for a run of another process.
 const POLL: Duration = Duration::from_millis(200);

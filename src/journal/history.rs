@@ -1,8 +1,8 @@
 //! Reads and verifies the history of a run.
 
-use crate::base::digest::Digest;
-use crate::base::ids::RunId;
-use crate::event::{Event, RunState, Verdict, legacy};
+use refloat_base::digest::Digest;
+use refloat_base::ids::RunId;
+use refloat_event::{Event, RunState, Verdict, legacy};
 
 use super::error::Damage;
 use super::listed::Listed;

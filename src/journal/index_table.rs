@@ -9,8 +9,8 @@ use rusqlite::{Connection, params, params_from_iter};
 use super::listed::{Filter, Indexed, Listed};
 use super::pack_table::all_runs;
 use super::queries::{self, BEHIND, has_table, number};
-use crate::base::ids::RunId;
-use crate::event::Mode;
+use refloat_base::ids::RunId;
+use refloat_event::Mode;
 
 const TABLES: &str = "
     CREATE TABLE runs (

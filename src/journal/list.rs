@@ -6,7 +6,7 @@ use super::Journal;
 use super::error::JournalError;
 use super::history::History;
 use super::listed::{Filter, Indexed, Listed};
-use crate::base::ids::RunId;
+use refloat_base::ids::RunId;
 
 /// A list that had to fold so many runs adds them to the index.
 const WORTH_SAVING: usize = 25;

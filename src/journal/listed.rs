@@ -5,13 +5,13 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::base::clock::Timestamp;
-use crate::base::digest::Digest;
-use crate::base::health::Diagnosed;
-use crate::base::ids::RunId;
-use crate::base::reason::{Code, stored_code};
-use crate::base::secret::Redacted;
-use crate::event::{Mode, RunState, Symptom, Unchecked, UnitState, Verdict};
+use refloat_base::clock::Timestamp;
+use refloat_base::digest::Digest;
+use refloat_base::health::Diagnosed;
+use refloat_base::ids::RunId;
+use refloat_base::reason::{Code, stored_code};
+use refloat_base::secret::Redacted;
+use refloat_event::{Mode, RunState, Symptom, Unchecked, UnitState, Verdict};
 
 /// A word that is none of [`Listed::STATES`].
 #[derive(Debug, thiserror::Error)]

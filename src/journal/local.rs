@@ -17,10 +17,10 @@ use super::requests::Request;
 use super::reserve::Reserve;
 use super::store::{Batch, LocalStore, Pending, blocking, ready};
 use super::transcript::Transcript;
-use crate::base::BoxFuture;
-use crate::base::digest::Digest;
-use crate::base::ids::RunId;
-use crate::event::BlobRef;
+use refloat_base::BoxFuture;
+use refloat_base::digest::Digest;
+use refloat_base::ids::RunId;
+use refloat_event::BlobRef;
 
 pub(super) struct Local {
     pub(super) folder: Folder,

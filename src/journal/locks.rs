@@ -8,9 +8,9 @@ use tokio::sync::mpsc::UnboundedSender;
 use super::error::JournalError;
 use super::requests::Request;
 use super::store::{Batch, Pending};
-use crate::base::BoxFuture;
-use crate::base::ids::RunId;
-use crate::event::BlobRef;
+use refloat_base::BoxFuture;
+use refloat_base::ids::RunId;
+use refloat_event::BlobRef;
 
 /// The locks other than those of runs.
 #[derive(Clone, Copy, Debug)]

@@ -15,12 +15,12 @@ use super::locks::{HeldRun, OpenFiles};
 use super::packing::Packing;
 use super::requests::Requests;
 use super::store::{Batch, Head, Row, Store};
-use crate::base::clock::Clock;
-use crate::base::ids::{RunId, UnitKey};
-use crate::base::permit::Permit;
-use crate::base::secret::Redactor;
-use crate::base::sync::Mutex;
-use crate::event::{
+use refloat_base::clock::Clock;
+use refloat_base::ids::{RunId, UnitKey};
+use refloat_base::permit::Permit;
+use refloat_base::secret::Redactor;
+use refloat_base::sync::Mutex;
+use refloat_event::{
     Activity, BlobRef, Event, EventKind, Note, Outcome, Outputs, RunState, UnitStart, UnitState, Verdict,
 };
 

@@ -10,8 +10,8 @@ use super::error::JournalError;
 use super::listed::{Filter, Indexed, Listed};
 use super::requests::{Answer, Request, Want};
 use super::store::{Batch, LocalStore, Pending, Row, Store, Upkeep, ready};
-use crate::base::ids::RunId;
-use crate::base::sync::Mutex;
+use refloat_base::ids::RunId;
+use refloat_base::sync::Mutex;
 
 /// Rows by run, and documents by kind and key.
 #[derive(Default)]

@@ -9,8 +9,8 @@ use super::files::AWAY;
 use super::folder::Folder;
 use super::store::blocking;
 use super::{bundle, document_table, drills, queries};
-use crate::base::digest::Digest;
-use crate::base::ids::RunId;
+use refloat_base::digest::Digest;
+use refloat_base::ids::RunId;
 
 /// The number of runs that are copied at once and share their commits.
 const AT_ONCE: usize = 16;

@@ -7,9 +7,9 @@
 use std::collections::BTreeMap;
 
 use super::delta::{self, read_number, write_number};
-use crate::base::digest::Digest;
-use crate::base::ids::RunId;
-use crate::event::Opened;
+use refloat_base::digest::Digest;
+use refloat_base::ids::RunId;
+use refloat_event::Opened;
 
 /// The uses of a base are counted up to this number.
 pub(super) const USES: usize = 16;

@@ -4,7 +4,7 @@ use rusqlite::{Connection, OptionalExtension as _, params};
 
 use super::pack::{Base, Pack, Packed, USES};
 use super::queries::{self, BEHIND, has_table, number};
-use crate::base::ids::RunId;
+use refloat_base::ids::RunId;
 
 /// Without row IDs, like `events`: a repair finds the rows of such tables page by page.
 const TABLES: &str = "

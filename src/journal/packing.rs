@@ -10,8 +10,8 @@ use super::locks::HeldRun;
 use super::pack::{self, Contents};
 use super::store::{Store, blocking};
 use super::transcript;
-use crate::base::ids::RunId;
-use crate::event::{BlobRef, Mode, RunState};
+use refloat_base::ids::RunId;
+use refloat_event::{BlobRef, Mode, RunState};
 
 /// The files that a pack can hold. Only that of a check has the last.
 pub(super) const PACKED: [&str; 3] = [PLAN, transcript::NAME, OUTPUT];

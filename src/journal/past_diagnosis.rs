@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use crate::base::clock::Timestamp;
-use crate::base::health::Health;
+use refloat_base::clock::Timestamp;
+use refloat_base::health::Health;
 
 /// The time after which the same trouble is noted again.
 const AGAIN: Duration = Duration::from_hours(12);

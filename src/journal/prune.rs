@@ -16,9 +16,9 @@ use super::failures::{Settled, Settlements};
 use super::listed::{Filter, Listed};
 use super::locks::{Lock, LockName};
 use super::store::blocking;
-use crate::base::clock::Timestamp;
-use crate::base::ids::RunId;
-use crate::event::{Mode, RunState, Verdict};
+use refloat_base::clock::Timestamp;
+use refloat_base::ids::RunId;
+use refloat_event::{Mode, RunState, Verdict};
 
 /// The number of runs listed at once.
 const PAGE: usize = 2_000;

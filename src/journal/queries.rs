@@ -9,7 +9,7 @@ use rusqlite::{Connection, ErrorCode, OpenFlags, params};
 
 use super::error::JournalError;
 use super::store::Row;
-use crate::base::ids::RunId;
+use refloat_base::ids::RunId;
 
 /// The time to wait while another process holds the file.
 pub(super) const BUSY: Duration = Duration::from_secs(5);

@@ -3,8 +3,8 @@
 use serde::{Deserialize, Serialize};
 
 use super::past_diagnosis::{PastDiagnosis, places};
-use crate::base::clock::Timestamp;
-use crate::base::health::{Diagnosed, Health};
+use refloat_base::clock::Timestamp;
+use refloat_base::health::{Diagnosed, Health};
 
 /// The result of one survey. It must hold no secret.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -5,8 +5,8 @@ use serde_json::json;
 use super::Journal;
 use super::error::JournalError;
 use super::reading::Reading;
-use crate::base::digest::Digest;
-use crate::base::health::Health;
+use refloat_base::digest::Digest;
+use refloat_base::health::Health;
 
 const KIND: &str = "reading";
 

@@ -14,8 +14,8 @@ use super::salvage::Salvage;
 use super::sqlite::{self, SqliteStore};
 use super::store::{Batch, Head, Row, unpack};
 use super::{Journal, document_table, integrity, pack_table, transcript};
-use crate::base::digest::Digest;
-use crate::base::ids::RunId;
+use refloat_base::digest::Digest;
+use refloat_base::ids::RunId;
 
 /// The result of a repair.
 #[derive(Debug)]

@@ -9,8 +9,8 @@ use tokio::sync::mpsc;
 
 use super::error::JournalError;
 use super::store::{Pending, Store};
-use crate::base::ids::RunId;
-use crate::base::sealed::Sealed;
+use refloat_base::ids::RunId;
+use refloat_base::sealed::Sealed;
 
 /// The polling interval for the answer.
 const POLL: Duration = Duration::from_millis(50);

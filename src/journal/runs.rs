@@ -4,8 +4,8 @@ use super::Journal;
 use super::error::JournalError;
 use super::history::{RunSummary, decode};
 use super::pack;
-use crate::base::ids::RunId;
-use crate::event::{Duty, Event, EventKind, Opened};
+use refloat_base::ids::RunId;
+use refloat_event::{Duty, Event, EventKind, Opened};
 
 const DUTY_OPENED: &str = "\"event\":\"duty_opened\"";
 

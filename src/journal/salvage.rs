@@ -12,7 +12,7 @@ use std::path::Path;
 use super::pack::Pack;
 use super::queries::log_of;
 use super::store::{Head, Row};
-use crate::base::ids::RunId;
+use refloat_base::ids::RunId;
 
 /// The longest row that is believed.
 const LONGEST: usize = 64 << 20;

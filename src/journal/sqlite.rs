@@ -24,9 +24,9 @@ use super::requests::{Answer, Request, Want};
 use super::salvage::Salvage;
 use super::store::{Batch, LocalStore, Pending, Row, Store, Upkeep, blocking, ready};
 use super::{document_table, index_table, integrity, pack_table};
-use crate::base::crash;
-use crate::base::ids::RunId;
-use crate::base::sync::Mutex;
+use refloat_base::crash;
+use refloat_base::ids::RunId;
+use refloat_base::sync::Mutex;
 
 /// One text per version; a text that was released never changes.
 const MIGRATIONS: [&str; 2] = [

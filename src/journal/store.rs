@@ -9,9 +9,9 @@ use std::task::{Context, Poll, Wake, Waker};
 
 use tokio::sync::mpsc;
 
-use crate::base::BoxFuture;
-use crate::base::digest::Digest;
-use crate::base::ids::RunId;
+use refloat_base::BoxFuture;
+use refloat_base::digest::Digest;
+use refloat_base::ids::RunId;
 
 use super::error::JournalError;
 use super::listed::{Filter, Indexed, Listed};

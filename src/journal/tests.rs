@@ -8,11 +8,11 @@ use rusqlite::Connection;
 use secrecy::SecretString;
 
 use super::*;
-use crate::base::clock::Timestamp;
-use crate::base::ids::UnitKey;
-use crate::base::reason::Code;
-use crate::base::secret::{Redacted, RedactedJson};
-use crate::event::{Closed, Mode, Outcome, Phase, Stream, Unit, UnitStart, Verdict};
+use refloat_base::clock::Timestamp;
+use refloat_base::ids::UnitKey;
+use refloat_base::reason::Code;
+use refloat_base::secret::{Redacted, RedactedJson};
+use refloat_event::{Closed, Mode, Outcome, Phase, Stream, Unit, UnitStart, Verdict};
 
 /// Each look at it is one second later.
 #[derive(Default)]

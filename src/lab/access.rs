@@ -6,8 +6,8 @@ use std::path::Path;
 use indexmap::IndexMap;
 use serde_json::json;
 
-use crate::base::process;
-use crate::text::yaml;
+use refloat_base::process;
+use refloat_text::yaml;
 
 use super::error::LabError;
 use super::files::{read, run, write};

@@ -8,11 +8,11 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::times::Times;
-use crate::base::BoxFuture;
-use crate::base::words::{count, last_segment};
-use crate::exec::{Ballot, Call, Calls, Expects, NoApprovers, Operator, Person, Question, Reply};
-use crate::runbook::Approvers;
-use crate::text::Sp;
+use refloat_base::BoxFuture;
+use refloat_base::words::{count, last_segment};
+use refloat_exec::{Ballot, Call, Calls, Expects, NoApprovers, Operator, Person, Question, Reply};
+use refloat_runbook::Approvers;
+use refloat_text::Sp;
 
 /// The decision of a simulated approver.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]

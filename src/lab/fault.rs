@@ -5,7 +5,7 @@
 use std::net::Ipv4Addr;
 use std::time::Duration;
 
-use crate::text::Dur;
+use refloat_text::Dur;
 
 use super::error::LabError;
 use super::mishap::{Mishap, Stall};

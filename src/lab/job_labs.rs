@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use tempfile::TempDir;
 
-use crate::base::process;
+use refloat_base::process;
 
 use super::{Lab, LabError};
 

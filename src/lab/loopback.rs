@@ -12,7 +12,7 @@ use std::net::{Ipv4Addr, TcpListener};
 use std::path::Path;
 use std::time::Duration;
 
-use crate::base::process;
+use refloat_base::process;
 
 use super::Lab;
 use super::error::LabError;

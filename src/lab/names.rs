@@ -4,11 +4,11 @@ use std::ops::Range;
 
 use indexmap::IndexMap;
 
-use crate::base::diag::Diagnostics;
-use crate::base::nearest::suggest;
-use crate::base::span::Sources;
-use crate::template::{AnyText, Base, Read, ReadError, RefBase, Reference, Scope, Value};
-use crate::text;
+use refloat_base::diag::Diagnostics;
+use refloat_base::nearest::suggest;
+use refloat_base::span::Sources;
+use refloat_template::{AnyText, Base, Read, ReadError, RefBase, Reference, Scope, Value};
+use refloat_text as text;
 
 /// The name of the environment's variables.
 pub(super) const ENV: &str = "env";
@@ -37,7 +37,7 @@ impl Names {
         let locate = |range| locate(text, range, sources);
         text.problems().iter().for_each(|problem| diags.push(problem.locate(locate)));
         let found = text.references().iter().filter(|read| self.has(text, read, sources, diags)).count();
-        if found < text.references().len() || text.problems().iter().any(crate::template::Problem::is_error) {
+        if found < text.references().len() || text.problems().iter().any(refloat_template::Problem::is_error) {
             return None;
         }
         match text.try_out(self) {
@@ -81,7 +81,7 @@ impl Names {
     }
 }
 
-fn locate(text: &dyn AnyText, range: Range<usize>, sources: &Sources) -> crate::base::span::Span {
+fn locate(text: &dyn AnyText, range: Range<usize>, sources: &Sources) -> refloat_base::span::Span {
     let source = text.source();
     if source.span.is_nowhere() {
         return source.span;

@@ -2,7 +2,7 @@
 
 use std::ffi::OsStr;
 
-use crate::base::process;
+use refloat_base::process;
 
 use super::error::Missing;
 use super::spec::{Class, Isolation, Spec};

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use crate::base::process;
+use refloat_base::process;
 
 use super::error::LabError;
 use super::record::wait_for;

@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use crate::base::clock::{Clock as _, SystemClock};
-use crate::base::ids::RunId;
+use refloat_base::clock::{Clock as _, SystemClock};
+use refloat_base::ids::RunId;
 
 use super::error::LabError;
 use super::files::{self, at};

@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use crate::base::process;
+use refloat_base::process;
 
 use super::error::LabError;
 use super::record::{Endpoint, Record};

@@ -10,8 +10,8 @@ use serde::{Deserialize, Serialize};
 
 use super::error::LabError;
 use super::files;
-use crate::base::secret::Redactor;
-use crate::template::Value;
+use refloat_base::secret::Redactor;
+use refloat_template::Value;
 
 /// A value as a file has it.
 #[derive(Clone, Serialize, Deserialize)]

@@ -5,7 +5,7 @@ use std::io::{Read as _, Seek as _};
 use std::process::Stdio;
 use std::time::Duration;
 
-use crate::base::clock::{Clock as _, SystemClock};
+use refloat_base::clock::{Clock as _, SystemClock};
 
 use super::error::LabError;
 use super::{Lab, files, power, scripts};

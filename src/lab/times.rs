@@ -6,7 +6,7 @@ use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer};
 
-use crate::text::{OneOrMany, Shape, Shaped, shaped};
+use refloat_text::{OneOrMany, Shape, Shaped, shaped};
 
 /// A list of one is not the same as its value: a list runs out.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use crate::base::process;
+use refloat_base::process;
 
 use super::error::LabError;
 use super::files::{self, at};

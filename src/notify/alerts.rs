@@ -8,11 +8,11 @@ use serde::{Deserialize, Serialize};
 
 use super::findings::{Check, Finding, Round};
 use super::message::Topic;
-use crate::base::clock::Timestamp;
-use crate::base::digest::Digest;
-use crate::base::health::Health;
-use crate::base::reason::{Code, stored_code};
-use crate::event::{RunState, Symptom};
+use refloat_base::clock::Timestamp;
+use refloat_base::digest::Digest;
+use refloat_base::health::Health;
+use refloat_base::reason::{Code, stored_code};
+use refloat_event::{RunState, Symptom};
 
 /// A finding that no check has repeated for so long is forgotten: its runbook may be gone.
 const FORGOTTEN: Duration = Duration::from_hours(35 * 24);

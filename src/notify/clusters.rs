@@ -10,11 +10,11 @@ use serde::{Deserialize, Serialize};
 use super::findings::Server;
 use super::message::{About, Message, Status, Topic};
 use super::wording::{advice, line, some, time};
-use crate::base::clock::Timestamp;
-use crate::base::digest::Digest;
-use crate::base::health::{Health, area, service};
-use crate::journal::Reading;
-use crate::view::cluster_path;
+use refloat_base::clock::Timestamp;
+use refloat_base::digest::Digest;
+use refloat_base::health::{Health, area, service};
+use refloat_journal::Reading;
+use refloat_view::cluster_path;
 
 /// A cluster as a server sees it now.
 pub struct Watched {

@@ -33,8 +33,8 @@ pub enum Failure {
     RateLimited(Duration),
 }
 
-impl From<crate::http::Error> for Failure {
-    fn from(error: crate::http::Error) -> Self {
+impl From<refloat_http::Error> for Failure {
+    fn from(error: refloat_http::Error) -> Self {
         if error.is_temporary() { Self::Unavailable(error.to_string()) } else { Self::Channel(error.to_string()) }
     }
 }

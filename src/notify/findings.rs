@@ -5,11 +5,11 @@ use std::collections::HashSet;
 use serde::{Deserialize, Serialize};
 
 use super::message::Topic;
-use crate::base::clock::Timestamp;
-use crate::base::digest::Digest;
-use crate::base::health::{Diagnosed, Health};
-use crate::base::reason::{Code, Reason, stored_code};
-use crate::event::{RunState, Symptom, legacy};
+use refloat_base::clock::Timestamp;
+use refloat_base::digest::Digest;
+use refloat_base::health::{Diagnosed, Health};
+use refloat_base::reason::{Code, Reason, stored_code};
+use refloat_event::{RunState, Symptom, legacy};
 
 /// Checks that were made together, with one inventory.
 #[derive(Debug)]

@@ -16,11 +16,11 @@ use tokio::net::{UdpSocket, lookup_host};
 use super::failure::{Failure, TIMEOUT};
 use super::message::Message;
 use super::source::{Context, Secret, Source, validate_secret};
-use crate::base::address::with_port;
-use crate::base::diag::Diagnostics;
-use crate::base::span::Span;
-use crate::base::tls;
-use crate::text::{OneOrMany, Sp};
+use refloat_base::address::with_port;
+use refloat_base::diag::Diagnostics;
+use refloat_base::span::Span;
+use refloat_base::tls;
+use refloat_text::{OneOrMany, Sp};
 
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]

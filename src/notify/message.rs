@@ -3,10 +3,10 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::base::clock::Timestamp;
-use crate::base::health::area;
-use crate::base::reason::{Code, stored_code};
-use crate::http::is_url;
+use refloat_base::clock::Timestamp;
+use refloat_base::health::area;
+use refloat_base::reason::{Code, stored_code};
+use refloat_http::is_url;
 
 /// A message for people, in plain text.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -20,9 +20,9 @@ use super::settings::{Channel, Settings};
 use super::source::Context;
 use super::warning::{self, Warning};
 use super::wording;
-use crate::base::clock::{Clock as _, SystemClock, Timestamp};
-use crate::base::digest::Digest;
-use crate::journal::{Journal, JournalError};
+use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
+use refloat_base::digest::Digest;
+use refloat_journal::{Journal, JournalError};
 
 const ALERTS: &str = "alerts";
 const RUNS: &str = "told-runs";

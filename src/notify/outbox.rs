@@ -8,9 +8,9 @@ use serde::{Deserialize, Serialize};
 
 use super::failure::Failure;
 use super::retry::{Queued, briefly, patiently};
-use crate::base::clock::{Clock as _, SystemClock, Timestamp};
-use crate::base::digest::Digest;
-use crate::journal::{Journal, JournalError, Lock, LockName};
+use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
+use refloat_base::digest::Digest;
+use refloat_journal::{Journal, JournalError, Lock, LockName};
 
 const KIND: &str = "outbox";
 /// The most messages that wait for a channel; older ones are dropped.

@@ -7,12 +7,12 @@ use serde::{Deserialize, Serialize};
 
 use super::message::{About, Message, Status, Topic};
 use super::wording::{line, some, time};
-use crate::base::clock::Timestamp;
-use crate::base::words::shorten;
-use crate::event::Verdict;
-use crate::journal::{Listed, Settled};
-use crate::report::escape;
-use crate::text::Dur;
+use refloat_base::clock::Timestamp;
+use refloat_base::words::shorten;
+use refloat_event::Verdict;
+use refloat_journal::{Listed, Settled};
+use refloat_report::escape;
+use refloat_text::Dur;
 
 /// An older end is no news.
 const NEWS: Duration = Duration::from_hours(7 * 24);

@@ -7,9 +7,9 @@ use serde::{Deserialize, Serialize};
 
 use super::findings::{Check, Finding, Round};
 use super::message::Topic;
-use crate::base::clock::Timestamp;
-use crate::base::health::{Health, area};
-use crate::journal::Reading;
+use refloat_base::clock::Timestamp;
+use refloat_base::health::{Health, area};
+use refloat_journal::Reading;
 
 /// A server's note to other processes, and to itself after a move.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -12,9 +12,9 @@ use super::message::{Message, Status, Topic};
 use super::source::{Context, Source, hide_secrets};
 use super::teams::Teams;
 use super::web::{PagerDuty, Slack, Webhook};
-use crate::base::diag::Diagnostics;
-use crate::base::span::{SourceId, Sources, Span};
-use crate::text::{self, Node, OneOrMany, Sp, Tree, schema};
+use refloat_base::diag::Diagnostics;
+use refloat_base::span::{SourceId, Sources, Span};
+use refloat_text::{self as text, Node, OneOrMany, Sp, Tree, schema};
 
 const SERVICES: [&str; 5] = ["mail", "slack", "teams", "pagerduty", "webhook"];
 

@@ -8,11 +8,11 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use secrecy::{ExposeSecret as _, SecretString};
 use serde::{Deserialize, Deserializer};
 
-use crate::base::diag::Diagnostics;
-use crate::base::secret::Redactor;
-use crate::base::span::{SourceId, Sources};
-use crate::http::Variables;
-use crate::text::{self, Shape, Shaped, Sp, Tree, schema};
+use refloat_base::diag::Diagnostics;
+use refloat_base::secret::Redactor;
+use refloat_base::span::{SourceId, Sources};
+use refloat_http::Variables;
+use refloat_text::{self as text, Shape, Shaped, Sp, Tree, schema};
 
 /// The details of this process that channels need.
 #[derive(Clone, Debug)]
@@ -38,7 +38,7 @@ pub enum SettingError {
 }
 
 impl Context {
-    pub(crate) fn path(&self, written: &str) -> PathBuf {
+    pub fn path(&self, written: &str) -> PathBuf {
         match (written.strip_prefix("~/"), (self.variables)("HOME")) {
             (Some(rest), Some(home)) => PathBuf::from(home).join(rest),
             _ => self.file.with_file_name(written),
@@ -50,7 +50,7 @@ impl Context {
         text::read(&path).map_err(|error| SettingError::Unreadable { path, error })
     }
 
-    pub(crate) fn read(&self, source: &Source) -> Result<String, SettingError> {
+    pub fn read(&self, source: &Source) -> Result<String, SettingError> {
         let value = match source {
             Source::Written(value) => value.expose_secret().to_owned(),
             Source::Secret(Secret { file: Some(file), .. }) => {
@@ -72,7 +72,7 @@ impl Context {
 
 /// A value, or its source.
 #[derive(Clone, Debug)]
-pub(crate) enum Source {
+pub enum Source {
     Written(SecretString),
     Secret(Secret),
 }
@@ -87,7 +87,7 @@ impl Source {
 /// The source of a secret.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields, transform = env_or_file)]
-pub(crate) struct Secret {
+pub struct Secret {
     /// The name of an environment variable.
     env: Option<String>,
     /// A file, relative to this one.
@@ -124,7 +124,7 @@ impl JsonSchema for Source {
     }
 }
 
-pub(crate) fn validate_secret(source: &Sp<Source>, diags: &Diagnostics) {
+pub fn validate_secret(source: &Sp<Source>, diags: &Diagnostics) {
     let message = match &source.value {
         Source::Written(_) => "a secret cannot be written in this file",
         Source::Secret(Secret { env, file }) if env.is_some() == file.is_some() => "expected either `env` or `file`",

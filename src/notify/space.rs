@@ -2,8 +2,8 @@
 
 use super::message::Topic;
 use super::warning::Warning;
-use crate::journal::Location;
-use crate::report::space::{Level, Shortage};
+use refloat_journal::Location;
+use refloat_report::space::{Level, Shortage};
 
 /// The group of the warning, and the warning if there is a shortage. Each level is reported once.
 pub fn space_warnings(shortage: Option<&Shortage>, location: &Location, controller: &str) -> (String, Vec<Warning>) {

@@ -8,8 +8,8 @@ use super::failure::Failure;
 use super::message::Message;
 use super::source::{Context, Source};
 use super::web::{post, validate_url};
-use crate::base::diag::Diagnostics;
-use crate::text::Sp;
+use refloat_base::diag::Diagnostics;
+use refloat_text::Sp;
 
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
@@ -61,7 +61,7 @@ fn card(message: &Message) -> Value {
 
 /// A line. A URL at its end is a link that shows where it leads.
 fn runs(line: &str) -> Vec<Value> {
-    match line.rsplit_once(' ').filter(|(_, last)| crate::http::is_url(last)) {
+    match line.rsplit_once(' ').filter(|(_, last)| refloat_http::is_url(last)) {
         Some((before, url)) => {
             let action = json!({ "type": "Action.OpenUrl", "url": url });
             vec![run(&format!("{before} ")), json!({ "type": "TextRun", "text": url, "selectAction": action })]

@@ -1,8 +1,8 @@
 //! Warnings about refloat itself, which last until they are fixed. Pure.
 
 use super::message::{About, Message, Status, Topic};
-use crate::base::clock::Timestamp;
-use crate::base::digest::Digest;
+use refloat_base::clock::Timestamp;
+use refloat_base::digest::Digest;
 
 /// Something that is wrong now.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -10,13 +10,13 @@ use serde_json::json;
 use super::failure::{Failure, TIMEOUT};
 use super::message::{Message, Status, Topic};
 use super::source::{Context, Secret, Source, validate_secret};
-use crate::base::clock::{Clock as _, SystemClock, Timestamp};
-use crate::base::diag::Diagnostics;
-use crate::base::digest::hex;
-use crate::base::secret::Redactor;
-use crate::base::words::clip;
-use crate::http::{Exchange, Request, Target, fetch, is_url};
-use crate::text::Sp;
+use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
+use refloat_base::diag::Diagnostics;
+use refloat_base::digest::hex;
+use refloat_base::secret::Redactor;
+use refloat_base::words::clip;
+use refloat_http::{Exchange, Request, Target, fetch, is_url};
+use refloat_text::Sp;
 
 const PAGERDUTY: &str = "https://events.pagerduty.com/v2/enqueue";
 /// The pause after a rate limit that names none.

@@ -7,11 +7,11 @@ use indexmap::{IndexMap, IndexSet};
 use super::alerts::{Alert, Change};
 use super::findings::{Finding, Round, Server};
 use super::message::{About, Message, Status, Topic};
-use crate::base::clock::Timestamp;
-use crate::base::health::{Diagnosed, Health, area};
-use crate::base::words::{clip, shorten};
-use crate::report::escape;
-use crate::view::start_path;
+use refloat_base::clock::Timestamp;
+use refloat_base::health::{Diagnosed, Health, area};
+use refloat_base::words::{clip, shorten};
+use refloat_report::escape;
+use refloat_view::start_path;
 
 /// The most of each that a message names.
 const RUNBOOKS: usize = 8;

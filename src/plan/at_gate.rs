@@ -1,7 +1,7 @@
 //! Position of a run that waits for approvers, so that its preview can tell finished steps from remaining ones.
 
-use crate::runbook::{Body, Step};
-use crate::view::StepView;
+use refloat_runbook::{Body, Step};
+use refloat_view::StepView;
 
 use super::describe::named;
 use super::{Items, RunScope};

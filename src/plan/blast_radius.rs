@@ -5,13 +5,13 @@ use std::collections::HashMap;
 
 use indexmap::IndexMap;
 
-use crate::action::guard::Guard;
-use crate::inventory::Selector;
-use crate::runbook::{Body, OnFailure, Pattern, Step, Undo};
+use refloat_action::guard::Guard;
+use refloat_inventory::Selector;
+use refloat_runbook::{Body, OnFailure, Pattern, Step, Undo};
 
 use super::RunScope;
 use super::target_resolver::{RunTargets, TargetResolver};
-use crate::view::{Affected, BlastRadius};
+use refloat_view::{Affected, BlastRadius};
 
 fn add(affected: &mut Affected, step: &Step, selector: &Selector, targets: &dyn TargetResolver<'_>) {
     match targets.hosts(selector) {

@@ -4,11 +4,11 @@ use std::sync::{Arc, Mutex};
 
 use indexmap::IndexMap;
 
-use crate::base::diag::Diagnostics;
-use crate::base::span::Sources;
-use crate::inventory::{HostName, Inventory};
-use crate::runbook::{Runbook, Templates};
-use crate::template::Value;
+use refloat_base::diag::Diagnostics;
+use refloat_base::span::Sources;
+use refloat_inventory::{HostName, Inventory};
+use refloat_runbook::{Runbook, Templates};
+use refloat_template::Value;
 
 use super::{Given, Limit, Plan, Stored, external_values, hosts, params, unsupported, vault};
 

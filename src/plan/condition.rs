@@ -1,7 +1,7 @@
 //! Evaluates a step's `when` conditions as far as possible before the step runs.
 
-use crate::runbook::Step;
-use crate::template::Value;
+use refloat_runbook::Step;
+use refloat_template::Value;
 
 use super::{RunScope, View};
 

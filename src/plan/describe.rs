@@ -2,12 +2,12 @@
 
 mod step;
 
-use crate::action::seconds;
-use crate::base::span::Span;
-use crate::inventory::Selector;
-use crate::runbook::{Body, Gate, OnFailure, Param, Risk, Runbook, Step, ValueType, Wants, as_typed};
-use crate::template::Value;
-use crate::view::{Named, RunbookView};
+use refloat_action::seconds;
+use refloat_base::span::Span;
+use refloat_inventory::Selector;
+use refloat_runbook::{Body, Gate, OnFailure, Param, Risk, Runbook, Step, ValueType, Wants, as_typed};
+use refloat_template::Value;
+use refloat_view::{Named, RunbookView};
 
 use super::blast_radius::{asks_for_undo, blast_radius, can_be_undone};
 use super::part::default_hosts;

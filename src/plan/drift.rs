@@ -9,10 +9,10 @@ use super::params::Static;
 use super::stored::included;
 use super::stored_hosts::{StoredHost, Values};
 use super::{Plan, Stored};
-use crate::base::digest::Digest;
-use crate::base::span::Sources;
-use crate::inventory::{InVault, Inventory};
-use crate::runbook::{Runbook, Templates};
+use refloat_base::digest::Digest;
+use refloat_base::span::Sources;
+use refloat_inventory::{InVault, Inventory};
+use refloat_runbook::{Runbook, Templates};
 
 /// Maximum number of diff lines shown for one text.
 const SHOWN: usize = 12;

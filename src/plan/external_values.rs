@@ -3,10 +3,10 @@
 
 use indexmap::IndexMap;
 
-use crate::base::diag::Diagnostics;
-use crate::runbook::{Limits, Param, Runbook, SecretFrom, ValueType, Var};
-use crate::template::Value;
-use crate::text::{Node, Sp, Tree};
+use refloat_base::diag::Diagnostics;
+use refloat_runbook::{Limits, Param, Runbook, SecretFrom, ValueType, Var};
+use refloat_template::Value;
+use refloat_text::{Node, Sp, Tree};
 
 use super::Given;
 

@@ -4,13 +4,13 @@ use std::collections::{BTreeSet, HashSet};
 
 use indexmap::{IndexMap, IndexSet};
 
-use crate::action::guard::{Guard, GuardKind};
-use crate::base::diag::Diagnostic;
-use crate::base::span::Span;
-use crate::inventory::{HostName, Inventory, Selector, Via};
-use crate::runbook::{Body, HOSTS, LogName, Risk, Runbook, Step, Use, Wait};
-use crate::template::Expr;
-use crate::text::Sp;
+use refloat_action::guard::{Guard, GuardKind};
+use refloat_base::diag::Diagnostic;
+use refloat_base::span::Span;
+use refloat_inventory::{HostName, Inventory, Selector, Via};
+use refloat_runbook::{Body, HOSTS, LogName, Risk, Runbook, Step, Use, Wait};
+use refloat_template::Expr;
+use refloat_text::Sp;
 
 use super::limit::{self, Limit};
 use super::model::Plan;

@@ -2,8 +2,8 @@
 
 use std::collections::HashSet;
 
-use crate::runbook::Step;
-use crate::template::{UnknownReason, Value};
+use refloat_runbook::Step;
+use refloat_template::{UnknownReason, Value};
 
 use super::{Items, RunScope, View};
 

@@ -4,11 +4,11 @@
 use indexmap::IndexSet;
 use serde::{Deserialize, Serialize};
 
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::span::{Sources, Span};
-use crate::inventory::{HostName, Names, Selector};
-use crate::runbook::{Risk, Runbook};
-use crate::text::Sp;
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::span::{Sources, Span};
+use refloat_inventory::{HostName, Names, Selector};
+use refloat_runbook::{Risk, Runbook};
+use refloat_text::Sp;
 
 /// The hosts that steps may be about; all by default.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -4,13 +4,13 @@ use std::sync::{Arc, Mutex};
 
 use indexmap::IndexMap;
 
-use crate::base::digest::Digest;
-use crate::base::secret::{Redactor, SecretError};
-use crate::base::span::Span;
-use crate::inventory::{HostName, Inventory};
-use crate::runbook::{Runbook, SecretFrom};
-use crate::template::Value;
-use crate::text::{Sp, Tree};
+use refloat_base::digest::Digest;
+use refloat_base::secret::{Redactor, SecretError};
+use refloat_base::span::Span;
+use refloat_inventory::{HostName, Inventory};
+use refloat_runbook::{Runbook, SecretFrom};
+use refloat_template::Value;
+use refloat_text::{Sp, Tree};
 
 use super::limit::Limit;
 

@@ -8,16 +8,16 @@ use std::sync::Arc;
 
 use indexmap::{IndexMap, IndexSet};
 
-use crate::action::check::{Makes, MayCreate};
-use crate::action::fleet::Placement;
-use crate::action::guard::{Guard, GuardKind};
-use crate::action::probe::Probe;
-use crate::action::{Action, Holes, Program, Programs, Ready, known};
-use crate::base::reason::{Code, Reason};
-use crate::inventory::Selector;
-use crate::runbook::{Body, OnFailure, Pick, Step, Use};
-use crate::template::{Context, EvalErrorKind, Expr, Value};
-use crate::transport::{LogSource, MAX_SCRIPT};
+use refloat_action::check::{Makes, MayCreate};
+use refloat_action::fleet::Placement;
+use refloat_action::guard::{Guard, GuardKind};
+use refloat_action::probe::Probe;
+use refloat_action::{Action, Holes, Program, Programs, Ready, known};
+use refloat_base::reason::{Code, Reason};
+use refloat_inventory::Selector;
+use refloat_runbook::{Body, OnFailure, Pick, Step, Use};
+use refloat_template::{Context, EvalErrorKind, Expr, Value};
+use refloat_transport::{LogSource, MAX_SCRIPT};
 
 use super::condition::{Condition, condition};
 use super::render::{below, cwd, log_of, prepare, project_folder, source_user, sources, user};

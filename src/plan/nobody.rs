@@ -1,9 +1,9 @@
 //! Finds guards that would ask no host. They are unknown, unless the runbook allows none.
 
-use crate::action::guard::GuardKind;
-use crate::inventory::Selector;
-use crate::runbook::{Body, HOSTS, Step};
-use crate::template::Expr;
+use refloat_action::guard::GuardKind;
+use refloat_inventory::Selector;
+use refloat_runbook::{Body, HOSTS, Step};
+use refloat_template::Expr;
 
 use super::RunScope;
 use super::condition::{Condition, condition};

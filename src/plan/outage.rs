@@ -9,14 +9,14 @@ use std::sync::{Arc, LazyLock};
 use indexmap::{IndexMap, IndexSet};
 use regex::Regex;
 
-use crate::action::fleet::Placement;
-use crate::action::guard::GuardKind;
-use crate::action::probe::{Probe, ProbeKind};
-use crate::action::{Holes, Ready, Service};
-use crate::base::reason::{Code, Reason};
-use crate::inventory::{HostName, Inventory, Selector};
-use crate::runbook::{Body, HOSTS, Pick, Step, Use};
-use crate::template::{Expr, Reference, Value};
+use refloat_action::fleet::Placement;
+use refloat_action::guard::GuardKind;
+use refloat_action::probe::{Probe, ProbeKind};
+use refloat_action::{Holes, Ready, Service};
+use refloat_base::reason::{Code, Reason};
+use refloat_inventory::{HostName, Inventory, Selector};
+use refloat_runbook::{Body, HOSTS, Pick, Step, Use};
+use refloat_template::{Expr, Reference, Value};
 
 use super::needs::{ITEMS, PlacedStep, Role, placed, placed_after, watched};
 use super::params::Static;
@@ -82,7 +82,7 @@ impl Candidates<'_> {
     /// Resolves the `wanted` ones of a runbook's targets, in order.
     fn add_targets(
         &mut self,
-        targets: &IndexMap<String, crate::runbook::Target>,
+        targets: &IndexMap<String, refloat_runbook::Target>,
         wanted: impl Fn(&str, &Self) -> bool,
     ) {
         for (name, target) in targets {

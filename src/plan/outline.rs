@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 
 use super::model::Plan;
-use crate::view::{HostState, HostView, PlanHost, PlanStep, PlanView, StepView, is_group};
+use refloat_view::{HostState, HostView, PlanHost, PlanStep, PlanView, StepView, is_group};
 
 pub fn outline(plan: &Plan, preview: Vec<StepView>) -> PlanView {
     let counted = plan.runbook.all_steps().into_iter().filter(|step| !is_group(step.body.key()));

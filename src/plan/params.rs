@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use indexmap::IndexMap;
 
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::nearest::nearest;
-use crate::base::span::{Sources, Span};
-use crate::inventory::{HostName, Inventory, Name, Names, Selector};
-use crate::runbook::{Param, Runbook, Var, VarValue};
-use crate::template::Value;
-use crate::text::{Node, Tree};
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::nearest::nearest;
+use refloat_base::span::{Sources, Span};
+use refloat_inventory::{HostName, Inventory, Name, Names, Selector};
+use refloat_runbook::{Param, Runbook, Var, VarValue};
+use refloat_template::Value;
+use refloat_text::{Node, Tree};
 
 use super::Given;
 use super::external_values::external_value;
@@ -222,7 +222,7 @@ fn hosts_of(
     }
     #[expect(clippy::cast_precision_loss, reason = "an inventory has far fewer hosts than 2^52")]
     let count = hosts.len() as f64;
-    if param.limits.kind.value == crate::runbook::ValueType::Host && hosts.len() != 1 {
+    if param.limits.kind.value == refloat_runbook::ValueType::Host && hosts.len() != 1 {
         wrong(format!("`{}` takes one host, found {}", param.name.value, hosts.len()));
         return None;
     }

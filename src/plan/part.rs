@@ -7,10 +7,10 @@ use std::sync::Arc;
 
 use indexmap::IndexMap;
 
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::inventory::{HostName, Selector};
-use crate::runbook::{Argument, HOSTS, Param, Runbook, Templates, Use, ValueError, ValueType};
-use crate::template::{EvalError, Value};
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_inventory::{HostName, Selector};
+use refloat_runbook::{Argument, HOSTS, Param, Runbook, Templates, Use, ValueError, ValueType};
+use refloat_template::{EvalError, Value};
 
 use super::{Plan, RunScope, View};
 

@@ -9,11 +9,11 @@ use std::sync::Arc;
 
 use indexmap::IndexMap;
 
-use crate::base::span::Span;
-use crate::inventory::HostName;
-use crate::runbook::{Body, Runbook, Step, Use, as_typed};
-use crate::template::Expr;
-use crate::text::{Node, Tree};
+use refloat_base::span::Span;
+use refloat_inventory::HostName;
+use refloat_runbook::{Body, Runbook, Step, Use, as_typed};
+use refloat_template::Expr;
+use refloat_text::{Node, Tree};
 
 use super::drift::{Drift, flattened, shown};
 use super::hosts::touched;

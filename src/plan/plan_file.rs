@@ -13,9 +13,9 @@ use serde::{Deserialize, Serialize};
 
 use super::stored::VERSIONS;
 use super::{Plan, Stored};
-use crate::base::digest::Digest;
-use crate::event::Origin;
-use crate::runbook::{Runbook, SecretFrom, ValueType};
+use refloat_base::digest::Digest;
+use refloat_event::Origin;
+use refloat_runbook::{Runbook, SecretFrom, ValueType};
 
 /// The version of the file format.
 const FORM: u64 = 1;

@@ -3,14 +3,14 @@
 
 use std::sync::Arc;
 
-use crate::action::ControllerAction;
-use crate::action::fleet::Placement;
-use crate::base::diag::Diagnostics;
-use crate::base::secret::Redactor;
-use crate::base::words::count;
-use crate::inventory::Selector;
-use crate::runbook::{Body, Step, Use};
-use crate::view::{HostState, HostView, StepView};
+use refloat_action::ControllerAction;
+use refloat_action::fleet::Placement;
+use refloat_base::diag::Diagnostics;
+use refloat_base::secret::Redactor;
+use refloat_base::words::count;
+use refloat_inventory::Selector;
+use refloat_runbook::{Body, Step, Use};
+use refloat_view::{HostState, HostView, StepView};
 
 use super::at_gate::{AtGate, list_as_done, with_members};
 use super::condition::{Condition, condition, excluded_hosts, unknown_condition};

@@ -6,10 +6,10 @@ use indexmap::{IndexMap, IndexSet};
 
 use super::blast_radius::{can_be_undone, no_return_words};
 use super::render::sketch;
-use crate::action::guard::Guard;
-use crate::runbook::{Body, Runbook, Step, Sudo, Wants};
-use crate::template::Sketch;
-use crate::view::{Change, HostState, StageView, StepView, host_list};
+use refloat_action::guard::Guard;
+use refloat_runbook::{Body, Runbook, Step, Sudo, Wants};
+use refloat_template::Sketch;
+use refloat_view::{Change, HostState, StageView, StepView, host_list};
 
 /// The most columns of a list of hosts.
 const HOSTS: usize = 60;

@@ -2,16 +2,16 @@
 
 use secrecy::SecretString;
 
-use crate::action::fleet::Placement;
-use crate::action::guard::Amount;
-use crate::action::transfer::{Route, SourceHost, SourceUser, Transfer};
-use crate::action::{Action, Cx, Holes, Login, Ready, clip, invalid, known, seconds};
-use crate::base::words::count;
-use crate::inventory::{HostName, Selector};
-use crate::runbook::{Body, Entry, LogName, Pattern, Step, Sudo, Wants, Watch};
-use crate::template::{EvalError, Expr, Rendered, Scope, Sketch, Text, UnknownReason};
-use crate::transport::LogSource;
-use crate::watch::matcher;
+use refloat_action::fleet::Placement;
+use refloat_action::guard::Amount;
+use refloat_action::transfer::{Route, SourceHost, SourceUser, Transfer};
+use refloat_action::{Action, Cx, Holes, Login, Ready, clip, invalid, known, seconds};
+use refloat_base::words::count;
+use refloat_inventory::{HostName, Selector};
+use refloat_runbook::{Body, Entry, LogName, Pattern, Step, Sudo, Wants, Watch};
+use refloat_template::{EvalError, Expr, Rendered, Scope, Sketch, Text, UnknownReason};
+use refloat_transport::LogSource;
+use refloat_watch::matcher;
 
 use super::{RunScope, View};
 
@@ -298,7 +298,7 @@ pub fn watch_spec(watch: &Watch, hosts: &[String], scope: &RunScope) -> Result<m
         let pattern = match &entry.pattern {
             Pattern::Line(line) => matcher::Pattern::Line(text(line)?),
             Pattern::Matches(regex) => matcher::Pattern::Matches(
-                crate::template::pattern(&some(known(regex.render(&view)?)?)?)
+                refloat_template::pattern(&some(known(regex.render(&view)?)?)?)
                     .map_err(|why| invalid(why.to_string()))?,
             ),
         };

@@ -7,14 +7,14 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use indexmap::{IndexMap, IndexSet};
 
-use crate::action::guard::{Guard, GuardKind, Members};
-use crate::action::probe::Probe;
-use crate::base::clock::Timestamp;
-use crate::base::span::Span;
-use crate::inventory::Selector;
-use crate::runbook::{Body, Pick, Runbook, Step};
-use crate::template::{AnyText, Base, Compiled, EvalError, Expr, Read, ReadError, RefBase, Reference, Scope, Value};
-use crate::text::Sp;
+use refloat_action::guard::{Guard, GuardKind, Members};
+use refloat_action::probe::Probe;
+use refloat_base::clock::Timestamp;
+use refloat_base::span::Span;
+use refloat_inventory::Selector;
+use refloat_runbook::{Body, Pick, Runbook, Step};
+use refloat_template::{AnyText, Base, Compiled, EvalError, Expr, Read, ReadError, RefBase, Reference, Scope, Value};
+use refloat_text::Sp;
 
 use super::drift::content;
 use super::{RunScope, View};

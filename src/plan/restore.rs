@@ -5,13 +5,13 @@ use std::sync::{Arc, Mutex};
 
 use indexmap::IndexMap;
 
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::digest::Digest;
-use crate::base::span::{SourceId, Sources, Span};
-use crate::inventory::{Details, Host, HostName, Inventory, Selector, Vars};
-use crate::runbook::{self, Runbook};
-use crate::template::Value;
-use crate::text::{Node, Sp, Tree};
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::digest::Digest;
+use refloat_base::span::{SourceId, Sources, Span};
+use refloat_inventory::{Details, Host, HostName, Inventory, Selector, Vars};
+use refloat_runbook::{self as runbook, Runbook};
+use refloat_template::Value;
+use refloat_text::{Node, Sp, Tree};
 
 use super::external_values::{external_value, of_vars};
 use super::params::listed;
@@ -235,8 +235,8 @@ fn tree(json: &serde_json::Value, at: Span) -> Tree {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::plan::build;
-    use crate::runbook::Templates;
+    use crate::build;
+    use refloat_runbook::Templates;
 
     const RUNBOOK: &str = r#"
 runbook: test/keep

@@ -9,10 +9,10 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use indexmap::IndexMap;
 
-use crate::base::diag::Diagnostic;
-use crate::inventory::{HostName, Name, Names, Selector};
-use crate::runbook::{Param, Runbook};
-use crate::template::Value;
+use refloat_base::diag::Diagnostic;
+use refloat_inventory::{HostName, Name, Names, Selector};
+use refloat_runbook::{Param, Runbook};
+use refloat_template::Value;
 
 use super::Plan;
 use super::part::Part;

@@ -5,9 +5,9 @@ use std::sync::{Arc, PoisonError};
 use indexmap::IndexMap;
 use secrecy::SecretString;
 
-use crate::base::secret::Redactor;
-use crate::runbook::ValueType;
-use crate::template::{Base, Scope as _, Value};
+use refloat_base::secret::Redactor;
+use refloat_runbook::ValueType;
+use refloat_template::{Base, Scope as _, Value};
 
 use super::{Plan, RunScope, View};
 
@@ -50,7 +50,7 @@ impl Plan {
         for part in std::iter::once("").chain(parts) {
             scope.enter(part);
             scope.params().values().for_each(&mut learn);
-            let secret = |(_, var): &(&String, &crate::runbook::Var)| var.limits.kind.value == ValueType::Secret;
+            let secret = |(_, var): &(&String, &refloat_runbook::Var)| var.limits.kind.value == ValueType::Secret;
             for (name, _) in scope.book().vars.iter().filter(secret) {
                 for host in self.inventory.hosts() {
                     let view = View::new(&scope, Some(host.name.as_str()), None);

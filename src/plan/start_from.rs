@@ -7,10 +7,10 @@ use std::sync::Arc;
 
 use indexmap::IndexSet;
 
-use crate::base::nearest::nearest;
-use crate::inventory::Selector;
-use crate::runbook::{Body, Gate, Step, Wants};
-use crate::template::RefBase;
+use refloat_base::nearest::nearest;
+use refloat_inventory::Selector;
+use refloat_runbook::{Body, Gate, Step, Wants};
+use refloat_template::RefBase;
 
 use super::rendered_fields::{Fields, no_host};
 use super::{Plan, RunScope};

@@ -7,11 +7,11 @@ use std::sync::Arc;
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 
-use crate::base::digest::{Digest, hex};
-use crate::base::span::Sources;
-use crate::inventory::Inventory;
-use crate::runbook::Runbook;
-use crate::template::Value;
+use refloat_base::digest::{Digest, hex};
+use refloat_base::span::Sources;
+use refloat_inventory::Inventory;
+use refloat_runbook::Runbook;
+use refloat_template::Value;
 
 use super::Plan;
 use super::external_values::VarName;

@@ -6,11 +6,11 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
-use crate::base::privilege::Password;
-use crate::inventory::{ConnectSettings, Host};
-use crate::runbook::Runbook;
-use crate::template::Value;
-use crate::text::{Node, Tree};
+use refloat_base::privilege::Password;
+use refloat_inventory::{ConnectSettings, Host};
+use refloat_runbook::Runbook;
+use refloat_template::Value;
+use refloat_text::{Node, Tree};
 
 /// A value is shared only if its copies exceed this many bytes, so small plans keep their digest and format.
 const MAX_COPIES: usize = 64 << 10;

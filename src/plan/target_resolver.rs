@@ -3,8 +3,8 @@
 
 use indexmap::IndexMap;
 
-use crate::inventory::{HostName, Inventory, Selector};
-use crate::runbook::{HOSTS, Runbook, Step, Use};
+use refloat_inventory::{HostName, Inventory, Selector};
+use refloat_runbook::{HOSTS, Runbook, Step, Use};
 
 use super::RunScope;
 use super::params::Static;

@@ -3,10 +3,10 @@
 use std::collections::{HashMap, HashSet};
 
 use super::vault;
-use crate::base::diag::Diagnostic;
-use crate::inventory::{Host, InVault};
-use crate::runbook::{Runbook, ValueType, Var};
-use crate::text::{Node, Scalar, Tree};
+use refloat_base::diag::Diagnostic;
+use refloat_inventory::{Host, InVault};
+use refloat_runbook::{Runbook, ValueType, Var};
+use refloat_text::{Node, Scalar, Tree};
 
 const UNSUPPORTED: &str = "inventory-unsupported";
 

@@ -1,8 +1,8 @@
 //! Decrypts only the Ansible Vault values that a runbook needs.
 
-use crate::base::diag::Diagnostic;
-use crate::inventory::{Host, InVault, Need, VaultError, Via};
-use crate::runbook::{Runbook, ValueType, Var};
+use refloat_base::diag::Diagnostic;
+use refloat_inventory::{Host, InVault, Need, VaultError, Via};
+use refloat_runbook::{Runbook, ValueType, Var};
 
 /// Decrypts the runbook's vars on a host, and returns diagnostics for files that stay encrypted. `is_given` says whether a
 /// var is set by the environment.

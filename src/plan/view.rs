@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use crate::runbook::{Body, VarValue};
-use crate::template::{Base, Data, Read, ReadError, Rendered, Scope, Value};
-use crate::text::Sp;
+use refloat_runbook::{Body, VarValue};
+use refloat_template::{Base, Data, Read, ReadError, Rendered, Scope, Value};
+use refloat_text::Sp;
 
 use super::RunScope;
 

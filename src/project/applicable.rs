@@ -4,12 +4,12 @@ use std::path::Path;
 
 use super::catalog::Listed;
 use super::runbook::runbook;
-use crate::base::diag::Diagnostics;
-use crate::base::span::Sources;
-use crate::inventory::Inventory;
-use crate::plan;
-use crate::runbook::{AppliesTo, Runbook};
-use crate::text::built_in;
+use refloat_base::diag::Diagnostics;
+use refloat_base::span::Sources;
+use refloat_inventory::Inventory;
+use refloat_plan as plan;
+use refloat_runbook::{AppliesTo, Runbook};
+use refloat_text::built_in;
 
 /// A runbook that does not apply to an inventory, and why. One with errors is never left out. The inventory is asked for only if
 /// it matters. `is_asked_for` says that the user has named its area or folder.

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use super::files::{FileKind, built_in_runbook, files_of, runbook_name};
-use crate::base::diag::Diagnostics;
-use crate::base::digest::Digest;
-use crate::base::span::{Sources, Span};
-use crate::runbook::{self, Runbook};
-use crate::text::{self, built_in};
+use refloat_base::diag::Diagnostics;
+use refloat_base::digest::Digest;
+use refloat_base::span::{Sources, Span};
+use refloat_runbook::{self as runbook, Runbook};
+use refloat_text::{self as text, built_in};
 
 /// A runbook that can be run by its name.
 pub struct Listed {

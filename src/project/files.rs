@@ -4,9 +4,9 @@ use std::path::{Path, PathBuf};
 
 use indexmap::IndexMap;
 
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::inventory::Inventory;
-use crate::text::{self, Sp, built_in};
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_inventory::Inventory;
+use refloat_text::{self as text, Sp, built_in};
 
 /// The usual name of the settings.
 const CONFIG: &str = "refloat.yaml";
@@ -224,7 +224,7 @@ pub fn find_runbook(from: &Path, name: &Sp<String>, what: &str, diags: &Diagnost
     let file = format!("{}.yaml", name.value);
     let found = nearest(from, |folder| vec![folder.join(&file), folder.join("runbooks").join(&file)]);
     // `b.test.yaml` beside `b.yaml`, in a folder of any name
-    let beside = from.with_file_name(crate::base::words::last_segment(&file));
+    let beside = from.with_file_name(refloat_base::words::last_segment(&file));
     let has_name =
         |text: String| text.lines().any(|line| line.split_whitespace().take(2).eq(["runbook:", &name.value]));
     let found = found.or_else(|| std::fs::read_to_string(&beside).is_ok_and(has_name).then_some(beside));

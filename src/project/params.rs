@@ -4,9 +4,9 @@ use std::ops::Deref;
 
 use indexmap::IndexMap;
 
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::span::{Sources, Span};
-use crate::runbook::{Runbook, ValueType};
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::span::{Sources, Span};
+use refloat_runbook::{Runbook, ValueType};
 
 /// Params, each name once. A list or map of a file is its JSON, which `-p` takes too.
 #[derive(Clone, Debug, Default)]

@@ -7,12 +7,12 @@ use indexmap::IndexMap;
 
 use super::runbook::runbook;
 use super::typed_paths;
-use crate::base::diag::Diagnostics;
-use crate::base::span::Sources;
-use crate::inventory::{Inventory, Reader};
-use crate::plan::{self, Given, Plan, Secrets};
-use crate::runbook::Runbook;
-use crate::text::{Sp, Tree};
+use refloat_base::diag::Diagnostics;
+use refloat_base::span::Sources;
+use refloat_inventory::{Inventory, Reader};
+use refloat_plan::{self as plan, Given, Plan, Secrets};
+use refloat_runbook::Runbook;
+use refloat_text::{Sp, Tree};
 
 /// Inputs of a plan.
 #[derive(Clone, Copy)]

@@ -3,11 +3,11 @@
 use std::path::{Path, PathBuf};
 
 use super::runbook::{complete, parse, read};
-use crate::base::diag::Diagnostics;
-use crate::base::digest::Digest;
-use crate::base::span::Sources;
-use crate::inventory::{Environment, Inventory};
-use crate::text::built_in;
+use refloat_base::diag::Diagnostics;
+use refloat_base::digest::Digest;
+use refloat_base::span::Sources;
+use refloat_inventory::{Environment, Inventory};
+use refloat_text::built_in;
 
 /// Of a larger file, such as the program of an inventory, only the size counts.
 const LARGEST: u64 = 4 << 20;

@@ -7,14 +7,14 @@ use std::sync::Arc;
 use indexmap::IndexMap;
 
 use super::files::{find, find_part, find_runbook, find_sent, nearest};
-use crate::action::Action;
-use crate::action::probe::Probe;
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::span::{SourceId, Sources};
-use crate::inventory::Inventory;
-use crate::runbook::{self, Body, Runbook, Step, Templates};
-use crate::text::{self, Sp, built_in};
-use crate::transport::MAX_STDIN;
+use refloat_action::Action;
+use refloat_action::probe::Probe;
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::span::{SourceId, Sources};
+use refloat_inventory::Inventory;
+use refloat_runbook::{self as runbook, Body, Runbook, Step, Templates};
+use refloat_text::{self as text, Sp, built_in};
+use refloat_transport::MAX_STDIN;
 
 /// A runbook and its template files.
 pub struct Loaded {
@@ -156,7 +156,7 @@ fn templates(
 
 /// Whether a script is a copy of a built-in one that has been corrected since its release.
 fn is_superseded(name: &str, content: &[u8]) -> bool {
-    use crate::text::built_in::{FROZEN, ROOT, get};
+    use refloat_text::built_in::{FROZEN, ROOT, get};
     get(&Path::new(ROOT).join(FROZEN).join("raft/scripts").join(name)) == Some(content)
 }
 

@@ -10,14 +10,14 @@ use serde_json::{Map, Value as Json};
 
 use super::catalog::Listed;
 use super::files::{find, find_runbook};
-use crate::base::diag::Diagnostics;
-use crate::base::health::Health;
-use crate::base::span::{SourceId, Sources};
-use crate::inventory::Inventory;
-use crate::runbook::{self, Param, Proposal, Runbook, ValueType};
-use crate::template::{UnknownReason, Value};
-use crate::text;
-use crate::view::{Cause, Findings};
+use refloat_base::diag::Diagnostics;
+use refloat_base::health::Health;
+use refloat_base::span::{SourceId, Sources};
+use refloat_inventory::Inventory;
+use refloat_runbook::{self as runbook, Param, Proposal, Runbook, ValueType};
+use refloat_template::{UnknownReason, Value};
+use refloat_text as text;
+use refloat_view::{Cause, Findings};
 
 /// A runbook with `diagnose`. It is parsed, but not yet validated.
 pub struct Recovery {

@@ -2,7 +2,7 @@
 
 use std::path::{Component, Path, PathBuf};
 
-use crate::runbook::{Runbook, Step, ValueType};
+use refloat_runbook::{Runbook, Step, ValueType};
 
 /// Makes the relative values absolute of those params of type `path` with which a path on the controller begins. Others stay
 /// relative and are refused, since the working folder means nothing on a host.

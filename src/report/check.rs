@@ -13,9 +13,9 @@ use super::evidence::Evidence;
 use super::run_view::{foreseen, run_view, status};
 use super::shown::{shown, shown_in, shown_lines};
 use super::style::{BOLD, DIM, Look, between, cut};
-use crate::event::{Event, EventKind, Note, Phase, RunState, Unchecked};
-use crate::journal::Head;
-use crate::view::{Answer, HostView, Mark, TextKind};
+use refloat_event::{Event, EventKind, Note, Phase, RunState, Unchecked};
+use refloat_journal::Head;
+use refloat_view::{Answer, HostView, Mark, TextKind};
 
 /// The most lines shown of a command.
 const LINES: usize = 8;

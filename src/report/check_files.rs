@@ -1,7 +1,7 @@
 //! The result of checking one runbook, for metrics and `JUnit`.
 
-use crate::base::clock::Timestamp;
-use crate::event::RunState;
+use refloat_base::clock::Timestamp;
+use refloat_event::RunState;
 
 /// A dry run, or why there is none.
 pub struct CheckedBook<'a> {

@@ -5,9 +5,9 @@ use serde_json::{Map, Value};
 
 use super::escape::escape;
 use super::style::{BOLD, DIM, Look, columns, cut, pad, wrap};
-use crate::base::health::{Diagnosed, Health};
-use crate::base::words::clip;
-use crate::view::{CommandLine, DiagnosisView, DutyView, FailedRun, Findings, Mark, Recommendation};
+use refloat_base::health::{Diagnosed, Health};
+use refloat_base::words::clip;
+use refloat_view::{CommandLine, DiagnosisView, DutyView, FailedRun, Findings, Mark, Recommendation};
 
 /// The summary of a diagnosis whose surveys are healthy, but which may lack one.
 pub const INCOMPLETE: &str = "A survey may be missing, because a runbook is invalid; see the warnings.";

@@ -8,8 +8,8 @@ use std::fmt::{self, Write as _};
 use miette::{GraphicalReportHandler, GraphicalTheme, LabeledSpan, SourceCode, ThemeCharacters, ThemeStyles};
 use serde_json::{Value, json};
 
-use crate::base::diag::{Diagnostic, Severity};
-use crate::base::span::{SourceId, Sources, Span};
+use refloat_base::diag::{Diagnostic, Severity};
+use refloat_base::span::{SourceId, Sources, Span};
 
 use self::text::{Excerpt, Label, harmless, sentence};
 

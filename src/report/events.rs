@@ -2,12 +2,12 @@
 
 use super::escape::without_colours;
 use super::style::{outcome_words, took};
-use crate::base::clock::Timestamp;
-use crate::base::exit::Exit;
-use crate::base::ids::UnitKey;
-use crate::base::secret::Redacted;
-use crate::event::{Answer, Event, EventKind, Forecast, GuardVerdict, Note, Phase, RunState, Stream, Unit, Verdict};
-use crate::view::{EventView, Mark};
+use refloat_base::clock::Timestamp;
+use refloat_base::exit::Exit;
+use refloat_base::ids::UnitKey;
+use refloat_base::secret::Redacted;
+use refloat_event::{Answer, Event, EventKind, Forecast, GuardVerdict, Note, Phase, RunState, Stream, Unit, Verdict};
+use refloat_view::{EventView, Mark};
 
 /// The view of an event, without its time.
 struct Words(EventView);
@@ -237,7 +237,7 @@ pub(super) fn end_mark(state: &RunState, verdict: Verdict) -> Mark {
     if end_exit(state, verdict) == Exit::Ok.code() { Mark::Good } else { verdict_mark(verdict) }
 }
 
-pub(crate) fn verdict_mark(verdict: Verdict) -> Mark {
+pub fn verdict_mark(verdict: Verdict) -> Mark {
     match verdict {
         Verdict::Recovered | Verdict::Ready => Mark::Good,
         Verdict::Failed | Verdict::Refused | Verdict::Unreachable | Verdict::NotReady | Verdict::Bug => Mark::Bad,

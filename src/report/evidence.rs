@@ -4,8 +4,8 @@ use std::collections::{HashMap, HashSet};
 
 use indexmap::{IndexMap, IndexSet};
 
-use crate::event::{Event, EventKind, GuardVerdict};
-use crate::view::StepEvidence;
+use refloat_event::{Event, EventKind, GuardVerdict};
+use refloat_view::StepEvidence;
 
 /// A step, one of its guards, and the host.
 type Guard = (String, String, Option<String>);

@@ -2,8 +2,8 @@
 
 use indexmap::{IndexMap, IndexSet};
 
-use crate::event::RunState;
-use crate::view::host_list;
+use refloat_event::RunState;
+use refloat_view::host_list;
 
 /// Stands for the name of each host in a text about several.
 const HOST: &str = "<host>";

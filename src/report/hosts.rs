@@ -9,8 +9,8 @@ use indexmap::IndexMap;
 
 use super::events::unit_step;
 use super::style::time_of_day;
-use crate::event::{Duty, Left, Outcome, Phase, RunState, Stage, StepOutcome, StepState, UnitState};
-use crate::view::{HostState, HostView};
+use refloat_event::{Duty, Left, Outcome, Phase, RunState, Stage, StepOutcome, StepState, UnitState};
+use refloat_view::{HostState, HostView};
 
 /// The host name for work without a host.
 pub(super) const CONTROLLER: &str = "controller";

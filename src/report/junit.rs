@@ -7,7 +7,7 @@ use super::check_files::CheckedBook;
 use super::escape::inert;
 use super::run::Report;
 use super::run_view::status;
-use crate::view::{HostState, Mark, ResultView, RunKind, RunView};
+use refloat_view::{HostState, Mark, ResultView, RunKind, RunView};
 
 /// The checks of several runbooks.
 pub fn junit(books: &[CheckedBook<'_>]) -> String {

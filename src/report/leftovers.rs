@@ -3,8 +3,8 @@
 use std::collections::HashSet;
 
 use super::events::{event_views, lines};
-use crate::event::{Closed, Duty, Event, EventKind, Phase, RunState, Verdict};
-use crate::view::{EventView, Mark};
+use refloat_event::{Closed, Duty, Event, EventKind, Phase, RunState, Verdict};
+use refloat_view::{EventView, Mark};
 
 /// The views of the wanted events, each with the leftovers at its time. `state` is the fold over all events.
 pub(super) fn past_views(events: &[Event], state: &RunState, wanted: impl Fn(&Event) -> bool) -> Vec<EventView> {

@@ -14,10 +14,10 @@ use super::run::{event_words, when};
 use super::step_lines::StepLines;
 use super::style::Look;
 use super::summary::Summary;
-use crate::base::clock::Timestamp;
-use crate::event::{Activity, Event, EventKind, Note, RunState};
-use crate::journal::Head;
-use crate::view::EventView;
+use refloat_base::clock::Timestamp;
+use refloat_event::{Activity, Event, EventKind, Note, RunState};
+use refloat_journal::Head;
+use refloat_view::EventView;
 
 /// Writes plain lines. A closed pipe does not stop a run.
 pub struct Plain<W> {

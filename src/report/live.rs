@@ -21,9 +21,9 @@ use super::reporter::Reporter;
 use super::routine::Verbosity;
 use super::style::Look;
 use super::summary::Summary;
-use crate::base::clock::Timestamp;
-use crate::event::{Activity, Event, EventKind, RunState};
-use crate::journal::Head;
+use refloat_base::clock::Timestamp;
+use refloat_event::{Activity, Event, EventKind, RunState};
+use refloat_journal::Head;
 
 use history::History;
 

@@ -10,11 +10,11 @@ use super::escape::without_colours;
 use super::run::Report;
 use super::run_view::{shown, status};
 use super::steps::urgency;
-use crate::base::ids::RunId;
-use crate::base::secret::Redactor;
-use crate::event::{Event, Output, RunState, Stream};
-use crate::journal::{Damage, Head, History, Journal, JournalError, RunStatus};
-use crate::view::{InventoryHost, Named, OutputView, RunView};
+use refloat_base::ids::RunId;
+use refloat_base::secret::Redactor;
+use refloat_event::{Event, Output, RunState, Stream};
+use refloat_journal::{Damage, Head, History, Journal, JournalError, RunStatus};
+use refloat_view::{InventoryHost, Named, OutputView, RunView};
 
 /// The most bytes that are shown of one output.
 const ONE_OUTPUT: usize = 32 << 10;

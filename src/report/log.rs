@@ -4,11 +4,11 @@ use super::escape::escape;
 use super::events::{event_views, unit_step};
 use super::run::{Report, event_words};
 use super::shown::shown_lines;
-use crate::base::ids::RunId;
-use crate::base::words::bytes;
-use crate::event::{BlobRef, Event, EventKind, Phase, Stream};
-use crate::journal::{ARTIFACT, Journal, JournalError};
-use crate::view::{DownloadView, LiveOutput};
+use refloat_base::ids::RunId;
+use refloat_base::words::bytes;
+use refloat_event::{BlobRef, Event, EventKind, Phase, Stream};
+use refloat_journal::{ARTIFACT, Journal, JournalError};
+use refloat_view::{DownloadView, LiveOutput};
 
 /// Selects output. Without a step or host, the log also has every event.
 #[derive(Clone, Debug, Default)]

@@ -5,7 +5,7 @@ use super::fold::LIST;
 use super::run::{event_words, when};
 use super::shown::shown_lines;
 use super::style::took;
-use crate::view::{HostState, Mark, Named, ResultView, RunView, ShownView, StageRun, StepRun, host_list};
+use refloat_view::{HostState, Mark, Named, ResultView, RunView, ShownView, StageRun, StepRun, host_list};
 
 /// The most entries of a list, and the most lines of an output.
 const MOST: usize = 20;

@@ -6,11 +6,11 @@ use indexmap::IndexMap;
 
 use super::check_files::CheckedBook;
 use super::escape::inert;
-use crate::base::health::{Diagnosed, Health};
-use crate::base::unmet::lasting;
-use crate::event::{RunState, Symptom, Unchecked};
-use crate::journal::{Listed, Settlements};
-use crate::view::{Readiness, ReadinessRow, diagnoses};
+use refloat_base::health::{Diagnosed, Health};
+use refloat_base::unmet::lasting;
+use refloat_event::{RunState, Symptom, Unchecked};
+use refloat_journal::{Listed, Settlements};
+use refloat_view::{Readiness, ReadinessRow, diagnoses};
 
 /// The name and the help of a metric.
 type Gauge = (&'static str, &'static str);

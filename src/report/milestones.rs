@@ -6,8 +6,8 @@ use indexmap::{IndexMap, IndexSet};
 
 use super::fold::LIST;
 use super::leftovers::past_views;
-use crate::event::{Event, EventKind, GuardVerdict, Mode, RunState, StepOutcome};
-use crate::view::{EventView, Mark, host_list};
+use refloat_event::{Event, EventKind, GuardVerdict, Mode, RunState, StepOutcome};
+use refloat_view::{EventView, Mark, host_list};
 
 #[derive(PartialEq)]
 enum Weight {

@@ -3,7 +3,7 @@
 use super::escape::{escape, escape_lines};
 use super::runbook::{WIDTH, paragraphs, runbook_text};
 use super::style::{columns, cut, pad, wrap};
-use crate::view::{Change, RunbookView, StageView};
+use refloat_view::{Change, RunbookView, StageView};
 
 /// Two screens, without the command line, the line that names the file, and the next prompt.
 const ROWS: usize = 45;

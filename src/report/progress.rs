@@ -6,10 +6,10 @@ use indexmap::{IndexMap, IndexSet};
 
 use super::escape::without_colours;
 use super::style::outcome_words;
-use crate::base::clock::Timestamp;
-use crate::base::secret::Redacted;
-use crate::event::{Activity, HostStatus, Phase, PlannedStep, RunState, Stage, StepOutcome, StepState, UnitState};
-use crate::view::{HostGroup, HostLine, Mark, Progress, RunningStep, is_group};
+use refloat_base::clock::Timestamp;
+use refloat_base::secret::Redacted;
+use refloat_event::{Activity, HostStatus, Phase, PlannedStep, RunState, Stage, StepOutcome, StepState, UnitState};
+use refloat_view::{HostGroup, HostLine, Mark, Progress, RunningStep, is_group};
 
 /// The progress of a run at `now`.
 pub fn progress(state: &RunState, activity: &Activity, now: Timestamp) -> Progress {

@@ -3,9 +3,9 @@
 use std::time::Duration;
 
 use super::events::unit_step;
-use crate::base::clock::Timestamp;
-use crate::event::{Activity, RunState};
-use crate::view::{EventView, Mark};
+use refloat_base::clock::Timestamp;
+use refloat_event::{Activity, RunState};
+use refloat_view::{EventView, Mark};
 
 /// The pause before the next lines is a quarter of the time that the work has taken, within these limits.
 const LEAST_PAUSE: Duration = Duration::from_secs(2);

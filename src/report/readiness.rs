@@ -8,11 +8,11 @@ use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use crate::base::digest::Digest;
-use crate::base::reason::Code;
-use crate::event::{Mode, Symptom};
-use crate::journal::{DrillResult, Filter, Journal, JournalError, Listed};
-use crate::view::{LastDrill, Readiness, ReadinessRow, ReadinessView};
+use refloat_base::digest::Digest;
+use refloat_base::reason::Code;
+use refloat_event::{Mode, Symptom};
+use refloat_journal::{DrillResult, Filter, Journal, JournalError, Listed};
+use refloat_view::{LastDrill, Readiness, ReadinessRow, ReadinessView};
 
 /// A nightly check that is older than this has missed a night.
 pub const MAX_AGE: Duration = Duration::from_hours(36);

@@ -8,7 +8,7 @@ use super::diagnosis::diagnosed_lines;
 use super::escape::escape;
 use super::fold::LIST;
 use super::style::{BOLD, DIM, Look, cut, took};
-use crate::view::{LastDrill, Mark, Readiness, ReadinessRow, ReadinessView, diagnoses, host_list};
+use refloat_view::{LastDrill, Mark, Readiness, ReadinessRow, ReadinessView, diagnoses, host_list};
 
 /// One table for each inventory.
 pub fn readiness_text(view: &ReadinessView, look: Look) -> String {
@@ -108,11 +108,11 @@ fn summary(rows: &[ReadinessRow]) -> String {
     let outdated = count(&|row| row.outdated && row.state != Readiness::LeftOut, "outdated");
     let unchecked: usize = rows.iter().map(|row| row.unchecked_steps).sum();
     let unchecked =
-        (unchecked > 0).then(|| format!("{} unchecked", crate::base::words::count(unchecked, "changing step")));
+        (unchecked > 0).then(|| format!("{} unchecked", refloat_base::words::count(unchecked, "changing step")));
     states.into_iter().chain([present, outdated, unchecked]).flatten().collect::<Vec<_>>().join(", ")
 }
 
-pub(crate) fn ago(then: Timestamp, now: Timestamp) -> String {
+pub fn ago(then: Timestamp, now: Timestamp) -> String {
     match now.duration_since(then).as_mins() {
         ..1 => "now".to_owned(),
         minutes @ 1..60 => format!("{minutes} min ago"),

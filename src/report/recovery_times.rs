@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, HashSet};
 use super::columns::columns;
 use super::escape::escape;
 use super::style::{BOLD, DIM, Look, took};
-use crate::event::{Mode, Verdict};
-use crate::journal::{Filter, Journal, JournalError, Listed};
-use crate::view::{Durations, RecoveryMonth, RecoveryTimes};
+use refloat_event::{Mode, Verdict};
+use refloat_journal::{Filter, Journal, JournalError, Listed};
+use refloat_view::{Durations, RecoveryMonth, RecoveryTimes};
 
 /// The times of the runs and drills that pass both filters and succeeded, by runbook. Runs that had nothing to do, or left
 /// something out with `--limit` or `--from`, do not count.

@@ -1,8 +1,8 @@
 //! The interface for showing the events of a run.
 
-use crate::base::clock::Timestamp;
-use crate::event::{Event, RunState};
-use crate::journal::Head;
+use refloat_base::clock::Timestamp;
+use refloat_event::{Event, RunState};
+use refloat_journal::Head;
 
 /// Shows a run while it happens, or again afterwards.
 pub trait Reporter: Send {

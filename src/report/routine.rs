@@ -1,6 +1,6 @@
 //! Classifies routine events, and folds steps into their stage, and those of a part into its `use` step.
 
-use crate::event::{EventKind, GuardVerdict, Note, Phase, RunState, SkipReason, StepOutcome};
+use refloat_event::{EventKind, GuardVerdict, Note, Phase, RunState, SkipReason, StepOutcome};
 
 /// The level of detail while a run executes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -15,10 +15,10 @@ use super::run_view::{kept, kept_on, kind, run_view, status};
 use super::shown::{shown, shown_lines};
 use super::steps::{Printed, matrix, steps};
 use super::style::{between, pad, time_of_day, took};
-use crate::base::clock::Timestamp;
-use crate::event::{Event, EventKind, HostStatus, Mode, Note, Phase, Resumed, RunState, Verdict};
-use crate::journal::{Head, RunStatus};
-use crate::view::{EventView, HostState, HostView, Named, RunKind, RunView, StageRun, host_list, is_group, only};
+use refloat_base::clock::Timestamp;
+use refloat_event::{Event, EventKind, HostStatus, Mode, Note, Phase, Resumed, RunState, Verdict};
+use refloat_journal::{Head, RunStatus};
+use refloat_view::{EventView, HostState, HostView, Named, RunKind, RunView, StageRun, host_list, is_group, only};
 
 /// A run, read back.
 #[derive(Clone, Copy, Debug)]

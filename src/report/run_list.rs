@@ -5,9 +5,9 @@ use serde_json::{Value, json};
 use super::columns::columns;
 use super::escape::escape;
 use super::style::{cut, took};
-use crate::base::ids::RunId;
-use crate::event::Verdict;
-use crate::journal::Listed;
+use refloat_base::ids::RunId;
+use refloat_event::Verdict;
+use refloat_journal::Listed;
 
 /// The length of an ID prefix that distinguishes the runs of a journal.
 const SHORT_ID: usize = 10;

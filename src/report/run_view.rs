@@ -9,11 +9,11 @@ use super::fold::LIST;
 use super::hosts::hosts;
 use super::leftovers::end_reason;
 use super::style::{between, time_of_day};
-use crate::base::health::Health;
-use crate::base::ids::RunId;
-use crate::event::{Closed, Forecast, Foreseen, HostStatus, Mode, Opened, RunState, Symptom, Unchecked, Verdict};
-use crate::journal::RunStatus;
-use crate::view::{Answer, HostView, Mark, Named, RunKind, RunView, TextKind, host_list};
+use refloat_base::health::Health;
+use refloat_base::ids::RunId;
+use refloat_event::{Closed, Forecast, Foreseen, HostStatus, Mode, Opened, RunState, Symptom, Unchecked, Verdict};
+use refloat_journal::RunStatus;
+use refloat_view::{Answer, HostView, Mark, Named, RunKind, RunView, TextKind, host_list};
 
 /// The view of a run, without its list of events.
 pub(super) fn run_view(state: &RunState, status: RunStatus, evidence: &Evidence) -> RunView {

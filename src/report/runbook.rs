@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use serde_json::{Value, json};
 
 use super::{escape, escape_lines, in_markdown};
-use crate::view::{Line, Named, RunbookView, StepView, only};
+use refloat_view::{Line, Named, RunbookView, StepView, only};
 
 /// Columns of a line.
 pub(super) const WIDTH: usize = 80;
@@ -15,7 +15,7 @@ fn named(all: &[Named]) -> impl Iterator<Item = Line> {
 }
 
 /// The sections between the header and the steps: each with its title and its lines.
-pub(crate) fn sections(view: &RunbookView) -> impl Iterator<Item = (&'static str, Vec<Line>)> {
+pub fn sections(view: &RunbookView) -> impl Iterator<Item = (&'static str, Vec<Line>)> {
     let say = |lines: &[String]| lines.iter().cloned().map(Line::Say).collect::<Vec<_>>();
     let mut touched = say(&view.reach_words);
     if !view.reach.looks_at.is_empty() {
@@ -84,7 +84,7 @@ pub fn runbook_text(view: &RunbookView) -> String {
 }
 
 /// Splits a text at blank lines.
-pub(crate) fn paragraphs(text: &str) -> Vec<String> {
+pub fn paragraphs(text: &str) -> Vec<String> {
     let blocks = text.split("\n\n").map(|block| block.split_whitespace().collect::<Vec<_>>().join(" "));
     blocks.filter(|block| !block.is_empty()).collect()
 }

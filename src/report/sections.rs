@@ -4,7 +4,7 @@ use anstyle::Style;
 
 use super::escape::escape;
 use super::style::{DIM, Look, columns, style, wrap};
-use crate::view::Mark;
+use refloat_view::Mark;
 
 /// The lowest screen that is planned for; the shell's prompt needs a line of it.
 const SCREEN: usize = 24;

@@ -4,9 +4,9 @@ use indexmap::IndexMap;
 
 use super::escape::{escape_lines, without_colours};
 use super::events::lines;
-use crate::base::secret::Redacted;
-use crate::event::{Event, Note, RunState, Shown};
-use crate::view::ShownView;
+use refloat_base::secret::Redacted;
+use refloat_event::{Event, Note, RunState, Shown};
+use refloat_view::ShownView;
 
 /// In the order of the events.
 pub(super) fn shown(events: &[Event]) -> Vec<ShownView> {

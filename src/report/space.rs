@@ -1,7 +1,7 @@
 //! Detects that a journal is running out of space. Pure.
 
-use crate::journal::Location;
-use crate::journal::space::Space;
+use refloat_journal::Location;
+use refloat_journal::space::Space;
 
 const GIB: u64 = 1 << 30;
 
@@ -70,7 +70,7 @@ pub fn bytes(bytes: u64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::journal::space::Disk;
+    use refloat_journal::space::Disk;
 
     #[test]
     fn warns_early_and_does_not_flap() {

@@ -8,9 +8,9 @@ use super::fold::LIST;
 use super::leftovers::with_leftovers;
 use super::routine::{is_inner, is_routine, shown_as, stage};
 use super::style::between;
-use crate::base::clock::Timestamp;
-use crate::event::{Event, EventKind, Outcome, Phase, RunState, StepState};
-use crate::view::{EventView, Mark, host_list};
+use refloat_base::clock::Timestamp;
+use refloat_event::{Event, EventKind, Outcome, Phase, RunState, StepState};
+use refloat_view::{EventView, Mark, host_list};
 
 /// A step is named again after half of its age in silence, within these limits.
 const LEAST_SILENCE: Duration = Duration::from_secs(5);

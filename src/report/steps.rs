@@ -9,8 +9,8 @@ use super::evidence::Evidence;
 use super::hosts::{CONTROLLER, of_unit, path, without_units, work};
 use super::routine::stage;
 use super::run_view::foreseen;
-use crate::event::{Event, EventKind, Mode, Output, Phase, RunState, Stage, StepState};
-use crate::view::{Cell, HostColumn, HostState, HostView, Mark, Period, ResultView, StepRun, TextKind};
+use refloat_event::{Event, EventKind, Mode, Output, Phase, RunState, Stage, StepState};
+use refloat_view::{Cell, HostColumn, HostState, HostView, Mark, Period, ResultView, StepRun, TextKind};
 
 /// Up to so many hosts each have a column of their own.
 const UNGROUPED: usize = 6;

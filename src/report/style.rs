@@ -3,9 +3,9 @@
 use anstyle::{AnsiColor, Style};
 use unicode_width::{UnicodeWidthChar as _, UnicodeWidthStr as _};
 
-use crate::base::clock::Timestamp;
-use crate::event::{Forecast, GuardVerdict, Outcome, StepOutcome};
-use crate::view::Mark;
+use refloat_base::clock::Timestamp;
+use refloat_event::Outcome;
+use refloat_view::Mark;
 
 /// The size and colour support of a terminal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -69,59 +69,13 @@ pub(super) fn style(mark: Mark) -> Style {
     }
 }
 
-impl From<&Outcome> for Mark {
-    fn from(outcome: &Outcome) -> Self {
-        match outcome {
-            Outcome::Ok | Outcome::Changed => Self::Good,
-            Outcome::Skipped { .. } => Self::Skip,
-            Outcome::Failed { .. } | Outcome::TimedOut { .. } | Outcome::Unreachable { .. } => Self::Bad,
-            Outcome::Cancelled { .. } | Outcome::Unknown { .. } => Self::Doubt,
-        }
-    }
-}
-
-impl From<&StepOutcome> for Mark {
-    fn from(outcome: &StepOutcome) -> Self {
-        match outcome {
-            StepOutcome::Ok | StepOutcome::Changed => Self::Good,
-            StepOutcome::Skipped { .. } => Self::Skip,
-            StepOutcome::Refused { .. } | StepOutcome::Failed { .. } => Self::Bad,
-            StepOutcome::Cancelled { .. } | StepOutcome::Unknown { .. } => Self::Doubt,
-        }
-    }
-}
-
-impl From<GuardVerdict> for Mark {
-    fn from(verdict: GuardVerdict) -> Self {
-        match verdict {
-            GuardVerdict::Holds => Self::Good,
-            GuardVerdict::Fails => Self::Bad,
-            GuardVerdict::Unknown => Self::Doubt,
-        }
-    }
-}
-
-impl From<&Forecast> for Mark {
-    fn from(forecast: &Forecast) -> Self {
-        match forecast {
-            Forecast::Holds | Forecast::Absent { .. } => Self::Good,
-            Forecast::Known { .. } => Self::Fact,
-            Forecast::WouldChange { .. } | Forecast::WouldRun { .. } => Self::Start,
-            Forecast::WouldAsk { .. } => Self::Ask,
-            Forecast::Blocked { .. } => Self::Bad,
-            Forecast::Skipped { .. } => Self::Skip,
-            Forecast::UnknownUntil { .. } => Self::Doubt,
-        }
-    }
-}
-
 /// The words for an outcome: as its name, with a space.
 pub(super) fn outcome_words(outcome: &Outcome) -> String {
     outcome.name().replace('_', " ")
 }
 
 /// Formats a duration.
-pub(crate) fn took(millis: u64) -> String {
+pub fn took(millis: u64) -> String {
     let seconds = millis / 1000;
     match seconds {
         0..10 => format!("{seconds}.{} s", millis % 1000 / 100),
@@ -153,7 +107,7 @@ pub(super) fn columns(text: &str) -> usize {
 }
 
 /// The text in lines of a width, broken at spaces. A suggested command stays in one line, so that it can be copied.
-pub(crate) fn wrap(text: &str, width: usize) -> Vec<String> {
+pub fn wrap(text: &str, width: usize) -> Vec<String> {
     let (mut lines, mut line, mut used, mut rest) = (Vec::new(), String::new(), 0, text);
     while !rest.is_empty() {
         let is_ours = rest.starts_with("refloat ") && (line.is_empty() || line.ends_with(": "));
@@ -175,7 +129,7 @@ pub(crate) fn wrap(text: &str, width: usize) -> Vec<String> {
 }
 
 /// The text cut to a width in columns, with a sign that it was cut.
-pub(crate) fn cut(text: &str, width: usize) -> String {
+pub fn cut(text: &str, width: usize) -> String {
     if columns(text) <= width {
         return text.to_owned();
     }

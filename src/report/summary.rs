@@ -12,9 +12,9 @@ use super::fold::{FEW, LIST, causes, similar};
 use super::run_view::{run_view, status};
 use super::sections::{Keep, LABEL, Section, fit};
 use super::style::{BOLD, DIM, Look, cut, style, took};
-use crate::event::{Event, EventKind, Note, Phase, RunState, Stream, UnitState};
-use crate::journal::Head;
-use crate::view::{HostState, HostView, Mark, RunView, host_list, is_group};
+use refloat_event::{Event, EventKind, Note, Phase, RunState, Stream, UnitState};
+use refloat_journal::Head;
+use refloat_view::{HostState, HostView, Mark, RunView, host_list, is_group};
 
 /// The most lines of evidence; the report has them all.
 const EVIDENCE: usize = 8;

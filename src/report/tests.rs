@@ -4,17 +4,17 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
 use super::*;
-use crate::base::clock::Timestamp;
-use crate::base::digest::Digest;
-use crate::base::ids::RunId;
-use crate::base::reason::{Code, Reason};
-use crate::base::secret::{Redacted, RedactedJson, Redactor};
-use crate::event::{
+use refloat_base::clock::Timestamp;
+use refloat_base::digest::Digest;
+use refloat_base::ids::RunId;
+use refloat_base::reason::{Code, Reason};
+use refloat_base::secret::{Redacted, RedactedJson, Redactor};
+use refloat_event::{
     Answer, BlobRef, Closed, Event, EventKind, Forecast, GuardVerdict, Mode, Note, Opened, Outcome, Phase, PlannedStep,
     Resumed, RunState, SkipReason, StepOutcome, Stream, Unit, UnitStart, Verdict,
 };
-use crate::journal::{Head, RunStatus};
-use crate::view::HostState;
+use refloat_journal::{Head, RunStatus};
+use refloat_view::HostState;
 
 /// Captures a reporter's output.
 #[derive(Clone, Default)]

@@ -8,17 +8,17 @@ use std::fmt::Write as _;
 use indexmap::IndexSet;
 use serde_json::Value;
 
-use crate::base::clock::Timestamp;
-use crate::base::nearest::nearest;
-use crate::base::secret::{Redacted, RedactedJson};
-use crate::base::words::last_segment;
-use crate::event::{Answer, Event, EventKind, GuardVerdict, Phase, RunState, Stage, StepState, Unit, UnitState};
+use refloat_base::clock::Timestamp;
+use refloat_base::nearest::nearest;
+use refloat_base::secret::{Redacted, RedactedJson};
+use refloat_base::words::last_segment;
+use refloat_event::{Answer, Event, EventKind, GuardVerdict, Phase, RunState, Stage, StepState, Unit, UnitState};
 
 use super::escape::escape_lines;
 use super::events::awaited;
 use super::run_view::shown;
 use super::style::{time_of_day, took};
-use crate::view::Because;
+use refloat_view::Because;
 
 /// The depth to which values are traced: each level is another step of the run.
 const DEEPEST: usize = 4;

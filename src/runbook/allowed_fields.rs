@@ -1,11 +1,11 @@
 //! Checks which fields a step may have beside its action. A field without effect is an error with a suggested fix, because its
 //! author relies on it.
 
-use crate::action::Effect;
-use crate::base::diag::Diagnostics;
-use crate::base::span::Span;
-use crate::inventory::HostName;
-use crate::text::{self, Tree};
+use refloat_action::Effect;
+use refloat_base::diag::Diagnostics;
+use refloat_base::span::Span;
+use refloat_inventory::HostName;
+use refloat_text::{self as text, Tree};
 
 use super::model::{Body, Step};
 
@@ -104,7 +104,7 @@ fn cwd(step: &Step, diags: &Diagnostics) {
         _ => step.probes().is_empty(),
     };
     if (!may_be_relative || cwd.source().starts_with('~')) && !diags.has_errors_within(cwd.source().span) {
-        crate::action::absolute([cwd], diags);
+        refloat_action::absolute([cwd], diags);
     }
 }
 

@@ -4,8 +4,8 @@ use indexmap::IndexSet;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::base::diag::Diagnostics;
-use crate::text::{self, Node, Sp, Tree};
+use refloat_base::diag::Diagnostics;
+use refloat_text::{self as text, Node, Sp, Tree};
 
 /// The approvals that a gate requires. Without users and groups, any person may approve.
 #[derive(Clone, Debug)]

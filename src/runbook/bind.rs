@@ -8,9 +8,9 @@ use super::model::{Argument, Body, Runbook};
 use super::params::Param;
 use super::settings::{OnlyParams, Setting, Values, params_in};
 use super::{link, parse};
-use crate::base::diag::{Diagnostic, Diagnostics, Severity};
-use crate::base::span::Sources;
-use crate::template::Value;
+use refloat_base::diag::{Diagnostic, Diagnostics, Severity};
+use refloat_base::span::Sources;
+use refloat_template::Value;
 
 impl Runbook {
     /// The same runbook with the settings that these params give. `parts`: the params of parts that no `use` sets, by the

@@ -3,9 +3,9 @@
 use std::collections::HashSet;
 
 use super::model::{Body, Step};
-use crate::action::guard::{Guard, GuardKind};
-use crate::template::{AnyText, RefBase};
-use crate::text::Tree;
+use refloat_action::guard::{Guard, GuardKind};
+use refloat_template::{AnyText, RefBase};
+use refloat_text::Tree;
 
 /// Whether a step, as it is written, says how to go over its hosts.
 pub(super) fn goes_over_hosts(step: &Tree) -> bool {

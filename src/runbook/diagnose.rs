@@ -5,8 +5,8 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::params::{Param, ValueType, as_typed};
-use crate::template::{Base, Data, EvalError, Expr, Plain, Read, ReadError, Scope, Text, Value};
-use crate::text::{OneOrMany, Sp, Tree};
+use refloat_template::{Base, Data, EvalError, Expr, Plain, Read, ReadError, Scope, Text, Value};
+use refloat_text::{OneOrMany, Sp, Tree};
 
 /// The name under which a proposal reads the outputs of its survey.
 pub(super) const FOUND: &str = "found";

@@ -4,10 +4,10 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::base::diag::Diagnostics;
-use crate::inventory::Selector;
-use crate::template::Expr;
-use crate::text::{self, Amount, Node, Sp, Tree};
+use refloat_base::diag::Diagnostics;
+use refloat_inventory::Selector;
+use refloat_template::Expr;
+use refloat_text::{self as text, Amount, Node, Sp, Tree};
 
 use super::model::Flow;
 use super::repeat::{self, Repeat};

@@ -6,10 +6,10 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::action::invalid;
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::template::{AnyText, Data, EvalError, Expr, Plain, Scope, Text, Value};
-use crate::text::{self, Dur, Node, Sp, Tree};
+use refloat_action::invalid;
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_template::{AnyText, Data, EvalError, Expr, Plain, Scope, Text, Value};
+use refloat_text::{self as text, Dur, Node, Sp, Tree};
 
 use super::approvers::Approvers;
 use super::params::{Limits, ValueType, as_typed, has_braces};

@@ -6,10 +6,10 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::inspect;
-use crate::base::diag::Diagnostics;
-use crate::base::span::{SourceId, Sources, Span};
-use crate::inventory::Selector;
-use crate::text::{self, Node, OneOrMany, Sp, Tree};
+use refloat_base::diag::Diagnostics;
+use refloat_base::span::{SourceId, Sources, Span};
+use refloat_inventory::Selector;
+use refloat_text::{self as text, Node, OneOrMany, Sp, Tree};
 
 /// The key, at the top of a file and in a list of steps.
 const KEY: &str = "include";

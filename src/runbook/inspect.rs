@@ -7,10 +7,10 @@ use std::sync::Arc;
 use serde_json::{Map, Value as Json, json};
 
 use super::model::{Body, Reach, Step};
-use crate::action::inspect::{Inspect, Share};
-use crate::base::span::Span;
-use crate::template::Data;
-use crate::text::{self, Node, Sp, Tree};
+use refloat_action::inspect::{Inspect, Share};
+use refloat_base::span::Span;
+use refloat_template::Data;
+use refloat_text::{self as text, Node, Sp, Tree};
 
 impl Step {
     pub fn inspection(&self) -> Option<&Inspect> {

@@ -1,9 +1,9 @@
 //! Classifies steps for deferred work (`reach: later`): changes, and the guards before them.
 
 use super::{Body, Judge, Reach, Runbook, Step};
-use crate::action::Effect;
-use crate::action::check::Observes;
-use crate::action::guard::Guard;
+use refloat_action::Effect;
+use refloat_action::check::Observes;
+use refloat_action::guard::Guard;
 
 impl Step {
     /// Whether it is an action that may change a host.

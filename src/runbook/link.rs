@@ -3,10 +3,10 @@
 
 use std::sync::Arc;
 
-use crate::base::diag::Diagnostics;
-use crate::base::span::{SourceId, Sources};
-use crate::inventory::Selector;
-use crate::text::Sp;
+use refloat_base::diag::Diagnostics;
+use refloat_base::span::{SourceId, Sources};
+use refloat_inventory::Selector;
+use refloat_text::Sp;
 
 use super::include::FindPart;
 use super::model::{Body, Runbook, Step};

@@ -2,7 +2,7 @@
 
 use std::str::FromStr;
 
-use crate::transport::{LogCommand, LogCommandError, LogSource};
+use refloat_transport::{LogCommand, LogCommandError, LogSource};
 
 /// A log, as an author names it.
 #[derive(Clone, Debug, PartialEq, Eq)]

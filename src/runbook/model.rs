@@ -7,13 +7,13 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::action::guard::Guard;
-use crate::action::probe::{Parse, Probe};
-use crate::action::{Action, ControllerAction, Effect};
-use crate::base::span::{SourceId, Span};
-use crate::inventory::Selector;
-use crate::template::{Data, Expr, Plain, Text};
-use crate::text::{Amount, Sp, Tree};
+use refloat_action::guard::Guard;
+use refloat_action::probe::{Parse, Probe};
+use refloat_action::{Action, ControllerAction, Effect};
+use refloat_base::span::{SourceId, Span};
+use refloat_inventory::Selector;
+use refloat_template::{Data, Expr, Plain, Text};
+use refloat_text::{Amount, Sp, Tree};
 
 use super::applies_to::AppliesTo;
 use super::diagnose::Proposal;

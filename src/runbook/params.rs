@@ -9,11 +9,11 @@ use serde::Deserialize;
 
 use super::log::{LogError, LogName};
 use super::secret::SecretFrom;
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::span::{SourceId, Span};
-use crate::inventory::{Selector, looks_secret};
-use crate::template::{AnyText, Data, Value};
-use crate::text::{self, Dur, Node, ScalarError, Size, Sp, Tree};
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::span::{SourceId, Span};
+use refloat_inventory::{Selector, looks_secret};
+use refloat_template::{AnyText, Data, Value};
+use refloat_text::{self as text, Dur, Node, ScalarError, Size, Sp, Tree};
 
 /// Why a value does not fit its param or var.
 #[derive(Debug, thiserror::Error)]
@@ -209,7 +209,7 @@ pub(super) struct Fields {
     /// Whether it may be missing; it is null then.
     optional: Option<Sp<bool>>,
     /// The allowed hosts.
-    #[schemars(with = "Option<crate::inventory::Selector>")]
+    #[schemars(with = "Option<refloat_inventory::Selector>")]
     of: Option<Tree>,
     /// An environment variable with the value.
     env: Option<String>,
@@ -223,7 +223,7 @@ pub(super) struct Fields {
 
 fn limits(fields: &Fields, diags: &Diagnostics) -> Limits {
     let pattern = fields.pattern.as_ref().and_then(|text| {
-        let regex = crate::template::pattern(&format!("^(?:{})$", text.value));
+        let regex = refloat_template::pattern(&format!("^(?:{})$", text.value));
         regex.map_err(|why| diags.error("bad-regex", text.span, why.to_string())).ok()
     });
     let optional = fields.optional.is_some_and(|optional| optional.value);

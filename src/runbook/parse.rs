@@ -7,12 +7,12 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::nearest::suggest;
-use crate::base::span::{SourceId, Sources, Span};
-use crate::inventory::Selector;
-use crate::template::{Expr, Plain, Text};
-use crate::text::{self, Dur, Node, OneOrMany, Sp, Tree};
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::nearest::suggest;
+use refloat_base::span::{SourceId, Sources, Span};
+use refloat_inventory::Selector;
+use refloat_template::{Expr, Plain, Text};
+use refloat_text::{self as text, Dur, Node, OneOrMany, Sp, Tree};
 
 use super::include::{self, FindPart};
 use super::model::{Broken, OnFailure, Risk, Runbook, Target};

@@ -4,11 +4,11 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::action::guard::Amount;
-use crate::base::diag::Diagnostics;
-use crate::inventory::Selector;
-use crate::template::{AnyText, Expr};
-use crate::text::{self, Amount as Quantity, Node, OneOrMany, Sp, Tree};
+use refloat_action::guard::Amount;
+use refloat_base::diag::Diagnostics;
+use refloat_inventory::Selector;
+use refloat_template::{AnyText, Expr};
+use refloat_text::{self as text, Amount as Quantity, Node, OneOrMany, Sp, Tree};
 
 /// One entry of a `pick`.
 #[derive(Clone, Debug)]
@@ -47,7 +47,7 @@ impl Ranking {
 #[schemars(rename = "pick-one", deny_unknown_fields)]
 pub(super) struct Fields {
     /// The hosts to choose from.
-    #[schemars(with = "crate::inventory::Selector")]
+    #[schemars(with = "refloat_inventory::Selector")]
     from: Tree,
     /// Only hosts that are reachable (`true`) or unreachable (`false`).
     reachable: Option<bool>,

@@ -5,9 +5,9 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::action::guard::Guard;
-use crate::base::diag::Diagnostics;
-use crate::text::{self, Dur, Sp, Tree};
+use refloat_action::guard::Guard;
+use refloat_base::diag::Diagnostics;
+use refloat_text::{self as text, Dur, Sp, Tree};
 
 use super::rolling::at_least_one;
 
@@ -30,7 +30,7 @@ pub struct Repeat {
 #[schemars(rename = "repeat", deny_unknown_fields)]
 pub(super) struct Fields {
     /// The guards to check after each round. A host for which they hold is done.
-    #[schemars(with = "crate::action::schema::Guards")]
+    #[schemars(with = "refloat_action::schema::Guards")]
     until: Tree,
     /// The most rounds; after them, the step fails.
     at_most: Sp<u32>,

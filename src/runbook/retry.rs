@@ -5,8 +5,8 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::base::diag::Diagnostics;
-use crate::text::{self, Amount, Dur, Sp};
+use refloat_base::diag::Diagnostics;
+use refloat_text::{self as text, Amount, Dur, Sp};
 
 /// The first pause between two attempts when `delay` is not written.
 const DEFAULT_DELAY: Duration = Duration::from_secs(1);

@@ -5,8 +5,8 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::base::diag::Diagnostics;
-use crate::text::{self, Amount, Dur, Node, Sp, Tree};
+use refloat_base::diag::Diagnostics;
+use refloat_text::{self as text, Amount, Dur, Node, Sp, Tree};
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Rolling {
@@ -23,7 +23,7 @@ pub struct Rolling {
 #[schemars(rename = "rolling", deny_unknown_fields)]
 pub(super) struct RollingFields {
     /// The sizes of the batches; the last one repeats.
-    #[schemars(with = "crate::text::OneOrMany<Amount>")]
+    #[schemars(with = "refloat_text::OneOrMany<Amount>")]
     batches: Tree,
     /// The pause between two batches.
     pause: Option<Dur>,

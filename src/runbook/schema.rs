@@ -6,8 +6,8 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde_json::{Value, json};
 
 use super::{ValueType, flow, gate, pick, rolling, step, uses, wait, watch};
-use crate::action::{inspect, registry, schema as actions};
-use crate::text::schema::{self, forms};
+use refloat_action::{inspect, registry, schema as actions};
+use refloat_text::schema::{self, forms};
 
 /// One thing that a step can do, for people.
 #[derive(Clone, Debug)]
@@ -166,7 +166,7 @@ forms! {
         "then": {
             "properties": {
                 "include": { "type": "string", "description": "A part, whose steps take this place." },
-                "hosts": schema::described(g.subschema_for::<crate::inventory::Selector>(), "For steps without hosts."),
+                "hosts": schema::described(g.subschema_for::<refloat_inventory::Selector>(), "For steps without hosts."),
                 "stage": { "type": "string", "description": "The stage that begins with the first step of the part." },
             },
             "additionalProperties": false,
@@ -183,7 +183,7 @@ forms! {
     };
     /// The sizes of batches, or a map with more settings.
     RollingForm, "rolling-form" => |g| json_schema!({ "anyOf": [
-        g.subschema_for::<crate::text::OneOrMany<crate::text::Amount>>(),
+        g.subschema_for::<refloat_text::OneOrMany<refloat_text::Amount>>(),
         g.subschema_for::<rolling::RollingFields>(),
     ] });
     /// A list, or an expression in braces that gives one.
@@ -192,7 +192,7 @@ forms! {
         { "type": "string", "pattern": "\\{\\{" },
     ] });
     /// A list, or an expression that gives one.
-    ItemsForm, "items" => |g| json_schema!({ "anyOf": [{ "type": "array" }, g.subschema_for::<crate::template::Expr>()] });
+    ItemsForm, "items" => |g| json_schema!({ "anyOf": [{ "type": "array" }, g.subschema_for::<refloat_template::Expr>()] });
     /// `true` for root, or the name of a user.
     SudoForm, "sudo" => |_| json_schema!({ "type": ["boolean", "string"], "examples": [true, "postgres"] });
     /// How to undo a step: `auto`, `again`, `none`, or a list of actions. In a list, `auto` undoes what the step did.

@@ -2,8 +2,8 @@
 
 use serde::Deserialize;
 
-use crate::base::diag::Diagnostics;
-use crate::text::{self, Node, OneOrMany, Sp, Tree};
+use refloat_base::diag::Diagnostics;
+use refloat_text::{self as text, Node, OneOrMany, Sp, Tree};
 
 use super::params::ValueType;
 

@@ -8,10 +8,10 @@ use schemars::{JsonSchema as _, SchemaGenerator};
 use serde_json::{Value as Json, json};
 
 use super::slips::DATA;
-use crate::base::diag::Diagnostics;
-use crate::base::span::Span;
-use crate::template::{AnyText, Base, Plain, Read, ReadError, RefBase, Scope, Text, Value};
-use crate::text::{self, Amount, Node, Sp, Tree};
+use refloat_base::diag::Diagnostics;
+use refloat_base::span::Span;
+use refloat_template::{AnyText, Base, Plain, Read, ReadError, RefBase, Scope, Text, Value};
+use refloat_text::{self as text, Amount, Node, Sp, Tree};
 
 /// The values of params that are known.
 pub type Values = IndexMap<String, Value>;

@@ -1,7 +1,7 @@
 //! Reports an action written as one word where it needs a map, such as `service: web`. The error shows a full example.
 
-use crate::base::diag::Diagnostic;
-use crate::text::{Dur, Tree};
+use refloat_base::diag::Diagnostic;
+use refloat_text::{Dur, Tree};
 
 use super::schema;
 
@@ -31,9 +31,9 @@ fn example(key: &str) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use crate::base::diag::Diagnostics;
-    use crate::base::span::Sources;
-    use crate::runbook::parse;
+    use crate::parse;
+    use refloat_base::diag::Diagnostics;
+    use refloat_base::span::Sources;
 
     /// The errors of a runbook with this action, and what each suggests.
     fn findings(action: &str) -> Vec<(String, Option<String>)> {
@@ -47,7 +47,7 @@ mod tests {
     #[test]
     fn every_action_that_is_a_map_shows_one() {
         let mut shown = Vec::new();
-        for about in crate::runbook::bodies() {
+        for about in crate::bodies() {
             let Some(example) = super::example(about.key).filter(|_| !["manual", "watch"].contains(&about.key)) else {
                 continue;
             };

@@ -1,8 +1,8 @@
 //! Finds valid YAML that checks less than its author meant: a condition without a value, or a string cut short by `#`.
 
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::span::{Sources, Span};
-use crate::text::{Node, Sp, Tree};
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::span::{Sources, Span};
+use refloat_text::{Node, Sp, Tree};
 
 /// Keys that limit or check a step. Without a value they would be like no key at all.
 const LIMITS: &str = "approvers at_least at_most backed_up command cwd disk done_when exactly expect for_each from groups \

@@ -7,15 +7,15 @@ use indexmap::{IndexMap, IndexSet};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::action::guard::Guard;
-use crate::action::inspect::Inspect;
-use crate::action::probe::{Parse, Probe};
-use crate::action::registry::{self, Leaf};
-use crate::base::diag::Diagnostics;
-use crate::base::span::Span;
-use crate::inventory::Selector;
-use crate::template::{Expr, Plain, Text};
-use crate::text::{self, Dur, Node, OneOrMany, Sp, Tree};
+use refloat_action::guard::Guard;
+use refloat_action::inspect::Inspect;
+use refloat_action::probe::{Parse, Probe};
+use refloat_action::registry::{self, Leaf};
+use refloat_base::diag::Diagnostics;
+use refloat_base::span::Span;
+use refloat_inventory::Selector;
+use refloat_template::{Expr, Plain, Text};
+use refloat_text::{self as text, Dur, Node, OneOrMany, Sp, Tree};
 
 use super::model::{Body, Broken, Flow, Judge, OnFailure, Reach, Step, Use};
 use super::{Gate, Pick, Surroundings, Wait, Watch, allowed_fields, default_hosts, flow, inspect, short_form};
@@ -42,7 +42,7 @@ pub(super) struct Fields {
     /// Conditions; the step is skipped unless all are true.
     when: Option<OneOrMany<Expr>>,
     /// Guards that hold once the step is done: if they hold before, it is skipped; after it, they must hold.
-    #[schemars(with = "Option<crate::action::schema::Guards>")]
+    #[schemars(with = "Option<refloat_action::schema::Guards>")]
     done_when: Option<Tree>,
     /// Earlier `symptom` and `require` steps to check again directly before this one.
     still: Option<OneOrMany<Sp<String>>>,
@@ -61,7 +61,7 @@ pub(super) struct Fields {
     /// The longest wait for a host whose connection is lost, or for a started service that has ended.
     give_up_after: Option<Dur>,
     /// How to parse the output of `run` or `http`.
-    #[schemars(with = "Option<crate::action::schema::ParseForm>")]
+    #[schemars(with = "Option<refloat_action::schema::ParseForm>")]
     parse: Option<Tree>,
     /// Named values of `result`, for later steps.
     #[serde(default)]
@@ -70,14 +70,14 @@ pub(super) struct Fields {
     #[schemars(with = "Option<super::watch::Fields>")]
     watch: Option<Tree>,
     /// Guards that must hold after the step.
-    #[schemars(with = "Option<crate::action::schema::Guards>")]
+    #[schemars(with = "Option<refloat_action::schema::Guards>")]
     verify: Option<Tree>,
     /// Guards that hold once the step cannot be undone any more. They are checked before an undo, on the hosts where the
     /// step has started. If they hold or are unknown, nothing is undone.
-    #[schemars(with = "Option<crate::action::schema::Guards>")]
+    #[schemars(with = "Option<refloat_action::schema::Guards>")]
     no_return: Option<Tree>,
     /// Guards that hold on a host where this step has kept a copy of the data. A run that follows a way of `quorum` needs them.
-    #[schemars(with = "Option<crate::action::schema::Guards>")]
+    #[schemars(with = "Option<refloat_action::schema::Guards>")]
     backed_up: Option<Tree>,
     /// How to undo the step: `auto`, `again`, `none`, or a list of actions. In a list, `auto` undoes what the step did.
     #[schemars(with = "Option<super::schema::UndoForm>")]

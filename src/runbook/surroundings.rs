@@ -5,10 +5,10 @@ use std::time::Duration;
 use indexmap::IndexMap;
 use serde::Deserialize;
 
-use crate::base::diag::Diagnostics;
-use crate::base::span::Span;
-use crate::template::{AnyText, Plain, Text};
-use crate::text::{self, Dur, Node, Scalar, Sp, Tree};
+use refloat_base::diag::Diagnostics;
+use refloat_base::span::Span;
+use refloat_template::{AnyText, Plain, Text};
+use refloat_text::{self as text, Dur, Node, Scalar, Sp, Tree};
 
 const DEFAULT_TIMEOUT: Duration = Duration::from_mins(5);
 const DEFAULT_GIVE_UP: Duration = Duration::from_secs(30);
@@ -85,7 +85,7 @@ impl Sudo {
 
     fn of(user: Text<Plain>, diags: &Diagnostics) -> Self {
         let Sp { value, span } = user.source();
-        if user.is_literal() && !crate::base::privilege::is_user(value) {
+        if user.is_literal() && !refloat_base::privilege::is_user(value) {
             diags.error("wrong-value", *span, format!("expected a user name, found `{value}`"));
         }
         Self::User(user)

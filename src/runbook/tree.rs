@@ -4,11 +4,11 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use super::{Body, Pick, Runbook, Setting, Step, Use};
-use crate::action::guard::Guard;
-use crate::action::probe::Probe;
-use crate::action::transfer::Transfer;
-use crate::inventory::Selector;
-use crate::template::{Plain, Text};
+use refloat_action::guard::Guard;
+use refloat_action::probe::Probe;
+use refloat_action::transfer::Transfer;
+use refloat_inventory::Selector;
+use refloat_template::{Plain, Text};
 
 impl Step {
     /// The file that its action reads and writes elsewhere, if it does.
@@ -35,7 +35,7 @@ impl Step {
     }
 
     /// Adds itself and the steps inside of it. `parts`: those of the runbooks that it uses too.
-    pub(crate) fn walk<'a>(&'a self, parts: bool, all: &mut Vec<&'a Self>) {
+    pub fn walk<'a>(&'a self, parts: bool, all: &mut Vec<&'a Self>) {
         all.push(self);
         let members = if parts || matches!(self.body, Body::Group(_)) { self.members() } else { &[] };
         members.iter().chain(&self.flow.always).for_each(|step| step.walk(parts, all));

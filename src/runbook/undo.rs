@@ -2,10 +2,10 @@
 
 use indexmap::IndexMap;
 
-use crate::action::Effect;
-use crate::base::diag::Diagnostics;
-use crate::base::nearest::suggest;
-use crate::text::{Node, Sp, Tree};
+use refloat_action::Effect;
+use refloat_base::diag::Diagnostics;
+use refloat_base::nearest::suggest;
+use refloat_text::{Node, Sp, Tree};
 
 use super::model::{Body, Flow, Step, Undo, UndoEntry};
 use super::step::{Decoder, Outer, is_body};

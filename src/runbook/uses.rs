@@ -4,9 +4,9 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::base::diag::Diagnostics;
-use crate::template::Data;
-use crate::text::{self, Sp, Tree};
+use refloat_base::diag::Diagnostics;
+use refloat_template::Data;
+use refloat_text::{self as text, Sp, Tree};
 
 use super::model::{Argument, Use};
 

@@ -5,9 +5,9 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::action::guard::Guard;
-use crate::base::diag::Diagnostics;
-use crate::text::{self, Dur, Sp, Tree};
+use refloat_action::guard::Guard;
+use refloat_base::diag::Diagnostics;
+use refloat_text::{self as text, Dur, Sp, Tree};
 
 /// Default for `every`.
 const DEFAULT_EVERY: Duration = Duration::from_millis(500);
@@ -30,7 +30,7 @@ pub struct Wait {
 #[schemars(rename = "wait", deny_unknown_fields)]
 pub(super) struct Fields {
     /// The guards to wait for.
-    #[schemars(with = "crate::action::schema::Guards")]
+    #[schemars(with = "refloat_action::schema::Guards")]
     until: Tree,
     /// The time limit; after it, the step fails.
     within: Option<Sp<Dur>>,

@@ -5,12 +5,12 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::action::guard::{Amount, Guard};
-use crate::base::diag::Diagnostics;
-use crate::base::span::Span;
-use crate::inventory::Selector;
-use crate::template::{AnyText, Plain, Regex, Text};
-use crate::text::{self, Amount as Quantity, Dur, Sp, Tree};
+use refloat_action::guard::{Amount, Guard};
+use refloat_base::diag::Diagnostics;
+use refloat_base::span::Span;
+use refloat_inventory::Selector;
+use refloat_template::{AnyText, Plain, Regex, Text};
+use refloat_text::{self as text, Amount as Quantity, Dur, Sp, Tree};
 
 use super::log::LogName;
 use super::wait::{self, Wait};
@@ -76,7 +76,7 @@ pub(super) struct Fields {
     settle: Option<Sp<Dur>>,
     /// Guards that decide instead of the lines: the watch passes once they have held for `settle`. Missing lines of
     /// `expect` are then only reported; a line of `never` still fails the step.
-    #[schemars(with = "Option<crate::action::schema::Guards>")]
+    #[schemars(with = "Option<refloat_action::schema::Guards>")]
     until: Option<Tree>,
     /// Lines that must appear.
     #[serde(default)]

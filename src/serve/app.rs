@@ -9,10 +9,10 @@ use super::channels::Channels;
 use super::folder::Folder;
 use super::jobs::Jobs;
 use super::reload::LiveSettings;
-use crate::base::sync::Mutex;
-use crate::journal::Journal;
-use crate::project::Applicable;
-use crate::report::space::Shortage;
+use refloat_base::sync::Mutex;
+use refloat_journal::Journal;
+use refloat_project::Applicable;
+use refloat_report::space::Shortage;
 
 /// One server. Its methods are in [`super::team`].
 pub struct App {

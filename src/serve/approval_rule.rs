@@ -5,9 +5,9 @@ use serde::{Deserialize, Serialize};
 
 use super::access::settings::Names;
 use super::caller::area;
-use crate::base::diag::Diagnostics;
-use crate::runbook::{Body, Runbook};
-use crate::text::Sp;
+use refloat_base::diag::Diagnostics;
+use refloat_runbook::{Body, Runbook};
+use refloat_text::Sp;
 
 /// Makes runs wait for other people: at each confirmation, and at the latest before the first change.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]

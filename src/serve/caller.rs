@@ -5,7 +5,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::problem::Problem;
-pub use crate::base::health::area;
+pub use refloat_base::health::area;
 
 /// A set of permissions. Every role includes `view`, and `run` includes `check`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]

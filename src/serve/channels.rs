@@ -6,12 +6,12 @@ use std::sync::Arc;
 
 use super::release::ReleaseLink;
 use super::reload::LiveSettings;
-use crate::base::diag::Diagnostics;
-use crate::base::span::Sources;
-use crate::base::sync::Mutex;
-use crate::journal::{Journal, JournalError};
-use crate::notify::{Config, Context, Notifier, Settings, Warning};
-use crate::project;
+use refloat_base::diag::Diagnostics;
+use refloat_base::span::Sources;
+use refloat_base::sync::Mutex;
+use refloat_journal::{Journal, JournalError};
+use refloat_notify::{Config, Context, Notifier, Settings, Warning};
+use refloat_project as project;
 
 pub struct Channels {
     settings: Arc<LiveSettings>,

@@ -7,14 +7,14 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use crate::base::clock::{Clock as _, SystemClock};
-use crate::base::diag::{Diagnostics, Severity};
-use crate::base::digest::Digest;
-use crate::base::health::area;
-use crate::base::span::Sources;
-use crate::project::{self, FileKind, Listed};
-use crate::runbook::Risk;
-use crate::text::{self, built_in};
+use refloat_base::clock::{Clock as _, SystemClock};
+use refloat_base::diag::{Diagnostics, Severity};
+use refloat_base::digest::Digest;
+use refloat_base::health::area;
+use refloat_base::span::Sources;
+use refloat_project::{self as project, FileKind, Listed};
+use refloat_runbook::Risk;
+use refloat_text::{self as text, built_in};
 
 /// A runbook is reread after this time anyway: a new template may have replaced a built-in one.
 const TRUSTED: Duration = Duration::from_mins(1);
@@ -68,7 +68,7 @@ impl Entry {
 
     /// Its drill, if there is one.
     pub fn drill_file(&self) -> Option<PathBuf> {
-        crate::project::companion(&self.file, "drill.yaml")
+        refloat_project::companion(&self.file, "drill.yaml")
     }
 }
 

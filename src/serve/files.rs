@@ -7,7 +7,7 @@ use axum::response::{IntoResponse as _, Response};
 use super::app::App;
 use super::caller::Caller;
 use super::problem::Problem;
-use crate::report::LogFilter;
+use refloat_report::LogFilter;
 
 pub const TEXT: &str = "text/plain";
 pub const BYTES: &str = "application/octet-stream";

@@ -11,9 +11,9 @@ use super::entries::Shelf;
 pub use super::entries::{Entry, entries};
 use super::problem::Problem;
 use super::release::ReleaseLink;
-use crate::base::health::area;
-use crate::base::sync::Mutex;
-use crate::journal::{Journal, JournalError};
+use refloat_base::health::area;
+use refloat_base::sync::Mutex;
+use refloat_journal::{Journal, JournalError};
 
 /// The document kind of the names of inventories, by their sources. The project follows.
 pub(super) const INVENTORY_NAME: &str = "inventory name ";

@@ -7,13 +7,13 @@ use jiff::Timestamp;
 
 use super::folder::{Entry, Folder, blocking};
 use super::problem::Problem;
-use crate::base::digest::Digest;
-use crate::base::health::Health;
-use crate::controller;
-use crate::journal::Journal;
-use crate::project;
-use crate::report::readiness::{self, Revision};
-use crate::view::{Mark, Readiness, ReadinessRow, diagnoses};
+use refloat_base::digest::Digest;
+use refloat_base::health::Health;
+use refloat_controller as controller;
+use refloat_journal::Journal;
+use refloat_project as project;
+use refloat_report::readiness::{self, Revision};
+use refloat_view::{Mark, Readiness, ReadinessRow, diagnoses};
 
 /// A runbook on an inventory.
 pub struct LastCheck {

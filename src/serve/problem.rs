@@ -2,7 +2,7 @@
 
 use axum::http::StatusCode;
 
-use crate::journal::JournalError;
+use refloat_journal::JournalError;
 
 /// An HTTP status with a message for the user.
 #[derive(Clone, Debug, thiserror::Error)]

@@ -6,7 +6,7 @@
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
-use crate::text::built_in;
+use refloat_text::built_in;
 
 /// The link that is found without being named.
 const USUAL: &str = "current";

@@ -11,10 +11,10 @@ use tokio::time::{Instant, timeout};
 use super::access::{Logins, SiteError};
 use super::folder::blocking;
 use super::settings::Settings;
-use crate::base::diag::{Diagnostic, Diagnostics, Severity};
-use crate::base::span::Sources;
-use crate::base::sync::Mutex;
-use crate::text;
+use refloat_base::diag::{Diagnostic, Diagnostics, Severity};
+use refloat_base::span::Sources;
+use refloat_base::sync::Mutex;
+use refloat_text as text;
 
 /// The keys whose changes count at once. The others need a restart.
 const RELOADED: [&str; 11] = [

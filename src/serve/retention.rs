@@ -5,11 +5,11 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::base::clock::{Timestamp, millis};
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::event::Mode;
-use crate::journal::{Filter, Journal, JournalError};
-use crate::text::{Age, Dur, Sp};
+use refloat_base::clock::{Timestamp, millis};
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_event::Mode;
+use refloat_journal::{Filter, Journal, JournalError};
+use refloat_text::{Age, Dur, Sp};
 
 /// The prefix of the document kinds of acts; the month follows. Their keys begin with their time in milliseconds.
 const ACTS: &str = "acts ";

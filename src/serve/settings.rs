@@ -15,12 +15,12 @@ use super::jobs::JobSettings;
 use super::jobs::schedule::ScheduleSettings;
 use super::retention::Retention;
 use super::watch::WatchSettings;
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::digest::Digest;
-use crate::base::span::Sources;
-use crate::notify;
-use crate::project;
-use crate::text::{self, Node, OneOrMany, Sp, Tree, schema};
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::digest::Digest;
+use refloat_base::span::Sources;
+use refloat_notify as notify;
+use refloat_project as project;
+use refloat_text::{self as text, Node, OneOrMany, Sp, Tree, schema};
 
 /// The settings of `refloat serve`. Runbooks and inventories are looked for in the working folder.
 #[derive(Debug, Default, Deserialize, JsonSchema)]

@@ -8,12 +8,12 @@ use tokio::time::{sleep, timeout};
 use super::app::App;
 use super::jobs;
 use super::retention::{self, Retention};
-use crate::base::clock::{Clock as _, SystemClock};
-use crate::controller;
-use crate::journal::prune::Pruning;
-use crate::journal::{Filter, Journal, JournalError};
-use crate::notify;
-use crate::report::space::{Shortage, Thresholds};
+use refloat_base::clock::{Clock as _, SystemClock};
+use refloat_controller as controller;
+use refloat_journal::prune::Pruning;
+use refloat_journal::{Filter, Journal, JournalError};
+use refloat_notify as notify;
+use refloat_report::space::{Shortage, Thresholds};
 
 const PRUNE_EVERY: Duration = Duration::from_hours(1);
 const MEASURE_EVERY: Duration = Duration::from_secs(15);

@@ -5,10 +5,10 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::base::clock::Timestamp;
-use crate::base::diag::Diagnostics;
-use crate::report::readiness::MAX_AGE;
-use crate::text::{Dur, Sp};
+use refloat_base::clock::Timestamp;
+use refloat_base::diag::Diagnostics;
+use refloat_report::readiness::MAX_AGE;
+use refloat_text::{Dur, Sp};
 
 /// The time that the job of a diagnosis has to bring a reading. It may wait behind rehearsals.
 const HEAD_START: Duration = Duration::from_secs(15);

@@ -7,11 +7,11 @@ use serde_json::json;
 use super::host::{Answer, Host, NoAnswer, Printed, Script, ask_if};
 use super::words::mentions;
 use super::{tls, trouble};
-use crate::facts::LogState;
-use crate::facts::certificate::Certificate;
-use crate::facts::last_exit::LastExit;
-use crate::facts::volume::Volume;
-use crate::quorum::{Reading, State};
+use refloat_facts::LogState;
+use refloat_facts::certificate::Certificate;
+use refloat_facts::last_exit::LastExit;
+use refloat_facts::volume::Volume;
+use refloat_quorum::{Reading, State};
 
 /// A process of less than this age may be between two crashes.
 const YOUNG_SECONDS: u64 = 10;

@@ -2,8 +2,8 @@
 
 use super::host::{Answer, Response};
 use super::words::{Messages, mentions};
-use crate::base::words::{names, shorten};
-use crate::facts::last_exit::LastExit;
+use refloat_base::words::{names, shorten};
+use refloat_facts::last_exit::LastExit;
 
 /// Errors that follow from any outage, and explain none. In lower case.
 const SYMPTOMS: &str = "no cluster leader|no leader|election timeout|heartbeat timeout|dial tcp|failed to contact|\

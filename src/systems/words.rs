@@ -5,7 +5,7 @@ use std::net::IpAddr;
 use indexmap::IndexMap;
 use serde::Serialize;
 
-use crate::base::words::shorten;
+use refloat_base::words::shorten;
 
 /// `HOST:PORT`, with brackets around an IPv6 address.
 pub fn place(host: &str, port: &str) -> String {

@@ -8,7 +8,7 @@ use super::error::{EvalError, EvalErrorKind};
 use super::scope::Scope;
 use super::text::{AnyText, Text};
 use super::value::Value;
-use crate::text::{Node, Scalar, Sp, Tree, yaml};
+use refloat_text::{Node, Scalar, Sp, Tree, yaml};
 
 /// A value of the file, with its texts not yet rendered.
 #[derive(Clone, Debug)]
@@ -139,9 +139,9 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::base::diag::Diagnostics;
-    use crate::base::span::SourceId;
-    use crate::text::parse;
+    use refloat_base::diag::Diagnostics;
+    use refloat_base::span::SourceId;
+    use refloat_text::parse;
 
     fn read(text: &str) -> Value {
         let diags = Diagnostics::new();

@@ -8,7 +8,7 @@ use super::dur_text::DurText;
 use super::expr::Expr;
 use super::text::Text;
 use super::value::Value;
-use crate::text::{Sp, Tree};
+use refloat_text::{Sp, Tree};
 
 impl<'de, C: InContext> Deserialize<'de> for Text<C> {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
@@ -45,11 +45,11 @@ fn scalar<'de, D: Deserializer<'de>>(deserializer: D) -> Result<(Sp<String>, Val
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::diag::Diagnostics;
-    use crate::base::span::SourceId;
-    use crate::template::context::Shell;
-    use crate::template::text::AnyText;
-    use crate::text::{Dur, decode, parse};
+    use crate::context::Shell;
+    use crate::text::AnyText;
+    use refloat_base::diag::Diagnostics;
+    use refloat_base::span::SourceId;
+    use refloat_text::{Dur, decode, parse};
 
     #[derive(Debug, Deserialize)]
     struct Model {

@@ -7,7 +7,7 @@ use super::reference::Reference;
 use super::scope::Scope;
 use super::text::{AnyText, Text};
 use super::value::Value;
-use crate::text::{Dur, Sp};
+use refloat_text::{Dur, Sp};
 
 /// A duration, or a text that becomes one.
 #[derive(Clone, Debug)]
@@ -82,8 +82,8 @@ impl AnyText for DurText {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::span::Span;
-    use crate::template::scope::{Base, Read, ReadError};
+    use crate::scope::{Base, Read, ReadError};
+    use refloat_base::span::Span;
 
     struct Params;
 

@@ -14,8 +14,8 @@ use super::reference::Reference;
 use super::scope::Scope;
 use super::text::AnyText;
 use super::value::Value;
-use crate::base::memo::Memo;
-use crate::text::{Sp, Tree};
+use refloat_base::memo::Memo;
+use refloat_text::{Sp, Tree};
 
 static COMPILED: LazyLock<Memo<String, CompiledExpr>> = LazyLock::new(|| Memo::new(8192));
 
@@ -152,7 +152,7 @@ impl AnyText for Expr {
 
 impl From<&str> for Expr {
     fn from(source: &str) -> Self {
-        Self::new(Sp::new(source.to_owned(), crate::base::span::Span::default()))
+        Self::new(Sp::new(source.to_owned(), refloat_base::span::Span::default()))
     }
 }
 

@@ -9,8 +9,8 @@ use super::eval::Evaluator;
 use super::helpers::{INDEX, LIST, MAYBE, is_empty};
 use super::scope::Scope;
 use super::value::Value;
-use crate::base::secret::MASK;
-use crate::base::words::shorten;
+use refloat_base::secret::MASK;
+use refloat_base::words::shorten;
 
 /// The longest value that is shown, in characters.
 const LONGEST: usize = 80;
@@ -407,7 +407,7 @@ fn joined(all: &[Finding], word: &str) -> Finding {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::template::{Base, Expr, Read, ReadError};
+    use crate::{Base, Expr, Read, ReadError};
 
     /// The fields of a map.
     struct Fields(Value);

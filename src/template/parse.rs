@@ -11,7 +11,7 @@ use super::reference::{RefBase, Reference};
 use super::term::{Term, usage};
 use super::token::{Token, TokenKind, tokenize};
 use super::value::Value;
-use crate::text::{Dur, Size};
+use refloat_text::{Dur, Size};
 
 /// Parses expressions and collects what they read and what is wrong with them.
 pub(super) struct Parser<'a> {

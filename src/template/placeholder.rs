@@ -37,8 +37,8 @@ impl Placeholder<'_> {
             }
             spaced.push(c);
         }
-        let slug = crate::text::slug(&spaced);
-        let name = slug.strip_prefix("your-").filter(|rest| crate::text::is_kebab(rest)).unwrap_or(&slug);
+        let slug = refloat_text::slug(&spaced);
+        let name = slug.strip_prefix("your-").filter(|rest| refloat_text::is_kebab(rest)).unwrap_or(&slug);
         let name = name.strip_suffix("-here").unwrap_or(name);
         if name.is_empty() { "value".to_owned() } else { name.replace('-', "_") }
     }

@@ -3,8 +3,8 @@
 
 use std::ops::Range;
 
-use crate::base::diag::{Diagnostic, Severity};
-use crate::base::span::Span;
+use refloat_base::diag::{Diagnostic, Severity};
+use refloat_base::span::Span;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Problem {

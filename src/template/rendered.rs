@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use super::error::{EvalError, EvalErrorKind};
 use super::unknown_reason::UnknownReason;
-use crate::base::secret::MASK;
+use refloat_base::secret::MASK;
 
 /// A place in a rendered text whose value is not known.
 #[derive(Clone, Debug, PartialEq, Eq)]

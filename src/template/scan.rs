@@ -6,7 +6,7 @@ use std::ops::Range;
 use super::ast::BlockKind;
 use super::limits::MAX_DEPTH;
 use super::problem::Problem;
-use crate::base::nearest::nearest;
+use refloat_base::nearest::nearest;
 
 /// One `{{ }}`.
 #[derive(Clone, Debug)]

@@ -4,7 +4,7 @@ use super::context::InContext;
 use super::dur_text::DurText;
 use super::expr::Expr;
 use super::text::Text;
-use crate::text::schema::inline_schemas;
+use refloat_text::schema::inline_schemas;
 
 inline_schemas! {
     Text<C> where C: InContext, "text" => { "type": "string" };

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use super::value::Value;
-use crate::base::clock::{Clock as _, SystemClock, Timestamp};
-use crate::base::nearest::nearest;
+use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
+use refloat_base::nearest::nearest;
 
 /// The base of a path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

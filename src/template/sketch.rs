@@ -8,7 +8,7 @@ use super::lower::{Lowered, lower};
 use super::problem::Problem;
 use super::scope::Scope;
 use super::value::Value;
-use crate::base::memo::Memo;
+use refloat_base::memo::Memo;
 
 static LOWERED: LazyLock<Memo<String, Lowered>> = LazyLock::new(|| Memo::new(1024));
 

@@ -13,8 +13,8 @@ use super::reference::Reference;
 use super::rendered::Rendered;
 use super::scope::Scope;
 use super::value::Value;
-use crate::base::memo::Memo;
-use crate::text::Sp;
+use refloat_base::memo::Memo;
+use refloat_text::Sp;
 
 static COMPILED: LazyLock<Memo<(String, Context), Compiled>> = LazyLock::new(|| Memo::new(8192));
 
@@ -139,7 +139,7 @@ impl<C: InContext> AnyText for Text<C> {
 
 impl<C: InContext> From<&str> for Text<C> {
     fn from(source: &str) -> Self {
-        Self::new(Sp::new(source.to_owned(), crate::base::span::Span::default()))
+        Self::new(Sp::new(source.to_owned(), refloat_base::span::Span::default()))
     }
 }
 

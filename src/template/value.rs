@@ -7,8 +7,8 @@ use secrecy::{ExposeSecret as _, SecretString};
 
 use super::unknown_reason::UnknownReason;
 use super::version::Version;
-use crate::base::secret::MASK;
-use crate::text::{Literal, Node, Scalar, Tree};
+use refloat_base::secret::MASK;
+use refloat_text::{Literal, Node, Scalar, Tree};
 
 /// One value. Cheap to clone.
 #[derive(Clone, Debug)]

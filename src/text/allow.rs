@@ -1,10 +1,10 @@
 //! Parses comments that suppress a warning: `# refloat: allow(NAME) why`, at the end of a line or on the line before. A comment
 //! covers that line and the lines indented below it, so above `run: |` it covers the whole script.
 
-use crate::base::codes;
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::nearest::suggest;
-use crate::base::span::{SourceId, Span};
+use refloat_base::codes;
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::nearest::suggest;
+use refloat_base::span::{SourceId, Span};
 
 /// The prefix of an allowance.
 pub const ALLOW: &str = "refloat: allow(";

@@ -19,21 +19,10 @@ type Files = BTreeMap<PathBuf, &'static [u8]>;
 static FILES: OnceLock<Files> = OnceLock::new();
 static FROZEN_FILES: OnceLock<Files> = OnceLock::new();
 
-/// Takes the folders that the program holds.
-///
-/// # Panics
-/// If a built-in file was read before.
-pub fn install(runbooks: &'static Dir<'static>, templates: &'static Dir<'static>) {
-    let files = from_program(vec![(FOLDERS[0], runbooks), (FOLDERS[1], templates)]);
-    FILES.set(files).expect("no built-in file was read yet");
-}
-
-/// Takes the folder [`FROZEN`].
-///
-/// # Panics
-/// If a frozen file was read before.
-pub fn install_frozen(frozen: &'static Dir<'static>) {
-    FROZEN_FILES.set(from_program(vec![(FROZEN, frozen)])).expect("no frozen file was read yet");
+/// Takes the folders that the program holds. Only the first call counts.
+pub fn install(runbooks: &'static Dir<'static>, templates: &'static Dir<'static>, frozen: &'static Dir<'static>) {
+    FILES.get_or_init(|| from_program(vec![(FOLDERS[0], runbooks), (FOLDERS[1], templates)]));
+    FROZEN_FILES.get_or_init(|| from_program(vec![(FROZEN, frozen)]));
 }
 
 fn from_program(mut folders: Vec<(&str, &'static Dir<'static>)>) -> Files {
@@ -46,13 +35,14 @@ fn from_program(mut folders: Vec<(&str, &'static Dir<'static>)>) -> Files {
 }
 
 fn all() -> &'static Files {
-    FILES.get_or_init(|| from_checkout(&FOLDERS))
+    FILES.get_or_init(from_checkout)
 }
 
 /// Reads the folders from the disk, for tests that call the library without the program.
-fn from_checkout(folders: &[&str]) -> Files {
-    let checkout = PathBuf::from(std::env::var_os("CARGO_MANIFEST_DIR").unwrap_or_default());
-    let (mut files, mut paths) = (Files::new(), folders.iter().map(PathBuf::from).collect::<Vec<_>>());
+fn from_checkout() -> Files {
+    let package = PathBuf::from(std::env::var_os("CARGO_MANIFEST_DIR").unwrap_or_default());
+    let checkout = package.ancestors().find(|folder| folder.join("Cargo.lock").exists()).unwrap_or(&package);
+    let (mut files, mut paths) = (Files::new(), FOLDERS.map(PathBuf::from).to_vec());
     while let Some(path) = paths.pop() {
         let on_disk = checkout.join(&path);
         if let Ok(content) = fs::read(&on_disk) {
@@ -88,7 +78,7 @@ pub fn get(path: &Path) -> Option<&'static [u8]> {
             plain.push(part);
         }
     }
-    let files = if is_frozen(&plain) { FROZEN_FILES.get_or_init(|| from_checkout(&[FROZEN])) } else { all() };
+    let files = if is_frozen(&plain) { FROZEN_FILES.get()? } else { all() };
     files.get(&plain).copied()
 }
 

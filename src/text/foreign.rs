@@ -1,8 +1,8 @@
 //! Parses the YAML of other programs, in which slips are tolerated.
 
 use super::{Node, Scalar, Tree, parse};
-use crate::base::diag::{Diagnostics, Severity};
-use crate::base::span::SourceId;
+use refloat_base::diag::{Diagnostics, Severity};
+use refloat_base::span::SourceId;
 
 /// The first error in a text.
 #[derive(Debug, thiserror::Error)]

@@ -34,7 +34,7 @@ impl fmt::Display for Scalar {
 
 impl Literal {
     /// Keeps the source text, unless it is not a bare number or boolean (as after a tag): then the value is formatted again.
-    pub(crate) fn new(scalar: Scalar, written: &str) -> Self {
+    pub fn new(scalar: Scalar, written: &str) -> Self {
         let bare = |c: char| c.is_ascii_alphanumeric() || matches!(c, '.' | '+' | '-');
         if written.is_empty() || !written.chars().all(bare) {
             scalar.into()

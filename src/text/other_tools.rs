@@ -1,6 +1,6 @@
 //! One table of Ansible and GitHub Actions keys, with the refloat equivalent to suggest for each.
 
-use crate::base::nearest::nearest;
+use refloat_base::nearest::nearest;
 
 /// The suggested replacement for another tool's key.
 #[derive(Debug)]

@@ -17,9 +17,9 @@ use super::limits::{MAX_ALIASES, MAX_BYTES, MAX_DEPTH, MAX_MIB, MAX_NODES};
 use super::literal::{Literal, Scalar};
 use super::tree::{Node, Sp, Tree};
 use super::{pasted, syntax};
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::memo::Memo;
-use crate::base::span::{SourceId, Span};
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::memo::Memo;
+use refloat_base::span::{SourceId, Span};
 
 /// Bytes of stack for one parse.
 const STACK: usize = 16 * 1024 * 1024;

@@ -7,8 +7,8 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use crate::base::diag::Diagnostic;
-use crate::base::span::{SourceId, Span};
+use refloat_base::diag::Diagnostic;
+use refloat_base::span::{SourceId, Span};
 
 /// The name of a character that looks like a space or like nothing, and what it stands for.
 pub fn invisible(c: char) -> Option<(&'static str, &'static str)> {
@@ -140,8 +140,8 @@ fn lines(text: &str) -> impl Iterator<Item = (usize, &str)> {
 
 #[cfg(test)]
 mod tests {
-    use crate::base::diag::Diagnostics;
-    use crate::text::{parse, yaml11};
+    use crate::{parse, yaml11};
+    use refloat_base::diag::Diagnostics;
 
     use super::*;
 

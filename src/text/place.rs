@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use crate::base::span::Span;
+use refloat_base::span::Span;
 
 /// The source span of the bytes `range` of `value`. Falls back to `span`, the whole scalar, if the range cannot be located
 /// (folded texts, values from elsewhere).
@@ -142,9 +142,9 @@ fn once(raw: &str, part: &str) -> Option<Range<usize>> {
 
 #[cfg(test)]
 mod tests {
-    use crate::base::diag::Diagnostics;
-    use crate::base::span::SourceId;
-    use crate::text::{Node, parse};
+    use crate::{Node, parse};
+    use refloat_base::diag::Diagnostics;
+    use refloat_base::span::SourceId;
 
     /// The source text located for the nth occurrence of `part` in the value of `a`.
     #[track_caller]
@@ -200,7 +200,7 @@ mod tests {
 
     #[test]
     fn what_is_not_there_is_the_whole() {
-        let span = crate::base::span::Span::new(SourceId(0), 3..6);
+        let span = refloat_base::span::Span::new(SourceId(0), 3..6);
         assert_eq!(super::place("a: abc", span, "xyz", 0..1), span);
         assert_eq!(super::place("a: abc", span, "abc", 2..9), span);
         assert_eq!(super::place("", span, "abc", 0..1), span);

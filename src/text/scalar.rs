@@ -9,7 +9,7 @@ use std::time::Duration;
 use serde::de::{self, Deserialize, Deserializer, Visitor};
 
 use super::tree::Sp;
-use crate::base::diag::Diagnostic;
+use refloat_base::diag::Diagnostic;
 
 /// Why a word is not what was expected; complete enough to be a diagnostic's message.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -11,6 +11,7 @@ use super::shape::OneOrMany;
 use super::tree::{Sp, Tree};
 
 /// Types that stand for a key with several forms: a name, and how its schema is made.
+#[macro_export]
 macro_rules! forms {
     ($($(#[$doc:meta])* $name:ident, $word:literal => $make:expr;)*) => {$(
         $(#[$doc])*
@@ -29,7 +30,7 @@ macro_rules! forms {
         }
     )*};
 }
-pub(crate) use forms;
+pub use forms;
 
 /// Makes the schema of a whole text. Draft 7 is what editors know best.
 pub fn whole(make: impl FnOnce(&mut SchemaGenerator) -> Schema) -> Value {
@@ -112,6 +113,7 @@ impl<T: JsonSchema> JsonSchema for OneOrMany<T> {
     }
 }
 
+#[macro_export]
 macro_rules! inline_schemas {
     ($($type:ty $(where $param:ident $(: $bound:ident)?)?, $name:literal => $schema:tt;)*) => {$(
         impl$(<$param $(: $bound)?>)? schemars::JsonSchema for $type {
@@ -129,7 +131,7 @@ macro_rules! inline_schemas {
         }
     )*};
 }
-pub(crate) use inline_schemas;
+pub use inline_schemas;
 
 inline_schemas! {
     Tree, "value" => {};

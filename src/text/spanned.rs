@@ -9,7 +9,7 @@ use serde::de::{self, Deserialize, Deserializer, MapAccess, SeqAccess, Visitor};
 
 use super::literal::{Literal, Scalar};
 use super::tree::{Node, Sp, Tree};
-use crate::base::span::{SourceId, Span};
+use refloat_base::span::{SourceId, Span};
 
 /// The name by which our deserializer recognises the request for a value with its span.
 pub(super) const SP_NAME: &str = "$refloat::text::Sp";

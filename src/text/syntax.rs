@@ -7,8 +7,8 @@ use serde_yaml::granit_parser::{self as yaml, Event, Parser};
 use serde_yaml::{Error, Location};
 
 use super::limits::{MAX_ALIASES, MAX_DEPTH, MAX_FINDINGS, MAX_NODES};
-use crate::base::diag::Diagnostic;
-use crate::base::span::{SourceId, Span};
+use refloat_base::diag::Diagnostic;
+use refloat_base::span::{SourceId, Span};
 
 /// Signs that cannot begin a plain text.
 const SIGNS: [char; 8] = ['!', '&', '*', '[', '@', '%', '`', '{'];

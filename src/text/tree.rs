@@ -4,7 +4,7 @@ use std::ops::Deref;
 
 use super::literal::{Literal, Scalar};
 use super::other_tools::meant;
-use crate::base::span::Span;
+use refloat_base::span::Span;
 
 /// A value with its place. Model structs use it for every field that a diagnostic may point at.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]

@@ -12,8 +12,8 @@ use super::limits::{MAX_BYTES, MAX_DEPTH};
 use super::literal::{Literal, Scalar};
 use super::tree::{Node, Sp, Tree};
 use super::{pasted, syntax};
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::span::{SourceId, Span};
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::span::{SourceId, Span};
 
 /// The key of an encrypted value.
 pub const VAULT: &str = "__ansible_vault";

@@ -14,8 +14,8 @@ use super::frame::{Kept, Reader};
 use super::host_reader::{Answer, Command};
 use super::link::Bulk;
 use super::quote::word;
-use crate::base::task;
-use crate::base::{BoxFuture, crash, ids};
+use refloat_base::task;
+use refloat_base::{BoxFuture, crash, ids};
 
 const PRELUDE: &str = include_str!("assets/bulk.sh");
 

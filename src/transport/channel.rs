@@ -6,8 +6,8 @@ use tokio::io::{AsyncRead, AsyncWrite};
 
 use super::LinkError;
 use super::host_reader::Dialed;
-use crate::base::BoxFuture;
-use crate::base::privilege::Method;
+use refloat_base::BoxFuture;
+use refloat_base::privilege::Method;
 
 pub(super) struct Channel {
     pub input: Box<dyn AsyncWrite + Send + Unpin>,

@@ -17,7 +17,7 @@ use super::master::Master;
 use super::ssh::Options;
 use super::ssh_errors::{Retry, interpret, is_failed_login};
 use super::{HostAddr, LinkError, retry};
-use crate::base::BoxFuture;
+use refloat_base::BoxFuture;
 
 pub(super) struct Connections {
     first: Master,

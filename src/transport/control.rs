@@ -11,7 +11,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Stdio};
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use crate::base::process;
+use refloat_base::process;
 
 static MADE: AtomicU32 = AtomicU32::new(0);
 

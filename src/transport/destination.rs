@@ -7,8 +7,8 @@ use tokio::net::lookup_host;
 use tokio::time::timeout;
 
 use super::{Command, HostAddr, HostReader, Via};
-use crate::base::address::last_jump;
-use crate::base::process;
+use refloat_base::address::last_jump;
+use refloat_base::process;
 
 const SSH_TIMEOUT: Duration = Duration::from_secs(5);
 /// DNS may be part of the outage.

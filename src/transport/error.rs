@@ -6,8 +6,8 @@
 use std::fmt::Display;
 use std::time::Duration;
 
-use crate::base::privilege::Method;
-use crate::base::reason::{Code, Reason};
+use refloat_base::privilege::Method;
+use refloat_base::reason::{Code, Reason};
 
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum LinkError {

@@ -8,8 +8,8 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
 use super::{HostAddr, Link, LinkError, Transport};
-use crate::base::sync::Mutex;
-use crate::base::{BoxFuture, task};
+use refloat_base::sync::Mutex;
+use refloat_base::{BoxFuture, task};
 
 /// The shortest time that hosts get after the first one has answered.
 const GRACE: Duration = Duration::from_millis(800);

@@ -5,7 +5,7 @@ use std::time::Duration;
 use secrecy::SecretString;
 
 use super::LinkError;
-use crate::base::{BoxFuture, Stream};
+use refloat_base::{BoxFuture, Stream};
 
 /// A script or program to run on a host. With [`HostReader::ask`] it must be read-only: it leaves no file on the host and is
 /// retried after a lost link. Changes use [`Work`](super::Work).

@@ -9,8 +9,8 @@ use super::host_reader::{Command, HostReader};
 use super::link::{Bulk, Link};
 use super::work::{Done, Started, Work};
 use super::{LinkError, Pod, PodError};
-use crate::base::ids::UnitKey;
-use crate::base::permit::Permit;
+use refloat_base::ids::UnitKey;
+use refloat_base::permit::Permit;
 
 /// Receives progress messages of long work; `None` means finished.
 type Listener<'a> = Box<dyn Fn(Option<&str>) + Send + Sync + 'a>;

@@ -11,7 +11,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
 
 use super::{HostAddr, Via};
-use crate::base::sync::Mutex;
+use refloat_base::sync::Mutex;
 
 /// The number of answered knocks allowed in a burst. After that, one is allowed per [`EVERY`].
 const BURST: u32 = 4;
@@ -77,7 +77,7 @@ impl Knocks {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::transport::Connect;
+    use crate::Connect;
 
     #[tokio::test(start_paused = true)]
     async fn only_answered_knocks_at_an_sshd_wait() {

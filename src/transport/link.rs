@@ -8,9 +8,9 @@ use super::LinkError;
 use super::host_reader::{Answer, Command, HostReader};
 use super::lock::{Locked, Ticket};
 use super::work::{Done, Started, Work};
-use crate::base::BoxFuture;
-use crate::base::ids::UnitKey;
-use crate::base::permit::Permit;
+use refloat_base::BoxFuture;
+use refloat_base::ids::UnitKey;
+use refloat_base::permit::Permit;
 
 /// Facts that the host reports when the link is made.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

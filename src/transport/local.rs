@@ -13,7 +13,7 @@ use super::session::{RunnerOptions, Session};
 use super::shells::Access;
 use super::ssh::Options;
 use super::{HostAddr, Link, LinkError, Pod, Transport};
-use crate::base::{BoxFuture, process};
+use refloat_base::{BoxFuture, process};
 
 /// The timeout for a command that enters a host. It may have to log in first, as kubectl does.
 const ENTERING: Duration = Duration::from_secs(15);

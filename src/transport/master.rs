@@ -22,7 +22,7 @@ use super::ssh::Options;
 use super::ssh_errors::typed;
 use super::ssh_log::{self, SshLog};
 use super::{HostAddr, LinkError};
-use crate::base::{BoxFuture, crash, process};
+use refloat_base::{BoxFuture, crash, process};
 
 /// The number of serialized retries of a stream whose failure reason is ambiguous.
 const AGAIN: usize = 8;

@@ -14,8 +14,8 @@ use super::error::words;
 use super::knocks::{AFTER_FAILED_LOGIN, AFTER_NO_LOGIN};
 use super::ssh_errors::{Retry, is_failed_login, was_cut_off};
 use super::{HostAddr, Link, LinkError, Transport, retry};
-use crate::base::sync::Mutex;
-use crate::base::task;
+use refloat_base::sync::Mutex;
+use refloat_base::task;
 
 /// How long the task continues without waiters, so that a caller that polls every second keeps it alive.
 const LINGER: Duration = Duration::from_secs(10);

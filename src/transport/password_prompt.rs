@@ -10,9 +10,9 @@ use tokio::time::timeout;
 use super::LinkError;
 use super::channel::{Channel, Opener};
 use super::quote::word;
-use crate::base::ids;
-use crate::base::privilege::Method;
-use crate::base::secret::MASK;
+use refloat_base::ids;
+use refloat_base::privilege::Method;
+use refloat_base::secret::MASK;
 
 const SCRIPT: &str = include_str!("assets/become.sh");
 

@@ -9,10 +9,10 @@ use indexmap::IndexMap;
 use secrecy::{ExposeSecret as _, SecretString};
 use tokio::sync::{Mutex, MutexGuard, OwnedMutexGuard};
 
-use crate::base::BoxFuture;
-use crate::base::privilege::{Method, Password};
-use crate::base::secret::SecretError;
-use crate::base::sync;
+use refloat_base::BoxFuture;
+use refloat_base::privilege::{Method, Password};
+use refloat_base::secret::SecretError;
+use refloat_base::sync;
 
 /// The limit on wrong passwords per account, and on rejections of a password that no host has accepted. `pam_faillock` locks
 /// an account at the third failure, and hosts may share accounts through a directory.

@@ -13,7 +13,7 @@ use super::LinkError;
 use super::channel::Opener;
 use super::session::{RunnerOptions, Session};
 use super::shells::Shells;
-use crate::base::sync::Mutex;
+use refloat_base::sync::Mutex;
 
 /// The maximum number of concurrent runners per user.
 const RUNNERS: usize = 3;

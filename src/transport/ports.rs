@@ -8,9 +8,9 @@ use futures_util::stream::{self, Stream};
 
 use super::LinkError;
 use super::host_reader::{Answer, Command, Dialed, HostReader, Port};
-use crate::base::BoxFuture;
-use crate::base::address::with_port;
-use crate::base::sync::Mutex;
+use refloat_base::BoxFuture;
+use refloat_base::address::with_port;
+use refloat_base::sync::Mutex;
 
 /// The maximum number of ports checked concurrently from one host.
 const AT_ONCE: usize = 32;

@@ -25,10 +25,10 @@ use super::lock::{Locked, Ticket};
 use super::outage::{HostConnection, State};
 use super::work::{Done, Started, Work};
 use super::{HostAddr, LinkError, Pod, Transport, Via, ports};
-use crate::base::BoxFuture;
-use crate::base::ids::UnitKey;
-use crate::base::permit::Permit;
-use crate::base::sync::Mutex;
+use refloat_base::BoxFuture;
+use refloat_base::ids::UnitKey;
+use refloat_base::permit::Permit;
+use refloat_base::sync::Mutex;
 
 use patience::Until;
 

@@ -11,9 +11,9 @@ use super::link::{Bulk, Claims, Facts, Link, Record, Tail, Tell};
 use super::lock::{Locked, Ticket};
 use super::ports;
 use super::work::{Done, Started, Work};
-use crate::base::BoxFuture;
-use crate::base::ids::UnitKey;
-use crate::base::permit::Permit;
+use refloat_base::BoxFuture;
+use refloat_base::ids::UnitKey;
+use refloat_base::permit::Permit;
 
 /// A request to a host, or its result.
 #[derive(Clone, Copy, Debug)]

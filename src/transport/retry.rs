@@ -6,7 +6,7 @@ use tokio::time::{Instant, sleep};
 
 use super::LinkError;
 use super::ssh_errors::Retry;
-use crate::base::ids;
+use refloat_base::ids;
 
 /// The total number of attempts for a refused connection.
 const REFUSED: u32 = 3;

@@ -6,7 +6,7 @@ use super::local::LocalTransport;
 use super::reconnecting::Reconnecting;
 use super::ssh::{Options, SshTransport};
 use super::{HostAddr, Link, LinkError, Pod, Transport, Via, trace};
-use crate::base::BoxFuture;
+use refloat_base::BoxFuture;
 
 /// All transports of a run.
 pub struct Routes(Reconnecting);

@@ -24,11 +24,11 @@ use super::shells::{Access, Shells};
 use super::trace;
 use super::tunnel::Tunnels;
 use super::work::{Done, Started, Work};
-use crate::base::BoxFuture;
-use crate::base::ids::UnitKey;
-use crate::base::permit::Permit;
-use crate::base::privilege::Method;
-use crate::base::sync::Mutex;
+use refloat_base::BoxFuture;
+use refloat_base::ids::UnitKey;
+use refloat_base::permit::Permit;
+use refloat_base::privilege::Method;
+use refloat_base::sync::Mutex;
 
 /// The maximum number of concurrent bulk channels in each direction.
 const BULKS: usize = 3;

@@ -17,7 +17,7 @@ use super::lock::{self, Locked, Ticket};
 use super::quote::{value, word};
 use super::work::Started;
 use super::{Connect, Facts, LinkError, Record, log};
-use crate::base::{crash, ids};
+use refloat_base::{crash, ids};
 
 /// The runner script, stripped of indentation and comments, since it is sent with every connection.
 /// The script may contain ` # ` only before a comment.

@@ -15,8 +15,8 @@ use super::route::Routes;
 use super::silences::Silences;
 use super::ssh::Options;
 use super::{Claims, HostAddr, Link, LinkError, Transport};
-use crate::base::BoxFuture;
-use crate::base::sync::Mutex;
+use refloat_base::BoxFuture;
+use refloat_base::sync::Mutex;
 
 /// The time for which a failed attempt stands in for a new one, and the shortest interval of attempts.
 const FRESH: Duration = Duration::from_secs(6);

@@ -13,8 +13,8 @@ use super::password_prompt::{Dialog, Reaction, is_forbidden};
 use super::passwords::{Account, Candidate, History, Passwords};
 use super::quote::word;
 use super::{HostAddr, LinkError};
-use crate::base::privilege::{Method, Privilege, is_user};
-use crate::base::sync::Mutex;
+use refloat_base::privilege::{Method, Privilege, is_user};
+use refloat_base::sync::Mutex;
 
 /// The message that [`without_prompt`] prints instead of starting a sudo-rs older than 0.2.9.
 const OLD_SUDO_RS: &str = "this sudo-rs counts -n as a failed login";

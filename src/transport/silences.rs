@@ -12,7 +12,7 @@ use tokio::time::{Instant, sleep_until};
 
 use super::error::LinkError;
 use super::host_reader::{Dialed, HostReader, Port};
-use crate::base::sync::Mutex;
+use refloat_base::sync::Mutex;
 
 /// The timeout after which a port counts as silent.
 pub const PATIENCE: Duration = Duration::from_secs(2);
@@ -169,8 +169,8 @@ mod tests {
     use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
     use super::*;
-    use crate::base::BoxFuture;
-    use crate::transport::{Answer, Command};
+    use crate::{Answer, Command};
+    use refloat_base::BoxFuture;
 
     /// A host whose ports are silent until it is back, and then refuse.
     #[derive(Default)]

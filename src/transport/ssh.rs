@@ -19,8 +19,8 @@ use super::session::{RunnerOptions, Session};
 use super::shells::Access;
 use super::ssh_errors::{Retry, interpret};
 use super::{HostAddr, Link, LinkError, Transport, retry};
-use crate::base::BoxFuture;
-use crate::base::ids::RunId;
+use refloat_base::BoxFuture;
+use refloat_base::ids::RunId;
 
 /// The shell that executes the runner.
 const SHELL: &str = "/bin/sh";

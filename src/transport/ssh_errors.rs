@@ -215,7 +215,7 @@ mod tests {
             ),
         ];
         let (name, address) = ("db".to_owned(), "127.0.0.1".to_owned());
-        let host = HostAddr { name, address, user: None, port: None, connect: crate::transport::Connect::default() };
+        let host = HostAddr { name, address, user: None, port: None, connect: crate::Connect::default() };
         for (kind, text, again) in cases {
             let (error, found) = interpret(text, &host);
             assert!(error.to_string().starts_with(kind), "{text}: {error}");

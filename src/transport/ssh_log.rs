@@ -12,9 +12,9 @@ use tokio::net::unix::pipe::Receiver;
 use tracing::Instrument as _;
 
 use super::LinkError;
-use crate::base::clock::{Clock as _, SystemClock, millis};
-use crate::base::sync::Mutex;
-use crate::base::task;
+use refloat_base::clock::{Clock as _, SystemClock, millis};
+use refloat_base::sync::Mutex;
+use refloat_base::task;
 
 /// The number of failure reasons to keep. Older ones are reported as unknown.
 const KEPT: usize = 1024;

@@ -9,8 +9,8 @@ use tokio::time::{Instant, timeout};
 use tracing::{Instrument as _, Level, debug, debug_span, enabled, trace};
 
 use super::LinkError;
-use crate::base::BoxFuture;
-use crate::base::clock::millis;
+use refloat_base::BoxFuture;
+use refloat_base::clock::millis;
 
 /// The interval between log lines for a pending connection.
 const REMINDER: Duration = Duration::from_secs(2);

@@ -102,7 +102,7 @@ pub(super) fn held(far: impl AsyncRead + AsyncWrite + Send + 'static, process: i
 mod tests {
     use super::super::host_reader::Answer;
     use super::*;
-    use crate::base::BoxFuture;
+    use refloat_base::BoxFuture;
 
     impl Opener for Answer {
         fn open(&self, _: String) -> BoxFuture<'_, Result<Channel, LinkError>> {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::host_reader::Command;
 use super::log::{Cursor, LogSource};
-use crate::base::ids::UnitKey;
+use refloat_base::ids::UnitKey;
 
 /// A command for one unit on one host. Resending it with the same key and part never runs it twice, but returns the first result.
 #[derive(Clone, Debug)]

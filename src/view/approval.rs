@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::hosts::host_list;
 use super::plan::PlanView;
-use crate::base::words::{clip, count, shorten};
+use refloat_base::words::{clip, count, shorten};
 
 /// The most commands in a notification, and the most characters of its question.
 const COMMANDS: usize = 8;

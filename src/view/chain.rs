@@ -2,7 +2,7 @@
 
 use serde::Serialize;
 
-use crate::base::clock::Timestamp;
+use refloat_base::clock::Timestamp;
 
 /// A fact and its causes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

@@ -5,7 +5,7 @@ use serde::Serialize;
 use serde_json::{Map, Value};
 
 use super::mark::Mark;
-use crate::base::health::{Health, service};
+use refloat_base::health::{Health, service};
 
 /// The findings of all surveys, with recommendations.
 #[derive(Debug, Serialize)]

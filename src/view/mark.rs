@@ -1,5 +1,6 @@
 //! The status symbol before a line.
 
+use refloat_event::{Forecast, GuardVerdict, Outcome, StepOutcome};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -35,6 +36,52 @@ impl Mark {
             Self::Ask => '?',
             Self::Start => '▸',
             Self::Fact => '·',
+        }
+    }
+}
+
+impl From<&Outcome> for Mark {
+    fn from(outcome: &Outcome) -> Self {
+        match outcome {
+            Outcome::Ok | Outcome::Changed => Self::Good,
+            Outcome::Skipped { .. } => Self::Skip,
+            Outcome::Failed { .. } | Outcome::TimedOut { .. } | Outcome::Unreachable { .. } => Self::Bad,
+            Outcome::Cancelled { .. } | Outcome::Unknown { .. } => Self::Doubt,
+        }
+    }
+}
+
+impl From<&StepOutcome> for Mark {
+    fn from(outcome: &StepOutcome) -> Self {
+        match outcome {
+            StepOutcome::Ok | StepOutcome::Changed => Self::Good,
+            StepOutcome::Skipped { .. } => Self::Skip,
+            StepOutcome::Refused { .. } | StepOutcome::Failed { .. } => Self::Bad,
+            StepOutcome::Cancelled { .. } | StepOutcome::Unknown { .. } => Self::Doubt,
+        }
+    }
+}
+
+impl From<GuardVerdict> for Mark {
+    fn from(verdict: GuardVerdict) -> Self {
+        match verdict {
+            GuardVerdict::Holds => Self::Good,
+            GuardVerdict::Fails => Self::Bad,
+            GuardVerdict::Unknown => Self::Doubt,
+        }
+    }
+}
+
+impl From<&Forecast> for Mark {
+    fn from(forecast: &Forecast) -> Self {
+        match forecast {
+            Forecast::Holds | Forecast::Absent { .. } => Self::Good,
+            Forecast::Known { .. } => Self::Fact,
+            Forecast::WouldChange { .. } | Forecast::WouldRun { .. } => Self::Start,
+            Forecast::WouldAsk { .. } => Self::Ask,
+            Forecast::Blocked { .. } => Self::Bad,
+            Forecast::Skipped { .. } => Self::Skip,
+            Forecast::UnknownUntil { .. } => Self::Doubt,
         }
     }
 }

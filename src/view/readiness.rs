@@ -7,8 +7,8 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::mark::Mark;
-use crate::base::health::Diagnosed;
-use crate::base::reason::Code;
+use refloat_base::health::Diagnosed;
+use refloat_base::reason::Code;
 
 /// The last known state of all runbooks.
 #[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]

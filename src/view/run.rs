@@ -3,8 +3,8 @@
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::base::clock::Timestamp;
-use crate::base::reason::Code;
+use refloat_base::clock::Timestamp;
+use refloat_base::reason::Code;
 
 use super::hosts::host_list;
 use super::mark::Mark;

@@ -33,8 +33,8 @@ pub(super) fn gone(oldest: &str, from: Option<Timestamp>) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::super::lines::Lines;
-    use crate::transport::{Cursor, LogCommand, LogSource, log::LogPosition};
-    use crate::watch::Followed;
+    use crate::Followed;
+    use refloat_transport::{Cursor, LogCommand, LogSource, log::LogPosition};
 
     #[test]
     fn lines_count_from_their_timestamp_on() {

@@ -14,8 +14,8 @@
 
 use std::time::Duration;
 
-use crate::base::ids;
-use crate::transport::{Bulk, Command, Cursor, Link, LinkError, LogSource, log::LogPosition};
+use refloat_base::ids;
+use refloat_transport::{Bulk, Command, Cursor, Link, LinkError, LogSource, log::LogPosition};
 
 use super::lines::{Followed, Lines};
 

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::io::BufRead as _;
 use std::time::Duration;
 
-use crate::transport::{Cursor, LogSource, log::LogPosition};
+use refloat_transport::{Cursor, LogSource, log::LogPosition};
 
 use super::container;
 

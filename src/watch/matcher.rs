@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::base::clock::Timestamp;
+use refloat_base::clock::Timestamp;
 
 #[derive(Clone, Debug)]
 pub enum Pattern {

@@ -171,6 +171,7 @@ fn busybox_refuses_what_it_would_drop_or_widen() {
 }
 
 #[test]
+#[ignore = "needs a download"]
 fn uutils_keeps_attributes_and_refuses_a_default_list() {
     let folder = std::env::var("UUTILS").map_err(|_| "UUTILS names no folder with its programs".to_owned());
     if !tier("uutils", folder.clone().map(drop)) {

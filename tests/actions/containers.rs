@@ -85,6 +85,7 @@ impl Drop for Boxes {
 }
 
 #[test]
+#[ignore = "needs Kubernetes or podman"]
 fn a_container_is_a_host_and_its_engine_keeps_its_log() {
     let Some(boxes) = Boxes::up() else { return };
     let watch = |id: &str, script: &str, watch: &str| {

@@ -92,6 +92,7 @@ fn undone(steps: &str) -> String {
 }
 
 #[test]
+#[ignore = "needs a download"]
 fn openrc_starts_stops_and_enables_services() {
     let Some(world) = World::up() else { return };
     let bench = &world.bench;

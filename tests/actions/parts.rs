@@ -48,7 +48,7 @@ fn what_a_part_owes_to_a_host_is_a_duty_of_the_run_and_is_carried_out_in_the_nam
     );
     fs::write(bench.beside("inventory.yaml"), inventory).expect("a file");
     // away
-    sshd.client("ProxyCommand false", "client", "known");
+    sshd.client("ProxyCommand sh -c 'echo No route to host >&2'", "client", "known");
     let steps = "  - id: go\n    hosts: [ a, far ]\n    use: { runbook: part/mark, params: { word: first } }\n  - id: again\n    hosts: a\n    use: { runbook: part/mark, params: { word: second } }\n";
     let ran = bench.run(steps);
     assert_eq!(ran.code, Some(0), "{}", ran.shown);

@@ -56,6 +56,7 @@ fn is_read_as_meant(format: &Format<'_>, program: &str) {
 }
 
 #[test]
+#[ignore = "needs a download"]
 fn sshd_reads_what_was_set() {
     let files = &[
         "UseDNS no\nMatch User upload\n    AuthorizedKeysCommandUser exception\n",

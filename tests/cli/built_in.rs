@@ -95,6 +95,7 @@ fn a_copy_into_a_flat_area_hides_no_file() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_built_in_drill_needs_nothing_else() {
     if !consul() {
         return;

@@ -41,6 +41,7 @@ fn a_second_cancel_or_now_stops_it_on_the_hosts() {
 }
 
 #[test]
+#[ignore = "needs an idle machine"]
 fn an_answer_takes_less_than_a_second_while_a_step_prints_100_mb() {
     let env = LocalRun::with(
         "

@@ -194,10 +194,13 @@ fn a_bundle_keeps_old_and_new_parts_apart() {
     for is_copied in [false, true] {
         let env = with_frozen_part();
         if is_copied {
-            env.write("runbooks/consul/access.part.yaml", include_str!("../../frozen/consul/parts/access.part.yaml"));
+            env.write(
+                "runbooks/consul/access.part.yaml",
+                include_str!("../../src/frozen/consul/parts/access.part.yaml"),
+            );
             env.write(
                 "runbooks/consul/settings.part.yaml",
-                include_str!("../../frozen/consul/parts/settings.part.yaml"),
+                include_str!("../../src/frozen/consul/parts/settings.part.yaml"),
             );
         }
         env.write("small", "#!/bin/sh\n");

@@ -117,6 +117,7 @@ fn drill(pattern: &str, ends: &[&str]) {
 const NOTHING: &str = "nothing is broken: refused, as expected";
 
 #[test]
+#[ignore = "needs a lab"]
 fn the_drill_of_a_restart_passes() {
     if namespaces() {
         drill("restart", &[NOTHING]);
@@ -124,6 +125,7 @@ fn the_drill_of_a_restart_passes() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn the_drill_of_a_fail_over_passes() {
     if namespaces() {
         drill("fail-over", &["only the service is down: recovered in", NOTHING]);
@@ -131,6 +133,7 @@ fn the_drill_of_a_fail_over_passes() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn the_drill_of_a_full_disk_passes() {
     if namespaces() {
         drill("disk-full", &[NOTHING]);
@@ -138,6 +141,7 @@ fn the_drill_of_a_full_disk_passes() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn the_drill_of_a_quorum_loss_passes() {
     if consul() {
         drill("quorum-loss", &[NOTHING]);
@@ -145,6 +149,7 @@ fn the_drill_of_a_quorum_loss_passes() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn the_drill_of_a_roll_back_passes() {
     if web() {
         drill("roll-back", &["the other release is broken too: failed, as expected", NOTHING]);

@@ -71,6 +71,7 @@ fn not_passed(env: &TestEnv) -> String {
 }
 
 #[test]
+#[ignore = "needs a browser"]
 fn a_failed_run_reads_on_a_desktop_a_phone_and_paper() {
     let Some(browser) = Browser::find() else { return };
     let env = queue(3, FAILS);
@@ -79,6 +80,7 @@ fn a_failed_run_reads_on_a_desktop_a_phone_and_paper() {
 }
 
 #[test]
+#[ignore = "needs a browser"]
 fn a_recovery_shows_its_time_its_people_and_every_attempt() {
     let Some(browser) = Browser::find() else { return };
     let env = queue(3, FAILS);
@@ -92,6 +94,7 @@ fn a_recovery_shows_its_time_its_people_and_every_attempt() {
 }
 
 #[test]
+#[ignore = "needs a browser"]
 fn a_check_shows_its_diffs_and_groups_hosts_that_are_alike() {
     let Some(browser) = Browser::find() else { return };
     let env = queue(8, REPLAYS);
@@ -101,6 +104,7 @@ fn a_check_shows_its_diffs_and_groups_hosts_that_are_alike() {
 }
 
 #[test]
+#[ignore = "needs a browser"]
 fn hostile_names_and_output_stay_text() {
     let Some(browser) = Browser::find() else { return };
     let hostile = format!(

@@ -221,17 +221,19 @@ fn campaign(kills: usize) {
 }
 
 #[test]
+#[ignore = "kills runs for minutes"]
 fn twenty_kills_and_a_restart_of_the_database_lose_no_job_and_repeat_none() {
     campaign(20);
 }
 
 #[test]
-#[ignore = "a piece of make nightly"]
+#[ignore = "kills runs for minutes"]
 fn two_hundred_kills() {
     campaign(200);
 }
 
 #[test]
+#[ignore = "kills runs for minutes"]
 fn the_run_of_a_frozen_controller_is_waited_for_and_each_slot_is_taken_once() {
     let Some(mut fleet) = Fleet::start("schedules: { often: { cron: '@every 4s', check: db/look } }") else {
         return;

@@ -55,6 +55,7 @@ fn hosts_are_hosts(lab: &TestLab) {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn hosts_have_their_own_name_address_files_and_processes() {
     if !namespaces() {
         return;
@@ -96,6 +97,7 @@ fn as_an_ordinary_user() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn the_same_for_an_ordinary_user() {
     if !namespaces() {
         return;
@@ -126,6 +128,7 @@ fn the_same_for_an_ordinary_user() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_lab_host_says_how_it_is_reached() {
     if !namespaces() {
         return;
@@ -144,6 +147,7 @@ fn a_lab_host_says_how_it_is_reached() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn lab_run_knows_the_hosts_by_name_and_address() {
     if !namespaces() {
         return;
@@ -155,6 +159,7 @@ fn lab_run_knows_the_hosts_by_name_and_address() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn two_labs_with_the_same_addresses_do_not_see_each_other() {
     if !namespaces() {
         return;
@@ -225,6 +230,7 @@ fn interfaces() -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn down_leaves_nothing() {
     if !namespaces() {
         return;
@@ -241,6 +247,7 @@ fn down_leaves_nothing() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn one_kill_takes_everything_away_and_the_folder_can_be_used_again() {
     if !namespaces() {
         return;
@@ -258,6 +265,7 @@ fn one_kill_takes_everything_away_and_the_folder_can_be_used_again() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_folder_with_other_things_is_not_touched() {
     let folder = tempfile::tempdir().unwrap();
     fs::write(folder.path().join("thesis"), "years of work").unwrap();
@@ -271,6 +279,7 @@ fn a_folder_with_other_things_is_not_touched() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_power_off_ends_all_and_keeps_the_disk() {
     if !namespaces() {
         return;
@@ -302,6 +311,7 @@ fn a_power_off_ends_all_and_keeps_the_disk() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn links_and_partitions() {
     if !namespaces() {
         return;
@@ -322,6 +332,7 @@ fn links_and_partitions() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn dropped_requests_get_no_answer() {
     if !namespaces() {
         return;
@@ -346,6 +357,7 @@ fn dropped_requests_get_no_answer() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn disk_faults_last_until_their_repair() {
     if !namespaces() || !tier("privilege", if is_root() { Ok(()) } else { Err("not root".to_owned()) }) {
         return;
@@ -368,6 +380,7 @@ fn disk_faults_last_until_their_repair() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_process_is_kept_down_whatever_its_service_is_called() {
     if !namespaces() {
         return;
@@ -391,6 +404,7 @@ fn a_process_is_kept_down_whatever_its_service_is_called() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn kill_outlasts_a_namesake() {
     if !namespaces() {
         return;
@@ -412,6 +426,7 @@ fn kill_outlasts_a_namesake() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_full_disk_is_full() {
     if !namespaces() {
         return;
@@ -444,6 +459,7 @@ fn peers(lab: &TestLab, host: &str) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn consul_elects_dies_and_comes_back() {
     if !consul() {
         return;
@@ -468,6 +484,7 @@ fn consul_elects_dies_and_comes_back() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn hosts_with_systemd() {
     if !systemd() || !consul() {
         return;
@@ -500,6 +517,7 @@ fn hosts_with_systemd() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn faults_work_on_units_that_the_kit_does_not_know() {
     if !systemd() {
         return;
@@ -534,6 +552,7 @@ fn cgroups_of(id: &str) -> BTreeSet<String> {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn without_namespaces_there_is_loopback() {
     if !sshd() {
         return;

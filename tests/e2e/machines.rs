@@ -70,6 +70,7 @@ chmod 755 /srv/worker
 "#;
 
 #[test]
+#[ignore = "needs a lab"]
 fn runit_hosts_boot() {
     if !namespaces() {
         return;
@@ -118,6 +119,7 @@ fn masks_a_service(lab: &TestLab) {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn systemd_hosts_boot() {
     if !systemd() {
         return;
@@ -137,6 +139,7 @@ systemctl enable -q on
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn failed_reboot_shows_its_error() {
     if !namespaces() {
         return;
@@ -152,6 +155,7 @@ fn failed_reboot_shows_its_error() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn host_without_power_is_silent() {
     if !namespaces() {
         return;
@@ -173,6 +177,7 @@ fn host_without_power_is_silent() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn new_address_lasts() {
     if !namespaces() {
         return;
@@ -201,6 +206,7 @@ fn new_address_lasts() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn consul_starts_at_new_address() {
     if !consul() {
         return;
@@ -213,6 +219,7 @@ fn consul_starts_at_new_address() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn data_is_wiped_and_damaged() {
     if !namespaces() {
         return;
@@ -234,6 +241,7 @@ fn data_is_wiped_and_damaged() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn commands_end_at_their_limit() {
     if !namespaces() {
         return;

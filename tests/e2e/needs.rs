@@ -185,31 +185,37 @@ fn try_system(system: &str, hosts: u16, list: &str) {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn consul() {
     try_system("consul", 3, "consul");
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn consul_alone() {
     try_system("consul", 1, "consul-alone");
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn etcd() {
     try_system("etcd", 3, "etcd");
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn nomad() {
     try_system("nomad", 3, "nomad");
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn postgres() {
     try_system("postgres", 3, "postgres");
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn vault() {
     try_system("vault", 3, "vault");
 }

@@ -53,6 +53,7 @@ fn run(hosts: u16, files: u32) -> u64 {
 }
 
 #[test]
+#[ignore = "needs an idle machine"]
 fn the_limit_of_open_files_is_raised_for_many_hosts() {
     if namespaces() {
         run(40, 64);
@@ -60,7 +61,7 @@ fn the_limit_of_open_files_is_raised_for_many_hosts() {
 }
 
 #[test]
-#[ignore = "a piece of make nightly"]
+#[ignore = "needs an idle machine"]
 fn campaign_five_hundred_hosts_in_one_run() {
     if namespaces() {
         let most = run(500, 1_024);

@@ -62,6 +62,7 @@ fn nobody_gets_namespaces() -> bool {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn two_demos_leave_nothing() {
     if consul() {
         passes(script("demo-twice.sh").env("REFLOAT_BIN", TestEnv::bin()));

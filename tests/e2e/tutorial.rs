@@ -38,6 +38,7 @@ fn succeeds(page: &str, commands: usize) {
 
 /// Its second block is typed while the diagnosis waits, and its third afterwards.
 #[test]
+#[ignore = "needs a lab"]
 fn the_readme_recovers_a_cluster() {
     if !consul() {
         return;
@@ -66,6 +67,7 @@ fn the_readme_recovers_a_cluster() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn the_first_runbook_is_written_checked_run_and_drilled() {
     if web() {
         succeeds("docs/getting-started.md", 10);

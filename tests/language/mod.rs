@@ -1,11 +1,9 @@
-//! The runbook language: parsers, diagnostics, schemas and templates. No test here needs a host.
+//! The runbook language: parsers, diagnostics and schemas. No test here needs a host.
 
 mod any_text;
 mod contract;
 mod corpus;
 mod expressions;
 mod page;
-mod quorum;
 mod schema;
 mod slips;
-pub mod template;

@@ -26,6 +26,7 @@ fn findings(step: &str, inventory: Option<&str>) -> Vec<Diagnostic> {
     let inventory = inventory.map(|text| sources.add("inventory", text));
     let inventory = inventory.and_then(|id| Inventory::from_sources(&[(id, PathBuf::new())], &sources, &diags));
     let source = sources.add("book", book(step));
+    refloat::register();
     if let Some(runbook) = runbook::parse(source, &sources, &diags) {
         runbook::validate(&runbook, &sources, &Templates::new(), inventory.as_ref(), &diags);
     }

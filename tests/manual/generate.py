@@ -254,10 +254,10 @@ def reasons(schema: Schema) -> str:
 
 def modules() -> str:
     rows = []
-    for file in sorted(ROOT.glob("src/*/mod.rs")):
+    for file in sorted(ROOT.glob("src/*/lib.rs")):
         comment = " ".join(re.findall(r"^//! (.*)", file.read_text(encoding="utf-8"), re.MULTILINE))
         rows.append([f"`{file.parent.name}`", re.sub(r"[][]", "", comment.split(". ")[0].rstrip("."))])
-    return table(["folder", "purpose"], rows)
+    return table(["crate", "purpose"], rows)
 
 
 def main(program: str) -> None:

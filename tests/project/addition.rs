@@ -23,7 +23,7 @@ fn nothing_but_its_own_line_names_an_action() {
     let others = files.iter().filter(|file| file.name != "src/action/reboot.rs" && !file.name.starts_with("src/lab/"));
     let lines = others.flat_map(|file| file.text.lines().map(|line| (file.name.as_str(), line)));
     let found: Vec<_> = lines.filter(|(_, line)| names(code(line))).collect();
-    assert_eq!(found, [("src/action/mod.rs", "    reboot,")]);
+    assert_eq!(found, [("src/action/lib.rs", "    reboot,")]);
 }
 
 #[test]

@@ -203,10 +203,11 @@ fn every_key_is_explained_and_the_keys_of_runbooks_are_shown() {
     assert_eq!(missing(&runbook, &examples), none, "docs/writing-runbooks.md or docs/facts.md shows each key");
 }
 
-/// The text of all files in a folder and below it.
+/// The text of all files in a folder and below it, without tests and frozen parts.
 fn sources(folder: &Path) -> String {
     let entries = fs::read_dir(folder).expect("a folder").map(|entry| entry.expect("an entry").path());
     entries
+        .filter(|path| !path.ends_with("tests") && !path.ends_with("frozen"))
         .map(|path| if path.is_dir() { sources(&path) } else { fs::read_to_string(path).unwrap_or_default() })
         .collect()
 }

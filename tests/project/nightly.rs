@@ -2,6 +2,9 @@
 
 use std::collections::BTreeSet;
 use std::fs;
+use std::process::Command;
+
+use regex::Regex;
 
 use crate::support::manual::{read, root};
 
@@ -20,14 +23,40 @@ fn is_piece(name: &str) -> bool {
     pieces().iter().any(|(piece, _)| piece == name || piece.starts_with(&format!("{name}-")))
 }
 
+/// The profiles of nextest that choose tests: each name with its filter.
+fn sets() -> Vec<(String, String)> {
+    let config: toml_edit::DocumentMut = text(".config/nextest.toml").parse().expect("TOML");
+    let profiles = config["profile"].as_table().expect("profiles").iter();
+    profiles.filter_map(|(name, it)| Some((name.into(), it.get("default-filter")?.as_str()?.into()))).collect()
+}
+
 #[test]
 fn every_set_of_tests_runs() {
-    let sets = text("tests/sets.txt");
-    let sets: BTreeSet<&str> =
-        sets.lines().filter(|line| !line.starts_with('#')).filter_map(|line| line.split_whitespace().next()).collect();
     let pieces = pieces();
     let runs = |set: &str| pieces.iter().any(|(_, command)| command.ends_with(&format!("tests {set}")));
-    assert_eq!(sets.into_iter().filter(|set| !runs(set)).collect::<Vec<_>>(), ["gate", "never"]);
+    assert_eq!(sets().into_iter().map(|(set, _)| set).filter(|set| !runs(set)).collect::<Vec<_>>(), ["gate"]);
+}
+
+#[test]
+fn every_ignored_test_has_one_set() {
+    let list = Command::new(std::env::current_exe().unwrap()).args(["--list", "--ignored"]).output().unwrap();
+    let list = String::from_utf8(list.stdout).unwrap();
+    let ignored: Vec<&str> = list.lines().filter_map(|line| line.strip_suffix(": test")).collect();
+    let mut chosen = Vec::new();
+    for (set, filter) in sets() {
+        let mut tests = BTreeSet::new();
+        for term in filter.lines() {
+            let pattern = Regex::new(term.split('/').nth(1).expect(term)).unwrap();
+            let found: BTreeSet<&str> = ignored.iter().copied().filter(|test| pattern.is_match(test)).collect();
+            assert!(!found.is_empty(), "{set}: no ignored test is left for {term}");
+            tests = if term.starts_with('-') { &tests - &found } else { &tests | &found };
+        }
+        chosen.extend(tests);
+    }
+    let others: Vec<_> =
+        ignored.into_iter().filter(|test| chosen.iter().filter(|it| *it == test).count() != 1).collect();
+    // another test starts this one
+    assert_eq!(others, ["e2e::lab::as_an_ordinary_user"], "give each one profile in .config/nextest.toml");
 }
 
 #[test]

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Prints a recording for tests/fixtures/answers, from the file of `refloat diagnose --save` in a lab.
+# Prints a recording for src/systems/tests/answers, from the file of `refloat diagnose --save` in a lab.
 #
 # Usage: answers.sh FILE HOST=ADDRESS...
 set -eu

@@ -2,9 +2,9 @@
 # Installs refloat in every way that it is handed out, each on a clean root file system, and does there what a newcomer does:
 # lists the runbooks in an empty folder, then checks and runs one.
 #
-# Usage: install.sh [static|bundle|image|deb|git|package]...    the first four, unless some are named
-# They hold the release build, or with PROFILE=dist the one for packages; `git` and `package` compile their own,
-# and also recover the cluster of the demo.
+# Usage: install.sh [static|bundle|image|deb|path|git|package]...    the first four, unless some are named
+# They hold the release build, or with PROFILE=dist the one for packages; `git` and `package` compile their own.
+# The last four also recover the cluster of the demo.
 #
 # Debian's root has what the package depends on and recommends, and nothing else. It stays in the build folder. The static
 # program has a root with busybox alone, without a C library. That stands for Alpine, whose own root is not fetched. No root
@@ -131,7 +131,11 @@ get_missing() { # ROOT
 
 # The libraries are built, and cargo takes the sources of all ways for the same: each is to build its own.
 own_build() {
-    cargo clean --quiet --target-dir "$work" --release --package refloat
+    cargo clean --quiet --target-dir "$work" --release --workspace
+}
+
+build_path() {
+    cargo install --force --locked --path . --root "$work/path"
 }
 
 build_git() {
@@ -141,11 +145,21 @@ build_git() {
 }
 
 build_package() {
-    cargo package --locked --no-verify --allow-dirty
+    cargo package --workspace --locked --no-verify --allow-dirty
     own_build
-    tar -xzf "$CARGO_TARGET_DIR/package/refloat-$version.crate" -C "$dir"
-    cargo install --force --locked --target-dir "$work" --path "$dir/refloat-$version" --root "$work/package"
+    # the unpacked crates stand in for the registry
+    echo '[patch.crates-io]' >"$dir/patch.toml"
+    for crate in "$CARGO_TARGET_DIR"/package/refloat*-"$version".crate; do
+        tar -xzf "$crate" -C "$dir"
+        name=$(basename "$crate" "-$version.crate")
+        [ "$name" = refloat ] || echo "$name.path = '$dir/$name-$version'" >>"$dir/patch.toml"
+    done
+    cargo install --force --locked --config "$dir/patch.toml" --target-dir "$work" --path "$dir/refloat-$version" --root "$work/package"
     own_build
+}
+
+try_path() {
+    REFLOAT_BIN=$work/path/bin/refloat sh tests/scripts/demo.sh
 }
 
 try_git() {
@@ -167,6 +181,7 @@ try_deb() {
     cp "$dist/refloat.deb" "$dir/deb/root/"
     inside "$dir/deb" dpkg --install /root/refloat.deb
     try deb "$version ($commit)"
+    REFLOAT_BIN=$dir/deb/usr/bin/refloat sh tests/scripts/demo.sh
 
     say "deb: the nightly check is off, and works as its user and in its environment"
     # shellcheck disable=SC2016
@@ -261,7 +276,7 @@ try_image() {
 for built in $(printf '%s\n' "$@" | sed 's/bundle\|image/static/' | uniq); do
     say "build: $built"
     case $built in
-        git | package) "build_$built" ;;
+        path | git | package) "build_$built" ;;
         *) sh packaging/build.sh "$built" ;;
     esac
 done

@@ -1,13 +1,13 @@
 #!/bin/sh
 # `make lint`: rustfmt, shellcheck, actionlint, ruff, mypy, eslint and clippy.
-# `lint.sh --no-clippy` is for .ci/run, where clippy is the compiler.
+# `lint.sh --no-clippy` is for .ci/run, which runs clippy with the build.
 set -eu
 cd "$(dirname "$0")/../.."
 PATH=$PATH:${CARGO_HOME:-$HOME/.cargo}/bin
-cargo fmt --check
+cargo fmt --all --check
 # a macro declares these modules, so `cargo fmt` does not find them
 rustfmt --check --edition 2024 src/action/*.rs
-git ls-files -z '*.sh' .ci/run ':!frozen' ':!tests/fixtures/corpus/wrong' | xargs -0 shellcheck
+git ls-files -z '*.sh' .ci/run ':!src/frozen' ':!tests/fixtures/corpus/wrong' | xargs -0 shellcheck
 # the other Python files are older than this check
 typed='benches/clusters.py benches/copy_file.py benches/outage.py tests/manual/generate.py tests/scripts/plain_words.py' python=${CARGO_TARGET_DIR:-target}/lint
 [ -x "$python/bin/mypy" ] || { python3 -m venv "$python" && "$python/bin/pip" install --quiet ruff==0.17.8 mypy==2.5.0; }

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Builds a copy of src/quorum with its model as a crate of its own, and checks it.
+# Checks src/quorum against its model, in a copy of the workspace.
 #
 # Usage: quorums.sh [red]
 #
@@ -17,30 +17,22 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 trap 'exit 130' INT TERM HUP
 
-mkdir "$work/src" "$work/tests"
-cp -R src/quorum "$work/src"
-cp -R tests/language/quorum "$work/tests"
-cp Cargo.lock "$work"
-{
-    printf '[package]\nname = "refloat"\nedition = "2024"\n[profile.dev]\ndebug = false\nopt-level = 1\n[dependencies]\n'
-    grep -E '^(serde|serde_json|thiserror) =' Cargo.toml
-} >"$work/Cargo.toml"
-echo 'pub mod quorum;' >"$work/src/lib.rs"
-{
-    echo 'mod quorum; mod support {'
-    sed -n '/^pub fn seed/,/^}/p' tests/support/mod.rs
-    echo '}'
-} >"$work/tests/all.rs"
+cp -R Cargo.toml Cargo.lock build.rs benches src tests "$work"
 cd "$work"
+
+model() { # ARGUMENTS of cargo test
+    CARGO_PROFILE_RELEASE_OPT_LEVEL=3 cargo test -q --locked -p refloat-quorum --test quorum "$@"
+}
 
 total() { # TITLE
     awk -v title="$1" '{ clusters += $3; states += $5 } END { print title ": " clusters " clusters, " states " states" }'
 }
 
 if [ "${1-}" != red ]; then
-    cargo test -q --release --test all --no-run
+    model --release --no-run
     for piece in ${PIECES:-1:1:1 2:2:2 3:3:3 4:1:0 5:0:0}; do
-        REFLOAT_PIECE=$piece cargo test -q --release --test all -- --ignored >result 2>&1 || { cat result >&2; exit 1; }
+        export REFLOAT_PIECE="$piece"
+        model --release -- --ignored >result 2>&1 || { cat result >&2; exit 1; }
         # each thread has a line
         grep -o 'quorums: .*' result | tee -a counts | total "quorums $piece"
     done
@@ -56,7 +48,7 @@ goes_red() { # MISTAKE FILE SED
         exit 2
     fi
     for check in on_small_clusters with_each_refusal on_sampled_clusters; do
-        cargo test -q --test all "advice_holds_$check" >result 2>&1 || break
+        model "advice_holds_$check" >result 2>&1 || break
     done
     if rule=$(grep -m 1 '^broken: ' result); then
         echo "$1: $rule"
@@ -68,7 +60,7 @@ goes_red() { # MISTAKE FILE SED
     cp "$project/src/quorum/$2" "src/quorum/$2"
 }
 
-cargo test -q --test all advice_holds
+model advice_holds
 ended=0
 goes_red half-is-a-majority reading.rs 's|voters / 2 + 1|voters.div_ceil(2)|'
 goes_red empty-never-votes election.rs 's/!voter.is_read() || \(voter.position() <= \)/voter.is_read() \&\& \1/'
@@ -91,9 +83,9 @@ goes_red older-must-be-more forcing.rs 's/.count() >= majority(survivors.len())/
 goes_red links-are-one-way reading.rs 's/!self.misses(other) && !other.misses(self)/!self.misses(other)/'
 goes_red non-voters-count view.rs 's/self.members.iter().filter(|member| member.voter).count()/self.members.len()/'
 goes_red fence-ignores-terms forcing.rs 's/own > kept || own.index > kept.index/own.index > kept.index/'
-goes_red leads-is-inverted mod.rs 's/leads: view.commits()/leads: !view.commits()/'
-goes_red groups-are-blank mod.rs 's/are: view.groups(&ways, kept)/are: Groups::default()/'
-goes_red newest-is-blank mod.rs 's/newest: .*/newest: None,/'
-goes_red members-are-blank mod.rs 's/members: kept.members.to_vec()/members: Vec::new()/'
-goes_red refusal-is-blank mod.rs 's/force: force.way,/force: Way { refused: None, ..force.way },/'
+goes_red leads-is-inverted lib.rs 's/leads: view.commits()/leads: !view.commits()/'
+goes_red groups-are-blank lib.rs 's/are: view.groups(&ways, kept)/are: Groups::default()/'
+goes_red newest-is-blank lib.rs 's/newest: .*/newest: None,/'
+goes_red members-are-blank lib.rs 's/members: kept.members.to_vec()/members: Vec::new()/'
+goes_red refusal-is-blank lib.rs 's/force: force.way,/force: Way { refused: None, ..force.way },/'
 exit "$ended"

@@ -68,7 +68,7 @@ if [ -z "${REFLOAT_REWORDED-}" ]; then
         cd "$tmp/copy"
         reword
         # with its own version and name it shares the libraries, and replaces nothing that was built before
-        sed -i -e '0,/^version = /s/^\(version = "[^"]*\)"/\1-reworded"/' -e '/^\[\[bin\]\]/,/^name/s/"refloat"/"reworded"/' Cargo.toml
+        sed -i -e '/^version = \|^refloat-/s/\(version = "[^"]*\)"/\1-reworded"/' -e '/^\[\[bin\]\]/,/^name/s/"refloat"/"reworded"/' Cargo.toml
         CARGO_TARGET_DIR=$target cargo build --offline --bin reworded
     )
     REFLOAT_REWORDED=$target/debug/reworded

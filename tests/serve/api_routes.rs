@@ -161,6 +161,7 @@ fn each_route_is_tried_with_each_role_another_area_and_no_token() {
 }
 
 #[test]
+#[ignore = "needs a download"]
 fn schemathesis_finds_no_answer_that_differs_from_the_document() {
     let python = install();
     if !tier("schemathesis", python.clone().map(drop)) {

@@ -336,6 +336,7 @@ fn a_check_notifies_the_channels_of_the_server() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn only_the_interrupted_drill_is_repeated_and_its_lab_is_removed() {
     if !namespaces() {
         return;
@@ -359,6 +360,7 @@ fn only_the_interrupted_drill_is_repeated_and_its_lab_is_removed() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_cancelled_drill_removes_its_lab() {
     if !namespaces() {
         return;

@@ -14,6 +14,9 @@ pub mod postgres;
 pub mod proxy;
 pub mod sshd;
 pub mod terminal;
+#[path = "../../src/template/tests/world.rs"]
+#[expect(dead_code, reason = "only the tests of templates add to it")]
+pub mod world;
 
 use std::net::SocketAddr;
 use std::os::fd::OwnedFd;
@@ -52,7 +55,7 @@ pub fn tier(name: &str, available: Result<(), String>) -> bool {
 /// Keeps a test that needs a lab, a browser or a download out of `make test`.
 pub fn not_quick(need: &str) {
     let is_quick = std::env::var("REFLOAT_SET").is_ok_and(|set| set == "quick");
-    assert!(!is_quick, "this test needs {need}, so `make test` cannot run it: give it a set in tests/sets.txt");
+    assert!(!is_quick, "this test needs {need}, so `make test` cannot run it: mark it with #[ignore]");
 }
 
 /// A script of `tests/scripts`.

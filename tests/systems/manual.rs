@@ -37,6 +37,7 @@ impl Scope for Names {
 
 /// The survey of a system, and its outputs for a recording.
 fn surveyed(system: &str, recording: &str) -> (Survey, Value) {
+    refloat::register();
     let survey = project::surveys(project::area(system)).0.swap_remove(0);
     let cluster = Recording::of(system, recording).survey();
     let scope = Names(json!({ "outputs": { "cluster": cluster }, "targets": { "servers": [] } }));

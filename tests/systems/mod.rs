@@ -1,18 +1,11 @@
-//! The products of `src/systems`, on answers that `refloat diagnose --save` has recorded from the real programs.
+//! The products together with their runbooks and the manual. Their own tests are in `src/systems/tests`.
 
 mod causes;
-mod compare;
-mod consul;
-mod copies;
-mod etcd;
-mod examine;
-mod machines;
+mod fences;
 mod manual;
-mod nomad;
-mod pods;
-mod postgres;
+#[path = "../../src/systems/tests/recording.rs"]
+#[expect(dead_code, reason = "only the crate's own tests change a recording")]
 mod recording;
 mod sizes;
-mod stale;
-mod timelines;
-mod vault;
+
+const ANSWERS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/systems/tests/answers");

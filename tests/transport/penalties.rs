@@ -22,6 +22,7 @@ fn not_banned(sshd: &Sshd, charged_for: &str) {
 
 /// Each wait would knock about forty times.
 #[test]
+#[ignore = "needs a download"]
 fn waits_earn_no_ban() {
     let (_socket, port) = closed(0);
     let guards = [
@@ -76,6 +77,7 @@ async fn keep_asking(link: &dyn Link, charged: impl FnMut() -> bool) {
 }
 
 #[tokio::test]
+#[ignore = "needs a download"]
 async fn repeated_logins_earn_no_ban() {
     let refused = async |more: &str, file: &str, charged_for: &str| {
         let Some(mut sshd) = Sshd::penalising(more) else { return };

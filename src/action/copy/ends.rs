@@ -7,16 +7,16 @@ use std::time::Duration;
 
 use tokio::sync::OnceCell;
 
-use crate::action::check::Missing;
-use crate::action::permissions::{ATTRIBUTES, FUNCTIONS, WRITABLE};
-use crate::action::staging::{COMMON, PLACE};
-use crate::action::transfer::Source;
-use crate::action::words::refusal;
-use crate::action::{ActionError, Script, ended};
-use crate::base::digest::Digest;
-use crate::base::ids::UnitKey;
-use crate::base::sync::Mutex;
-use crate::transport::{Answer, Command, HostReader, LinkError};
+use crate::check::Missing;
+use crate::permissions::{ATTRIBUTES, FUNCTIONS, WRITABLE};
+use crate::staging::{COMMON, PLACE};
+use crate::transfer::Source;
+use crate::words::refusal;
+use crate::{ActionError, Script, ended};
+use refloat_base::digest::Digest;
+use refloat_base::ids::UnitKey;
+use refloat_base::sync::Mutex;
+use refloat_transport::{Answer, Command, HostReader, LinkError};
 
 use super::scripts::{CHECKSUM, GONE, RECEIVER, ROOM, SEND, SOURCE, SUM, TARGET};
 

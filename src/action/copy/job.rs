@@ -10,16 +10,16 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep_until};
 
-use crate::action::check::{Depth, Makes, Prediction};
-use crate::action::staging::{BACKUP, PLACE, SETTLE, links_note};
-use crate::action::transfer::Source;
-use crate::action::{ActionError, Applied, Logs, Printed, Ready, Script, body, put_back, succeed};
-use crate::base::ids::UnitKey;
-use crate::base::sync::Mutex;
-use crate::base::words::bytes;
-use crate::base::{BoxFuture, task};
-use crate::template::Value;
-use crate::transport::{Command, Done, HostReader, HostWriter, LinkError, Work};
+use crate::check::{Depth, Makes, Prediction};
+use crate::staging::{BACKUP, PLACE, SETTLE, links_note};
+use crate::transfer::Source;
+use crate::{ActionError, Applied, Logs, Printed, Ready, Script, body, put_back, succeed};
+use refloat_base::ids::UnitKey;
+use refloat_base::sync::Mutex;
+use refloat_base::words::bytes;
+use refloat_base::{BoxFuture, task};
+use refloat_template::Value;
+use refloat_transport::{Command, Done, HostReader, HostWriter, LinkError, Work};
 
 use super::ends::{self, Fault, Found, Kind, Original, Receiver, Sender};
 use super::scripts::{COMMIT, CREATE, DUPLICATE, FILLING, GONE, RECEIVE, RECEIVER, ROOM, SEAL, SEND, STAMP, UNDO, UNSTAGE, WRITTEN_TO};

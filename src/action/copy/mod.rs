@@ -6,14 +6,14 @@ use std::sync::{Arc, Weak};
 use schemars::{JsonSchema, json_schema};
 use serde::Deserialize;
 
-use crate::base::diag::Diagnostics;
-use crate::base::span::Span;
-use crate::base::sync::Mutex;
-use crate::inventory::{HostName, Selector};
-use crate::template::{AnyText, EvalError, Plain, Text};
-use crate::text::schema::forms;
-use crate::text::{self, FileMode, Node, Scalar, Sp, Tree};
-use crate::transport::Command;
+use refloat_base::diag::Diagnostics;
+use refloat_base::span::Span;
+use refloat_base::sync::Mutex;
+use refloat_inventory::{HostName, Selector};
+use refloat_template::{AnyText, EvalError, Plain, Text};
+use refloat_text::schema::forms;
+use refloat_text::{self as text, FileMode, Node, Scalar, Sp, Tree};
+use refloat_transport::Command;
 
 use super::describe::{also, owned};
 use super::leaf::{Decode, Entry};

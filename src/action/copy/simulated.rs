@@ -1,7 +1,7 @@
 //! Simulates the scripts of `copy`. A simulated host has no `cksum`, so all its checksums are SHA-256.
 
-use crate::action::simulated::{Call, Content, Item, Kept, Machine, Simulated, bad, good, sha256};
-use crate::transport::Answer;
+use crate::simulated::{Call, Content, Item, Kept, Machine, Simulated, bad, good, sha256};
+use refloat_transport::Answer;
 
 use super::scripts::GONE;
 
@@ -17,7 +17,7 @@ pub(super) const CALLS: Simulated = &[
             None => bad(GONE, format_args!("{} has gone", call.arg(1))),
         }
     }),
-    ("copy-send", crate::action::simulated::cat),
+    ("copy-send", crate::simulated::cat),
     ("copy-target", target),
     ("copy-room", room),
     ("copy-create", room),
@@ -80,7 +80,7 @@ fn room(call: &Call<'_>, host: &mut Machine) -> Answer {
     if host.free(&path) > 0 {
         return good("");
     }
-    bad(crate::action::permissions::NO_ROOM, format_args!("no room in {folder}: 0 KiB are free"))
+    bad(crate::permissions::NO_ROOM, format_args!("no room in {folder}: 0 KiB are free"))
 }
 
 fn fill(call: &Call<'_>, host: &mut Machine, content: Vec<u8>) -> Answer {

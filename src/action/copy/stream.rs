@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
 
-use crate::action::words::seconds;
-use crate::action::ActionError;
-use crate::base::words::bytes;
-use crate::transport::{Answer, Bulk, LinkError};
+use crate::words::seconds;
+use crate::ActionError;
+use refloat_base::words::bytes;
+use refloat_transport::{Answer, Bulk, LinkError};
 
 /// The interval between progress checks.
 const TICK: Duration = Duration::from_millis(500);

@@ -1,14 +1,14 @@
 //! Deletes a folder with its contents. One rename sets it aside in a private sibling folder, and another restores it.
 //! The runner deletes the tree later, together with the records of the run (`rf_purge`).
 
-use crate::action::check::{Makes, Prediction};
-use crate::action::permissions::WRITABLE;
-use crate::action::simulated::{Call, Content, Kept, Machine, bad, good};
-use crate::action::{ActionError, Applied, Logs, Ready, Script, blocked, body, put_back, staged_path, succeed, trees};
-use crate::base::BoxFuture;
-use crate::base::ids::UnitKey;
-use crate::template::Value;
-use crate::transport::{Answer, HostReader, HostWriter, Work};
+use crate::check::{Makes, Prediction};
+use crate::permissions::WRITABLE;
+use crate::simulated::{Call, Content, Kept, Machine, bad, good};
+use crate::{ActionError, Applied, Logs, Ready, Script, blocked, body, put_back, staged_path, succeed, trees};
+use refloat_base::BoxFuture;
+use refloat_base::ids::UnitKey;
+use refloat_template::Value;
+use refloat_transport::{Answer, HostReader, HostWriter, Work};
 
 /// A rendered removal.
 #[derive(Debug)]

@@ -6,7 +6,7 @@ use regex::bytes::Regex;
 
 use super::model::{Dialect, NewText, Refusal};
 use super::syntax;
-use crate::base::words::last_segment;
+use refloat_base::words::last_segment;
 
 /// Compiles a pattern that matches bytes of any encoding.
 pub fn pattern(text: &str) -> Regex {

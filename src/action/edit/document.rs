@@ -9,10 +9,10 @@ use serde_json::ser::{PrettyFormatter, Serializer};
 
 use super::dialect::is_scalar;
 use super::model::{KeyPath, NewValue, Refusal, Syntax};
-use crate::base::diag::{Diagnostics, Severity};
-use crate::base::span::SourceId;
-use crate::template::Value;
-use crate::text::{self, Node, Sp, Tree, yaml};
+use refloat_base::diag::{Diagnostics, Severity};
+use refloat_base::span::SourceId;
+use refloat_template::Value;
+use refloat_text::{self as text, Node, Sp, Tree, yaml};
 
 /// Sets the key to `value`, or deletes it. `end` is the line ending for new lines.
 pub fn entry(
@@ -106,7 +106,7 @@ fn parse(text: &str, syntax: Syntax) -> Result<Tree, Refusal> {
             let line = text.bytes().take(at).filter(|byte| *byte == b'\n').count() + 1;
             Err(invalid(format!("line {line} has a mistake, a tag or a second document; use `line` and `matches`")))
         }
-        _ => Ok(Tree::new(Node::Null, crate::base::span::Span::default())),
+        _ => Ok(Tree::new(Node::Null, refloat_base::span::Span::default())),
     }
 }
 

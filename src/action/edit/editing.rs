@@ -4,15 +4,15 @@ use std::borrow::Cow;
 
 use indexmap::IndexSet;
 
-use crate::action::check::{Makes, Missing, Prediction};
-use crate::action::file::{self, Staged, Target};
-use crate::action::staging::links_note;
-use crate::action::{ActionError, Applied, Logs, Ready, blocked, masking};
-use crate::base::BoxFuture;
-use crate::base::ids::UnitKey;
-use crate::base::sync::Mutex;
-use crate::template::Value;
-use crate::transport::{HostReader, HostWriter, MAX_STDIN};
+use crate::check::{Makes, Missing, Prediction};
+use crate::file::{self, Staged, Target};
+use crate::staging::links_note;
+use crate::{ActionError, Applied, Logs, Ready, blocked, masking};
+use refloat_base::BoxFuture;
+use refloat_base::ids::UnitKey;
+use refloat_base::sync::Mutex;
+use refloat_template::Value;
+use refloat_transport::{HostReader, HostWriter, MAX_STDIN};
 
 use super::model::{Assignment, Change, Refusal};
 use super::{bytes, overrides};

@@ -3,8 +3,8 @@
 use proptest::prelude::*;
 use serde_json::{Value as Json, json};
 
-use crate::action::masking;
-use crate::base::secret::MASK;
+use crate::masking;
+use refloat_base::secret::MASK;
 
 use super::bytes::edit;
 use super::model::{Assignment, Change, Dialect, Grammar, KeyPath, NewText, NewValue, Refusal, Syntax};

@@ -1,7 +1,7 @@
 //! Simulates the scripts of `file`.
 
-use crate::action::simulated::{Call, Content, Item, Kept, Machine, Simulated, bad, good};
-use crate::transport::Answer;
+use crate::simulated::{Call, Content, Item, Kept, Machine, Simulated, bad, good};
+use refloat_transport::Answer;
 
 pub(super) const CALLS: Simulated = &[
     ("file-compare", |call, host| at_place(call, host, compare)),

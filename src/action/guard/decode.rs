@@ -2,19 +2,18 @@
 
 use std::time::Duration;
 
-use crate::base::diag::Diagnostics;
-use crate::base::span::Span;
-use crate::inventory::Selector;
-use crate::template::Expr;
-use crate::text::{self, Amount as Quantity, Node, OneOrMany, Sp, Tree};
+use refloat_base::diag::Diagnostics;
+use refloat_base::span::Span;
+use refloat_inventory::Selector;
+use refloat_template::Expr;
+use refloat_text::{self as text, Amount as Quantity, Node, OneOrMany, Sp, Tree};
 
-use crate::action::probe::{self, PROBE_KEYS, Probe};
+use crate::probe::{self, PROBE_KEYS, Probe};
 
 use super::fields::{CountFields, EveryFields, Fields, PortFields, QuorumFields, ValueFields};
 use super::model::{Amount, Guard, GuardKind, Members, Ports};
 
-pub(in crate::action) const KINDS: &[&str] =
-    &["every", "count", "agree", "differ", "down", "up", "quorum", "no_quorum"];
+pub(crate) const KINDS: &[&str] = &["every", "count", "agree", "differ", "down", "up", "quorum", "no_quorum"];
 
 impl Amount {
     /// Decodes `exactly`, `at_least` or `at_most`, and reports more than one.

@@ -1,7 +1,7 @@
 //! Describes an unrendered guard in a sentence, for a reader new to refloat.
 
-use crate::action::probe::Probe;
-use crate::template::{Expr, Plain, Text};
+use crate::probe::Probe;
+use refloat_template::{Expr, Plain, Text};
 
 use super::model::{Guard, GuardKind, Members, Ports};
 

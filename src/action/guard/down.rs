@@ -5,10 +5,10 @@ use std::collections::HashMap;
 
 use futures_util::future::join_all;
 
-use crate::action::fleet::Fleet;
-use crate::action::simulated::{Simulated, bad, good};
-use crate::base::diag::Diagnostic;
-use crate::transport::{Command, Port};
+use crate::fleet::Fleet;
+use crate::simulated::{Simulated, bad, good};
+use refloat_base::diag::Diagnostic;
+use refloat_transport::{Command, Port};
 
 use super::judgement::{Seen, Truth, no_hosts, unheard};
 use super::model::Ports;
@@ -21,7 +21,7 @@ const LISTENING: &str = "sed -n 's/^ *[0-9]*: [0-9A-F]*:\\([0-9A-F]*\\) [0-9A-F]
 /// The listening ports that a connected host reports; `None` if it cannot list them.
 type Own = Option<Vec<u16>>;
 
-pub(in crate::action) const SIMULATED: Simulated = &[("listening", |_, host| match &host.listening {
+pub(crate) const SIMULATED: Simulated = &[("listening", |_, host| match &host.listening {
     Some(ports) => good(ports.iter().fold(String::new(), |all, port| format!("{all}{port:04X}\n"))),
     None => bad(1, "the test does not describe all ports"),
 })];

@@ -3,13 +3,13 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::template::{Expr, Plain, Text};
-use crate::text::{Amount as Quantity, Dur, OneOrMany, Sp, Tree};
+use refloat_template::{Expr, Plain, Text};
+use refloat_text::{Amount as Quantity, Dur, OneOrMany, Sp, Tree};
 
 /// A condition that must hold.
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "guard", deny_unknown_fields)]
-pub(in crate::action) struct Fields {
+pub(crate) struct Fields {
     /// The message when it does not hold.
     pub(super) message: Option<Text<Plain>>,
     /// The time to keep retrying until it holds.
@@ -17,16 +17,16 @@ pub(in crate::action) struct Fields {
     /// Expressions that must be true; `result` is the result of the probe.
     pub(super) that: Option<OneOrMany<Expr>>,
     /// Holds on every host.
-    #[schemars(with = "Option<crate::action::schema::Every>")]
+    #[schemars(with = "Option<crate::schema::Every>")]
     pub(super) every: Option<Tree>,
     /// Holds on this number of hosts.
-    #[schemars(with = "Option<crate::action::schema::Count>")]
+    #[schemars(with = "Option<crate::schema::Count>")]
     pub(super) count: Option<Tree>,
     /// All hosts have the same value.
-    #[schemars(with = "Option<crate::action::schema::Values>")]
+    #[schemars(with = "Option<crate::schema::Values>")]
     pub(super) agree: Option<Tree>,
     /// All hosts have different values.
-    #[schemars(with = "Option<crate::action::schema::Values>")]
+    #[schemars(with = "Option<crate::schema::Values>")]
     pub(super) differ: Option<Tree>,
     /// No port answers.
     #[schemars(with = "Option<PortFields>")]
@@ -45,9 +45,9 @@ pub(in crate::action) struct Fields {
 /// On every host.
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "every", deny_unknown_fields)]
-pub(in crate::action) struct EveryFields {
+pub(crate) struct EveryFields {
     /// The hosts.
-    #[schemars(with = "crate::inventory::Selector")]
+    #[schemars(with = "refloat_inventory::Selector")]
     pub(super) hosts: Tree,
     /// Expressions that must be true; `result` is the result of the probe.
     pub(super) that: Option<OneOrMany<Expr>>,
@@ -58,9 +58,9 @@ pub(in crate::action) struct EveryFields {
 /// On this number of hosts.
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "count", deny_unknown_fields)]
-pub(in crate::action) struct CountFields {
+pub(crate) struct CountFields {
     /// The hosts.
-    #[schemars(with = "crate::inventory::Selector")]
+    #[schemars(with = "refloat_inventory::Selector")]
     pub(super) hosts: Tree,
     /// Expressions that must be true; `result` is the result of the probe.
     pub(super) that: Option<OneOrMany<Expr>>,
@@ -75,9 +75,9 @@ pub(in crate::action) struct CountFields {
 /// A value of each host.
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "compared", deny_unknown_fields)]
-pub(in crate::action) struct ValueFields {
+pub(crate) struct ValueFields {
     /// The hosts.
-    #[schemars(with = "crate::inventory::Selector")]
+    #[schemars(with = "refloat_inventory::Selector")]
     pub(super) hosts: Tree,
     /// The value to compare; `result` is the result of the probe.
     pub(super) value: Expr,
@@ -86,26 +86,26 @@ pub(in crate::action) struct ValueFields {
 /// Ports of hosts.
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "ports", deny_unknown_fields)]
-pub(in crate::action) struct PortFields {
+pub(crate) struct PortFields {
     /// The hosts.
-    #[schemars(with = "crate::inventory::Selector")]
+    #[schemars(with = "refloat_inventory::Selector")]
     pub(super) hosts: Tree,
     /// TCP ports, or templates that give a port or `address:port` for each host.
-    #[schemars(with = "OneOrMany<crate::action::schema::Port>")]
+    #[schemars(with = "OneOrMany<crate::schema::Port>")]
     pub(super) ports: OneOrMany<Tree>,
     /// The hosts to connect from; the controller by default.
-    #[schemars(with = "Option<crate::inventory::Selector>")]
+    #[schemars(with = "Option<refloat_inventory::Selector>")]
     pub(super) from: Option<Tree>,
 }
 
 /// Some hosts, compared with a whole group.
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "quorum", deny_unknown_fields)]
-pub(in crate::action) struct QuorumFields {
+pub(crate) struct QuorumFields {
     /// The hosts.
-    #[schemars(with = "crate::inventory::Selector")]
+    #[schemars(with = "refloat_inventory::Selector")]
     pub(super) hosts: Tree,
     /// The whole group.
-    #[schemars(with = "crate::inventory::Selector")]
+    #[schemars(with = "refloat_inventory::Selector")]
     pub(super) of: Tree,
 }

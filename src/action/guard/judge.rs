@@ -2,10 +2,10 @@
 
 use futures_util::future::join_all;
 
-use crate::action::fleet::{Fleet, Placement};
-use crate::action::probe::{Found, Lack, Probe, ProbeError};
-use crate::action::words::clip;
-use crate::template::{EvalError, Expr, Value};
+use crate::fleet::{Fleet, Placement};
+use crate::probe::{Found, Lack, Probe, ProbeError};
+use crate::words::clip;
+use refloat_template::{EvalError, Expr, Value};
 
 use super::judgement::{Judgement, Outcome, Seen, Truth, What, in_short, no_hosts, sentence, unheard};
 use super::model::{Amount, Guard, GuardKind, Members};
@@ -324,8 +324,8 @@ async fn compare(members: &Members, value: &Expr, equal: bool, fleet: &dyn Fleet
 }
 
 fn majority(
-    hosts: &crate::inventory::Selector,
-    of: &crate::inventory::Selector,
+    hosts: &refloat_inventory::Selector,
+    of: &refloat_inventory::Selector,
     wanted: bool,
     fleet: &dyn Fleet,
 ) -> Outcome {

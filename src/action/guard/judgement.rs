@@ -5,11 +5,11 @@ use std::sync::Arc;
 
 use indexmap::{IndexMap, IndexSet};
 
-use crate::action::check::Observes;
-use crate::base::diag::Diagnostic;
-use crate::base::reason::{Code, Reason};
-use crate::base::unmet::unmet;
-use crate::template::Finding;
+use crate::check::Observes;
+use refloat_base::diag::Diagnostic;
+use refloat_base::reason::{Code, Reason};
+use refloat_base::unmet::unmet;
+use refloat_template::Finding;
 
 /// Whether a guard holds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]

@@ -15,9 +15,9 @@ mod words;
 #[cfg(test)]
 mod tests;
 
-pub(in crate::action) use decode::KINDS;
-pub(in crate::action) use down::SIMULATED;
-pub(in crate::action) use fields::{CountFields, EveryFields, Fields, ValueFields};
+pub(crate) use decode::KINDS;
+pub(crate) use down::SIMULATED;
+pub(crate) use fields::{CountFields, EveryFields, Fields, ValueFields};
 pub use judge::{ask, judge};
 pub use judgement::{Judgement, Seen, Truth, What, after_message, sentence};
 pub use model::{Amount, Guard, GuardKind, Members, Ports};

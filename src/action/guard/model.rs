@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
-use crate::base::span::Span;
-use crate::inventory::Selector;
-use crate::template::{Expr, Plain, RefBase, Text};
-use crate::text::Amount as Quantity;
+use refloat_base::span::Span;
+use refloat_inventory::Selector;
+use refloat_template::{Expr, Plain, RefBase, Text};
+use refloat_text::Amount as Quantity;
 
-use crate::action::check::Observes;
-use crate::action::probe::Probe;
+use crate::check::Observes;
+use crate::probe::Probe;
 
 /// A statement that must hold.
 #[derive(Clone, Debug)]

@@ -10,15 +10,15 @@ use std::net::IpAddr;
 
 use futures_util::future::join_all;
 
-use crate::action::fleet::{Fleet, NoLink};
-use crate::action::probe;
-use crate::action::words::visible;
-use crate::base::address::with_port;
-use crate::base::diag::Diagnostic;
-use crate::inventory::HostName;
-use crate::template::{EvalError, Plain, Text};
-use crate::transport::Port;
-use crate::transport::silences::{Look, Patience};
+use crate::fleet::{Fleet, NoLink};
+use crate::probe;
+use crate::words::visible;
+use refloat_base::address::with_port;
+use refloat_base::diag::Diagnostic;
+use refloat_inventory::HostName;
+use refloat_template::{EvalError, Plain, Text};
+use refloat_transport::Port;
+use refloat_transport::silences::{Look, Patience};
 
 use super::judgement::{Outcome, Seen, Truth, no_hosts, unheard};
 use super::model::Ports;

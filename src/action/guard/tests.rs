@@ -3,15 +3,15 @@
 use std::sync::Arc;
 
 use super::*;
-use crate::action::Login;
-use crate::action::fleet::{Fleet, NoLink};
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::span::Sources;
-use crate::inventory::Selector;
-use crate::template::{Base, EvalError, Read, ReadError, Scope, Value};
-use crate::text;
-use crate::transport::Link;
-use crate::transport::silences::{Patience, Silences};
+use crate::Login;
+use crate::fleet::{Fleet, NoLink};
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::span::Sources;
+use refloat_inventory::Selector;
+use refloat_template::{Base, EvalError, Read, ReadError, Scope, Value};
+use refloat_text as text;
+use refloat_transport::Link;
+use refloat_transport::silences::{Patience, Silences};
 
 /// Hosts named after their number: `n1 n2 n2b n9 late`. None has a link.
 struct Hosts;
@@ -48,7 +48,7 @@ impl Fleet for Hosts {
         Err(NoLink::NotConnected)
     }
 
-    fn login(&self, _: &crate::action::fleet::Placement) -> Result<Login, EvalError> {
+    fn login(&self, _: &crate::fleet::Placement) -> Result<Login, EvalError> {
         Ok(Login::default())
     }
 

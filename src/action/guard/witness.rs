@@ -7,11 +7,11 @@ use futures_util::StreamExt as _;
 use futures_util::stream::FuturesUnordered;
 
 use super::ports::places;
-use crate::action::fleet::Fleet;
-use crate::base::address::with_port;
-use crate::template::{Plain, Text};
-use crate::transport::silences::PATIENCE;
-use crate::transport::{Dialed, HostReader, Port};
+use crate::fleet::Fleet;
+use refloat_base::address::with_port;
+use refloat_template::{Plain, Text};
+use refloat_transport::silences::PATIENCE;
+use refloat_transport::{Dialed, HostReader, Port};
 
 /// The delay before dialing the next host in parallel. The first usually answers. Dialing all at once would hit every
 /// sshd of a large inventory from every vantage, and sshd starts dropping connections at ten unauthenticated ones.

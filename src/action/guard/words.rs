@@ -1,9 +1,9 @@
 //! Summarizes a guard in a few words, for screens and reports.
 
-use crate::action::clip;
-use crate::action::probe::Probe;
-use crate::inventory::Selector;
-use crate::template::{Expr, Plain, Text};
+use crate::clip;
+use crate::probe::Probe;
+use refloat_inventory::Selector;
+use refloat_template::{Expr, Plain, Text};
 
 use super::model::{Guard, GuardKind, Members, Ports};
 

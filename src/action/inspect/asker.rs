@@ -6,18 +6,18 @@ use secrecy::ExposeSecret as _;
 use serde_json::{Value as Json, json};
 
 use super::once::{Answers, Once};
-use crate::action::login::Login;
-use crate::action::probe::{Lack, Probe, ProbeError};
-use crate::action::reach::{self, Files, Product, Sending, To, Why};
-use crate::action::script_file::NAMED;
-use crate::action::words::seconds;
-use crate::base::BoxFuture;
-use crate::base::diag::Diagnostics;
-use crate::base::span::Span;
-use crate::systems::host::{Answer, Asker, Http, Manner, NoAnswer, Question};
-use crate::template::{Base, Read, ReadError, Scope, Value};
-use crate::text;
-use crate::transport::{Command, Link, LinkError};
+use crate::login::Login;
+use crate::probe::{Lack, Probe, ProbeError};
+use crate::reach::{self, Files, Product, Sending, To, Why};
+use crate::script_file::NAMED;
+use crate::words::seconds;
+use refloat_base::BoxFuture;
+use refloat_base::diag::Diagnostics;
+use refloat_base::span::Span;
+use refloat_inspect::host::{Answer, Asker, Http, Manner, NoAnswer, Question};
+use refloat_template::{Base, Read, ReadError, Scope, Value};
+use refloat_text as text;
+use refloat_transport::{Command, Link, LinkError};
 
 pub struct LinkAsker {
     link: Arc<dyn Link>,

@@ -1,4 +1,4 @@
-//! `inspect`: reads the servers of a product of [`crate::systems`], and makes its picture the outputs.
+//! `inspect`: reads the servers of a registered product, and makes its picture the outputs.
 //!
 //! `runbook/inspect` adds the steps that follow from it, and `exec/steps/inspect` asks the hosts.
 
@@ -16,11 +16,11 @@ pub use asker::{LinkAsker, revealed};
 
 use super::Description;
 use super::controller_action::{ControllerAction, ControllerOutcome};
-use crate::base::diag::Diagnostics;
-use crate::inventory::Selector;
-use crate::systems::system::{AnySystem, Names};
-use crate::template::{AnyText, Data, EvalError, Scope, UnknownReason, Value};
-use crate::text::{self, OneOrMany, Sp, Tree};
+use refloat_base::diag::Diagnostics;
+use refloat_inspect::system::{AnySystem, Names};
+use refloat_inventory::Selector;
+use refloat_template::{AnyText, Data, EvalError, Scope, UnknownReason, Value};
+use refloat_text::{self as text, OneOrMany, Sp, Tree};
 
 /// Read the servers of a built-in system, and get its advice.
 #[derive(Deserialize, JsonSchema)]
@@ -79,7 +79,7 @@ impl Inspect {
     /// `earlier` has the inspections before it, by their IDs.
     pub fn decode(id: &str, tree: &Tree, earlier: &IndexMap<String, Arc<Self>>, diags: &Diagnostics) -> Option<Self> {
         let mut fields: Fields = text::decode(tree, diags)?;
-        let all = crate::systems::all();
+        let all = refloat_inspect::systems();
         let (system, before) = match (&fields.system, &fields.again) {
             (Some(name), None) => {
                 is_known("system", name, &all.iter().map(|system| system.name()).collect::<Vec<_>>(), diags);

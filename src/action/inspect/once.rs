@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use tokio::sync::OnceCell;
 
-use crate::base::BoxFuture;
-use crate::transport::{Answer, Command, Dialed, HostReader, LinkError, Pod};
+use refloat_base::BoxFuture;
+use refloat_transport::{Answer, Command, Dialed, HostReader, LinkError, Pod};
 
 /// The script, arguments and input of a command.
 type Key = (String, Option<Vec<String>>, Vec<u8>);

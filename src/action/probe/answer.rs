@@ -1,11 +1,11 @@
 //! The results and errors of probes, and the output handling that all kinds share.
 
-use crate::action::fleet::NoLink;
-use crate::action::words::{clip, known, refusal, visible};
-use crate::action::{Login, Output};
-use crate::base::reason::{Code, Reason};
-use crate::template::{EvalError, Plain, Scope, Text, UnknownReason, Value, without_newline};
-use crate::transport::{Answer, HostReader, LinkError};
+use crate::fleet::NoLink;
+use crate::words::{clip, known, refusal, visible};
+use crate::{Login, Output};
+use refloat_base::reason::{Code, Reason};
+use refloat_template::{EvalError, Plain, Scope, Text, UnknownReason, Value, without_newline};
+use refloat_transport::{Answer, HostReader, LinkError};
 
 use super::model::Probe;
 use super::parse::{Parse, ParseError};
@@ -148,7 +148,7 @@ pub(super) fn understood(
     if let Some(pattern) = &probe.matches {
         let pattern = pattern.render(scope).and_then(known)?;
         let regex =
-            crate::template::pattern(&pattern).map_err(|why| ProbeError::Unasked(format!("`matches`: {why}")))?;
+            refloat_template::pattern(&pattern).map_err(|why| ProbeError::Unasked(format!("`matches`: {why}")))?;
         // let `$` also match before the final newline
         if !regex.is_match(text) && !regex.is_match(without_newline(text)) {
             let why = format!("`{}` does not match /{pattern}/", clip(text));

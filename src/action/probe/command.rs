@@ -1,16 +1,16 @@
 //! The `command` probe. It runs in the host's runner without a claim or spool; the author promises that it only reads.
 
-use crate::action::command::plain_words;
-use crate::action::script_file::Shebang;
-use crate::action::words::{clip, known, seconds, shell_name, visible};
-use crate::base::words::last_segment;
-use crate::template::Value;
-use crate::transport::Answer;
+use crate::command::plain_words;
+use crate::script_file::Shebang;
+use crate::words::{clip, known, seconds, shell_name, visible};
+use refloat_base::words::last_segment;
+use refloat_template::Value;
+use refloat_transport::Answer;
 
 use super::answer::{self, Asking, FOR_AUTHOR, Found, Lack, ProbeError};
 use super::model::Command;
 use super::parse::Parse;
-use crate::action::{Output, errexit};
+use crate::{Output, errexit};
 
 pub(super) async fn ask(
     command: &Command,

@@ -1,8 +1,8 @@
 //! Describes probes, for a reader new to refloat.
 
-use crate::action::{clip, written};
-use crate::base::secret::MASK;
-use crate::template::{AnyText, EvalError, Rendered, Scope};
+use crate::{clip, written};
+use refloat_base::secret::MASK;
+use refloat_template::{AnyText, EvalError, Rendered, Scope};
 
 use super::model::{Command, Probe, ProbeKind};
 

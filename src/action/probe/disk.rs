@@ -1,9 +1,9 @@
 //! The `disk` probe: free space and inodes of the file system that holds a path.
 
-use crate::action::simulated::{Call, Machine, good};
-use crate::action::words::clip;
-use crate::template::{Plain, Text, Value};
-use crate::transport::Answer;
+use crate::simulated::{Call, Machine, good};
+use crate::words::clip;
+use refloat_template::{Plain, Text, Value};
+use refloat_transport::Answer;
 
 use super::answer::{self, Asking, Found, ProbeError};
 

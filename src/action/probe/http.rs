@@ -1,13 +1,13 @@
-//! The `http` probe: a GET request from the host, sent by [`reach`](crate::action::reach).
+//! The `http` probe: a GET request from the host, sent by [`reach`](crate::reach).
 
-use crate::action::reach::{self, Asked, Sending, Why};
-use crate::action::words::clip;
-use crate::http::Exchange;
-use crate::template::Value;
+use crate::reach::{self, Asked, Sending, Why};
+use crate::words::clip;
+use refloat_http::Exchange;
+use refloat_template::Value;
 
 use super::answer::{self, Asking, FOR_AUTHOR, Found, Lack, ProbeError};
 use super::parse::Parse;
-use crate::action::Output;
+use crate::Output;
 
 pub(super) async fn ask(
     request: &Asked,

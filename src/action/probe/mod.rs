@@ -22,15 +22,15 @@ mod tabular;
 mod valid;
 
 pub use answer::{FOR_AUTHOR, Found, Lack, ProbeError};
-pub(in crate::action) use model::{CommandFields, Fields, KINDS, RequestFields};
+pub(crate) use model::{CommandFields, Fields, KINDS, RequestFields};
 pub use model::{PROBE_KEYS, Probe, ProbeKind};
-pub(in crate::action) use parse::WORDS as PARSE_WORDS;
+pub(crate) use parse::WORDS as PARSE_WORDS;
 pub use parse::{Parse, ParseError};
-pub(in crate::action) use valid::{decode_port, port as valid_port};
+pub(crate) use valid::{decode_port, port as valid_port};
 
-use crate::action::simulated::Simulated;
-use crate::template::{EvalError, Expr, Scope, Value};
-use crate::transport::HostReader;
+use crate::simulated::Simulated;
+use refloat_template::{EvalError, Expr, Scope, Value};
+use refloat_transport::HostReader;
 
 use super::Login;
 

@@ -6,15 +6,15 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::action::check::Observes;
-use crate::action::command::inline_script;
-use crate::action::reach::{Asked, Parts};
-use crate::action::{Invoked, Program, Source};
-use crate::base::diag::Diagnostics;
-use crate::base::span::Span;
-use crate::inventory::Selector;
-use crate::template::{AnyText, Expr, Plain, Reference, Regex, Shell, Text, Url, Value};
-use crate::text::{self, Dur, Node, OneOrMany, Sp, Tree};
+use crate::check::Observes;
+use crate::command::inline_script;
+use crate::reach::{Asked, Parts};
+use crate::{Invoked, Program, Source};
+use refloat_base::diag::Diagnostics;
+use refloat_base::span::Span;
+use refloat_inventory::Selector;
+use refloat_template::{AnyText, Expr, Plain, Reference, Regex, Shell, Text, Url, Value};
+use refloat_text::{self as text, Dur, Node, OneOrMany, Sp, Tree};
 
 use super::fact::Fact;
 use super::parse::Parse;
@@ -53,7 +53,7 @@ pub const PROBE_KEYS: &[&str] = &[
 ];
 
 /// The keys that select the kind of probe.
-pub(in crate::action) const KINDS: &[&str] = &[
+pub(crate) const KINDS: &[&str] = &[
     "command",
     "read",
     "path",
@@ -138,19 +138,19 @@ pub enum Command {
 /// A read-only check on a host.
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "probe", deny_unknown_fields)]
-pub(in crate::action) struct Fields {
+pub(crate) struct Fields {
     /// A command; it succeeds with exit code 0.
-    #[schemars(with = "Option<crate::action::schema::ProbeCommand>")]
+    #[schemars(with = "Option<crate::schema::ProbeCommand>")]
     command: Option<Tree>,
     /// The text of a file.
     read: Option<Text<Plain>>,
     /// The metadata of a path, such as its kind, size and owner.
     path: Option<Text<Plain>>,
     /// A GET request from the host.
-    #[schemars(with = "Option<crate::action::schema::ProbeHttp>")]
+    #[schemars(with = "Option<crate::schema::ProbeHttp>")]
     http: Option<Tree>,
     /// A TCP port, of the host or `address:port`.
-    #[schemars(with = "Option<crate::action::schema::Port>")]
+    #[schemars(with = "Option<crate::schema::Port>")]
     port: Option<Tree>,
     /// The state of a service.
     service: Option<Text<Plain>>,
@@ -159,28 +159,28 @@ pub(in crate::action) struct Fields {
     /// Free space on the file system of a path.
     disk: Option<Text<Plain>>,
     /// How a server runs, or would start.
-    #[schemars(with = "Option<crate::action::schema::Launch>")]
+    #[schemars(with = "Option<crate::schema::Launch>")]
     launch: Option<Tree>,
     /// The settings of a server, from its flags, variables and files.
-    #[schemars(with = "Option<crate::action::schema::Settings>")]
+    #[schemars(with = "Option<crate::schema::Settings>")]
     settings: Option<Tree>,
     /// The file system of a path: whether it is mounted and writable, its room and its owner.
-    #[schemars(with = "Option<crate::action::schema::Volume>")]
+    #[schemars(with = "Option<crate::schema::Volume>")]
     volume: Option<Tree>,
     /// A certificate, in a file or as a port serves it.
-    #[schemars(with = "Option<crate::action::schema::Certificate>")]
+    #[schemars(with = "Option<crate::schema::Certificate>")]
     certificate: Option<Tree>,
     /// The reason why a service last ended.
-    #[schemars(with = "Option<crate::action::schema::LastExit>")]
+    #[schemars(with = "Option<crate::schema::LastExit>")]
     last_exit: Option<Tree>,
     /// The Raft log of Consul, Nomad or Vault, from its files.
-    #[schemars(with = "Option<crate::action::schema::RaftLog>")]
+    #[schemars(with = "Option<crate::schema::RaftLog>")]
     raft_log: Option<Tree>,
     /// The Raft log of an etcd member, from its files.
-    #[schemars(with = "Option<crate::action::schema::EtcdLog>")]
+    #[schemars(with = "Option<crate::schema::EtcdLog>")]
     etcd_log: Option<Tree>,
     /// The format in which to parse the output.
-    #[schemars(with = "Option<crate::action::schema::ParseForm>")]
+    #[schemars(with = "Option<crate::schema::ParseForm>")]
     parse: Option<Tree>,
     /// The part of `result` to use.
     value: Option<Expr>,
@@ -192,7 +192,7 @@ pub(in crate::action) struct Fields {
     /// Timeout; 10s by default, and 1m for a fact.
     timeout: Option<Sp<Dur>>,
     /// The host that runs the probe instead.
-    #[schemars(with = "Option<crate::inventory::Selector>")]
+    #[schemars(with = "Option<refloat_inventory::Selector>")]
     from: Option<Tree>,
     /// For `http`: the statuses that count as success; 200 to 299 by default.
     ok_status: Option<OneOrMany<Sp<u16>>>,
@@ -203,7 +203,7 @@ pub(in crate::action) struct Fields {
 /// A command in its long form.
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "probe-command", deny_unknown_fields)]
-pub(in crate::action) struct CommandFields {
+pub(crate) struct CommandFields {
     /// A shell command, or a script with a `#!` line.
     command: Option<Text<Shell>>,
     /// A program and its arguments, run without a shell.
@@ -222,12 +222,12 @@ pub(in crate::action) struct CommandFields {
 
 /// A request in its long form.
 #[derive(Deserialize, JsonSchema)]
-#[schemars(rename = "probe-request", deny_unknown_fields, transform = crate::action::reach::url_or_api)]
-pub(in crate::action) struct RequestFields {
+#[schemars(rename = "probe-request", deny_unknown_fields, transform = crate::reach::url_or_api)]
+pub(crate) struct RequestFields {
     /// The URL, as the host sees it.
     url: Option<Text<Url>>,
     /// Instead of a URL: a known API, found by its variables (`CONSUL_HTTP_ADDR`, …) or at its usual address.
-    #[schemars(with = "Option<crate::action::schema::Api>")]
+    #[schemars(with = "Option<crate::schema::Api>")]
     api: Option<Sp<String>>,
     /// Beside `api`: the path, such as `/v1/status/leader`.
     path: Option<Text<Url>>,
@@ -259,11 +259,11 @@ pub struct Success {
 
 impl Success {
     fn add_status(&mut self, written: Option<OneOrMany<Sp<u16>>>, diags: &Diagnostics) {
-        self.status.extend(crate::action::reach::statuses(written, diags));
+        self.status.extend(crate::reach::statuses(written, diags));
     }
 
     fn add_codes(&mut self, written: Option<&Sp<Vec<Sp<i32>>>>, diags: &Diagnostics) {
-        crate::action::command::check_codes(written, diags);
+        crate::command::check_codes(written, diags);
         self.codes.extend(written.iter().flat_map(|codes| &codes.value).map(|code| code.value));
     }
 
@@ -396,7 +396,7 @@ impl ProbeKind {
         match self {
             // ports and facts are validated when they are decoded
             Self::Command(_) | Self::Port(_) | Self::Fact(_) => {}
-            Self::Read(text) | Self::Path(text) | Self::Disk(text) => crate::action::words::absolute([text], diags),
+            Self::Read(text) | Self::Path(text) | Self::Disk(text) => crate::words::absolute([text], diags),
             Self::Service(text) | Self::Process(text) => valid::literal(text, valid::is_name, diags),
             Self::Http(request) => {
                 request.as_url().into_iter().for_each(|url| valid::literal(url, valid::is_url, diags));
@@ -461,7 +461,7 @@ impl Command {
     /// Decodes a string, or `{command | argv | script, args, stdin, shell, ok_codes}`.
     fn decode(tree: &Tree, ok: &mut Success, diags: &Diagnostics) -> Option<Self> {
         if !matches!(tree.value, Node::Map(_)) {
-            let text = crate::action::command::shell_text(tree, diags)?;
+            let text = crate::command::shell_text(tree, diags)?;
             return Some(match inline_script(&text, false) {
                 Some(source) => Self::Script { source, args: Vec::new(), stdin: None, shell: None },
                 None => Self::Shell { text, stdin: None, shell: None },
@@ -470,13 +470,13 @@ impl Command {
         let CommandFields { command, argv, script, args, stdin, shell, ok_codes } = text::decode(tree, diags)?;
         ok.add_codes(ok_codes.as_ref(), diags);
         let inline = command.as_ref().and_then(|text| inline_script(text, args.is_some()));
-        crate::action::command::args_of_script(tree, script.is_some() || inline.is_some(), diags);
+        crate::command::args_of_script(tree, script.is_some() || inline.is_some(), diags);
         if let Some(stdin) = &stdin {
             let words =
-                command.as_ref().filter(|_| inline.is_none()).map(crate::action::command::plain_words).or_else(|| {
+                command.as_ref().filter(|_| inline.is_none()).map(crate::command::plain_words).or_else(|| {
                     argv.as_ref().map(|list| list.iter().map(|word| word.source().value.clone()).collect())
                 });
-            crate::action::command::read_as_program(&words.unwrap_or_default(), stdin, diags);
+            crate::command::read_as_program(&words.unwrap_or_default(), stdin, diags);
         }
         match (command, argv, script) {
             (Some(_), None, None) if let Some(source) = inline => {
@@ -487,11 +487,11 @@ impl Command {
                 Some(Self::Script { source: Source::File(name), args: args.unwrap_or_default(), stdin, shell })
             }
             (None, Some(argv), None) => {
-                crate::action::command::shell_beside_argv(tree, diags);
-                Some(Self::Argv { argv: crate::action::command::argv(argv, tree.span, diags), stdin })
+                crate::command::shell_beside_argv(tree, diags);
+                Some(Self::Argv { argv: crate::command::argv(argv, tree.span, diags), stdin })
             }
             _ => {
-                crate::action::command::no_command(tree, diags);
+                crate::command::no_command(tree, diags);
                 None
             }
         }

@@ -2,11 +2,11 @@
 
 use regex::Regex;
 
-use crate::action::Output;
-use crate::base::diag::Diagnostics;
-use crate::base::nearest::nearest;
-use crate::template::{Value, without_newline};
-use crate::text::{self, Node, Tree};
+use crate::Output;
+use refloat_base::diag::Diagnostics;
+use refloat_base::nearest::nearest;
+use refloat_template::{Value, without_newline};
+use refloat_text::{self as text, Node, Tree};
 
 use super::tabular;
 
@@ -42,7 +42,7 @@ pub enum Parse {
     Regex(Regex),
 }
 
-pub(in crate::action) const WORDS: &[&str] = &["text", "int", "float", "bool", "json", "yaml", "lines", "kv", "table"];
+pub(crate) const WORDS: &[&str] = &["text", "int", "float", "bool", "json", "yaml", "lines", "kv", "table"];
 
 impl Parse {
     /// Decodes the value of a `parse` key.
@@ -73,7 +73,7 @@ impl Parse {
                     diags.error("wrong-type", pattern.span, "the pattern of `regex` must be a string");
                     return None;
                 };
-                match crate::template::pattern(text) {
+                match refloat_template::pattern(text) {
                     Ok(regex) => Some(Self::Regex(regex)),
                     Err(words) => {
                         diags.error("bad-regex", pattern.span, words.to_string());

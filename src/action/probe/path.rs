@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use crate::action::simulated::{Call, Content, Machine, good, sha256};
-use crate::action::words::clip;
-use crate::template::{Plain, Text, Value};
-use crate::transport::Answer;
+use crate::simulated::{Call, Content, Machine, good, sha256};
+use crate::words::clip;
+use refloat_template::{Plain, Text, Value};
+use refloat_transport::Answer;
 
 use super::answer::{self, Asking, Found, NONE_AT, ProbeError};
-use crate::action::Output;
+use crate::Output;
 
 /// coreutils and busybox agree on these formats of `stat -c`. A link is not followed; its target is printed.
 const SCRIPT: &str = r#"

@@ -1,12 +1,12 @@
 //! The `port` probe: whether a TCP port answers, on the host (`8300`) or at an address (`10.0.0.1:8300`). With `from`,
 //! a bare number means that port at the host's address.
 
-use crate::action::words::visible;
-use crate::base::address::with_port;
-use crate::base::span::Span;
-use crate::template::{Expr, Plain, Text, Value};
-use crate::text::Sp;
-use crate::transport::Port;
+use crate::words::visible;
+use refloat_base::address::with_port;
+use refloat_base::span::Span;
+use refloat_template::{Expr, Plain, Text, Value};
+use refloat_text::Sp;
+use refloat_transport::Port;
 
 use super::answer::{Asking, Found, Lack, ProbeError};
 

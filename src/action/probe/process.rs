@@ -1,9 +1,9 @@
 //! The `process` probe: finds processes by the base name of their program or script. It reads `/proc`, so nothing needs
 //! to be installed.
 
-use crate::action::simulated::{Call, Machine, good};
-use crate::template::{Plain, Text, Value};
-use crate::transport::Answer;
+use crate::simulated::{Call, Machine, good};
+use refloat_template::{Plain, Text, Value};
+use refloat_transport::Answer;
 
 use super::answer::{self, Asking, Found, ProbeError};
 
@@ -71,7 +71,7 @@ mod tests {
     use std::io::Read as _;
     use std::process::{Child, Stdio};
 
-    use crate::base::process;
+    use refloat_base::process;
 
     /// Starts a command that prints a line, and then waits for its input to end.
     fn start(words: &[&str]) -> Child {

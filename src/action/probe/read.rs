@@ -1,12 +1,12 @@
 //! The `read` probe: the text of a file.
 
-use crate::action::simulated::{Call, Machine, bad, cat};
-use crate::action::words::clip;
-use crate::template::{Plain, Text, Value};
-use crate::transport::Answer;
+use crate::simulated::{Call, Machine, bad, cat};
+use crate::words::clip;
+use refloat_template::{Plain, Text, Value};
+use refloat_transport::Answer;
 
 use super::answer::{self, Asking, Found, NONE_AT, ProbeError};
-use crate::action::Output;
+use crate::Output;
 
 const SCRIPT: &str = r#"if none "$1"; then echo "$1: no such file" >&2; exit 3; fi; LC_ALL=C; exec cat -- "$1""#;
 

@@ -1,12 +1,12 @@
 //! The `service` probe: the state of a service, as its manager reports it.
 
-use crate::action::service::manager::{self, Facts, State};
-use crate::action::service::pod;
-use crate::action::words::{clip, visible};
-use crate::template::{Plain, Text, Value};
+use crate::service::manager::{self, Facts, State};
+use crate::service::pod;
+use crate::words::{clip, visible};
+use refloat_template::{Plain, Text, Value};
 
 use super::answer::{Asking, Found, ProbeError};
-use crate::action::Output;
+use crate::Output;
 
 pub(super) async fn ask(
     name: &Text<Plain>,

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use crate::template::Value;
+use refloat_template::Value;
 
 /// A line that cannot be accounted for, by its number.
 #[derive(Debug, thiserror::Error)]

@@ -1,11 +1,11 @@
 //! Validates the subjects of probes: literals before the run, and templates before the host is asked. An invalid
 //! subject is an error even with `optional`.
 
-use crate::action::words::invalid;
-use crate::base::diag::Diagnostics;
-use crate::http;
-use crate::template::{EvalError, InContext, Plain, Text};
-use crate::text::{self, Tree};
+use crate::words::invalid;
+use refloat_base::diag::Diagnostics;
+use refloat_http as http;
+use refloat_template::{EvalError, InContext, Plain, Text};
+use refloat_text::{self as text, Tree};
 
 #[derive(Debug, thiserror::Error)]
 pub(super) enum InvalidSubject {
@@ -49,7 +49,7 @@ pub(super) fn name(text: String) -> Result<String, EvalError> {
     checked(text, is_name)
 }
 
-pub(in crate::action) fn port(text: String) -> Result<String, EvalError> {
+pub(crate) fn port(text: String) -> Result<String, EvalError> {
     checked(text, is_port)
 }
 
@@ -59,7 +59,7 @@ fn checked(text: String, fits: Fits) -> Result<String, EvalError> {
 }
 
 /// Decodes a port: a bare number on the host itself, or `address:port`.
-pub(in crate::action) fn decode_port(tree: &Tree, diags: &Diagnostics) -> Option<Text<Plain>> {
+pub(crate) fn decode_port(tree: &Tree, diags: &Diagnostics) -> Option<Text<Plain>> {
     let text = text::decode(tree, diags)?;
     literal(&text, is_port, diags);
     Some(text)

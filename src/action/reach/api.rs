@@ -7,18 +7,18 @@ use std::time::Duration;
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 
-use crate::action::Login;
-use crate::action::words::refusal;
-use crate::http::Target;
-use crate::template::percent;
-use crate::transport::{Command, HostReader};
+use crate::Login;
+use crate::words::refusal;
+use refloat_http::Target;
+use refloat_template::percent;
+use refloat_transport::{Command, HostReader};
 
 use super::error::Why;
 use super::tls::Files;
 
 /// A product with an HTTP API.
 #[derive(Debug)]
-pub(in crate::action) struct Product {
+pub(crate) struct Product {
     /// The name in runbooks.
     pub name: &'static str,
     /// The name in messages.
@@ -57,7 +57,7 @@ enum Means {
     Header(&'static str),
 }
 
-pub(in crate::action) const PRODUCTS: &[Product] = &[
+pub(crate) const PRODUCTS: &[Product] = &[
     Product {
         name: "consul",
         title: "Consul",

@@ -1,6 +1,6 @@
 //! Errors of requests that get no response.
 
-use crate::transport::LinkError;
+use refloat_transport::LinkError;
 
 #[derive(Debug, thiserror::Error)]
 pub enum Why {
@@ -24,7 +24,7 @@ impl Why {
 }
 
 #[derive(Debug)]
-pub(in crate::action) struct Unanswered {
+pub(crate) struct Unanswered {
     pub sent: bool,
     pub why: Why,
 }

@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use http_body_util::{BodyExt as _, Collected};
 
-use crate::action::words::clip;
-use crate::http::Target;
-use crate::http::exchange::Request;
-use crate::http::exchange::{MAX_ANSWER, TooLarge};
-use crate::transport::{Answer, Command, Done, Work};
+use crate::words::clip;
+use refloat_http::Target;
+use refloat_http::exchange::Request;
+use refloat_http::exchange::{MAX_ANSWER, TooLarge};
+use refloat_transport::{Answer, Command, Done, Work};
 
 use super::error::Why;
 use super::tls::Files;
@@ -27,7 +27,7 @@ pub(super) struct FromHost {
 }
 
 /// The output of the host's HTTP client.
-pub(in crate::action) struct HostReply {
+pub(crate) struct HostReply {
     exit: i32,
     stdout: Vec<u8>,
     stderr: Vec<u8>,

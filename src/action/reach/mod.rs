@@ -13,20 +13,20 @@ mod tls;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-pub(in crate::action) use api::Product;
+pub(crate) use api::Product;
 pub use api::url_variables;
-pub(in crate::action) use error::{Unanswered, Why};
+pub(crate) use error::{Unanswered, Why};
 pub use request::Asked;
-pub(in crate::action) use request::{Parts, Sending, To, is_ok, slash_hint, statuses, url_or_api};
-pub(in crate::action) use tls::Files;
+pub(crate) use request::{Parts, Sending, To, is_ok, slash_hint, statuses, url_or_api};
+pub(crate) use tls::Files;
 
-use crate::action::simulated::{Simulated, bad, cat};
-use crate::action::words::seconds;
-use crate::base::Stream;
-use crate::http::exchange::{self, Fetched};
-use crate::http::tls::Trust;
-use crate::http::{Exchange, MAX_ANSWER, Target, tls_words};
-use crate::transport::{Dialed, HostReader, Port, Work};
+use crate::simulated::{Simulated, bad, cat};
+use crate::words::seconds;
+use refloat_base::Stream;
+use refloat_http::exchange::{self, Fetched};
+use refloat_http::tls::Trust;
+use refloat_http::{Exchange, MAX_ANSWER, Target, tls_words};
+use refloat_transport::{Dialed, HostReader, Port, Work};
 
 use super::Login;
 use from_host::{FromHost, HostReply};
@@ -35,12 +35,12 @@ use from_host::{FromHost, HostReply};
 pub(super) const SIMULATED: Simulated = &[("token", cat), ("request-there", |_, _| bad(3, ""))];
 
 /// The products whose APIs are known.
-pub(in crate::action) fn names() -> impl Iterator<Item = &'static str> {
+pub(crate) fn names() -> impl Iterator<Item = &'static str> {
     api::PRODUCTS.iter().map(|product| product.name)
 }
 
 /// A request with a route, not yet sent.
-pub(in crate::action) struct Opened {
+pub(crate) struct Opened {
     url: String,
     target: Target,
     request: exchange::Request,
@@ -55,7 +55,7 @@ enum Way {
 }
 
 /// Finds a route for a request. Nothing is sent before [`Opened::exchange`].
-pub(in crate::action) async fn open(
+pub(crate) async fn open(
     sending: &Sending,
     look: &dyn HostReader,
     login: &Login,
@@ -109,7 +109,7 @@ async fn find(sending: &Sending, look: &dyn HostReader, login: &Login, timeout: 
 
 impl Opened {
     /// The request as work for the host to claim; `None` if it goes over a forwarded connection.
-    pub(in crate::action) fn as_work(&self, work: &Work) -> Option<Work> {
+    pub(crate) fn as_work(&self, work: &Work) -> Option<Work> {
         match &self.way {
             Way::There(there) => Some(there.work(work.clone())),
             Way::Stream(..) => None,
@@ -117,11 +117,7 @@ impl Opened {
     }
 
     /// Sends the request, and waits for the whole response.
-    pub(in crate::action) async fn exchange(
-        self,
-        look: &dyn HostReader,
-        timeout: Duration,
-    ) -> Result<Exchange, Unanswered> {
+    pub(crate) async fn exchange(self, look: &dyn HostReader, timeout: Duration) -> Result<Exchange, Unanswered> {
         let Self { url, target, request, way } = self;
         let (stream, trust) = match way {
             Way::Stream(stream, trust) => (stream, trust),
@@ -151,11 +147,7 @@ impl Opened {
     }
 
     /// Parses the response that the host has fetched.
-    pub(in crate::action) async fn heard(
-        self,
-        heard: HostReply,
-        look: &dyn HostReader,
-    ) -> Result<Exchange, Unanswered> {
+    pub(crate) async fn heard(self, heard: HostReply, look: &dyn HostReader) -> Result<Exchange, Unanswered> {
         let Self { url, target, request, way } = self;
         let why = if let Way::There(there) = way { there.why } else { String::new() };
         let sent = heard.sent();
@@ -185,7 +177,7 @@ async fn is_refused(look: &dyn HostReader, target: &Target) -> bool {
 }
 
 /// Sends a request from the host, and waits for the whole response.
-pub(in crate::action) async fn send(
+pub(crate) async fn send(
     sending: &Sending,
     look: &dyn HostReader,
     login: &Login,

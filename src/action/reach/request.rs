@@ -3,20 +3,20 @@
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use indexmap::IndexMap;
 
-use crate::action::words::{invalid, known, visible};
-use crate::action::written;
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::nearest::nearest;
-use crate::base::span::Span;
-use crate::http::is_url;
-use crate::template::{AnyText, EvalError, Plain, Rendered, Scope, Text, Url};
-use crate::text::{self, Node, OneOrMany, Sp, Tree};
+use crate::words::{invalid, known, visible};
+use crate::written;
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::nearest::nearest;
+use refloat_base::span::Span;
+use refloat_http::is_url;
+use refloat_template::{AnyText, EvalError, Plain, Rendered, Scope, Text, Url};
+use refloat_text::{self as text, Node, OneOrMany, Sp, Tree};
 
 use super::api::{PRODUCTS, Product};
 use super::tls::Files;
 
 /// A rendered request. Its headers and body may hold secrets.
-pub(in crate::action) struct Sending {
+pub(crate) struct Sending {
     pub method: &'static str,
     pub to: To,
     pub headers: Vec<(String, String)>,
@@ -31,7 +31,7 @@ impl std::fmt::Debug for Sending {
 }
 
 #[derive(Clone, Debug)]
-pub(in crate::action) enum To {
+pub(crate) enum To {
     Url(String),
     /// A path of a product's API, which is located by the product's own variables.
     Api(&'static Product, String),
@@ -61,7 +61,7 @@ pub struct Asked {
 }
 
 /// The decoded keys of a request.
-pub(in crate::action) struct Parts {
+pub(crate) struct Parts {
     pub url: Option<Text<Url>>,
     pub api: Option<Sp<String>>,
     pub path: Option<Text<Url>>,
@@ -75,7 +75,7 @@ pub(in crate::action) struct Parts {
 
 impl Asked {
     /// A request with only a URL.
-    pub(in crate::action) fn url(url: Text<Url>) -> Self {
+    pub(crate) fn url(url: Text<Url>) -> Self {
         Self {
             product: None,
             place: url,
@@ -89,7 +89,7 @@ impl Asked {
     }
 
     /// Combines and validates the keys. Missing keys get placeholders, so that the rest is checked too.
-    pub(in crate::action) fn decode(parts: Parts, tree: &Tree, diags: &Diagnostics) -> Self {
+    pub(crate) fn decode(parts: Parts, tree: &Tree, diags: &Diagnostics) -> Self {
         let Parts { url, api, path, headers, user, password, ca, cert, key } = parts;
         check_headers(&headers, diags);
         let at = |key: &str| text::key_span(tree, key).unwrap_or(tree.span);
@@ -136,14 +136,14 @@ impl Asked {
         Self { product, place, headers, user, password, ca, cert, key }
     }
 
-    pub(in crate::action) fn texts<'a>(&'a self, visit: &mut dyn FnMut(&'a dyn AnyText)) {
+    pub(crate) fn texts<'a>(&'a self, visit: &mut dyn FnMut(&'a dyn AnyText)) {
         visit(&self.place);
         self.user.iter().chain(&self.password).for_each(|text| visit(text));
         self.headers.values().chain(&self.ca).chain(&self.cert).chain(&self.key).for_each(|text| visit(text));
     }
 
     /// Describes the unrendered target.
-    pub(in crate::action) fn describe(&self) -> String {
+    pub(crate) fn describe(&self) -> String {
         self.product.map_or_else(|| written(&self.place), |product| product.words(&written(&self.place)))
     }
 
@@ -153,23 +153,23 @@ impl Asked {
         public.is_some_and(|public| !self.place.source().starts_with(public))
     }
 
-    pub(in crate::action) fn as_url(&self) -> Option<&Text<Url>> {
+    pub(crate) fn as_url(&self) -> Option<&Text<Url>> {
         self.product.is_none().then_some(&self.place)
     }
 
     /// Renders the target for display.
-    pub(in crate::action) fn shown(&self, scope: &dyn Scope) -> Result<Rendered, EvalError> {
+    pub(crate) fn shown(&self, scope: &dyn Scope) -> Result<Rendered, EvalError> {
         let rendered = self.place.render(scope)?;
         let text = self.product.map_or_else(|| rendered.text.clone(), |product| product.words(&rendered.text));
         Ok(Rendered { text, ..rendered })
     }
 
-    pub(in crate::action) fn to(&self, scope: &dyn Scope) -> Result<To, EvalError> {
+    pub(crate) fn to(&self, scope: &dyn Scope) -> Result<To, EvalError> {
         self.to_rendered(visible(self.place.render(scope)?)?)
     }
 
     /// Builds the target from the rendered URL or path.
-    pub(in crate::action) fn to_rendered(&self, place: String) -> Result<To, EvalError> {
+    pub(crate) fn to_rendered(&self, place: String) -> Result<To, EvalError> {
         match self.product {
             Some(product) => Ok(To::Api(product, place)),
             None if is_url(&place) => Ok(To::Url(place)),
@@ -177,12 +177,12 @@ impl Asked {
         }
     }
 
-    pub(in crate::action) fn place(&self) -> &Text<Url> {
+    pub(crate) fn place(&self) -> &Text<Url> {
         &self.place
     }
 
     /// Renders the headers, and omits those that are null.
-    pub(in crate::action) fn headers(&self, scope: &dyn Scope) -> Result<Vec<(String, String)>, EvalError> {
+    pub(crate) fn headers(&self, scope: &dyn Scope) -> Result<Vec<(String, String)>, EvalError> {
         let mut headers = Vec::new();
         for (name, text) in &self.headers {
             if let Some(text) = text.render_unless_null(scope)? {
@@ -208,7 +208,7 @@ impl Asked {
         Ok(Some(login))
     }
 
-    pub(in crate::action) fn files(&self, scope: &dyn Scope) -> Result<Files, EvalError> {
+    pub(crate) fn files(&self, scope: &dyn Scope) -> Result<Files, EvalError> {
         let file = |text: &Option<Text<Plain>>| match text {
             Some(text) => text.render_unless_null(scope)?.map(visible).transpose(),
             None => Ok(None),
@@ -247,7 +247,7 @@ fn check_headers(headers: &IndexMap<String, Text<Plain>>, diags: &Diagnostics) {
 }
 
 /// Returns the statuses of `ok_status`, and reports those out of range.
-pub(in crate::action) fn statuses(written: Option<OneOrMany<Sp<u16>>>, diags: &Diagnostics) -> Vec<u16> {
+pub(crate) fn statuses(written: Option<OneOrMany<Sp<u16>>>, diags: &Diagnostics) -> Vec<u16> {
     let all = written.map(|many| many.0).unwrap_or_default();
     for status in all.iter().filter(|status| !(200..600).contains(&status.value)) {
         let message = format!("invalid status {}: expected 200 to 599", status.value);
@@ -257,12 +257,12 @@ pub(in crate::action) fn statuses(written: Option<OneOrMany<Sp<u16>>>, diags: &D
 }
 
 /// Whether a status is in `ok_status`, or is 2xx if that is empty.
-pub(in crate::action) fn is_ok(status: u16, ok_status: &[u16]) -> bool {
+pub(crate) fn is_ok(status: u16, ok_status: &[u16]) -> bool {
     if ok_status.is_empty() { (200..300).contains(&status) } else { ok_status.contains(&status) }
 }
 
 /// A hint for a 400 or 404 on a path with an encoded `/`.
-pub(in crate::action) fn slash_hint(to: &To, status: u16) -> &'static str {
+pub(crate) fn slash_hint(to: &To, status: u16) -> &'static str {
     let (To::Url(place) | To::Api(_, place)) = to;
     let is_encoded = place.split('?').next().is_some_and(|path| path.contains("%2F"));
     if is_encoded && matches!(status, 400 | 404) {
@@ -273,7 +273,7 @@ pub(in crate::action) fn slash_hint(to: &To, status: u16) -> &'static str {
 }
 
 /// Makes the schema require `url`, or `api` and `path`. `key` needs `cert`, and `password` needs `user`.
-pub(in crate::action) fn url_or_api(schema: &mut schemars::Schema) {
+pub(crate) fn url_or_api(schema: &mut schemars::Schema) {
     text::schema::exactly_one(schema, ["url"], vec![serde_json::json!({ "required": ["api", "path"] })]);
     schema.insert("dependencies".to_owned(), serde_json::json!({ "key": ["cert"], "password": ["user"] }));
 }

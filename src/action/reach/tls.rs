@@ -3,11 +3,11 @@
 
 use std::time::Duration;
 
-use crate::action::Login;
-use crate::action::words::refusal;
-use crate::base::tls::SYSTEM_CA_FILES;
-use crate::http::tls::Trust;
-use crate::transport::{Command, HostReader};
+use crate::Login;
+use crate::words::refusal;
+use refloat_base::tls::SYSTEM_CA_FILES;
+use refloat_http::tls::Trust;
+use refloat_transport::{Command, HostReader};
 
 use super::error::Why;
 
@@ -20,7 +20,7 @@ const IDENTITY: &str = "cat -- \"$@\"";
 
 /// TLS settings, and the paths of TLS files on the host.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(in crate::action) struct Files {
+pub(crate) struct Files {
     /// The CA file; `None` for the host's system CAs.
     pub ca: Option<String>,
     /// A folder of CA files.

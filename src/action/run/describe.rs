@@ -1,7 +1,7 @@
 //! Describes an unrendered `run` action.
 
-use crate::action::{Description, Source, written};
-use crate::template::{Plain, Text};
+use crate::{Description, Source, written};
+use refloat_template::{Plain, Text};
 
 use super::{RunCommand, What};
 
@@ -32,7 +32,7 @@ impl What {
     /// The words of its command line; empty for a script or a compound command.
     pub(super) fn words(&self) -> Vec<String> {
         match self {
-            Self::Shell(text) => crate::action::command::plain_words(text),
+            Self::Shell(text) => crate::command::plain_words(text),
             Self::Argv(list) => list.iter().map(|word| word.source().value.clone()).collect(),
             Self::Script(..) => Vec::new(),
         }

@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use super::Change;
 use super::manager::{RunStatus, State, Wanted};
-use crate::action::check::{Missing, Prediction};
-use crate::action::words::{clip, seconds};
-use crate::action::{ActionError, Script, succeed};
-use crate::transport::{Done, HostReader, HostWriter, Pod, PodError, PodStatus, Run, Started, Work};
+use crate::check::{Missing, Prediction};
+use crate::words::{clip, seconds};
+use crate::{ActionError, Script, succeed};
+use refloat_transport::{Done, HostReader, HostWriter, Pod, PodError, PodStatus, Run, Started, Work};
 
 /// The start of the name of such a service.
-pub(in crate::action) const PREFIX: &str = "pod:";
+pub(crate) const PREFIX: &str = "pod:";
 
 /// Fails unless refloat's records outlive the container: they must be below a mount point other than its root.
 const RECORDS_STAY: &str = r#"folder=${HOME%/}
@@ -31,12 +31,12 @@ const KEPT: &str = r#"[ ! -e "$refloat_kept" ] || cat "$refloat_kept""#;
 const BACK_OFF: Duration = Duration::from_mins(5);
 
 /// The pod of a host, if this service is its container.
-pub(in crate::action) fn of<'a>(look: &'a dyn HostReader, service: &str) -> Option<&'a Pod> {
+pub(crate) fn of<'a>(look: &'a dyn HostReader, service: &str) -> Option<&'a Pod> {
     look.pod().filter(|_| service.starts_with(PREFIX))
 }
 
 /// The state of a container as that of a service. It starts with its node unless it is stopped.
-pub(in crate::action) fn state(status: &PodStatus) -> State {
+pub(crate) fn state(status: &PodStatus) -> State {
     let (run, enabled, active) = match status.run() {
         Run::Running => (RunStatus::Running, true, "running"),
         Run::Stopping => (RunStatus::Changing, false, "running"),
@@ -73,7 +73,7 @@ impl Change {
             return Ok(Prediction::Blocked(why, Missing::Host));
         }
         if records.exit != 0 {
-            return crate::action::blocked(&records);
+            return crate::blocked(&records);
         }
         Ok(self.predict(&state))
     }

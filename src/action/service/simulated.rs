@@ -1,7 +1,7 @@
 //! Simulates the service scripts.
 
-use crate::action::simulated::{Call, Kept, Machine, Service, Simulated, bad, good};
-use crate::transport::Answer;
+use crate::simulated::{Call, Kept, Machine, Service, Simulated, bad, good};
+use refloat_transport::Answer;
 
 use super::manager;
 

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use super::Change;
-use crate::action::Ready as _;
-use crate::action::check::Prediction;
-use crate::action::probe::fact;
-use crate::transport::HostReader;
+use crate::Ready as _;
+use crate::check::Prediction;
+use crate::probe::fact;
+use refloat_transport::HostReader;
 
 /// The time to read why it has ended.
 const TIMEOUT: Duration = Duration::from_secs(20);

@@ -5,11 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use schemars::{JsonSchema, json_schema};
 use serde::Deserialize;
 
-use crate::base::diag::Diagnostics;
-use crate::base::digest::Digest;
-use crate::template::Value;
-use crate::text::schema::{fields, forms};
-use crate::text::{self, FileMode, Node, Tree};
+use refloat_base::diag::Diagnostics;
+use refloat_base::digest::Digest;
+use refloat_template::Value;
+use refloat_text::schema::{fields, forms};
+use refloat_text::{self as text, FileMode, Node, Tree};
 
 /// A file, folder or link.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -110,7 +110,6 @@ impl Item {
     }
 
     /// Decodes the item at a path. The outer `None` is a reported error; the inner one means that nothing exists there.
-    #[expect(clippy::option_option, reason = "a mistake is not the same as an absent file")]
     pub fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Option<Self>> {
         if let Some(text) = tree.value.text() {
             return Some(Some(Self::file(text)));

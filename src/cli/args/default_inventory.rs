@@ -4,16 +4,16 @@
 use std::path::{Path, PathBuf};
 
 use super::{Common, Output};
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::exit::Exit;
-use crate::base::span::Sources;
-use crate::cli::runtime::OrExit as _;
-use crate::cli::ui::print;
-use crate::controller;
-use crate::inventory::Inventory;
-use crate::notify::Config;
-use crate::project;
-use crate::report::escape;
+use crate::runtime::OrExit as _;
+use crate::ui::print;
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::exit::Exit;
+use refloat_base::span::Sources;
+use refloat_controller as controller;
+use refloat_inventory::Inventory;
+use refloat_notify::Config;
+use refloat_project as project;
+use refloat_report::escape;
 
 /// The file that `diagnose` offers to save.
 pub const SAVED: &str = "inventory.yaml";

@@ -4,17 +4,17 @@ use std::path::PathBuf;
 use std::sync::{Arc, LazyLock};
 
 use super::load;
-use crate::base::diag::Diagnostics;
-use crate::base::privilege::{Later, Password};
-use crate::base::secret::SecretError;
-use crate::base::span::Sources;
-use crate::cli::ui::print;
-use crate::controller;
-use crate::discovery::Refresh;
-use crate::event::Origin;
-use crate::inventory::{InVault, Inventory, Need, Vars};
-use crate::plan::Stored;
-use crate::report::escape;
+use crate::ui::print;
+use refloat_base::diag::Diagnostics;
+use refloat_base::privilege::{Later, Password};
+use refloat_base::secret::SecretError;
+use refloat_base::span::Sources;
+use refloat_controller as controller;
+use refloat_discovery::Refresh;
+use refloat_event::Origin;
+use refloat_inventory::{InVault, Inventory, Need, Vars};
+use refloat_plan::Stored;
+use refloat_report::escape;
 
 type Load = Box<dyn FnOnce() -> Option<Inventory> + Send>;
 

@@ -1,25 +1,28 @@
-//! Loads inventories, including dynamic ones, and reports which runbook file is used. [`crate::project`] loads the rest.
+//! Loads inventories, including dynamic ones, and reports which runbook file is used. [`refloat_project`] loads the rest.
 
 use std::io;
 use std::path::{Path, PathBuf};
 
 use super::{Common, Output};
-use crate::base::diag::Diagnostics;
-use crate::base::exit::Exit;
-use crate::base::span::Sources;
-use crate::cli::ui::{print, vault};
-use crate::controller;
-use crate::discovery::{self, Refresh};
-use crate::inventory::{Decrypt, Environment, Inventory, Reader};
-use crate::project;
-use crate::report::escape;
-use crate::text::{self, built_in};
+use crate::ui::{print, vault};
+use refloat_base::diag::Diagnostics;
+use refloat_base::exit::Exit;
+use refloat_base::span::Sources;
+use refloat_controller as controller;
+use refloat_discovery::{self as discovery, Refresh};
+use refloat_inventory::{Decrypt, Environment, Inventory, Reader};
+use refloat_project as project;
+use refloat_report::escape;
+use refloat_text::{self as text, built_in};
 
-pub use crate::project::runbook;
+pub use refloat_project::runbook;
 
-impl Reader for Refresh {
+/// Reads inventories for a person, who sees notices and can type the password of a vault.
+pub struct Interactive(pub Refresh);
+
+impl Reader for Interactive {
     fn read(&self, path: &Path, earlier: &[PathBuf]) -> io::Result<String> {
-        discovery::read(path, earlier, *self, |line| errln!("{line}"))
+        discovery::read(path, earlier, self.0, |line| errln!("{line}"))
     }
 
     fn environment(&self) -> Environment {
@@ -38,7 +41,7 @@ pub fn inventory<P: AsRef<Path>>(
     sources: &mut Sources,
     diags: &Diagnostics,
 ) -> Option<Inventory> {
-    project::inventory(paths, &refresh, sources, diags)
+    project::inventory(paths, &Interactive(refresh), sources, diags)
 }
 
 /// Loads an inventory as it is now, with its texts, and prints the findings.

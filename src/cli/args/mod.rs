@@ -15,11 +15,11 @@ use clap::{Args, ValueEnum};
 
 use super::caller::Caller;
 use super::ui::help_text;
-use crate::base::ids::RunId;
-use crate::check::Scope;
-use crate::discovery::Refresh;
-use crate::project::Inputs;
-pub use crate::project::Params;
+pub use params::Params;
+use refloat_base::ids::RunId;
+use refloat_check::Scope;
+use refloat_discovery::Refresh;
+use refloat_project::Inputs;
 
 /// The options of every verb.
 #[derive(Args, Debug, Clone)]
@@ -91,7 +91,7 @@ impl Subject {
 
 /// The scope of a command line. Dynamic inventories are asked anew.
 pub fn scope<'a>(inventory: &'a [PathBuf], params: &'a Params, limit: Option<&'a str>) -> Scope<'a> {
-    Scope { inventory, params, limit, read: &Refresh::Now }
+    Scope { inventory, params, limit, read: &load::Interactive(Refresh::Now) }
 }
 
 /// A malformed value of an option that several verbs have.

@@ -7,12 +7,12 @@ use clap::error::ErrorKind;
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
 use indexmap::IndexMap;
 
-use crate::base::diag::{Diagnostics, Severity};
-use crate::base::span::Sources;
-use crate::project::{Params, Place};
-use crate::report::escape;
-use crate::template::Value;
-use crate::text::{self, MAX_BYTES, Node, NotText};
+use refloat_base::diag::{Diagnostics, Severity};
+use refloat_base::span::Sources;
+use refloat_project::Place;
+use refloat_report::escape;
+use refloat_template::Value;
+use refloat_text::{self as text, MAX_BYTES, Node, NotText};
 
 /// One `-p`.
 #[derive(Clone, Debug)]
@@ -94,6 +94,24 @@ impl Word {
     }
 }
 
+/// All `-p` of a command line.
+#[derive(Clone, Debug, Default)]
+pub struct Params(pub refloat_project::Params);
+
+impl std::ops::Deref for Params {
+    type Target = refloat_project::Params;
+
+    fn deref(&self) -> &Self::Target {
+        &self.0
+    }
+}
+
+impl FromIterator<(String, String)> for Params {
+    fn from_iter<I: IntoIterator<Item = (String, String)>>(pairs: I) -> Self {
+        Self(pairs.into_iter().collect())
+    }
+}
+
 impl Params {
     /// A later word wins, but two pairs of one name are a mistake.
     fn of<'a>(words: impl IntoIterator<Item = &'a Word>) -> Result<Self, ParamError> {
@@ -116,7 +134,7 @@ impl Params {
             }
         }
         let pairs = values.into_iter().filter_map(|(name, value)| Some((name.clone(), value?.clone())));
-        Ok(Self { pairs: pairs.collect(), places })
+        Ok(Self(refloat_project::Params { pairs: pairs.collect(), places }))
     }
 }
 

@@ -6,18 +6,18 @@ use std::sync::Arc;
 
 use super::stored;
 use super::{Common, Output, Subject};
-use crate::base::diag::Diagnostics;
-use crate::base::exit::Exit;
-use crate::base::secret::Redactor;
-use crate::base::span::Sources;
-use crate::check::{self, Planned};
-use crate::cli::runtime::OrExit as _;
-use crate::cli::ui::{drift, print};
-use crate::controller;
-use crate::plan::{self, Plan, PlanFile};
-use crate::project::{self, Inputs};
-use crate::report::escape;
-use crate::runbook::{Body, ValueType, Wants};
+use crate::runtime::OrExit as _;
+use crate::ui::{drift, print};
+use refloat_base::diag::Diagnostics;
+use refloat_base::exit::Exit;
+use refloat_base::secret::Redactor;
+use refloat_base::span::Sources;
+use refloat_check::{self as check, Planned};
+use refloat_controller as controller;
+use refloat_plan::{self as plan, Plan, PlanFile};
+use refloat_project::{self as project, Inputs};
+use refloat_report::escape;
+use refloat_runbook::{Body, ValueType, Wants};
 
 /// The maximum number of differences to show.
 const SHOWN: usize = 20;

@@ -1,9 +1,9 @@
 //! Prints the findings of a plan.
 
 use super::{Common, load};
-use crate::base::exit::Exit;
-use crate::check::{Attempt, Planned};
-use crate::cli::ui::print;
+use crate::ui::print;
+use refloat_base::exit::Exit;
+use refloat_check::{Attempt, Planned};
 
 /// Prints the findings of an attempt, and returns its plan.
 pub fn take(attempt: Attempt, common: &Common) -> Result<Planned, Exit> {

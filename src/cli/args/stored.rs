@@ -4,16 +4,16 @@ use std::sync::Arc;
 
 use super::Common;
 use super::host_secrets::HostSecrets;
-use crate::base::diag::Diagnostics;
-use crate::base::digest::Digest;
-use crate::base::exit::Exit;
-use crate::base::secret::Redacted;
-use crate::base::span::Sources;
-use crate::cli::ui::print;
-use crate::controller::{self, secrets};
-use crate::event::{Origin, RunState};
-use crate::plan::{self, Given, Plan, Stored};
-use crate::report::escape;
+use crate::ui::print;
+use refloat_base::diag::Diagnostics;
+use refloat_base::digest::Digest;
+use refloat_base::exit::Exit;
+use refloat_base::secret::Redacted;
+use refloat_base::span::Sources;
+use refloat_controller::{self as controller, secrets};
+use refloat_event::{Origin, RunState};
+use refloat_plan::{self as plan, Given, Plan, Stored};
+use refloat_report::escape;
 
 /// Restores a stored plan, and prints the findings. The secrets of hosts that `params` lack come from the inventory of
 /// the origin.

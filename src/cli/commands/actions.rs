@@ -3,12 +3,12 @@
 use clap::Args;
 use serde_json::{Value, json};
 
-use crate::base::exit::Exit;
-use crate::base::nearest::nearest;
-use crate::cli::args::{Common, Output};
-use crate::cli::ui::{help_text, print};
-use crate::runbook::{About, bodies};
-use crate::text::schema;
+use crate::args::{Common, Output};
+use crate::ui::{help_text, print};
+use refloat_base::exit::Exit;
+use refloat_base::nearest::nearest;
+use refloat_runbook::{About, bodies};
+use refloat_text::schema;
 
 #[derive(Args, Debug)]
 #[command(after_help = help_text::ACTIONS)]

@@ -6,16 +6,16 @@ use clap::Args;
 use futures_util::future::join_all;
 use serde_json::json;
 
-use crate::base::exit::Exit;
-use crate::cli::args::{Common, Output};
-use crate::cli::runtime::{self, OrExit as _};
-use crate::cli::ui::operator::Lines;
-use crate::cli::ui::{help_text, print};
-use crate::controller::{self, login};
-use crate::exec::Ballot;
-use crate::exec::approval_socket::{CallError, Socket, Waiting};
-use crate::report::{escape, escape_lines};
-use crate::view::ApprovalView;
+use crate::args::{Common, Output};
+use crate::runtime::{self, OrExit as _};
+use crate::ui::operator::Lines;
+use crate::ui::{help_text, print};
+use refloat_base::exit::Exit;
+use refloat_controller::{self as controller, login};
+use refloat_exec::Ballot;
+use refloat_exec::approval_socket::{CallError, Socket, Waiting};
+use refloat_report::{escape, escape_lines};
+use refloat_view::ApprovalView;
 
 /// The prefix of suggested commands for this machine.
 const LOCAL: &str = "refloat";

@@ -4,15 +4,15 @@ use clap::Args;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch;
 
-use crate::base::clock::SystemClock;
-use crate::base::exit::Exit;
-use crate::cli::args::{Common, Output};
-use crate::cli::env;
-use crate::cli::runtime::{self, Stop};
-use crate::cli::ui::{help_text, live_output, print, usual_time};
-use crate::event::{EventKind, RunState};
-use crate::journal::{Journal, Location};
-use crate::report;
+use crate::args::{Common, Output};
+use crate::env;
+use crate::runtime::{self, Stop};
+use crate::ui::{help_text, live_output, print, usual_time};
+use refloat_base::clock::SystemClock;
+use refloat_base::exit::Exit;
+use refloat_event::{EventKind, RunState};
+use refloat_journal::{Journal, Location};
+use refloat_report as report;
 
 #[derive(Args, Debug)]
 #[command(after_help = help_text::ATTACH)]
@@ -67,7 +67,7 @@ async fn watch_run(args: &AttachArgs, common: &Common, location: &Location) -> R
         reporter.finish(&shown, Some(history.head));
         return Ok(closed.verdict.exit());
     }
-    let note = |event: &&crate::event::Event| !matches!(event.kind, EventKind::Noted { .. });
+    let note = |event: &&refloat_event::Event| !matches!(event.kind, EventKind::Noted { .. });
     let last = history.events.iter().rev().find(note).map(|event| event.at.rfc3339()).unwrap_or_default();
     print::error(format!(
         "run {run} was interrupted; its last event is from {last}\n  What may have run: refloat report {run}\n  Resume it: refloat resume {run}"

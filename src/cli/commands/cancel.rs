@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use clap::Args;
 
-use crate::base::exit::Exit;
-use crate::base::ids::RunId;
-use crate::cli::args::Common;
-use crate::cli::runtime;
-use crate::cli::ui::{help_text, print};
-use crate::controller;
-use crate::journal::{Answer, Journal, JournalError, Location, Reply, RunStatus, Want};
+use crate::args::Common;
+use crate::runtime;
+use crate::ui::{help_text, print};
+use refloat_base::exit::Exit;
+use refloat_base::ids::RunId;
+use refloat_controller as controller;
+use refloat_journal::{Answer, Journal, JournalError, Location, Reply, RunStatus, Want};
 
 /// `refloat cancel`: the same as Ctrl-C in the terminal of the run.
 #[derive(Args, Debug)]

@@ -7,15 +7,15 @@ use clap_complete::Shell;
 use include_dir::Dir;
 
 use super::manual;
-use crate::base::exit::Exit;
-use crate::cli::args::{Common, Output};
-use crate::cli::caller::Caller;
-use crate::cli::ui::help_text;
-use crate::cli::{env, runtime};
-use crate::controller;
-use crate::event::Mode;
-use crate::journal::{Filter, Journal};
-use crate::project::{self, Listed};
+use crate::args::{Common, Output};
+use crate::caller::Caller;
+use crate::ui::help_text;
+use crate::{env, runtime};
+use refloat_base::exit::Exit;
+use refloat_controller as controller;
+use refloat_event::Mode;
+use refloat_journal::{Filter, Journal};
+use refloat_project::{self as project, Listed};
 
 /// The first word by which a script asks. The words of the command line follow, up to the one at the cursor.
 pub const ASK: &str = "--complete";

@@ -7,21 +7,21 @@ use std::time::Duration;
 
 use clap::Args;
 
-use crate::base::clock::{Clock as _, SystemClock, Timestamp};
-use crate::base::exit::Exit;
-use crate::base::process;
-use crate::cli::args::{Common, Output};
-use crate::cli::ui::{print, space};
-use crate::cli::{env, runtime};
-use crate::controller;
-use crate::discovery;
-use crate::event::{Mode, Verdict};
-use crate::exec;
-use crate::inventory::Inventory;
-use crate::journal::{Filter, Listed, file_system};
-use crate::lab::{self, Class, Isolation, Kit, Missing};
-use crate::report::escape;
-use crate::report::space::Shortage;
+use crate::args::{Common, Output};
+use crate::ui::{print, space};
+use crate::{env, runtime};
+use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
+use refloat_base::exit::Exit;
+use refloat_base::process;
+use refloat_controller as controller;
+use refloat_discovery as discovery;
+use refloat_event::{Mode, Verdict};
+use refloat_exec as exec;
+use refloat_inventory::Inventory;
+use refloat_journal::{Filter, Listed, file_system};
+use refloat_lab::{self as lab, Class, Isolation, Kit, Missing};
+use refloat_report::escape;
+use refloat_report::space::Shortage;
 
 #[derive(Args, Debug)]
 pub struct DoctorArgs {
@@ -124,7 +124,7 @@ fn agent() -> Finding {
 
 fn state(common: &Common) -> Finding {
     if let Some(location) = env::location(common).ok().filter(|location| location.store.is_some()) {
-        let opened = crate::journal::Journal::read_at(&location).map_err(|error| error.to_string());
+        let opened = refloat_journal::Journal::read_at(&location).map_err(|error| error.to_string());
         return Finding::new("store", opened.map(|_| location.to_string()));
     }
     let found = env::state(common).map_err(|error| error.to_string()).and_then(|folder| {
@@ -132,7 +132,7 @@ fn state(common: &Common) -> Finding {
             return Ok(format!("{} (the first run creates it)", folder.display()));
         }
         let clock = std::sync::Arc::new(SystemClock::default());
-        match crate::journal::Journal::open(&folder, clock, crate::base::secret::Redactor::default()) {
+        match refloat_journal::Journal::open(&folder, clock, refloat_base::secret::Redactor::default()) {
             Ok(journal) => Ok(journal.path().display().to_string()),
             Err(error) => Err(error.to_string()),
         }
@@ -142,14 +142,14 @@ fn state(common: &Common) -> Finding {
 
 /// A finding only if the journal is running out of space.
 fn room(common: &Common) -> Option<Finding> {
-    let journal = crate::journal::Journal::read_at(&env::location(common).ok()?).ok()?;
+    let journal = refloat_journal::Journal::read_at(&env::location(common).ok()?).ok()?;
     let shortage = runtime::block_on(space::shortage(&journal)).ok()??;
     Some(Finding::new("space", Err(format!("{}. {}", shortage.what, Shortage::ADVICE))))
 }
 
 /// Finds the files that hosts keep for runs that have not ended well. No later run frees them.
 fn kept(common: &Common) -> Option<Vec<Finding>> {
-    let journal = crate::journal::Journal::read_at(&env::location(common).ok()?).ok()?;
+    let journal = refloat_journal::Journal::read_at(&env::location(common).ok()?).ok()?;
     let findings = async {
         let runs =
             journal.list(&Filter { mode: Some(Mode::Run), drill: Some(false), ..Filter::default() }).await.ok()?;

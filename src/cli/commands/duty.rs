@@ -6,21 +6,21 @@ use std::sync::Arc;
 use clap::Args;
 
 use super::runs;
-use crate::base::exit::Exit;
-use crate::base::ids::RunId;
-use crate::cli::args::{Common, Output, Params, load, params, stored, value_at_plan};
-use crate::cli::runtime::{self, Stop};
-use crate::cli::ui::execute::{self, Answers};
-use crate::cli::ui::passwords::PasswordArgs;
-use crate::cli::ui::signals::CancelHandle;
-use crate::cli::ui::{help_text, operator, print};
-use crate::event::{Duty, Verdict};
-use crate::exec::{Engine, Served, StoredRun};
-use crate::inventory::Inventory;
-use crate::journal::{Listed, Location};
-use crate::plan::Plan;
-use crate::report::escape;
-use crate::transport::passwords::Passwords;
+use crate::args::{Common, Output, Params, load, params, stored, value_at_plan};
+use crate::runtime::{self, Stop};
+use crate::ui::execute::{self, Answers};
+use crate::ui::passwords::PasswordArgs;
+use crate::ui::signals::CancelHandle;
+use crate::ui::{help_text, operator, print};
+use refloat_base::exit::Exit;
+use refloat_base::ids::RunId;
+use refloat_event::{Duty, Verdict};
+use refloat_exec::{Engine, Served, StoredRun};
+use refloat_inventory::Inventory;
+use refloat_journal::{Listed, Location};
+use refloat_plan::Plan;
+use refloat_report::escape;
+use refloat_transport::passwords::Passwords;
 
 #[derive(Args, Debug, Default)]
 #[command(after_help = help_text::DUTY, mut_arg("param", params::of_secrets))]

@@ -7,17 +7,17 @@ use std::process::Stdio;
 use clap::builder::ArgPredicate;
 use clap::{Args, Subcommand};
 
-use crate::base::diag::Diagnostics;
-use crate::base::exit::Exit;
-use crate::base::process;
-use crate::base::span::{Sources, Span};
-use crate::cli::args::Common;
-use crate::cli::env;
-use crate::cli::ui::{help_text, print};
-use crate::controller;
-use crate::lab::{Class, FAULT_USAGE, Fault, Isolation, Kit, Lab, LabError, Spec};
-use crate::project;
-use crate::text::{self, Sp, built_in};
+use crate::args::Common;
+use crate::env;
+use crate::ui::{help_text, print};
+use refloat_base::diag::Diagnostics;
+use refloat_base::exit::Exit;
+use refloat_base::process;
+use refloat_base::span::{Sources, Span};
+use refloat_controller as controller;
+use refloat_lab::{Class, FAULT_USAGE, Fault, Isolation, Kit, Lab, LabError, Spec};
+use refloat_project as project;
+use refloat_text::{self as text, Sp, built_in};
 
 /// Create and manage test hosts on this machine.
 #[derive(Args, Clone, Debug)]
@@ -270,8 +270,8 @@ mod tests {
         create_state_folder(&state).unwrap();
         create_state_folder(&state).unwrap();
         assert_eq!(std::fs::metadata(&state).unwrap().permissions().mode() & 0o777, 0o700);
-        let clock = std::sync::Arc::new(crate::base::clock::SystemClock::default());
-        crate::journal::Journal::open(&state, clock, crate::base::secret::Redactor::default()).unwrap();
+        let clock = std::sync::Arc::new(refloat_base::clock::SystemClock::default());
+        refloat_journal::Journal::open(&state, clock, refloat_base::secret::Redactor::default()).unwrap();
     }
 
     #[test]

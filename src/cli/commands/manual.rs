@@ -7,11 +7,11 @@ use clap::{Args, Command};
 use clap_mangen::Man;
 use include_dir::{Dir, File};
 
-use crate::base::exit::Exit;
-use crate::base::nearest::nearest;
-use crate::cli::runtime::OrExit as _;
-use crate::cli::ui::{help_text, print};
-use crate::report::escape;
+use crate::runtime::OrExit as _;
+use crate::ui::{help_text, print};
+use refloat_base::exit::Exit;
+use refloat_base::nearest::nearest;
+use refloat_report::escape;
 
 #[derive(Args, Debug)]
 #[command(after_help = help_text::MAN)]

@@ -36,8 +36,8 @@ use clap::{CommandFactory as _, Parser, Subcommand};
 
 use super::args::{Common, PlanArgs, Subject, default_inventory};
 use super::ui::help_text;
-use crate::base::exit::Exit;
-use crate::cli::args::default_inventory::Use;
+use crate::args::default_inventory::Use;
+use refloat_base::exit::Exit;
 
 /// Run declarative runbooks that recover clusters over SSH.
 #[derive(Parser, Debug)]

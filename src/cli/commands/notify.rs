@@ -5,24 +5,24 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 use serde_json::json;
 
-use crate::base::clock::Timestamp;
-use crate::base::diag::Diagnostics;
-use crate::base::exit::Exit;
-use crate::base::ids::RunId;
-use crate::base::secret::Redactor;
-use crate::base::span::Sources;
-use crate::base::words::count;
-use crate::cli::args::{Common, Output};
-use crate::cli::env;
-use crate::cli::runtime::{self, OrExit as _};
-use crate::cli::ui::{help_text, print};
-use crate::controller;
-use crate::journal::{Filter, Journal, JournalError, Listed};
-use crate::notify::{Config, Context, Delivery, Message, Notifier, Run, Status};
-use crate::project::{self, FileKind};
-use crate::report::escape;
-use crate::serve::folder;
-use crate::text::OneOrMany;
+use crate::args::{Common, Output};
+use crate::env;
+use crate::runtime::{self, OrExit as _};
+use crate::ui::{help_text, print};
+use refloat_base::clock::Timestamp;
+use refloat_base::diag::Diagnostics;
+use refloat_base::exit::Exit;
+use refloat_base::ids::RunId;
+use refloat_base::secret::Redactor;
+use refloat_base::span::Sources;
+use refloat_base::words::count;
+use refloat_controller as controller;
+use refloat_journal::{Filter, Journal, JournalError, Listed};
+use refloat_notify::{Config, Context, Delivery, Message, Notifier, Run, Status};
+use refloat_project::{self as project, FileKind};
+use refloat_report::escape;
+use refloat_serve::folder;
+use refloat_text::OneOrMany;
 
 #[derive(Args, Debug)]
 #[command(after_help = help_text::NOTIFY)]
@@ -65,7 +65,7 @@ pub fn context(file: PathBuf) -> Context {
 /// Reads and validates a settings file.
 pub fn read(file: &Path, sources: &mut Sources, diags: &Diagnostics) -> Option<Config> {
     if FileKind::of(file) == FileKind::Server {
-        let settings = crate::serve::settings::Settings::read(file, sources, diags)?;
+        let settings = refloat_serve::settings::Settings::read(file, sources, diags)?;
         settings.validate_names(&folder::entries(&settings.runbook_paths()), diags);
         return Some(Config { inventory: OneOrMany::default(), notify: settings.notify });
     }

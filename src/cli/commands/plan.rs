@@ -1,16 +1,16 @@
 //! `refloat plan`: shows the hosts and rendered commands of a run, offline.
 
-use crate::base::exit::Exit;
-use crate::check::Attempt;
-use crate::cli::args::{Common, Output, PlanArgs, plan_file, planned};
-use crate::cli::ui::plan_text::text;
-use crate::cli::ui::print;
-use crate::controller::secrets;
-use crate::discovery::Refresh;
-use crate::plan;
-use crate::project::Inputs;
-use crate::report::stages_text;
-use crate::runbook::SecretFrom;
+use crate::args::{Common, Output, PlanArgs, load, plan_file, planned};
+use crate::ui::plan_text::text;
+use crate::ui::print;
+use refloat_base::exit::Exit;
+use refloat_check::Attempt;
+use refloat_controller::secrets;
+use refloat_discovery::Refresh;
+use refloat_plan as plan;
+use refloat_project::Inputs;
+use refloat_report::stages_text;
+use refloat_runbook::SecretFrom;
 
 pub fn run(args: &PlanArgs, common: &Common) -> Result<Exit, Exit> {
     // a preview needs no secret from a command
@@ -20,7 +20,7 @@ pub fn run(args: &PlanArgs, common: &Common) -> Result<Exit, Exit> {
     };
     // a server may have no cache, and its run must have the same hosts
     let refresh = if common.caller.is_server() { Refresh::Now } else { Refresh::Never };
-    let inputs = Inputs { read: &refresh, secrets: &unasked, ..args.subject.inputs() };
+    let inputs = Inputs { read: &load::Interactive(refresh), secrets: &unasked, ..args.subject.inputs() };
     let plan = planned::show(Attempt::new(inputs, &args.subject.param), common)?.plan;
     let steps = plan::preview(&plan);
     if let Some(file) = &args.out {

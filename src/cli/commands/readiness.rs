@@ -5,15 +5,15 @@ use std::time::Duration;
 use clap::Args;
 
 use super::runs::filter;
-use crate::base::clock::{Clock as _, SystemClock};
-use crate::base::exit::Exit;
-use crate::cli::args::{Common, Output};
-use crate::cli::runtime;
-use crate::cli::ui::{help_text, print};
-use crate::journal::{Journal, JournalError};
-use crate::project::is_in_area;
-use crate::report::{escape, readiness, readiness_text};
-use crate::view::ReadinessView;
+use crate::args::{Common, Output};
+use crate::runtime;
+use crate::ui::{help_text, print};
+use refloat_base::clock::{Clock as _, SystemClock};
+use refloat_base::exit::Exit;
+use refloat_journal::{Journal, JournalError};
+use refloat_project::is_in_area;
+use refloat_report::{escape, readiness, readiness_text};
+use refloat_view::ReadinessView;
 
 #[derive(Args, Debug)]
 #[command(after_help = help_text::READINESS)]

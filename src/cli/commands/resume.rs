@@ -4,18 +4,18 @@ use std::sync::Arc;
 
 use clap::Args;
 
-use crate::base::exit::Exit;
-use crate::base::ids::RunId;
-use crate::cli::args::{Common, Output, Params, owner, params, stored, value_at_plan};
-use crate::cli::runtime::{self, Stop};
-use crate::cli::ui::execute::{self, Answers};
-use crate::cli::ui::passwords::PasswordArgs;
-use crate::cli::ui::signals::CancelHandle;
-use crate::cli::ui::{drift, help_text, operator};
-use crate::exec::{Engine, EngineError, Mark, ResumeRequest, Resumption};
-use crate::journal::Location;
-use crate::report::escape;
-use crate::transport::passwords::Passwords;
+use crate::args::{Common, Output, Params, owner, params, stored, value_at_plan};
+use crate::runtime::{self, Stop};
+use crate::ui::execute::{self, Answers};
+use crate::ui::passwords::PasswordArgs;
+use crate::ui::signals::CancelHandle;
+use crate::ui::{drift, help_text, operator};
+use refloat_base::exit::Exit;
+use refloat_base::ids::RunId;
+use refloat_exec::{Engine, EngineError, Mark, ResumeRequest, Resumption};
+use refloat_journal::Location;
+use refloat_report::escape;
+use refloat_transport::passwords::Passwords;
 
 #[derive(Args, Debug, Default)]
 #[command(after_help = help_text::RESUME, mut_arg("param", params::of_secrets))]

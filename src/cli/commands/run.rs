@@ -5,22 +5,22 @@ use std::sync::Arc;
 
 use clap::Args;
 
-use crate::base::exit::Exit;
-use crate::base::ids::RunId;
-use crate::base::reason::Code;
-use crate::check::{Attempt, Planned};
-use crate::cli::args::{Common, Params, Subject, owner, plan_file, planned, value_at_plan};
-use crate::cli::runtime::{self, Stop};
-use crate::cli::ui::execute::{self, Answers};
-use crate::cli::ui::passwords::PasswordArgs;
-use crate::cli::ui::signals::CancelHandle;
-use crate::cli::ui::{help_text, operator, print, space};
-use crate::controller::git::{self, Checkout};
-use crate::event::Origin;
-use crate::exec::{Engine, NewRun};
-use crate::plan::{Plan, StartStepError};
-use crate::transport::passwords::Passwords;
-use crate::transport::shared::{Handover, Shared};
+use crate::args::{Common, Params, Subject, owner, plan_file, planned, value_at_plan};
+use crate::runtime::{self, Stop};
+use crate::ui::execute::{self, Answers};
+use crate::ui::passwords::PasswordArgs;
+use crate::ui::signals::CancelHandle;
+use crate::ui::{help_text, operator, print, space};
+use refloat_base::exit::Exit;
+use refloat_base::ids::RunId;
+use refloat_base::reason::Code;
+use refloat_check::{Attempt, Planned};
+use refloat_controller::git::{self, Checkout};
+use refloat_event::Origin;
+use refloat_exec::{Engine, NewRun};
+use refloat_plan::{Plan, StartStepError};
+use refloat_transport::passwords::Passwords;
+use refloat_transport::shared::{Handover, Shared};
 
 #[derive(Args, Debug, Default)]
 #[command(override_usage = USAGE, after_help = help_text::RUN)]
@@ -125,7 +125,7 @@ fn prepare(args: &RunArgs, common: &Common) -> Result<Prepared, Exit> {
 
 /// Prints which steps `--from` skips.
 fn begin_at(plan: &Arc<Plan>, step: &str) -> Result<(), Exit> {
-    let left_out = crate::plan::from(plan, step).map_err(|why| {
+    let left_out = refloat_plan::from(plan, step).map_err(|why| {
         print::error(format!("--from: {why}"));
         if matches!(why, StartStepError::NoStep { .. }) { Exit::Usage } else { Exit::Refused }
     })?;

@@ -7,19 +7,19 @@ use clap::{Args, Subcommand};
 use serde_json::json;
 use unicode_width::UnicodeWidthStr as _;
 
-use crate::base::diag::Diagnostics;
-use crate::base::exit::Exit;
-use crate::base::nearest::nearest;
-use crate::base::span::Sources;
-use crate::cli::args::{Common, Output};
-use crate::cli::ui::last_runs::LastRuns;
-use crate::cli::ui::{files, help_text, print};
-use crate::lab::drill::load_drill;
-use crate::lab::test::load_test;
-use crate::project::{self, COPY_OF, FileKind, Listed};
-use crate::report::{escape, wrap};
-use crate::runbook::Runbook;
-use crate::text::built_in;
+use crate::args::{Common, Output};
+use crate::ui::last_runs::LastRuns;
+use crate::ui::{files, help_text, print};
+use refloat_base::diag::Diagnostics;
+use refloat_base::exit::Exit;
+use refloat_base::nearest::nearest;
+use refloat_base::span::Sources;
+use refloat_lab::drill::load_drill;
+use refloat_lab::test::load_test;
+use refloat_project::{self as project, COPY_OF, FileKind, Listed};
+use refloat_report::{escape, wrap};
+use refloat_runbook::Runbook;
+use refloat_text::built_in;
 
 /// `refloat runbooks`
 #[derive(Args, Debug)]

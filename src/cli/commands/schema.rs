@@ -2,12 +2,12 @@
 
 use clap::{Args, ValueEnum};
 
-use crate::base::exit::Exit;
-use crate::cli::ui::{help_text, print};
-use crate::inventory;
-use crate::lab;
-use crate::notify::Config;
-use crate::runbook;
+use crate::ui::{help_text, print};
+use refloat_base::exit::Exit;
+use refloat_inventory as inventory;
+use refloat_lab as lab;
+use refloat_notify::Config;
+use refloat_runbook as runbook;
 
 #[derive(Args, Debug)]
 #[command(after_help = help_text::SCHEMA)]
@@ -42,8 +42,8 @@ pub fn schema(of: SchemaOf) -> serde_json::Value {
         SchemaOf::Part => runbook::part_schema(),
         SchemaOf::Inventory => inventory::schema(),
         SchemaOf::Config => Config::schema(),
-        SchemaOf::Serve => crate::serve::settings::Settings::schema(),
-        SchemaOf::Openapi => crate::serve::api::document().clone(),
+        SchemaOf::Serve => refloat_serve::settings::Settings::schema(),
+        SchemaOf::Openapi => refloat_serve::api::document().clone(),
         SchemaOf::Drill => lab::drill::schema(),
         SchemaOf::Kit => lab::kit_schema(),
         SchemaOf::Test => lab::test::schema(),

@@ -5,21 +5,21 @@ use std::path::PathBuf;
 use clap::Args;
 use indexmap::IndexMap;
 
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::exit::Exit;
-use crate::base::nearest::nearest;
-use crate::base::secret::Redactor;
-use crate::base::span::{Sources, Span};
-use crate::cli::args::{Common, Output, Params, load};
-use crate::cli::ui::last_runs::LastRuns;
-use crate::cli::ui::print;
-use crate::discovery::Refresh;
-use crate::inventory::Selector;
-use crate::plan::{InventoryTargets, describe, listed, procedure};
-use crate::project::Loaded;
-use crate::report::{runbook_json, runbook_markdown, runbook_overview, runbook_text};
-use crate::runbook::{Runbook, Values};
-use crate::text::{Node, Sp, Tree};
+use crate::args::{Common, Output, Params, load};
+use crate::ui::last_runs::LastRuns;
+use crate::ui::print;
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::exit::Exit;
+use refloat_base::nearest::nearest;
+use refloat_base::secret::Redactor;
+use refloat_base::span::{Sources, Span};
+use refloat_discovery::Refresh;
+use refloat_inventory::Selector;
+use refloat_plan::{InventoryTargets, describe, listed, procedure};
+use refloat_project::Loaded;
+use refloat_report::{runbook_json, runbook_markdown, runbook_overview, runbook_text};
+use refloat_runbook::{Runbook, Values};
+use refloat_text::{Node, Sp, Tree};
 
 /// `refloat show`
 #[derive(Args, Debug)]

@@ -2,19 +2,19 @@
 
 use clap::Args;
 
-use crate::base::exit::Exit;
-use crate::base::ids::RunId;
-use crate::cli::args::{Common, Output, Params, owner, params, stored, value_at_plan};
-use crate::cli::runtime::{self, Stop};
-use crate::cli::ui::execute::{self, Answers};
-use crate::cli::ui::help_text;
-use crate::cli::ui::passwords::PasswordArgs;
-use crate::cli::ui::print;
-use crate::cli::ui::signals::CancelHandle;
-use crate::event::{Mode, UnitState};
-use crate::exec::{self, Engine, Undone};
-use crate::journal::Location;
-use crate::report::escape;
+use crate::args::{Common, Output, Params, owner, params, stored, value_at_plan};
+use crate::runtime::{self, Stop};
+use crate::ui::execute::{self, Answers};
+use crate::ui::help_text;
+use crate::ui::passwords::PasswordArgs;
+use crate::ui::print;
+use crate::ui::signals::CancelHandle;
+use refloat_base::exit::Exit;
+use refloat_base::ids::RunId;
+use refloat_event::{Mode, UnitState};
+use refloat_exec::{self as exec, Engine, Undone};
+use refloat_journal::Location;
+use refloat_report::escape;
 
 #[derive(Args, Debug)]
 #[command(after_help = help_text::UNDO, mut_arg("param", params::of_secrets))]

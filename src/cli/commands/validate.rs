@@ -5,20 +5,20 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 
 use super::notify;
-use crate::base::codes::CODES;
-use crate::base::diag::{Diagnostic, Diagnostics, Severity};
-use crate::base::exit::Exit;
-use crate::base::span::Sources;
-use crate::cli::args::{Common, Output, load};
-use crate::cli::ui::{help_text, print};
-use crate::discovery::Refresh;
-use crate::inventory::Inventory;
-use crate::lab::Kit;
-use crate::lab::drill::{Stage, load_drill};
-use crate::lab::test::load_test;
-use crate::plan::unsupported;
-use crate::project::{self, FileKind, SurveyCheck};
-use crate::runbook::{Runbook, check_part};
+use crate::args::{Common, Output, load};
+use crate::ui::{help_text, print};
+use refloat_base::codes::CODES;
+use refloat_base::diag::{Diagnostic, Diagnostics, Severity};
+use refloat_base::exit::Exit;
+use refloat_base::span::Sources;
+use refloat_discovery::Refresh;
+use refloat_inventory::Inventory;
+use refloat_lab::Kit;
+use refloat_lab::drill::{Stage, load_drill};
+use refloat_lab::test::load_test;
+use refloat_plan::unsupported;
+use refloat_project::{self as project, FileKind, SurveyCheck};
+use refloat_runbook::{Runbook, check_part};
 
 #[derive(Args, Debug)]
 #[command(after_help = help_text::VALIDATE)]

@@ -2,13 +2,13 @@
 
 use clap::Args;
 
-use crate::base::exit::Exit;
-use crate::cli::args::{Common, Output};
-use crate::cli::runtime::{self, OrExit as _, Stop};
-use crate::cli::ui::{help_text, print};
-use crate::event::RunState;
-use crate::journal::{Journal, Location};
-use crate::report::{why, why_json, why_text};
+use crate::args::{Common, Output};
+use crate::runtime::{self, OrExit as _, Stop};
+use crate::ui::{help_text, print};
+use refloat_base::exit::Exit;
+use refloat_event::RunState;
+use refloat_journal::{Journal, Location};
+use refloat_report::{why, why_json, why_text};
 
 #[derive(Args, Debug)]
 #[command(override_usage = "refloat why [OPTIONS] [RUN] <UNIT>", after_help = help_text::WHY)]
@@ -41,7 +41,7 @@ async fn explain(run: Option<&str>, unit: &str, common: &Common, location: &Loca
             print::json(&serde_json::json!({ "run": run, "unit": unit, "chains": chains }));
         }
         Output::Text => {
-            outln!("run {run} of {}", crate::report::escape(&state.header().runbook));
+            outln!("run {run} of {}", refloat_report::escape(&state.header().runbook));
             for chain in &found {
                 out!("\n{}", why_text(chain));
             }

@@ -2,15 +2,15 @@
 
 use std::path::Path;
 
-use crate::base::diag::Diagnostics;
-use crate::base::secret::{Redacted, Redactor};
-use crate::base::span::Sources;
-use crate::cli::args::{Common, Output, load};
-use crate::discovery::{self, Refresh};
-use crate::event::{Opened, Origin};
-use crate::plan::{self, Drift, Now, Plan};
-use crate::report::escape;
-use crate::text::{self, built_in};
+use crate::args::{Common, Output, load};
+use refloat_base::diag::Diagnostics;
+use refloat_base::secret::{Redacted, Redactor};
+use refloat_base::span::Sources;
+use refloat_discovery::{self as discovery, Refresh};
+use refloat_event::{Opened, Origin};
+use refloat_plan::{self as plan, Drift, Now, Plan};
+use refloat_report::escape;
+use refloat_text::{self as text, built_in};
 
 /// The first file of an origin that is missing or cannot be read.
 pub fn missing(origin: &Origin) -> Option<&str> {

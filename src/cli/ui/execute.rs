@@ -8,22 +8,22 @@ use super::hidden_input::{self, Muted};
 use super::operator::{Lines, TerminalOperator};
 use super::signals::CancelHandle;
 use super::{live_output, print, usual_time};
-use crate::base::clock::{Clock as _, SystemClock};
-use crate::base::exit::Exit;
-use crate::base::task;
-use crate::cli::args::{Common, Output};
-use crate::cli::commands::notify::tell_of_run;
-use crate::cli::env;
-use crate::event::Mode;
-use crate::exec::{Asking, CancelLevel, Claimed, Session, Wiring};
-use crate::journal::Listed;
-use crate::plan::Plan;
-use crate::report::{self, Reporter};
-use crate::runbook::Risk;
-use crate::transport::Transport;
-use crate::transport::passwords::Passwords;
-use crate::transport::route::Routes;
-use crate::transport::ssh::Options;
+use crate::args::{Common, Output};
+use crate::commands::notify::tell_of_run;
+use crate::env;
+use refloat_base::clock::{Clock as _, SystemClock};
+use refloat_base::exit::Exit;
+use refloat_base::task;
+use refloat_event::Mode;
+use refloat_exec::{Asking, CancelLevel, Claimed, Session, Wiring};
+use refloat_journal::Listed;
+use refloat_plan::Plan;
+use refloat_report::{self as report, Reporter};
+use refloat_runbook::Risk;
+use refloat_transport::Transport;
+use refloat_transport::passwords::Passwords;
+use refloat_transport::route::Routes;
+use refloat_transport::ssh::Options;
 
 /// Answers to questions that need no terminal.
 #[derive(Default)]

@@ -5,7 +5,7 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
 use super::print;
-use crate::base::exit::Exit;
+use refloat_base::exit::Exit;
 
 /// Writes new files: all of them, or none.
 pub fn create(files: &[(PathBuf, Vec<u8>)]) -> Result<(), Exit> {

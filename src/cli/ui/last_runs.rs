@@ -1,9 +1,9 @@
 //! Summarizes the last drill, check and run of a runbook on this machine.
 
-use crate::cli::args::Common;
-use crate::cli::{env, runtime};
-use crate::event::Mode;
-use crate::journal::{DrillResult, Filter, Journal};
+use crate::args::Common;
+use crate::{env, runtime};
+use refloat_event::Mode;
+use refloat_journal::{DrillResult, Filter, Journal};
 
 /// The history of all runbooks.
 pub struct LastRuns {

@@ -2,15 +2,15 @@
 
 use std::fmt::Write as _;
 
-use crate::action::{MAX_DOWNLOAD, MAX_SCRIPT_FILE};
-use crate::exec::Ballot;
-use crate::http::MAX_ANSWER;
-use crate::inventory::MAX_NAMES;
-use crate::runbook::page;
-use crate::template::{self, MAX_RENDERED};
-use crate::text::{MAX_ALIASES, MAX_BYTES, MAX_DEPTH, MAX_FINDINGS, MAX_NODES, Size};
-use crate::transport::{ASK_CAP, MAX_SCRIPT, MAX_STDIN, Work};
-use crate::watch::LONGEST_LINE;
+use refloat_action::{MAX_DOWNLOAD, MAX_SCRIPT_FILE};
+use refloat_exec::Ballot;
+use refloat_http::MAX_ANSWER;
+use refloat_inventory::MAX_NAMES;
+use refloat_runbook::page;
+use refloat_template::{self as template, MAX_RENDERED};
+use refloat_text::{MAX_ALIASES, MAX_BYTES, MAX_DEPTH, MAX_FINDINGS, MAX_NODES, Size};
+use refloat_transport::{ASK_CAP, MAX_SCRIPT, MAX_STDIN, Work};
+use refloat_watch::LONGEST_LINE;
 
 /// The table, in Markdown.
 pub fn limits() -> String {
@@ -22,7 +22,7 @@ pub fn limits() -> String {
             "refused; an inventory may be several files",
         ),
         ("values in such a file, with those that aliases repeat", MAX_NODES.to_string(), "refused"),
-        ("the answer of an Ansible script or plugin", size(crate::discovery::MAX_ANSWER), "refused"),
+        ("the answer of an Ansible script or plugin", size(refloat_discovery::MAX_ANSWER), "refused"),
         ("a page for `new --from`", size(page::MAX_PAGE), "refused; split it"),
         ("steps made of such a page", page::MAX_STEPS.to_string(), "refused"),
         ("different placeholders on it", page::MAX_PARAMS.to_string(), "refused"),

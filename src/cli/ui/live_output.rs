@@ -5,11 +5,11 @@ use std::sync::Arc;
 
 use tokio::sync::{Notify, RwLock, RwLockWriteGuard, mpsc, watch};
 
-use crate::base::clock::Clock;
-use crate::cli::env;
-use crate::event::{Event, EventKind, RunState};
-use crate::journal::{Follower, RunLog};
-use crate::report::{CLEAR, Reporter};
+use crate::env;
+use refloat_base::clock::Clock;
+use refloat_event::{Event, EventKind, RunState};
+use refloat_journal::{Follower, RunLog};
+use refloat_report::{CLEAR, Reporter};
 
 /// The refresh interval of a live display.
 const TICK: std::time::Duration = std::time::Duration::from_millis(100);

@@ -2,12 +2,18 @@
 
 use std::io::{IsTerminal as _, Write};
 
+use tracing::Metadata;
 use tracing_subscriber::EnvFilter;
+use tracing_subscriber::fmt::MakeWriter;
 
-use crate::base::secret::Redactor;
-use crate::cli::args::Output;
-use crate::cli::env;
-use crate::report::{CLEAR, escape, inert};
+use crate::args::Output;
+use crate::env;
+use refloat_base::secret::Redactor;
+use refloat_report::{CLEAR, escape, inert};
+
+/// Filters and lines name the crate `refloat_exec` as the module `refloat::exec`.
+const MODULE: &str = "refloat::";
+const CRATE: &str = "refloat_";
 
 /// Sets up the log, by `-v`, `-vv` or `REFLOAT_LOG`.
 pub fn init(verbose: u8, format: Output) {
@@ -17,24 +23,43 @@ pub fn init(verbose: u8, format: Output) {
         (1, _) => "refloat=debug",
         _ => "refloat=trace",
     };
-    let filter = EnvFilter::try_from_env("REFLOAT_LOG").unwrap_or_else(|_| EnvFilter::new(level));
+    let chosen = std::env::var("REFLOAT_LOG").ok().and_then(|it| EnvFilter::try_new(it.replace(MODULE, CRATE)).ok());
+    let filter = chosen.unwrap_or_else(|| EnvFilter::new(level));
     let log = tracing_subscriber::fmt()
         .with_ansi(false)
         .with_ansi_sanitization(false)
         .with_env_filter(filter)
-        .with_writer(move || Line(format));
+        .with_writer(Lines(format));
     match format {
         Output::Text => log.without_time().init(),
         Output::Json => log.json().flatten_event(true).with_current_span(false).init(),
     }
 }
 
+struct Lines(Output);
+
+impl MakeWriter<'_> for Lines {
+    type Writer = Line;
+
+    fn make_writer(&self) -> Line {
+        Line { format: self.0, target: String::new() }
+    }
+
+    fn make_writer_for(&self, event: &Metadata<'_>) -> Line {
+        Line { format: self.0, target: event.target().to_owned() }
+    }
+}
+
 /// Takes one whole line in each write.
-struct Line(Output);
+struct Line {
+    format: Output,
+    target: String,
+}
 
 impl Write for Line {
     fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
-        let line = safe(String::from_utf8_lossy(bytes).trim_end_matches('\n'), self.0, Redactor::of_process());
+        let line = safe(String::from_utf8_lossy(bytes).trim_end_matches('\n'), self.format, Redactor::of_process());
+        let line = line.replace(&self.target, &self.target.replacen(CRATE, MODULE, 1));
         let mut err = std::io::stderr();
         // removes the panel of a live display; without the return, a prompt stays
         let clear = if err.is_terminal() && env::supports_cursor() { CLEAR.trim_start_matches('\r') } else { "" };

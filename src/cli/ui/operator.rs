@@ -13,14 +13,14 @@ use tokio::sync::watch;
 
 use super::hidden_input::{self, Muted};
 use super::{plan_text, print};
-use crate::base::BoxFuture;
-use crate::base::exit::Exit;
-use crate::base::ids::RunId;
-use crate::controller;
-use crate::exec::approval_socket;
-use crate::exec::{Calls, CancelLevel, Canceller, Expects, Operator, Question, Reply};
-use crate::plan::Plan;
-use crate::runbook::Approvers;
+use refloat_base::BoxFuture;
+use refloat_base::exit::Exit;
+use refloat_base::ids::RunId;
+use refloat_controller as controller;
+use refloat_exec::approval_socket;
+use refloat_exec::{Calls, CancelLevel, Canceller, Expects, Operator, Question, Reply};
+use refloat_plan::Plan;
+use refloat_runbook::Approvers;
 
 /// The time limit for the reporter to show a question before the prompt appears.
 const SHOWN_WITHIN: Duration = Duration::from_secs(2);
@@ -145,7 +145,7 @@ impl Operator for TerminalOperator {
                     Ok(text) => return Reply::Typed { text, by: controller::operator() },
                     // the reason would quote the input
                     Err(_) if sensitive && !text.is_empty() => errln!("This answer does not fit."),
-                    Err(why) => drop(writeln!(anstream::stderr(), "{}", crate::report::escape(&why.to_string()))),
+                    Err(why) => drop(writeln!(anstream::stderr(), "{}", refloat_report::escape(&why.to_string()))),
                 }
             }
         })
@@ -183,7 +183,7 @@ pub fn has_terminal() -> bool {
 }
 
 fn prompt(expects: &Expects) {
-    let words = crate::report::escape(&expects.words());
+    let words = refloat_report::escape(&expects.words());
     let mut err = anstream::stderr();
     let _ = match expects {
         Expects::Consent(text) if text == "no" => write!(err, "Type no to continue, or press Ctrl-C to stop: "),

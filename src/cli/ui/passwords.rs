@@ -9,15 +9,15 @@ use secrecy::{ExposeSecret as _, SecretString};
 
 use super::signals::CancelHandle;
 use super::{hidden_input, live_output};
-use crate::base::BoxFuture;
-use crate::base::exit::Exit;
-use crate::base::privilege::Password;
-use crate::base::secret::SecretError;
-use crate::cli::runtime::OrExit as _;
-use crate::controller::secrets;
-use crate::report::escape;
-use crate::runbook::SecretFrom;
-use crate::transport::passwords::{Account, Passwords, Provider, Request, Typed};
+use crate::runtime::OrExit as _;
+use refloat_base::BoxFuture;
+use refloat_base::exit::Exit;
+use refloat_base::privilege::Password;
+use refloat_base::secret::SecretError;
+use refloat_controller::secrets;
+use refloat_report::escape;
+use refloat_runbook::SecretFrom;
+use refloat_transport::passwords::{Account, Passwords, Provider, Request, Typed};
 
 /// The longest password, in bytes. Some versions of sudo read no more, and would leave the rest to the shell.
 const MAX_BYTES: usize = 255;

@@ -2,9 +2,9 @@
 
 use std::fmt::Write as _;
 
-use crate::plan::Plan;
-use crate::report::{escape, escape_lines};
-use crate::view::{HostView, PlanHost, PlanView, StepView};
+use refloat_plan::Plan;
+use refloat_report::{escape, escape_lines};
+use refloat_view::{HostView, PlanHost, PlanView, StepView};
 
 /// Marks a step that is over when its run waits at a gate.
 const DONE: &str = "(over)";
@@ -24,7 +24,7 @@ pub fn text(plan: &Plan, steps: &[StepView]) -> String {
         let _ = writeln!(out, "  {}", escape(line));
     }
     for (name, hosts) in &plan.targets {
-        let names: Vec<&str> = hosts.iter().map(crate::inventory::HostName::as_str).collect();
+        let names: Vec<&str> = hosts.iter().map(refloat_inventory::HostName::as_str).collect();
         let _ = writeln!(out, "  {name}: {}", if names.is_empty() { "none".to_owned() } else { names.join(", ") });
     }
     for step in steps {

@@ -3,30 +3,30 @@
 use std::io::{ErrorKind, IsTerminal as _, Write as _};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use crate::base::diag::{Diagnostic, Severity};
-use crate::base::exit::Exit;
-use crate::base::reason::{Code, Reason};
-use crate::base::span::Sources;
-use crate::journal::JournalError;
-use crate::report::{Look, diagnostics, escape, escape_lines, inert};
-use crate::serve::jobs::ErrorLine;
+use refloat_base::diag::{Diagnostic, Severity};
+use refloat_base::exit::Exit;
+use refloat_base::reason::{Code, Reason};
+use refloat_base::span::Sources;
+use refloat_journal::JournalError;
+use refloat_report::{Look, diagnostics, escape, escape_lines, inert};
+use refloat_serve::jobs::ErrorLine;
 
-use crate::cli::args::{Common, Output};
+use crate::args::{Common, Output};
 
 /// Prints a line to standard output.
 macro_rules! outln {
-    () => { $crate::cli::ui::print::print("\n") };
-    ($($words:tt)*) => { $crate::cli::ui::print::print(&(format!($($words)*) + "\n")) };
+    () => { $crate::ui::print::print("\n") };
+    ($($words:tt)*) => { $crate::ui::print::print(&(format!($($words)*) + "\n")) };
 }
 
 /// Prints to standard output.
 macro_rules! out {
-    ($($words:tt)*) => { $crate::cli::ui::print::print(&format!($($words)*)) };
+    ($($words:tt)*) => { $crate::ui::print::print(&format!($($words)*)) };
 }
 
 /// Prints a line to standard error.
 macro_rules! errln {
-    ($($words:tt)*) => { $crate::cli::ui::print::tell(&(format!($($words)*) + "\n")) };
+    ($($words:tt)*) => { $crate::ui::print::tell(&(format!($($words)*) + "\n")) };
 }
 
 /// Prints to standard error, and ignores failures: everything important is in the journal.

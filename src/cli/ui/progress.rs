@@ -2,8 +2,8 @@
 
 use std::io::{IsTerminal as _, Write as _};
 
-use crate::cli::env;
-use crate::report::escape;
+use crate::env;
+use refloat_report::escape;
 
 /// A line on a terminal that says what takes time.
 pub struct Progress {

@@ -9,9 +9,9 @@ use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio_util::task::AbortOnDropHandle;
 
 use super::{hidden_input, live_output};
-use crate::base::exit::Exit;
-use crate::base::task;
-use crate::exec::{Cancel, CancelLevel, Canceller};
+use refloat_base::exit::Exit;
+use refloat_base::task;
+use refloat_exec::{Cancel, CancelLevel, Canceller};
 
 /// Cancels the work on a signal. Take it first: from then on, until the last clone is dropped, a signal ends the run
 /// with a verdict.

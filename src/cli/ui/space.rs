@@ -1,10 +1,10 @@
 //! Warns when the journal is running out of space.
 
-use crate::controller;
-use crate::journal::Journal;
-use crate::report::escape;
-use crate::report::space::{Shortage, Thresholds};
-use crate::text::Size;
+use refloat_controller as controller;
+use refloat_journal::Journal;
+use refloat_report::escape;
+use refloat_report::space::{Shortage, Thresholds};
+use refloat_text::Size;
 
 /// From `REFLOAT_WARN_FREE` and `REFLOAT_WARN_SIZE`.
 pub fn thresholds() -> Thresholds {

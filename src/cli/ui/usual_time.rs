@@ -3,9 +3,9 @@
 use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
 
-use crate::base::task;
-use crate::event::{Activity, Mode};
-use crate::journal::{Filter, Journal, Location};
+use refloat_base::task;
+use refloat_event::{Activity, Mode};
+use refloat_journal::{Filter, Journal, Location};
 
 /// The number of runs, and of drills, in a median.
 const LATEST: usize = 10;

@@ -6,10 +6,10 @@ use std::sync::Mutex;
 use secrecy::{ExposeSecret as _, SecretString};
 
 use super::hidden_input;
-use crate::base::digest::Digest;
-use crate::cli::runtime;
-use crate::controller::vault;
-use crate::inventory::{Need, Vault, VaultError};
+use crate::runtime;
+use refloat_base::digest::Digest;
+use refloat_controller::vault;
+use refloat_inventory::{Need, Vault, VaultError};
 
 /// A progress message appears after this many calls of `ansible-vault`.
 const FEW: usize = 4;

@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
-use crate::base::diag::Diagnostics;
-use crate::project::{self, FileKind};
-use crate::report::escape;
+use refloat_base::diag::Diagnostics;
+use refloat_project::{self as project, FileKind};
+use refloat_report::escape;
 
 /// The text for this folder.
 pub fn text() -> String {

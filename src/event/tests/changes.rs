@@ -1,7 +1,7 @@
 //! Tests of the changes between two dry runs.
 
 use super::*;
-use crate::event::legacy::gist;
+use crate::legacy::gist;
 
 /// A dry run that was blocked at a step on a host.
 fn blocked(reason: &Reason<String>) -> RunState {

@@ -8,25 +8,25 @@ use std::sync::Arc;
 
 use indexmap::IndexSet;
 
-use crate::base::ids::UnitKey;
-use crate::base::reason::Code;
-use crate::base::words::needs_terminal;
-use crate::event::{Closed, Duty, EventKind, Note, Phase, RunState, UnitState, Verdict};
-use crate::exec::cancel::CancelLevel;
-use crate::exec::locks::hosts;
-use crate::exec::resume::memory::again;
-use crate::exec::resume::outputs;
-use crate::exec::run::{Run, Setup};
-use crate::exec::steps::live::Live;
-use crate::exec::walk::execute::{Broken, what_is_done};
-use crate::exec::walk::halt::{Failed, Halt, StopKind};
-use crate::exec::walk::place::Place;
-use crate::exec::walk::progress::changes;
-use crate::inventory::HostName;
-use crate::journal::{JournalError, RunLog};
-use crate::plan;
-use crate::runbook::{Runbook, Step};
-use crate::transport::Claims;
+use crate::cancel::CancelLevel;
+use crate::locks::hosts;
+use crate::resume::memory::again;
+use crate::resume::outputs;
+use crate::run::{Run, Setup};
+use crate::steps::live::Live;
+use crate::walk::execute::{Broken, what_is_done};
+use crate::walk::halt::{Failed, Halt, StopKind};
+use crate::walk::place::Place;
+use crate::walk::progress::changes;
+use refloat_base::ids::UnitKey;
+use refloat_base::reason::Code;
+use refloat_base::words::needs_terminal;
+use refloat_event::{Closed, Duty, EventKind, Note, Phase, RunState, UnitState, Verdict};
+use refloat_inventory::HostName;
+use refloat_journal::{JournalError, RunLog};
+use refloat_plan as plan;
+use refloat_runbook::{Runbook, Step};
+use refloat_transport::Claims;
 
 use super::proof::{Proof, unproved};
 

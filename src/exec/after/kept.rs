@@ -2,7 +2,7 @@
 
 use indexmap::IndexSet;
 
-use crate::event::{Phase, RunState, UnitState};
+use refloat_event::{Phase, RunState, UnitState};
 
 /// The actions that keep what they replace.
 const KEEPING: [&str; 7] = ["copy", "directory", "edit", "file", "link", "move", "permissions"];

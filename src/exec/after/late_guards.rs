@@ -5,17 +5,17 @@
 
 use indexmap::{IndexMap, IndexSet};
 
-use crate::action::guard::Truth;
-use crate::base::reason::Code;
-use crate::base::words::clip;
-use crate::event::{Duty, Phase, QuestionKind, Stage};
-use crate::exec::guards::{failures, no_longer_holds};
-use crate::exec::operator::{Expects, Question};
-use crate::exec::run::Run;
-use crate::exec::walk::halt::Halt;
-use crate::exec::walk::place::Place;
-use crate::plan::{self, View};
-use crate::runbook::{Body, Judge, Reach, Risk, Step};
+use crate::guards::{failures, no_longer_holds};
+use crate::operator::{Expects, Question};
+use crate::run::Run;
+use crate::walk::halt::Halt;
+use crate::walk::place::Place;
+use refloat_action::guard::Truth;
+use refloat_base::reason::Code;
+use refloat_base::words::clip;
+use refloat_event::{Duty, Phase, QuestionKind, Stage};
+use refloat_plan::{self as plan, View};
+use refloat_runbook::{Body, Judge, Reach, Risk, Step};
 
 /// The word that confirms duties.
 const DUTY: &str = "duty";

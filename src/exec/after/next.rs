@@ -1,11 +1,11 @@
 //! Suggests commands after a run has stopped: only those that can work, the best first.
 
-use crate::event::{Outcome, Phase, RunState, Stage, StepOutcome, UnitState};
-use crate::exec::run::Run;
-use crate::exec::walk::halt::{Stop, StopKind};
-use crate::exec::walk::place::Place;
-use crate::plan;
-use crate::runbook::{Body, Step};
+use crate::run::Run;
+use crate::walk::halt::{Stop, StopKind};
+use crate::walk::place::Place;
+use refloat_event::{Outcome, Phase, RunState, Stage, StepOutcome, UnitState};
+use refloat_plan as plan;
+use refloat_runbook::{Body, Step};
 
 impl Run {
     /// Builds the `next` lines of a stopped run. Commands that the stop itself names come first.

@@ -4,14 +4,14 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::base::clock::Timestamp;
-use crate::event::{Phase, RunState, Stage, StepOutcome, UnitState, Verdict};
-use crate::exec::locks::hosts::claims;
-use crate::exec::undo::{can_be_undone, undoable_hosts};
-use crate::exec::walk::progress::changes;
-use crate::plan::Plan;
-use crate::runbook::{Body, Step};
-use crate::transport::Claims;
+use crate::locks::hosts::claims;
+use crate::undo::{can_be_undone, undoable_hosts};
+use crate::walk::progress::changes;
+use refloat_base::clock::Timestamp;
+use refloat_event::{Phase, RunState, Stage, StepOutcome, UnitState, Verdict};
+use refloat_plan::Plan;
+use refloat_runbook::{Body, Step};
+use refloat_transport::Claims;
 
 use super::next::has_to_retry;
 

@@ -8,15 +8,15 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use tracing::{Instrument as _, debug_span};
 
-use crate::action::guard::{Guard, Truth};
-use crate::base::reason::Code;
-use crate::event::{Closed, Phase, RunState, SkipReason, Stage, Verdict};
-use crate::exec::resume::outputs;
-use crate::exec::run::Run;
-use crate::exec::walk::halt::{Failed, Halt, Stop, StopKind};
-use crate::exec::walk::place::{Place, Redo};
-use crate::journal::{JournalError, RunLog};
-use crate::runbook::{Body, Judge, Reach, Runbook, Step};
+use crate::resume::outputs;
+use crate::run::Run;
+use crate::walk::halt::{Failed, Halt, Stop, StopKind};
+use crate::walk::place::{Place, Redo};
+use refloat_action::guard::{Guard, Truth};
+use refloat_base::reason::Code;
+use refloat_event::{Closed, Phase, RunState, SkipReason, Stage, Verdict};
+use refloat_journal::{JournalError, RunLog};
+use refloat_runbook::{Body, Judge, Reach, Runbook, Step};
 
 /// Timeout for judging an earlier guard.
 const GLANCE: Duration = Duration::from_secs(15);

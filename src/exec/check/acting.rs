@@ -4,18 +4,18 @@ use std::fmt::Write as _;
 
 use futures_util::future::join_all;
 
-use crate::action::check::{Depth, Makes, Missing, Observes, Prediction};
-use crate::action::fleet::Placement;
-use crate::action::{Action, ActionError, Effect, Holes, Ready};
-use crate::base::digest::Digest;
-use crate::base::reason::{Code, Reason};
-use crate::event::Forecast;
-use crate::exec::guards::NOT_SHOWN;
-use crate::exec::steps::agreement::agree;
-use crate::exec::walk::halt::Halt;
-use crate::plan;
-use crate::runbook::Step;
-use crate::template::{EvalError, Value};
+use crate::guards::NOT_SHOWN;
+use crate::steps::agreement::agree;
+use crate::walk::halt::Halt;
+use refloat_action::check::{Depth, Makes, Missing, Observes, Prediction};
+use refloat_action::fleet::Placement;
+use refloat_action::{Action, ActionError, Effect, Holes, Ready};
+use refloat_base::digest::Digest;
+use refloat_base::reason::{Code, Reason};
+use refloat_event::Forecast;
+use refloat_plan as plan;
+use refloat_runbook::Step;
+use refloat_template::{EvalError, Value};
 
 use super::asking::Asked;
 use super::{Change, Check};
@@ -72,7 +72,7 @@ impl Check<'_> {
     /// Records the forecast for a host on which `done_when` holds.
     async fn check_done(&self, step: &Step, host: &str, effect: Effect) -> Result<(), Halt> {
         let placement = Placement::at(host);
-        let observes = step.done_when.iter().map(crate::action::guard::Guard::observes).max();
+        let observes = step.done_when.iter().map(refloat_action::guard::Guard::observes).max();
         let until = self.decided_by([host], observes.unwrap_or(Observes::Nothing));
         let forecast = match until {
             None => {

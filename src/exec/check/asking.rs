@@ -8,23 +8,23 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use indexmap::IndexMap;
 
-use crate::action::check::Observes;
-use crate::action::clip;
-use crate::action::fleet::Placement;
-use crate::action::guard::{Guard, GuardKind, Judgement, Seen, Truth, after_message, sentence};
-use crate::action::probe::Probe;
-use crate::base::reason::{Code, Reason};
-use crate::event::Forecast;
-use crate::exec::guards::NOT_SHOWN;
-use crate::exec::operator::prompts::on_failure;
-use crate::exec::walk::halt::Halt;
-use crate::runbook::{Judge, OnFailure, Step};
-use crate::template::Value;
+use crate::guards::NOT_SHOWN;
+use crate::operator::prompts::on_failure;
+use crate::walk::halt::Halt;
+use refloat_action::check::Observes;
+use refloat_action::clip;
+use refloat_action::fleet::Placement;
+use refloat_action::guard::{Guard, GuardKind, Judgement, Seen, Truth, after_message, sentence};
+use refloat_action::probe::Probe;
+use refloat_base::reason::{Code, Reason};
+use refloat_event::Forecast;
+use refloat_runbook::{Judge, OnFailure, Step};
+use refloat_template::Value;
 
 use super::Check;
 use super::symptom::Findings;
-use crate::exec::resume::outputs;
-use crate::exec::steps::show;
+use crate::resume::outputs;
+use crate::steps::show;
 
 /// The context in which guards are judged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -133,7 +133,7 @@ impl Check<'_> {
                 }
                 (None, _) if seen.unheard => Forecast::Blocked { reason: reason(Code::GuardUnknown, why) },
                 (None, Asked::Wait(within)) => {
-                    let within = crate::action::seconds(within);
+                    let within = refloat_action::seconds(within);
                     let words = "not met, and no earlier step changes it";
                     Forecast::Blocked {
                         reason: reason(Code::WaitUnmet, format!("{words} (a run waits {within}): {why}")),

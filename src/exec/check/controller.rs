@@ -1,20 +1,20 @@
 //! Checks controller steps in a dry run: makes picks, evaluates controller actions, and shows gates without asking.
 
-use crate::action::check::Observes;
-use crate::action::fleet::Placement;
-use crate::action::inspect::Inspect;
-use crate::action::{ControllerAction, ControllerOutcome, Holes};
-use crate::base::reason::Code;
-use crate::event::{EventKind, Forecast};
-use crate::exec::evidence;
-use crate::exec::guards::NOT_SHOWN;
-use crate::exec::resume::outputs;
-use crate::exec::steps::inspect::{Found, Given};
-use crate::exec::walk::halt::Halt;
-use crate::inventory::HostName;
-use crate::plan::View;
-use crate::runbook::{Gate, Pick, Ranking, Step};
-use crate::template::{EvalError, UnknownReason, Value};
+use crate::evidence;
+use crate::guards::NOT_SHOWN;
+use crate::resume::outputs;
+use crate::steps::inspect::{Found, Given};
+use crate::walk::halt::Halt;
+use refloat_action::check::Observes;
+use refloat_action::fleet::Placement;
+use refloat_action::inspect::Inspect;
+use refloat_action::{ControllerAction, ControllerOutcome, Holes};
+use refloat_base::reason::Code;
+use refloat_event::{EventKind, Forecast};
+use refloat_inventory::HostName;
+use refloat_plan::View;
+use refloat_runbook::{Gate, Pick, Ranking, Step};
+use refloat_template::{EvalError, UnknownReason, Value};
 
 use super::Check;
 

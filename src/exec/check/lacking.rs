@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 
 use indexmap::{IndexMap, IndexSet};
 
-use crate::action::fleet::Placement;
-use crate::base::reason::Reason;
-use crate::event::Forecast;
-use crate::exec::preflight::requirements::{Said, missing};
-use crate::exec::walk::halt::Halt;
-use crate::plan::{self, Need, Needed};
-use crate::runbook::Step;
+use crate::preflight::requirements::{Said, missing};
+use crate::walk::halt::Halt;
+use refloat_action::fleet::Placement;
+use refloat_base::reason::Reason;
+use refloat_event::Forecast;
+use refloat_plan::{self as plan, Need, Needed};
+use refloat_runbook::Step;
 
 use super::Check;
 

@@ -18,18 +18,18 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use indexmap::IndexMap;
 
-use crate::action::check::Observes;
-use crate::action::fleet::Placement;
-use crate::base::BoxFuture;
-use crate::base::health::Health;
-use crate::base::reason::{Code, Reason};
-use crate::base::secret::Redacted;
-use crate::event::{Closed, EventKind, Forecast, RunState, SkipReason, StepOutcome, Unit, Verdict};
-use crate::journal::JournalError;
-use crate::plan::{Need, View};
-use crate::runbook::{Body, Reach, Step};
-use crate::template::{UnknownReason, Value};
-use crate::transport::Claims;
+use refloat_action::check::Observes;
+use refloat_action::fleet::Placement;
+use refloat_base::BoxFuture;
+use refloat_base::health::Health;
+use refloat_base::reason::{Code, Reason};
+use refloat_base::secret::Redacted;
+use refloat_event::{Closed, EventKind, Forecast, RunState, SkipReason, StepOutcome, Unit, Verdict};
+use refloat_journal::JournalError;
+use refloat_plan::{Need, View};
+use refloat_runbook::{Body, Reach, Step};
+use refloat_template::{UnknownReason, Value};
+use refloat_transport::Claims;
 
 use super::preflight::changes::{Change, Changes};
 use super::preflight::requirements::Lacks;

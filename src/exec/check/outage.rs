@@ -6,18 +6,18 @@ use std::collections::{HashMap, HashSet};
 
 use indexmap::{IndexMap, IndexSet};
 
-use crate::action::Ready;
-use crate::action::check::{Missing, Prediction};
-use crate::action::guard::Guard;
-use crate::action::probe::{Probe, ProbeKind};
-use crate::base::digest::Digest;
-use crate::base::health::Health;
-use crate::base::reason::Reason;
-use crate::event::{Forecast, Gap, Note, RunState, Symptom, Unchecked};
-use crate::exec::preflight::lack::{Answers, Lack, Unless, lacks};
-use crate::exec::walk::halt::Halt;
-use crate::plan::{self, Needed, PlacedStep, Role, View};
-use crate::runbook::{Body, Step};
+use crate::preflight::lack::{Answers, Lack, Unless, lacks};
+use crate::walk::halt::Halt;
+use refloat_action::Ready;
+use refloat_action::check::{Missing, Prediction};
+use refloat_action::guard::Guard;
+use refloat_action::probe::{Probe, ProbeKind};
+use refloat_base::digest::Digest;
+use refloat_base::health::Health;
+use refloat_base::reason::Reason;
+use refloat_event::{Forecast, Gap, Note, RunState, Symptom, Unchecked};
+use refloat_plan::{self as plan, Needed, PlacedStep, Role, View};
+use refloat_runbook::{Body, Step};
 
 use super::Check;
 

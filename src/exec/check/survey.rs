@@ -7,23 +7,23 @@ use std::sync::Arc;
 use futures_util::StreamExt as _;
 use tempfile::TempDir;
 
-use crate::base::clock::{Clock, SystemClock};
-use crate::base::reason::Reason;
-use crate::base::secret::Redactor;
-use crate::base::{BoxFuture, task};
-use crate::event::{Forecast, Foreseen, Phase, RunState, Verdict};
-use crate::exec::cancel::Cancel;
-use crate::exec::engine::{Engine, EngineError, NewRun, Wiring};
-use crate::exec::operator::{Calls, Operator, Question, Reply};
-use crate::exec::run::Dry;
-use crate::exec::walk::execute::Broken;
-use crate::exec::{head_start, hosts};
-use crate::inventory::HostName;
-use crate::journal::Journal;
-use crate::plan::{self, Plan};
-use crate::runbook::Approvers;
-use crate::template::Value;
-use crate::transport::{Link, Transport};
+use crate::cancel::Cancel;
+use crate::engine::{Engine, EngineError, NewRun, Wiring};
+use crate::operator::{Calls, Operator, Question, Reply};
+use crate::run::Dry;
+use crate::walk::execute::Broken;
+use crate::{head_start, hosts};
+use refloat_base::clock::{Clock, SystemClock};
+use refloat_base::reason::Reason;
+use refloat_base::secret::Redactor;
+use refloat_base::{BoxFuture, task};
+use refloat_event::{Forecast, Foreseen, Phase, RunState, Verdict};
+use refloat_inventory::HostName;
+use refloat_journal::Journal;
+use refloat_plan::{self as plan, Plan};
+use refloat_runbook::Approvers;
+use refloat_template::Value;
+use refloat_transport::{Link, Transport};
 
 /// Result of a survey.
 pub struct Surveyed {

@@ -2,11 +2,11 @@
 
 use indexmap::{IndexMap, IndexSet};
 
-use crate::action::guard::{Judgement, Truth};
-use crate::event::{Forecast, Note, SymptomHosts};
-use crate::exec::guards::partial::advice;
-use crate::exec::walk::halt::Halt;
-use crate::runbook::Step;
+use crate::guards::partial::advice;
+use crate::walk::halt::Halt;
+use refloat_action::guard::{Judgement, Truth};
+use refloat_event::{Forecast, Note, SymptomHosts};
+use refloat_runbook::Step;
 
 use super::Check;
 

@@ -1,9 +1,9 @@
 //! Errors that keep the engine from starting or continuing a run.
 
-use crate::base::exit::Exit;
-use crate::base::ids::{RunId, UnitKey};
-use crate::base::reason::Reason;
-use crate::journal::JournalError;
+use refloat_base::exit::Exit;
+use refloat_base::ids::{RunId, UnitKey};
+use refloat_base::reason::Reason;
+use refloat_journal::JournalError;
 
 /// Why no session was opened. No host was touched.
 #[derive(Debug, thiserror::Error)]

@@ -18,16 +18,16 @@ pub use resumption::{Mark, ResumeRequest, Resumption};
 pub use session::{Claimed, Session, Wiring};
 pub use stored::StoredRun;
 
-use crate::base::clock::{Clock, SystemClock};
-use crate::base::ids::RunId;
-use crate::base::reason::Code;
-use crate::base::secret::Redactor;
-use crate::controller::git::Checkout;
-use crate::controller::{self, login, project};
-use crate::event::{BlobRef, Closed, Commit, Duty, Mode, Opened, Origin, PlannedStep, Resumed, RunState, WORDING};
-use crate::journal::{Filter, Journal, JournalError, Location, RunStatus};
-use crate::plan::{Plan, RunFacts, RunScope};
-use crate::transport::Link;
+use refloat_base::clock::{Clock, SystemClock};
+use refloat_base::ids::RunId;
+use refloat_base::reason::Code;
+use refloat_base::secret::Redactor;
+use refloat_controller::git::Checkout;
+use refloat_controller::{self as controller, login, project};
+use refloat_event::{BlobRef, Closed, Commit, Duty, Mode, Opened, Origin, PlannedStep, Resumed, RunState, WORDING};
+use refloat_journal::{Filter, Journal, JournalError, Location, RunStatus};
+use refloat_plan::{Plan, RunFacts, RunScope};
+use refloat_transport::Link;
 
 use super::after::duty::{Served, Service, close_duties, serve_duties};
 use super::head_start;

@@ -4,12 +4,12 @@
 //! host, or owes it work of its own, the old duty could stop a server that is needed now. It is closed in the events of its own
 //! run, so every list agrees, and it is opened again if the later run is undone.
 
-use crate::base::ids::RunId;
-use crate::base::secret::Redactor;
-use crate::event::{Duty, EventKind, HeldLocks, Opened, Resumed, RunState, Verdict};
-use crate::exec::after::duty::record_duties;
-use crate::journal::{Journal, JournalError};
-use crate::runbook::Risk;
+use crate::after::duty::record_duties;
+use refloat_base::ids::RunId;
+use refloat_base::secret::Redactor;
+use refloat_event::{Duty, EventKind, HeldLocks, Opened, Resumed, RunState, Verdict};
+use refloat_journal::{Journal, JournalError};
+use refloat_runbook::Risk;
 
 use super::stored::StoredRun;
 

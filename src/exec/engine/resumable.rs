@@ -2,11 +2,11 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use crate::base::clock::Timestamp;
-use crate::base::ids::RunId;
-use crate::event::{Mode, RunState, Verdict};
-use crate::inventory::HostName;
-use crate::journal::{Journal, RunStatus, RunSummary};
+use refloat_base::clock::Timestamp;
+use refloat_base::ids::RunId;
+use refloat_event::{Mode, RunState, Verdict};
+use refloat_inventory::HostName;
+use refloat_journal::{Journal, RunStatus, RunSummary};
 
 use super::error::EngineError;
 

@@ -3,13 +3,13 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::base::ids::RunId;
-use crate::base::reason::Code;
-use crate::base::secret::Redactor;
-use crate::controller;
-use crate::event::{EventKind, Outcome, Phase, RunState, UnitState};
-use crate::exec::resume::memory::ResumeOptions;
-use crate::plan::Plan;
+use crate::resume::memory::ResumeOptions;
+use refloat_base::ids::RunId;
+use refloat_base::reason::Code;
+use refloat_base::secret::Redactor;
+use refloat_controller as controller;
+use refloat_event::{EventKind, Outcome, Phase, RunState, UnitState};
+use refloat_plan::Plan;
 
 use super::error::EngineError;
 use super::resumable::Resumable;

@@ -6,20 +6,20 @@ use std::time::Duration;
 use tokio_util::sync::CancellationToken;
 use tracing::{Instrument as _, debug_span};
 
-use crate::base::clock::Clock;
-use crate::base::{BoxFuture, task};
-use crate::event::RunState;
-use crate::exec::cancel::{Cancel, Canceller};
-use crate::exec::hook::{Hook, Idle};
-use crate::exec::locks::runbook::RunbookLock;
-use crate::exec::operator::answer::answer;
-use crate::exec::operator::remote::Remote;
-use crate::exec::operator::{Asking, Operator};
-use crate::exec::run::{Dry, Setup};
-use crate::exec::walk::execute::Broken;
-use crate::journal::RunLog;
-use crate::plan::{Plan, RunFacts};
-use crate::transport::Transport;
+use crate::cancel::{Cancel, Canceller};
+use crate::hook::{Hook, Idle};
+use crate::locks::runbook::RunbookLock;
+use crate::operator::answer::answer;
+use crate::operator::remote::Remote;
+use crate::operator::{Asking, Operator};
+use crate::run::{Dry, Setup};
+use crate::walk::execute::Broken;
+use refloat_base::clock::Clock;
+use refloat_base::{BoxFuture, task};
+use refloat_event::RunState;
+use refloat_journal::RunLog;
+use refloat_plan::{Plan, RunFacts};
+use refloat_transport::Transport;
 
 use super::replacement::Successor;
 

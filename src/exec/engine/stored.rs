@@ -1,8 +1,8 @@
 //! A run that was read from the journal, for a process that continues it.
 
-use crate::base::ids::RunId;
-use crate::event::{Closed, Duty, Event, EventKind, Resumed, RunState};
-use crate::journal::{Journal, JournalError};
+use refloat_base::ids::RunId;
+use refloat_event::{Closed, Duty, Event, EventKind, Resumed, RunState};
+use refloat_journal::{Journal, JournalError};
 
 use super::error::EngineError;
 

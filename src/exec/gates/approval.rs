@@ -1,6 +1,6 @@
 //! Waits until enough other people have approved a gate.
 //!
-//! [`Operator::approvers`](crate::exec::Operator::approvers) identifies callers. This module alone decides whether a vote counts,
+//! [`Operator::approvers`](crate::Operator::approvers) identifies callers. This module alone decides whether a vote counts,
 //! so every channel has the same rules: no operator of the run approves, no person approves twice, and a vote applies only to the
 //! question that the voter read.
 
@@ -10,24 +10,24 @@ use futures_util::StreamExt as _;
 use indexmap::{IndexMap, IndexSet};
 use tokio::time::Instant;
 
-use crate::action::seconds;
-use crate::base::digest::Digest;
-use crate::base::reason::Code;
-use crate::base::secret::Redacted;
-use crate::event::{Commit, EventKind, Opening, Phase, Question, RunState, SkipReason, StepOutcome, Vote, legacy};
-use crate::exec::cancel::{Cancel, CancelLevel};
-use crate::exec::guards::NOT_SHOWN;
-use crate::exec::operator::{Ballot, Call, NoApprovers, Operator, Person, Reading, VoteError};
-use crate::exec::resume::outputs;
-use crate::exec::walk::halt::{Halt, Stop, StopKind};
-use crate::exec::walk::place::Place;
-use crate::exec::walk::progress::Loops;
-use crate::exec::walk::skip::Skips;
-use crate::journal::RunLog;
-use crate::plan::Plan;
-use crate::runbook::{Approvers, Body, Step};
-use crate::template::Value;
-use crate::view::ApprovalView;
+use crate::cancel::{Cancel, CancelLevel};
+use crate::guards::NOT_SHOWN;
+use crate::operator::{Ballot, Call, NoApprovers, Operator, Person, Reading, VoteError};
+use crate::resume::outputs;
+use crate::walk::halt::{Halt, Stop, StopKind};
+use crate::walk::place::Place;
+use crate::walk::progress::Loops;
+use crate::walk::skip::Skips;
+use refloat_action::seconds;
+use refloat_base::digest::Digest;
+use refloat_base::reason::Code;
+use refloat_base::secret::Redacted;
+use refloat_event::{Commit, EventKind, Opening, Phase, Question, RunState, SkipReason, StepOutcome, Vote, legacy};
+use refloat_journal::RunLog;
+use refloat_plan::Plan;
+use refloat_runbook::{Approvers, Body, Step};
+use refloat_template::Value;
+use refloat_view::ApprovalView;
 
 use super::briefing::{Briefing, given};
 
@@ -161,7 +161,7 @@ impl Approvals<'_> {
         };
         let facts: IndexMap<String, String> = facts.into_iter().filter_map(known).collect();
         // a hidden answer must stay out of the digest; the nonce keeps a later question from matching this one
-        let once = (step.sensitive && answer.is_some()).then(crate::base::ids::nonce);
+        let once = (step.sensitive && answer.is_some()).then(refloat_base::ids::nonce);
         let shown = facts.iter().filter(|(name, _)| !(step.sensitive && matches!(name.as_str(), "item" | "answer")));
         let (run, shown) = (self.log.run().as_str(), shown.collect::<Vec<_>>());
         let question = Digest::of(serde_json::json!([run, step.path, asked.key, shown, once]).to_string());

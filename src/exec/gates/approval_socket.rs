@@ -17,11 +17,11 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{UnixListener, UnixStream};
 use tokio::time::timeout;
 
-use crate::base::ids::{self, RunId};
-use crate::controller::login::{self, Account};
-use crate::exec::operator::{Ballot, Call, Calls, NoApprovers, Person, Reading};
-use crate::runbook::Approvers;
-use crate::view::{ApprovalView, StepView};
+use crate::operator::{Ballot, Call, Calls, NoApprovers, Person, Reading};
+use refloat_base::ids::{self, RunId};
+use refloat_controller::login::{self, Account};
+use refloat_runbook::Approvers;
+use refloat_view::{ApprovalView, StepView};
 
 const PREFIX: &str = "refloat/approve/";
 /// Timeout for a caller to send or read. [`RUN_TIMEOUT`] limits the caller's wait for the run.

@@ -5,16 +5,16 @@ use std::sync::Arc;
 
 use indexmap::IndexMap;
 
-use crate::base::secret::{MASK, Redacted};
-use crate::base::words::clip;
-use crate::event::{Opened, Phase, QuestionKind, RunState};
-use crate::exec::walk::place::Place;
-use crate::exec::walk::skip::Skips;
-use crate::journal::RunLog;
-use crate::plan::{self, AtGate, Plan};
-use crate::runbook::{ANSWER, Step, as_typed};
-use crate::template::Value;
-use crate::view::{BlastRadius, HostState, HostView, StepView};
+use crate::walk::place::Place;
+use crate::walk::skip::Skips;
+use refloat_base::secret::{MASK, Redacted};
+use refloat_base::words::clip;
+use refloat_event::{Opened, Phase, QuestionKind, RunState};
+use refloat_journal::RunLog;
+use refloat_plan::{self as plan, AtGate, Plan};
+use refloat_runbook::{ANSWER, Step, as_typed};
+use refloat_template::Value;
+use refloat_view::{BlastRadius, HostState, HostView, StepView};
 
 /// The context of one gate. It holds no secrets.
 pub(crate) struct Briefing {

@@ -10,16 +10,16 @@ use std::time::Duration;
 
 use indexmap::IndexSet;
 
-use crate::action::guard::Judgement;
-use crate::action::{ControllerOutcome, Holes};
-use crate::base::reason::Code;
-use crate::base::words::names;
-use crate::event::{Answer, EventKind, Note, QuestionKind};
-use crate::journal::RunLog;
-use crate::plan::View;
-use crate::runbook::{ANSWER, Approvers, Gate, Step, Wants, as_typed};
-use crate::template::{EvalError, Rendered, Value};
-use crate::view::BlastRadius;
+use refloat_action::guard::Judgement;
+use refloat_action::{ControllerOutcome, Holes};
+use refloat_base::reason::Code;
+use refloat_base::words::names;
+use refloat_event::{Answer, EventKind, Note, QuestionKind};
+use refloat_journal::RunLog;
+use refloat_plan::View;
+use refloat_runbook::{ANSWER, Approvers, Gate, Step, Wants, as_typed};
+use refloat_template::{EvalError, Rendered, Value};
+use refloat_view::BlastRadius;
 
 use super::cancel::Cancel;
 use super::guards::{Guards, NOT_SHOWN};
@@ -82,7 +82,7 @@ impl Gates<'_> {
             return None;
         }
         let message = gate.message.render(&View::new(&at.scope, None, None)).ok()?;
-        crate::action::known(message.told()).ok().map(Skip::Unattended)
+        refloat_action::known(message.told()).ok().map(Skip::Unattended)
     }
 
     /// Runs a gate: asks the operator, waits for approvers, and checks the result.
@@ -229,7 +229,7 @@ impl Gates<'_> {
         };
         let opened = tokio::select! {
             opened = reply => opened?,
-            () = self.cancel.reached(crate::exec::CancelLevel::NoNewWork) => {
+            () = self.cancel.reached(crate::CancelLevel::NoNewWork) => {
                 return Err(Stop::cancelled("cancelled at the question").into());
             }
         };
@@ -324,8 +324,8 @@ impl Gates<'_> {
         holes: Holes,
     ) -> Result<Question, EvalError> {
         let view = View::new(&at.scope, None, None);
-        let render = |text: &crate::template::Text| text.render(&view);
-        let known = |text: Rendered| crate::action::known(if holes == Holes::No { text } else { text.sketched() });
+        let render = |text: &refloat_template::Text| text.render(&view);
+        let known = |text: Rendered| refloat_action::known(if holes == Holes::No { text } else { text.sketched() });
         let mut message = known(render(&gate.message)?.told())?;
         let mut unnamed = match given_up(at, gate, hosts) {
             Err(error) if holes != Holes::No && error.waits_for().is_some() => Vec::new(),

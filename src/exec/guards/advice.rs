@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use crate::action::guard::Truth;
-use crate::base::reason::Code;
-use crate::event::{Note, Phase, RunState, SkipReason, Stage, StepOutcome};
-use crate::exec::walk::halt::{Halt, Stop, StopKind};
-use crate::exec::walk::place::Place;
-use crate::quorum::{self, Due};
-use crate::runbook::Step;
+use crate::walk::halt::{Halt, Stop, StopKind};
+use crate::walk::place::Place;
+use refloat_action::guard::Truth;
+use refloat_base::reason::Code;
+use refloat_event::{Note, Phase, RunState, SkipReason, Stage, StepOutcome};
+use refloat_quorum::{self as quorum, Due};
+use refloat_runbook::Step;
 
 use super::Guards;
 

@@ -2,19 +2,19 @@
 
 use std::sync::Arc;
 
-use crate::action::Login;
-use crate::action::fleet::{Fleet, NoLink, Placement};
-use crate::base::BoxFuture;
-use crate::base::diag::Diagnostic;
-use crate::exec::hosts::Hosts;
-use crate::exec::walk::place::Place;
-use crate::inventory::{HostName, Inventory, Selector};
-use crate::plan::View;
-use crate::runbook::{Body, Step};
-use crate::template::{EvalError, Scope, Value};
-use crate::transport::Link;
-use crate::transport::destination::Destination;
-use crate::transport::silences::{Patience, Silences};
+use crate::hosts::Hosts;
+use crate::walk::place::Place;
+use refloat_action::Login;
+use refloat_action::fleet::{Fleet, NoLink, Placement};
+use refloat_base::BoxFuture;
+use refloat_base::diag::Diagnostic;
+use refloat_inventory::{HostName, Inventory, Selector};
+use refloat_plan::View;
+use refloat_runbook::{Body, Step};
+use refloat_template::{EvalError, Scope, Value};
+use refloat_transport::Link;
+use refloat_transport::destination::Destination;
+use refloat_transport::silences::{Patience, Silences};
 
 const SSH_PORT: u16 = 22;
 

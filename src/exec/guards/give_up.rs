@@ -6,10 +6,10 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use tokio::time::{Instant, sleep};
 
-use crate::action::ServiceChange;
-use crate::action::guard::{Judgement, Truth};
-use crate::base::reason::{Code, Reason};
-use crate::exec::walk::halt::{Stop, StopKind};
+use crate::walk::halt::{Stop, StopKind};
+use refloat_action::ServiceChange;
+use refloat_action::guard::{Judgement, Truth};
+use refloat_base::reason::{Code, Reason};
 
 use super::Guards;
 

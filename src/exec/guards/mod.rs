@@ -12,15 +12,15 @@ use std::time::Duration;
 use indexmap::IndexMap;
 use tokio::time::Instant;
 
-use crate::action::fleet::Placement;
-use crate::action::guard::{self, Guard, Judgement, Seen, Truth};
-use crate::action::probe::FOR_AUTHOR;
-use crate::base::clock::{Clock, Timestamp};
-use crate::base::reason::{Code, Reason};
-use crate::event::{EventKind, GuardVerdict};
-use crate::journal::{JournalError, RunLog};
-use crate::plan::Plan;
-use crate::runbook::{Body, Judge, Step};
+use refloat_action::fleet::Placement;
+use refloat_action::guard::{self, Guard, Judgement, Seen, Truth};
+use refloat_action::probe::FOR_AUTHOR;
+use refloat_base::clock::{Clock, Timestamp};
+use refloat_base::reason::{Code, Reason};
+use refloat_event::{EventKind, GuardVerdict};
+use refloat_journal::{JournalError, RunLog};
+use refloat_plan::Plan;
+use refloat_runbook::{Body, Judge, Step};
 
 use super::cancel::Cancel;
 use super::evidence::with_evidence;

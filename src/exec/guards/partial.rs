@@ -2,14 +2,14 @@
 
 use indexmap::IndexSet;
 
-use crate::action::guard::{Judgement, Truth};
-use crate::base::secret::MASK;
-use crate::base::secret::Redacted;
-use crate::event::Opened;
-use crate::plan::{self, Plan};
-use crate::runbook::Step;
-use crate::text::built_in;
-use crate::view::CommandLine;
+use refloat_action::guard::{Judgement, Truth};
+use refloat_base::secret::MASK;
+use refloat_base::secret::Redacted;
+use refloat_event::Opened;
+use refloat_plan::{self as plan, Plan};
+use refloat_runbook::Step;
+use refloat_text::built_in;
+use refloat_view::CommandLine;
 
 /// The hosts that have a symptom and those that lack it, if there are both.
 pub(super) fn split(judgements: &[Judgement]) -> Option<(Vec<String>, Vec<String>)> {

@@ -1,12 +1,12 @@
 //! Makes a symptom unknown if no host could be asked. Treating it as absent would report an outage as healthy.
 
-use crate::action::guard::{Guard, GuardKind, Judgement, Seen, Truth, What};
-use crate::base::reason::{Code, Reason};
-use crate::exec::walk::halt::{Stop, StopKind};
-use crate::exec::walk::place::Place;
-use crate::inventory::Selector;
-use crate::runbook::{Body, Judge, Reach, Step};
-use crate::template::Expr;
+use crate::walk::halt::{Stop, StopKind};
+use crate::walk::place::Place;
+use refloat_action::guard::{Guard, GuardKind, Judgement, Seen, Truth, What};
+use refloat_base::reason::{Code, Reason};
+use refloat_inventory::Selector;
+use refloat_runbook::{Body, Judge, Reach, Step};
+use refloat_template::Expr;
 
 use super::Guards;
 

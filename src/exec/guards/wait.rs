@@ -5,13 +5,13 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use tokio::time::Instant;
 
-use crate::action::guard::{Guard, Judgement, Truth};
-use crate::action::seconds;
-use crate::base::reason::{Code, Reason};
-use crate::exec::cancel::CancelLevel;
-use crate::exec::walk::halt::{Halt, Stop, StopKind};
-use crate::exec::walk::place::Place;
-use crate::runbook::{Step, Wait};
+use crate::cancel::CancelLevel;
+use crate::walk::halt::{Halt, Stop, StopKind};
+use crate::walk::place::Place;
+use refloat_action::guard::{Guard, Judgement, Truth};
+use refloat_action::seconds;
+use refloat_base::reason::{Code, Reason};
+use refloat_runbook::{Step, Wait};
 
 use super::give_up::awaits_lost_host;
 use super::{Guards, against, failures};

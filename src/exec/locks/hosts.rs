@@ -7,17 +7,17 @@ use std::sync::atomic::Ordering;
 
 use futures_util::future::join_all;
 
-use crate::base::ids::RunId;
-use crate::base::reason::Code;
-use crate::event::{Note, Phase, RunState, UnitState, Verdict};
-use crate::exec::hosts::Hosts;
-use crate::exec::operator::prompts::Prompts;
-use crate::exec::preflight::Preflight;
-use crate::exec::walk::halt::{Halt, Stop, StopKind};
-use crate::exec::walk::place::Place;
-use crate::journal::{JournalError, RunLog};
-use crate::plan::Plan;
-use crate::transport::{Claims, Holder, Link, LinkError, Locked, Ticket};
+use crate::hosts::Hosts;
+use crate::operator::prompts::Prompts;
+use crate::preflight::Preflight;
+use crate::walk::halt::{Halt, Stop, StopKind};
+use crate::walk::place::Place;
+use refloat_base::ids::RunId;
+use refloat_base::reason::Code;
+use refloat_event::{Note, Phase, RunState, UnitState, Verdict};
+use refloat_journal::{JournalError, RunLog};
+use refloat_plan::Plan;
+use refloat_transport::{Claims, Holder, Link, LinkError, Locked, Ticket};
 
 /// Decides the cleanup of a run's claims and backups on its hosts, given its verdict.
 pub(crate) fn claims(state: &RunState, verdict: Verdict, changed: bool) -> Claims {

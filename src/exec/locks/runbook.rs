@@ -6,12 +6,12 @@ use std::sync::Arc;
 
 use indexmap::IndexSet;
 
-use crate::base::ids::RunId;
-use crate::base::reason::{Code, Reason};
-use crate::event::HeldLocks;
-use crate::journal::{Journal, JournalError, Lock, LockName};
-use crate::plan::{Plan, RunScope, View};
-use crate::template::EvalError;
+use refloat_base::ids::RunId;
+use refloat_base::reason::{Code, Reason};
+use refloat_event::HeldLocks;
+use refloat_journal::{Journal, JournalError, Lock, LockName};
+use refloat_plan::{Plan, RunScope, View};
+use refloat_template::EvalError;
 
 /// The named locks of a run, released on drop.
 pub struct RunbookLock {
@@ -75,7 +75,7 @@ fn names(plan: &Arc<Plan>) -> Result<IndexSet<String>, EvalError> {
     for part in std::iter::once("").chain(parts) {
         scope.enter(part);
         for text in &scope.book().lock {
-            names.insert(crate::action::known(text.render(&View::new(&scope, None, None))?)?);
+            names.insert(refloat_action::known(text.render(&View::new(&scope, None, None))?)?);
         }
     }
     Ok(names)

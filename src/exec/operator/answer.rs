@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use tokio_util::sync::CancellationToken;
 
-use crate::event::Note;
-use crate::exec::cancel::{CancelLevel, Canceller};
-use crate::exec::units::last_line::live_output;
-use crate::journal::{Answer, JournalError, Request, RunLog, Want};
+use crate::cancel::{CancelLevel, Canceller};
+use crate::units::last_line::live_output;
+use refloat_event::Note;
+use refloat_journal::{Answer, JournalError, Request, RunLog, Want};
 
 use super::Ballot;
 use super::remote::{Remote, RemoteError};

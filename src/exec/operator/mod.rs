@@ -9,13 +9,13 @@ use std::sync::Arc;
 use futures_util::stream::BoxStream;
 use serde::{Deserialize, Serialize};
 
-use crate::base::BoxFuture;
-use crate::base::digest::Digest;
-use crate::base::secret::Redactor;
-use crate::event::{self, QuestionKey, QuestionKind};
-use crate::runbook::{Approvers, Limits, Runbook, ValueError, as_typed};
-use crate::template::Value;
-use crate::view::{ApprovalView, StepView};
+use refloat_base::BoxFuture;
+use refloat_base::digest::Digest;
+use refloat_base::secret::Redactor;
+use refloat_event::{self as event, QuestionKey, QuestionKind};
+use refloat_runbook::{Approvers, Limits, Runbook, ValueError, as_typed};
+use refloat_template::Value;
+use refloat_view::{ApprovalView, StepView};
 
 /// The points at which a run asks the operator.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -282,9 +282,9 @@ impl Ballot {
 
 #[cfg(test)]
 mod tests {
-    use crate::base::span::Span;
-    use crate::runbook::ValueType;
-    use crate::text::Sp;
+    use refloat_base::span::Span;
+    use refloat_runbook::ValueType;
+    use refloat_text::Sp;
 
     use super::*;
 

@@ -9,15 +9,15 @@ use std::sync::Arc;
 use futures_util::{StreamExt as _, stream};
 use tokio::sync::{mpsc, oneshot};
 
-use crate::base::BoxFuture;
-use crate::base::sealed::{Address, OneTimeKey, SealError, Sealed};
-use crate::base::secret::Redacted;
-use crate::base::sync::Mutex;
-use crate::event::{EventKind, RunState};
-use crate::journal::{JournalError, RunLog};
-use crate::plan::{self, Plan};
-use crate::runbook::Approvers;
-use crate::view::PendingApproval;
+use refloat_base::BoxFuture;
+use refloat_base::sealed::{Address, OneTimeKey, SealError, Sealed};
+use refloat_base::secret::Redacted;
+use refloat_base::sync::Mutex;
+use refloat_event::{EventKind, RunState};
+use refloat_journal::{JournalError, RunLog};
+use refloat_plan::{self as plan, Plan};
+use refloat_runbook::Approvers;
+use refloat_view::PendingApproval;
 
 use super::{Ballot, Call, Calls, Expects, Operator, Person, Question, Reading, Reply, VoteError};
 

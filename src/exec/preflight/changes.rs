@@ -4,11 +4,11 @@
 
 use indexmap::IndexMap;
 
-use crate::action::check::{Makes, MayCreate, Missing};
-use crate::action::fleet::Placement;
-use crate::action::transfer::Source;
-use crate::base::digest::Digest;
-use crate::base::reason::Reason;
+use refloat_action::check::{Makes, MayCreate, Missing};
+use refloat_action::fleet::Placement;
+use refloat_action::transfer::Source;
+use refloat_base::digest::Digest;
+use refloat_base::reason::Reason;
 
 /// The change that one step would make on one host.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

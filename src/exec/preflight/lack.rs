@@ -2,9 +2,9 @@
 
 use std::collections::HashMap;
 
-use crate::action::check::{Affects, Missing, Prediction};
-use crate::base::reason::Reason;
-use crate::plan::{Needed, PlacedStep};
+use refloat_action::check::{Affects, Missing, Prediction};
+use refloat_base::reason::Reason;
+use refloat_plan::{Needed, PlacedStep};
 
 use super::changes::{Change, Changes};
 use super::requirements::{Lacks, missing};

@@ -8,16 +8,16 @@ use std::collections::HashMap;
 use futures_util::future::join_all;
 use indexmap::{IndexMap, IndexSet};
 
-use crate::action::check::{Depth, Prediction};
-use crate::action::{ActionError, Ready};
-use crate::base::reason::{Code, Reason};
-use crate::exec::steps::agreement::collision;
-use crate::exec::walk::halt::{Halt, Stop, StopKind};
-use crate::exec::walk::place::Place;
-use crate::exec::walk::progress::changes;
-use crate::plan::{self, Choice, PlacedStep, RunScope};
-use crate::runbook::{OnFailure, Step};
-use crate::transport::{LinkError, Ticket};
+use crate::steps::agreement::collision;
+use crate::walk::halt::{Halt, Stop, StopKind};
+use crate::walk::place::Place;
+use crate::walk::progress::changes;
+use refloat_action::check::{Depth, Prediction};
+use refloat_action::{ActionError, Ready};
+use refloat_base::reason::{Code, Reason};
+use refloat_plan::{self as plan, Choice, PlacedStep, RunScope};
+use refloat_runbook::{OnFailure, Step};
+use refloat_transport::{LinkError, Ticket};
 
 use super::Preflight;
 use super::lack::{Answers, Lack, Unless, lacks};
@@ -229,6 +229,6 @@ fn name(one: &PlacedStep<'_>) -> String {
         one.placement,
         one.user,
         one.needs,
-        crate::base::digest::Digest::of(body)
+        refloat_base::digest::Digest::of(body)
     )
 }

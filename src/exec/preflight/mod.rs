@@ -9,12 +9,12 @@ pub(super) mod requirements;
 
 use std::collections::HashSet;
 
-use crate::base::clock::Clock;
-use crate::base::sync::Mutex;
-use crate::event::Phase;
-use crate::journal::RunLog;
-use crate::plan::Plan;
-use crate::runbook::Step;
+use refloat_base::clock::Clock;
+use refloat_base::sync::Mutex;
+use refloat_event::Phase;
+use refloat_journal::RunLog;
+use refloat_plan::Plan;
+use refloat_runbook::Step;
 
 use super::cancel::Cancel;
 use super::guards::Guards;

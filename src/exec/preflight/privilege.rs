@@ -5,13 +5,13 @@ use std::collections::HashMap;
 use futures_util::future::join_all;
 use indexmap::IndexSet;
 
-use crate::base::reason::Reason;
-use crate::event::{RunState, UnitState};
-use crate::exec::cancel::CancelLevel;
-use crate::exec::walk::halt::{Halt, Stop, StopKind};
-use crate::exec::walk::place::Place;
-use crate::plan::{self, PlacedStep};
-use crate::transport::LinkError;
+use crate::cancel::CancelLevel;
+use crate::walk::halt::{Halt, Stop, StopKind};
+use crate::walk::place::Place;
+use refloat_base::reason::Reason;
+use refloat_event::{RunState, UnitState};
+use refloat_plan::{self as plan, PlacedStep};
+use refloat_transport::LinkError;
 
 use super::Preflight;
 

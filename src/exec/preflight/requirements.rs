@@ -6,12 +6,12 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use indexmap::{IndexMap, IndexSet};
 
-use crate::action::check::Missing;
-use crate::base::reason::{Code, Reason};
-use crate::exec::walk::halt::Stop;
-use crate::inventory::HostName;
-use crate::plan::{Need, Needed};
-use crate::transport::{Command, HostReader, Link, LinkError, LogSource, Ticket, log};
+use crate::walk::halt::Stop;
+use refloat_action::check::Missing;
+use refloat_base::reason::{Code, Reason};
+use refloat_inventory::HostName;
+use refloat_plan::{Need, Needed};
+use refloat_transport::{Command, HostReader, Link, LinkError, LogSource, Ticket, log};
 
 use super::Preflight;
 

@@ -1,22 +1,22 @@
 //! Queries on the state that earlier processes left in the journal of a resumed run.
 //!
 //! A resumed run walks its steps from the first again. If an opening of a step (the same path, loop pass and hosts) ended well,
-//! [`super::replay`] restores its outputs. Any other step is opened again, and [`crate::exec::units`] decides on each unit.
+//! [`super::replay`] restores its outputs. Any other step is opened again, and [`crate::units`] decides on each unit.
 
 use std::collections::{BTreeMap, HashMap};
 
 use indexmap::IndexSet;
 
-use crate::base::clock::Timestamp;
-use crate::base::ids::RunId;
-use crate::base::secret::{MASK, Redacted};
-use crate::event::{Left, Matched, Opening, Phase, Question, RunState, StepOutcome, Unit, UnitState};
-use crate::exec::walk::halt::{Stop, StopKind};
-use crate::exec::walk::place::{Group, Place, is_within};
-use crate::plan::Items;
-use crate::runbook::Step;
-use crate::template::Value;
-use crate::watch::Match;
+use crate::walk::halt::{Stop, StopKind};
+use crate::walk::place::{Group, Place, is_within};
+use refloat_base::clock::Timestamp;
+use refloat_base::ids::RunId;
+use refloat_base::secret::{MASK, Redacted};
+use refloat_event::{Left, Matched, Opening, Phase, Question, RunState, StepOutcome, Unit, UnitState};
+use refloat_plan::Items;
+use refloat_runbook::Step;
+use refloat_template::Value;
+use refloat_watch::Match;
 
 use super::outputs::{self, HIDDEN};
 
@@ -252,7 +252,7 @@ mod tests {
     use secrecy::SecretString;
 
     use super::*;
-    use crate::base::secret::Redactor;
+    use refloat_base::secret::Redactor;
 
     #[test]
     fn an_item_that_looks_like_the_mask_stays_itself() {

@@ -8,12 +8,12 @@ use indexmap::IndexMap;
 use secrecy::{ExposeSecret as _, SecretString};
 use serde_json::Value as Json;
 
-use crate::base::secret::{MASK, Redacted, RedactedJson, Redactor};
-use crate::event::{Outputs, UnitEnd};
-use crate::exec::walk::halt::Stop;
-use crate::exec::walk::place::Place;
-use crate::runbook::{Body, Step};
-use crate::template::{UnknownReason, Value};
+use crate::walk::halt::Stop;
+use crate::walk::place::Place;
+use refloat_base::secret::{MASK, Redacted, RedactedJson, Redactor};
+use refloat_event::{Outputs, UnitEnd};
+use refloat_runbook::{Body, Step};
+use refloat_template::{UnknownReason, Value};
 
 /// The reason why a resumed run cannot read a value.
 pub(crate) const HIDDEN: &str = "it holds a secret, and secrets are not kept";
@@ -167,8 +167,8 @@ mod tests {
     use secrecy::SecretString;
 
     use super::*;
-    use crate::base::clock::Timestamp;
-    use crate::event::Outcome;
+    use refloat_base::clock::Timestamp;
+    use refloat_event::Outcome;
 
     fn ended(found: Outputs) -> UnitEnd {
         let Outputs { values: outputs, unknown, whole, untouched } = found;

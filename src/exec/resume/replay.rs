@@ -9,21 +9,21 @@ use std::collections::BTreeSet;
 
 use indexmap::IndexSet;
 
-use crate::action::fleet::Placement;
-use crate::base::reason::{Code, Reason};
-use crate::base::secret::Redacted;
-use crate::event::{Note, Opening, Outcome, Phase, RunState, StepOutcome, UnitState};
-use crate::exec::operator::prompts::on_failure;
-use crate::exec::run::Run;
-use crate::exec::steps::watching::groups_of;
-use crate::exec::units::named_outputs;
-use crate::exec::walk::halt::{Stop, StopKind};
-use crate::exec::walk::place::{Group, Place, Tally, is_within};
-use crate::exec::walk::rounds::Rounds;
-use crate::exec::walk::{hosts_with, ids_within, nobody_picked};
-use crate::plan::Items;
-use crate::runbook::{Body, OnFailure, Step, Use};
-use crate::template::Value;
+use crate::operator::prompts::on_failure;
+use crate::run::Run;
+use crate::steps::watching::groups_of;
+use crate::units::named_outputs;
+use crate::walk::halt::{Stop, StopKind};
+use crate::walk::place::{Group, Place, Tally, is_within};
+use crate::walk::rounds::Rounds;
+use crate::walk::{hosts_with, ids_within, nobody_picked};
+use refloat_action::fleet::Placement;
+use refloat_base::reason::{Code, Reason};
+use refloat_base::secret::Redacted;
+use refloat_event::{Note, Opening, Outcome, Phase, RunState, StepOutcome, UnitState};
+use refloat_plan::Items;
+use refloat_runbook::{Body, OnFailure, Step, Use};
+use refloat_template::Value;
 
 use super::memory::{again, last_units, listed_in};
 use super::outputs::{self, HIDDEN};

@@ -1,10 +1,10 @@
 //! Finds the sensitive values that a resumed run must ask for again, since the journal does not store them.
 
-use crate::event::Phase;
-use crate::exec::run::Run;
-use crate::exec::walk::place::Place;
-use crate::plan;
-use crate::runbook::{Body, Gate, Step, Wants};
+use crate::run::Run;
+use crate::walk::place::Place;
+use refloat_event::Phase;
+use refloat_plan as plan;
+use refloat_runbook::{Body, Gate, Step, Wants};
 
 impl Run {
     /// Whether a finished step provides a sensitive value that a pending step reads.

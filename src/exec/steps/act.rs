@@ -4,17 +4,17 @@ use futures_util::future::join_all;
 use indexmap::IndexMap;
 use tokio_util::sync::CancellationToken;
 
-use crate::action::{Action, Effect, Logs};
-use crate::base::reason::{Code, Reason};
-use crate::exec::operator::prompts::Way;
-use crate::exec::run::Run;
-use crate::exec::units::start::Turns;
-use crate::exec::units::{Attempt, Done, keep_outputs, stop_of};
-use crate::exec::walk::driver::Ended;
-use crate::exec::walk::halt::{Halt, StopKind, add};
-use crate::exec::walk::place::Place;
-use crate::journal::JournalError;
-use crate::runbook::Step;
+use crate::operator::prompts::Way;
+use crate::run::Run;
+use crate::units::start::Turns;
+use crate::units::{Attempt, Done, keep_outputs, stop_of};
+use crate::walk::driver::Ended;
+use crate::walk::halt::{Halt, StopKind, add};
+use crate::walk::place::Place;
+use refloat_action::{Action, Effect, Logs};
+use refloat_base::reason::{Code, Reason};
+use refloat_journal::JournalError;
+use refloat_runbook::Step;
 
 use super::agreement::agree;
 use super::watching::Cuts;

@@ -2,11 +2,11 @@
 
 use std::collections::HashMap;
 
-use crate::action::Ready;
-use crate::action::check::normal;
-use crate::action::fleet::Placement;
-use crate::base::reason::{Code, Reason};
-use crate::exec::walk::halt::{Halt, Stop, StopKind};
+use crate::walk::halt::{Halt, Stop, StopKind};
+use refloat_action::Ready;
+use refloat_action::check::normal;
+use refloat_action::fleet::Placement;
+use refloat_base::reason::{Code, Reason};
 
 /// Refuses contents that should be identical and are not, and hosts that would overwrite each other.
 pub(crate) fn agree<'a>(ready: impl Iterator<Item = (&'a Placement, &'a dyn Ready)>) -> Result<(), Halt> {

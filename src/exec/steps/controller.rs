@@ -4,20 +4,20 @@
 
 use indexmap::IndexMap;
 
-use crate::action::fleet::Placement;
-use crate::action::{ControllerAction, ControllerOutcome};
-use crate::base::digest::Digest;
-use crate::event::{Note, Outcome, Unit, UnitStart};
-use crate::exec::cancel::CancelLevel;
-use crate::exec::resume::outputs;
-use crate::exec::resume::replay::replay_unit;
-use crate::exec::run::Run;
-use crate::exec::walk::halt::{Halt, Stop};
-use crate::exec::walk::place::Place;
-use crate::journal::RunLog;
-use crate::plan::View;
-use crate::runbook::{Body, Step};
-use crate::template::{EvalError, Value};
+use crate::cancel::CancelLevel;
+use crate::resume::outputs;
+use crate::resume::replay::replay_unit;
+use crate::run::Run;
+use crate::walk::halt::{Halt, Stop};
+use crate::walk::place::Place;
+use refloat_action::fleet::Placement;
+use refloat_action::{ControllerAction, ControllerOutcome};
+use refloat_base::digest::Digest;
+use refloat_event::{Note, Outcome, Unit, UnitStart};
+use refloat_journal::RunLog;
+use refloat_plan::View;
+use refloat_runbook::{Body, Step};
+use refloat_template::{EvalError, Value};
 
 use super::inspect::Given;
 

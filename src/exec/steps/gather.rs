@@ -3,23 +3,23 @@
 use futures_util::future::join_all;
 use indexmap::IndexMap;
 
-use crate::action::fleet::{Fleet as _, Placement};
-use crate::action::guard;
-use crate::action::probe::{Lack, Probe, ProbeError};
-use crate::base::digest::Digest;
-use crate::base::reason::Reason;
-use crate::event::{Outcome, UnitStart};
-use crate::exec::evidence;
-use crate::exec::guards::fleet::Surface;
-use crate::exec::guards::not_shown;
-use crate::exec::resume::outputs;
-use crate::exec::run::Run;
-use crate::exec::units::millis_since;
-use crate::exec::walk::halt::{Halt, Stop, StopKind};
-use crate::exec::walk::place::Place;
-use crate::runbook::Step;
-use crate::template::{UnknownReason, Value};
-use crate::transport::LinkError;
+use crate::evidence;
+use crate::guards::fleet::Surface;
+use crate::guards::not_shown;
+use crate::resume::outputs;
+use crate::run::Run;
+use crate::units::millis_since;
+use crate::walk::halt::{Halt, Stop, StopKind};
+use crate::walk::place::Place;
+use refloat_action::fleet::{Fleet as _, Placement};
+use refloat_action::guard;
+use refloat_action::probe::{Lack, Probe, ProbeError};
+use refloat_base::digest::Digest;
+use refloat_base::reason::Reason;
+use refloat_event::{Outcome, UnitStart};
+use refloat_runbook::Step;
+use refloat_template::{UnknownReason, Value};
+use refloat_transport::LinkError;
 
 use super::show;
 

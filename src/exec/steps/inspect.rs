@@ -4,20 +4,20 @@ use futures_util::future::join_all;
 use indexmap::IndexMap;
 use serde_json::{Map, Value as Json};
 
-use crate::action::fleet::{Fleet as _, Placement};
-use crate::action::inspect::{Inspect, LinkAsker, revealed};
-use crate::action::{ControllerOutcome, clip, invalid};
-use crate::base::reason::Reason;
-use crate::exec::run::Run;
-use crate::exec::walk::halt::{Stop, StopKind};
-use crate::exec::walk::place::Place;
-use crate::inventory::Group;
-use crate::plan::View;
-use crate::runbook::Step;
-use crate::systems::host::{Asker, Host};
-use crate::systems::system::{Context, Input, Output};
-use crate::template::{Base, EvalError, Scope as _, Value};
-use crate::transport::LinkError;
+use crate::run::Run;
+use crate::walk::halt::{Stop, StopKind};
+use crate::walk::place::Place;
+use refloat_action::fleet::{Fleet as _, Placement};
+use refloat_action::inspect::{Inspect, LinkAsker, revealed};
+use refloat_action::{ControllerOutcome, clip, invalid};
+use refloat_base::reason::Reason;
+use refloat_inspect::host::{Asker, Host};
+use refloat_inspect::system::{Context, Input, Output};
+use refloat_inventory::Group;
+use refloat_plan::View;
+use refloat_runbook::Step;
+use refloat_template::{Base, EvalError, Scope as _, Value};
+use refloat_transport::LinkError;
 
 /// The largest group whose other hosts may be servers that were left out.
 const MOST_SERVERS: usize = 32;

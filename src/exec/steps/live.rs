@@ -4,23 +4,23 @@ use std::collections::BTreeSet;
 
 use indexmap::IndexMap;
 
-use crate::base::BoxFuture;
-use crate::base::reason::Reason;
-use crate::event::{Closed, EventKind, Note, QuestionKind};
-use crate::exec::cancel::CancelLevel;
-use crate::exec::operator::{Expects, Question};
-use crate::exec::preflight::privilege::Denied;
-use crate::exec::resume::outputs;
-use crate::exec::run::Run;
-use crate::exec::walk::Wanted;
-use crate::exec::walk::driver::{Batches, Driver, Ended, Unreachable};
-use crate::exec::walk::halt::{Halt, Stop, StopKind};
-use crate::exec::walk::parallel::sibling_failed;
-use crate::exec::walk::place::Place;
-use crate::exec::walk::when;
-use crate::runbook::{Body, Reach, Step};
-use crate::template::UnknownReason;
-use crate::transport::Claims;
+use crate::cancel::CancelLevel;
+use crate::operator::{Expects, Question};
+use crate::preflight::privilege::Denied;
+use crate::resume::outputs;
+use crate::run::Run;
+use crate::walk::Wanted;
+use crate::walk::driver::{Batches, Driver, Ended, Unreachable};
+use crate::walk::halt::{Halt, Stop, StopKind};
+use crate::walk::parallel::sibling_failed;
+use crate::walk::place::Place;
+use crate::walk::when;
+use refloat_base::BoxFuture;
+use refloat_base::reason::Reason;
+use refloat_event::{Closed, EventKind, Note, QuestionKind};
+use refloat_runbook::{Body, Reach, Step};
+use refloat_template::UnknownReason;
+use refloat_transport::Claims;
 
 /// Executes steps on the hosts.
 pub(crate) struct Live;

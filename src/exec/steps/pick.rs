@@ -2,16 +2,16 @@
 
 use std::cmp::Ordering;
 
-use crate::base::reason::{Code, Reason};
-use crate::event::EventKind;
-use crate::exec::evidence;
-use crate::exec::run::Run;
-use crate::exec::walk::halt::{Halt, Stop, StopKind};
-use crate::exec::walk::place::Place;
-use crate::inventory::HostName;
-use crate::plan::View;
-use crate::runbook::{Pick, Ranking, Step};
-use crate::template::{EvalError, Value};
+use crate::evidence;
+use crate::run::Run;
+use crate::walk::halt::{Halt, Stop, StopKind};
+use crate::walk::place::Place;
+use refloat_base::reason::{Code, Reason};
+use refloat_event::EventKind;
+use refloat_inventory::HostName;
+use refloat_plan::View;
+use refloat_runbook::{Pick, Ranking, Step};
+use refloat_template::{EvalError, Value};
 
 impl Run {
     pub(crate) async fn pick(&self, at: &Place, picks: &[Pick], step: &Step) -> Result<(), Halt> {

@@ -2,12 +2,12 @@
 //!
 //! Output is masked first, then truncated. The full text is stored beside the journal.
 
-use crate::action::Printed;
-use crate::base::words::{count, shorten};
-use crate::event::{Note, Shown};
-use crate::journal::{JournalError, RunLog};
-use crate::runbook::Step;
-use crate::template::{UnknownReason, Value};
+use refloat_action::Printed;
+use refloat_base::words::{count, shorten};
+use refloat_event::{Note, Shown};
+use refloat_journal::{JournalError, RunLog};
+use refloat_runbook::Step;
+use refloat_template::{UnknownReason, Value};
 
 /// Lines shown from each end of a long text.
 const LINES: usize = 25;

@@ -11,30 +11,30 @@ use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
-use crate::action::fleet::Placement;
-use crate::action::{Logs, Output, known};
-use crate::base::BoxFuture;
-use crate::base::clock::Timestamp;
-use crate::base::ids::RunId;
-use crate::base::reason::Code;
-use crate::base::secret::MASK;
-use crate::event::{EventKind, Matched, Note, Phase};
-use crate::exec::cancel::CancelLevel;
-use crate::exec::resume::memory::Memory;
-use crate::exec::resume::outputs::HIDDEN;
-use crate::exec::run::Run;
-use crate::exec::units::Part;
-use crate::exec::walk::halt::{Halt, Stop, StopKind};
-use crate::exec::walk::place::Place;
-use crate::exec::walk::progress::CursorError;
-use crate::inventory::HostName;
-use crate::journal::JournalError;
-use crate::plan::{self, View};
-use crate::runbook::{self, LogName, Step, Watch};
-use crate::template::{EvalError, Value};
-use crate::transport::{self, Cursor, HostReader, Link, LogSource, Started, log};
-use crate::watch::matcher::{self, Matcher, Progress};
-use crate::watch::{Followed, Follower};
+use crate::cancel::CancelLevel;
+use crate::resume::memory::Memory;
+use crate::resume::outputs::HIDDEN;
+use crate::run::Run;
+use crate::units::Part;
+use crate::walk::halt::{Halt, Stop, StopKind};
+use crate::walk::place::Place;
+use crate::walk::progress::CursorError;
+use refloat_action::fleet::Placement;
+use refloat_action::{Logs, Output, known};
+use refloat_base::BoxFuture;
+use refloat_base::clock::Timestamp;
+use refloat_base::ids::RunId;
+use refloat_base::reason::Code;
+use refloat_base::secret::MASK;
+use refloat_event::{EventKind, Matched, Note, Phase};
+use refloat_inventory::HostName;
+use refloat_journal::JournalError;
+use refloat_plan::{self as plan, View};
+use refloat_runbook::{self as runbook, LogName, Step, Watch};
+use refloat_template::{EvalError, Value};
+use refloat_transport::{self as transport, Cursor, HostReader, Link, LogSource, Started, log};
+use refloat_watch::matcher::{self, Matcher, Progress};
+use refloat_watch::{Followed, Follower};
 
 mod until;
 
@@ -381,10 +381,10 @@ impl Active {
         watch: &Watch,
         deadline: tokio::time::Instant,
     ) -> Result<(), Halt> {
-        let within = crate::action::seconds(watch.within);
+        let within = refloat_action::seconds(watch.within);
         if matches!(self.matcher.verdict(run.moment()), Progress::Pending { .. }) {
             let what = self.matcher.open().unwrap_or_else(|| {
-                format!("the log is as expected, and must stay so for {}", crate::action::seconds(watch.settle))
+                format!("the log is as expected, and must stay so for {}", refloat_action::seconds(watch.settle))
             });
             run.note(Some(step), format!("waiting up to {within}: {what}")).await?;
         }
@@ -541,7 +541,8 @@ pub(crate) fn groups_of<'a>(at: &Place, step: &Step, lines: impl IntoIterator<It
         let view = View::new(&at.scope, Some(&matched.host), None);
         let of = watch.expect.iter().find(|entry| name(entry) == matched.entry.as_str());
         let Some(runbook::Pattern::Matches(text)) = of.map(|entry| &entry.pattern) else { continue };
-        let Some(regex) = text.render(&view).and_then(known).ok().and_then(|text| crate::template::pattern(&text).ok())
+        let Some(regex) =
+            text.render(&view).and_then(known).ok().and_then(|text| refloat_template::pattern(&text).ok())
         else {
             continue;
         };

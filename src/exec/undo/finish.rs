@@ -5,12 +5,12 @@
 
 use std::sync::Arc;
 
-use crate::base::reason::Code;
-use crate::event::RunState;
-use crate::exec::run::Run;
-use crate::exec::walk::halt::{Halt, Stop, StopKind};
-use crate::exec::walk::place::Place;
-use crate::runbook::Step;
+use crate::run::Run;
+use crate::walk::halt::{Halt, Stop, StopKind};
+use crate::walk::place::Place;
+use refloat_base::reason::Code;
+use refloat_event::RunState;
+use refloat_runbook::Step;
 
 use super::order::{UndoBatch, unwind};
 

@@ -1,12 +1,12 @@
 //! Writes instructions for undoing a run by hand.
 
-use crate::action::fleet::Placement;
-use crate::base::ids::UnitKey;
-use crate::base::reason::Code;
-use crate::event::{Phase, RunState, UnitState};
-use crate::exec::walk::halt::{Stop, StopKind};
-use crate::exec::walk::place::Place;
-use crate::runbook::{Body, Step, Undo, UndoEntry};
+use crate::walk::halt::{Stop, StopKind};
+use crate::walk::place::Place;
+use refloat_action::fleet::Placement;
+use refloat_base::ids::UnitKey;
+use refloat_base::reason::Code;
+use refloat_event::{Phase, RunState, UnitState};
+use refloat_runbook::{Body, Step, Undo, UndoEntry};
 
 use super::no_return::Past;
 use super::order::{UndoBatch, unwind};

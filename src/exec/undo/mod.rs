@@ -15,17 +15,17 @@ use indexmap::{IndexMap, IndexSet};
 use tokio_util::sync::CancellationToken;
 use tracing::{Instrument as _, debug_span};
 
-use crate::action::Action;
-use crate::action::fleet::Placement;
-use crate::base::digest::Digest;
-use crate::base::ids::UnitKey;
-use crate::base::reason::Code;
-use crate::base::secret::RedactedJson;
-use crate::event::{EventKind, Outcome, Phase, RunState, StepOutcome, Unit, UnitStart, UnitState};
-use crate::journal::{JournalError, RunLog};
-use crate::plan::Plan;
-use crate::runbook::{Body, Risk, Step, Undo, UndoEntry};
-use crate::transport::HostWriter;
+use refloat_action::Action;
+use refloat_action::fleet::Placement;
+use refloat_base::digest::Digest;
+use refloat_base::ids::UnitKey;
+use refloat_base::reason::Code;
+use refloat_base::secret::RedactedJson;
+use refloat_event::{EventKind, Outcome, Phase, RunState, StepOutcome, Unit, UnitStart, UnitState};
+use refloat_journal::{JournalError, RunLog};
+use refloat_plan::Plan;
+use refloat_runbook::{Body, Risk, Step, Undo, UndoEntry};
+use refloat_transport::HostWriter;
 
 use super::guards::Guards;
 use super::hosts::Hosts;

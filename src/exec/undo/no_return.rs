@@ -2,11 +2,11 @@
 
 use indexmap::IndexMap;
 
-use crate::action::guard::{Judgement, Truth};
-use crate::event::{EventKind, RunState};
-use crate::exec::walk::place::Place;
-use crate::journal::JournalError;
-use crate::runbook::{Body, Step};
+use crate::walk::place::Place;
+use refloat_action::guard::{Judgement, Truth};
+use refloat_event::{EventKind, RunState};
+use refloat_journal::JournalError;
+use refloat_runbook::{Body, Step};
 
 use super::Undoer;
 use super::order::{Point, UndoBatch, past, points};

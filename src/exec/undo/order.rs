@@ -8,12 +8,12 @@ use std::collections::HashMap;
 
 use indexmap::{IndexMap, IndexSet};
 
-use crate::action::Ready;
-use crate::action::fleet::Placement;
-use crate::base::ids::UnitKey;
-use crate::event::{Phase, RunState, UnitState};
-use crate::exec::walk::place::is_within;
-use crate::runbook::{Body, Step, Undo};
+use crate::walk::place::is_within;
+use refloat_action::Ready;
+use refloat_action::fleet::Placement;
+use refloat_base::ids::UnitKey;
+use refloat_event::{Phase, RunState, UnitState};
+use refloat_runbook::{Body, Step, Undo};
 
 /// A step to undo for one item, on hosts that ran it consecutively.
 #[derive(Debug)]
@@ -260,11 +260,11 @@ fn leaves<'a>(steps: &[&'a Step]) -> Vec<&'a Step> {
 
 #[cfg(test)]
 mod tests {
-    use crate::base::diag::Diagnostics;
-    use crate::base::span::Sources;
-    use crate::event::{EventKind, Outcome, Unit};
-    use crate::exec::history::{History, unit};
-    use crate::runbook::{self, Runbook};
+    use crate::history::{History, unit};
+    use refloat_base::diag::Diagnostics;
+    use refloat_base::span::Sources;
+    use refloat_event::{EventKind, Outcome, Unit};
+    use refloat_runbook::{self as runbook, Runbook};
 
     use super::*;
 
@@ -309,7 +309,7 @@ steps:
                 history.start(&unit);
                 history.end(&unit, outcome.clone());
             }
-            history.close(step, *phase, crate::event::StepOutcome::Changed);
+            history.close(step, *phase, refloat_event::StepOutcome::Changed);
         }
         history
     }

@@ -4,18 +4,18 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 
-use crate::action::fleet::Placement;
-use crate::action::{Action, Ready};
-use crate::base::digest::Digest;
-use crate::base::ids::UnitKey;
-use crate::base::reason::Code;
-use crate::event::{Outcome, Phase, RunState, UnitState};
-use crate::exec::resume::outputs;
-use crate::exec::walk::halt::Halt;
-use crate::exec::walk::place::Place;
-use crate::journal::JournalError;
-use crate::runbook::{Body, Step, Undo, UndoEntry};
-use crate::transport::{Command, LinkError, Record};
+use crate::resume::outputs;
+use crate::walk::halt::Halt;
+use crate::walk::place::Place;
+use refloat_action::fleet::Placement;
+use refloat_action::{Action, Ready};
+use refloat_base::digest::Digest;
+use refloat_base::ids::UnitKey;
+use refloat_base::reason::Code;
+use refloat_event::{Outcome, Phase, RunState, UnitState};
+use refloat_journal::JournalError;
+use refloat_runbook::{Body, Step, Undo, UndoEntry};
+use refloat_transport::{Command, LinkError, Record};
 
 use super::order::UndoBatch;
 use super::{Left, Undoer, numbered};

@@ -5,16 +5,16 @@ use std::collections::HashMap;
 use futures_util::future::join_all;
 use indexmap::{IndexMap, IndexSet};
 
-use crate::action::fleet::Placement;
-use crate::action::{Action, Effect, Ready};
-use crate::base::reason::Code;
-use crate::event::{Outcome, Phase, RunState, Stage, Unit, UnitState};
-use crate::exec::preflight::Preflight;
-use crate::exec::resume::outputs;
-use crate::exec::walk::halt::{Halt, Stop, StopKind};
-use crate::exec::walk::place::Place;
-use crate::runbook::{Body, Step};
-use crate::transport::{Command, LinkError, Record};
+use crate::preflight::Preflight;
+use crate::resume::outputs;
+use crate::walk::halt::{Halt, Stop, StopKind};
+use crate::walk::place::Place;
+use refloat_action::fleet::Placement;
+use refloat_action::{Action, Effect, Ready};
+use refloat_base::reason::Code;
+use refloat_event::{Outcome, Phase, RunState, Stage, Unit, UnitState};
+use refloat_runbook::{Body, Step};
+use refloat_transport::{Command, LinkError, Record};
 
 use super::{Attempt, Units};
 

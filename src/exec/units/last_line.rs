@@ -3,13 +3,13 @@
 use std::convert::Infallible;
 use std::time::Duration;
 
-use crate::base::ids::UnitKey;
-use crate::base::secret::{MASK, Redacted, Redactor};
-use crate::event::RunState;
-use crate::journal::RunLog;
-use crate::runbook::Step;
-use crate::transport::Tail;
-use crate::view::LiveOutput;
+use refloat_base::ids::UnitKey;
+use refloat_base::secret::{MASK, Redacted, Redactor};
+use refloat_event::RunState;
+use refloat_journal::RunLog;
+use refloat_runbook::Step;
+use refloat_transport::Tail;
+use refloat_view::LiveOutput;
 
 use super::Units;
 

@@ -10,21 +10,21 @@ use futures_util::future::join_all;
 use indexmap::IndexMap;
 use tokio_util::sync::CancellationToken;
 
-use crate::action::fleet::Placement;
-use crate::action::probe::ParseError;
-use crate::action::{Action, ActionError, Applied, Effect, Logs, Printed, Ready};
-use crate::base::BoxFuture;
-use crate::base::clock::Clock;
-use crate::base::digest::Digest;
-use crate::base::permit::Permit;
-use crate::base::reason::Code;
-use crate::base::secret::Redactor;
-use crate::event::{EventKind, Outcome, Outputs, Stream, Unit, UnitStart};
-use crate::journal::{JournalError, RunLog};
-use crate::plan::{Plan, View};
-use crate::runbook::{Step, ValueType};
-use crate::template::Value;
-use crate::transport::{HostWriter, Link, LinkError};
+use refloat_action::fleet::Placement;
+use refloat_action::probe::ParseError;
+use refloat_action::{Action, ActionError, Applied, Effect, Logs, Printed, Ready};
+use refloat_base::BoxFuture;
+use refloat_base::clock::Clock;
+use refloat_base::digest::Digest;
+use refloat_base::permit::Permit;
+use refloat_base::reason::Code;
+use refloat_base::secret::Redactor;
+use refloat_event::{EventKind, Outcome, Outputs, Stream, Unit, UnitStart};
+use refloat_journal::{JournalError, RunLog};
+use refloat_plan::{Plan, View};
+use refloat_runbook::{Step, ValueType};
+use refloat_template::Value;
+use refloat_transport::{HostWriter, Link, LinkError};
 
 use super::cancel::{Cancel, CancelLevel};
 use super::evidence;
@@ -438,7 +438,7 @@ fn outputs(at: &Place, step: &Step, host: &str, applied: &Applied) -> Result<Ind
             );
             return Err(Stop::new(StopKind::Failed, Code::BadOutput, why).on([host]));
         }
-        let output = crate::action::Output::new(&applied.printed.stdout);
+        let output = refloat_action::Output::new(&applied.printed.stdout);
         let told = |why: ParseError| if step.sensitive { NOT_SHOWN.to_owned() } else { why.to_string() };
         let value = parse
             .read(&output)

@@ -1,17 +1,17 @@
 //! Decides from the journal, for each unit of a step, whether to start it, ask its host, keep its outcome, or ask the operator.
 
-use crate::action::Effect;
-use crate::action::fleet::Placement;
-use crate::base::reason::Code;
-use crate::event::{EventKind, Outcome, RunState, Unit};
-use crate::exec::resume::memory::Memory;
-use crate::exec::resume::outputs;
-use crate::exec::resume::replay::replay_unit;
-use crate::exec::run::Run;
-use crate::exec::walk::halt::{Halt, Stop, StopKind, worse};
-use crate::exec::walk::place::{Place, Redo};
-use crate::runbook::Step;
-use crate::transport::Record;
+use crate::resume::memory::Memory;
+use crate::resume::outputs;
+use crate::resume::replay::replay_unit;
+use crate::run::Run;
+use crate::walk::halt::{Halt, Stop, StopKind, worse};
+use crate::walk::place::{Place, Redo};
+use refloat_action::Effect;
+use refloat_action::fleet::Placement;
+use refloat_base::reason::Code;
+use refloat_event::{EventKind, Outcome, RunState, Unit};
+use refloat_runbook::Step;
+use refloat_transport::Record;
 
 use super::{Attempt, Units};
 
@@ -248,10 +248,10 @@ impl Units<'_> {
 
 #[cfg(test)]
 mod tests {
-    use crate::base::ids::RunId;
-    use crate::base::secret::Redactor;
-    use crate::event::Phase;
-    use crate::exec::history::{History, unit};
+    use crate::history::{History, unit};
+    use refloat_base::ids::RunId;
+    use refloat_base::secret::Redactor;
+    use refloat_event::Phase;
 
     use super::*;
 

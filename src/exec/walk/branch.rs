@@ -5,7 +5,7 @@ use std::sync::{Arc, OnceLock};
 
 use tokio::sync::watch;
 
-use crate::base::reason::Code;
+use refloat_base::reason::Code;
 
 use super::halt::{Stop, StopKind};
 

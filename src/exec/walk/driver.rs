@@ -1,16 +1,16 @@
 //! The operations in which a run and a dry run differ.
 //!
-//! [`crate::exec::steps::live::Live`] applies steps, and [`crate::exec::check::DryRun`] predicts them.
+//! [`crate::steps::live::Live`] applies steps, and [`crate::check::DryRun`] predicts them.
 
 use indexmap::IndexMap;
 
-use crate::base::BoxFuture;
-use crate::event::{Closed, StepOutcome};
-use crate::exec::preflight::privilege::Denied;
-use crate::exec::run::Run;
-use crate::runbook::Step;
-use crate::template::UnknownReason;
-use crate::transport::Claims;
+use crate::preflight::privilege::Denied;
+use crate::run::Run;
+use refloat_base::BoxFuture;
+use refloat_event::{Closed, StepOutcome};
+use refloat_runbook::Step;
+use refloat_template::UnknownReason;
+use refloat_transport::Claims;
 
 use super::halt::{Failed, Halt, Stop};
 use super::place::Place;

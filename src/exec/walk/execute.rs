@@ -5,18 +5,18 @@ use std::sync::Arc;
 
 use indexmap::{IndexMap, IndexSet};
 
-use crate::base::reason::Code;
-use crate::event::{Closed, Duty, EventKind, Mode, Resumed, RunState, SkipReason, Verdict};
-use crate::exec::cancel::CancelLevel;
-use crate::exec::check::DryRun;
-use crate::exec::locks::hosts;
-use crate::exec::run::{Run, Setup};
-use crate::exec::steps::live::Live;
-use crate::journal::JournalError;
-use crate::plan::{self, View};
-use crate::runbook::{HOSTS, OnFailure, outputs_of_hosts};
-use crate::template::Expr;
-use crate::transport::Claims;
+use crate::cancel::CancelLevel;
+use crate::check::DryRun;
+use crate::locks::hosts;
+use crate::run::{Run, Setup};
+use crate::steps::live::Live;
+use refloat_base::reason::Code;
+use refloat_event::{Closed, Duty, EventKind, Mode, Resumed, RunState, SkipReason, Verdict};
+use refloat_journal::JournalError;
+use refloat_plan::{self as plan, View};
+use refloat_runbook::{HOSTS, OnFailure, outputs_of_hosts};
+use refloat_template::Expr;
+use refloat_transport::Claims;
 
 use super::driver::Driver;
 use super::halt::{Halt, Stop, StopKind};

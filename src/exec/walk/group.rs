@@ -5,11 +5,11 @@
 
 use indexmap::IndexMap;
 
-use crate::base::reason::Code;
-use crate::event::{EventKind, Phase};
-use crate::exec::resume::outputs;
-use crate::exec::run::Run;
-use crate::runbook::{OnFailure, Step, Use};
+use crate::resume::outputs;
+use crate::run::Run;
+use refloat_base::reason::Code;
+use refloat_event::{EventKind, Phase};
+use refloat_runbook::{OnFailure, Step, Use};
 
 use super::driver::Ended;
 use super::halt::{Failed, Halt, Stop, StopKind};
@@ -175,7 +175,7 @@ impl Run {
         if !undo || step.hosts.is_none() {
             return result;
         }
-        let here = |error: crate::journal::JournalError| (step.path.clone(), error.into());
+        let here = |error: refloat_journal::JournalError| (step.path.clone(), error.into());
         match result {
             Ok(()) if left.is_empty() => Ok(()),
             Ok(()) => {

@@ -2,9 +2,9 @@
 
 use indexmap::IndexSet;
 
-use crate::base::reason::{Code, Reason};
-use crate::event::{StepOutcome, Verdict};
-use crate::journal::JournalError;
+use refloat_base::reason::{Code, Reason};
+use refloat_event::{StepOutcome, Verdict};
+use refloat_journal::JournalError;
 
 /// Why a step ended the run.
 #[derive(Clone, Debug)]
@@ -130,7 +130,7 @@ impl Stop {
         }
     }
 
-    pub(crate) fn outcome(&self, redactor: &crate::base::secret::Redactor) -> StepOutcome {
+    pub(crate) fn outcome(&self, redactor: &refloat_base::secret::Redactor) -> StepOutcome {
         let reason = self.reason.redact(redactor);
         match self.kind {
             StopKind::Refused | StopKind::Unready => StepOutcome::Refused { reason },

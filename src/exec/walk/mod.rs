@@ -20,13 +20,13 @@ pub(super) mod when;
 use indexmap::IndexSet;
 use tracing::{Instrument as _, debug_span};
 
-use crate::base::BoxFuture;
-use crate::base::reason::Code;
-use crate::base::secret::RedactedJson;
-use crate::event::{EventKind, Phase, StepOutcome};
-use crate::plan::Items;
-use crate::runbook::{Body, OnFailure, Step};
-use crate::template::Value;
+use refloat_base::BoxFuture;
+use refloat_base::reason::Code;
+use refloat_base::secret::RedactedJson;
+use refloat_event::{EventKind, Phase, StepOutcome};
+use refloat_plan::Items;
+use refloat_runbook::{Body, OnFailure, Step};
+use refloat_template::Value;
 
 use super::cancel::CancelLevel;
 use super::evidence;
@@ -334,8 +334,8 @@ impl Run {
         if self.may_start(at, step).await.is_err() {
             return Ok(false);
         }
-        let pause = retry.pause(attempt, crate::base::ids::random());
-        let words = crate::action::seconds(pause);
+        let pause = retry.pause(attempt, refloat_base::ids::random());
+        let words = refloat_action::seconds(pause);
         let text = format!("attempt {attempt} of {} failed, retrying in {words}: {}", retry.attempts, stop.reason);
         self.note(Some(step), text).await?;
         tokio::select! {

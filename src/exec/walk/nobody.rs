@@ -1,10 +1,10 @@
 //! Keeps a guard, and a whole run, from passing without the hosts that it names.
 
-use crate::base::reason::{Code, Reason};
-use crate::event::{Phase, RunState, SkipReason};
-use crate::exec::run::Run;
-use crate::inventory::HostName;
-use crate::runbook::{Reach, Risk, Step};
+use crate::run::Run;
+use refloat_base::reason::{Code, Reason};
+use refloat_event::{Phase, RunState, SkipReason};
+use refloat_inventory::HostName;
+use refloat_runbook::{Reach, Risk, Step};
 
 use super::halt::{Stop, StopKind};
 use super::place::Place;
@@ -70,7 +70,7 @@ impl Run {
                 step.hosts
                     .as_ref()
                     .filter(|hosts| at.scope.around(&step.path).nobody(hosts).is_some())
-                    .map(crate::inventory::Selector::text)
+                    .map(refloat_inventory::Selector::text)
             };
             let (step, hosts) =
                 steps.into_iter().find_map(|step| Some((step, vacant(step)?))).filter(|_| !has_worked)?;

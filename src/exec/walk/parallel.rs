@@ -10,12 +10,12 @@ use std::collections::HashSet;
 
 use futures_util::future::{join_all, select_all};
 
-use crate::event::{Opening, Phase};
-use crate::exec::operator::Asking;
-use crate::exec::operator::prompts::on_failure;
-use crate::exec::resume::memory::{Memory, last_units};
-use crate::exec::run::Run;
-use crate::runbook::{OnFailure, Step};
+use crate::operator::Asking;
+use crate::operator::prompts::on_failure;
+use crate::resume::memory::{Memory, last_units};
+use crate::run::Run;
+use refloat_event::{Opening, Phase};
+use refloat_runbook::{OnFailure, Step};
 
 use super::branch::Fork;
 use super::halt::{Failed, Halt, Stop, StopKind, worse};

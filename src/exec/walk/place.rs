@@ -5,15 +5,15 @@ use std::sync::Arc;
 
 use indexmap::{IndexMap, IndexSet};
 
-use crate::action::fleet::Placement;
-use crate::action::{Action, Holes, Login, Ready};
-use crate::base::ids::{RunId, UnitKey};
-use crate::base::sync::Mutex;
-use crate::event::{Phase, Unit};
-use crate::plan::{self, Items, RunScope};
-use crate::runbook::Step;
-use crate::template::EvalError;
-use crate::text::Amount;
+use refloat_action::fleet::Placement;
+use refloat_action::{Action, Holes, Login, Ready};
+use refloat_base::ids::{RunId, UnitKey};
+use refloat_base::sync::Mutex;
+use refloat_event::{Phase, Unit};
+use refloat_plan::{self as plan, Items, RunScope};
+use refloat_runbook::Step;
+use refloat_template::EvalError;
+use refloat_text::Amount;
 
 use super::branch::{Branch, Fork};
 use super::halt::{Halt, Stop};
@@ -90,7 +90,7 @@ impl Place {
     }
 
     /// The changes from a step on. In a duty, its other hosts have their own turn.
-    pub(crate) fn blast_after(&self, scope: &RunScope, step: &Step) -> crate::view::BlastRadius {
+    pub(crate) fn blast_after(&self, scope: &RunScope, step: &Step) -> refloat_view::BlastRadius {
         let mut blast = scope.blast_after(&step.path, self.late);
         for (_, changed) in blast.stages.iter_mut().filter(|_| self.late) {
             changed.hosts.retain(|host| self.includes(host));

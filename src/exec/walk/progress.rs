@@ -5,12 +5,12 @@ use std::collections::{HashMap, HashSet};
 use indexmap::{IndexMap, IndexSet};
 use tokio::time::Instant;
 
-use crate::action::{Effect, StartedService};
-use crate::base::sync::Mutex;
-use crate::event::{Phase, RunState, UnitState};
-use crate::plan::{Items, Plan};
-use crate::runbook::{Body, Step};
-use crate::transport::{Cursor, LinkError};
+use refloat_action::{Effect, StartedService};
+use refloat_base::sync::Mutex;
+use refloat_event::{Phase, RunState, UnitState};
+use refloat_plan::{Items, Plan};
+use refloat_runbook::{Body, Step};
+use refloat_transport::{Cursor, LinkError};
 
 use super::halt::Stop;
 use super::place::{Place, is_within};

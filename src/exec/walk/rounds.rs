@@ -8,15 +8,15 @@ use std::collections::HashMap;
 use futures_util::future::join_all;
 use indexmap::IndexMap;
 
-use crate::action::guard::{Judgement, Truth};
-use crate::base::reason::Code;
-use crate::base::words::count;
-use crate::event::{Left, Note, Outcome, Phase, RoundEnd, RunState};
-use crate::exec::cancel::CancelLevel;
-use crate::exec::guards::failures;
-use crate::exec::run::Run;
-use crate::plan::Items;
-use crate::runbook::{Body, Repeat, Step};
+use crate::cancel::CancelLevel;
+use crate::guards::failures;
+use crate::run::Run;
+use refloat_action::guard::{Judgement, Truth};
+use refloat_base::reason::Code;
+use refloat_base::words::count;
+use refloat_event::{Left, Note, Outcome, Phase, RoundEnd, RunState};
+use refloat_plan::Items;
+use refloat_runbook::{Body, Repeat, Step};
 
 use super::driver::Ended;
 use super::halt::{Failed, Halt, Stop, StopKind};

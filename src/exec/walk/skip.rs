@@ -3,11 +3,11 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
-use crate::base::secret::{Redacted, Redactor};
-use crate::event::{SkipReason, StepOutcome};
-use crate::exec::resume::memory::Memory;
-use crate::plan::{self, Plan};
-use crate::runbook::Step;
+use crate::resume::memory::Memory;
+use refloat_base::secret::{Redacted, Redactor};
+use refloat_event::{SkipReason, StepOutcome};
+use refloat_plan::{self as plan, Plan};
+use refloat_runbook::Step;
 
 /// The steps that a run leaves out whatever their `when` says, by path.
 pub(crate) struct Skips(HashMap<String, Skip>);

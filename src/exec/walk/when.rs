@@ -1,8 +1,8 @@
 //! Evaluates the `when` of a step.
 
-use crate::plan::View;
-use crate::runbook::Step;
-use crate::template::{UnknownReason, Value};
+use refloat_plan::View;
+use refloat_runbook::Step;
+use refloat_template::{UnknownReason, Value};
 
 use super::halt::{Halt, Stop};
 use super::place::Place;

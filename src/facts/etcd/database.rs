@@ -1,9 +1,9 @@
 //! The database `snap/db`. Only its bookkeeping and the way to its newest key are read.
 
 use super::members::Members;
-use crate::facts::bolt::Bolt;
-use crate::facts::disk::Disk;
-use crate::facts::{Fault, Unread};
+use crate::bolt::Bolt;
+use crate::disk::Disk;
+use crate::{Fault, Unread};
 
 /// The most bytes in the bucket of members.
 const MAX_MEMBERS: usize = 1 << 20;

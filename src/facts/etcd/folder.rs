@@ -4,8 +4,8 @@ use super::database::{self, Database};
 use super::log::{Log, Point};
 use super::snapshot::{self, Snapshot};
 use super::wal::{self, Segment};
-use crate::facts::disk::{Disk, Entry};
-use crate::facts::{Fault, Unread};
+use crate::disk::{Disk, Entry};
+use crate::{Fault, Unread};
 
 /// The most snapshot files that are tried. etcd keeps as many.
 const MAX_SNAPSHOTS: usize = 5;

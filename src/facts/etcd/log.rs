@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::members::{ADD_LEARNER, Attributes, Change, REMOVE};
 use super::record::{self, CHAIN, ENTRY, METADATA, Record, SNAPSHOT, STATE};
-use crate::facts::{Fault, Unread};
+use crate::{Fault, Unread};
 
 /// The kinds of entries.
 pub(super) const NORMAL: u64 = 0;

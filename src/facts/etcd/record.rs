@@ -2,7 +2,7 @@
 
 use crc::{CRC_32_ISCSI, Crc, Table};
 
-use crate::facts::protobuf::{self, Field};
+use crate::protobuf::{self, Field};
 
 pub(super) const METADATA: u64 = 1;
 pub(super) const ENTRY: u64 = 2;

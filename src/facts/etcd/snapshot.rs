@@ -7,9 +7,9 @@ use serde::Deserialize;
 use super::log::Point;
 use super::members::{Attributes, Members};
 use super::{record, wal};
-use crate::facts::Unread;
-use crate::facts::disk::{Disk, Entry};
-use crate::facts::protobuf::{self, Field};
+use crate::Unread;
+use crate::disk::{Disk, Entry};
+use crate::protobuf::{self, Field};
 
 const MAX_SIZE: usize = 64 << 20;
 

@@ -4,7 +4,7 @@ use super::database::Database;
 use super::folder::Folder;
 use super::members::{self, Member, Members};
 use super::snapshot;
-use crate::facts::{Fault, LogState, Unread};
+use crate::{Fault, LogState, Unread};
 
 /// The newest version whose files refloat knows.
 const NEWEST: (u64, u64) = (3, 7);

@@ -2,8 +2,8 @@
 
 use super::log::Log;
 use super::record::{self, Frame};
-use crate::facts::disk::{Disk, Entry, MAX_RANGE};
-use crate::facts::{Fault, Unread};
+use crate::disk::{Disk, Entry, MAX_RANGE};
+use crate::{Fault, Unread};
 
 /// The first range of the last segment. The next ones grow, so that few of its unused zeros are read.
 const FIRST_RANGE: usize = 256 << 10;

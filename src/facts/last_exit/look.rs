@@ -6,7 +6,7 @@ use serde_json::Value;
 
 use super::record::{self, Record};
 use super::time::{self, Millis};
-use crate::facts::{Pod, Unread};
+use crate::{Pod, Unread};
 
 /// A host's answer about a service.
 pub(super) struct Look {

@@ -6,7 +6,7 @@ use super::look::Look;
 use super::record::{Record, begins, shown};
 use super::supervisor::State;
 use super::time::{self, Millis};
-use crate::base::words::bytes;
+use refloat_base::words::bytes;
 
 /// The age up to which an error counts.
 const ERRORS: Millis = 120_000;

@@ -2,7 +2,7 @@
 
 use super::look::Look;
 use super::time::{self, Millis};
-use crate::facts::Unread;
+use crate::Unread;
 
 /// The state of a service.
 #[derive(Debug)]

@@ -5,9 +5,9 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use proptest::prelude::*;
 
 use super::{LastExit, read};
-use crate::base::BoxFuture;
-use crate::facts::testing::{Local, finish};
-use crate::facts::{Host, Pod, Unread};
+use crate::testing::{Local, finish};
+use crate::{Host, Pod, Unread};
+use refloat_base::BoxFuture;
 
 const CONSUL_STOPPED: &str = include_str!("samples/consul-stopped.txt");
 const CONSUL_SNAPSHOT: &str = include_str!("samples/consul-snapshot.txt");

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use indexmap::IndexMap;
 
-use crate::facts::{Host, Unread};
+use crate::{Host, Unread};
 
 const SCRIPT: &str = include_str!("ask.sh");
 const MAX_ROUNDS: usize = 16;

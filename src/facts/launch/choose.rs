@@ -7,7 +7,7 @@ use super::container;
 use super::model::{Launch, Subject, base};
 use super::process::Table;
 use super::service::{Role, Service};
-use crate::facts::Unread;
+use crate::Unread;
 
 /// The keys of a unit that name a program without starting it.
 const ASIDES: &str = "Description Documentation After Before Wants Requires WantedBy PartOf Conflicts User Group";

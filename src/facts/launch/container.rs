@@ -6,8 +6,8 @@ use super::ask::{Answer, Answers};
 use super::model::{Launch, Subject, UNRESOLVED, base};
 use super::mounts;
 use super::script::{Place, Start};
-use crate::facts::{Pod, Unread};
-use crate::text;
+use crate::{Pod, Unread};
+use refloat_text as text;
 
 /// The folders in which an image has its programs, as a rule.
 const PROGRAMS: [&str; 3] = ["/bin", "/usr/local/bin", "/usr/bin"];

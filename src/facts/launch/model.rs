@@ -3,7 +3,7 @@
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 
-use crate::facts::Unread;
+use crate::Unread;
 
 /// The server to look for.
 #[derive(Clone, Debug, Default)]

@@ -2,7 +2,7 @@
 
 use super::ask::Answers;
 use super::model::{Launch, absolute};
-use crate::facts::Unread;
+use crate::Unread;
 
 #[derive(Debug, PartialEq)]
 struct Mount {

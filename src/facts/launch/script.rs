@@ -8,7 +8,7 @@ use super::command::{self, Change};
 use super::expand::{Scope, assignment, is_name};
 use super::model::{Launch, Subject, UNRESOLVED, absolute, base, is_shell};
 use super::syntax::{self, Block, Joint, Node};
-use crate::facts::Unread;
+use crate::Unread;
 
 const MAX_DEPTH: usize = 40;
 

@@ -4,7 +4,7 @@ use super::ask::{Answer, Answers};
 use super::model::{Launch, Subject, UNRESOLVED, absolute, base};
 use super::script::Start;
 use super::unit::{self, Unit};
-use crate::facts::Unread;
+use crate::Unread;
 
 /// OpenRC's default `start`, for a script that has none.
 const OPENRC: &str = r#"start() {

@@ -4,7 +4,7 @@
 //! sort before the old ones, so it deletes them or starts from an old one, and an old member wins every election.
 
 use super::wal::META;
-use crate::facts::bolt::{FREELIST, LEAF, MAGIC, fnv};
+use crate::bolt::{FREELIST, LEAF, MAGIC, fnv};
 
 const PAGE_BYTES: u64 = 4096;
 const META_PAGE: u64 = 4;

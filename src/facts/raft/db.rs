@@ -2,9 +2,9 @@
 
 use super::entry::{Applied, Config, Entry, MAX_RECORD, Server};
 use super::walk::Walk;
-use crate::facts::bolt::{Bolt, Bucket};
-use crate::facts::protobuf::{Field, fields};
-use crate::facts::{Fault, Unread};
+use crate::bolt::{Bolt, Bucket};
+use crate::protobuf::{Field, fields};
+use crate::{Fault, Unread};
 
 /// The bucket that makes a file what it is; `None` if the file is new and has no bucket yet.
 pub(super) async fn main_bucket(bolt: &mut Bolt<'_>, path: &str, name: &str) -> Result<Option<Bucket>, Fault> {

@@ -5,7 +5,7 @@ use rmpv::decode::read_value_ref_with_max_depth;
 use serde::{Deserialize, Serialize};
 
 use super::frames::CRC;
-use crate::facts::protobuf::varint;
+use crate::protobuf::varint;
 
 /// The most bytes of a configuration, or of another record about the log.
 pub(super) const MAX_RECORD: usize = 1 << 20;

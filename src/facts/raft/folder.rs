@@ -5,9 +5,9 @@ use super::log::RaftLog;
 use super::snapshots::{self, Base};
 use super::walk::Walk;
 use super::{db, wal};
-use crate::facts::bolt::Bolt;
-use crate::facts::disk::{Disk, Entry};
-use crate::facts::{Fault, Unread};
+use crate::bolt::Bolt;
+use crate::disk::{Disk, Entry};
+use crate::{Fault, Unread};
 
 const DB: &str = "raft.db";
 const WAL: &str = "wal";

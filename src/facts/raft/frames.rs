@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use crate::facts::bolt::little;
+use crate::bolt::little;
 
 /// The size of a segment's header. The CRC of the first batch includes it.
 pub(super) const HEADER: usize = 32;

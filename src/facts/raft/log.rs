@@ -5,8 +5,8 @@ use serde::{Deserialize, Serialize};
 use super::entry::{Applied, Server};
 use super::snapshots::Base;
 use super::walk::{Checksums, Walk};
-use crate::facts::etcd::Point;
-use crate::facts::{Fault, LogState};
+use crate::etcd::Point;
+use crate::{Fault, LogState};
 
 /// One server's copy of the log.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -5,8 +5,8 @@ use base64::prelude::BASE64_STANDARD;
 use serde::Deserialize;
 
 use super::entry::{Applied, Config, MAX_RECORD, Server};
-use crate::facts::Unread;
-use crate::facts::disk::{Disk, MAX_RANGE};
+use crate::Unread;
+use crate::disk::{Disk, MAX_RANGE};
 
 /// The most snapshots that are tried. Servers keep two.
 const MAX_TRIED: usize = 8;

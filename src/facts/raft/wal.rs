@@ -6,9 +6,9 @@ use super::db::main_bucket;
 use super::entry::Entry;
 use super::frames::{Frames, HEADER, WORD};
 use super::walk::Walk;
-use crate::facts::bolt::{Bolt, little};
-use crate::facts::disk::{self, Disk, MAX_RANGE};
-use crate::facts::{Fault, Unread};
+use crate::bolt::{Bolt, little};
+use crate::disk::{self, Disk, MAX_RANGE};
+use crate::{Fault, Unread};
 
 pub(super) const META: &str = "wal-meta.db";
 const MAGIC: u64 = 0x58eb_6b0d;

@@ -3,8 +3,8 @@
 use serde::{Deserialize, Serialize};
 
 use super::entry::{Applied, Config, Entry, Kind};
-use crate::facts::etcd::Point;
-use crate::facts::{Fault, Unread};
+use crate::etcd::Point;
+use crate::{Fault, Unread};
 
 /// The most terms whose first entries are kept.
 const MAX_TERMS: usize = 64;

@@ -4,7 +4,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
 use super::addresses::{self, Address};
-use crate::facts::Host;
+use crate::Host;
 
 const SCRIPT: &str = include_str!("fetch.sh");
 

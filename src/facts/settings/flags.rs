@@ -1,7 +1,7 @@
 //! A command line, as Go's `flag` package reads it.
 
 use super::query::Query;
-use crate::facts::launch::UNRESOLVED;
+use crate::launch::UNRESOLVED;
 
 /// The flags of a command line that a query asks for.
 #[derive(Debug, Default)]

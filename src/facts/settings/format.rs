@@ -2,8 +2,8 @@
 
 use super::hcl;
 use super::tree::Node;
-use crate::facts::Unread;
-use crate::text;
+use crate::Unread;
+use refloat_text as text;
 
 /// Parses a file, by its extension or else by its content.
 pub(super) fn parse(path: &str, bytes: &[u8]) -> Result<Node, Unread> {

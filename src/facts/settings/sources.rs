@@ -4,7 +4,7 @@ use super::flags::Flags;
 use super::hcl;
 use super::query::Query;
 use super::tree::Node;
-use crate::facts::launch::{Launch, UNRESOLVED};
+use crate::launch::{Launch, UNRESOLVED};
 
 /// The end of an error about a value with [`UNRESOLVED`].
 pub(super) const LATE: &str = "is only worked out when the server starts";

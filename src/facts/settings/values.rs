@@ -5,7 +5,7 @@ use serde_json::{Map, Value};
 use super::query::{Blocks, Query};
 use super::sources::{LATE, Sources};
 use super::tree::Node;
-use crate::facts::launch::UNRESOLVED;
+use crate::launch::UNRESOLVED;
 
 /// The most blocks under one name.
 const MAX_BLOCKS: usize = 1000;

@@ -2,9 +2,9 @@
 
 use std::collections::HashMap;
 
-use crate::base::diag::Diagnostics;
-use crate::base::span::{SourceId, Span};
-use crate::text::Sp;
+use refloat_base::diag::Diagnostics;
+use refloat_base::span::{SourceId, Span};
+use refloat_text::Sp;
 
 /// The values of a file, by section and key.
 #[derive(Default)]

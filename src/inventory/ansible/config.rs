@@ -6,12 +6,12 @@ use std::sync::{Arc, LazyLock};
 use regex::{Captures, Regex};
 
 use super::cfg::Cfg;
-use crate::base::diag::Diagnostics;
-use crate::base::span::{SourceId, Sources, Span};
-use crate::inventory::folder::unreadable;
-use crate::inventory::reader::Environment;
-use crate::inventory::var::Layer;
-use crate::text::{self, Node, Sp, Tree, yaml11};
+use crate::folder::unreadable;
+use crate::reader::Environment;
+use crate::var::Layer;
+use refloat_base::diag::Diagnostics;
+use refloat_base::span::{SourceId, Sources, Span};
+use refloat_text::{self as text, Node, Sp, Tree, yaml11};
 
 /// The variable without `ANSIBLE_`, the section and the key.
 type Setting = (&'static str, &'static str, &'static str);

@@ -6,16 +6,16 @@ use indexmap::IndexMap;
 
 use super::config::comment_in;
 use super::scope::HostScope;
-use crate::base::diag::Diagnostics;
-use crate::base::privilege::{Later, Method, is_user};
-use crate::base::secret::SecretError;
-use crate::base::span::Span;
-use crate::inventory::connect::check_user;
-use crate::inventory::layers::Words;
-use crate::inventory::model::is_address;
-use crate::inventory::var::{InVault, Var};
-use crate::inventory::vault::Need;
-use crate::text::{Node, Sp, Tree, yaml11};
+use crate::connect::check_user;
+use crate::layers::Words;
+use crate::model::is_address;
+use crate::var::{InVault, Var};
+use crate::vault::Need;
+use refloat_base::diag::Diagnostics;
+use refloat_base::privilege::{Later, Method, is_user};
+use refloat_base::secret::SecretError;
+use refloat_base::span::Span;
+use refloat_text::{Node, Sp, Tree, yaml11};
 
 /// Vars that change how Ansible connects and have no effect here, without `ansible_`.
 const IGNORED: [(&[&str], &str); 4] = [
@@ -38,7 +38,7 @@ pub const LOGIN_VARS: [(&str, [&str; 2]); 3] = [
 #[derive(Default)]
 pub struct Connection {
     /// The keys of `connect`, and `address`.
-    pub(in crate::inventory) settings: IndexMap<String, Words>,
+    pub(crate) settings: IndexMap<String, Words>,
     /// Why a key has no value although the host needs one.
     pub unusable: IndexMap<&'static str, Sp<String>>,
     pub ignored: Vec<Sp<String>>,

@@ -6,10 +6,10 @@ use std::sync::Arc;
 use indexmap::{IndexMap, IndexSet};
 
 use super::pattern;
-use crate::base::diag::Diagnostic;
-use crate::base::span::Span;
-use crate::inventory::var::Layer;
-use crate::text::{Node, Sp, Tree};
+use crate::var::Layer;
+use refloat_base::diag::Diagnostic;
+use refloat_base::span::Span;
+use refloat_text::{Node, Sp, Tree};
 
 /// The group of all hosts.
 pub const ALL: &str = "all";

@@ -4,10 +4,10 @@ use std::collections::HashSet;
 
 use super::data::{ALL, Data, UNGROUPED};
 use super::python;
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::nearest::nearest;
-use crate::base::span::{SourceId, Span};
-use crate::text::{MAX_FINDINGS, Sp, Tree};
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::nearest::nearest;
+use refloat_base::span::{SourceId, Span};
+use refloat_text::{MAX_FINDINGS, Sp, Tree};
 
 /// Whether a text starts with a section or with a host, or has a section.
 pub fn recognises(text: &str) -> bool {

@@ -5,12 +5,12 @@ use std::sync::Arc;
 
 use super::data::{ALL, UNGROUPED};
 use super::scope::{Scope, Written, is_map};
-use crate::base::span::Span;
-use crate::inventory::passwords::Secrecy;
-use crate::inventory::var::{InVault, Var};
-use crate::inventory::vault::{Need, VaultError};
-use crate::text::yaml11::{UNSAFE, VAULT};
-use crate::text::{self, MAX_BYTES, MAX_DEPTH, Node, Scalar, Sp, Tree};
+use crate::passwords::Secrecy;
+use crate::var::{InVault, Var};
+use crate::vault::{Need, VaultError};
+use refloat_base::span::Span;
+use refloat_text::yaml11::{UNSAFE, VAULT};
+use refloat_text::{self as text, MAX_BYTES, MAX_DEPTH, Node, Scalar, Sp, Tree};
 
 /// A written value, resolved for a host.
 pub(super) struct Resolved {

@@ -3,9 +3,9 @@
 use std::collections::HashSet;
 
 use super::data::{Data, entries, expected};
-use crate::base::diag::Diagnostic;
-use crate::text::yaml11::UNSAFE;
-use crate::text::{Node, Sp, Tree};
+use refloat_base::diag::Diagnostic;
+use refloat_text::yaml11::UNSAFE;
+use refloat_text::{Node, Sp, Tree};
 
 pub fn read(tree: &Tree, data: &mut Data) -> Result<(), Diagnostic> {
     let mut listed = HashSet::new();

@@ -2,7 +2,7 @@
 
 use std::net::IpAddr;
 
-use crate::inventory::range::{MAX_NAMES, RangeError};
+use crate::range::{MAX_NAMES, RangeError};
 
 const LETTERS: &str = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 

@@ -10,12 +10,12 @@ use regex::Regex;
 
 use super::config::{self, Config};
 use super::var_files::KINDS;
-use crate::base::diag::Diagnostics;
-use crate::base::span::Sources;
-use crate::inventory::folder::{skipped, walk};
-use crate::inventory::reader::Environment;
-use crate::inventory::vault::Vault;
-use crate::text;
+use crate::folder::{skipped, walk};
+use crate::reader::Environment;
+use crate::vault::Vault;
+use refloat_base::diag::Diagnostics;
+use refloat_base::span::Sources;
+use refloat_text as text;
 
 const FILE: &str = "ansible.cfg";
 /// The working folder, as the start of relative paths.

@@ -4,8 +4,8 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use crate::base::span::Span;
-use crate::text::{self, Literal, MAX_DEPTH, Node, Scalar, Sp, Tree};
+use refloat_base::span::Span;
+use refloat_text::{self as text, Literal, MAX_DEPTH, Node, Scalar, Sp, Tree};
 
 pub(super) fn value(text: &str, span: Span) -> Tree {
     let mut parser = Parser { rest: text, span };

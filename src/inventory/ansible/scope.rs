@@ -7,12 +7,12 @@ use super::data::{ALL, Data};
 use super::jinja::{self, Resolved};
 use super::project::Project;
 use super::var_files::{Content, VarFiles};
-use crate::base::span::Span;
-use crate::inventory::passwords::Passwords;
-use crate::inventory::var::{Layer, Var};
-use crate::inventory::vault::{Decrypt, Need, VaultError};
-use crate::text::yaml11::{UNSAFE, VAULT};
-use crate::text::{Node, Tree};
+use crate::passwords::Passwords;
+use crate::var::{Layer, Var};
+use crate::vault::{Decrypt, Need, VaultError};
+use refloat_base::span::Span;
+use refloat_text::yaml11::{UNSAFE, VAULT};
+use refloat_text::{Node, Tree};
 
 /// A host with all of its groups, those of refloat's own files too.
 pub struct Member {

@@ -6,12 +6,12 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 use super::data::entries;
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::span::{SourceId, Sources, Span};
-use crate::inventory::folder::{unreadable, walk};
-use crate::inventory::var::Layer;
-use crate::inventory::vault::VaultError;
-use crate::text::{self, Node, Tree, yaml11};
+use crate::folder::{unreadable, walk};
+use crate::var::Layer;
+use crate::vault::VaultError;
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::span::{SourceId, Sources, Span};
+use refloat_text::{self as text, Node, Tree, yaml11};
 
 pub(super) const KINDS: [&str; 2] = ["group_vars", "host_vars"];
 const EXTENSIONS: [&str; 3] = ["yml", "yaml", "json"];

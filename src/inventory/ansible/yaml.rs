@@ -3,8 +3,8 @@
 use std::borrow::Cow;
 
 use super::data::{Data, Entries, entries};
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::text::{Node, Sp, Tree};
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_text::{Node, Sp, Tree};
 
 pub fn read(tree: &Tree, data: &mut Data, diags: &Diagnostics) -> Result<(), Diagnostic> {
     entries(tree)?.iter().try_for_each(|(name, body)| group(name, body, data, diags))

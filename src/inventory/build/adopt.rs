@@ -4,21 +4,21 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use super::{Builder, Draft, GroupDraft};
-use crate::base::span::{SourceId, Sources};
-use crate::inventory::ansible::project::Project;
-use crate::inventory::ansible::scope::{Member, Scope};
-use crate::inventory::ansible::var_files::{self, VarFiles};
-use crate::inventory::ansible::{ALL, Data, UNGROUPED};
-use crate::inventory::model::HostName;
-use crate::inventory::vault::Decrypt;
-use crate::text::Sp;
+use crate::ansible::project::Project;
+use crate::ansible::scope::{Member, Scope};
+use crate::ansible::var_files::{self, VarFiles};
+use crate::ansible::{ALL, Data, UNGROUPED};
+use crate::model::HostName;
+use crate::vault::Decrypt;
+use refloat_base::span::{SourceId, Sources};
+use refloat_text::Sp;
 
 /// The name here of an Ansible host called `controller`: under its own, its steps would run on this machine.
 const RENAMED: &str = "controller.host";
 
 impl Builder<'_> {
     /// Comes after refloat's own files, and before the groups are closed.
-    pub(in crate::inventory) fn adopt(&mut self, data: &Data) {
+    pub(crate) fn adopt(&mut self, data: &Data) {
         let name_here = |name: &str| HostName::from(if name == HostName::CONTROLLER { RENAMED } else { name });
         for (name, host) in &data.hosts {
             let draft =
@@ -49,7 +49,7 @@ impl Builder<'_> {
     }
 
     /// Gives each host its layers of vars, once the groups are closed. Returns the files of vars that were read.
-    pub(in crate::inventory) fn import(
+    pub(crate) fn import(
         &mut self,
         data: Data,
         project: Project,

@@ -6,15 +6,15 @@ use globset::Glob;
 use indexmap::IndexMap;
 
 use super::{Builder, Draft};
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::nearest::{nearest, nearest_host};
-use crate::inventory::model::HostName;
-use crate::inventory::range::Range;
-use crate::text::Sp;
+use crate::model::HostName;
+use crate::range::Range;
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::nearest::{nearest, nearest_host};
+use refloat_text::Sp;
 
 impl Builder<'_> {
     /// Finds the parents and the hosts of every group, once all files are added.
-    pub(in crate::inventory) fn close_groups(&mut self) {
+    pub(crate) fn close_groups(&mut self) {
         self.check_names();
         self.link_children();
         self.find_members();

@@ -6,27 +6,27 @@ use std::sync::Arc;
 use indexmap::IndexMap;
 
 use super::{Builder, Draft, GroupDraft};
-use crate::base::diag::Diagnostic;
-use crate::base::privilege::{Literal, Password};
-use crate::base::span::Span;
-use crate::inventory::ansible::connection::{Connection, LOGIN_VARS};
-use crate::inventory::ansible::scope::HostScope;
-use crate::inventory::connect;
-use crate::inventory::layers::{self, Layer, Setting, Words};
-use crate::inventory::model::{ConnectSettings, Details, Group, Host, HostName, Inventory, Via, is_address, is_name};
-use crate::inventory::vars::Vars;
-use crate::text::Sp;
+use crate::ansible::connection::{Connection, LOGIN_VARS};
+use crate::ansible::scope::HostScope;
+use crate::connect;
+use crate::layers::{self, Layer, Setting, Words};
+use crate::model::{ConnectSettings, Details, Group, Host, HostName, Inventory, Via, is_address, is_name};
+use crate::vars::Vars;
+use refloat_base::diag::Diagnostic;
+use refloat_base::privilege::{Literal, Password};
+use refloat_base::span::Span;
+use refloat_text::Sp;
 
 impl Builder<'_> {
     /// The name that refloat's own files give.
-    pub(in crate::inventory) fn name(&self) -> Option<String> {
+    pub(crate) fn name(&self) -> Option<String> {
         let mut names: Vec<&str> = self.names.iter().map(|name| name.value.as_str()).collect();
         names.dedup();
         Some(names.join("+")).filter(|name| !name.is_empty())
     }
 
     /// Finishes the inventory. A missing name is reported at the start of the first text.
-    pub(in crate::inventory) fn finish(mut self, first: Span) -> Inventory {
+    pub(crate) fn finish(mut self, first: Span) -> Inventory {
         self.close_groups();
         let name = self.name().unwrap_or_default();
         if name.is_empty() {
@@ -36,7 +36,7 @@ impl Builder<'_> {
         self.finish_named(&name)
     }
 
-    pub(in crate::inventory) fn finish_named(self, name: &str) -> Inventory {
+    pub(crate) fn finish_named(self, name: &str) -> Inventory {
         let host = |(name, draft): (&HostName, _)| (name.clone(), self.host(name, draft));
         let mut hosts: IndexMap<HostName, Host> = self.hosts.iter().map(host).collect();
         self.check_addresses(&hosts);

@@ -3,9 +3,9 @@
 use std::path::PathBuf;
 
 use super::*;
-use crate::base::span::Sources;
-use crate::inventory::{ConnectSettings, Host, Inventory, Via};
-use crate::text::Node;
+use crate::{ConnectSettings, Host, Inventory, Via};
+use refloat_base::span::Sources;
+use refloat_text::Node;
 
 const SHIPPED: &str = r#"inventory: production
 vars: { consul_log: "journal:consul.service" }
@@ -238,13 +238,13 @@ fn files_add_to_each_other() {
 #[test]
 fn a_simple_inventory_is_hosts_with_groups() {
     let diags = Diagnostics::new();
-    let tree = crate::text::parse(
-        crate::base::span::SourceId(0),
+    let tree = refloat_text::parse(
+        refloat_base::span::SourceId(0),
         "lab-[1:3]: { groups: [servers], vars: { a: x } }\nlab-4:\n",
         &diags,
     )
     .unwrap();
-    let hosts = crate::text::decode(&tree, &diags).unwrap();
+    let hosts = refloat_text::decode(&tree, &diags).unwrap();
     let inventory = Inventory::simple("lab", &hosts, &diags);
     assert_eq!(diags.sorted(), []);
     assert_eq!(inventory.group("servers").unwrap().hosts.len(), 3);

@@ -1,11 +1,11 @@
 //! Selectors in a runbook: a string, or a list of strings (their union).
 
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::span::Span;
-use crate::text::{Node, Sp, Tree};
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::span::Span;
+use refloat_text::{Node, Sp, Tree};
 
 use super::Selector;
-use crate::inventory::HostName;
+use crate::HostName;
 
 impl Selector {
     /// Decodes a string or a list of strings.

@@ -12,9 +12,9 @@ mod resolve;
 pub use resolve::{Name, Names};
 
 use self::parse::Union;
-use crate::base::diag::Diagnostics;
-use crate::base::span::Span;
-use crate::text::Sp;
+use refloat_base::diag::Diagnostics;
+use refloat_base::span::Span;
+use refloat_text::Sp;
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Selector {

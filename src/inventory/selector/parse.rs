@@ -1,10 +1,10 @@
 //! The grammar of selectors.
 
-use crate::base::diag::Diagnostic;
-use crate::base::span::Span;
-use crate::inventory::model::is_name;
-use crate::inventory::range::Range;
-use crate::text::Sp;
+use crate::model::is_name;
+use crate::range::Range;
+use refloat_base::diag::Diagnostic;
+use refloat_base::span::Span;
+use refloat_text::Sp;
 
 /// One text: terms from left to right.
 #[derive(Clone, Debug, PartialEq)]

@@ -7,12 +7,12 @@ use indexmap::IndexSet;
 
 use super::Selector;
 use super::parse::{Operator, Term, Union};
-use crate::base::diag::Diagnostic;
-use crate::base::nearest::nearest_host;
-use crate::base::span::Span;
-use crate::inventory::model::{HostName, Inventory};
-use crate::inventory::range::Range;
-use crate::text::Sp;
+use crate::model::{HostName, Inventory};
+use crate::range::Range;
+use refloat_base::diag::Diagnostic;
+use refloat_base::nearest::nearest_host;
+use refloat_base::span::Span;
+use refloat_text::Sp;
 
 /// The most targets and groups that are listed if a name is unknown.
 const FEW: usize = 8;

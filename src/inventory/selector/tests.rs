@@ -3,8 +3,8 @@
 use proptest::prelude::*;
 
 use super::*;
-use crate::base::span::SourceId;
-use crate::inventory::HostName;
+use crate::HostName;
+use refloat_base::span::SourceId;
 
 /// `web` is a group of three, `lost` a target, `twice` a target and a group, `none` an empty pick.
 struct World;
@@ -161,8 +161,8 @@ fn names_are_listed_for_reference_checks() {
 fn selectors_are_decoded_with_the_place_of_each_part() {
     let text = "- web:!lost\n- [controller, 'db1']\n- a,b\n- [web, '!x']\n";
     let diags = Diagnostics::new();
-    let tree = crate::text::parse(SourceId(0), text, &diags).unwrap();
-    let trees: Vec<crate::text::Tree> = crate::text::decode(&tree, &diags).unwrap();
+    let tree = refloat_text::parse(SourceId(0), text, &diags).unwrap();
+    let trees: Vec<refloat_text::Tree> = refloat_text::decode(&tree, &diags).unwrap();
     let all: Vec<_> = trees.iter().map(|tree| Selector::decode_anyway(tree, &diags)).collect();
     let under: Vec<_> = all.iter().flat_map(Selector::names).map(|n| &text[n.span.range()]).collect();
     assert_eq!(under, ["web", "lost", "controller", "db1", "web"]);

@@ -11,7 +11,7 @@ use sqlx::postgres::PgConnectOptions;
 use super::parameters::{Parameters, UrlError, Variables, encode};
 use super::schema;
 use super::tls::Tls;
-use crate::journal::error::JournalError;
+use crate::error::JournalError;
 
 /// For each host, unless `connect_timeout` is set.
 const CONNECT: Duration = Duration::from_secs(5);

@@ -14,7 +14,7 @@ use super::address::{Address, Host};
 use super::failure::{has_code, reason, together, within};
 use super::statement::sql;
 use super::tls::Encryption;
-use crate::base::{Stream, ids, task};
+use refloat_base::{Stream, ids, task};
 
 /// The name of a socket for the default port, in its folder.
 pub const SOCKET: &str = ".s.PGSQL.5432";

@@ -17,9 +17,9 @@ use super::connector::Connector;
 use super::failure::{is_silence, may_pass, no_answer, reason, within};
 use super::schema;
 use super::statement::{Columns, Statement, sql};
-use crate::base::sync::Mutex;
-use crate::journal::error::JournalError;
-use crate::journal::store::{Pending, wait};
+use crate::error::JournalError;
+use crate::store::{Pending, wait};
+use refloat_base::sync::Mutex;
 
 /// The most connections, that of a session included. With the two of its queue, a server has five.
 const CONNECTIONS: usize = 3;

@@ -6,15 +6,15 @@ use super::database::Database;
 use super::session::Session;
 use super::statement::{Statement, bigint, sql, text};
 use super::writes::{Chunk, Write};
-use crate::base::digest::Digest;
-use crate::base::ids::RunId;
-use crate::base::sync::Mutex;
-use crate::event::BlobRef;
-use crate::journal::error::JournalError;
-use crate::journal::files::{Files, OUTPUT};
-use crate::journal::locks::OpenFiles;
-use crate::journal::store::Pending;
-use crate::journal::transcript;
+use crate::error::JournalError;
+use crate::files::{Files, OUTPUT};
+use crate::locks::OpenFiles;
+use crate::store::Pending;
+use crate::transcript;
+use refloat_base::digest::Digest;
+use refloat_base::ids::RunId;
+use refloat_base::sync::Mutex;
+use refloat_event::BlobRef;
 
 /// The most bytes in a row.
 const CHUNK: usize = 256 << 10;
@@ -98,7 +98,7 @@ pub async fn store(session: Arc<Session>, run: RunId, file: String, bytes: Vec<u
     Ok(BlobRef { file, offset: 0, len: bytes.len() as u64, digest: Digest::of(&bytes) })
 }
 
-pub(in crate::journal) async fn open(session: Arc<Session>, run: RunId) -> Result<Arc<dyn OpenFiles>, JournalError> {
+pub(crate) async fn open(session: Arc<Session>, run: RunId) -> Result<Arc<dyn OpenFiles>, JournalError> {
     let output = length(&session.database, &run, OUTPUT).await?.unwrap_or(0);
     let heard = length(&session.database, &run, transcript::NAME).await?.unwrap_or(0);
     add(&session, &run, transcript::NAME, heard, &[]);

@@ -3,9 +3,9 @@
 use sqlx::AssertSqlSafe;
 
 use super::statement::{Statement, bigint, sql, text};
-use crate::base::ids::RunId;
-use crate::event::Mode;
-use crate::journal::listed::{Filter, Indexed, Listed};
+use crate::listed::{Filter, Indexed, Listed};
+use refloat_base::ids::RunId;
+use refloat_event::Mode;
 
 const SAVE: &str = "
     UPDATE runs SET runbook = new.runbook, mode = new.mode, drill = new.drill, state = new.state, operator = new.operator,

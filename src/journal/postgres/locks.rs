@@ -11,16 +11,16 @@ use super::files;
 use super::session::Session;
 use super::statement::{Statement, sql, text};
 use super::writes::Write;
-use crate::base::BoxFuture;
-use crate::base::digest::Digest;
-use crate::base::ids::RunId;
-use crate::base::sync::Mutex;
-use crate::event::BlobRef;
-use crate::journal::error::JournalError;
-use crate::journal::files::PLAN;
-use crate::journal::locks::{HeldRun, Lock, LockName, Locks, OpenFiles};
-use crate::journal::requests::{Request, Want};
-use crate::journal::store::{Batch, Pending, ready};
+use crate::error::JournalError;
+use crate::files::PLAN;
+use crate::locks::{HeldRun, Lock, LockName, Locks, OpenFiles};
+use crate::requests::{Request, Want};
+use crate::store::{Batch, Pending, ready};
+use refloat_base::BoxFuture;
+use refloat_base::digest::Digest;
+use refloat_base::ids::RunId;
+use refloat_base::sync::Mutex;
+use refloat_event::BlobRef;
 
 /// The polling interval for requests.
 const LISTEN: Duration = Duration::from_millis(200);

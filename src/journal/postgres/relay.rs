@@ -16,9 +16,9 @@ use super::connector::{Connector, Route, SOCKET, accept, carry};
 use super::database;
 use super::failure::{reason, within};
 use super::parameters::encode;
-use crate::base::sync::Mutex;
-use crate::base::{Stream, task};
-use crate::journal::error::JournalError;
+use crate::error::JournalError;
+use refloat_base::sync::Mutex;
+use refloat_base::{Stream, task};
 
 /// Accepts connections until it is dropped.
 pub struct Relay {

@@ -14,10 +14,10 @@ use super::database::Database;
 use super::failure::within;
 use super::statement::{Statement, sql};
 use super::writes::{Statements, Write};
-use crate::base::ids::RunId;
-use crate::base::{BoxFuture, crash};
-use crate::journal::error::JournalError;
-use crate::journal::store::Pending;
+use crate::error::JournalError;
+use crate::store::Pending;
+use refloat_base::ids::RunId;
+use refloat_base::{BoxFuture, crash};
 
 const HEARTBEAT: Duration = Duration::from_secs(1);
 /// A commit takes no more writes beyond so many bytes, so that large files hold up no heartbeat.

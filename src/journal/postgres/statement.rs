@@ -3,7 +3,7 @@
 use sqlx::postgres::{PgArguments, PgRow};
 use sqlx::{Arguments as _, Encode, FromRow, PgConnection, Postgres, SqlSafeStr, SqlStr, Type};
 
-use crate::base::BoxFuture;
+use refloat_base::BoxFuture;
 
 /// A row as a tuple.
 pub trait Columns: for<'r> FromRow<'r, PgRow> + Send + Unpin + 'static {}

@@ -5,11 +5,11 @@ use serde_json::json;
 use super::database::Database;
 use super::index;
 use super::statement::{Statement, bigint, sql, text};
-use crate::base::ids::RunId;
-use crate::journal::error::JournalError;
-use crate::journal::listed::{Filter, Indexed, Listed};
-use crate::journal::requests::{Answer, Want};
-use crate::journal::store::{Pending, Row, Store, Upkeep};
+use crate::error::JournalError;
+use crate::listed::{Filter, Indexed, Listed};
+use crate::requests::{Answer, Want};
+use crate::store::{Pending, Row, Store, Upkeep};
+use refloat_base::ids::RunId;
 
 fn ids(rows: Vec<(String,)>) -> Vec<RunId> {
     rows.into_iter().filter_map(|(run,)| RunId::parse(&run)).collect()

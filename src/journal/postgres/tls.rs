@@ -15,8 +15,8 @@ use tokio_rustls::rustls::sign::{CertifiedKey, SingleCertAndKey};
 use tokio_rustls::rustls::{CertificateError, ClientConfig, Error as Rustls};
 
 use super::parameters::{Parameters, UrlError, Variables};
-use crate::base::Stream;
-use crate::base::tls::{Authorities, Check, SYSTEM_CA_FILES, wrong_form};
+use refloat_base::Stream;
+use refloat_base::tls::{Authorities, Check, SYSTEM_CA_FILES, wrong_form};
 
 /// The message `SSLRequest`: its length, and its code.
 const REQUEST: [u8; 8] = [0, 0, 0, 8, 4, 210, 22, 47];

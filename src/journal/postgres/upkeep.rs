@@ -2,10 +2,10 @@
 
 use super::database::Database;
 use super::statement::{bigint, sql, text};
-use crate::base::ids::RunId;
-use crate::journal::listed::Listed;
-use crate::journal::pack::{Base, Pack, Packed, USES};
-use crate::journal::store::{Pending, Upkeep};
+use crate::listed::Listed;
+use crate::pack::{Base, Pack, Packed, USES};
+use crate::store::{Pending, Upkeep};
+use refloat_base::ids::RunId;
 
 impl Upkeep for Database {
     fn packed(&self, run: &RunId, events: u64) -> Pending<Option<Packed>> {

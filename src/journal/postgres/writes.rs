@@ -5,10 +5,10 @@ use tokio::sync::oneshot;
 
 use super::index;
 use super::statement::{Statement, bigint, sql};
-use crate::base::ids::RunId;
-use crate::journal::error::JournalError;
-use crate::journal::listed::Listed;
-use crate::journal::store::{Batch, Done, Row};
+use crate::error::JournalError;
+use crate::listed::Listed;
+use crate::store::{Batch, Done, Row};
+use refloat_base::ids::RunId;
 
 pub enum Write {
     Events(Box<Batch>),

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::PathBuf;
 
 use super::*;
-use crate::journal::Saved;
+use crate::Saved;
 
 const PAGE: usize = 4096;
 

@@ -5,12 +5,12 @@ use std::sync::Arc;
 
 use super::file::{Case, Drill};
 use super::prepare::{Books, Linked, Part, own_hosts_only};
-use crate::base::diag::Diagnostics;
-use crate::base::span::{SourceId, Sources};
-use crate::inventory::Inventory;
-use crate::project;
-use crate::runbook;
-use crate::text::{Sp, Tree};
+use refloat_base::diag::Diagnostics;
+use refloat_base::span::{SourceId, Sources};
+use refloat_inventory::Inventory;
+use refloat_project as project;
+use refloat_runbook as runbook;
+use refloat_text::{Sp, Tree};
 
 /// The runbooks that were made so far. Their findings are reported when they are made.
 pub(super) struct Shelf {

@@ -5,15 +5,15 @@ use std::time::Duration;
 
 use indexmap::IndexMap;
 
-use crate::base::clock::Clock;
-use crate::base::secret::Redactor;
-use crate::event::{Closed, Event, Mode, RunState, Verdict};
-use crate::exec::{Cancel, CancelLevel, Canceller, Dry, Hook, Idle, Operator, Wiring};
-use crate::journal::JournalError;
-use crate::lab::answers::Answers;
-use crate::lab::{Fault, Lab};
-use crate::plan::Plan;
-use crate::template::Value;
+use crate::answers::Answers;
+use crate::{Fault, Lab};
+use refloat_base::clock::Clock;
+use refloat_base::secret::Redactor;
+use refloat_event::{Closed, Event, Mode, RunState, Verdict};
+use refloat_exec::{Cancel, CancelLevel, Canceller, Dry, Hook, Idle, Operator, Wiring};
+use refloat_journal::JournalError;
+use refloat_plan::Plan;
+use refloat_template::Value;
 
 use super::compare::Seen;
 use super::dry_run::{DryRun, RunResult, wrong};
@@ -256,10 +256,10 @@ impl RunningDrill<'_> {
 }
 
 /// All events up to the end of the run.
-async fn read(follower: &mut crate::journal::Follower) -> Result<Vec<Event>, JournalError> {
+async fn read(follower: &mut refloat_journal::Follower) -> Result<Vec<Event>, JournalError> {
     let mut all = Vec::new();
     while let Some(event) = follower.next().await? {
-        let last = matches!(event.kind, crate::event::EventKind::RunClosed(_));
+        let last = matches!(event.kind, refloat_event::EventKind::RunClosed(_));
         all.push(event);
         if last {
             break;

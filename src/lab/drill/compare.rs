@@ -6,11 +6,11 @@ use indexmap::IndexSet;
 use serde_json::Value;
 
 use super::expect::{Expect, Wanted};
-use crate::base::reason::Reason;
-use crate::base::words::last_segment;
-use crate::event::{Forecast, Foreseen, Phase, RunState, Stage, StepOutcome, Verdict};
-use crate::lab::sim::fits;
-use crate::text::Sp;
+use crate::sim::fits;
+use refloat_base::reason::Reason;
+use refloat_base::words::last_segment;
+use refloat_event::{Forecast, Foreseen, Phase, RunState, Stage, StepOutcome, Verdict};
+use refloat_text::Sp;
 
 /// The result of a run.
 #[derive(Clone, Copy, Debug)]
@@ -37,7 +37,7 @@ impl Seen<'_> {
         let reads = |step: &str| {
             outline.iter().any(|planned| planned.step == step && matches!(&*planned.action, "gather" | "download"))
         };
-        let effect = |unit: &&crate::event::UnitState| {
+        let effect = |unit: &&refloat_event::UnitState| {
             unit.start.unit.on.as_deref() == Some(host)
                 && !reads(&unit.start.unit.step)
                 && unit.may_have_had_an_effect()

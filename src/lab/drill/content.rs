@@ -3,10 +3,10 @@
 use schemars::{JsonSchema, json_schema};
 use serde::Deserialize;
 
-use crate::base::diag::Diagnostics;
-use crate::template::Value;
-use crate::text::schema::{fields, forms};
-use crate::text::{self, Node, Tree};
+use refloat_base::diag::Diagnostics;
+use refloat_template::Value;
+use refloat_text::schema::{fields, forms};
+use refloat_text::{self as text, Node, Tree};
 
 /// The expected content.
 #[derive(Clone, Debug)]

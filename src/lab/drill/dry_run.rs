@@ -3,7 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::event::{Closed, RunState, Symptom, Verdict};
+use refloat_event::{Closed, RunState, Symptom, Verdict};
 
 /// The result of a dry run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -6,13 +6,13 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::reason::Code;
-use crate::event::Verdict;
-use crate::inventory::Inventory;
-use crate::runbook::Runbook;
-use crate::template::Value;
-use crate::text::{self, Dur, Sp, Tree};
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::reason::Code;
+use refloat_event::Verdict;
+use refloat_inventory::Inventory;
+use refloat_runbook::Runbook;
+use refloat_template::Value;
+use refloat_text::{self as text, Dur, Sp, Tree};
 
 use super::content::Content;
 

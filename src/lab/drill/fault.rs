@@ -4,12 +4,12 @@ use std::fmt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::span::Span;
-use crate::inventory::Selector;
-use crate::lab::{Fault, Mishap, Stall};
-use crate::plan::RunScope;
-use crate::text::{self, Dur, Node, Sp, Tree};
+use crate::{Fault, Mishap, Stall};
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::span::Span;
+use refloat_inventory::Selector;
+use refloat_plan::RunScope;
+use refloat_text::{self as text, Dur, Node, Sp, Tree};
 
 use super::fault_fields::{
     Data, FillDisk, Hosts, Kill, NewAddress, Process, Requests, RunFields, Service, SkewClock, Slow, Times, Wait,
@@ -345,8 +345,8 @@ fn percent(text: &Sp<String>, diags: &Diagnostics) -> Option<f64> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::span::Sources;
-    use crate::lab::FAULT_USAGE;
+    use crate::FAULT_USAGE;
+    use refloat_base::span::Sources;
 
     #[test]
     fn printed_faults_read_back() {

@@ -3,8 +3,8 @@
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::inventory::Selector;
-use crate::text::{Dur, Sp, Tree};
+use refloat_inventory::Selector;
+use refloat_text::{Dur, Sp, Tree};
 
 /// The time of the fault; by default before the run.
 #[derive(Deserialize, JsonSchema)]

@@ -2,8 +2,8 @@
 
 use serde_json::json;
 
-use crate::lab::Fault;
-use crate::text::Dur;
+use crate::Fault;
+use refloat_text::Dur;
 
 impl Fault {
     /// Its key and value in the `faults` of a drill, as one line of YAML: `power_off: "web-1"`.

@@ -4,11 +4,11 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::inventory::SimpleHost;
-use crate::lab::answers::Decisions;
-use crate::lab::random;
-use crate::lab::times::Times;
-use crate::text::{Sp, Tree};
+use crate::answers::Decisions;
+use crate::random;
+use crate::times::Times;
+use refloat_inventory::SimpleHost;
+use refloat_text::{Sp, Tree};
 
 /// A drill: an outage in a lab, and its recovery by a runbook.
 #[derive(Deserialize, JsonSchema)]
@@ -33,14 +33,14 @@ pub(super) struct Fields {
     pub(super) lab: Sp<LabFields>,
     /// Steps before the faults.
     #[serde(default)]
-    #[schemars(with = "Vec<crate::runbook::StepForm>")]
+    #[schemars(with = "Vec<refloat_runbook::StepForm>")]
     pub(super) setup: Vec<Tree>,
     /// Faults, in order.
     #[schemars(with = "Vec<super::schema::FaultForm>")]
     pub(super) faults: Vec<Tree>,
     /// Steps that must succeed after the run.
     #[serde(default)]
-    #[schemars(with = "Vec<crate::runbook::StepForm>")]
+    #[schemars(with = "Vec<refloat_runbook::StepForm>")]
     pub(super) verify: Vec<Tree>,
     /// Expected result of the run.
     #[schemars(with = "Option<super::expect::Fields>")]
@@ -55,7 +55,7 @@ pub(super) struct Fields {
 /// A lab.
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "lab", deny_unknown_fields)]
-pub(in crate::lab) struct LabFields {
+pub(crate) struct LabFields {
     /// Software on the hosts: the name of a kit, or the path of its folder.
     pub(super) kit: Sp<String>,
     /// Run systemd on the hosts instead of runit; needs root.
@@ -86,13 +86,13 @@ pub(super) struct VariantFields {
     /// Hosts on this machine, for the drill only.
     pub(super) lab: Option<Sp<LabFields>>,
     /// Steps before the faults.
-    #[schemars(with = "Option<Vec<crate::runbook::StepForm>>")]
+    #[schemars(with = "Option<Vec<refloat_runbook::StepForm>>")]
     pub(super) setup: Option<Vec<Tree>>,
     /// Faults, in order.
     #[schemars(with = "Option<Vec<super::schema::FaultForm>>")]
     pub(super) faults: Option<Vec<Tree>>,
     /// Steps that must succeed after the run.
-    #[schemars(with = "Option<Vec<crate::runbook::StepForm>>")]
+    #[schemars(with = "Option<Vec<refloat_runbook::StepForm>>")]
     pub(super) verify: Option<Vec<Tree>>,
     /// Expected result of the run.
     #[schemars(with = "Option<super::expect::Fields>")]

@@ -5,14 +5,14 @@ use std::path::Path;
 
 use indexmap::IndexMap;
 
-use crate::base::diag::Diagnostics;
-use crate::base::span::{SourceId, Sources, Span};
-use crate::inventory::Inventory;
-use crate::lab::answers::Decisions;
-use crate::lab::random::Random;
-use crate::lab::{Class, HostSpec, Kit, Spec};
-use crate::template::Value;
-use crate::text::{self, Sp, Tree};
+use crate::answers::Decisions;
+use crate::random::Random;
+use crate::{Class, HostSpec, Kit, Spec};
+use refloat_base::diag::Diagnostics;
+use refloat_base::span::{SourceId, Sources, Span};
+use refloat_inventory::Inventory;
+use refloat_template::Value;
+use refloat_text::{self as text, Sp, Tree};
 
 use super::fields::{Fields, LabFields};
 use super::fill::{Inputs, Written};

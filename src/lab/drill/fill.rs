@@ -9,13 +9,13 @@ use regex::Regex;
 
 use super::expect::{Expect, FileKind};
 use super::fault::Moment;
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::span::{Sources, Span};
-use crate::lab::names::{ENV, Names};
-use crate::lab::stored::exposed;
-use crate::lab::times::Times;
-use crate::template::{Plain, RefBase, Shell, Text, Value, without_newline};
-use crate::text::{self, Node, Sp, Tree};
+use crate::names::{ENV, Names};
+use crate::stored::exposed;
+use crate::times::Times;
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::span::{Sources, Span};
+use refloat_template::{Plain, RefBase, Shell, Text, Value, without_newline};
+use refloat_text::{self as text, Node, Sp, Tree};
 
 /// The name of the kit's values.
 pub(super) const VALUES: &str = "values";

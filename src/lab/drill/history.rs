@@ -3,7 +3,7 @@
 use indexmap::IndexMap;
 
 use super::outcome::Outcome;
-use crate::journal::DrillResult;
+use refloat_journal::DrillResult;
 
 /// The number of recent runs of a drill that count.
 const LATEST: usize = 100;

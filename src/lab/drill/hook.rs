@@ -2,9 +2,9 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
-use crate::base::BoxFuture;
-use crate::exec::{Cancel, CancelLevel, Canceller, Hook};
-use crate::lab::{Fault, Lab, LabError};
+use crate::{Fault, Lab, LabError};
+use refloat_base::BoxFuture;
+use refloat_exec::{Cancel, CancelLevel, Canceller, Hook};
 
 use super::fault::When;
 use super::observer::{DrillObserver, Phase};

@@ -6,11 +6,11 @@ use serde::{Deserialize, Serialize};
 
 use super::file::Case;
 use super::fill::mentions;
-use crate::base::digest::Digest;
-use crate::lab::stored::{self, Stored};
-use crate::lab::{Isolation, Lab, LabError, Spec, files, power};
-use crate::template::Value;
-use crate::text::Tree;
+use crate::stored::{self, Stored};
+use crate::{Isolation, Lab, LabError, Spec, files, power};
+use refloat_base::digest::Digest;
+use refloat_template::Value;
+use refloat_text::Tree;
 
 const FILE: &str = "kept.json";
 

@@ -7,16 +7,16 @@ use super::books::Shelf;
 use super::file::{Case, Drill};
 use super::moves;
 use super::prepare::{Checked, LabAccess, Ready, check};
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::span::Sources;
-use crate::controller;
-use crate::inventory::Inventory;
-use crate::lab::kit::Made;
-use crate::lab::record::Record;
-use crate::lab::{Endpoint, Isolation, Lab, LabError, Spec, access};
-use crate::plan::Plan;
-use crate::project;
-use crate::template::Value;
+use crate::kit::Made;
+use crate::record::Record;
+use crate::{Endpoint, Isolation, Lab, LabError, Spec, access};
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::span::Sources;
+use refloat_controller as controller;
+use refloat_inventory::Inventory;
+use refloat_plan::Plan;
+use refloat_project as project;
+use refloat_template::Value;
 
 /// A drill, and the source of its runbook.
 pub struct LoadedDrill {
@@ -111,7 +111,7 @@ impl LoadedDrill {
         if let Stage::Lab(lab, outputs) = stage {
             let (Made { values, env }, path) = (Made::read(lab.dir())?, lab.inventory_path());
             let values = Value::map(values.into_iter().map(|(name, value)| (name, value.value())));
-            let inventory = sources.add(path.display().to_string(), crate::lab::files::read(&path)?);
+            let inventory = sources.add(path.display().to_string(), crate::files::read(&path)?);
             let (folder, outputs) = (lab.dir().to_owned(), outputs.cloned());
             return Ok((LabAccess { inventory, folder, env, variables, values, outputs }, lab.hosts().to_vec()));
         }

@@ -1,6 +1,6 @@
 //! Tracks the address changes that a drill's faults cause, so that the run and `verify` find the hosts.
 
-use crate::lab::{Endpoint, Fault, LabError, Spec, address};
+use crate::{Endpoint, Fault, LabError, Spec, address};
 
 use super::fault::When;
 

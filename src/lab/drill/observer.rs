@@ -4,11 +4,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::prepare::Part;
-use crate::base::BoxFuture;
-use crate::event::{Closed, Mode};
-use crate::exec::{Dry, EngineError, Session};
-use crate::plan::Plan;
-use crate::transport::Transport;
+use refloat_base::BoxFuture;
+use refloat_event::{Closed, Mode};
+use refloat_exec::{Dry, EngineError, Session};
+use refloat_plan::Plan;
+use refloat_transport::Transport;
 
 /// The progress of a drill.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -6,8 +6,8 @@ use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 
 use super::dry_run::DryRun;
-use crate::base::reason::Code;
-use crate::event::{Event, EventKind, Phase, RunState, Stage};
+use refloat_base::reason::Code;
+use refloat_event::{Event, EventKind, Phase, RunState, Stage};
 
 /// The result of a drill, also of one that stopped early.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -87,7 +87,7 @@ impl Outcome {
 
 /// The duration of the steps of a run.
 pub(super) fn step_times(state: &RunState) -> Vec<StepTime> {
-    let time = |step: &crate::event::StepState| match &step.stage {
+    let time = |step: &refloat_event::StepState| match &step.stage {
         Stage::Closed { outcome, at } => Some(StepTime {
             step: step.step.clone(),
             phase: step.phase,

@@ -4,12 +4,12 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use indexmap::IndexMap;
 
-use crate::base::BoxFuture;
-use crate::base::secret::Redactor;
-use crate::exec::Hook;
-use crate::plan::{RunScope, View};
-use crate::runbook::{Body, Runbook, Step};
-use crate::template::{Base, Scope as _, Value};
+use refloat_base::BoxFuture;
+use refloat_base::secret::Redactor;
+use refloat_exec::Hook;
+use refloat_plan::{RunScope, View};
+use refloat_runbook::{Body, Runbook, Step};
+use refloat_template::{Base, Scope as _, Value};
 
 /// The outputs as far as they are known before the setup has run.
 pub(super) fn foreseen(setup: &Runbook) -> Value {

@@ -5,19 +5,19 @@ use std::sync::Arc;
 
 use indexmap::IndexMap;
 
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::nearest::suggest;
-use crate::base::secret::SecretError;
-use crate::base::span::{SourceId, Sources};
-use crate::inventory::{HostName, Inventory, Name, Names, Selector};
-use crate::lab::Fault;
-use crate::lab::answers::Decisions;
-use crate::lab::names::{self, ENV};
-use crate::lab::times::Times;
-use crate::plan::{self, Given, Plan, RunScope};
-use crate::runbook::{self, Body, OnFailure, Runbook, SecretFrom, Templates, ValueType};
-use crate::template::Value;
-use crate::text::{Sp, Tree};
+use crate::Fault;
+use crate::answers::Decisions;
+use crate::names::{self, ENV};
+use crate::times::Times;
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::nearest::suggest;
+use refloat_base::secret::SecretError;
+use refloat_base::span::{SourceId, Sources};
+use refloat_inventory::{HostName, Inventory, Name, Names, Selector};
+use refloat_plan::{self as plan, Given, Plan, RunScope};
+use refloat_runbook::{self as runbook, Body, OnFailure, Runbook, SecretFrom, Templates, ValueType};
+use refloat_template::Value;
+use refloat_text::{Sp, Tree};
 
 use super::expect::Expect;
 use super::fault::When;

@@ -8,9 +8,9 @@ use super::fault_fields::{
     Data, FillDisk, Hosts, Kill, NewAddress, Process, Requests, RunFields, Service, SkewClock, Slow, Times, Wait,
 };
 use super::fields::Fields;
-use crate::inventory::Selector;
-use crate::text::Dur;
-use crate::text::schema::{self, forms};
+use refloat_inventory::Selector;
+use refloat_text::Dur;
+use refloat_text::schema::{self, forms};
 
 /// The schema of a drill.
 pub fn schema() -> Value {

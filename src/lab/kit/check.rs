@@ -5,13 +5,13 @@ use std::path::{Component, Path};
 use super::fields::{File, Service};
 use super::model::{Command, Kit};
 use super::texts::Texts;
-use crate::base::diag::Diagnostics;
-use crate::base::nearest::suggest;
-use crate::base::span::Sources;
-use crate::lab::names::Names;
-use crate::lab::spec::{Isolation, Spec};
-use crate::template::{AnyText, Data, Expr, Value};
-use crate::text::{self, Sp};
+use crate::names::Names;
+use crate::spec::{Isolation, Spec};
+use refloat_base::diag::Diagnostics;
+use refloat_base::nearest::suggest;
+use refloat_base::span::Sources;
+use refloat_template::{AnyText, Data, Expr, Value};
+use refloat_text::{self as text, Sp};
 
 /// Paths that a host takes from this machine, or recreates at each boot.
 const NOT_ON_DISK: [&str; 12] =

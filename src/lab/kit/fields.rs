@@ -4,9 +4,9 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::lab::class::Class;
-use crate::template::{Expr, Shell, Text};
-use crate::text::{self, Dur, FileMode, Sp, Tree};
+use crate::class::Class;
+use refloat_template::{Expr, Shell, Text};
+use refloat_text::{self as text, Dur, FileMode, Sp, Tree};
 
 /// The schema of a kit.
 pub fn schema() -> serde_json::Value {
@@ -213,7 +213,7 @@ pub(super) struct Service {
 /// The data of a service.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[schemars(rename = "kit-data", deny_unknown_fields)]
-pub(in crate::lab) struct Data {
+pub(crate) struct Data {
     /// Its folder.
     pub path: String,
     /// The service that writes there.

@@ -7,12 +7,12 @@ use std::path::Path;
 use super::fields::File;
 use super::services;
 use super::texts::Texts;
-use crate::lab::error::LabError;
-use crate::lab::files;
-use crate::lab::spec::{HostSpec, Isolation};
+use crate::error::LabError;
+use crate::files;
+use crate::spec::{HostSpec, Isolation};
 
 /// Adds to each `seed.NAME` in a lab's folder, and writes `owners.NAME`.
-pub(in crate::lab) fn install(dir: &Path, texts: &Texts<'_>) -> Result<(), LabError> {
+pub(crate) fn install(dir: &Path, texts: &Texts<'_>) -> Result<(), LabError> {
     let kit = texts.kit();
     for host in &texts.spec.hosts {
         let seed = dir.join(format!("seed.{}", host.name));

@@ -9,14 +9,14 @@ use indexmap::IndexMap;
 use super::check::check;
 use super::fields::Fields;
 use super::model::Kit;
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::digest::Digest;
-use crate::base::nearest::suggest;
-use crate::base::span::{SourceId, Sources, Span};
-use crate::controller::trust::{self, Untrusted};
-use crate::project;
-use crate::template::Text;
-use crate::text::{self, Node, Sp, Tree, built_in};
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::digest::Digest;
+use refloat_base::nearest::suggest;
+use refloat_base::span::{SourceId, Sources, Span};
+use refloat_controller::trust::{self, Untrusted};
+use refloat_project as project;
+use refloat_template::Text;
+use refloat_text::{self as text, Node, Sp, Tree, built_in};
 
 impl Kit {
     /// The kit that the file `from` names, by name or by path. `None` if it has errors.
@@ -40,7 +40,7 @@ impl Kit {
     }
 
     /// Refuses a kit that others could have written, unless it is a copy of a built-in one.
-    pub(in crate::lab) fn check_owners(&self) -> Result<(), Untrusted> {
+    pub(crate) fn check_owners(&self) -> Result<(), Untrusted> {
         trust::check(&self.files, "a kit runs commands on this machine, so labs refuse it").or_else(|error| {
             let built_in =
                 Self::load(&project::built_in_kit(self.name()), &mut Sources::default(), &Diagnostics::new());

@@ -6,10 +6,10 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use super::fields::{Data, Fields, Output, Step};
-use crate::base::span::Span;
-use crate::lab::class::Class;
-use crate::template::Text;
-use crate::text::Sp;
+use crate::class::Class;
+use refloat_base::span::Span;
+use refloat_template::Text;
+use refloat_text::Sp;
 
 /// The software that the hosts of a lab run besides sshd. The default is empty.
 #[derive(Clone, Debug, Default)]
@@ -66,27 +66,27 @@ impl Kit {
     }
 
     /// The names of its values, and whether each is a secret.
-    pub(in crate::lab) fn values(&self) -> impl Iterator<Item = (&str, bool)> {
+    pub(crate) fn values(&self) -> impl Iterator<Item = (&str, bool)> {
         self.commands().filter_map(|command| Some((command.name.as_str(), command.output()? == Output::Secret)))
     }
 
     /// The names of its variables of the environment.
-    pub(in crate::lab) fn variables(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn variables(&self) -> impl Iterator<Item = &str> {
         self.fields.env.keys().map(|name| name.as_str())
     }
 
     /// Its users with their IDs, for hosts that have real users.
-    pub(in crate::lab) fn users(&self) -> impl Iterator<Item = (&str, u32)> {
+    pub(crate) fn users(&self) -> impl Iterator<Item = (&str, u32)> {
         // 102 belongs to the message bus
         self.fields.users.iter().map(|name| name.as_str()).zip([101].into_iter().chain(103..))
     }
 
-    pub(in crate::lab) fn data(&self) -> Option<&Data> {
+    pub(crate) fn data(&self) -> Option<&Data> {
         self.fields.data.as_ref()
     }
 
     /// The list for the script that moves a host: a path, a tab, and the start of a line.
-    pub(in crate::lab) fn moves(&self) -> String {
+    pub(crate) fn moves(&self) -> String {
         let mut list = String::new();
         for (path, starts) in &self.fields.new_address {
             for start in starts {
@@ -97,7 +97,7 @@ impl Kit {
     }
 
     /// The names and groups of the hosts of `refloat lab up N`.
-    pub(in crate::lab) fn hosts(&self, n: u16) -> Vec<(String, String)> {
+    pub(crate) fn hosts(&self, n: u16) -> Vec<(String, String)> {
         let own = [(self.name().replace('-', "_"), None)].into_iter().filter(|_| self.fields.groups.is_empty());
         let groups = self.fields.groups.iter().map(|(name, group)| (name.value.clone(), group.clone())).chain(own);
         let mut hosts = Vec::new();
@@ -110,13 +110,13 @@ impl Kit {
     }
 
     /// The groups that must have hosts.
-    pub(in crate::lab) fn required_groups(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn required_groups(&self) -> impl Iterator<Item = &str> {
         let groups = self.fields.groups.iter();
         groups.filter(|(_, group)| group.as_ref().is_some_and(|group| group.required)).map(|(name, _)| name.as_str())
     }
 
     /// The groups that its files, services and commands name.
-    pub(in crate::lab) fn named_groups(&self) -> impl Iterator<Item = &Sp<String>> {
+    pub(crate) fn named_groups(&self) -> impl Iterator<Item = &Sp<String>> {
         let files = self.fields.files.values().map(|file| &file.hosts);
         let services = self.fields.services.values().map(|service| &service.hosts);
         files.chain(services).chain(self.commands().map(|command| &command.step.hosts)).flatten()
@@ -128,12 +128,12 @@ impl Kit {
     }
 
     /// Whether its hosts run containers.
-    pub(in crate::lab) fn has_containers(&self) -> bool {
+    pub(crate) fn has_containers(&self) -> bool {
         self.fields.containers
     }
 
     /// The only service manager that it supports.
-    pub(in crate::lab) fn manager(&self) -> Option<Class> {
+    pub(crate) fn manager(&self) -> Option<Class> {
         self.fields.manager
     }
 

@@ -11,11 +11,11 @@ use std::path::{Path, PathBuf};
 
 use super::fields::{Fetch, Program};
 use super::model::Kit;
-use crate::base::process;
-use crate::controller;
-use crate::lab::error::{LabError, Missing};
-use crate::lab::files::{self, at};
-use crate::lab::needs::with_sbin;
+use crate::error::{LabError, Missing};
+use crate::files::{self, at};
+use crate::needs::with_sbin;
+use refloat_base::process;
+use refloat_controller as controller;
 
 /// The folder of a lab in which commands on this machine find the kit's programs.
 pub(super) const TOOLS: &str = "tools";
@@ -137,7 +137,7 @@ fn unpackaged(name: &str, program: &Program, why: Option<String>) -> Missing {
 }
 
 /// Puts the programs of a kit into the lab's folder: `bin` is for the hosts, [`TOOLS`] for this machine.
-pub(in crate::lab) fn provide(dir: &Path, kit: &Kit, programs: &[(String, PathBuf)]) -> Result<(), LabError> {
+pub(crate) fn provide(dir: &Path, kit: &Kit, programs: &[(String, PathBuf)]) -> Result<(), LabError> {
     let mut mounts = String::new();
     for (name, file) in programs {
         let (on_hosts, target) = (dir.join("bin").join(name), file.to_string_lossy());

@@ -5,10 +5,10 @@ use std::path::Path;
 
 use super::fields::Service;
 use super::texts::Texts;
-use crate::lab::class::Class;
-use crate::lab::error::LabError;
-use crate::lab::files::{link, write};
-use crate::lab::spec::{HostSpec, Isolation};
+use crate::class::Class;
+use crate::error::LabError;
+use crate::files::{link, write};
+use crate::spec::{HostSpec, Isolation};
 
 pub(super) fn install(
     seed: &Path,
@@ -85,7 +85,7 @@ fn is_plain(word: &str) -> bool {
 }
 
 /// Writes the folder of a runit service, or with `SERVICE/log` that of its logger.
-pub(in crate::lab) fn runit_service(seed: &Path, name: &str, run: &str) -> Result<(), LabError> {
+pub(crate) fn runit_service(seed: &Path, name: &str, run: &str) -> Result<(), LabError> {
     let folder = seed.join("etc/sv").join(name);
     write(&folder.join("run"), 0o755, run)?;
     // in /run, which is empty after a power-off
@@ -94,7 +94,7 @@ pub(in crate::lab) fn runit_service(seed: &Path, name: &str, run: &str) -> Resul
 }
 
 /// Writes a unit with this section `Service`.
-pub(in crate::lab) fn systemd_unit(seed: &Path, name: &str, enabled: bool, service: &str) -> Result<(), LabError> {
+pub(crate) fn systemd_unit(seed: &Path, name: &str, enabled: bool, service: &str) -> Result<(), LabError> {
     let units = seed.join("etc/systemd/system");
     let text = format!("[Unit]\nDescription={name}\n\n[Service]\n{service}\n[Install]\nWantedBy=multi-user.target\n");
     write(&units.join(format!("{name}.service")), 0o644, &text)?;

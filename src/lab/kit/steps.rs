@@ -11,22 +11,22 @@ use super::fields::{Format, Output};
 use super::model::Command;
 use super::programs::{Machine, TOOLS};
 use super::texts::Texts;
-use crate::base::process;
-use crate::base::secret::Redactor;
-use crate::lab::error::LabError;
-use crate::lab::needs::with_sbin;
-use crate::lab::spec::{HostSpec, Isolation, Spec};
-use crate::lab::stored::{self, Stored};
-use crate::lab::timed::Limit;
-use crate::lab::{Lab, files};
-use crate::template::{Value, without_newline};
+use crate::error::LabError;
+use crate::needs::with_sbin;
+use crate::spec::{HostSpec, Isolation, Spec};
+use crate::stored::{self, Stored};
+use crate::timed::Limit;
+use crate::{Lab, files};
+use refloat_base::process;
+use refloat_base::secret::Redactor;
+use refloat_template::{Value, without_newline};
 
 const TIMEOUT: Duration = Duration::from_mins(1);
 const FILE: &str = "values.json";
 
 /// The values and variables that a lab's kit has produced.
 #[derive(Default, Serialize, Deserialize)]
-pub(in crate::lab) struct Made {
+pub(crate) struct Made {
     /// A per-host value is a map by host.
     pub values: IndexMap<String, Stored>,
     /// Its variables of the environment.
@@ -34,13 +34,13 @@ pub(in crate::lab) struct Made {
 }
 
 impl Made {
-    pub(in crate::lab) fn read(dir: &Path) -> Result<Self, LabError> {
+    pub(crate) fn read(dir: &Path) -> Result<Self, LabError> {
         stored::read(&dir.join(FILE)).map(Option::unwrap_or_default)
     }
 }
 
 /// Starts a kit in a lab.
-pub(in crate::lab) struct Starter<'a> {
+pub(crate) struct Starter<'a> {
     pub texts: Texts<'a>,
     lab: &'a Lab,
     /// The search path of commands on this machine.
@@ -49,7 +49,7 @@ pub(in crate::lab) struct Starter<'a> {
 }
 
 impl<'a> Starter<'a> {
-    pub(in crate::lab) fn new(lab: &'a Lab, spec: &'a Spec, mode: Isolation, machine: &Machine) -> Self {
+    pub(crate) fn new(lab: &'a Lab, spec: &'a Spec, mode: Isolation, machine: &Machine) -> Self {
         let mut path = lab.dir().join(TOOLS).into_os_string();
         path.push(":");
         path.push(with_sbin(&machine.path));
@@ -57,12 +57,12 @@ impl<'a> Starter<'a> {
     }
 
     /// Runs `values`.
-    pub(in crate::lab) fn make_values(&mut self, progress: &mut dyn FnMut(&str)) -> Result<(), LabError> {
+    pub(crate) fn make_values(&mut self, progress: &mut dyn FnMut(&str)) -> Result<(), LabError> {
         self.texts.kit().commands().filter(|command| !command.on_hosts).try_for_each(|it| self.step(it, progress))
     }
 
     /// Runs `setup`, and stores the kit's values and variables.
-    pub(in crate::lab) fn set_up(mut self, progress: &mut dyn FnMut(&str)) -> Result<(), LabError> {
+    pub(crate) fn set_up(mut self, progress: &mut dyn FnMut(&str)) -> Result<(), LabError> {
         let kit = self.texts.kit();
         kit.commands().filter(|command| command.on_hosts).try_for_each(|command| self.step(command, progress))?;
         let env = kit.fields.env.iter().map(|(name, text)| Ok((name.value.clone(), self.texts.render(text, None)?)));

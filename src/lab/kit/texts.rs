@@ -3,15 +3,15 @@
 use indexmap::IndexMap;
 
 use super::model::Kit;
-use crate::lab::error::LabError;
-use crate::lab::names::Names;
-use crate::lab::spec::{HostSpec, Isolation, Spec};
-use crate::lab::stored::{Stored, exposed};
-use crate::template::{Data, EvalError, Expr, InContext, Text, Value};
-use crate::text::Sp;
+use crate::error::LabError;
+use crate::names::Names;
+use crate::spec::{HostSpec, Isolation, Spec};
+use crate::stored::{Stored, exposed};
+use refloat_template::{Data, EvalError, Expr, InContext, Text, Value};
+use refloat_text::Sp;
 
 /// The texts of a kit in one lab.
-pub(in crate::lab) struct Texts<'a> {
+pub(crate) struct Texts<'a> {
     pub(super) spec: &'a Spec,
     pub(super) mode: Isolation,
     names: Names,
@@ -96,12 +96,7 @@ impl<'a> Texts<'a> {
 impl Spec {
     /// The names that the texts of its kit read when all is set up, for a host or for none. A value that is not among
     /// `values` is unknown.
-    pub(in crate::lab) fn names(
-        &self,
-        mode: Isolation,
-        values: &IndexMap<String, Stored>,
-        host: Option<&str>,
-    ) -> Names {
+    pub(crate) fn names(&self, mode: Isolation, values: &IndexMap<String, Stored>, host: Option<&str>) -> Names {
         let mut texts = Texts::new(self, mode);
         for command in self.kit.commands().filter(|command| command.output().is_some()) {
             let value = values.get(command.name.as_str()).map_or_else(|| Value::unknown("the lab"), Stored::value);
@@ -111,7 +106,7 @@ impl Spec {
     }
 
     /// The vars that its kit gives to the inventory.
-    pub(in crate::lab) fn vars(&self, mode: Isolation) -> Result<IndexMap<String, serde_json::Value>, LabError> {
+    pub(crate) fn vars(&self, mode: Isolation) -> Result<IndexMap<String, serde_json::Value>, LabError> {
         let texts = Texts::new(self, mode);
         let names = texts.names(None);
         let var = |(name, tree): (&String, _)| {

@@ -6,9 +6,9 @@ use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use crate::base::clock::{Clock as _, SystemClock};
-use crate::lab::{Lab, LabError, files, power, scripts};
-use crate::text::Sp;
+use crate::{Lab, LabError, files, power, scripts};
+use refloat_base::clock::{Clock as _, SystemClock};
+use refloat_text::Sp;
 
 use super::fields::Commands;
 use super::record::{Attempt, Disk, Keys, Look, Request, Span};
@@ -264,7 +264,8 @@ mod tests {
 
     #[test]
     fn failed_listing_is_not_empty() {
-        let print = |script| files::run(crate::base::process::blocking("bash").args(["-c", &listing(script)])).unwrap();
+        let print =
+            |script| files::run(refloat_base::process::blocking("bash").args(["-c", &listing(script)])).unwrap();
         for script in ["echo 1; echo warning >&2", "echo 1; grep -q key /dev/null", "echo 1; exit 0 # no data"] {
             assert_eq!(print(script).trim(), "1", "{script}");
         }

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use crate::lab::{Fault, Isolation, LabError, Mishap, Missing, Stall};
-use crate::text::Sp;
+use crate::{Fault, Isolation, LabError, Mishap, Missing, Stall};
+use refloat_text::Sp;
 
 use super::file::{Random, Rule};
 use super::outage::{Hit, Kind};

@@ -4,8 +4,8 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::template::Text;
-use crate::text::{Dur, OneOrMany, Sp, Tree};
+use refloat_template::Text;
+use refloat_text::{Dur, OneOrMany, Sp, Tree};
 
 /// The simulated person's answers, by the id of the step that asks.
 pub(super) type Answers = IndexMap<String, OneOrMany<Text>>;
@@ -13,7 +13,7 @@ pub(super) type Answers = IndexMap<String, OneOrMany<Text>>;
 /// Settings from which `refloat drill --random` generates outages.
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "random", deny_unknown_fields)]
-pub(in crate::lab) struct Fields {
+pub(crate) struct Fields {
     /// Area of the runbooks, for `refloat diagnose`; all by default.
     pub(super) area: Option<String>,
     /// Labs to choose from, by name.
@@ -81,7 +81,7 @@ pub(super) enum Vital {
 #[schemars(rename = "random-lab", deny_unknown_fields)]
 pub(super) struct WorldFields {
     /// Hosts on this machine.
-    #[schemars(with = "crate::lab::drill::LabFields")]
+    #[schemars(with = "crate::drill::LabFields")]
     pub(super) lab: Tree,
     /// Its chance of being chosen, relative to the others; 1 by default.
     pub(super) weight: Option<u32>,

@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use indexmap::IndexMap;
 
-use crate::base::diag::Diagnostics;
-use crate::base::span::Sources;
-use crate::lab::Spec;
-use crate::template::Value;
-use crate::text::{self, Sp, Tree};
+use crate::Spec;
+use refloat_base::diag::Diagnostics;
+use refloat_base::span::Sources;
+use refloat_template::Value;
+use refloat_text::{self as text, Sp, Tree};
 
 use super::fields::{Commands, Fields, Restore, RuleFields, Vital};
 use super::outage::{Hit, Kind, Outage, When, roles};
@@ -113,7 +113,7 @@ fn unknown<S: AsRef<str>>(what: &'static str, name: &str, known: impl Iterator<I
 
 impl Random {
     /// Checks the fields, and reports all findings. `spec` reads a lab.
-    pub(in crate::lab) fn new(fields: Fields, spec: &dyn Fn(&Tree) -> Option<Spec>, diags: &Diagnostics) -> Self {
+    pub(crate) fn new(fields: Fields, spec: &dyn Fn(&Tree) -> Option<Spec>, diags: &Diagnostics) -> Self {
         let all: Vec<&str> = fields.labs.keys().map(|name| name.as_str()).collect();
         let rule = |(name, rule): (Sp<String>, Option<RuleFields>)| {
             Rule::new(&name, rule.unwrap_or_default(), &all, diags).map(|rule| (name.value, rule))
@@ -182,7 +182,7 @@ impl Random {
     }
 
     /// Reports the mistakes of its commands and answers, in each lab.
-    pub(in crate::lab) fn check_texts(&self, sources: &Sources, diags: &Diagnostics) {
+    pub(crate) fn check_texts(&self, sources: &Sources, diags: &Diagnostics) {
         for (lab, world) in &self.labs {
             let of_faults = self.faults_of(lab).flat_map(|(_, rule)| rule.command.iter().chain(&rule.repair));
             Texts::foreseen(world).check(self.commands.all().chain(of_faults), sources, diags);
@@ -259,7 +259,7 @@ impl Random {
             data: "/data".to_owned(),
             port: None,
         };
-        let put = || text::Sp::new("put {{host.name}}".to_owned(), crate::base::span::Span::NOWHERE);
+        let put = || text::Sp::new("put {{host.name}}".to_owned(), refloat_base::span::Span::NOWHERE);
         let rule = |kind: Kind| {
             let (labs, loses_writes, path, port, command, repair) = Default::default();
             let causes = vec![kind.name().to_owned()];
@@ -300,7 +300,7 @@ impl Random {
         let (mut sources, diags) = (Sources::default(), Diagnostics::new());
         let head = "drill: a\nrunbook: b\nlab: { kit: bare, hosts: { a: } }\nfaults: []\n";
         let source = sources.add("drill", format!("{head}random: {random}"));
-        let drill = crate::lab::drill::Drill::parse(source, text::built_in::ROOT.as_ref(), &mut sources, &diags);
+        let drill = crate::drill::Drill::parse(source, text::built_in::ROOT.as_ref(), &mut sources, &diags);
         let findings: Vec<String> = diags.into_sorted().into_iter().map(|finding| finding.message).collect();
         (drill.and_then(|drill| drill.random).unwrap_or_else(|| panic!("{findings:?}")), findings)
     }

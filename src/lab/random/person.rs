@@ -9,9 +9,9 @@ use std::time::Duration;
 
 use indexmap::IndexMap;
 
-use crate::base::exit::Exit;
-use crate::lab::kit::Made;
-use crate::lab::{Fault, Lab, Machine, files, job_labs};
+use crate::kit::Made;
+use crate::{Fault, Lab, Machine, files, job_labs};
+use refloat_base::exit::Exit;
 
 use super::addresses::Addresses;
 use super::client::{Client, at_once};

@@ -12,13 +12,13 @@ use rustix::fs::{Mode, OFlags};
 use rustix::process::{Pid, Signal, kill_process};
 use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
 
-use crate::base::clock::{Clock as _, SystemClock};
-use crate::base::exit::Exit;
-use crate::base::process;
-use crate::base::words::last_segment;
-use crate::event::{Answer, Event, EventKind, Note, QuestionKind, StepOutcome};
-use crate::exec::Expects;
-use crate::lab::{Lab, LabError};
+use crate::{Lab, LabError};
+use refloat_base::clock::{Clock as _, SystemClock};
+use refloat_base::exit::Exit;
+use refloat_base::process;
+use refloat_base::words::last_segment;
+use refloat_event::{Answer, Event, EventKind, Note, QuestionKind, StepOutcome};
+use refloat_exec::Expects;
 
 use super::record::Ended;
 
@@ -48,7 +48,7 @@ pub(super) enum Halt {
     #[error("cannot run refloat")]
     Io(#[from] io::Error),
     #[error("cannot read the journal")]
-    Journal(#[from] crate::journal::JournalError),
+    Journal(#[from] refloat_journal::JournalError),
     #[error("refloat did not end within {} s; see {}", LIMIT.as_secs(), .0)]
     Late(String),
     #[error("refloat printed no diagnosis: {0}")]

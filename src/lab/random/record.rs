@@ -8,8 +8,8 @@ use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use crate::base::exit::Exit;
-use crate::base::words::names;
+use refloat_base::exit::Exit;
+use refloat_base::words::names;
 
 use super::file::Random;
 use super::outage::{Hit, InForce};

@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use indexmap::IndexMap;
 
-use crate::base::clock::{Clock as _, SystemClock};
-use crate::lab::{Fault, Lab, LabError};
+use crate::{Fault, Lab, LabError};
+use refloat_base::clock::{Clock as _, SystemClock};
 
 use super::client::{Client, at_once};
 use super::effects::{Effects, Groups};

@@ -6,9 +6,9 @@ use std::path::Path;
 use indexmap::IndexMap;
 use secrecy::ExposeSecret as _;
 
-use crate::event::{Event, EventKind, Phase, StepOutcome};
-use crate::journal::{Journal, JournalError, Location};
-use crate::lab::stored::Stored;
+use crate::stored::Stored;
+use refloat_event::{Event, EventKind, Phase, StepOutcome};
+use refloat_journal::{Journal, JournalError, Location};
 
 use super::program::Halt;
 use super::record::Entry;

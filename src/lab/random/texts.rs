@@ -5,14 +5,14 @@ use std::sync::LazyLock;
 use indexmap::IndexMap;
 use regex::Regex;
 
-use crate::base::diag::Diagnostics;
-use crate::base::secret::Redactor;
-use crate::base::span::Sources;
-use crate::lab::names::Names;
-use crate::lab::stored::{self, Stored};
-use crate::lab::{Endpoint, Isolation, LabError};
-use crate::template::{Shell, Text, Value};
-use crate::text::Sp;
+use crate::names::Names;
+use crate::stored::{self, Stored};
+use crate::{Endpoint, Isolation, LabError};
+use refloat_base::diag::Diagnostics;
+use refloat_base::secret::Redactor;
+use refloat_base::span::Sources;
+use refloat_template::{Shell, Text, Value};
+use refloat_text::Sp;
 
 use super::world::World;
 
@@ -122,7 +122,7 @@ fn template(written: &Sp<String>) -> Option<Text<Shell>> {
 
 #[cfg(test)]
 mod tests {
-    use crate::base::span::Span;
+    use refloat_base::span::Span;
 
     use super::super::file::Random;
     use super::*;

@@ -2,8 +2,8 @@
 
 use serde_json::json;
 
-use crate::lab::Fault;
-use crate::text::Sp;
+use crate::Fault;
+use refloat_text::Sp;
 
 use super::effects::Effects;
 use super::file::Random;
@@ -63,9 +63,9 @@ pub fn variant(random: &Random, outage: &Outage, record: &Record) -> String {
 
 #[cfg(test)]
 mod tests {
-    use crate::base::diag::Diagnostics;
-    use crate::base::span::Sources;
-    use crate::lab::drill::Drill;
+    use crate::drill::Drill;
+    use refloat_base::diag::Diagnostics;
+    use refloat_base::span::Sources;
 
     use super::super::record::{Diagnosis, Ended, Look, Recommendation, Span, Timed};
     use super::*;
@@ -87,7 +87,7 @@ mod tests {
         let head = "drill: a\nrunbook: b\nlab: { kit: bare, hosts: { a: } }\nfaults: []\nvariants:\n";
         let (mut sources, diags) = (Sources::default(), Diagnostics::new());
         let source = sources.add("drill", format!("{head}{}", variant(&random, &outage, &record)));
-        let drill = Drill::parse(source, crate::text::built_in::ROOT.as_ref(), &mut sources, &diags);
+        let drill = Drill::parse(source, refloat_text::built_in::ROOT.as_ref(), &mut sources, &diags);
         assert!(!diags.has_errors(), "{:?}", diags.sorted());
         let case = drill.unwrap().cases.remove(1);
         let kinds: Vec<&str> = case

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use indexmap::IndexMap;
 
-use crate::lab::{Fault, Spec};
+use crate::{Fault, Spec};
 
 use super::fields::Answers;
 

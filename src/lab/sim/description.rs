@@ -7,8 +7,8 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::lab::times::Times;
-use crate::text::{Dur, OneOrMany, Sp, Tree};
+use crate::times::Times;
+use refloat_text::{Dur, OneOrMany, Sp, Tree};
 
 /// The state of a simulated host, or changes to it.
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
@@ -18,7 +18,7 @@ pub struct HostDescription {
     pub(super) unreachable: Option<bool>,
     /// Files by path: the content, `{ json: … }`, or a map with `content`, `owner`, `group`, `mode`, `kind`, `target`.
     #[serde(default)]
-    #[schemars(with = "IndexMap<String, crate::action::simulated::ItemForm>")]
+    #[schemars(with = "IndexMap<String, refloat_action::simulated::ItemForm>")]
     pub(super) files: IndexMap<String, Tree>,
     /// Services: `running`, `stopped` (but enabled), `disabled` or `masked`.
     #[serde(default)]
@@ -112,7 +112,7 @@ pub struct CommandResult {
     pub(super) stderr: String,
     /// Files that it writes; null removes one.
     #[serde(default)]
-    #[schemars(with = "IndexMap<String, crate::action::simulated::ItemForm>")]
+    #[schemars(with = "IndexMap<String, refloat_action::simulated::ItemForm>")]
     pub(super) files: IndexMap<String, Tree>,
 }
 

@@ -6,8 +6,8 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep_until};
 
 use super::Hosts;
-use crate::base::BoxFuture;
-use crate::transport::{Answer, Bulk, LinkError, LogSource};
+use refloat_base::BoxFuture;
+use refloat_transport::{Answer, Bulk, LinkError, LogSource};
 
 /// The longest time between two reports that the log is readable.
 const TICK: Duration = Duration::from_millis(500);

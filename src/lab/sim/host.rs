@@ -8,15 +8,15 @@ use indexmap::IndexMap;
 use tokio::time::Instant;
 
 use super::description::{CommandResult, HostDescription, HttpResponse, PortState, ServiceState};
-use crate::action::registry;
-use crate::action::simulated::{Call, Item, Machine, Service};
-use crate::base::diag::Diagnostics;
-use crate::base::ids::UnitKey;
-use crate::http::Target;
-use crate::lab::times::Times;
-use crate::template::Value;
-use crate::text::{OneOrMany, Sp, Tree};
-use crate::transport::{Answer, Done, LogSource};
+use crate::times::Times;
+use refloat_action::registry;
+use refloat_action::simulated::{Call, Item, Machine, Service};
+use refloat_base::diag::Diagnostics;
+use refloat_base::ids::UnitKey;
+use refloat_http::Target;
+use refloat_template::Value;
+use refloat_text::{OneOrMany, Sp, Tree};
+use refloat_transport::{Answer, Done, LogSource};
 
 /// The port of SSH.
 const SSH: u16 = 22;

@@ -12,15 +12,15 @@ use super::description::PortState;
 use super::follow::{Followed, Following, Whole};
 use super::host::Host;
 use super::web::Served;
-use crate::action::simulated::{Call, bad, good};
-use crate::action::{REQUEST_SENT, typed};
-use crate::base::BoxFuture;
-use crate::base::clock::Clock as _;
-use crate::base::ids::UnitKey;
-use crate::base::permit::Permit;
-use crate::event::Phase;
-use crate::transport::log::LogPosition;
-use crate::transport::{
+use refloat_action::simulated::{Call, bad, good};
+use refloat_action::{REQUEST_SENT, typed};
+use refloat_base::BoxFuture;
+use refloat_base::clock::Clock as _;
+use refloat_base::ids::UnitKey;
+use refloat_base::permit::Permit;
+use refloat_event::Phase;
+use refloat_transport::log::LogPosition;
+use refloat_transport::{
     Answer, Bulk, Claims, Command, Cursor, Dialed, Done, Facts, HostReader, Link, LinkError, Locked, LogSource, Record,
     Started, Ticket, Work,
 };

@@ -20,17 +20,17 @@ use std::time::Duration;
 use indexmap::IndexMap;
 use tokio::time::Instant;
 
-use crate::action::simulated::Item;
-use crate::base::BoxFuture;
-use crate::base::clock::{Clock, Timestamp};
-use crate::base::diag::Diagnostics;
-use crate::base::ids::UnitKey;
-use crate::event::{Phase, Stage, StepOutcome, StepState, Unit};
-use crate::exec::Hook;
-use crate::inventory::{HostName, Inventory};
-use crate::journal::RunLog;
-use crate::lab::times::Times;
-use crate::transport::{HostAddr, Link, LinkError, Transport};
+use crate::times::Times;
+use refloat_action::simulated::Item;
+use refloat_base::BoxFuture;
+use refloat_base::clock::{Clock, Timestamp};
+use refloat_base::diag::Diagnostics;
+use refloat_base::ids::UnitKey;
+use refloat_event::{Phase, Stage, StepOutcome, StepState, Unit};
+use refloat_exec::Hook;
+use refloat_inventory::{HostName, Inventory};
+use refloat_journal::RunLog;
+use refloat_transport::{HostAddr, Link, LinkError, Transport};
 
 pub use description::HostDescription;
 pub use host::fits;
@@ -203,7 +203,7 @@ pub fn check(things: &HostDescription, diags: &Diagnostics) {
         let _ = Item::decode(tree, diags);
     }
     for (name, tree) in things.facts.iter().filter_map(|(name, tree)| Some((name, tree.as_ref()?))) {
-        crate::action::probe::fact::check_described(name, tree, diags);
+        refloat_action::probe::fact::check_described(name, tree, diags);
     }
     things.after.values().flat_map(Times::values).for_each(|more| check(more, diags));
 }

@@ -7,7 +7,7 @@ use std::task::{Context, Poll, Waker};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use super::description::HttpResponse;
-use crate::template::Value;
+use refloat_template::Value;
 
 /// Returns the response for a path.
 type Answers = Box<dyn Fn(&str) -> Option<HttpResponse> + Send>;

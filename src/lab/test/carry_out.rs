@@ -8,13 +8,13 @@ use tokio::task::JoinHandle;
 
 use super::person::Person;
 use super::prepare::Ready;
-use crate::base::clock::Clock;
-use crate::base::secret::Redactor;
-use crate::event::{Closed, Mode, RunState};
-use crate::exec::{Broken, Cancel, Dry, Engine, EngineError, NewRun, Wiring};
-use crate::journal::{Journal, RunLog};
-use crate::lab::drill::Seen;
-use crate::lab::sim::{Hosts, Simulated};
+use crate::drill::Seen;
+use crate::sim::{Hosts, Simulated};
+use refloat_base::clock::Clock;
+use refloat_base::secret::Redactor;
+use refloat_event::{Closed, Mode, RunState};
+use refloat_exec::{Broken, Cancel, Dry, Engine, EngineError, NewRun, Wiring};
+use refloat_journal::{Journal, RunLog};
 
 /// The result of a case.
 #[derive(Debug)]

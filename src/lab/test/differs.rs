@@ -2,7 +2,7 @@
 
 use indexmap::IndexMap;
 
-use crate::event::{Phase, RunState, Stage};
+use refloat_event::{Phase, RunState, Stage};
 
 /// The outcomes of a run by step.
 type Way = IndexMap<(String, &'static str), String>;
@@ -12,7 +12,7 @@ fn way(state: &RunState) -> Way {
         Stage::Closed { outcome, .. } => outcome.name().to_owned(),
         Stage::Open | Stage::Interrupted => "not ended".to_owned(),
     };
-    let step = |step: &crate::event::StepState| {
+    let step = |step: &refloat_event::StepState| {
         let phase = if step.phase == Phase::Undo { " (undone)" } else { "" };
         ((step.step.clone(), phase), ended(&step.stage))
     };

@@ -4,14 +4,14 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::base::diag::Diagnostics;
-use crate::base::ids::RunId;
-use crate::base::span::{SourceId, Sources};
-use crate::event;
-use crate::inventory::SimpleHost;
-use crate::lab::answers::Decisions;
-use crate::lab::times::Times;
-use crate::text::{self, Node, Sp, Tree};
+use crate::answers::Decisions;
+use crate::times::Times;
+use refloat_base::diag::Diagnostics;
+use refloat_base::ids::RunId;
+use refloat_base::span::{SourceId, Sources};
+use refloat_event as event;
+use refloat_inventory::SimpleHost;
+use refloat_text::{self as text, Node, Sp, Tree};
 
 /// A test: a runbook on simulated hosts.
 #[derive(Deserialize, JsonSchema)]
@@ -32,7 +32,7 @@ pub(super) struct Fields {
     #[serde(default)]
     approvals: IndexMap<Sp<String>, Decisions>,
     /// State of the simulated hosts, and how it changes after a step.
-    #[schemars(with = "Option<IndexMap<String, crate::lab::sim::HostDescription>>")]
+    #[schemars(with = "Option<IndexMap<String, crate::sim::HostDescription>>")]
     world: Option<Tree>,
     /// Cases to run.
     cases: Vec<CaseFields>,
@@ -60,10 +60,10 @@ struct CaseFields {
     #[serde(default)]
     approvals: IndexMap<Sp<String>, Option<Decisions>>,
     /// Changes to the state of the hosts.
-    #[schemars(with = "Option<IndexMap<String, crate::lab::sim::HostDescription>>")]
+    #[schemars(with = "Option<IndexMap<String, crate::sim::HostDescription>>")]
     world: Option<Tree>,
     /// Expected result of the run.
-    #[schemars(with = "Option<crate::lab::drill::ExpectForm>")]
+    #[schemars(with = "Option<crate::drill::ExpectForm>")]
     expect: Option<Tree>,
 }
 

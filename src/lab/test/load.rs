@@ -5,10 +5,10 @@ use std::path::{Path, PathBuf};
 
 use super::prepare::{check, prepare};
 use super::{Case, Ready, Test};
-use crate::base::diag::Diagnostics;
-use crate::base::span::{SourceId, Sources};
-use crate::project::{self, FileKind};
-use crate::runbook::{Runbook, Templates};
+use refloat_base::diag::Diagnostics;
+use refloat_base::span::{SourceId, Sources};
+use refloat_project::{self as project, FileKind};
+use refloat_runbook::{Runbook, Templates};
 
 /// A test, and the source of its runbook.
 pub struct LoadedTest {

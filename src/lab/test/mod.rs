@@ -24,5 +24,5 @@ pub use update::updated;
 
 /// The schema of a test.
 pub fn schema() -> serde_json::Value {
-    crate::text::schema::whole(crate::text::schema::fields::<file::Fields>)
+    refloat_text::schema::whole(refloat_text::schema::fields::<file::Fields>)
 }

@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use crate::base::BoxFuture;
-use crate::exec::{Calls, Expects, Operator, Question, Reply};
-use crate::lab::answers::Answers;
-use crate::lab::sim::Hosts;
-use crate::runbook::Approvers;
+use crate::answers::Answers;
+use crate::sim::Hosts;
+use refloat_base::BoxFuture;
+use refloat_exec::{Calls, Expects, Operator, Question, Reply};
+use refloat_runbook::Approvers;
 
 pub(super) struct Person {
     pub(super) answers: Answers,

@@ -5,17 +5,17 @@ use std::sync::Arc;
 use indexmap::IndexMap;
 
 use super::file::{Case, Test, TestMode, of_run};
-use crate::base::diag::Diagnostics;
-use crate::base::ids::RunId;
-use crate::base::secret::SecretError;
-use crate::base::span::Sources;
-use crate::inventory::{HostName, Inventory, Selector};
-use crate::lab::answers::Answers;
-use crate::lab::drill::{self, Expect, FileKind};
-use crate::lab::sim::{self, HostDescription};
-use crate::plan::{self, Given, Plan};
-use crate::runbook::{self, Runbook, SecretFrom, Templates};
-use crate::text::{self, Node, Sp, Tree};
+use crate::answers::Answers;
+use crate::drill::{self, Expect, FileKind};
+use crate::sim::{self, HostDescription};
+use refloat_base::diag::Diagnostics;
+use refloat_base::ids::RunId;
+use refloat_base::secret::SecretError;
+use refloat_base::span::Sources;
+use refloat_inventory::{HostName, Inventory, Selector};
+use refloat_plan::{self as plan, Given, Plan};
+use refloat_runbook::{self as runbook, Runbook, SecretFrom, Templates};
+use refloat_text::{self as text, Node, Sp, Tree};
 
 /// A case that is ready to run.
 #[derive(Debug)]

@@ -13,17 +13,17 @@ use indexmap::IndexMap;
 use serde_json::{Map, Value, json};
 
 use super::world::World;
-use crate::action::REQUEST_SENT;
-use crate::base::secret::Redactor;
-use crate::event::{
+use crate::drill::Wanted;
+use refloat_action::REQUEST_SENT;
+use refloat_base::secret::Redactor;
+use refloat_event::{
     Event, EventKind, Mode, Outcome, Phase, QuestionKey, QuestionKind, Resumed, RunState, Stage, StepOutcome, Unit,
     UnitState,
 };
-use crate::exec::Expects;
-use crate::lab::drill::Wanted;
-use crate::plan::Plan;
-use crate::template;
-use crate::text::yaml;
+use refloat_exec::Expects;
+use refloat_plan::Plan;
+use refloat_template as template;
+use refloat_text::yaml;
 
 /// A run from the journal.
 pub struct Recorded<'a> {
@@ -72,7 +72,7 @@ impl Recorded<'_> {
     }
 
     fn inventory(&self) -> Value {
-        let host = |host: &crate::inventory::Host| {
+        let host = |host: &refloat_inventory::Host| {
             let vars = host.vars.iter().filter_map(|(name, var)| {
                 Some((name.to_owned(), template::Value::as_written(&*var.value.ok()?).to_json()))
             });

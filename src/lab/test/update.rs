@@ -1,9 +1,9 @@
 //! `refloat test --update`: updates `expect` to the actual result. It changes only keys that the author wrote, and
 //! never `files` and `commands`.
 
-use crate::event::{Forecast, Phase, RunState, Stage, StepOutcome};
-use crate::lab::drill::Wanted;
-use crate::text::{Node, Tree, yaml};
+use crate::drill::Wanted;
+use refloat_event::{Forecast, Phase, RunState, Stage, StepOutcome};
+use refloat_text::{Node, Tree, yaml};
 
 use super::CaseResult;
 

@@ -6,8 +6,8 @@ use std::time::Duration;
 use indexmap::IndexMap;
 use serde_json::{Map, Value, json};
 
-use crate::event::{Phase, UnitState};
-use crate::plan::Plan;
+use refloat_event::{Phase, UnitState};
+use refloat_plan::Plan;
 
 /// From this size in bytes on, a JSON response is shortened.
 const LONG: usize = 1024;
@@ -285,7 +285,7 @@ impl Seen {
 /// The key of a command in `commands`.
 fn command(told: &Value) -> String {
     let words = told["argv"].as_array().into_iter().flatten().filter_map(Value::as_str);
-    crate::action::typed(told["script"].as_str().unwrap_or_default(), words)
+    refloat_action::typed(told["script"].as_str().unwrap_or_default(), words)
 }
 
 /// The response of a program, without default values.

@@ -1,14 +1,14 @@
 //! Describes the steps of a runbook in sentences.
 
-use crate::action::guard::Guard;
-use crate::action::{Description, seconds, written};
-use crate::inventory::Selector;
-use crate::runbook::{
+use refloat_action::guard::Guard;
+use refloat_action::{Description, seconds, written};
+use refloat_inventory::Selector;
+use refloat_runbook::{
     Body, Judge, OnFailure, Pattern, Pick, Ranking, Reach, Repeat, Setting, Step, Sudo, Undo, UndoEntry, Use, Wait,
     Wants, Watch, as_typed,
 };
-use crate::template::{Expr, Value};
-use crate::view::{Line, StepView};
+use refloat_template::{Expr, Value};
+use refloat_view::{Line, StepView};
 
 use super::super::blast_radius::can_be_undone;
 use super::super::target_resolver::TargetResolver;
@@ -50,7 +50,7 @@ pub(super) fn describe<'a>(
 }
 
 /// A view with only the names of a step, numbered as the `n`th child of `outer`.
-pub(in crate::plan) fn named(step: &Step, outer: &str, n: usize) -> StepView {
+pub(crate) fn named(step: &Step, outer: &str, n: usize) -> StepView {
     StepView {
         number: if outer.is_empty() { n.to_string() } else { format!("{outer}.{n}") },
         step: step.path.clone(),
@@ -104,7 +104,7 @@ fn lines(step: &Step, group: Option<&Step>, targets: &dyn TargetResolver<'_>) ->
     }
     guards("Must hold afterwards:", &step.verify, &mut lines);
     if let Some(Repeat { until, at_most, delay }) = &step.flow.repeat {
-        let rounds = crate::base::words::count(*at_most as usize, "round");
+        let rounds = refloat_base::words::count(*at_most as usize, "round");
         guards(&format!("Runs in at most {rounds}, {} apart, until this holds:", seconds(*delay)), until, &mut lines);
     }
     let count = step.hosts.as_ref().and_then(|hosts| targets.hosts(hosts)).map_or(0, |hosts| hosts.len());
@@ -123,7 +123,7 @@ fn lines(step: &Step, group: Option<&Step>, targets: &dyn TargetResolver<'_>) ->
 }
 
 /// Describes a duration or count that comes from params, with its value.
-pub(in crate::plan) fn set_by_params(setting: &Setting) -> String {
+pub(crate) fn set_by_params(setting: &Setting) -> String {
     let Setting { key, text, value, is_known, .. } = setting;
     let value = match value {
         Value::Null => "not set".to_owned(),
@@ -247,7 +247,7 @@ fn watched(watch: &Watch, targets: &dyn TargetResolver<'_>, lines: &mut Vec<Line
 
 /// Describes a step's flow: `run_on`, batches, concurrency, tolerated failures and retries. `hosts` is the number of
 /// hosts, or 0 if not known yet.
-pub(in crate::plan) fn how(step: &Step, hosts: usize, whom: &dyn Fn(&Selector) -> String) -> Vec<String> {
+pub(crate) fn how(step: &Step, hosts: usize, whom: &dyn Fn(&Selector) -> String) -> Vec<String> {
     let flow = &step.flow;
     let run_on = flow.run_on.as_ref().filter(|_| !matches!(step.body, Body::Group(_)));
     let mut how: Vec<String> = run_on.map(|run_on| format!("runs on {}", whom(run_on))).into_iter().collect();

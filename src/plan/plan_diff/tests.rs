@@ -1,11 +1,11 @@
 //! Tests the plan diff by changing each effective line of a runbook, and each of its inputs, once.
 
 use super::*;
-use crate::base::diag::Diagnostics;
-use crate::base::span::Sources;
-use crate::inventory::Inventory;
-use crate::plan::{Given, build, restore};
-use crate::runbook::{self, Templates};
+use crate::{Given, build, restore};
+use refloat_base::diag::Diagnostics;
+use refloat_base::span::Sources;
+use refloat_inventory::Inventory;
+use refloat_runbook::{self as runbook, Templates};
 
 const BOOK: &str = r#"
 runbook: test/deeds

@@ -1,9 +1,9 @@
 //! Tracks the values that a dry run or a look-ahead cannot know yet.
 
 use super::RunScope;
-use crate::inventory::Selector;
-use crate::runbook::{Body, Step};
-use crate::template::Value;
+use refloat_inventory::Selector;
+use refloat_runbook::{Body, Step};
+use refloat_template::Value;
 
 impl RunScope {
     /// Marks the outputs and outcome of a step that would act on a host (`""` for none) as unknown.
@@ -22,12 +22,12 @@ impl RunScope {
     }
 
     /// Marks a step as finished, so that its missing results read as null.
-    pub(in crate::plan) fn settle(&self, step: &Step) {
+    pub(crate) fn settle(&self, step: &Step) {
         self.lock().over.insert(self.qualified(&step.id.value));
     }
 
     /// Clears the results and picks that an upcoming step has from an earlier pass.
-    pub(in crate::plan) fn unlearn(&self, step: &Step) {
+    pub(crate) fn unlearn(&self, step: &Step) {
         let (id, mut known) = (self.qualified(&step.id.value), self.lock());
         known.results.remove(&id);
         known.over.remove(&id);
@@ -49,7 +49,7 @@ impl RunScope {
     }
 
     /// Whether a target that is not picked yet reads as unknown rather than empty.
-    pub(in crate::plan) fn is_open(&self, target: &str) -> bool {
+    pub(crate) fn is_open(&self, target: &str) -> bool {
         self.offline || self.lock().left_open.contains(&self.qualified(target))
     }
 }

@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use miette::{LabeledSpan, MietteError, MietteSpanContents, SourceCode, SourceSpan, SpanContents};
 
-use crate::base::span::{Source, Span};
+use refloat_base::span::{Source, Span};
 
 /// The longest line that is shown whole, in bytes.
 const LONG: usize = 400;

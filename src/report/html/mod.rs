@@ -12,12 +12,12 @@ use maud::{DOCTYPE, Markup, PreEscaped, html};
 use sha2::{Digest as _, Sha256};
 
 use super::escape::escape;
-use crate::view::RunView;
+use refloat_view::RunView;
 
 pub use parts::{badge, pairs, section, text, timed, tone};
 pub use sections::{evidence, heading, inputs, notes, people, record, summary, timeline};
 pub use steps::{matrix, shown, steps};
-pub(crate) use {parts::folded, steps::linked_steps, steps::names};
+pub use {parts::folded, steps::linked_steps, steps::names};
 
 /// The styles of all sections: light, dark, narrow and print.
 pub const STYLESHEET: &str = include_str!("style.css");

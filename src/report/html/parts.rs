@@ -2,8 +2,8 @@
 
 use maud::{Markup, html};
 
-use crate::report::escape::escape_lines;
-use crate::view::{Mark, Named};
+use crate::escape::escape_lines;
+use refloat_view::{Mark, Named};
 
 /// Text from outside. It cannot become markup, and characters that hide or reorder text are spelled out.
 pub fn text(text: &str) -> Markup {
@@ -50,7 +50,7 @@ pub fn pairs(all: &[Named]) -> Markup {
 }
 
 /// The first `most` of a long list, and the others folded.
-pub(crate) fn folded<T>(all: &[T], most: usize, show: impl Fn(&[T]) -> Markup) -> Markup {
+pub fn folded<T>(all: &[T], most: usize, show: impl Fn(&[T]) -> Markup) -> Markup {
     let (first, rest) = all.split_at(if all.len() > most + 2 { most } else { all.len() });
     html! {
         @if !first.is_empty() { (show(first)) }

@@ -3,8 +3,8 @@
 use maud::{Markup, html};
 
 use super::parts::{badge, folded, pairs, section, text, timed, tone};
-use crate::base::clock::Timestamp;
-use crate::view::{EventView, Mark, Named, RunKind, RunView};
+use refloat_base::clock::Timestamp;
+use refloat_view::{EventView, Mark, Named, RunKind, RunView};
 
 /// The run's title, runbook and start time.
 pub fn heading(view: &RunView) -> Markup {

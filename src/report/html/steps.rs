@@ -3,9 +3,9 @@
 use maud::{Markup, html};
 
 use super::parts::{badge, folded, section, text, tone};
-use crate::report::shown::shown_lines;
-use crate::report::style::took;
-use crate::view::{
+use crate::shown::shown_lines;
+use crate::style::took;
+use refloat_view::{
     HostColumn, HostState, Mark, OutputView, Period, ResultView, RunView, StageRun, StepRun, TextKind, host_list,
 };
 
@@ -24,7 +24,7 @@ pub fn steps(view: &RunView) -> Markup {
 }
 
 /// The same, with a `link` below each result that has output.
-pub(crate) fn linked_steps(view: &RunView, link: &dyn Fn(&ResultView) -> Markup) -> Markup {
+pub fn linked_steps(view: &RunView, link: &dyn Fn(&ResultView) -> Markup) -> Markup {
     let whole = view.steps.iter().flat_map(|step| &step.periods).map(|period| period.to).max().unwrap_or(0).max(1);
     let failed = view.steps.iter().enumerate().filter(|(_, step)| step.mark == Mark::Bad);
     let unfolded: Vec<usize> = failed.map(|(n, _)| n).take(3).collect();
@@ -100,7 +100,7 @@ fn result(step: &StepRun, result: &ResultView, link: &dyn Fn(&ResultView) -> Mar
 }
 
 /// Many hosts are folded, and can still be searched for.
-pub(crate) fn names(hosts: &[String], most: usize) -> Markup {
+pub fn names(hosts: &[String], most: usize) -> Markup {
     /// The columns of a usual name.
     const NAME: usize = 12;
     html! {

@@ -3,9 +3,9 @@
 use std::collections::HashSet;
 use std::time::Duration;
 
-use crate::base::clock::Timestamp;
-use crate::base::health::{Health, service};
-use crate::journal::{Listed, PastDiagnosis, places};
+use refloat_base::clock::Timestamp;
+use refloat_base::health::{Health, service};
+use refloat_journal::{Listed, PastDiagnosis, places};
 
 /// The time without news after which new trouble is a new incident.
 const QUIET: Duration = Duration::from_hours(24);

@@ -2,11 +2,11 @@
 
 use maud::{Markup, html};
 
-use crate::report::escape::{escape, in_markdown};
-use crate::report::html as parts;
-use crate::report::runbook::spans;
-use crate::report::style::{Look, wrap};
-use crate::view::IncidentView;
+use crate::escape::{escape, in_markdown};
+use crate::html as parts;
+use crate::runbook::spans;
+use crate::style::{Look, wrap};
+use refloat_view::IncidentView;
 
 fn title(view: &IncidentView) -> String {
     let of = if view.services.is_empty() { String::new() } else { format!(" of {}", view.services.join(", ")) };

@@ -7,12 +7,12 @@ use indexmap::IndexSet;
 
 use super::events::verdict_mark;
 use super::style::between;
-use crate::base::clock::{Timestamp, millis};
-use crate::base::health::{Health, service};
-use crate::base::ids::RunId;
-use crate::event::{Event, EventKind, Mode, Note, Resumed};
-use crate::journal::{Filter, Journal, JournalError, Listed, PastDiagnosis, places};
-use crate::view::{IncidentEvent, IncidentView, Mark, OutageView};
+use refloat_base::clock::{Timestamp, millis};
+use refloat_base::health::{Health, service};
+use refloat_base::ids::RunId;
+use refloat_event::{Event, EventKind, Mode, Note, Resumed};
+use refloat_journal::{Filter, Journal, JournalError, Listed, PastDiagnosis, places};
+use refloat_view::{IncidentEvent, IncidentView, Mark, OutageView};
 
 pub use group::{Entry, Incident, Outage};
 pub use layout::{html, markdown, text};

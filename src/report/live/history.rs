@@ -5,15 +5,15 @@ use std::collections::HashSet;
 
 use indexmap::{IndexMap, IndexSet};
 
-use crate::base::ids::UnitKey;
-use crate::event::{Event, EventKind, GuardVerdict, Outcome, Phase, RunState, Vote};
-use crate::report::escape::{escape, escape_lines};
-use crate::report::events::event_views;
-use crate::report::fold::{FEW, LIST, about, causes, with_ranges, without_host};
-use crate::report::routine::{Verbosity, is_inner, is_routine, shown_as, stage};
-use crate::report::style::{BOLD, DIM, Look, columns, cut, outcome_words, time_of_day, took, wrap};
-use crate::report::summary::output_lines;
-use crate::view::{EventView, Mark, host_list};
+use crate::escape::{escape, escape_lines};
+use crate::events::event_views;
+use crate::fold::{FEW, LIST, about, causes, with_ranges, without_host};
+use crate::routine::{Verbosity, is_inner, is_routine, shown_as, stage};
+use crate::style::{BOLD, DIM, Look, columns, cut, outcome_words, time_of_day, took, wrap};
+use crate::summary::output_lines;
+use refloat_base::ids::UnitKey;
+use refloat_event::{Event, EventKind, GuardVerdict, Outcome, Phase, RunState, Vote};
+use refloat_view::{EventView, Mark, host_list};
 
 /// The lines that are not written yet.
 #[derive(Default)]

@@ -1,8 +1,8 @@
 //! Lays out the progress of a run for the last lines of a terminal.
 
-use crate::report::escape::escape;
-use crate::report::style::{BOLD, DIM, Look, columns, cut, took};
-use crate::view::{HostGroup, Progress, host_list};
+use crate::escape::escape;
+use crate::style::{BOLD, DIM, Look, columns, cut, took};
+use refloat_view::{HostGroup, Progress, host_list};
 
 /// The most lines for the panel: half of the screen is for the history.
 pub(super) fn room(look: Look) -> usize {

@@ -1,6 +1,6 @@
 //! Detects code blocks that hold commands, and turns terminal transcripts into scripts.
 
-use crate::template::{SessionLine, is_command, is_for_another_program, session};
+use refloat_template::{SessionLine, is_command, is_for_another_program, session};
 
 /// Languages of blocks that are scripts.
 const SHELLS: &[&str] = &["bash", "ksh", "sh", "shell", "shell-script", "shellscript", "zsh"];

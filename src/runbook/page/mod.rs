@@ -11,7 +11,7 @@ mod params;
 mod steps;
 mod write;
 
-use crate::text::{MAX_BYTES, Size};
+use refloat_text::{MAX_BYTES, Size};
 
 /// Bytes of a page.
 pub const MAX_PAGE: usize = 1 << 20;

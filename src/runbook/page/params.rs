@@ -7,7 +7,7 @@ use std::sync::LazyLock;
 use indexmap::{IndexMap, IndexSet};
 use regex::{Captures, Regex};
 
-use crate::template::{Placeholder, Placeholders, apart};
+use refloat_template::{Placeholder, Placeholders, apart};
 
 /// Words of other template languages.
 const KEYWORDS: &str = "break continue else end endfor endif false nil print printf println raw this true";

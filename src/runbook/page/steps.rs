@@ -4,7 +4,7 @@ use std::collections::{HashMap, HashSet};
 
 use super::outline::{Block, Outline, Section};
 use super::params::Params;
-use crate::text;
+use refloat_text as text;
 
 /// The most characters of an id, without its number.
 const LONGEST_ID: usize = 40;

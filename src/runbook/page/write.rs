@@ -3,8 +3,8 @@
 use super::outline::{Outline, is_link_target};
 use super::params::Param;
 use super::steps::{Body, Step};
-use crate::text::pasted::fence;
-use crate::text::{self, yaml};
+use refloat_text::pasted::fence;
+use refloat_text::{self as text, yaml};
 
 /// Lines of prose are broken before they get longer.
 const WIDTH: usize = 116;

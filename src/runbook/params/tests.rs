@@ -1,7 +1,7 @@
 //! Table tests of the values that each param type accepts.
 
 use super::*;
-use crate::base::span::{Sources, Span};
+use refloat_base::span::{Sources, Span};
 
 fn limits(yaml: &str) -> Limits {
     let mut sources = Sources::default();
@@ -91,7 +91,7 @@ fn a_value_of_a_file_is_what_stands_there() {
         ("bool", "True", "true"),
     ] {
         let diags = Diagnostics::new();
-        let tree = text::parse(crate::base::span::SourceId(0), written, &diags).expect("yaml");
+        let tree = text::parse(refloat_base::span::SourceId(0), written, &diags).expect("yaml");
         let value = limits(&format!("{{ type: {kind} }}")).typed_or_say(&tree, &diags).expect("of its type");
         assert_eq!(value.to_json().to_string(), json, "{kind}: {written}");
     }

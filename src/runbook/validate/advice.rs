@@ -1,7 +1,7 @@
 //! Checks that a runbook which changes hosts says which advice of `quorum` it follows.
 
-use crate::base::diag::Diagnostics;
-use crate::runbook::{Body, Reach, Runbook, Step};
+use crate::{Body, Reach, Runbook, Step};
+use refloat_base::diag::Diagnostics;
 
 pub(super) fn check(runbook: &Runbook, diags: &Diagnostics) {
     let steps = runbook.own_steps();

@@ -1,13 +1,13 @@
 //! Checks each `diagnose` proposal against its runbook and its survey.
 
-use crate::base::diag::Diagnostics;
-use crate::base::nearest::suggest;
-use crate::base::span::{Sources, Span};
-use crate::runbook::diagnose::{FOUND, Proposal};
-use crate::runbook::model::{Risk, Runbook};
-use crate::runbook::params::ValueType;
-use crate::template::{AnyText, Data, RefBase};
-use crate::text::Node;
+use crate::diagnose::{FOUND, Proposal};
+use crate::model::{Risk, Runbook};
+use crate::params::ValueType;
+use refloat_base::diag::Diagnostics;
+use refloat_base::nearest::suggest;
+use refloat_base::span::{Sources, Span};
+use refloat_template::{AnyText, Data, RefBase};
+use refloat_text::Node;
 
 use super::texts::Texts;
 

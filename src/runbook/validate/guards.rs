@@ -1,12 +1,12 @@
 //! Checks guards and probes: their position, references, hosts and use of `result`.
 
-use crate::action::ScriptFile;
-use crate::action::guard::{Guard, GuardKind, Members};
-use crate::action::probe::{Probe, ProbeKind};
-use crate::base::diag::Diagnostic;
-use crate::base::nearest::suggest;
-use crate::runbook::{Body, Gate, Runbook, Step, Wants};
-use crate::template::Expr;
+use crate::{Body, Gate, Runbook, Step, Wants};
+use refloat_action::ScriptFile;
+use refloat_action::guard::{Guard, GuardKind, Members};
+use refloat_action::probe::{Probe, ProbeKind};
+use refloat_base::diag::Diagnostic;
+use refloat_base::nearest::suggest;
+use refloat_template::Expr;
 
 use super::Check;
 use super::names::{Answer, NameScope, Wrong};

@@ -7,8 +7,8 @@ use indexmap::IndexMap;
 use super::Check;
 use super::ids::is_circle;
 use super::names::NameScope;
-use crate::inventory::Inventory;
-use crate::runbook::params::VarValue;
+use crate::params::VarValue;
+use refloat_inventory::Inventory;
 
 impl Check<'_> {
     /// Looks at the vars that the runbook declares; what is written once for many hosts is looked at once.

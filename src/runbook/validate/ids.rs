@@ -2,10 +2,10 @@
 
 use indexmap::{IndexMap, IndexSet};
 
-use crate::base::diag::Diagnostics;
-use crate::base::span::Span;
-use crate::runbook::{Runbook, VarValue};
-use crate::text;
+use crate::{Runbook, VarValue};
+use refloat_base::diag::Diagnostics;
+use refloat_base::span::Span;
+use refloat_text as text;
 
 pub(super) fn check(runbook: &Runbook, diags: &Diagnostics) {
     let targets = runbook.targets.values().map(|target| &target.name);

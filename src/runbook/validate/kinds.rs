@@ -6,11 +6,11 @@
 use std::collections::HashMap;
 use std::ops::Range;
 
-use crate::action::probe::{Parse, Probe, ProbeKind as Probed};
-use crate::runbook::gate::{ANSWER, Wants};
-use crate::runbook::model::{Body, Step};
-use crate::runbook::params::ValueType;
-use crate::template::{AnyText, Base, EvalError, EvalErrorKind, Read, ReadError, Scope, TypeMismatch, Value};
+use crate::gate::{ANSWER, Wants};
+use crate::model::{Body, Step};
+use crate::params::ValueType;
+use refloat_action::probe::{Parse, Probe, ProbeKind as Probed};
+use refloat_template::{AnyText, Base, EvalError, EvalErrorKind, Read, ReadError, Scope, TypeMismatch, Value};
 
 use super::names::{Known, NameScope};
 

@@ -5,14 +5,14 @@ use std::sync::{Arc, LazyLock};
 
 use regex::Regex;
 
-use crate::action::guard::{Guard, GuardKind};
-use crate::action::probe::{Probe, ProbeKind};
-use crate::action::{Action, Effect};
-use crate::base::diag::Diagnostics;
-use crate::base::span::Sources;
-use crate::runbook::{Body, Risk, Runbook, Step, Undo};
-use crate::template::{AnyText, Compiled, Context, Expr, ShellScript};
-use crate::text;
+use crate::{Body, Risk, Runbook, Step, Undo};
+use refloat_action::guard::{Guard, GuardKind};
+use refloat_action::probe::{Probe, ProbeKind};
+use refloat_action::{Action, Effect};
+use refloat_base::diag::Diagnostics;
+use refloat_base::span::Sources;
+use refloat_template::{AnyText, Compiled, Context, Expr, ShellScript};
+use refloat_text as text;
 
 /// Checks all steps. `part`: whether another runbook uses this one, and asks for a confirmation itself.
 pub(super) fn check(runbook: &Runbook, part: bool, sources: &Sources, diags: &Diagnostics) {
@@ -103,8 +103,8 @@ impl Lints<'_> {
         }
     }
 
-    fn argv(&self, first: Option<&crate::template::Text>) {
-        let Some(first) = first.map(crate::template::Text::source).filter(|word| word.value == "sudo") else { return };
+    fn argv(&self, first: Option<&refloat_template::Text>) {
+        let Some(first) = first.map(refloat_template::Text::source).filter(|word| word.value == "sudo") else { return };
         self.diags
             .warning("sudo-in-run", first.span, "`sudo` in a command")
             .label("may wait for a password")

@@ -24,17 +24,17 @@ use std::sync::Arc;
 
 use indexmap::IndexMap;
 
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::nearest::nearest;
-use crate::base::span::{SourceId, Sources};
-use crate::inventory::{HostName, Inventory, Selector};
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::nearest::nearest;
+use refloat_base::span::{SourceId, Sources};
+use refloat_inventory::{HostName, Inventory, Selector};
 
 use super::model::{Body, Runbook, Step, Use};
 use super::uses::HOSTS;
-use crate::text::Sp;
 pub use diagnose::validate_survey;
 pub use names::outputs_of_hosts;
 use names::{Answer, Known, Loop, NameScope, Wrong};
+use refloat_text::Sp;
 use texts::Texts;
 
 /// The files beside a runbook that were found, by the names that authors write.
@@ -284,7 +284,7 @@ impl Check<'_> {
     /// A file comes from one host, and only the controller has relative paths.
     fn transfers(&self, step: &Step) {
         let on_hosts = step.transferred().filter(|(_, on_controller)| !on_controller);
-        for (path, _) in on_hosts.filter(|(path, _)| crate::action::is_relative(path)) {
+        for (path, _) in on_hosts.filter(|(path, _)| refloat_action::is_relative(path)) {
             let Sp { value, span } = path.source();
             self.diags.error("relative-path", *span, format!("`{value}` is not an absolute path")).help(
                 "write the full path; for a file of the project, set `from_host: controller` or `hosts: controller`",

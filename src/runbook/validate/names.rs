@@ -4,20 +4,20 @@ use std::collections::{HashMap, HashSet};
 
 use indexmap::IndexMap;
 
-use crate::action::Action;
-use crate::action::guard::Amount;
-use crate::action::probe::{Parse, Probe};
-use crate::base::diag::Diagnostic;
-use crate::base::nearest::nearest;
-use crate::base::span::Span;
-use crate::inventory::Selector;
-use crate::runbook::gate::{ANSWER, Gate, Wants, list_of_each};
-use crate::runbook::model::{Body, Runbook, Step};
-use crate::runbook::params::ValueType;
-use crate::runbook::pick::Pick;
-use crate::runbook::watch::Pattern;
-use crate::template::{AnyText, RefBase};
-use crate::text::Amount as Quantity;
+use crate::gate::{ANSWER, Gate, Wants, list_of_each};
+use crate::model::{Body, Runbook, Step};
+use crate::params::ValueType;
+use crate::pick::Pick;
+use crate::watch::Pattern;
+use refloat_action::Action;
+use refloat_action::guard::Amount;
+use refloat_action::probe::{Parse, Probe};
+use refloat_base::diag::Diagnostic;
+use refloat_base::nearest::nearest;
+use refloat_base::span::Span;
+use refloat_inventory::Selector;
+use refloat_template::{AnyText, RefBase};
+use refloat_text::Amount as Quantity;
 
 use super::kinds::{self, Sort};
 

@@ -3,13 +3,13 @@
 
 use std::collections::HashMap;
 
-use crate::action::guard::Guard;
-use crate::base::diag::Diagnostics;
-use crate::base::span::Sources;
-use crate::inventory::Selector;
-use crate::runbook::{Body, OnFailure, Runbook, Step, Watch};
-use crate::template::{AnyText, Context, RefBase, Reference};
-use crate::text;
+use crate::{Body, OnFailure, Runbook, Step, Watch};
+use refloat_action::guard::Guard;
+use refloat_base::diag::Diagnostics;
+use refloat_base::span::Sources;
+use refloat_inventory::Selector;
+use refloat_template::{AnyText, Context, RefBase, Reference};
+use refloat_text as text;
 
 /// Looks at all texts of all steps.
 pub(super) fn check(runbook: &Runbook, sources: &Sources, diags: &Diagnostics) {

@@ -1,7 +1,7 @@
 //! `parallel_steps`: rejects steps that cannot run concurrently. The name checks reject references between parallel steps.
 
-use crate::base::diag::Diagnostics;
-use crate::runbook::{Body, OnFailure, Step};
+use crate::{Body, OnFailure, Step};
+use refloat_base::diag::Diagnostics;
 
 /// Logs that may be followed at once. A connection has three channels for bulk data, and one must stay free for output.
 const WATCHES: usize = 2;

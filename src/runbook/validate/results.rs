@@ -1,10 +1,10 @@
 //! Warns of reading the outputs or the outcome of a step in a way that does not give what the author expects.
 
-use crate::action::Effect;
-use crate::base::diag::Diagnostic;
-use crate::base::span::Span;
-use crate::runbook::{Body, OnFailure, Runbook, Step};
-use crate::template::{Expr, RefBase, Reference};
+use crate::{Body, OnFailure, Runbook, Step};
+use refloat_action::Effect;
+use refloat_base::diag::Diagnostic;
+use refloat_base::span::Span;
+use refloat_template::{Expr, RefBase, Reference};
 
 /// Checks one reference of the step at the path `reader`.
 pub(super) fn slip(reference: &Reference, book: &Runbook, reader: &str, at: impl Fn() -> Span) -> Option<Diagnostic> {

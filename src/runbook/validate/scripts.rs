@@ -6,13 +6,13 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use crate::action::{Invoked, Program, ScriptFile, Shebang, Source};
-use crate::base::diag::Diagnostic;
-use crate::base::words::last_segment;
-use crate::inventory::Inventory;
-use crate::template::{Problem, ShellScript, Text, leftovers_of_argument};
-use crate::text::{self, Sp};
-use crate::transport::MAX_SCRIPT;
+use refloat_action::{Invoked, Program, ScriptFile, Shebang, Source};
+use refloat_base::diag::Diagnostic;
+use refloat_base::words::last_segment;
+use refloat_inventory::Inventory;
+use refloat_template::{Problem, ShellScript, Text, leftovers_of_argument};
+use refloat_text::{self as text, Sp};
+use refloat_transport::MAX_SCRIPT;
 
 use super::{Check, Templates};
 

@@ -5,13 +5,13 @@ use std::collections::HashSet;
 
 use indexmap::IndexMap;
 
-use crate::base::diag::Diagnostics;
-use crate::base::span::Sources;
-use crate::inventory::{HostName, Inventory, Name, Names, Selector};
-use crate::runbook::HOSTS;
-use crate::runbook::model::Runbook;
-use crate::runbook::pick::Pick;
-use crate::text::{Sp, built_in};
+use crate::HOSTS;
+use crate::model::Runbook;
+use crate::pick::Pick;
+use refloat_base::diag::Diagnostics;
+use refloat_base::span::Sources;
+use refloat_inventory::{HostName, Inventory, Name, Names, Selector};
+use refloat_text::{Sp, built_in};
 
 pub(super) struct Selectors<'a> {
     inventory: &'a Inventory,

@@ -2,9 +2,9 @@
 
 use super::Check;
 use super::names::NameScope;
-use crate::runbook::settings::{Measure, Setting, params_in};
-use crate::runbook::{Runbook, Use, ValueType};
-use crate::template::AnyText;
+use crate::settings::{Measure, Setting, params_in};
+use crate::{Runbook, Use, ValueType};
+use refloat_template::AnyText;
 
 impl Check<'_> {
     pub(super) fn setting(&self, setting: &Setting) {

@@ -1,8 +1,8 @@
 //! Tests the scopes of names and selectors in whole runbooks, and that one mistake yields one diagnostic.
 
 use super::*;
-use crate::base::diag::{Diagnostic, Severity};
-use crate::runbook::parse;
+use crate::parse;
+use refloat_base::diag::{Diagnostic, Severity};
 
 const INVENTORY: &str = "inventory: t\nhosts:\n  web-[1:3]:\n  db-1:\ngroups:\n  web: { hosts: \"web-[1:3]\" }\n";
 

@@ -5,14 +5,16 @@ use std::sync::LazyLock;
 
 use regex::Regex;
 
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::span::{SourceId, Sources, Span};
-use crate::template::{AnyText, Compiled, Context, EvalErrorKind, Expr, Problem, RefBase, Reference, Value, respelled};
-use crate::text::{self, MAX_FINDINGS, Sp};
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::span::{SourceId, Sources, Span};
+use refloat_template::{
+    AnyText, Compiled, Context, EvalErrorKind, Expr, Problem, RefBase, Reference, Value, respelled,
+};
+use refloat_text::{self as text, MAX_FINDINGS, Sp};
 
 use super::names::{Known, NameScope, Wrong};
 use super::{kinds, results, values};
-use crate::runbook::params::ValueType;
+use crate::params::ValueType;
 
 pub(super) struct Texts<'a> {
     pub(super) sources: &'a Sources,
@@ -174,7 +176,7 @@ impl Texts<'_> {
         }
         pattern.push_str(rest);
         if let Err(error) = Regex::new(&pattern) {
-            self.diags.error("bad-regex", source.span, crate::template::regex_words(&error));
+            self.diags.error("bad-regex", source.span, refloat_template::regex_words(&error));
         }
     }
 

@@ -1,9 +1,9 @@
 //! Checks that the promises of `risk`, `undo` and `on_failure: undo` can be kept.
 
-use crate::action::Effect;
-use crate::base::diag::Diagnostics;
-use crate::base::span::Span;
-use crate::runbook::{Body, OnFailure, Risk, Runbook, Step, Undo, Use};
+use crate::{Body, OnFailure, Risk, Runbook, Step, Undo, Use};
+use refloat_action::Effect;
+use refloat_base::diag::Diagnostics;
+use refloat_base::span::Span;
 
 /// Checks all steps; `scope` is what asks for undo, from the outside in.
 pub(super) fn check(runbook: &Runbook, diags: &Diagnostics) {

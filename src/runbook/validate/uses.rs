@@ -1,8 +1,8 @@
 //! Checks `use` steps: the part gets the inputs it needs, and stays within the declarations of the calling runbook.
 
-use crate::base::nearest::nearest;
-use crate::runbook::{HOSTS, Runbook, Use};
-use crate::template::Data;
+use crate::{HOSTS, Runbook, Use};
+use refloat_base::nearest::nearest;
+use refloat_template::Data;
 
 use super::Check;
 use super::names::NameScope;

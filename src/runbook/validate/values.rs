@@ -1,9 +1,9 @@
 //! Static analysis of string values: the possible values of a name, and whether it ends with a newline.
 
-use crate::action::probe::{Probe, ProbeKind};
-use crate::base::nearest::nearest;
-use crate::runbook::{ANSWER, Body, Gate, Limits, Step, ValueType, Wants};
-use crate::template::{EvalError, EvalErrorKind, Expr, RefBase, Reference, Value};
+use crate::{ANSWER, Body, Gate, Limits, Step, ValueType, Wants};
+use refloat_action::probe::{Probe, ProbeKind};
+use refloat_base::nearest::nearest;
+use refloat_template::{EvalError, EvalErrorKind, Expr, RefBase, Reference, Value};
 
 use super::names::{Known, NameScope, Wrong};
 

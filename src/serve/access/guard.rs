@@ -21,11 +21,11 @@ use super::cookies::Cookies;
 use super::people::{forbidden, unauthorized};
 use super::state::{Access, Peer, Visitor};
 use super::{login, network, page, rate, secrets};
-use crate::base::clock::millis;
-use crate::base::task;
-use crate::serve::caller::Caller;
-use crate::serve::problem::Problem;
-use crate::text::Size;
+use crate::caller::Caller;
+use crate::problem::Problem;
+use refloat_base::clock::millis;
+use refloat_base::task;
+use refloat_text::Size;
 
 const MAX_BODY: usize = 1 << 20;
 const MAX_ANONYMOUS_BODY: usize = 32 << 10;

@@ -21,9 +21,9 @@ use super::error::SiteError;
 use super::site::Site;
 use super::state::{Access, Peer};
 use super::{guard, login, network};
-use crate::base::Stream;
-use crate::journal::Journal;
-use crate::serve::folder::blocking;
+use crate::folder::blocking;
+use refloat_base::Stream;
+use refloat_journal::Journal;
 
 const MAX_HEADERS: usize = 64 << 10;
 

@@ -16,9 +16,9 @@ use super::people::{forbidden, unauthorized};
 use super::sessions::{self, Login};
 use super::state::{Access, Visitor, no_journal};
 use super::{network, page, secrets};
-use crate::serve::caller::Caller;
-use crate::serve::problem::Problem;
-use crate::serve::team::Act;
+use crate::caller::Caller;
+use crate::problem::Problem;
+use crate::team::Act;
 
 /// The routes that need no caller.
 pub const PUBLIC: [&str; 4] = ["/login", "/login/link", "/login/oidc", CALLBACK];

@@ -9,10 +9,10 @@ use super::error::SiteError;
 use super::oidc::Provider;
 use super::people::People;
 use super::validate::{self, DEFAULT_ADDRESS};
-use crate::controller;
-use crate::notify::Context;
-use crate::serve::caller::{Role, Scope};
-use crate::serve::settings::Settings;
+use crate::caller::{Role, Scope};
+use crate::settings::Settings;
+use refloat_controller as controller;
+use refloat_notify::Context;
 
 pub struct Logins {
     address: SocketAddr,

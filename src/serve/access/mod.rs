@@ -34,5 +34,5 @@ pub use error::SiteError;
 pub use listener::Listener;
 pub use logins::{Logins, is_local, may_still};
 pub use mount::Mount;
-pub(crate) use network::is_loopback;
+pub use network::is_loopback;
 pub use site::Site;

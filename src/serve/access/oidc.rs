@@ -18,11 +18,11 @@ use super::id_token::{self, Expected, Keys, TokenError};
 use super::sessions::{Login, Method};
 use super::settings::Oidc;
 use super::{network, secrets};
-use crate::base::clock::{Clock as _, SystemClock};
-use crate::base::digest::Digest;
-use crate::base::sync::Mutex;
-use crate::http::{self, Request, fetch};
-use crate::notify::{Context, SettingError};
+use refloat_base::clock::{Clock as _, SystemClock};
+use refloat_base::digest::Digest;
+use refloat_base::sync::Mutex;
+use refloat_http::{self as http, Request, fetch};
+use refloat_notify::{Context, SettingError};
 
 /// The path of the redirect URI.
 pub const CALLBACK: &str = "/login/oidc/callback";

@@ -5,7 +5,7 @@ use axum::response::{Html, IntoResponse as _, Response};
 use maud::{DOCTYPE, Markup, html};
 
 use super::site::Site;
-use crate::serve::problem::Problem;
+use crate::problem::Problem;
 
 /// A URL that carries the page to return to.
 pub fn with_next(url: &str, next: &str) -> String {

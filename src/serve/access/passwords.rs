@@ -3,8 +3,8 @@
 use argon2::{Algorithm, Argon2, Params, PasswordHash, PasswordHasher as _, PasswordVerifier as _};
 use tokio::sync::Semaphore;
 
-use crate::serve::folder::blocking;
-use crate::serve::problem::Problem;
+use crate::folder::blocking;
+use crate::problem::Problem;
 
 /// Each hash takes a core and 19 MiB.
 static HASHING: Semaphore = Semaphore::const_new(2);

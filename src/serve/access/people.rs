@@ -10,11 +10,11 @@ use super::oidc::Provider;
 use super::sessions::{Login, Method};
 use super::settings::{Names, Rule, User, each};
 use super::{oidc, passwords};
-use crate::base::digest::Digest;
-use crate::serve::caller::{Caller, Grant, Role};
-use crate::serve::problem::Problem;
-use crate::serve::settings::Settings;
-use crate::text::Sp;
+use crate::caller::{Caller, Grant, Role};
+use crate::problem::Problem;
+use crate::settings::Settings;
+use refloat_base::digest::Digest;
+use refloat_text::Sp;
 
 /// The users and tokens that the settings allow.
 pub struct People {

@@ -4,8 +4,8 @@ use std::collections::HashMap;
 use std::hash::Hash;
 use std::time::Duration;
 
-use crate::base::clock::{Clock as _, SystemClock};
-use crate::base::sync::Mutex;
+use refloat_base::clock::{Clock as _, SystemClock};
+use refloat_base::sync::Mutex;
 
 pub const WINDOW: Duration = Duration::from_mins(1);
 

@@ -5,7 +5,7 @@ use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use ring::hmac;
 use ring::rand::{SecureRandom as _, SystemRandom};
 
-use crate::base::digest::Digest;
+use refloat_base::digest::Digest;
 
 /// 256 random bits, as letters and digits.
 ///

@@ -6,9 +6,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::secrets;
-use crate::base::clock::{Clock as _, SystemClock, Timestamp};
-use crate::base::digest::Digest;
-use crate::journal::{Journal, JournalError};
+use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
+use refloat_base::digest::Digest;
+use refloat_journal::{Journal, JournalError};
 
 const SESSIONS: &str = "sessions";
 const LINKS: &str = "login links";

@@ -5,9 +5,9 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer};
 
-use crate::notify::Source;
-use crate::serve::caller::Role;
-use crate::text::{Dur, OneOrMany, Sp};
+use crate::caller::Role;
+use refloat_notify::Source;
+use refloat_text::{Dur, OneOrMany, Sp};
 
 /// One name, or several.
 pub type Names = OneOrMany<Sp<String>>;

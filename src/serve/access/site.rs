@@ -14,8 +14,8 @@ use super::people::People;
 use super::settings::{Limits, each};
 use super::tls::Certificate;
 use super::validate::{self, DEFAULT_ADDRESS};
-use crate::notify::Context;
-use crate::serve::settings::Settings;
+use crate::settings::Settings;
+use refloat_notify::Context;
 
 /// Settings that are safe to listen with.
 pub struct Site {

@@ -8,9 +8,9 @@ use super::cookies::Cookies;
 use super::rate::Rate;
 use super::site::Site;
 use super::{secrets, sessions};
-use crate::journal::Journal;
-use crate::serve::caller::Caller;
-use crate::serve::problem::Problem;
+use crate::caller::Caller;
+use crate::problem::Problem;
+use refloat_journal::Journal;
 
 pub struct Access {
     pub site: Site,

@@ -9,8 +9,8 @@ use tokio_rustls::rustls::pki_types::pem::PemObject as _;
 use tokio_rustls::rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use tokio_rustls::rustls::{Error, ServerConfig};
 
-use crate::base::sync::Mutex;
-use crate::text;
+use refloat_base::sync::Mutex;
+use refloat_text as text;
 
 /// Why the files of `tls` are unusable.
 #[derive(Clone, Debug, PartialEq, thiserror::Error)]

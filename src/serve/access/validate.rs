@@ -8,16 +8,16 @@ use super::mount::Mount;
 use super::network;
 use super::passwords;
 use super::settings::{Limits, NAME_RULE, Names, Rule, each, is_name};
-use crate::base::diag::Diagnostics;
-use crate::base::digest::Digest;
-use crate::base::nearest::nearest;
-use crate::base::span::Span;
-use crate::notify;
-use crate::project;
-use crate::serve::caller::area;
-use crate::serve::folder;
-use crate::serve::settings::Settings;
-use crate::text::Sp;
+use crate::caller::area;
+use crate::folder;
+use crate::settings::Settings;
+use refloat_base::diag::Diagnostics;
+use refloat_base::digest::Digest;
+use refloat_base::nearest::nearest;
+use refloat_base::span::Span;
+use refloat_notify as notify;
+use refloat_project as project;
+use refloat_text::Sp;
 
 pub(super) const DEFAULT_ADDRESS: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 7380);
 
@@ -183,7 +183,7 @@ fn scopes(settings: &Settings, diags: &Diagnostics) {
     let named = settings.inventories.as_ref().filter(|all| !all.is_empty());
     let inventories = named.map_or_else(|| BTreeSet::from(["default"]), |all| all.keys().map(String::as_str).collect());
     for rule in rules() {
-        for area in rule.areas.iter().flat_map(|all| all.value.iter()).filter(|one| !crate::text::is_kebab(&one.value))
+        for area in rule.areas.iter().flat_map(|all| all.value.iter()).filter(|one| !refloat_text::is_kebab(&one.value))
         {
             wrong(area.span, "invalid area", "an area is the part of a runbook's name before the slash", diags);
         }

@@ -7,11 +7,11 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 
 use super::route::Call;
-use crate::base::digest::Digest;
-use crate::event::{Event, Verdict};
-use crate::journal::{JournalError, Listed};
-use crate::serve::app::App;
-use crate::serve::problem::Problem;
+use crate::app::App;
+use crate::problem::Problem;
+use refloat_base::digest::Digest;
+use refloat_event::{Event, Verdict};
+use refloat_journal::{JournalError, Listed};
 
 /// Less than the usual timeouts of proxies.
 const WAIT: Duration = Duration::from_secs(20);

@@ -11,14 +11,14 @@ use axum::response::{IntoResponse as _, Response};
 use indexmap::IndexMap;
 
 use super::route::refusal;
-use crate::base::health::Health;
-use crate::journal::{Filter, Listed};
-use crate::report::Gauges;
-use crate::serve::app::App;
-use crate::serve::caller::Caller;
-use crate::serve::jobs::JobState;
-use crate::serve::problem::Problem;
-use crate::serve::team::{AlarmKind, Board};
+use crate::app::App;
+use crate::caller::Caller;
+use crate::jobs::JobState;
+use crate::problem::Problem;
+use crate::team::{AlarmKind, Board};
+use refloat_base::health::Health;
+use refloat_journal::{Filter, Listed};
+use refloat_report::Gauges;
 
 const HEALTH_TIMEOUT: Duration = Duration::from_secs(5);
 

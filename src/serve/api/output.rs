@@ -5,10 +5,10 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::route::{Call, Nothing};
-use crate::report::LogFilter;
-use crate::serve::files;
-use crate::serve::problem::Problem;
-use crate::view::{DownloadView, LiveOutput};
+use crate::files;
+use crate::problem::Problem;
+use refloat_report::LogFilter;
+use refloat_view::{DownloadView, LiveOutput};
 
 /// The last lines of the steps that are running.
 #[derive(Serialize, JsonSchema)]

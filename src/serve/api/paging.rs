@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::serve::problem::Problem;
+use crate::problem::Problem;
 
 /// The most items of a page.
 pub const MAX_LIMIT: usize = 1_000;

@@ -14,11 +14,11 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use crate::base::BoxFuture;
-use crate::serve::access::Mount;
-use crate::serve::app::App;
-use crate::serve::caller::Caller;
-use crate::serve::problem::Problem;
+use crate::access::Mount;
+use crate::app::App;
+use crate::caller::Caller;
+use crate::problem::Problem;
+use refloat_base::BoxFuture;
 
 /// The prefix of all paths.
 pub const BASE: &str = "/api/v1";

@@ -5,15 +5,15 @@ use serde::{Deserialize, Serialize};
 
 use super::paging::Limit;
 use super::route::{Call, Nothing};
-use crate::base::clock::Timestamp;
-use crate::base::ids::RunId;
-use crate::event::Mode;
-use crate::journal::{Filter, Listed};
-use crate::report::load_view;
-use crate::serve::jobs::Job;
-use crate::serve::problem::Problem;
-use crate::serve::team::{Approvals, FollowUps, NewAnswer, NewDuties, NewResume, NewUndo, NewVote, OpenQuestion};
-use crate::view::{PendingApproval, RecoveryTimes, RunView};
+use crate::jobs::Job;
+use crate::problem::Problem;
+use crate::team::{Approvals, FollowUps, NewAnswer, NewDuties, NewResume, NewUndo, NewVote, OpenQuestion};
+use refloat_base::clock::Timestamp;
+use refloat_base::ids::RunId;
+use refloat_event::Mode;
+use refloat_journal::{Filter, Listed};
+use refloat_report::load_view;
+use refloat_view::{PendingApproval, RecoveryTimes, RunView};
 
 #[derive(Clone, Copy, PartialEq, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]

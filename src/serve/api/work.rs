@@ -5,12 +5,12 @@ use serde::{Deserialize, Serialize};
 
 use super::paging::Limit;
 use super::route::{Call, Nothing};
-use crate::serve::jobs::Job;
-use crate::serve::problem::Problem;
-use crate::serve::team::{
+use crate::jobs::Job;
+use crate::problem::Problem;
+use crate::team::{
     Act, Board, Cluster, NewCheck, NewDiagnosis, NewMute, NewRun, Notification, RunbookDetails, Subject,
 };
-use crate::view::PlanView;
+use refloat_view::PlanView;
 
 pub async fn board(call: Call, _: Nothing) -> Result<Board, Problem> {
     call.app.board(&call.caller).await

@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use super::job::Lane;
 use super::progress::{Progress, Stage};
-use crate::base::exit::Exit;
-use crate::base::reason::{Code, Reason};
-use crate::text::Dur;
+use refloat_base::exit::Exit;
+use refloat_base::reason::{Code, Reason};
+use refloat_text::Dur;
 
 /// The most processes that one server starts in a row for a job.
 const ATTEMPTS: usize = 5;
@@ -101,7 +101,7 @@ pub(super) fn next(lane: Lane, progress: &Progress, tried: &[End], idle: Duratio
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::event::Verdict;
+    use refloat_event::Verdict;
 
     #[test]
     fn own_lock_is_found_by_code() {

@@ -12,13 +12,13 @@ use serde_json::json;
 use super::job::{Job, JobState, Work, now};
 use super::moved::DIAGNOSES;
 use super::records::{Record, Records};
-use crate::base::digest::Digest;
-use crate::base::ids::RunId;
-use crate::journal::{Filter, JournalError};
-use crate::serve::caller::area;
-use crate::serve::folder::Folder;
-use crate::serve::last_checks::{self, LastCheck};
-use crate::serve::problem::Problem;
+use crate::caller::area;
+use crate::folder::Folder;
+use crate::last_checks::{self, LastCheck};
+use crate::problem::Problem;
+use refloat_base::digest::Digest;
+use refloat_base::ids::RunId;
+use refloat_journal::{Filter, JournalError};
 
 /// An alert that was not repeated within this time counts as new.
 const FORGOTTEN: SignedDuration = SignedDuration::from_hours(7 * 24);

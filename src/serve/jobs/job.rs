@@ -5,10 +5,10 @@ use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::base::clock::{Clock as _, SystemClock};
-use crate::base::ids::RunId;
-use crate::base::reason::{Code, stored_code};
-use crate::exec::Mark;
+use refloat_base::clock::{Clock as _, SystemClock};
+use refloat_base::ids::RunId;
+use refloat_base::reason::{Code, stored_code};
+use refloat_exec::Mark;
 
 /// The work of a job. Runbooks and inventories have the names that the server gives them. It holds no secret.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]

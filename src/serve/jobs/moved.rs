@@ -7,8 +7,8 @@ use std::path::Path;
 
 use serde_json::{Value, json};
 
-use crate::journal::{Journal, JournalError};
-use crate::serve::folder::INVENTORY_NAME;
+use crate::folder::INVENTORY_NAME;
+use refloat_journal::{Journal, JournalError};
 
 /// By project, the identity of the journal that it last used.
 const SERVED: &str = "project journal";

@@ -17,7 +17,7 @@ use tokio::time::{sleep, timeout};
 use super::job::{Job, Lane};
 use super::records::Record;
 use super::worker::Worker;
-use crate::base::{BoxFuture, ids};
+use refloat_base::{BoxFuture, ids};
 
 /// With the three of its journal, a server has five.
 const CONNECTIONS: u32 = 2;

@@ -2,9 +2,9 @@
 
 use super::job::{Lane, Work};
 use super::records::Record;
-use crate::base::clock::Timestamp;
-use crate::event::{Event, EventKind, Mode, Note, Verdict};
-use crate::journal::{Filter, Journal, JournalError, Listed};
+use refloat_base::clock::Timestamp;
+use refloat_event::{Event, EventKind, Mode, Note, Verdict};
+use refloat_journal::{Filter, Journal, JournalError, Listed};
 
 /// The allowed clock skew between controllers, in milliseconds.
 const SKEW: i64 = 3_600_000;

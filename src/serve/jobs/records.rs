@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::job::{Job, JobState, Work, now};
-use crate::base::ids::RunId;
-use crate::journal::{Journal, JournalError};
+use refloat_base::ids::RunId;
+use refloat_journal::{Journal, JournalError};
 
 /// A job, with the state that a server needs to take it over.
 #[derive(Clone, Debug, Serialize, Deserialize)]

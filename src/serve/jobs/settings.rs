@@ -6,8 +6,8 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::job::Lane;
-use crate::base::diag::Diagnostics;
-use crate::text::{Dur, Sp};
+use refloat_base::diag::Diagnostics;
+use refloat_text::{Dur, Sp};
 
 const LARGEST: u32 = 10_000;
 

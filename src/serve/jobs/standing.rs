@@ -3,9 +3,9 @@
 use super::child::Launcher;
 use super::job::Work;
 use super::records::Record;
-use crate::journal::{Filter, Journal, JournalError};
-use crate::serve::access::may_still;
-use crate::serve::caller::{Role, Scope};
+use crate::access::may_still;
+use crate::caller::{Role, Scope};
+use refloat_journal::{Filter, Journal, JournalError};
 
 /// Whether its user was removed, or has lost the role `run`, since a job that changes hosts was accepted.
 pub(super) async fn has_lapsed(journal: &Journal, launcher: &Launcher, record: &Record) -> Result<bool, JournalError> {

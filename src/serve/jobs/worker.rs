@@ -19,11 +19,11 @@ use super::progress::{Progress, Stage};
 use super::records::{Record, Records};
 use super::schedule::failures;
 use super::standing;
-use crate::base::exit::Exit;
-use crate::base::ids;
-use crate::base::reason::Code;
-use crate::base::sync::Mutex;
-use crate::journal::JournalError;
+use refloat_base::exit::Exit;
+use refloat_base::ids;
+use refloat_base::reason::Code;
+use refloat_base::sync::Mutex;
+use refloat_journal::JournalError;
 
 /// The pause between polls or attempts.
 const PAUSE: Duration = Duration::from_secs(1);

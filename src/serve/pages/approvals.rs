@@ -13,13 +13,13 @@ use super::layout::{Page, post};
 use super::live::{self, Section};
 use super::parts::{self, empty, prose, risk, run_link, runbook_link};
 use super::plan::plan;
-use crate::base::clock::{Clock as _, SystemClock};
-use crate::base::words::count;
-use crate::report::html::{badge, text, timed};
-use crate::serve::caller::Caller;
-use crate::serve::problem::Problem;
-use crate::serve::team::NewVote;
-use crate::view::{ApprovalView, Mark, PendingApproval, cluster_path};
+use crate::caller::Caller;
+use crate::problem::Problem;
+use crate::team::NewVote;
+use refloat_base::clock::{Clock as _, SystemClock};
+use refloat_base::words::count;
+use refloat_report::html::{badge, text, timed};
+use refloat_view::{ApprovalView, Mark, PendingApproval, cluster_path};
 
 /// The facts that say where a run is, whose, and why.
 const PLACE: [&str; 3] = ["inventory", "run by", "reason"];

@@ -13,13 +13,13 @@ use super::layout::{Page, post};
 use super::live::{self, Section};
 use super::parts::{self, empty};
 use super::readiness::rows;
-use crate::journal::{Filter, Listed};
-use crate::report::html::{section, text};
-use crate::serve::caller::{Caller, Role, Scope};
-use crate::serve::jobs::{JobState, Work};
-use crate::serve::problem::Problem;
-use crate::serve::team::{Board, BoardRow, NewDiagnosis};
-use crate::view::{Mark, Readiness, ReadinessRow, cluster_path};
+use crate::caller::{Caller, Role, Scope};
+use crate::jobs::{JobState, Work};
+use crate::problem::Problem;
+use crate::team::{Board, BoardRow, NewDiagnosis};
+use refloat_journal::{Filter, Listed};
+use refloat_report::html::{section, text};
+use refloat_view::{Mark, Readiness, ReadinessRow, cluster_path};
 
 pub(super) async fn show(visit: Visit) -> Result<Page, Page> {
     let board = visit.app.board(&visit.caller).await?;

@@ -8,15 +8,15 @@ use super::form::hidden;
 use super::grid::grid;
 use super::layout::post;
 use super::parts::{self, age, prose, run_link};
-use crate::base::health::{Advised, Diagnosed, Health, area, service};
-use crate::base::words::count;
-use crate::journal::Listed;
-use crate::report::html::{badge, section, text, tone};
-use crate::serve::app::App;
-use crate::serve::caller::{Caller, Role, Scope};
-use crate::serve::jobs::FiringAlerts;
-use crate::serve::team::{Alarm, AlarmKind, Awaited, Board, BoardRow, BoardRun, Cluster, Finding};
-use crate::view::{Mark, Readiness, ReadinessRow, cluster_path, start_path};
+use crate::app::App;
+use crate::caller::{Caller, Role, Scope};
+use crate::jobs::FiringAlerts;
+use crate::team::{Alarm, AlarmKind, Awaited, Board, BoardRow, BoardRun, Cluster, Finding};
+use refloat_base::health::{Advised, Diagnosed, Health, area, service};
+use refloat_base::words::count;
+use refloat_journal::Listed;
+use refloat_report::html::{badge, section, text, tone};
+use refloat_view::{Mark, Readiness, ReadinessRow, cluster_path, start_path};
 
 /// The most runs that a list shows before it folds.
 const SHOWN: usize = 5;

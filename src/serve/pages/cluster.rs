@@ -11,13 +11,13 @@ use super::layout::{Page, post};
 use super::live::{self, Section};
 use super::parts::{self, age, moment, table};
 use super::{grid, readiness};
-use crate::base::health::{Health, area};
-use crate::journal::{Filter, Listed};
-use crate::report::html::{badge, section, text, tone};
-use crate::serve::caller::Role;
-use crate::serve::problem::Problem;
-use crate::serve::team::{Board, Cluster, NewMute};
-use crate::view::cluster_path;
+use crate::caller::Role;
+use crate::problem::Problem;
+use crate::team::{Board, Cluster, NewMute};
+use refloat_base::health::{Health, area};
+use refloat_journal::{Filter, Listed};
+use refloat_report::html::{badge, section, text, tone};
+use refloat_view::cluster_path;
 
 /// The most runs, and the most changes of state, that the page lists.
 const HISTORY: usize = 10;

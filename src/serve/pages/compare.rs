@@ -9,11 +9,11 @@ use super::feed::off_thread;
 use super::form::Visit;
 use super::layout::Page;
 use super::parts::{empty, moment, run_link};
-use crate::journal::Filter;
-use crate::report::html::{badge, section, text};
-use crate::report::{load_view, took};
-use crate::serve::problem::Problem;
-use crate::view::RunView;
+use crate::problem::Problem;
+use refloat_journal::Filter;
+use refloat_report::html::{badge, section, text};
+use refloat_report::{load_view, took};
+use refloat_view::RunView;
 
 const TITLE: &str = "Compare runs";
 

@@ -16,15 +16,15 @@ use super::run_controls::Status;
 use super::run_next::Next;
 use super::run_output;
 use super::run_sections::{self, Sections};
-use crate::base::ids::RunId;
-use crate::base::sync::Mutex;
-use crate::base::task;
-use crate::event::RunState;
-use crate::journal::{Listed, RunStatus};
-use crate::report::Recorded;
-use crate::serve::app::App;
-use crate::serve::folder::blocking;
-use crate::serve::problem::Problem;
+use crate::app::App;
+use crate::folder::blocking;
+use crate::problem::Problem;
+use refloat_base::ids::RunId;
+use refloat_base::sync::Mutex;
+use refloat_base::task;
+use refloat_event::RunState;
+use refloat_journal::{Listed, RunStatus};
+use refloat_report::Recorded;
 
 /// The shortest pause between polls. After a slow poll, the pause is twice its duration, up to [`LONGEST_PAUSE`].
 const PAUSE: Duration = Duration::from_millis(200);

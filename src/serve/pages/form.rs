@@ -10,11 +10,11 @@ use maud::{Markup, html};
 use url::form_urlencoded::Serializer;
 
 use super::layout::Page;
-use crate::report::html::text;
-use crate::serve::app::App;
-use crate::serve::caller::Caller;
-use crate::serve::problem::Problem;
-use crate::view::PARAM_FIELD;
+use crate::app::App;
+use crate::caller::Caller;
+use crate::problem::Problem;
+use refloat_report::html::text;
+use refloat_view::PARAM_FIELD;
 
 /// A request for a page.
 pub(super) struct Visit {

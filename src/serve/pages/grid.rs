@@ -7,12 +7,12 @@ use jiff::Timestamp;
 use maud::{Markup, html};
 
 use super::parts::{age, moment};
-use crate::base::health::{Health, service};
-use crate::base::words::clip;
-use crate::project;
-use crate::report::html::{badge, text, tone};
-use crate::serve::team::{Board, BoardRow, Cluster};
-use crate::view::{Mark, Readiness, cluster_path};
+use crate::team::{Board, BoardRow, Cluster};
+use refloat_base::health::{Health, service};
+use refloat_base::words::clip;
+use refloat_project as project;
+use refloat_report::html::{badge, text, tone};
+use refloat_view::{Mark, Readiness, cluster_path};
 
 /// A table, with the worst inventory first. On a phone the stylesheet makes it a list, with the worst cluster first.
 pub(super) fn grid(board: &Board) -> Markup {

@@ -7,17 +7,17 @@ use maud::{Markup, html};
 use super::form::{Fields, Visit, hidden};
 use super::layout::Page;
 use super::parts::{self, empty, moment, run_link, runbook_link, table};
-use crate::base::clock::Timestamp;
-use crate::base::ids::RunId;
-use crate::base::words::count;
-use crate::event::Mode;
-use crate::journal::{Filter, Listed};
-use crate::report::html::{badge, names, text};
-use crate::report::took;
-use crate::serve::app::App;
-use crate::serve::problem::Problem;
-use crate::serve::team::Act;
-use crate::view::{Mark, RecoveryTimes};
+use crate::app::App;
+use crate::problem::Problem;
+use crate::team::Act;
+use refloat_base::clock::Timestamp;
+use refloat_base::ids::RunId;
+use refloat_base::words::count;
+use refloat_event::Mode;
+use refloat_journal::{Filter, Listed};
+use refloat_report::html::{badge, names, text};
+use refloat_report::took;
+use refloat_view::{Mark, RecoveryTimes};
 
 /// The rows of one page.
 const ROWS: usize = 50;

@@ -10,13 +10,13 @@ use super::form::Visit;
 use super::layout::{Page, post};
 use super::live::{self, Section};
 use super::parts::{self, moment};
-use crate::base::reason::Code;
-use crate::base::words::count;
-use crate::journal::Listed;
-use crate::report::html::{badge, section, text, tone};
-use crate::serve::jobs::{Job, JobState, Work};
-use crate::serve::problem::Problem;
-use crate::view::Mark;
+use crate::jobs::{Job, JobState, Work};
+use crate::problem::Problem;
+use refloat_base::reason::Code;
+use refloat_base::words::count;
+use refloat_journal::Listed;
+use refloat_report::html::{badge, section, text, tone};
+use refloat_view::Mark;
 
 pub(super) async fn show(Path(id): Path<String>, visit: Visit) -> Result<Response, Page> {
     let (job, runs) = load(&visit, &id).await?;

@@ -8,10 +8,10 @@ use axum::middleware::Next;
 use axum::response::{Html, IntoResponse, Response};
 use maud::{DOCTYPE, Markup, html};
 
-use crate::report::html::text;
-use crate::serve::app::App;
-use crate::serve::caller::Caller;
-use crate::serve::problem::Problem;
+use crate::app::App;
+use crate::caller::Caller;
+use crate::problem::Problem;
+use refloat_report::html::text;
 
 /// The content of a page. [`lay_out`] makes a document of it.
 #[derive(Clone)]

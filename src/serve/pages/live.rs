@@ -23,8 +23,8 @@ use maud::{Markup, Render, html};
 use tokio::time::{Instant, sleep};
 
 use super::form::Visit;
-use crate::serve::app::App;
-use crate::serve::problem::Problem;
+use crate::app::App;
+use crate::problem::Problem;
 
 const HEARTBEAT: Duration = Duration::from_secs(5);
 

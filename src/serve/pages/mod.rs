@@ -35,7 +35,7 @@ use axum::{Extension, Router, middleware};
 
 use super::app::App;
 use super::problem::Problem;
-use crate::report::html::STYLESHEET;
+use refloat_report::html::STYLESHEET;
 
 use layout::Page;
 

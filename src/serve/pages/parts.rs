@@ -3,12 +3,12 @@
 use jiff::Timestamp;
 use maud::{Markup, html};
 
-use crate::journal::Listed;
-use crate::report::html::{badge, text};
-use crate::report::{ago, took, verdict_mark};
-use crate::serve::folder::Folder;
-use crate::view::Mark;
-pub(super) use crate::view::runbook_path;
+use crate::folder::Folder;
+use refloat_journal::Listed;
+use refloat_report::html::{badge, text};
+use refloat_report::{ago, took, verdict_mark};
+use refloat_view::Mark;
+pub(super) use refloat_view::runbook_path;
 
 /// The day and the minute in UTC. `live.js` shows it in the reader's zone.
 pub(super) fn moment(at: Timestamp) -> Markup {

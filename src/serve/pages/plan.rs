@@ -4,9 +4,9 @@ use indexmap::{IndexMap, IndexSet};
 use maud::{Markup, html};
 
 use super::parts::prose;
-use crate::base::words::count;
-use crate::report::html::{folded, names, text};
-use crate::view::{PlanHost, PlanStep, PlanView};
+use refloat_base::words::count;
+use refloat_report::html::{folded, names, text};
+use refloat_view::{PlanHost, PlanStep, PlanView};
 
 /// The actions whose work is a sentence, and no command.
 const OWN_WORDS: [&str; 9] = ["confirm", "ask", "manual", "require", "symptom", "wait", "watch", "gather", "pick"];

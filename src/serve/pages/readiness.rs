@@ -5,10 +5,10 @@ use maud::{Markup, html};
 
 use super::form::address;
 use super::parts::{relative, run_link, runbook_path, table};
-use crate::report::html::{badge, text};
-use crate::report::{ago, took};
-use crate::serve::team::{Board, BoardRow, Cluster};
-use crate::view::{LastDrill, Mark, Readiness, ReadinessRow};
+use crate::team::{Board, BoardRow, Cluster};
+use refloat_report::html::{badge, text};
+use refloat_report::{ago, took};
+use refloat_view::{LastDrill, Mark, Readiness, ReadinessRow};
 
 /// Rows of the board as a table.
 pub(super) fn rows(all: &[&BoardRow], board: &Board) -> Markup {

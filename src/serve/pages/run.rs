@@ -14,11 +14,11 @@ use super::form::{Fields, Visit};
 use super::layout::{Page, post};
 use super::live::{self, Section};
 use super::{run_next, run_output};
-use crate::report::html::{document, text};
-use crate::report::load_view;
-use crate::serve::caller::{Caller, Role};
-use crate::serve::problem::Problem;
-use crate::serve::team::{NewAnswer, NewUndo};
+use crate::caller::{Caller, Role};
+use crate::problem::Problem;
+use crate::team::{NewAnswer, NewUndo};
+use refloat_report::html::{document, text};
+use refloat_report::load_view;
 
 pub(super) async fn show(Path(id): Path<String>, feeds: Extension<Arc<Feeds>>, visit: Visit) -> Result<Page, Page> {
     // a link must not fill in a confirmation

@@ -7,16 +7,16 @@ use super::layout::post;
 use super::live::Section;
 use super::run_next::Next;
 use super::run_sections::is_running;
-use crate::base::words::count;
-use crate::event::{Event, EventKind, Note};
-use crate::exec::Expects;
-use crate::journal::Listed;
-use crate::report::Report;
-use crate::report::html::{badge, text};
-use crate::serve::app::App;
-use crate::serve::caller::{Caller, Role, Scope};
-use crate::serve::team::OpenQuestion;
-use crate::view::Mark;
+use crate::app::App;
+use crate::caller::{Caller, Role, Scope};
+use crate::team::OpenQuestion;
+use refloat_base::words::count;
+use refloat_event::{Event, EventKind, Note};
+use refloat_exec::Expects;
+use refloat_journal::Listed;
+use refloat_report::Report;
+use refloat_report::html::{badge, text};
+use refloat_view::Mark;
 
 /// The state of a run that its controls depend on.
 pub(super) struct Status {

@@ -10,17 +10,17 @@ use super::form::{Fields, hidden};
 use super::layout::post;
 use super::live::Section;
 use super::run_controls::Status;
-use crate::base::words::needs_terminal;
-use crate::event::{EventKind, Note, Verdict};
-use crate::exec::{FailedStep, Mark as Outcome, Options, Resumes};
-use crate::journal::{Listed, OpenDuty};
-use crate::report::Report;
-use crate::report::html::{badge, text};
-use crate::serve::app::App;
-use crate::serve::caller::{Caller, Role};
-use crate::serve::problem::Problem;
-use crate::serve::team::{FollowUps, NewDuties, NewResume};
-use crate::view::{Mark, start_path};
+use crate::app::App;
+use crate::caller::{Caller, Role};
+use crate::problem::Problem;
+use crate::team::{FollowUps, NewDuties, NewResume};
+use refloat_base::words::needs_terminal;
+use refloat_event::{EventKind, Note, Verdict};
+use refloat_exec::{FailedStep, Mark as Outcome, Options, Resumes};
+use refloat_journal::{Listed, OpenDuty};
+use refloat_report::Report;
+use refloat_report::html::{badge, text};
+use refloat_view::{Mark, start_path};
 
 /// The interval at which an open page checks for later runs.
 const LOOK_EVERY: Duration = Duration::from_secs(10);

@@ -9,11 +9,11 @@ use super::form::{Visit, address};
 use super::layout::Page;
 use super::live::Section;
 use super::parts::table;
-use crate::base::words::bytes;
-use crate::report::html::{names, section, text};
-use crate::report::{LogFilter, shown_lines};
-use crate::serve::files;
-use crate::view::{DownloadView, LiveOutput, ResultView};
+use crate::files;
+use refloat_base::words::bytes;
+use refloat_report::html::{names, section, text};
+use refloat_report::{LogFilter, shown_lines};
+use refloat_view::{DownloadView, LiveOutput, ResultView};
 
 pub(super) async fn log(Path(id): Path<String>, Visit { app, caller, fields }: Visit) -> Result<Response, Page> {
     Ok(files::log(&app, &caller, &id, &LogFilter { step: fields.owned("step"), host: fields.owned("host") }).await?)

@@ -5,12 +5,12 @@ use maud::{Markup, html};
 use super::live::Section;
 use super::parts::{moment, runbook_link};
 use super::run_output;
-use crate::base::clock::{Clock as _, SystemClock};
-use crate::event::{Activity, Event, EventKind};
-use crate::journal::RunStatus;
-use crate::report::html::{self as report, badge, names, text};
-use crate::report::{Report, progress as progress_of};
-use crate::view::{DownloadView, Mark, Progress, RunView};
+use refloat_base::clock::{Clock as _, SystemClock};
+use refloat_event::{Activity, Event, EventKind};
+use refloat_journal::RunStatus;
+use refloat_report::html::{self as report, badge, names, text};
+use refloat_report::{Report, progress as progress_of};
+use refloat_view::{DownloadView, Mark, Progress, RunView};
 
 /// The sections that change only with a run's events.
 pub(super) struct Sections {
@@ -152,6 +152,6 @@ fn panel(now: &Progress) -> Markup {
 fn stopwatch(millis: u64) -> String {
     match millis / 1000 {
         seconds @ 0..60 => format!("{seconds} s"),
-        _ => crate::report::took(millis),
+        _ => refloat_report::took(millis),
     }
 }

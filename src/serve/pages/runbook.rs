@@ -11,13 +11,13 @@ use super::plan::plan;
 use super::readiness;
 use super::runbook_text;
 use super::start_form::{self, subject};
-use crate::journal::Filter;
-use crate::report::html::{pairs, section, text};
-use crate::serve::caller::{Role, Scope};
-use crate::serve::jobs::Job;
-use crate::serve::problem::Problem;
-use crate::serve::team::{NewCheck, NewRun, Subject};
-use crate::view::Named;
+use crate::caller::{Role, Scope};
+use crate::jobs::Job;
+use crate::problem::Problem;
+use crate::team::{NewCheck, NewRun, Subject};
+use refloat_journal::Filter;
+use refloat_report::html::{pairs, section, text};
+use refloat_view::Named;
 
 pub(super) async fn show(Path(name): Path<String>, visit: Visit) -> Result<Page, Page> {
     Ok(page(&visit, &name).await?)

@@ -3,10 +3,10 @@
 use maud::{Markup, html};
 
 use super::parts::prose;
-use crate::base::words::count;
-use crate::report::html::{section, text};
-use crate::report::{paragraphs, runbook_sections};
-use crate::view::{Line, RunbookView, StepView, is_group};
+use refloat_base::words::count;
+use refloat_report::html::{section, text};
+use refloat_report::{paragraphs, runbook_sections};
+use refloat_view::{Line, RunbookView, StepView, is_group};
 
 /// Its purpose, its length and its irreversible steps.
 pub(super) fn summary(view: &RunbookView) -> Markup {

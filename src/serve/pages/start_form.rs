@@ -5,11 +5,11 @@ use maud::{Markup, html};
 
 use super::form::{Fields, Visit, hidden};
 use super::layout::post;
-use crate::plan::listed;
-use crate::report::html::text;
-use crate::serve::caller::{Role, Scope};
-use crate::serve::team::{KnownHost, ParamField, RunbookDetails, Subject};
-use crate::view::{EMPTY_FIELD, PARAM_FIELD, start_path};
+use crate::caller::{Role, Scope};
+use crate::team::{KnownHost, ParamField, RunbookDetails, Subject};
+use refloat_plan::listed;
+use refloat_report::html::text;
+use refloat_view::{EMPTY_FIELD, PARAM_FIELD, start_path};
 
 /// With more params than this, those that need no value are folded.
 const SHOWN: usize = 4;

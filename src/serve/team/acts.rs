@@ -4,12 +4,12 @@ use jiff::Timestamp;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::base::clock::{Clock as _, SystemClock};
-use crate::base::ids::{self, RunId};
-use crate::journal::Journal;
-use crate::serve::app::App;
-use crate::serve::caller::{Caller, Role, Scope};
-use crate::serve::problem::Problem;
+use crate::app::App;
+use crate::caller::{Caller, Role, Scope};
+use crate::problem::Problem;
+use refloat_base::clock::{Clock as _, SystemClock};
+use refloat_base::ids::{self, RunId};
+use refloat_journal::Journal;
 
 /// The most characters that are kept of a text.
 const LONGEST: usize = 500;

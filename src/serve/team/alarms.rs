@@ -4,11 +4,11 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::clusters::Cluster;
-use crate::base::health::Health;
-use crate::notify::About;
-use crate::serve::app::App;
-use crate::serve::caller::{Caller, Role, Scope};
-use crate::serve::problem::Problem;
+use crate::app::App;
+use crate::caller::{Caller, Role, Scope};
+use crate::problem::Problem;
+use refloat_base::health::Health;
+use refloat_notify::About;
 
 /// A failure of the monitoring itself.
 #[derive(Clone, Debug, Serialize, JsonSchema)]

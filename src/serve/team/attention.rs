@@ -6,11 +6,11 @@ use schemars::JsonSchema;
 use serde::Serialize;
 
 use super::acts::Act;
-use crate::event::EventKind;
-use crate::journal::{Filter, Listed, Settlements};
-use crate::serve::app::App;
-use crate::serve::caller::{Caller, Role};
-use crate::serve::problem::Problem;
+use crate::app::App;
+use crate::caller::{Caller, Role};
+use crate::problem::Problem;
+use refloat_event::EventKind;
+use refloat_journal::{Filter, Listed, Settlements};
 
 /// A run on the board.
 #[derive(Clone, Debug, Serialize, JsonSchema)]

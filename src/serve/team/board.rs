@@ -10,14 +10,14 @@ use serde::Serialize;
 use super::alarms::Alarm;
 use super::attention::BoardRun;
 use super::clusters::Cluster;
-use crate::base::clock::{Clock as _, SystemClock};
-use crate::base::health::{Diagnosed, Health};
-use crate::serve::app::App;
-use crate::serve::caller::{Caller, Role, Scope, area};
-use crate::serve::jobs::FiringAlerts;
-use crate::serve::last_checks::{self, LastCheck};
-use crate::serve::problem::Problem;
-use crate::view::{Readiness, ReadinessRow, diagnoses};
+use crate::app::App;
+use crate::caller::{Caller, Role, Scope, area};
+use crate::jobs::FiringAlerts;
+use crate::last_checks::{self, LastCheck};
+use crate::problem::Problem;
+use refloat_base::clock::{Clock as _, SystemClock};
+use refloat_base::health::{Diagnosed, Health};
+use refloat_view::{Readiness, ReadinessRow, diagnoses};
 
 /// The state of the clusters, and the readiness of runbooks as of the last checks.
 #[derive(Clone, Debug, Serialize, JsonSchema)]

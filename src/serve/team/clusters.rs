@@ -10,19 +10,19 @@ use serde::{Deserialize, Serialize};
 
 use super::acts::Act;
 use super::start::check_reason;
-use crate::base::clock::{self, Clock as _, SystemClock};
-use crate::base::digest::Digest;
-use crate::base::health::{Diagnosed, Health, area, service};
-use crate::base::secret::Redactor;
-use crate::base::words::clip;
-use crate::journal::{Filter, Listed, PastDiagnosis, Reading, places};
-use crate::serve::app::App;
-use crate::serve::caller::{Caller, Role, Scope};
-use crate::serve::folder::Entry;
-use crate::serve::jobs::{Asked, MUTES};
-use crate::serve::problem::Problem;
-use crate::serve::watch::{Timing, WatchSettings};
-use crate::text::Dur;
+use crate::app::App;
+use crate::caller::{Caller, Role, Scope};
+use crate::folder::Entry;
+use crate::jobs::{Asked, MUTES};
+use crate::problem::Problem;
+use crate::watch::{Timing, WatchSettings};
+use refloat_base::clock::{self, Clock as _, SystemClock};
+use refloat_base::digest::Digest;
+use refloat_base::health::{Diagnosed, Health, area, service};
+use refloat_base::secret::Redactor;
+use refloat_base::words::clip;
+use refloat_journal::{Filter, Listed, PastDiagnosis, Reading, places};
+use refloat_text::Dur;
 
 /// The longest mute.
 const MUTE_DAYS: u64 = 30;

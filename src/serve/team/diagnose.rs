@@ -9,16 +9,16 @@ use serde_json::json;
 
 use super::acts::Act;
 use super::strays::Stray;
-use crate::base::clock::{Clock as _, SystemClock};
-use crate::base::digest::Digest;
-use crate::base::secret::Redactor;
-use crate::base::words::shorten;
-use crate::serve::app::App;
-use crate::serve::caller::{Caller, Role, Scope, area};
-use crate::serve::folder::Entry;
-use crate::serve::jobs::{Job, Signal, Wanted};
-use crate::serve::last_checks::{self, LastCheck};
-use crate::serve::problem::Problem;
+use crate::app::App;
+use crate::caller::{Caller, Role, Scope, area};
+use crate::folder::Entry;
+use crate::jobs::{Job, Signal, Wanted};
+use crate::last_checks::{self, LastCheck};
+use crate::problem::Problem;
+use refloat_base::clock::{Clock as _, SystemClock};
+use refloat_base::digest::Digest;
+use refloat_base::secret::Redactor;
+use refloat_base::words::shorten;
 
 /// The alert labels that select the inventory and area to diagnose.
 const INVENTORY_LABEL: &str = "refloat_inventory";

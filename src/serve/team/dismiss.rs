@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use super::acts::Act;
-use crate::journal::LockName;
-use crate::serve::app::App;
-use crate::serve::caller::{Caller, Role, Scope};
-use crate::serve::problem::Problem;
+use crate::app::App;
+use crate::caller::{Caller, Role, Scope};
+use crate::problem::Problem;
+use refloat_journal::LockName;
 
 impl App {
     /// Dismisses the entry of the board with this ID. It comes back if its cause does.

@@ -9,16 +9,16 @@ use serde::{Deserialize, Serialize};
 
 use super::acts::Act;
 use super::start::{Subject, check_reason};
-use crate::base::secret::MASK;
-use crate::event::{Mode, RunState, Verdict};
-use crate::exec::{Mark, Options, Resumes};
-use crate::journal::{Filter, Listed, RunStatus};
-use crate::plan;
-use crate::serve::app::App;
-use crate::serve::caller::{Caller, Role};
-use crate::serve::folder::blocking;
-use crate::serve::jobs::{Job, Work};
-use crate::serve::problem::Problem;
+use crate::app::App;
+use crate::caller::{Caller, Role};
+use crate::folder::blocking;
+use crate::jobs::{Job, Work};
+use crate::problem::Problem;
+use refloat_base::secret::MASK;
+use refloat_event::{Mode, RunState, Verdict};
+use refloat_exec::{Mark, Options, Resumes};
+use refloat_journal::{Filter, Listed, RunStatus};
+use refloat_plan as plan;
 
 /// The number of recent runs to search for a run that removed another's backups.
 const LATER_RUNS: usize = 200;
@@ -79,11 +79,7 @@ impl App {
     }
 
     /// Uses only the run's own events.
-    pub(in crate::serve) async fn follow_ups_of(
-        &self,
-        state: &RunState,
-        status: RunStatus,
-    ) -> Result<FollowUps, Problem> {
+    pub(crate) async fn follow_ups_of(&self, state: &RunState, status: RunStatus) -> Result<FollowUps, Problem> {
         let run = Listed::of(state);
         if run.kind() != "run" || is_running(state, status) || self.offers(&run).await.is_err() {
             return Ok(FollowUps::default());
@@ -92,11 +88,7 @@ impl App {
     }
 
     /// Withdraws the offer of an undo whose backups a later run has removed.
-    pub(in crate::serve) async fn consider_later_runs(
-        &self,
-        run: &Listed,
-        options: &mut Options,
-    ) -> Result<(), Problem> {
+    pub(crate) async fn consider_later_runs(&self, run: &Listed, options: &mut Options) -> Result<(), Problem> {
         let Some(since) = options.backups_since() else { return Ok(()) };
         let filter = Filter { mode: Some(Mode::Run), drill: Some(false), limit: Some(LATER_RUNS), ..Filter::default() };
         let inventory = self.folder.inventory_name(&run.inventory);

@@ -6,14 +6,14 @@ use serde::{Deserialize, Serialize};
 
 use super::acts::Act;
 use super::start::check_text;
-use crate::base::sealed::OneTimeKey;
-use crate::event::{Mode, Question, RunState};
-use crate::exec::Ballot;
-use crate::journal::{Filter, Listed, Want};
-use crate::serve::app::App;
-use crate::serve::caller::{Caller, Role};
-use crate::serve::problem::Problem;
-use crate::view::PendingApproval;
+use crate::app::App;
+use crate::caller::{Caller, Role};
+use crate::problem::Problem;
+use refloat_base::sealed::OneTimeKey;
+use refloat_event::{Mode, Question, RunState};
+use refloat_exec::Ballot;
+use refloat_journal::{Filter, Listed, Want};
+use refloat_view::PendingApproval;
 
 /// A question to the operator of a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

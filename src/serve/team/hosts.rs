@@ -5,10 +5,10 @@ use std::time::Duration;
 use serde::Deserialize;
 use tokio::sync::Semaphore;
 
-use crate::base::process;
-use crate::serve::app::App;
-use crate::serve::caller::{Caller, Role, Scope};
-use crate::serve::problem::Problem;
+use crate::app::App;
+use crate::caller::{Caller, Role, Scope};
+use crate::problem::Problem;
+use refloat_base::process;
 
 /// After this time a form is shown without the hosts: a dynamic inventory may be part of the outage.
 const TIMEOUT: Duration = Duration::from_secs(15);

@@ -8,17 +8,17 @@ use tokio::time::{Instant, sleep};
 use tokio_util::task::AbortOnDropHandle;
 
 use super::reminders;
-use crate::base::clock::Timestamp;
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::health::Health;
-use crate::base::ids::RunId;
-use crate::base::task;
-use crate::journal::{Filter, Journal, Listed};
-use crate::notify::{Notifier, Run, Topic, Warning};
-use crate::report::escape;
-use crate::serve::app::App;
-use crate::serve::caller::{Caller, area};
-use crate::serve::problem::Problem;
+use crate::app::App;
+use crate::caller::{Caller, area};
+use crate::problem::Problem;
+use refloat_base::clock::Timestamp;
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::health::Health;
+use refloat_base::ids::RunId;
+use refloat_base::task;
+use refloat_journal::{Filter, Journal, Listed};
+use refloat_notify::{Notifier, Run, Topic, Warning};
+use refloat_report::escape;
 
 const EVERY: Duration = Duration::from_secs(3);
 

@@ -5,13 +5,13 @@ use std::time::Duration;
 use futures_util::{Stream, StreamExt as _, stream};
 
 use super::acts::Act;
-use crate::base::ids::RunId;
-use crate::journal::{Answer, JournalError, Listed, Reply, Want};
-use crate::report::{LogEntry, LogFilter, Recorded};
-use crate::serve::app::App;
-use crate::serve::caller::{Caller, Role};
-use crate::serve::problem::Problem;
-use crate::view::{DownloadView, LiveOutput};
+use crate::app::App;
+use crate::caller::{Caller, Role};
+use crate::problem::Problem;
+use refloat_base::ids::RunId;
+use refloat_journal::{Answer, JournalError, Listed, Reply, Want};
+use refloat_report::{LogEntry, LogFilter, Recorded};
+use refloat_view::{DownloadView, LiveOutput};
 
 /// Pages wait for this, and they ask again soon.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(3);
@@ -23,7 +23,7 @@ impl App {
     }
 
     /// The live output of a run that the caller may see. It is not stored, so the run's process is asked, wherever it is.
-    pub(in crate::serve) async fn output_of(&self, run: &Listed) -> Result<Vec<LiveOutput>, Problem> {
+    pub(crate) async fn output_of(&self, run: &Listed) -> Result<Vec<LiveOutput>, Problem> {
         if run.state != Listed::RUNNING || run.kind() != "run" {
             return Ok(Vec::new());
         }

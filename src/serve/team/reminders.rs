@@ -7,18 +7,18 @@ use serde_json::{Value, json};
 
 use super::attention::Awaited;
 use super::gates::running;
-use crate::base::clock::{Clock as _, SystemClock, Timestamp};
-use crate::base::digest::Digest;
-use crate::base::ids::RunId;
-use crate::base::words::{clip, shorten};
-use crate::event::{Event, EventKind, Verdict, Vote};
-use crate::journal::JournalError;
-use crate::notify::{About, Message, Notifier, Status, Topic};
-use crate::report::{escape, escape_lines};
-use crate::serve::app::App;
-use crate::serve::caller::Caller;
-use crate::serve::problem::Problem;
-use crate::view::PendingApproval;
+use crate::app::App;
+use crate::caller::Caller;
+use crate::problem::Problem;
+use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
+use refloat_base::digest::Digest;
+use refloat_base::ids::RunId;
+use refloat_base::words::{clip, shorten};
+use refloat_event::{Event, EventKind, Verdict, Vote};
+use refloat_journal::JournalError;
+use refloat_notify::{About, Message, Notifier, Status, Topic};
+use refloat_report::{escape, escape_lines};
+use refloat_view::PendingApproval;
 
 /// The messages that were sent for gates that still wait, by run and question.
 const KIND: &str = "reminder";

@@ -6,18 +6,18 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use crate::base::diag::{Diagnostics, Severity};
-use crate::base::span::Sources;
-use crate::inventory::Selector;
-use crate::plan::{InventoryTargets, describe};
-use crate::project;
-use crate::runbook::{Param, ValueType, as_typed};
-use crate::serve::app::App;
-use crate::serve::caller::{Caller, Role, Scope};
-use crate::serve::folder::blocking;
-use crate::serve::problem::Problem;
-use crate::template::Value;
-use crate::view::RunbookView;
+use crate::app::App;
+use crate::caller::{Caller, Role, Scope};
+use crate::folder::blocking;
+use crate::problem::Problem;
+use refloat_base::diag::{Diagnostics, Severity};
+use refloat_base::span::Sources;
+use refloat_inventory::Selector;
+use refloat_plan::{InventoryTargets, describe};
+use refloat_project as project;
+use refloat_runbook::{Param, ValueType, as_typed};
+use refloat_template::Value;
+use refloat_view::RunbookView;
 
 /// A runbook of a server.
 #[derive(Clone, Debug, Serialize, JsonSchema)]

@@ -4,15 +4,15 @@ use std::time::Duration;
 
 use super::acts::Act;
 use super::start::check_text;
-use crate::base::ids::RunId;
-use crate::event::{Note, legacy};
-use crate::journal::{Answer, Filter, Listed, Reply, RunSummary, Want};
-use crate::report::recovery_times;
-use crate::serve::app::App;
-use crate::serve::caller::{Caller, Role, Scope};
-use crate::serve::jobs::{Job, JobState, Work};
-use crate::serve::problem::Problem;
-use crate::view::RecoveryTimes;
+use crate::app::App;
+use crate::caller::{Caller, Role, Scope};
+use crate::jobs::{Job, JobState, Work};
+use crate::problem::Problem;
+use refloat_base::ids::RunId;
+use refloat_event::{Note, legacy};
+use refloat_journal::{Answer, Filter, Listed, Reply, RunSummary, Want};
+use refloat_report::recovery_times;
+use refloat_view::RecoveryTimes;
 
 /// A live process answers within a fraction of a second.
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
@@ -163,7 +163,7 @@ impl App {
     }
 
     /// Refuses a run that this server could not have started. Others may share its journal.
-    pub(in crate::serve) async fn offers(&self, run: &Listed) -> Result<(), Problem> {
+    pub(crate) async fn offers(&self, run: &Listed) -> Result<(), Problem> {
         let has_runbook = self.folder.has_offered(|name| name == run.runbook).await?;
         if has_runbook && self.folder.inventory_name(&run.inventory).is_some() {
             return Ok(());

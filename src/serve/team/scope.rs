@@ -1,11 +1,11 @@
 //! The runbook and the inventory that a run or a job is about, as roles see them.
 
-use crate::base::ids::RunId;
-use crate::journal::{Filter, Listed};
-use crate::serve::app::App;
-use crate::serve::caller::{Caller, Role, Scope};
-use crate::serve::jobs::{Job, Work};
-use crate::serve::problem::Problem;
+use crate::app::App;
+use crate::caller::{Caller, Role, Scope};
+use crate::jobs::{Job, Work};
+use crate::problem::Problem;
+use refloat_base::ids::RunId;
+use refloat_journal::{Filter, Listed};
 
 impl App {
     pub fn scope(&self, run: &Listed) -> Scope {

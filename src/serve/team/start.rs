@@ -9,13 +9,13 @@ use serde_json::Value;
 use tokio::sync::Semaphore;
 
 use super::acts::Act;
-use crate::base::process;
-use crate::serve::app::App;
-use crate::serve::caller::{Caller, Role, Scope};
-use crate::serve::folder;
-use crate::serve::jobs::{Job, Work};
-use crate::serve::problem::Problem;
-use crate::view::PlanView;
+use crate::app::App;
+use crate::caller::{Caller, Role, Scope};
+use crate::folder;
+use crate::jobs::{Job, Work};
+use crate::problem::Problem;
+use refloat_base::process;
+use refloat_view::PlanView;
 
 const PLAN_TIMEOUT: Duration = Duration::from_mins(1);
 
@@ -60,7 +60,7 @@ pub struct NewCheck {
     pub params: IndexMap<String, String>,
 }
 
-crate::text::schema::forms! {
+refloat_text::schema::forms! {
     /// The value of a param.
     ParamValue, "ParamValue" => |_| schemars::json_schema!({
         "type": ["string", "number", "boolean", "array", "object", "null"],

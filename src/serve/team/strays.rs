@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::base::clock::{Clock as _, SystemClock};
-use crate::serve::app::App;
-use crate::serve::jobs::{FIRES_FOR, STRAY_ALERTS, Signal};
-use crate::serve::problem::Problem;
+use crate::app::App;
+use crate::jobs::{FIRES_FOR, STRAY_ALERTS, Signal};
+use crate::problem::Problem;
+use refloat_base::clock::{Clock as _, SystemClock};
 
 /// The most pairs of wrong labels that are remembered, and the most alerts for each.
 const LABELS: usize = 10;

@@ -9,19 +9,19 @@ use tokio::time::{sleep, timeout};
 use tokio_util::task::AbortOnDropHandle;
 
 use super::clusters::Cluster;
-use crate::base::clock::{Clock as _, SystemClock};
-use crate::base::digest::Digest;
-use crate::base::health::Health;
-use crate::base::secret::Redactor;
-use crate::base::task;
-use crate::controller;
-use crate::journal::{LockName, Reading};
-use crate::project::{self, Applicable};
-use crate::serve::app::App;
-use crate::serve::folder::{Entry, blocking};
-use crate::serve::jobs::Errand;
-use crate::serve::problem::Problem;
-use crate::serve::watch::Timing;
+use crate::app::App;
+use crate::folder::{Entry, blocking};
+use crate::jobs::Errand;
+use crate::problem::Problem;
+use crate::watch::Timing;
+use refloat_base::clock::{Clock as _, SystemClock};
+use refloat_base::digest::Digest;
+use refloat_base::health::Health;
+use refloat_base::secret::Redactor;
+use refloat_base::task;
+use refloat_controller as controller;
+use refloat_journal::{LockName, Reading};
+use refloat_project::{self as project, Applicable};
 
 /// The interval at which a dynamic inventory may show new clusters. A change to a file shows at once.
 const LIST_EVERY: Duration = Duration::from_hours(1);

@@ -9,14 +9,14 @@ use tokio::time::{Instant, sleep, timeout};
 use super::alarms::{Alarm, AlarmKind};
 use super::clusters::Cluster;
 use super::surveyor::Surveyor;
-use crate::base::clock::{Clock as _, SystemClock};
-use crate::notify::{Hold, Notifier, Served, ServedInventory, Server, Topic, Warning, Watched};
-use crate::report::{escape, escape_lines, readiness};
-use crate::serve::app::App;
-use crate::serve::caller::Caller;
-use crate::serve::jobs::SERVER_NOTE;
-use crate::serve::problem::Problem;
-use crate::view::diagnoses;
+use crate::app::App;
+use crate::caller::Caller;
+use crate::jobs::SERVER_NOTE;
+use crate::problem::Problem;
+use refloat_base::clock::{Clock as _, SystemClock};
+use refloat_notify::{Hold, Notifier, Served, ServedInventory, Server, Topic, Warning, Watched};
+use refloat_report::{escape, escape_lines, readiness};
+use refloat_view::diagnoses;
 
 const TICK: Duration = Duration::from_secs(2);
 

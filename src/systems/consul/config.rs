@@ -4,10 +4,10 @@ use std::net::IpAddr;
 
 use serde_json::{Value as Json, json};
 
-use crate::facts::launch::Launch;
-use crate::systems::raft::compare::{Profile, digest};
-use crate::systems::tls::Name;
-use crate::systems::words::{ip, place};
+use crate::raft::compare::{Profile, digest};
+use crate::tls::Name;
+use crate::words::{ip, place};
+use refloat_facts::launch::Launch;
 
 crate::settings! {
     pub struct Config {

@@ -2,9 +2,9 @@
 
 use super::model::{Params, Server};
 use super::state::INFO;
-use crate::base::BoxFuture;
-use crate::systems::host::{Answer, Host, NoAnswer, Printed, Script};
-use crate::systems::raft::digests::Digests;
+use crate::host::{Answer, Host, NoAnswer, Printed, Script};
+use crate::raft::digests::Digests;
+use refloat_base::BoxFuture;
 
 const KEYS: Script = Script { name: "keys.sh", text: include_str!("keys.sh") };
 

@@ -5,11 +5,11 @@ use serde_json::{Value as Json, json};
 
 use super::model::{Cluster, Params, Server, Targets, Way, those};
 use super::ways::{BOOTSTRAPS, NO_DATACENTER, NO_LEADER};
-use crate::quorum::{Advice, State};
-use crate::systems::host::{Host, typed};
-use crate::systems::raft::{fence, read, seed};
-use crate::systems::system::{Context, Refusals};
-use crate::systems::words::{mentions, minus, union};
+use crate::host::{Host, typed};
+use crate::raft::{fence, read, seed};
+use crate::system::{Context, Refusals};
+use crate::words::{mentions, minus, union};
+use refloat_quorum::{Advice, State};
 
 /// Refuses hosts of another datacenter, a key or token that no server has, and a change of a host that is no server.
 pub(super) fn settings(servers: &[Server], params: &Params, way: Option<Way>, refusals: &mut Refusals) {

@@ -4,11 +4,11 @@ use serde_json::{Value as Json, json};
 
 use super::model::{self, Params, Vars, Way};
 use super::{Consul, config, settings};
-use crate::systems::host::{Host, Response, ask_if};
-use crate::systems::members::Member;
-use crate::systems::raft::census::Hinting;
-use crate::systems::raft::finder::{Finder, Told, configuration};
-use crate::systems::raft::hints::Standing;
+use crate::host::{Host, Response, ask_if};
+use crate::members::Member;
+use crate::raft::census::Hinting;
+use crate::raft::finder::{Finder, Told, configuration};
+use crate::raft::hints::Standing;
 
 impl Hinting for Consul {
     const JOIN_LIST: &'static str = "retry_join";

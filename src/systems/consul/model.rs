@@ -3,12 +3,12 @@
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use crate::facts::volume::Volume;
-use crate::quorum::{self, Advice, MovedVotes, Reading};
-use crate::systems::host::Host;
-use crate::systems::raft::seed::Seed;
-use crate::systems::raft::{Gaps, Node, Pod, Product, compare, fence, force};
-use crate::systems::words::{Messages, table};
+use crate::host::Host;
+use crate::raft::seed::Seed;
+use crate::raft::{Gaps, Node, Pod, Product, compare, fence, force};
+use crate::words::{Messages, table};
+use refloat_facts::volume::Volume;
+use refloat_quorum::{self as quorum, Advice, MovedVotes, Reading};
 
 pub(super) const PRODUCT: Product = Product {
     name: "Consul",

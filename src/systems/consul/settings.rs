@@ -6,12 +6,12 @@ use serde_json::{Value as Json, json};
 
 use super::config::{Config, sources};
 use super::model::{Member, Params, Server, Vars, Way};
-use crate::facts::settings::Settings;
-use crate::systems::host::{Host, Http, NoAnswer, Printed, Response, Script, ask_if};
-use crate::systems::words::{place, split_place};
-use crate::systems::{examine, trouble};
+use crate::host::{Host, Http, NoAnswer, Printed, Response, Script, ask_if};
+use crate::words::{place, split_place};
+use crate::{examine, trouble};
+use refloat_facts::settings::Settings;
 
-const HOLDS: Script = Script { name: "holds.sh", text: include_str!("../../../runbooks/consul/scripts/holds.sh") };
+const HOLDS: Script = Script { name: "holds.sh", text: include_str!("holds.sh") };
 const PATH: Script = Script { name: "path.sh", text: r#"command -v consul >/dev/null || echo "$PATH:${1%/*}""# };
 /// Without a token, or after a restart, only what gossip has saved tells the addresses.
 const GOSSIP: Script = Script {

@@ -4,16 +4,16 @@ use futures_util::future::join_all;
 use serde_json::json;
 
 use super::model::{Server, Way, those};
-use crate::facts::LogState;
-use crate::facts::raft::RaftLog;
-use crate::quorum::{Reading, Role, Serves, State};
-use crate::systems::examine::{self, Api, Ending, Findings, SEGMENT_BYTES, Subject};
-use crate::systems::host::{Host, Printed, Response, Script, ask_if};
-use crate::systems::raft::read::{self, Stats};
-use crate::systems::raft::{census, compare};
-use crate::systems::system::Context;
-use crate::systems::trouble;
-use crate::systems::words::{mentions, minus, place, split_place, union};
+use crate::examine::{self, Api, Ending, Findings, SEGMENT_BYTES, Subject};
+use crate::host::{Host, Printed, Response, Script, ask_if};
+use crate::raft::read::{self, Stats};
+use crate::raft::{census, compare};
+use crate::system::Context;
+use crate::trouble;
+use crate::words::{mentions, minus, place, split_place, union};
+use refloat_facts::LogState;
+use refloat_facts::raft::RaftLog;
+use refloat_quorum::{Reading, Role, Serves, State};
 
 /// A server without a leader may know no other token than that for recovery. Just after an outage, this can take over 10 s.
 pub(super) const INFO: &str = r#"[ -n "${CONSUL_RECOVERY_TOKEN-}" ] && CONSUL_HTTP_TOKEN=$CONSUL_RECOVERY_TOKEN timeout 12 consul info || timeout 12 consul info"#;

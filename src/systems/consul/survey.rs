@@ -4,10 +4,10 @@ use serde_json::{Value as Json, json};
 
 use super::model::{Cluster, PRODUCT, Params, Server, cluster, nodes, those};
 use super::ways::at_stake;
-use crate::quorum::{self, Advice, State, Way};
-use crate::systems::raft::force::is_outsider;
-use crate::systems::raft::{causes, copies};
-use crate::systems::words::{Messages, both, minus, union};
+use crate::raft::force::is_outsider;
+use crate::raft::{causes, copies};
+use crate::words::{Messages, both, minus, union};
+use refloat_quorum::{self as quorum, Advice, State, Way};
 
 pub(super) fn judge(servers: &[Server], params: &Params, found: &mut Cluster) {
     let is_down = |it: &Server| it.outsider.is_some() && it.reading.leader.is_none() && it.has_data == Some(true);

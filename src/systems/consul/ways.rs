@@ -1,13 +1,13 @@
 //! Gets the advice for the servers that a person has named, and makes its hosts the targets of Consul's runbooks.
 
 use super::model::{Cluster, Params, Server, Targets, cluster, nodes, those};
-use crate::quorum::{self, Advice, State};
-use crate::systems::host::typed;
-use crate::systems::raft::fence::{self, Late};
-use crate::systems::raft::seed::{Joins, Seed};
-use crate::systems::raft::{compare, entries};
-use crate::systems::system::{Context, Refusals};
-use crate::systems::words::{both, minus, split_place, union};
+use crate::host::typed;
+use crate::raft::fence::{self, Late};
+use crate::raft::seed::{Joins, Seed};
+use crate::raft::{compare, entries};
+use crate::system::{Context, Refusals};
+use crate::words::{both, minus, split_place, union};
+use refloat_quorum::{self as quorum, Advice, State};
 
 pub(super) const NO_DATACENTER: &str =
     "it does not report its datacenter: with ACLs, check `token`; or set `consul_datacenter` in the inventory";

@@ -4,11 +4,11 @@ use serde_json::{Value as Json, json};
 
 use super::model::{Params, Vars};
 use super::{Etcd, settings};
-use crate::facts::etcd::EtcdLog;
-use crate::systems::host::{Host, ask_if};
-use crate::systems::members::Member;
-use crate::systems::raft::census::Hinting;
-use crate::systems::raft::finder::{Finder, Told};
+use crate::host::{Host, ask_if};
+use crate::members::Member;
+use crate::raft::census::Hinting;
+use crate::raft::finder::{Finder, Told};
+use refloat_facts::etcd::EtcdLog;
 
 impl Hinting for Etcd {
     const JOIN_LIST: &'static str = "initial-cluster";

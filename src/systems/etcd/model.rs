@@ -3,12 +3,12 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
-use crate::facts::etcd::{EtcdLog, Member};
-use crate::quorum::{Advice, Reading};
-use crate::systems::examine::{Condition, Signs, Subject};
-use crate::systems::raft::Gaps;
-use crate::systems::raft::compare::Profile;
-use crate::systems::words::Messages;
+use crate::examine::{Condition, Signs, Subject};
+use crate::raft::Gaps;
+use crate::raft::compare::Profile;
+use crate::words::Messages;
+use refloat_facts::etcd::{EtcdLog, Member};
+use refloat_quorum::{Advice, Reading};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Way {

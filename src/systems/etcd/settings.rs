@@ -3,15 +3,15 @@
 use serde_json::{Value as Json, json};
 
 use super::model::{Server, Setup, Vars};
-use crate::facts::certificate::Certificate;
-use crate::facts::launch::Launch;
-use crate::facts::settings::Settings;
-use crate::facts::volume::Volume;
-use crate::systems::examine::{self, Condition, Subject};
-use crate::systems::host::{Host, NoAnswer, Printed, Script, ask_if};
-use crate::systems::raft::compare::Profile;
-use crate::systems::system::Refusals;
-use crate::systems::words::{mentions, table};
+use crate::examine::{self, Condition, Subject};
+use crate::host::{Host, NoAnswer, Printed, Script, ask_if};
+use crate::raft::compare::Profile;
+use crate::system::Refusals;
+use crate::words::{mentions, table};
+use refloat_facts::certificate::Certificate;
+use refloat_facts::launch::Launch;
+use refloat_facts::settings::Settings;
+use refloat_facts::volume::Volume;
 
 const TOOLS: Script = Script { name: "tools.sh", text: include_str!("tools.sh") };
 /// Words of processes that are no member. offline.sh starts the last.

@@ -4,19 +4,19 @@ use futures_util::future::join_all;
 use serde_json::json;
 
 use super::model::{Live, Params, Server, Vars, Way, address, those};
-use crate::facts::LogState;
-use crate::facts::etcd::Member;
-use crate::quorum::{self, Log, ORIGIN, Reading, Role};
-use crate::systems::examine::{self, Api, Ending, Findings};
-use crate::systems::host::{Answer, Host, Printed, Script, ask_if, typed};
-use crate::systems::raft::compare;
-use crate::systems::raft::read::{kind, try_ports};
-use crate::systems::tls::Name;
-use crate::systems::words::{both, mentions, place, split_place, union};
+use crate::examine::{self, Api, Ending, Findings};
+use crate::host::{Answer, Host, Printed, Script, ask_if, typed};
+use crate::raft::compare;
+use crate::raft::read::{kind, try_ports};
+use crate::tls::Name;
+use crate::words::{both, mentions, place, split_place, union};
+use refloat_facts::LogState;
+use refloat_facts::etcd::Member;
+use refloat_quorum::{self as quorum, Log, ORIGIN, Reading, Role};
 
 /// The room that a new WAL needs.
 pub(super) const WAL_BYTES: u64 = 150 << 20;
-const STATE: Script = Script { name: "state.sh", text: include_str!("../../../runbooks/etcd/scripts/state.sh") };
+const STATE: Script = Script { name: "state.sh", text: include_str!("state.sh") };
 const LOOKUP: Script = Script { name: "getent ahosts", text: r#"getent ahosts "$1" | cut -d' ' -f1"# };
 const HELP: &str = r#""$(command -v etcdutl || echo etcdctl)" snapshot restore --help 2>&1 || true"#;
 /// After a consistent read, a member has every revision that another had before.

@@ -4,9 +4,9 @@ use serde_json::{Value as Json, json};
 
 use super::model::{Params, Server, Targets, those};
 use super::state::anchor;
-use crate::quorum::{self, Advice, Copies, Health, MovedVotes, Rebuild, Refusal, Role, Row, State};
-use crate::systems::raft::{Node, Product, causes};
-use crate::systems::words::{Messages, both, minus, union};
+use crate::raft::{Node, Product, causes};
+use crate::words::{Messages, both, minus, union};
+use refloat_quorum::{self as quorum, Advice, Copies, Health, MovedVotes, Rebuild, Refusal, Role, Row, State};
 
 const PRODUCT: Product = Product {
     name: "etcd",

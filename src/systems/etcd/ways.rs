@@ -5,14 +5,14 @@ use serde_json::{Value as Json, json};
 use super::model::{Params, Server, Setup, Targets, address, those};
 use super::state::WAL_BYTES;
 use super::survey::{RENEW, Survey};
-use crate::facts::LogState;
-use crate::facts::etcd::Member;
-use crate::quorum::{self, Advice, Copies, Role, State};
-use crate::systems::host::typed;
-use crate::systems::raft::compare;
-use crate::systems::raft::fence;
-use crate::systems::system::{Context, Refusals};
-use crate::systems::words::{both, minus, union};
+use crate::host::typed;
+use crate::raft::compare;
+use crate::raft::fence;
+use crate::system::{Context, Refusals};
+use crate::words::{both, minus, union};
+use refloat_facts::LogState;
+use refloat_facts::etcd::Member;
+use refloat_quorum::{self as quorum, Advice, Copies, Role, State};
 
 type Plan = (Option<String>, Json);
 

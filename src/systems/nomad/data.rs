@@ -4,9 +4,9 @@ use serde::Deserialize;
 
 use super::model::Server;
 use super::state::INFO;
-use crate::base::BoxFuture;
-use crate::systems::host::{Answer, Host, NoAnswer};
-use crate::systems::raft::digests::Digests;
+use crate::host::{Answer, Host, NoAnswer};
+use crate::raft::digests::Digests;
+use refloat_base::BoxFuture;
 
 /// A longer list would take too long, and burden the server.
 const PAGE: usize = 1000;

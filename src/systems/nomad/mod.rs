@@ -16,8 +16,8 @@ use super::host::{Host, Script, ask_if, typed};
 use super::raft::{Node, census, compare, fence, force, seed};
 use super::system::{Context, Picture, Refusals, Request, System};
 use super::words::minus;
-use crate::quorum::{self, Reading, State};
 use model::{Cluster, PRODUCT, Params, Server, Targets, Vars, Way, those};
+use refloat_quorum::{self as quorum, Reading, State};
 use ways::Plan;
 
 const HOLDS_TOKEN: Script = Script { name: "token.sh", text: r#"printenv NOMAD_TOKEN | grep -rqaFf - "$1""# };

@@ -3,10 +3,10 @@
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
-use crate::facts::{settings::Settings, volume::Volume};
-use crate::quorum::{Advice, Log, Reading};
-use crate::systems::raft::{Gaps, Node, Pod, Product, compare, fence, force};
-use crate::systems::words::Messages;
+use crate::raft::{Gaps, Node, Pod, Product, compare, fence, force};
+use crate::words::Messages;
+use refloat_facts::{settings::Settings, volume::Volume};
+use refloat_quorum::{Advice, Log, Reading};
 
 pub(super) const PRODUCT: Product = Product {
     name: "Nomad",

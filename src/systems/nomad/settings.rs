@@ -4,13 +4,13 @@ use futures_util::future::join_all;
 use serde_json::{Value as Json, json};
 
 use super::model::{Config, Seen, Server, Vars};
-use crate::facts::{certificate::Certificate, launch::Launch, raft::RaftLog, settings::Settings};
-use crate::systems::examine;
-use crate::systems::host::{Host, NoAnswer, Printed, Script, typed};
-use crate::systems::raft::census;
-use crate::systems::raft::compare::{Profile, digest};
-use crate::systems::tls::Name;
-use crate::systems::words::{ip, place, split_place, table};
+use crate::examine;
+use crate::host::{Host, NoAnswer, Printed, Script, typed};
+use crate::raft::census;
+use crate::raft::compare::{Profile, digest};
+use crate::tls::Name;
+use crate::words::{ip, place, split_place, table};
+use refloat_facts::{certificate::Certificate, launch::Launch, raft::RaftLog, settings::Settings};
 
 const RESOLVE: Script = Script { name: "getent", text: r#"getent ahostsv4 "$1" | sed 's/ .*//; q'"# };
 const GOSSIP: Script =

@@ -4,9 +4,9 @@ use serde_json::{Value as Json, json};
 
 use super::model::{Params, Server, those};
 use super::ways::Plan;
-use crate::systems::host::{Answer, Host, Printed, Script, ask_if};
-use crate::systems::raft::seed::{Joins, Seed};
-use crate::systems::system::Context;
+use crate::host::{Answer, Host, Printed, Script, ask_if};
+use crate::raft::seed::{Joins, Seed};
+use crate::system::Context;
 
 const LEFT: Script = Script {
     name: "left.sh",

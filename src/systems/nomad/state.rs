@@ -3,13 +3,13 @@
 use futures_util::future::join_all;
 
 use super::model::{Server, those};
-use crate::facts::{LogState, raft::RaftLog};
-use crate::quorum::{Ports, Reading, Role, Serves, State};
-use crate::systems::examine::{self, Api, Ending, Findings, Subject};
-use crate::systems::host::{Host, NoAnswer, Response, ask_if, typed};
-use crate::systems::raft::read::{self, Stats};
-use crate::systems::trouble;
-use crate::systems::words::{mentions, minus, union};
+use crate::examine::{self, Api, Ending, Findings, Subject};
+use crate::host::{Host, NoAnswer, Response, ask_if, typed};
+use crate::raft::read::{self, Stats};
+use crate::trouble;
+use crate::words::{mentions, minus, union};
+use refloat_facts::{LogState, raft::RaftLog};
+use refloat_quorum::{Ports, Reading, Role, Serves, State};
 
 pub(super) const INFO: &str = r#"timeout 15 "$PROGRAM" agent-info"#;
 

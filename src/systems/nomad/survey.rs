@@ -4,10 +4,10 @@ use serde_json::{Value as Json, json};
 
 use super::model::{PRODUCT, Server, those};
 use super::settings::unread;
-use crate::quorum::{Advice, Cluster, Role, Serves, State};
-use crate::systems::raft::force::is_outsider;
-use crate::systems::raft::{Node, causes, copies};
-use crate::systems::words::{Messages, both, minus, split_place, union};
+use crate::raft::force::is_outsider;
+use crate::raft::{Node, causes, copies};
+use crate::words::{Messages, both, minus, split_place, union};
+use refloat_quorum::{Advice, Cluster, Role, Serves, State};
 
 pub(super) fn cluster(all: &[Server], nodes: &[Node]) -> Cluster {
     let any = |holds: fn(&Server) -> bool| all.iter().any(|it| it.reading.role != Role::Outsider && holds(it));

@@ -4,9 +4,9 @@ use serde_json::{Value as Json, json};
 
 use super::model::{Params, Server, Targets, Way, those};
 use super::survey::in_place;
-use crate::quorum::{Advice, Kind, Member, Role, State};
-use crate::systems::system::Refusals;
-use crate::systems::words::{both, minus, union};
+use crate::system::Refusals;
+use crate::words::{both, minus, union};
+use refloat_quorum::{Advice, Kind, Member, Role, State};
 
 /// A fault of a server, and the way on.
 type Rule = (fn(&Server) -> bool, &'static str);

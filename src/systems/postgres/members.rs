@@ -5,8 +5,8 @@ use serde_json::{Value as Json, json};
 use super::advice::roll::{listed, means, unmatched};
 use super::advice::set::{Set, sentences};
 use super::model::{Hint, Role, Server, Source};
-use crate::systems::members::{Entry, Member};
-use crate::systems::words::ip;
+use crate::members::{Entry, Member};
+use crate::words::ip;
 
 fn member(hint: &Hint) -> Option<Member> {
     let name = hint.addresses.iter().find(|name| ip(name).is_none());

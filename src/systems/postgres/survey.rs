@@ -6,8 +6,8 @@ use super::advice::set::{Set, sentences};
 use super::advice::view::{View, lacks, mark_error};
 use super::advice::{Advice, roll};
 use super::model::{Role, Server};
-use crate::systems::trouble::{self, Trouble};
-use crate::systems::words::{Messages, union};
+use crate::trouble::{self, Trouble};
+use crate::words::{Messages, union};
 
 /// Gives each code the first of its sentences whose condition holds.
 macro_rules! causes {

@@ -6,7 +6,7 @@ use super::advice::roll;
 use super::advice::set::{Set, sentences};
 use super::advice::view::{View, apart, lacks, left_at, mark_error, skips};
 use super::model::{Cluster, Params, Role, Server, Source, Targets};
-use crate::systems::system::Context;
+use crate::system::Context;
 
 const NO_PRIMARY: &str = "no primary answers. Run postgres/start or postgres/failover first";
 

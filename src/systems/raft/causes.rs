@@ -2,9 +2,9 @@
 
 use super::compare::CANNOT_START;
 use super::node::{Gaps, Node, Product, those};
-use crate::quorum::{Advice, Reading, Serves, State};
-use crate::systems::trouble::{self, Trouble};
-use crate::systems::words::{Messages, minus};
+use crate::trouble::{self, Trouble};
+use crate::words::{Messages, minus};
+use refloat_quorum::{Advice, Reading, Serves, State};
 
 /// The codes in the order in which they are shown. [`messages`] fills in the words in capitals.
 #[rustfmt::skip]

@@ -6,12 +6,12 @@ use serde_json::{Value as Json, json};
 
 use super::hints::{Hints, Source, Standing, joins};
 use super::node::Gaps;
-use crate::facts::settings::Settings;
-use crate::quorum::{self, Reading, Role, State};
-use crate::systems::host::{Host, Printed, Script, ask_if, typed};
-use crate::systems::members::{Member, bare};
-use crate::systems::system::{Context, Request, System};
-use crate::systems::words::{ip, union};
+use crate::host::{Host, Printed, Script, ask_if, typed};
+use crate::members::{Member, bare};
+use crate::system::{Context, Request, System};
+use crate::words::{ip, union};
+use refloat_facts::settings::Settings;
+use refloat_quorum::{self as quorum, Reading, Role, State};
 
 /// Prints lines of a name and one of its addresses. DNS may be part of the outage.
 const LOOKUP: Script = Script {

@@ -5,12 +5,12 @@ use serde_json::{Value as Json, json};
 use sha2::{Digest as _, Sha256};
 
 use super::{entries, fenced};
-use crate::facts::certificate::Certificate;
-use crate::quorum::{Kind, Reading, Role, Serves, State};
-use crate::systems::host::{Host, Printed, Script, ask_if};
-use crate::systems::tls::{Name, Tls};
-use crate::systems::trouble::Trouble;
-use crate::systems::words::{ip, split_place, uncompared};
+use crate::host::{Host, Printed, Script, ask_if};
+use crate::tls::{Name, Tls};
+use crate::trouble::Trouble;
+use crate::words::{ip, split_place, uncompared};
+use refloat_facts::certificate::Certificate;
+use refloat_quorum::{Kind, Reading, Role, Serves, State};
 
 /// Prints the start of the SHA-256 of each key in a keyring, and nothing without that file.
 const KEYS: Script = Script {

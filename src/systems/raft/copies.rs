@@ -1,8 +1,8 @@
 //! The sentences for copies that are damaged or cannot be compared. Each shows both ways on.
 
 use super::node::{Node, Product};
-use crate::quorum::{Advice, FromSnapshot};
-use crate::systems::words::{Messages, minus};
+use crate::words::{Messages, minus};
+use refloat_quorum::{Advice, FromSnapshot};
 
 /// The way to keep copies that the working cluster would overrule.
 pub fn to_keep(product: &Product, advice: &Advice) -> String {

@@ -9,10 +9,10 @@ use std::collections::BTreeSet;
 use futures_util::future::{join_all, try_join_all};
 
 use super::read::Stats;
-use crate::base::BoxFuture;
-use crate::quorum::{Reading, Role, Serves};
-use crate::systems::host::{Answer, Host, NoAnswer, Printed, Script};
-use crate::systems::words::uncompared;
+use crate::host::{Answer, Host, NoAnswer, Printed, Script};
+use crate::words::uncompared;
+use refloat_base::BoxFuture;
+use refloat_quorum::{Reading, Role, Serves};
 
 /// A server counts an entry as applied a moment before its data shows it.
 const SETTLE: Script = Script { name: "settle.sh", text: "sleep 1" };

@@ -6,10 +6,10 @@ use std::collections::BTreeMap;
 use serde_json::{Value as Json, json};
 
 use super::node::Node;
-use crate::facts::raft::RaftLog;
-use crate::quorum::Reading;
-use crate::systems::host::Host;
-use crate::systems::words::{minus, uncompared};
+use crate::host::Host;
+use crate::words::{minus, uncompared};
+use refloat_facts::raft::RaftLog;
+use refloat_quorum::Reading;
 
 /// The start of the name of a mark. Its value is the first server with the same command in that entry.
 const ENTRY: &str = "entry ";

@@ -4,12 +4,12 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
 use super::node::{Node, Product};
-use crate::facts::LogState;
-use crate::facts::raft::RaftLog;
-use crate::quorum::{self, Advice, Cluster, Member, Position, Refusal};
-use crate::systems::host::{Host, NoAnswer, typed};
-use crate::systems::system::{Context, Refusals};
-use crate::systems::words::{minus, union};
+use crate::host::{Host, NoAnswer, typed};
+use crate::system::{Context, Refusals};
+use crate::words::{minus, union};
+use refloat_facts::LogState;
+use refloat_facts::raft::RaftLog;
+use refloat_quorum::{self as quorum, Advice, Cluster, Member, Position, Refusal};
 
 /// The output `late`.
 #[derive(Clone, Debug, Default, Serialize)]

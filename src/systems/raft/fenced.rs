@@ -4,11 +4,11 @@ use serde_json::json;
 
 use super::compare::Profile;
 use super::node::{Node, Product};
-use crate::facts::LogState;
-use crate::facts::raft::RaftLog;
-use crate::quorum::{Aside, Position};
-use crate::systems::host::{Answer, Host, NoAnswer, Printed, Script};
-use crate::systems::words::Messages;
+use crate::host::{Answer, Host, NoAnswer, Printed, Script};
+use crate::words::Messages;
+use refloat_facts::LogState;
+use refloat_facts::raft::RaftLog;
+use refloat_quorum::{Aside, Position};
 
 /// Lists the logs that were moved aside, and the backups. It takes the log in use and `copies_at`, and fails if the
 /// folder of either cannot be read.

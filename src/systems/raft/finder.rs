@@ -7,15 +7,15 @@ use serde::Serialize;
 
 use super::census::{self, Hinting};
 use super::hints::{Hints, Standing};
-use crate::base::BoxFuture;
-use crate::facts::raft::RaftLog;
-use crate::systems::host::{Host, Printed, Script, ask_if};
-use crate::systems::members::{Entry, Member, bare, machine};
-use crate::systems::system::{AnySystem, Input, Names, Output, Picture, Refusals, Request, System};
-use crate::systems::words::{ip, place, union};
+use crate::host::{Host, Printed, Script, ask_if};
+use crate::members::{Entry, Member, bare, machine};
+use crate::system::{AnySystem, Input, Names, Output, Picture, Refusals, Request, System};
+use crate::words::{ip, place, union};
+use refloat_base::BoxFuture;
+use refloat_facts::raft::RaftLog;
 
 const WAY: &str = "members";
-const NAMES: Script = Script { name: "names.sh", text: include_str!("../../../runbooks/raft/scripts/names.sh") };
+const NAMES: Script = Script { name: "names.sh", text: include_str!("names.sh") };
 
 /// The account of one server.
 #[derive(Default)]

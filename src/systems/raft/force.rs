@@ -7,11 +7,11 @@ use serde_json::{Value as Json, json};
 use super::new_log::{self, Move, NewLog};
 use super::node::{Gaps, Node, Product, those};
 use super::read::ports;
-use crate::facts::raft::RaftLog;
-use crate::quorum::{Advice, FromSnapshot, Member, Refusal, Role, State};
-use crate::systems::host::{Answer, Host, Printed, Script, typed};
-use crate::systems::system::Refusals;
-use crate::systems::words::{both, ip, minus, place, split_place, union};
+use crate::host::{Answer, Host, Printed, Script, typed};
+use crate::system::Refusals;
+use crate::words::{both, ip, minus, place, split_place, union};
+use refloat_facts::raft::RaftLog;
+use refloat_quorum::{Advice, FromSnapshot, Member, Refusal, Role, State};
 
 /// A folder that is partly unreadable still has a size.
 const SIZE: Script = Script { name: "du -sk", text: r#"du -sk "$1/" | cut -f1 | grep . || echo 0"# };

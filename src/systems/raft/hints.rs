@@ -6,8 +6,8 @@
 
 use std::collections::BTreeMap;
 
-use crate::systems::members::{Member, bare};
-use crate::systems::words::ip;
+use crate::members::{Member, bare};
+use crate::words::ip;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Standing {

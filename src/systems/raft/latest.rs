@@ -4,9 +4,9 @@ use serde::Deserialize;
 use serde_json::json;
 
 use super::compare::Profile;
-use crate::quorum::{Kind, Reading};
-use crate::systems::host::Host;
-use crate::systems::words::uncompared;
+use crate::host::Host;
+use crate::words::uncompared;
+use refloat_quorum::{Kind, Reading};
 
 #[derive(Default, Deserialize)]
 #[serde(default)]

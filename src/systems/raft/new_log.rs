@@ -4,7 +4,7 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use serde::Serialize;
 
-use crate::facts::raft::{RaftLog, blank_log};
+use refloat_facts::raft::{RaftLog, blank_log};
 
 /// A log without entries, which is written beside the damaged one.
 #[derive(Clone, Debug, Serialize)]

@@ -2,7 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::quorum::{Cluster, Reading, State};
+use refloat_quorum::{Cluster, Reading, State};
 
 /// The names of a product and its runbooks, for messages.
 pub struct Product {
@@ -17,7 +17,7 @@ pub struct Product {
 }
 
 impl Product {
-    /// The input of [`crate::quorum::advise`], without the choices of a person.
+    /// The input of [`refloat_quorum::advise`], without the choices of a person.
     pub fn cluster(&self, nodes: &[Node]) -> Cluster {
         // a pod without a node does not run, also if nobody could try its port
         let unplaced = nodes.iter().filter(|it| it.state == State::Silent && it.pod.no_node.is_some());

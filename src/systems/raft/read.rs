@@ -2,13 +2,13 @@
 
 use serde::Deserialize;
 
-use crate::facts::LogState;
-use crate::facts::raft::RaftLog;
-use crate::quorum::{Kind, Log, Member, Note, Ports, Position, Reading, Serves};
-use crate::systems::host::{Answer, Host, NoAnswer, Script, typed};
+use crate::host::{Answer, Host, NoAnswer, Script, typed};
+use refloat_facts::LogState;
+use refloat_facts::raft::RaftLog;
+use refloat_quorum::{Kind, Log, Member, Note, Ports, Position, Reading, Serves};
 
-const REACH: Script = Script { name: "reach.sh", text: include_str!("../../../runbooks/raft/scripts/reach.sh") };
-const AGENTS: Script = Script { name: "agents.sh", text: include_str!("../../../runbooks/raft/scripts/agents.sh") };
+const REACH: Script = Script { name: "reach.sh", text: include_str!("reach.sh") };
+const AGENTS: Script = Script { name: "agents.sh", text: include_str!("agents.sh") };
 
 /// The figures of the Raft library of Consul and Nomad in a running server.
 #[derive(Clone, Debug, Default, Deserialize)]

@@ -8,10 +8,10 @@ use sha2::{Digest as _, Sha256};
 
 use super::census::{self, Hinting};
 use super::read;
-use crate::systems::host::Host;
-use crate::systems::members::bare;
-use crate::systems::system::{Context, Refusals};
-use crate::systems::words::{ip, minus, place, split_place, union};
+use crate::host::Host;
+use crate::members::bare;
+use crate::system::{Context, Refusals};
+use crate::words::{ip, minus, place, split_place, union};
 
 const FENCE: &str = "stop and disable its service and move its data aside";
 

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::settings;
-use crate::systems::words::{mentions, place, split_place};
+use crate::words::{mentions, place, split_place};
 
 settings! {
     pub struct Config {

@@ -5,10 +5,10 @@ use serde_json::{Value as Json, json};
 use super::model::Params;
 use super::server::Vars;
 use super::{Vault, settings};
-use crate::systems::host::Host;
-use crate::systems::members::Member;
-use crate::systems::raft::census::Hinting;
-use crate::systems::raft::finder::{Finder, Told, configuration};
+use crate::host::Host;
+use crate::members::Member;
+use crate::raft::census::Hinting;
+use crate::raft::finder::{Finder, Told, configuration};
 
 impl Hinting for Vault {
     const JOIN_LIST: &'static str = "retry_join";

@@ -17,8 +17,8 @@ use super::host::Host;
 use super::raft::{census, fence, force};
 use super::system::{Picture, Refusals, Request, System};
 use super::words::table;
-use crate::quorum::{self, Advice};
 use model::{Cluster, Params, Targets, Way};
+use refloat_quorum::{self as quorum, Advice};
 use server::{Server, cluster, nodes, those};
 
 pub struct Vault;

@@ -3,9 +3,9 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
-use crate::quorum::Advice;
-use crate::systems::raft::{Product, fence, force};
-use crate::systems::words::Messages;
+use crate::raft::{Product, fence, force};
+use crate::words::Messages;
+use refloat_quorum::Advice;
 
 pub const PRODUCT: Product = Product {
     name: "Vault",

@@ -3,10 +3,10 @@
 use serde_json::Value as Json;
 use url::Url;
 
-use crate::facts::launch::Launch;
+use crate::host::{Host, Http, Printed, Script, ask_if};
+use crate::raft::read::ports;
 use crate::settings;
-use crate::systems::host::{Host, Http, Printed, Script, ask_if};
-use crate::systems::raft::read::ports;
+use refloat_facts::launch::Launch;
 
 const GIVEN: Script = Script { name: "given.sh", text: include_str!("given.sh") };
 

@@ -4,15 +4,15 @@ use serde::{Deserialize, Serialize, Serializer};
 use serde_json::{Value as Json, json};
 
 use super::config::{Advertised, Config, Listener, Storage, is_literal};
-use crate::facts::raft::RaftLog;
-use crate::facts::settings::Settings;
-use crate::quorum::{self, Log, Reading, Serves};
-use crate::systems::examine::{Signs, Subject};
-use crate::systems::host::{Answer, Host, Http, Response};
-use crate::systems::raft::{Gaps, Node, Pod};
-use crate::systems::tls::{Name, Tls};
-use crate::systems::trouble::Trouble;
-use crate::systems::words::split_place;
+use crate::examine::{Signs, Subject};
+use crate::host::{Answer, Host, Http, Response};
+use crate::raft::{Gaps, Node, Pod};
+use crate::tls::{Name, Tls};
+use crate::trouble::Trouble;
+use crate::words::split_place;
+use refloat_facts::raft::RaftLog;
+use refloat_facts::settings::Settings;
+use refloat_quorum::{self as quorum, Log, Reading, Serves};
 
 /// These count more than what a host says.
 #[derive(Clone, Default, Serialize, Deserialize)]

@@ -5,13 +5,13 @@ use serde_json::{Value as Json, json};
 
 use super::config::is_literal;
 use super::server::{Seen, Server, Standing, Status, Vars};
-use crate::facts::LogState;
-use crate::facts::launch::Launch;
-use crate::facts::volume::Volume;
-use crate::systems::examine::{Subject, volume};
-use crate::systems::host::{Answer, Host, NoAnswer, Printed, Response, Script, ask_if, typed};
-use crate::systems::raft::{census, read};
-use crate::systems::words::{place, split_place, union};
+use crate::examine::{Subject, volume};
+use crate::host::{Answer, Host, NoAnswer, Printed, Response, Script, ask_if, typed};
+use crate::raft::{census, read};
+use crate::words::{place, split_place, union};
+use refloat_facts::LogState;
+use refloat_facts::launch::Launch;
+use refloat_facts::volume::Volume;
 
 const RESOLVE: Script = Script { name: "resolve.sh", text: include_str!("resolve.sh") };
 /// `?` stands for a byte that no ID has.
@@ -229,7 +229,7 @@ pub async fn read(hosts: &[(Host<'_>, Vars)]) -> Vec<Server> {
     let usual = &servers.iter().find(|it| it.seen.config.data_dir.is_some()).cloned().unwrap_or_default().seen;
     let in_pods = servers.iter().any(|it| it.manager.as_deref() == Some("kubernetes"));
     let all = hosts.iter().zip(&mut servers).map(|((host, _), it)| async move {
-        (it.in_pod, it.copy.state) = (in_pods, Some(crate::quorum::Kind::Unknown));
+        (it.in_pod, it.copy.state) = (in_pods, Some(refloat_quorum::Kind::Unknown));
         settle(it, usual);
         ask_if(host.is_up(), read_disk(host, it)).await;
         resolve(host, it, hosts.iter().all(|(host, _)| host.is_up())).await;

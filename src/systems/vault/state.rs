@@ -4,16 +4,16 @@ use futures_util::future::join_all;
 use serde_json::json;
 
 use super::server::{Seen, Server, Standing};
-use crate::facts::LogState;
-use crate::facts::certificate::Certificate;
-use crate::quorum::{Member, Reading, Role, Serves};
-use crate::systems::examine::{self, Api, Ending, Findings};
-use crate::systems::host::{Answer, Host, Response, ask_if};
-use crate::systems::raft::compare::{self, Profile};
-use crate::systems::raft::read;
-use crate::systems::tls::{self, Name, Tls};
-use crate::systems::trouble;
-use crate::systems::words::{mentions, union};
+use crate::examine::{self, Api, Ending, Findings};
+use crate::host::{Answer, Host, Response, ask_if};
+use crate::raft::compare::{self, Profile};
+use crate::raft::read;
+use crate::tls::{self, Name, Tls};
+use crate::trouble;
+use crate::words::{mentions, union};
+use refloat_facts::LogState;
+use refloat_facts::certificate::Certificate;
+use refloat_quorum::{Member, Reading, Role, Serves};
 
 /// The meaning of an error with which Vault ends. Its databases have no checksums.
 pub fn ending(error: &str, seal: &str) -> Ending {

@@ -5,10 +5,10 @@ use serde_json::json;
 use super::model::{Cluster, PRODUCT};
 use super::server::{Server, cluster, nodes, those};
 use super::state::{blocked_api, is_alive};
-use crate::quorum::{self, Advice, Health, Row, Serves, State};
-use crate::systems::raft::force::is_outsider;
-use crate::systems::raft::{Product, causes, copies};
-use crate::systems::words::{Messages, both, minus, union};
+use crate::raft::force::is_outsider;
+use crate::raft::{Product, causes, copies};
+use crate::words::{Messages, both, minus, union};
+use refloat_quorum::{self as quorum, Advice, Health, Row, Serves, State};
 
 fn messages(servers: &[Server], advice: &Advice, is_opaque: bool) -> Messages {
     let (are, mut all) = (&advice.are, causes::messages(&PRODUCT, &nodes(servers), advice));

@@ -5,11 +5,11 @@ use serde_json::json;
 use super::model::{Cluster, PRODUCT, Params, Targets};
 use super::server::{Server, cluster, nodes, those};
 use super::state::{is_alive, is_open};
-use crate::quorum::{Advice, Member, Role, Serves};
-use crate::systems::host::typed;
-use crate::systems::raft::{compare, fence, force};
-use crate::systems::system::{Context, Refusals};
-use crate::systems::words::{both, minus, place, split_place, union};
+use crate::host::typed;
+use crate::raft::{compare, fence, force};
+use crate::system::{Context, Refusals};
+use crate::words::{both, minus, place, split_place, union};
+use refloat_quorum::{Advice, Member, Role, Serves};
 
 /// Whether it is a member with its data, at its address.
 pub fn is_in_place(it: &Server, Advice { are, members, .. }: &Advice) -> bool {

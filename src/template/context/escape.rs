@@ -5,12 +5,12 @@ use std::net::Ipv6Addr;
 
 use secrecy::ExposeSecret as _;
 
-use crate::template::error::EvalErrorKind as Kind;
-use crate::template::value::Value;
+use crate::error::EvalErrorKind as Kind;
+use crate::value::Value;
 
 /// A kind of place.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(in crate::template) enum Escape {
+pub(crate) enum Escape {
     /// As it is.
     #[default]
     Plain,
@@ -59,7 +59,7 @@ pub(in crate::template) enum Escape {
 }
 
 /// Escapes a known value for insertion.
-pub(in crate::template) fn apply(escape: &Escape, value: &Value, written: &str) -> Result<String, Kind> {
+pub(crate) fn apply(escape: &Escape, value: &Value, written: &str) -> Result<String, Kind> {
     let shell = matches!(
         escape,
         Escape::RawShell

@@ -6,17 +6,17 @@
 use std::ops::Range;
 
 use super::word::{HOLE, Word};
-use crate::template::problem::Problem;
+use crate::problem::Problem;
 
 /// A value that another interpreter would parse.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(in crate::template) struct Finding {
+pub(crate) struct Finding {
     program: String,
     help: &'static str,
 }
 
 impl Finding {
-    pub(in crate::template) fn problem(&self, range: Range<usize>) -> Problem {
+    pub(crate) fn problem(&self, range: Range<usize>) -> Problem {
         Problem::error("nested-interpreter", range, format!("`{}` would run this value as code", self.program))
             .help(self.help)
     }
@@ -170,7 +170,7 @@ fn command(words: &[Word]) -> (&[Word], bool) {
 }
 
 /// The values of a command that a known interpreter would run as code. `piped`: the values in what it reads.
-pub(in crate::template) fn lint(words: &[Word], piped: &[usize]) -> Vec<(usize, Finding)> {
+pub(crate) fn lint(words: &[Word], piped: &[usize]) -> Vec<(usize, Finding)> {
     let (words, wrapped) = command(words);
     let Some(command) = words.first() else { return Vec::new() };
     let mut found = Vec::new();
@@ -200,7 +200,7 @@ pub(in crate::template) fn lint(words: &[Word], piped: &[usize]) -> Vec<(usize, 
 }
 
 /// Whether a command takes what it reads for its program: `… | sh`, `… | sudo -u postgres psql`.
-pub(in crate::template) fn reads_program(words: &[Word]) -> Option<Finding> {
+pub(crate) fn reads_program(words: &[Word]) -> Option<Finding> {
     // of these every other word that is no option names what it works on; of all others, the file with the program
     const CLIENTS: [&str; 8] =
         ["psql", "mysql", "mariadb", "sqlite3", "mongosh", "mongo", "clickhouse-client", "cqlsh"];

@@ -2,9 +2,9 @@
 
 use std::ops::Range;
 
-use crate::template::ast::{BlockKind, Ex, ExKind, Local, Node, PathBase, PathEx};
-use crate::template::context::Escape;
-use crate::template::problem::Problem;
+use crate::ast::{BlockKind, Ex, ExKind, Local, Node, PathBase, PathEx};
+use crate::context::Escape;
+use crate::problem::Problem;
 
 /// Why no value can stand at a place, and what to write instead.
 pub(super) type Refusal = (&'static str, &'static str);

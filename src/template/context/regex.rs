@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use super::Escape;
 use super::machine::{Machine, Refusal};
-use crate::template::problem::Problem;
+use crate::problem::Problem;
 
 /// Lexer state of a regular expression.
 #[derive(Clone, Debug, Default)]

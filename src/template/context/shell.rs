@@ -8,10 +8,10 @@ use super::shell_calls::Read;
 use super::shell_script::Simple;
 use super::shell_words::{Command, Delimiter, Heredoc, Piece};
 use super::word::{HOLE, Word};
-use crate::template::ast::Node;
-use crate::template::context::Escape;
-use crate::template::limits::MAX_DEPTH;
-use crate::template::problem::Problem;
+use crate::ast::Node;
+use crate::context::Escape;
+use crate::limits::MAX_DEPTH;
+use crate::problem::Problem;
 
 /// A character of the text, or a value.
 #[derive(Clone, Copy, Debug, PartialEq)]

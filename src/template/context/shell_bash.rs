@@ -10,7 +10,7 @@ use super::shell::{Item, Lexer};
 use super::shell_script::{End, ShellScript, Simple, is_among};
 use super::shell_words::Command;
 use super::word::Word;
-use crate::template::problem::Problem;
+use crate::problem::Problem;
 
 /// Commands that sh does not have.
 const BUILTINS: &str =

@@ -5,7 +5,7 @@ use super::shell::Lexer;
 use super::shell_script::ShellScript;
 use super::shell_words::Command;
 use super::word::Word;
-use crate::template::problem::Problem;
+use crate::problem::Problem;
 
 /// Programs that write what they are given: when one of them fails there is nothing to write to either.
 const PLAIN: &[&str] = &["echo", "printf", "yes", "seq", "true", ":"];

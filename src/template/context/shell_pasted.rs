@@ -6,10 +6,10 @@ use std::ops::Range;
 
 use super::shell_script::{ShellScript, is_among};
 use super::shell_session::{SessionLine, is_output, session};
-use crate::base::words::shorten;
-use crate::template::placeholder::{Placeholder, Placeholders};
-use crate::template::problem::Problem;
-use crate::text::pasted::{fence, invisible};
+use crate::placeholder::{Placeholder, Placeholders};
+use crate::problem::Problem;
+use refloat_base::words::shorten;
+use refloat_text::pasted::{fence, invisible};
 
 /// The most leftovers of one kind that are looked at in a text.
 const MOST: usize = 200;

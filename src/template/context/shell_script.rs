@@ -7,10 +7,10 @@ use super::shell::{Item, Lexer, Until};
 use super::shell_calls::{Call, Read};
 use super::shell_words::Command;
 use super::word::Word;
-use crate::base::memo::Memo;
-use crate::template::ast::Node;
-use crate::template::lower::lower;
-use crate::template::problem::Problem;
+use crate::ast::Node;
+use crate::lower::lower;
+use crate::problem::Problem;
+use refloat_base::memo::Memo;
 
 static SCRIPTS: LazyLock<Memo<String, ShellScript>> = LazyLock::new(|| Memo::new(256));
 static TEMPLATES: LazyLock<Memo<String, ShellScript>> = LazyLock::new(|| Memo::new(2048));

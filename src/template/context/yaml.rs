@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use super::Escape;
 use super::machine::{Machine, Refusal, refused};
-use crate::template::problem::Problem;
+use crate::problem::Problem;
 
 /// Lexer state of a YAML text.
 #[derive(Clone, Debug)]

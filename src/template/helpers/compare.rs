@@ -4,8 +4,8 @@ use std::cmp::Ordering;
 use std::sync::Arc;
 
 use super::{Cx, Fault, text_arg};
-use crate::template::value::Value;
-use crate::template::version::Version;
+use crate::value::Value;
+use crate::version::Version;
 
 /// The answer, or why there is none.
 pub(super) fn answer(known: Option<bool>, args: &[Value]) -> Value {

@@ -1,9 +1,9 @@
 //! Helpers that follow a path into maps, lists and hosts: `get pluck find where`.
 
 use super::{Cx, Fault, list_arg, optional, text_arg};
-use crate::template::error::{EvalError, EvalErrorKind as Kind};
-use crate::template::scope::{ReadError, instead_of};
-use crate::template::value::Value;
+use crate::error::{EvalError, EvalErrorKind as Kind};
+use crate::scope::{ReadError, instead_of};
+use crate::value::Value;
 
 /// The result of following a path in one item.
 enum Field {
@@ -52,7 +52,7 @@ pub(super) fn get(cx: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
 }
 
 /// The value found at a path, or null if it is missing and not misspelled.
-pub(in crate::template) fn or_null(found: Result<Value, EvalError>, path: &str) -> Result<Value, Fault> {
+pub(crate) fn or_null(found: Result<Value, EvalError>, path: &str) -> Result<Value, Fault> {
     let field = Field::of(found)?;
     if let Some((name, known)) = field.missing()
         && let Some(meant) = known.iter().find(|key| is_misspelling(name, key))

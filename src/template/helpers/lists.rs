@@ -4,9 +4,9 @@ use std::cmp::Ordering;
 use std::collections::HashSet;
 
 use super::{Cx, Fault, has, list_arg, order, text_arg};
-use crate::template::limits::MAX_RANGE;
-use crate::template::order::{looks_like_number, natural};
-use crate::template::value::Value;
+use crate::limits::MAX_RANGE;
+use crate::order::{looks_like_number, natural};
+use crate::value::Value;
 
 pub(super) fn len(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
     match &args[0] {

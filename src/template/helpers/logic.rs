@@ -1,10 +1,10 @@
 //! Short-circuiting helpers, with Kleene logic for unknown values: `and or not cond default empty`.
 
-use crate::template::error::EvalError;
-use crate::template::value::Value;
+use crate::error::EvalError;
+use crate::value::Value;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::template) enum Lazy {
+pub(crate) enum Lazy {
     And,
     Or,
     Not,
@@ -19,7 +19,7 @@ pub(in crate::template) enum Lazy {
 
 /// The way a loop combines the results for its items.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::template) enum Loop {
+pub(crate) enum Loop {
     All,
     Any,
     Map,
@@ -30,10 +30,7 @@ pub(in crate::template) enum Loop {
 impl Lazy {
     /// `and` stops at the first false, `or` at the first true. Behind something unknown an error is unknown too: what is
     /// unknown may well turn out so that the rest is never asked.
-    pub(in crate::template) fn fold(
-        self,
-        truths: impl Iterator<Item = Result<Value, EvalError>>,
-    ) -> Result<Value, EvalError> {
+    pub(crate) fn fold(self, truths: impl Iterator<Item = Result<Value, EvalError>>) -> Result<Value, EvalError> {
         let decides = self == Self::Or;
         let mut unknown = None;
         for truth in truths {
@@ -49,7 +46,7 @@ impl Lazy {
 }
 
 /// Null, "", [] and {} are empty; numbers and booleans never are.
-pub(in crate::template) fn is_empty(value: &Value) -> bool {
+pub(crate) fn is_empty(value: &Value) -> bool {
     match value {
         Value::Null => true,
         Value::Str(s) => s.is_empty(),

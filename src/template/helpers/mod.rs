@@ -15,7 +15,7 @@ use super::error::EvalError;
 use super::order::TypeMismatch;
 use super::scope::Scope;
 use super::value::Value;
-use crate::base::nearest::nearest;
+use refloat_base::nearest::nearest;
 
 pub(super) use logic::{Lazy, Loop, is_empty};
 pub use text::{pattern, plain_regex_error};

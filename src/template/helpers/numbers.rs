@@ -4,8 +4,8 @@
 use std::str::FromStr;
 
 use super::{Cx, Fault, text_arg};
-use crate::template::value::Value;
-use crate::text::{Dur, ScalarError, Size};
+use crate::value::Value;
+use refloat_text::{Dur, ScalarError, Size};
 
 const TOO_LARGE: &str = "the result is too large";
 

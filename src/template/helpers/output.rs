@@ -2,8 +2,8 @@
 //! before evaluation, and rejects them anywhere else.
 
 use super::{Cx, Fault, list_arg, text_arg};
-use crate::template::context::percent;
-use crate::template::value::Value;
+use crate::context::percent;
+use crate::value::Value;
 
 pub(super) fn words(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
     list_arg(args, 0).map(|_| args[0].clone())

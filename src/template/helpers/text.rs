@@ -5,10 +5,10 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
 use super::{Cx, Fault, has, list_arg, text_arg};
-use crate::base::digest::Digest;
-use crate::template::ast::Origin;
-use crate::template::unknown_reason::UnknownReason;
-use crate::template::value::{Value, without_newline};
+use crate::ast::Origin;
+use crate::unknown_reason::UnknownReason;
+use crate::value::{Value, without_newline};
+use refloat_base::digest::Digest;
 
 pub(super) fn concat(_: &Cx<'_>, args: &[Value]) -> Result<Value, Fault> {
     let part = |(i, v): (usize, &Value)| v.to_text().ok_or(Fault::Argument(i, "a string or a number"));

@@ -10,7 +10,7 @@ use super::fill::Fill;
 use super::key::KeyDe;
 use super::node::NodeDe;
 use super::state::State;
-use crate::text::tree::{Node, Sp, Tree};
+use crate::tree::{Node, Sp, Tree};
 
 /// The items of a list that are still in.
 pub(super) struct Items<'a> {

@@ -5,9 +5,9 @@ use std::fmt::{self, Display};
 use serde::de::{self, Expected, Unexpected};
 
 use super::state::{NodeId, State, hint, listed};
-use crate::base::diag::Diagnostic;
-use crate::base::span::Span;
-use crate::text::tree::{Node, Tree};
+use crate::tree::{Node, Tree};
+use refloat_base::diag::Diagnostic;
+use refloat_base::span::Span;
 
 /// A decoding error and its node. The innermost node that saw the error wins.
 #[derive(Debug)]

@@ -8,9 +8,9 @@ use serde::de::{Deserializer, Visitor};
 
 use super::error::Error;
 use super::prefixed::{with_shape, with_span};
-use crate::base::span::Span;
-use crate::text::shape::{SHAPE_NAME, Shape};
-use crate::text::spanned::SP_NAME;
+use crate::shape::{SHAPE_NAME, Shape};
+use crate::spanned::SP_NAME;
+use refloat_base::span::Span;
 
 /// A value that is nowhere.
 #[derive(Clone, Copy, Debug)]

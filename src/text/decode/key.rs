@@ -4,8 +4,8 @@ use serde::de::{self, Deserializer, Unexpected, Visitor};
 
 use super::error::Error;
 use super::prefixed::with_span;
-use crate::text::spanned::SP_NAME;
-use crate::text::tree::{Sp, Tree};
+use crate::spanned::SP_NAME;
+use crate::tree::{Sp, Tree};
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct KeyDe<'a> {

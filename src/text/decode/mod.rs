@@ -2,7 +2,7 @@
 //!
 //! serde stops at the first error, so decoding iterates to a fixpoint: it reports the failing node, drops it, and starts again.
 //! An optional field is then absent, a list is one shorter, and a required field has a stand-in at
-//! [`Span::NOWHERE`](crate::base::span::Span::NOWHERE). A node that fails only because a child was dropped is dropped silently.
+//! [`Span::NOWHERE`](refloat_base::span::Span::NOWHERE). A node that fails only because a child was dropped is dropped silently.
 //! Each round drops one node, so decoding terminates. Unknown and duplicate keys are recorded and skipped. The result may be
 //! partial: check `diags.has_errors()` before using it.
 
@@ -19,7 +19,7 @@ use serde::de::DeserializeOwned;
 use self::node::NodeDe;
 use self::state::State;
 use super::tree::Tree;
-use crate::base::diag::Diagnostics;
+use refloat_base::diag::Diagnostics;
 
 /// Decodes a tree into a model type; every mistake goes to `diags`. `None` when not even a partial value can be made.
 pub fn decode<T: DeserializeOwned>(tree: &Tree, diags: &Diagnostics) -> Option<T> {

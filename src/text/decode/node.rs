@@ -6,10 +6,10 @@ use super::access::{Entries, EnumOf, Items};
 use super::error::Error;
 use super::prefixed::{prefixed, with_shape, with_span};
 use super::state::{State, listed};
-use crate::text::literal::Scalar;
-use crate::text::shape::{SHAPE_NAME, Shape};
-use crate::text::spanned::{NODE_NAME, SP_NAME};
-use crate::text::tree::{Node, Sp, Tree};
+use crate::literal::Scalar;
+use crate::shape::{SHAPE_NAME, Shape};
+use crate::spanned::{NODE_NAME, SP_NAME};
+use crate::tree::{Node, Sp, Tree};
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct NodeDe<'a> {

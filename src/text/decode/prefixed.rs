@@ -5,8 +5,8 @@ use std::array;
 use serde::de::{DeserializeSeed, Deserializer, IntoDeserializer, SeqAccess};
 
 use super::error::Error;
-use crate::base::span::Span;
-use crate::text::shape::Shape;
+use crate::shape::Shape;
+use refloat_base::span::Span;
 
 pub(super) struct Prefixed<P, const N: usize, D> {
     prefix: array::IntoIter<P, N>,
@@ -22,7 +22,7 @@ pub(super) fn with_span<D>(span: Span, value: D) -> Prefixed<u32, 3, D> {
     prefixed([span.source.0, span.start, span.end], value)
 }
 
-/// Answers [`Shaped`](crate::text::Shaped) with the index of the variant.
+/// Answers [`Shaped`](crate::Shaped) with the index of the variant.
 pub(super) fn with_shape<D>(shape: Shape, value: D) -> Prefixed<u32, 1, D> {
     prefixed([shape as u32], value)
 }

@@ -4,12 +4,12 @@ use std::cell::{Cell, RefCell};
 use std::collections::HashSet;
 
 use super::error::{Error, Parts};
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::nearest::suggest;
-use crate::base::span::Span;
-use crate::text::limits::MAX_FINDINGS;
-use crate::text::other_tools;
-use crate::text::tree::{Node, Sp, Tree};
+use crate::limits::MAX_FINDINGS;
+use crate::other_tools;
+use crate::tree::{Node, Sp, Tree};
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::nearest::suggest;
+use refloat_base::span::Span;
 
 /// Rounds of one text: more than its findings, since consequences need rounds too.
 const MAX_ROUNDS: usize = 2_000;

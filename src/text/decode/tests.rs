@@ -5,8 +5,8 @@ use proptest::prelude::*;
 use serde::{Deserialize, Deserializer};
 
 use super::*;
-use crate::base::span::SourceId;
-use crate::text::{Dur, FileMode, Node, OneOrMany, Shape, Shaped, Sp, parse, shaped};
+use crate::{Dur, FileMode, Node, OneOrMany, Shape, Shaped, Sp, parse, shaped};
+use refloat_base::span::SourceId;
 
 #[derive(Debug, Default, Deserialize, PartialEq)]
 #[serde(deny_unknown_fields)]
@@ -90,7 +90,7 @@ fn decoded<T: DeserializeOwned>(text: &str) -> (Option<T>, Vec<String>) {
     let diags = Diagnostics::new();
     let tree = parse(SourceId(0), text, &diags).unwrap_or_else(|| panic!("{:?}", diags.sorted()));
     let value = decode(&tree, &diags);
-    let shown = |d: crate::base::diag::Diagnostic| {
+    let shown = |d: refloat_base::diag::Diagnostic| {
         let under = text[d.span.unwrap().range()].lines().next().unwrap_or_default().to_owned();
         let help = d.help.map(|h| format!("; {h}")).unwrap_or_default();
         format!("{} @{under}: {}{help}", d.code, d.message)
@@ -287,7 +287,7 @@ fn a_text_full_of_mistakes_ends() {
 
 #[test]
 fn the_deepest_model_fits_into_a_small_stack() {
-    let depth = crate::text::MAX_DEPTH - 1;
+    let depth = crate::MAX_DEPTH - 1;
     let text =
         (0..depth).fold(String::new(), |text, n| text + &" ".repeat(n) + "inner:\n") + &" ".repeat(depth) + "nam: x\n";
     let (value, found) = decoded::<Model>(&text);
@@ -310,7 +310,7 @@ fn any_tree() -> impl Strategy<Value = Tree> {
         key().prop_map(|k| Node::Str(k.into())),
         "\\PC{0,6}".prop_map(Node::Str),
     ];
-    let at = |node| Tree::new(node, crate::base::span::Span::default());
+    let at = |node| Tree::new(node, refloat_base::span::Span::default());
     leaf.prop_map(at).prop_recursive(5, 60, 8, move |inner| {
         prop_oneof![
             prop::collection::vec(inner.clone(), 0..6).prop_map(Node::List),

@@ -139,7 +139,7 @@ fn the_deepest_text_that_is_allowed_can_be_parsed_and_decoded() {
     let text = stairs(MAX_DEPTH);
     let deep = tree(&text);
     let diags = Diagnostics::new();
-    assert!(crate::text::decode::<Tree>(&deep, &diags).is_some());
+    assert!(crate::decode::<Tree>(&deep, &diags).is_some());
     assert_eq!(diags.sorted(), []);
 }
 

@@ -17,7 +17,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::LinkError;
 use super::entry::Entry;
-use crate::base::process;
+use refloat_base::process;
 
 pub use status::{PodStatus, Run};
 

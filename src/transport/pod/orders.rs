@@ -1,4 +1,4 @@
-//! Stops and starts the container of a pod. Only a [`HostWriter`](crate::transport::HostWriter) gives these orders.
+//! Stops and starts the container of a pod. Only a [`HostWriter`](crate::HostWriter) gives these orders.
 
 use std::time::Duration;
 
@@ -6,7 +6,7 @@ use tokio::time::{Instant, sleep};
 
 use super::status::STOPPED;
 use super::{POLL, Pod, PodError, Run};
-use crate::transport::Link;
+use crate::Link;
 
 /// Kills the processes of the container in which it runs, and none of another container of the pod.
 const KILL: &str = r#"for p in /proc/[0-9]*; do
@@ -18,11 +18,7 @@ const STAYS: Duration = Duration::from_secs(2);
 
 impl Pod {
     /// Stops the container, and moves the link to its stand-in. A pod without a stand-in stays as it is.
-    pub(in crate::transport) async fn stop(
-        &self,
-        link: &dyn Link,
-        kill_after: Option<Duration>,
-    ) -> Result<(), PodError> {
+    pub(crate) async fn stop(&self, link: &dyn Link, kill_after: Option<Duration>) -> Result<(), PodError> {
         let mut status = self.status().await?;
         if status.run() == Run::Stopped {
             return Ok(());
@@ -51,11 +47,7 @@ impl Pod {
     }
 
     /// Starts the container, waits until it stays up, and moves the link to it. `tell` gets the reason of a long wait.
-    pub(in crate::transport) async fn start(
-        &self,
-        link: &dyn Link,
-        tell: impl Fn(Option<&str>),
-    ) -> Result<(), PodError> {
+    pub(crate) async fn start(&self, link: &dyn Link, tell: impl Fn(Option<&str>)) -> Result<(), PodError> {
         let mut status = self.status().await?;
         if matches!(status.run(), Run::Stopping | Run::Stopped) {
             self.set_image(&status, status.image()).await?;

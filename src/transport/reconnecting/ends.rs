@@ -10,7 +10,7 @@ use super::super::outage::State;
 use super::super::{Claims, Link, LinkError, Locked, Ticket};
 use super::ReconnectingLink;
 use super::patience::{HURRY, Until};
-use crate::base::ids::UnitKey;
+use refloat_base::ids::UnitKey;
 
 /// The time that a cancellation may take on a busy host, on top of its grace period.
 const ENDING: Duration = Duration::from_secs(20);

@@ -9,7 +9,7 @@ use super::super::error::words;
 use super::super::link::Notice;
 use super::super::outage::{Outage, State};
 use super::ReconnectingLink;
-use crate::base::ids::UnitKey;
+use refloat_base::ids::UnitKey;
 
 /// The wait of a read-only request, from the start of the outage. Later reads wait only for `MOMENT`.
 const LOOK: Duration = Duration::from_secs(10);

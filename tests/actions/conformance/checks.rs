@@ -32,7 +32,7 @@ use refloat::transport::{
 use secrecy::SecretString;
 use tokio::sync::oneshot;
 
-use crate::language::template::World;
+use crate::support::world::World;
 use crate::transport::{host, permit, until};
 
 /// A link that counts what goes over it, and notes which of refloat's own texts did.

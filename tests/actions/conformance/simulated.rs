@@ -27,8 +27,8 @@ use regex::Regex;
 use secrecy::SecretString;
 
 use super::checks::{Counting, Service, decode, server};
-use crate::language::template::World;
 use crate::support::closed;
+use crate::support::world::World;
 use crate::transport::{host, permit};
 
 /// What is tried on both hosts, in this order. `OUT` is a folder, `PORT` a server.

@@ -71,6 +71,7 @@ fn book(later: &str) -> String {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn what_a_later_step_lacks_refuses_a_run_before_its_first_change() {
     if !namespaces() {
         return;
@@ -125,6 +126,7 @@ steps:
 "#;
 
 #[test]
+#[ignore = "needs a lab"]
 fn what_may_be_there_by_then_or_is_not_needed_refuses_nothing() {
     if !namespaces() {
         return;
@@ -140,6 +142,7 @@ fn what_may_be_there_by_then_or_is_not_needed_refuses_nothing() {
 
 /// The recommendations of CIS for sudo: a terminal for each command, and all that passes is recorded.
 #[test]
+#[ignore = "needs a lab"]
 fn a_sudo_that_records_brings_everything() {
     if !namespaces() {
         return;
@@ -160,6 +163,7 @@ fn a_sudo_that_records_brings_everything() {
 
 /// A step by sudo whose log is followed takes three sessions at once.
 #[test]
+#[ignore = "needs a lab"]
 fn a_watched_step_by_sudo_needs_no_more_sessions_than_sshd_allows() {
     if !namespaces() {
         return;
@@ -181,6 +185,7 @@ fn a_watched_step_by_sudo_needs_no_more_sessions_than_sshd_allows() {
 
 /// Files that others can write, and a lock: `run` refuses both before it asks any host.
 #[test]
+#[ignore = "needs a lab"]
 fn what_refuses_a_run_on_the_controller_is_said_by_check() {
     use std::fs::{File, Permissions, create_dir_all, set_permissions, write};
     use std::os::unix::fs::PermissionsExt as _;
@@ -214,6 +219,7 @@ fn what_refuses_a_run_on_the_controller_is_said_by_check() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn secrets_that_sudo_would_record_are_told_before_they_are_sent() {
     if !namespaces() {
         return;

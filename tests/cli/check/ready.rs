@@ -61,6 +61,7 @@ fn of<'c>(check: &'c Value, step: &str) -> Vec<(&'c str, &'c Value)> {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_healthy_datacenter_is_ready_and_whatever_a_run_would_miss_is_named() {
     if !consul() || !strace_is_here() {
         return;

@@ -38,6 +38,7 @@ fn set(all: &[&str]) -> BTreeSet<String> {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_rolling_restart_is_known_but_for_what_each_restart_leads_to() {
     if !strace_is_here() || !web() {
         return;

@@ -237,6 +237,7 @@ const STEPS: &[&str] = &[
 ];
 
 #[test]
+#[ignore = "needs a lab"]
 fn no_call_of_a_dry_run_changes_a_file() {
     if !tier("sshd", available()) || !strace_is_here() {
         return;

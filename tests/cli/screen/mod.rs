@@ -51,6 +51,7 @@ fn a_good_run_shows_its_progress_and_the_usual_time() {
 }
 
 #[test]
+#[ignore = "needs an idle machine"]
 fn two_hundred_hosts_are_folded() {
     let Some(tmux) = Tmux::start(WIDE, 200, &steps("")) else { return };
     let busy = tmux.hold("web-2/busy");

@@ -350,7 +350,7 @@ fn an_undo_that_was_killed_goes_on_with_the_same_command() {
 }
 
 #[test]
-#[ignore = "a piece of make nightly"]
+#[ignore = "kills runs for minutes"]
 fn campaign_kills_an_undo_at_every_point() {
     let all = killed_at(0).expect("nobody killed it");
     for point in 1..=all {

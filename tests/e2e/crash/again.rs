@@ -361,23 +361,26 @@ fn every(step: u64, most: u64) -> Vec<u64> {
 }
 
 #[test]
+#[ignore = "kills runs for minutes"]
 fn a_run_that_was_killed_anywhere_goes_on_to_the_same_end() {
     let fired = campaign("points", SCENES, &folders, |_, most| every(7, most), 10);
     assert!(fired >= 140, "only {fired} points");
 }
 
 #[test]
+#[ignore = "kills runs for minutes"]
 fn parallel_steps_go_on_after_a_kill() {
     campaign("parallel-some", PARALLEL, &folders, |_, most| every(7, most - most / 20), 5);
 }
 
 #[test]
-#[ignore = "a piece of make nightly"]
+#[ignore = "kills runs for minutes"]
 fn campaign_parallel_steps_go_on_after_a_kill_at_every_point() {
     campaign("parallel", PARALLEL, &folders, |_, most| (1..=most).collect(), 5);
 }
 
 #[test]
+#[ignore = "kills runs for minutes"]
 fn parallel_steps_on_a_real_sshd_go_on_after_a_kill() {
     if tier("sshd", sshd::available()) {
         campaign("sshd-parallel", PARALLEL, &links::real, |_, most| random(6, most), 5);
@@ -385,23 +388,25 @@ fn parallel_steps_on_a_real_sshd_go_on_after_a_kill() {
 }
 
 #[test]
+#[ignore = "kills runs for minutes"]
 fn each_item_of_a_long_loop_is_done_once_on_each_host() {
     campaign("many", MANY, &folders, |_, most| random(4, most), 2);
 }
 
 #[test]
-#[ignore = "a piece of make nightly"]
+#[ignore = "kills runs for minutes"]
 fn campaign_a_run_goes_on_after_a_kill_at_every_point_and_another_one() {
     campaign("points", SCENES, &folders, |_, most| (1..=most).collect(), 2);
 }
 
 #[test]
-#[ignore = "a piece of make nightly"]
+#[ignore = "kills runs for minutes"]
 fn campaign_each_item_of_a_long_loop_is_done_once_on_each_host() {
     campaign("many", MANY, &folders, |_, most| random(100, most), 2);
 }
 
 #[test]
+#[ignore = "kills runs for minutes"]
 fn a_run_on_a_real_sshd_goes_on_after_a_kill_at_a_point() {
     if tier("sshd", sshd::available()) {
         let each = |_: &Scene, most: u64| (0..9).map(|n| 1 + n * most / 9 + n % 5).collect();

@@ -247,6 +247,7 @@ fn small(kills: u64) -> Vec<(&'static Scene, u64, usize)> {
 }
 
 #[test]
+#[ignore = "kills runs for minutes"]
 fn a_kill_at_any_time_of_any_process_on_a_real_sshd_changes_nothing() {
     if tier("sshd", sshd::available()) {
         campaign("sshd-few", real, &small(1), 60);
@@ -254,7 +255,7 @@ fn a_kill_at_any_time_of_any_process_on_a_real_sshd_changes_nothing() {
 }
 
 #[test]
-#[ignore = "a piece of make nightly"]
+#[ignore = "kills runs for minutes"]
 fn campaign_kills_at_any_time_of_any_process_on_a_real_sshd() {
     if tier("sshd", sshd::available()) {
         // the long one has room for storms

@@ -153,6 +153,7 @@ fn summary(results: &[Point], sequels: &BTreeMap<String, Vec<u64>>, most: u64, s
 }
 
 #[test]
+#[ignore = "kills runs for minutes"]
 fn a_kill_at_points_of_many_kinds_and_steps() {
     if !namespaces() {
         return;
@@ -175,6 +176,7 @@ fn a_kill_at_points_of_many_kinds_and_steps() {
 
 /// Connections to it are still being tried when refloat dies.
 #[test]
+#[ignore = "kills runs for minutes"]
 fn a_kill_while_a_lost_host_is_silent() {
     if !namespaces() {
         return;
@@ -188,7 +190,7 @@ fn a_kill_while_a_lost_host_is_silent() {
 }
 
 #[test]
-#[ignore = "a piece of make nightly"]
+#[ignore = "kills runs for minutes"]
 fn campaign_kill_at_every_point() {
     if !namespaces() {
         return;
@@ -198,7 +200,7 @@ fn campaign_kill_at_every_point() {
 
 /// `REFLOAT_POINTS=N` takes only so many, spread over all kinds and steps.
 #[test]
-#[ignore = "a piece of make nightly"]
+#[ignore = "kills runs for minutes"]
 fn campaign_kill_at_every_point_with_consul() {
     if !consul() {
         return;

@@ -11,6 +11,7 @@ use crate::support::lab::{consul, machine, namespaces};
 use crate::support::{seed, tier};
 
 #[test]
+#[ignore = "needs a lab"]
 fn generated_outage_ends_well() {
     if !consul() {
         return;
@@ -47,6 +48,7 @@ fn sealed(range: &Range, outage: &str) -> Value {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn person_gives_keys_and_judge_sees_host_that_does_not_follow() {
     if !namespaces() {
         return;
@@ -67,6 +69,7 @@ fn person_gives_keys_and_judge_sees_host_that_does_not_follow() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn person_cancels_run_that_waits_for_lost_host() {
     if !namespaces() {
         return;
@@ -81,6 +84,7 @@ fn person_cancels_run_that_waits_for_lost_host() {
 
 /// Each change has a disk or a host to itself, since one sync saves the whole disk.
 #[test]
+#[ignore = "needs a lab"]
 fn fence_outlasts_a_loss_of_power() {
     let missing = Spec { ext4: true, ..Spec::numbered("node", 1, "nodes") }.needs(&machine().path, best_mode());
     if !tier("ext4", if missing.is_empty() { Ok(()) } else { Err(format!("{missing:?}")) }) {

@@ -15,6 +15,7 @@ fn texts(range: &Range) {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn drill_leaves_no_lab_and_no_duty() {
     if !consul() {
         return;
@@ -30,6 +31,7 @@ fn drill_leaves_no_lab_and_no_duty() {
 
 /// What fencing is for: without it, the lost majority elects a leader of its own when it returns.
 #[test]
+#[ignore = "needs a lab"]
 fn without_fencing_there_are_two_leaders_and_the_drill_is_red() {
     if !consul() {
         return;

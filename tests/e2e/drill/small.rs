@@ -113,6 +113,7 @@ fn range() -> Range {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_drill_breaks_a_lab_and_tells_how_it_was_mended() {
     if !namespaces() {
         return;
@@ -149,6 +150,7 @@ fn a_drill_breaks_a_lab_and_tells_how_it_was_mended() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_refusal_can_be_what_is_expected() {
     if !namespaces() {
         return;
@@ -162,6 +164,7 @@ fn a_refusal_can_be_what_is_expected() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_lab_that_is_kept_can_be_used_as_the_drill_says() {
     if !namespaces() {
         return;
@@ -182,6 +185,7 @@ fn a_lab_that_is_kept_can_be_used_as_the_drill_says() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn what_is_not_as_expected_is_listed_all_at_once_with_what_was_seen() {
     if !namespaces() {
         return;
@@ -210,6 +214,7 @@ fn what_is_not_as_expected_is_listed_all_at_once_with_what_was_seen() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_drill_that_cannot_be_carried_out_says_why() {
     if !namespaces() {
         return;
@@ -227,6 +232,7 @@ fn a_drill_that_cannot_be_carried_out_says_why() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn ctrl_c_takes_the_lab_down() {
     if !namespaces() {
         return;
@@ -246,6 +252,7 @@ fn ctrl_c_takes_the_lab_down() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn killed_drill_removes_its_lab() {
     if !namespaces() {
         return;
@@ -262,6 +269,7 @@ fn killed_drill_removes_its_lab() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn run_and_verify_follow_new_addresses() {
     if !namespaces() {
         return;
@@ -288,6 +296,7 @@ verify:
 ";
 
 #[test]
+#[ignore = "needs a lab"]
 fn an_older_copy_of_the_data_is_put_back() {
     if !consul() {
         return;

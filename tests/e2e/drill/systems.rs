@@ -101,7 +101,7 @@ macro_rules! systems {
     ($($system:ident: $runbook:literal,)*) => {
         const SYSTEMS: &[&str] = &[$(stringify!($system)),*];
 
-        $(#[test] fn $system() { drilled(stringify!($system), $runbook); })*
+        $(#[test] #[ignore = "needs a lab"] fn $system() { drilled(stringify!($system), $runbook); })*
     };
 }
 
@@ -114,6 +114,7 @@ systems! {
 
 /// Two lost servers come back: nomad-3 starts by itself, twice, and nomad-2 by `nomad/rejoin`.
 #[test]
+#[ignore = "needs a lab"]
 fn nomad_duty_spares_rejoined_server() {
     if !has("nomad") {
         return;

@@ -35,16 +35,19 @@ fn is_as_expected(variant: &str) {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn twelve_hosts_take_the_release_in_batches() {
     is_as_expected("main");
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn one_failed_host_is_put_back_and_left_behind() {
     is_as_expected("one host cannot take the release");
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn the_second_failed_host_stops_the_run_and_nobody_is_left_drained() {
     is_as_expected("the second that cannot stops the run");
 }

@@ -95,6 +95,7 @@ fn noticed(mutant: &Mutant, test: &Value, by: Option<&str>) -> String {
 }
 
 #[test]
+#[ignore = "tests a hundred runbooks"]
 fn the_test_of_the_recovery_notices_every_mutant() {
     let test = yaml(TEST);
     let (mut book, part) = (with_parts(yaml(RUNBOOK)), yaml(GIVE_UP));

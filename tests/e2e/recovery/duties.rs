@@ -50,6 +50,7 @@ fn is(said: &CommandOutput, code: i32, text: &str) {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn what_is_owed_to_a_host_is_done_once_when_it_is_back_or_closed_by_a_person() {
     if !namespaces() {
         return;
@@ -129,6 +130,7 @@ fn what_is_owed_to_a_host_is_done_once_when_it_is_back_or_closed_by_a_person() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_dead_consul_server_is_fenced_when_it_comes_back() {
     if !consul() {
         return;
@@ -199,6 +201,7 @@ fn a_dead_consul_server_is_fenced_when_it_comes_back() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_consul_server_that_joins_as_it_is_stopped_leaves_raft() {
     if !consul() {
         return;
@@ -225,6 +228,7 @@ fn a_consul_server_that_joins_as_it_is_stopped_leaves_raft() {
 
 /// `raft.db` has no checksums, so a changed byte in the kept copy shows only beside a sound one.
 #[test]
+#[ignore = "needs a lab"]
 fn fence_asks_before_it_takes_the_sound_entry() {
     if !consul() {
         return;
@@ -254,6 +258,7 @@ fn fence_asks_before_it_takes_the_sound_entry() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn failed_recovery_fences_no_voter() {
     if !consul() {
         return;
@@ -339,6 +344,7 @@ steps:
 
 /// What is owed as a whole is no failure of the part inside, and is the part when it is carried out.
 #[test]
+#[ignore = "needs a lab"]
 fn a_part_in_what_is_owed_is_owed_with_it() {
     if !namespaces() {
         return;

@@ -66,6 +66,7 @@ impl Newcomer<'_> {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn one_host_name_leads_to_a_recovery() {
     if !consul() {
         return;
@@ -110,6 +111,7 @@ fn one_host_name_leads_to_a_recovery() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn aliases_behind_a_jump_host_recover() {
     if !consul() {
         return;
@@ -203,32 +205,38 @@ fn one_sitting(kit: &str, from: &str, lost: &[&str]) -> Option<String> {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn sitting_mends_consul() {
     one_sitting("consul", "consul-1", &["consul-2", "consul-3"]);
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn sitting_asks_once_for_the_token() {
     let screen = one_sitting("consul-secure", "consul-1", &["consul-2", "consul-3"]);
     assert!(screen.is_none_or(|screen| screen.matches("consul needs `token`").count() == 1));
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn sitting_mends_etcd() {
     one_sitting("etcd", "etcd-1", &["etcd-2", "etcd-3"]);
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn sitting_mends_nomad() {
     one_sitting("nomad", "nomad-1", &["nomad-2", "nomad-3"]);
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn sitting_mends_postgres() {
     one_sitting("postgres", "postgres-2", &["postgres-1"]);
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn sitting_mends_vault() {
     one_sitting("vault", "vault-1", &["vault-2", "vault-3"]);
 }

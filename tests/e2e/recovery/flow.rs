@@ -51,6 +51,7 @@ fn rows(ran: &Ran, section: &str) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn one_failed_host_is_put_back_and_left_behind_and_the_second_stops_the_run() {
     if !namespaces() {
         return;
@@ -97,6 +98,7 @@ fn one_failed_host_is_put_back_and_left_behind_and_the_second_stops_the_run() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_host_that_cannot_be_reached_has_failed_where_one_may_fail() {
     if !namespaces() {
         return;
@@ -149,6 +151,7 @@ outputs:
 "#;
 
 #[test]
+#[ignore = "needs a lab"]
 fn lists_may_differ_from_host_to_host_and_what_is_harmless_is_tried_again() {
     if !namespaces() {
         return;

@@ -166,6 +166,7 @@ fn arrived(place: &Place, source: usize, value: &str, out: &Path) {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_value_arrives_as_it_is_wherever_it_is_written() {
     if !namespaces() {
         return;
@@ -224,6 +225,7 @@ fn mistakes(report: &serde_json::Value) -> String {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn where_a_value_makes_no_sense_it_is_refused() {
     if !namespaces() {
         return;

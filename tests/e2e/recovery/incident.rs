@@ -15,6 +15,7 @@ fn alertmanager_and_nginx() -> bool {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn two_people_go_from_the_alert_to_three_servers() {
     if !(consul() && alertmanager_and_nginx()) {
         return;

@@ -56,6 +56,7 @@ steps:
 "#;
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_datacenter_that_trusts_nobody_is_recovered_and_its_token_stands_nowhere() {
     if !consul() {
         return;

@@ -16,6 +16,7 @@ fn ask(script: &str, args: &[&str], prepare: impl FnOnce(&mut Command)) -> Value
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn port_that_cannot_be_tried_is_not_down() {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
     let open = listener.local_addr().expect("an address").to_string();
@@ -36,6 +37,7 @@ fn port_that_cannot_be_tried_is_not_down() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn each_nc_tells_a_closed_port() {
     let missing = ["/bin/busybox", "/bin/nc.openbsd"].into_iter().find(|file| !std::path::Path::new(file).exists());
     if !crate::support::tier("busybox", missing.map_or(Ok(()), |file| Err(format!("no {file}")))) {

@@ -17,6 +17,7 @@ fn for_kit(kit: &str, name: &str) -> Option<TestEnv> {
 }
 
 #[test]
+#[ignore = "needs Kubernetes or podman"]
 fn pods_recover_from_lost_volumes() {
     let Some(env) = for_kit("consul-pods", "kubernetes") else { return };
     let script = ["tests/scripts/pods.sh", "healthy", "missing_rights", "stop_undone", "volumes_lost"];
@@ -25,6 +26,7 @@ fn pods_recover_from_lost_volumes() {
 }
 
 #[test]
+#[ignore = "needs Kubernetes or podman"]
 fn podman_recovers_from_quorum_loss() {
     let Some(env) = for_kit("consul-podman", "podman") else { return };
     env.ends(0, "drill runbooks/consul/tests/quorum-loss-podman.drill.yaml");

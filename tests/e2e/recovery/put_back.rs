@@ -75,6 +75,7 @@ fn next(ran: &Ran) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn consul_cannot_parse_the_file_and_everything_is_put_back() {
     if !consul() {
         return;
@@ -130,6 +131,7 @@ fn one_is_past(outage: &Outage<'_>) -> Ran {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn past_the_point_of_no_return_one_can_go_on() {
     if !consul() {
         return;
@@ -148,6 +150,7 @@ fn past_the_point_of_no_return_one_can_go_on() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn past_the_point_of_no_return_one_can_go_back_by_hand() {
     if !consul() {
         return;

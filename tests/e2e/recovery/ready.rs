@@ -74,6 +74,7 @@ steps:
 ";
 
 #[test]
+#[ignore = "needs a lab"]
 fn systemd_decides_when_a_service_is_ready_and_how_often_it_starts() {
     if !systemd() {
         return;
@@ -149,6 +150,7 @@ steps:
 ";
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_lone_consul_that_systemd_waits_for_is_joined_to_itself() {
     if !(consul() && systemd()) {
         return;

@@ -55,6 +55,7 @@ fn decoded(text: &str) -> String {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_value_in_a_request_is_one_segment_one_argument_one_header() {
     if !namespaces() {
         return;

@@ -85,6 +85,7 @@ pub(super) fn said(secret: &str, what: &str, said: &CommandOutput) {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_secret_is_used_and_stands_nowhere() {
     if !namespaces() {
         return;

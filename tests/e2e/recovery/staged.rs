@@ -30,6 +30,7 @@ fn state(lab: &TestLab) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_file_comes_everywhere_or_nowhere() {
     if !namespaces() {
         return;

@@ -10,6 +10,7 @@ use crate::support::lab::{TestLab, consul, systemd};
 use crate::support::until;
 
 #[test]
+#[ignore = "needs a lab"]
 fn the_data_is_there_again_where_systemd_manages_services() {
     if !(consul() && systemd()) {
         return;
@@ -55,6 +56,7 @@ steps:
 ";
 
 #[test]
+#[ignore = "needs a lab"]
 fn kill_after_leaves_unit_inactive() {
     if !systemd() {
         return;
@@ -72,6 +74,7 @@ fn kill_after_leaves_unit_inactive() {
 
 /// The manager is believed when it leaves a service alone: nobody waits two minutes to hear that.
 #[test]
+#[ignore = "needs a lab"]
 fn a_service_that_cannot_become_what_is_wanted_is_told_at_once_and_why() {
     if !systemd() {
         return;

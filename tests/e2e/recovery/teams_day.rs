@@ -48,6 +48,7 @@ consul_gossip_key: !vault |
 const VAULT: &str = "$ANSIBLE_VAULT;1.1;AES256\n33363965326261303234626463623963633531343539616138316433353830356566\n";
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_shipped_runbook_recovers_a_fleet_as_ansible_describes_it() {
     let is_root = if best_mode() == Isolation::Root { Ok(()) } else { Err("needs root".to_owned()) };
     if !consul() || !tier("privilege", is_root) {

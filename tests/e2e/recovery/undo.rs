@@ -76,6 +76,7 @@ fn rows(ran: &Ran, section: &str) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_group_that_failed_is_put_back_newest_first_and_nothing_is_left() {
     if !namespaces() {
         return;
@@ -159,6 +160,7 @@ fn a_group_that_failed_is_put_back_newest_first_and_nothing_is_left() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn what_cannot_be_put_back_is_told_with_what_to_do_by_hand() {
     if !namespaces() {
         return;
@@ -209,6 +211,7 @@ steps:
 ";
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_step_may_fail_without_stopping_the_run_and_the_run_may_be_put_back_as_a_whole() {
     if !namespaces() {
         return;

@@ -26,6 +26,7 @@ steps:
 ";
 
 #[test]
+#[ignore = "needs a lab"]
 fn two_of_three_servers_are_lost_and_the_data_is_there_again() {
     if !consul() {
         return;

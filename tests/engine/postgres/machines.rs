@@ -95,6 +95,7 @@ async fn who_has_lost_one_lock_gets_no_permit_and_frees_nothing() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_drill_reaches_the_store_from_its_lab() {
     let Some(team) = namespaces().then(Team::new).flatten() else { return };
     team.write(

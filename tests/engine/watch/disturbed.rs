@@ -72,6 +72,7 @@ fn passed(ran: &Ran) {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_watch_is_exact_or_unknown_whatever_comes_between() {
     if !namespaces() {
         return;
@@ -203,6 +204,7 @@ steps:
 ";
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_rotated_journal_loses_nothing_and_a_vacuumed_one_is_no_silence() {
     if !systemd() {
         return;

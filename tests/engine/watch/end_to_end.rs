@@ -62,6 +62,7 @@ steps:
 ";
 
 #[test]
+#[ignore = "needs a lab"]
 fn what_a_watch_takes_for_true() {
     if !namespaces() {
         return;

@@ -28,6 +28,7 @@ steps:
 ";
 
 #[test]
+#[ignore = "needs a lab"]
 fn what_is_not_read_of_the_journal_is_unknown_with_its_reason() {
     if !systemd() {
         return;

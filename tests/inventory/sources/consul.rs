@@ -11,6 +11,7 @@ use crate::support::{tier, until};
 const SOURCE: &str = "consul/catalog";
 
 #[test]
+#[ignore = "needs a download"]
 fn the_servers_are_known_throughout_an_outage() {
     if !tier("consul", consul_program().map(drop)) {
         return;

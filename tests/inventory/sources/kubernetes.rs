@@ -72,6 +72,7 @@ fn cluster(site: &Site) -> [Server; 2] {
 }
 
 #[test]
+#[ignore = "needs Kubernetes or podman"]
 fn pods_are_listed_with_the_lost_ones() {
     if !installed("kubernetes", &["kubectl", "kube-apiserver", "etcd"]) {
         return;

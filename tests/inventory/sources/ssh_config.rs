@@ -92,3 +92,12 @@ fn ssh_connects_by_the_alias() {
     );
     assert!(site.ends(0, "hosts -i config --ping").out.contains("yes, as "));
 }
+
+#[test]
+fn aliases_of_other_networks_do_not_count() {
+    let file = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/fixtures/jump_hosts.ssh_config");
+    let config = refloat::inventory::SshConfig::read(&file, None).unwrap();
+    let near = |host| config.neighbours(host).into_iter().map(|(alias, _)| alias).collect::<Vec<_>>();
+    assert_eq!([near("gate"), near("db-a")], [["gate", "db-a", "db-b"]; 2]);
+    assert_eq!(near("10.0.0.9"), ["gate"]);
+}

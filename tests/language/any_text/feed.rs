@@ -36,6 +36,7 @@ fn problems(text: &str, problems: &[Problem]) {
 /// The YAML tree, the decoder and validation.
 fn runbook(text: &str) {
     drawn(text, |source, sources, diags| {
+        refloat::register();
         if let Some(runbook) = runbook::parse(source, sources, diags) {
             runbook::validate(&runbook, sources, &Templates::new(), None, diags);
         }

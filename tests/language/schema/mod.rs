@@ -3,8 +3,10 @@
 
 mod wrong;
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
 
 use jsonschema::Validator;
 use serde_json::Value;
@@ -25,8 +27,10 @@ fn schema(of: &str) -> Value {
     refloat(&["schema", of])
 }
 
-fn validator(of: &str) -> Validator {
-    jsonschema::draft7::new(&schema(of)).expect("a schema")
+fn validator(of: &str) -> Arc<Validator> {
+    static MADE: Mutex<BTreeMap<String, Arc<Validator>>> = Mutex::new(BTreeMap::new());
+    let make = || Arc::new(jsonschema::draft7::new(&schema(of)).expect("a schema"));
+    Arc::clone(MADE.lock().unwrap().entry(of.to_owned()).or_insert_with(make))
 }
 
 /// A text as the editor's YAML parser gives it; `None`: it is no YAML.

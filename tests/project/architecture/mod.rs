@@ -1,17 +1,11 @@
-//! Checks the structure of the sources: imports between folders, import cycles, and words restricted to certain files.
+//! Checks the rules for the sources that cargo cannot, such as words restricted to certain files.
 //! All violations are reported at once, each with its file and line.
 
-mod imports;
+mod crates;
 mod string_errors;
 
-use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
-
-use imports::Imports;
-
-/// The files that may import one another in a circle: two halves of one thing, and what they share.
-const CIRCLE: usize = 3;
 
 /// Words that stand in few places only: the word, where it may stand, why only there.
 const PLACES: &[(&str, &[&str], &str)] = &[
@@ -56,8 +50,8 @@ const PLACES: &[(&str, &[&str], &str)] = &[
     ("#![allow(", &[], "`expect` with a reason notices when it is no longer needed"),
     ("todo!", &[], "what is not there is refused with a diagnostic"),
     ("unimplemented!", &[], "what is not there is refused with a diagnostic"),
+    ("debug_assert", &["src/base/", "src/template/"], "Cargo.toml turns it on only there"),
     ("dbg!", &[], "left over"),
-    ("crate::{", &[], "one path for each import, so that its folder can be read"),
 ];
 
 pub struct File {
@@ -90,8 +84,13 @@ fn read(folder: &str, ending: &str) -> Vec<File> {
     files
 }
 
+/// The code of all crates, without their integration tests.
 pub fn sources() -> Vec<File> {
-    let files = read("src", ".rs");
+    let is_test = |file: &File| {
+        root().join(&file.name).with_file_name("../tests/main.rs").exists() && file.name.contains("/tests/")
+    };
+    let mut files = read("src", ".rs");
+    files.retain(|file| !is_test(file));
     assert!(files.len() > 100, "the sources were not found");
     files
 }
@@ -99,39 +98,6 @@ pub fn sources() -> Vec<File> {
 /// A line without its comment. A text that contains `//` loses its end, which no rule here looks at.
 pub fn code(line: &str) -> &str {
     line.split("//").next().unwrap_or_default()
-}
-
-/// The folder of `src` in which a file is.
-fn folder(name: &str) -> Option<&str> {
-    name.strip_prefix("src/")?.split_once('/').map(|(folder, _)| folder)
-}
-
-/// The words behind each `crate::`.
-fn behind_crate(line: &str) -> impl Iterator<Item = &str> {
-    line.match_indices("crate::").filter_map(|(at, prefix)| {
-        // `$crate::` and `some_crate::` are others
-        let before = line[..at].chars().next_back();
-        let rest = &line[at + prefix.len()..];
-        let end = rest.find(|c: char| !c.is_ascii_alphanumeric() && c != '_' && c != '#').unwrap_or(rest.len());
-        (!before.is_some_and(|c| c == '_' || c.is_ascii_alphanumeric())).then(|| &rest[..end])
-    })
-}
-
-/// The imports between the folders of `src`, with the files and lines where they stand.
-fn between_folders(files: &[File]) -> Imports {
-    let mut all = Imports::new();
-    for file in files {
-        let Some(from) = folder(&file.name) else { continue };
-        let imports = all.entry(from.to_owned()).or_default();
-        for (n, line) in file.text.lines().enumerate() {
-            // an exported macro is named at the root of the crate
-            let folders = behind_crate(code(line)).map(|to| if to == "settings" { "systems" } else { to });
-            for to in folders.filter(|to| *to != from) {
-                imports.entry(to.to_owned()).or_default().insert(format!("{}:{}", file.name, n + 1));
-            }
-        }
-    }
-    all
 }
 
 fn check(files: &[File], mut rule: impl FnMut(&File, &str) -> Option<String>) {
@@ -144,75 +110,6 @@ fn check(files: &[File], mut rule: impl FnMut(&File, &str) -> Option<String>) {
         }
     }
     assert!(breaches.is_empty(), "{} breaches\n{}", breaches.len(), breaches.join("\n"));
-}
-
-/// The picture is the rule: a folder may import what its arrows lead to. `REFLOAT_WRITE=1` draws it.
-#[test]
-fn the_picture_of_the_folders_is_what_the_code_does() {
-    let (begin, end) = ("```mermaid\ngraph TD\n", "```\n");
-    let page = root().join("docs/architecture.md");
-    let text = fs::read_to_string(&page).expect("the page");
-    let (before, rest) = text.split_once(begin).expect("a picture");
-    let (picture, after) = rest.split_once(end).expect("its end");
-
-    let imports = between_folders(&sources());
-    let unexplained: Vec<_> = imports.keys().filter(|folder| !after.contains(&format!("\n| `{folder}` |"))).collect();
-    assert!(unexplained.is_empty(), "the table below the picture has no line for {unexplained:?}");
-    assert!(imports::circles(&imports).is_empty(), "folders import one another: {:?}", imports::circles(&imports));
-    let arrows = imports::arrows(&imports);
-    let drawn = arrows.iter().map(|(from, to)| format!("    {from} --> {to}\n")).collect::<Vec<_>>().concat();
-    if std::env::var_os("REFLOAT_WRITE").is_some() {
-        fs::write(&page, [before, begin, &drawn, end, after].concat()).expect("written");
-        return;
-    }
-    let new: Vec<String> = arrows
-        .iter()
-        .filter(|(from, to)| !picture.contains(&format!(" {from} --> {to}\n")))
-        .map(|(from, to)| format!("`{from}` imports `{to}`: {:?}", imports[*from][*to].first()))
-        .collect();
-    assert!(
-        picture == drawn,
-        "docs/architecture.md has another picture. New: {new:#?}\nIf that is meant: \
-         REFLOAT_WRITE=1 cargo test --test all the_picture"
-    );
-}
-
-#[test]
-fn few_files_import_one_another_in_a_circle() {
-    let files = sources();
-    let imports = imports::between_files(files.iter().map(|file| (file.name.as_str(), file.text.as_str())));
-    let mut found = Vec::new();
-    for circle in imports::circles(&imports).into_iter().filter(|circle| circle.len() > CIRCLE) {
-        let ties = circle.iter().flat_map(|from| imports[*from].iter().map(move |(to, names)| (from, to, names)));
-        let ties = ties.filter(|(_, to, _)| circle.contains(to.as_str()));
-        found.push(format!("{} files import one another:", circle.len()));
-        found.extend(ties.map(|(from, to, names)| format!("    {from} imports {names:?} from {to}")));
-    }
-    assert!(found.is_empty(), "move what they share into a file that imports none of them\n{}", found.join("\n"));
-}
-
-/// `super::` out of a folder would pass by the picture.
-#[test]
-fn no_path_leaves_its_folder_by_super() {
-    check(&sources(), |file, line| {
-        folder(&file.name)?;
-        let parts = file.name.trim_start_matches("src/").trim_end_matches(".rs").split('/').collect::<Vec<_>>();
-        // modules above the file's items: base/mod.rs is 1 deep, base/span.rs is 2
-        let depth = parts.len() - usize::from(parts.last() == Some(&"mod"));
-        // inside of `mod tests { … }` one `super` more is the file itself
-        let inner = usize::from(line.starts_with(' '));
-        let longest = code(line).split("super::").count() - 1;
-        let chain = (1..=longest).rev().find(|n| code(line).contains(&"super::".repeat(*n)))?;
-        (chain >= depth + inner).then(|| format!("{chain} × `super::` leaves the folder"))
-    });
-}
-
-#[test]
-fn the_crate_root_names_the_folders_and_nothing_else() {
-    let lib = fs::read_to_string(root().join("src/lib.rs")).expect("lib.rs");
-    let named: BTreeSet<&str> =
-        lib.lines().filter_map(|line| line.strip_prefix("pub mod ")?.strip_suffix(';')).collect();
-    assert_eq!(named, sources().iter().filter_map(|file| folder(&file.name)).collect());
 }
 
 #[test]
@@ -235,7 +132,8 @@ fn some_words_stand_in_few_places() {
 fn searches_sentence(line: &str) -> bool {
     let searches = ["starts_with", "ends_with", "strip_prefix", "strip_suffix", "contains", "split_once", "find"];
     let fields = ["reason", "text", "message", "summary", "note", "why"];
-    fields.iter().any(|field| searches.iter().any(|search| code(line).contains(&format!("{field}.as_str().{search}("))))
+    let has = |field, search| code(line).contains(&format!("{field}.as_str().{search}("));
+    line.contains(".as_str().") && fields.iter().any(|field| searches.iter().any(|search| has(field, search)))
 }
 
 #[test]
@@ -262,22 +160,17 @@ fn shared_errors_are_typed() {
 #[test]
 fn the_rules_can_fail() {
     assert!(searches_sentence("if reason.as_str().starts_with(SKIPPED_BY) {"));
-    assert_eq!(behind_crate("use crate::exec::Run;").collect::<Vec<_>>(), ["exec"]);
-    assert_eq!(behind_crate("fn f(x: crate::base::Span) -> crate::cli::Y").collect::<Vec<_>>(), ["base", "cli"]);
-    assert_eq!(behind_crate("pub(crate) use my_crate::x").count(), 0);
-    assert_eq!(folder("src/base/span.rs"), Some("base"));
-    assert_eq!(folder("src/main.rs"), None);
     assert_eq!(code("let a = 1; // crate::cli"), "let a = 1; ");
     let broken = File { name: "src/base/x.rs".to_owned(), text: "use crate::cli::Args;".to_owned() };
     let caught = std::panic::catch_unwind(|| {
-        check(std::slice::from_ref(&broken), |_, line| behind_crate(line).next().map(str::to_owned));
+        check(std::slice::from_ref(&broken), |_, line| Some(line.to_owned()));
     });
     assert!(caught.is_err());
 }
 
 #[test]
 fn every_file_says_what_it_is_for() {
-    let mut files = sources();
+    let mut files = read("src", ".rs");
     files.extend(read("tests", ".rs"));
     let silent: Vec<&str> =
         files.iter().filter(|file| !file.text.starts_with("//!")).map(|file| file.name.as_str()).collect();
@@ -290,16 +183,15 @@ fn nothing_names_a_machine_or_a_mirror() {
     // written in parts, so that this file does not name them
     let words = [["/wo", "rk/"], ["/tmp/", "wt"], ["artif", "actory"], ["jf", "rog"], ["pypi", ".org"], ["dl-", "cdn"]];
     let words: Vec<String> = words.iter().map(|parts| parts.concat()).collect();
-    let mut files = sources();
+    let mut files = Vec::new();
     for (folder, ending) in [
         ("tests", ""),
         ("runbooks", ""),
         ("templates", ""),
         ("benches", ""),
-        ("src", ".sh"),
+        ("src", ""),
         ("docs", ""),
         (".ci", ""),
-        (".cargo", ""),
         (".github", ""),
     ] {
         files.extend(read(folder, ending));

@@ -69,6 +69,7 @@ impl Drop for Sso {
 }
 
 #[test]
+#[ignore = "needs a download"]
 fn a_code_logs_in_once_and_only_the_browser_that_asked() {
     let Some(sso) = Sso::start("RS256", "client_secret_basic", SECRET) else { return };
     let ((client, back), (other, others_back)) = (sso.visit(), sso.visit());
@@ -84,6 +85,7 @@ fn a_code_logs_in_once_and_only_the_browser_that_asked() {
 }
 
 #[test]
+#[ignore = "needs a download"]
 fn wrong_tokens_and_people_are_refused() {
     let Some(sso) = Sso::start("RS256", "client_secret_basic", SECRET) else { return };
     assert_eq!(sso.log_in(&json!({ "claims": eve(), "fault": {} })).status, 200);
@@ -124,6 +126,7 @@ fn wrong_tokens_and_people_are_refused() {
 }
 
 #[test]
+#[ignore = "needs a download"]
 fn other_signatures_claims_and_kinds_of_clients_work() {
     for (algorithm, method, secret) in [("ES256", "client_secret_post", SECRET), ("EdDSA", "none", "")] {
         let keys = format!("name_claim: preferred_username, groups_claim: teams, scopes: [profile], {secret}");
@@ -134,6 +137,7 @@ fn other_signatures_claims_and_kinds_of_clients_work() {
 }
 
 #[test]
+#[ignore = "needs a download"]
 fn local_users_get_in_while_the_provider_is_down() {
     let (_held, port) = closed(0);
     let team = team(&format!("oidc: {{ issuer: 'http://127.0.0.1:{port}', client_id: refloat }}"));
@@ -144,6 +148,7 @@ fn local_users_get_in_while_the_provider_is_down() {
 }
 
 #[test]
+#[ignore = "needs a download"]
 fn chromium_logs_in_both_ways_by_keyboard() {
     let Some(sso) = Sso::start("PS256", "client_secret_basic", SECRET) else { return };
     sso.browser.run("login.js", &[&sso.server.url, PASSWORD]);

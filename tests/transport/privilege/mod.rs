@@ -52,6 +52,7 @@ fn has(text: &str, words: &str) {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn each_method_takes_a_password_that_is_found_nowhere_afterwards() {
     const STRACE: &str = "strace -f -v -s 99999 -e trace=execve -o";
     let Some(fleet) = Fleet::up(3) else { return };
@@ -95,6 +96,7 @@ fn each_method_takes_a_password_that_is_found_nowhere_afterwards() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_password_is_not_even_read_unless_a_host_wants_it() {
     let Some(fleet) = Fleet::up(3) else { return };
     fleet.root(1, "echo 'ops ALL=(ALL) NOPASSWD: /bin/sh -s refloat' >>/etc/sudoers");
@@ -108,6 +110,7 @@ fn a_password_is_not_even_read_unless_a_host_wants_it() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_missing_password_costs_no_failure_and_a_wrong_one_costs_one() {
     let Some(fleet) = Fleet::up(1) else { return };
     for method in METHODS {
@@ -128,6 +131,7 @@ fn a_missing_password_costs_no_failure_and_a_wrong_one_costs_one() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_wrong_password_is_tried_on_two_hosts_at_most() {
     let Some(fleet) = Fleet::up(4) else { return };
     fleet.prepare(&["become_password: { env: WRONG }"; 4], USERS);
@@ -137,6 +141,7 @@ fn a_wrong_password_is_tried_on_two_hosts_at_most() {
 
 /// The display polls all hosts at the same rate. `node-2` needs no password, so its lines show that polls happen.
 #[test]
+#[ignore = "needs a lab"]
 fn the_live_display_sends_no_password() {
     let Some(fleet) = Fleet::up(2) else { return };
     fleet.root(2, "echo 'ops ALL=(ALL) NOPASSWD: ALL' >>/etc/sudoers");
@@ -161,6 +166,7 @@ fn the_live_display_sends_no_password() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_person_types_one_password_for_all_hosts() {
     let Some(fleet) = Fleet::up(4) else { return };
     let gate = "  - { id: sure, confirm: { message: Go on?, type: go } }\n";
@@ -189,6 +195,7 @@ fn a_person_types_one_password_for_all_hosts() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn questions_end_at_two_wrong_passwords_and_at_ctrl_c_or_ctrl_d() {
     let Some(fleet) = Fleet::up(1) else { return };
     fleet.prepare(&[""], TWO_STEPS);
@@ -207,6 +214,7 @@ fn questions_end_at_two_wrong_passwords_and_at_ctrl_c_or_ctrl_d() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn su_asks_for_the_password_of_each_user() {
     let Some(fleet) = Fleet::up(1) else { return };
     fleet.set_password(1, "app", "another");
@@ -237,6 +245,7 @@ fn until_begun(fleet: &Fleet, n: u16) {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_link_that_reconnects_has_the_password() {
     let Some(fleet) = Fleet::up(3) else { return };
     fleet.prepare(&METHODS, SLOW);
@@ -258,6 +267,7 @@ fn a_link_that_reconnects_has_the_password() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_step_is_unknown_if_the_password_changes_while_it_runs() {
     let Some(fleet) = Fleet::up(1) else { return };
     fleet.prepare(&[RIGHT[0]], SLOW);
@@ -271,6 +281,7 @@ fn a_step_is_unknown_if_the_password_changes_while_it_runs() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn resume_and_undo_need_the_password_before_they_do_anything() {
     let Some(fleet) = Fleet::up(1) else { return };
     fleet.write("secret", PASSWORD);
@@ -292,6 +303,7 @@ fn resume_and_undo_need_the_password_before_they_do_anything() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_duty_asks_for_the_password() {
     let Some(fleet) = Fleet::up(1) else { return };
     let step = "\n  - { id: motd, hosts: all, reach: later, sudo: true, file: { path: /etc/motd, content: x } }\n";
@@ -308,6 +320,7 @@ fn a_duty_asks_for_the_password() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn become_is_for_steps_that_name_no_user() {
     let Some(fleet) = Fleet::up(3) else { return };
     let steps = "
@@ -323,6 +336,7 @@ fn become_is_for_steps_that_name_no_user() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn what_a_host_lacks_is_named_and_root_needs_no_sudo() {
     let Some(fleet) = Fleet::up(1) else { return };
     for (change, connect, why) in [
@@ -343,6 +357,7 @@ fn what_a_host_lacks_is_named_and_root_needs_no_sudo() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn the_su_of_busybox_works_too() {
     let Some(fleet) = Fleet::up(1) else { return };
     fleet.root(1, "rm /opt/path/su; install -m 4755 /bin/busybox /opt/path/su");
@@ -353,6 +368,7 @@ fn the_su_of_busybox_works_too() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_password_in_an_ansible_inventory_is_used_and_not_stored() {
     let Some(fleet) = Fleet::up(1) else { return };
     fleet.set_password(1, "ops", CANARY);
@@ -380,6 +396,7 @@ fn a_password_in_an_ansible_inventory_is_used_and_not_stored() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn both_ends_of_a_copy_become_their_users() {
     let Some(fleet) = Fleet::up(2) else { return };
     fleet.root(1, "seq 100000 >/etc/dump; chmod 600 /etc/dump");

@@ -53,16 +53,19 @@ fn locks_no_account(variable: &str) {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn the_old_one_locks_no_account() {
     locks_no_account("SUDO_RS_OLD");
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn the_new_one_locks_no_account() {
     locks_no_account("SUDO_RS");
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn an_n_that_counts_is_tried_once() {
     let Some(fleet) = fleet("SUDO_RS", 1) else { return };
     fleet.root(1, "echo 'Defaults noninteractive_auth' >>/etc/sudoers");
@@ -72,6 +75,7 @@ fn an_n_that_counts_is_tried_once() {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn a_refusal_stands_until_a_step_has_run() {
     let Some(fleet) = fleet("SUDO_RS", 1) else { return };
     fleet.root(

@@ -3,9 +3,9 @@
 use serde_json::{Map, Value as Json, json};
 
 use super::model::{FACTS, Fact, LAUNCH};
-use crate::base::diag::Diagnostics;
-use crate::base::nearest::nearest;
-use crate::text::{Node, Sp, Tree};
+use refloat_base::diag::Diagnostics;
+use refloat_base::nearest::nearest;
+use refloat_text::{Node, Sp, Tree};
 
 /// Fields that are empty lists unless they are described.
 const LISTS: &[&str] = &[
@@ -47,7 +47,7 @@ pub(super) fn complete(fact: &Fact, subject: &str, described: Option<Json>, free
         Fact::Launch(_) => json!({ "found": true }),
         Fact::Volume(_) => json!({
             "exists": true, "path": subject, "mount": "/", "writable": true, "free_bytes": free,
-            "full": given["free_bytes"].as_u64().unwrap_or(free) < crate::facts::volume::LEAST_BYTES,
+            "full": given["free_bytes"].as_u64().unwrap_or(free) < refloat_facts::volume::LEAST_BYTES,
         }),
         Fact::Certificate(_) => json!({ "valid": given["expired"] != true, "for_clients": true }),
         Fact::Settings(_) | Fact::LastExit(_) => json!({}),

@@ -1,4 +1,4 @@
-//! The probes of [`crate::facts`]. A fact always has a result; with an `error`, its empty fields are unknown.
+//! The probes of [`refloat_facts`]. A fact always has a result; with an `error`, its empty fields are unknown.
 
 mod described;
 mod model;
@@ -18,14 +18,14 @@ use serde_json::{Value as Json, json};
 use self::reader::Reader;
 use super::answer::{Asking, Found, ProbeError};
 use super::valid;
-use crate::action::login::Login;
-use crate::action::words::{clip, visible};
-use crate::facts::disk::Files;
-use crate::facts::launch::Subject;
-use crate::facts::settings::{Blocks, Query};
-use crate::facts::{Unread, certificate, etcd, last_exit, launch, raft, settings, volume};
-use crate::template::{EvalError, Plain, Scope, Text, Value};
-use crate::transport::{Dialed, HostReader};
+use crate::login::Login;
+use crate::words::{clip, visible};
+use refloat_facts::disk::Files;
+use refloat_facts::launch::Subject;
+use refloat_facts::settings::{Blocks, Query};
+use refloat_facts::{Unread, certificate, etcd, last_exit, launch, raft, settings, volume};
+use refloat_template::{EvalError, Plain, Scope, Text, Value};
+use refloat_transport::{Dialed, HostReader};
 
 pub(super) async fn ask(fact: &Fact, Asking { probe, look, login, scope }: Asking<'_>) -> Result<Found, ProbeError> {
     let subject = fact.subject().map(|text| text.render(scope).and_then(visible)).transpose()?.unwrap_or_default();
@@ -54,7 +54,7 @@ pub(super) async fn ask(fact: &Fact, Asking { probe, look, login, scope }: Askin
 }
 
 /// The last exit of a service, outside a probe. A simulated host tells none.
-pub(in crate::action) async fn last_exit_of(
+pub(crate) async fn last_exit_of(
     look: &dyn HostReader,
     login: &Login,
     service: &str,

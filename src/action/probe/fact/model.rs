@@ -4,10 +4,10 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::action::probe::valid;
-use crate::base::diag::Diagnostics;
-use crate::template::{Plain, Text};
-use crate::text::{self, Node, OneOrMany, Sp, Tree};
+use crate::probe::valid;
+use refloat_base::diag::Diagnostics;
+use refloat_template::{Plain, Text};
+use refloat_text::{self as text, Node, OneOrMany, Sp, Tree};
 
 /// The fields of `launch`, also within `settings`.
 pub(super) const LAUNCH: &[&str] = &[
@@ -248,7 +248,7 @@ pub struct CertificateFields {
     /// A file in PEM or DER.
     pub(super) path: Option<Text<Plain>>,
     /// A TCP port, of the host or `address:port`.
-    #[schemars(with = "Option<crate::action::schema::Port>")]
+    #[schemars(with = "Option<crate::schema::Port>")]
     pub(super) port: Option<Text<Plain>>,
     /// The name to ask that port for.
     pub(super) server_name: Option<Text<Plain>>,
@@ -289,7 +289,7 @@ pub struct EtcdLogFields {
 
 impl Fact {
     /// Decodes the value of a fact's key. A string stands for its first key.
-    pub(in crate::action) fn decode(key: &str, tree: &Tree, diags: &Diagnostics) -> Option<Self> {
+    pub(crate) fn decode(key: &str, tree: &Tree, diags: &Diagnostics) -> Option<Self> {
         let first = match key {
             "launch" | "settings" => "program",
             "last_exit" => "service",
@@ -318,7 +318,7 @@ impl Fact {
                     diags.error("no-effect", port.source().span, "`port` cannot be used with `path`");
                 }
             }
-            _ if first == "path" => crate::action::words::absolute([subject], diags),
+            _ if first == "path" => crate::words::absolute([subject], diags),
             _ => valid::literal(subject, valid::is_name, diags),
         }
         if let Self::Settings(settings) = &fact {
@@ -344,7 +344,7 @@ impl Fact {
     }
 
     /// The text that names it, in messages and in tests. A decoded fact has one.
-    pub(in crate::action) fn subject(&self) -> Option<&Text<Plain>> {
+    pub(crate) fn subject(&self) -> Option<&Text<Plain>> {
         match self {
             Self::Launch(LaunchFields { program, .. }) => program.first(),
             Self::Settings(settings) => settings.program.first(),
@@ -357,7 +357,7 @@ impl Fact {
     }
 
     /// Its name before its subject, and its condition of success after that.
-    pub(in crate::action) fn words(&self) -> (&'static str, &'static str) {
+    pub(crate) fn words(&self) -> (&'static str, &'static str) {
         match self {
             Self::Launch(_) => ("the server", "runs"),
             Self::Settings(_) => ("the settings of", "can be read"),
@@ -368,7 +368,7 @@ impl Fact {
         }
     }
 
-    pub(in crate::action) fn texts(&self) -> Vec<&Text<Plain>> {
+    pub(crate) fn texts(&self) -> Vec<&Text<Plain>> {
         match self {
             Self::Launch(LaunchFields { program, service, .. }) => program.iter().chain(service).collect(),
             Self::Settings(all) => all.program.iter().chain(&all.service).chain(&all.default_files).collect(),

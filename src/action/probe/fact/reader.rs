@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use crate::action::login::{Login, Script};
-use crate::action::words::{clip, seconds};
-use crate::base::BoxFuture;
-use crate::facts::{Host, Pod, Unread};
-use crate::transport::{Command, HostReader, LinkError, Run};
+use crate::login::{Login, Script};
+use crate::words::{clip, seconds};
+use refloat_base::BoxFuture;
+use refloat_facts::{Host, Pod, Unread};
+use refloat_transport::{Command, HostReader, LinkError, Run};
 
 pub(super) struct Reader<'a> {
     pub look: &'a dyn HostReader,

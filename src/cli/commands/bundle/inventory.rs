@@ -8,11 +8,11 @@ use std::sync::Arc;
 use indexmap::{IndexMap, IndexSet};
 use serde_json::{Value as Json, json};
 
-use crate::base::privilege::{Method, Password, Privilege};
-use crate::inventory::{ConnectSettings, Host, HostName, Inventory, Via, is_name};
-use crate::report::escape;
-use crate::template::Value;
-use crate::text::{Tree, yaml};
+use refloat_base::privilege::{Method, Password, Privilege};
+use refloat_inventory::{ConnectSettings, Host, HostName, Inventory, Via, is_name};
+use refloat_report::escape;
+use refloat_template::Value;
+use refloat_text::{Tree, yaml};
 
 /// A flattened inventory, and lists of its omissions.
 #[derive(Debug, Default)]
@@ -195,8 +195,8 @@ mod tests {
     use std::path::PathBuf;
 
     use super::*;
-    use crate::base::diag::Diagnostics;
-    use crate::base::span::Sources;
+    use refloat_base::diag::Diagnostics;
+    use refloat_base::span::Sources;
 
     const WRITTEN: &str = r#"
 inventory: production

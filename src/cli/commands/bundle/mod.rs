@@ -23,20 +23,20 @@ use inventory::PortableInventory;
 use project::ProjectFiles;
 use ssh::Ssh;
 
-use crate::base::clock::{Clock as _, SystemClock, Timestamp};
-use crate::base::diag::Diagnostics;
-use crate::base::exit::Exit;
-use crate::base::secret::Redactor;
-use crate::base::span::Sources;
-use crate::base::words::count;
-use crate::cli::args::{Common, Output, load};
-use crate::cli::runtime::OrExit as _;
-use crate::cli::ui::{help_text, print};
-use crate::controller;
-use crate::discovery::{self, Refresh};
-use crate::inventory::Inventory;
-use crate::report::escape;
-use crate::text::built_in;
+use crate::args::{Common, Output, load};
+use crate::runtime::OrExit as _;
+use crate::ui::{help_text, print};
+use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
+use refloat_base::diag::Diagnostics;
+use refloat_base::exit::Exit;
+use refloat_base::secret::Redactor;
+use refloat_base::span::Sources;
+use refloat_base::words::count;
+use refloat_controller as controller;
+use refloat_discovery::{self as discovery, Refresh};
+use refloat_inventory::Inventory;
+use refloat_report::escape;
+use refloat_text::built_in;
 
 /// `refloat bundle`
 ///
@@ -160,7 +160,7 @@ impl Bundle {
         for file in built_in::files() {
             let content = built_in::get(&file).unwrap_or_default().to_vec();
             let path = folder.join(file.strip_prefix(built_in::ROOT).unwrap_or(&file));
-            if crate::project::flat(&path).is_none_or(|flat| !entries.contains_key(&flat)) {
+            if refloat_project::flat(&path).is_none_or(|flat| !entries.contains_key(&flat)) {
                 entries.entry(path).or_insert(Entry { mode: 0o644, content });
             }
         }

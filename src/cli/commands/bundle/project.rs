@@ -7,18 +7,18 @@ use std::fs;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Component, Path, PathBuf};
 
-use crate::base::diag::Diagnostics;
-use crate::base::exit::Exit;
-use crate::base::privilege::Password;
-use crate::base::span::Sources;
-use crate::cli::ui::print;
-use crate::controller;
-use crate::inventory::Inventory;
-use crate::lab::drill::{Stage, load_drill};
-use crate::lab::test::load_test;
-use crate::project::{self, FileKind};
-use crate::runbook::{Runbook, SecretFrom};
-use crate::text::built_in;
+use crate::ui::print;
+use refloat_base::diag::Diagnostics;
+use refloat_base::exit::Exit;
+use refloat_base::privilege::Password;
+use refloat_base::span::Sources;
+use refloat_controller as controller;
+use refloat_inventory::Inventory;
+use refloat_lab::drill::{Stage, load_drill};
+use refloat_lab::test::load_test;
+use refloat_project::{self as project, FileKind};
+use refloat_runbook::{Runbook, SecretFrom};
+use refloat_text::built_in;
 
 /// The runbooks that can be run from this folder, and their files.
 #[derive(Debug, Default)]

@@ -6,10 +6,10 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::io;
 use std::path::{Path, PathBuf};
 
-use crate::base::process::ProgramError;
-use crate::controller::program;
-use crate::inventory::{Host, Inventory, SshConfig, Via};
-use crate::text;
+use refloat_base::process::ProgramError;
+use refloat_controller::program;
+use refloat_inventory::{Host, Inventory, SshConfig, Via};
+use refloat_text as text;
 
 /// The file of the keys, and its folder in the bundle.
 pub const KNOWN_HOSTS: &str = "known_hosts";

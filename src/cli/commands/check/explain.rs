@@ -4,9 +4,9 @@ use std::collections::HashSet;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use crate::base::digest::Digest;
-use crate::report::{escape, escape_lines};
-use crate::transport::recording_link::{Recorder, Request};
+use refloat_base::digest::Digest;
+use refloat_report::{escape, escape_lines};
+use refloat_transport::recording_link::{Recorder, Request};
 
 /// Counts the commands that the author wrote, and shows all requests on standard output if `explain` is set.
 pub fn observe(commands: &Arc<AtomicU32>, explain: bool) -> Recorder {

@@ -4,13 +4,13 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use crate::base::exit::Exit;
-use crate::cli::runtime::OrExit as _;
-use crate::cli::ui::print;
-use crate::controller;
-use crate::journal::{Filter, Journal, Listed, Settlements};
-use crate::report::{self, CheckedBook};
-use crate::view::ReadinessRow;
+use crate::runtime::OrExit as _;
+use crate::ui::print;
+use refloat_base::exit::Exit;
+use refloat_controller as controller;
+use refloat_journal::{Filter, Journal, Listed, Settlements};
+use refloat_report::{self as report, CheckedBook};
+use refloat_view::ReadinessRow;
 
 /// The files to write.
 #[derive(Args, Debug)]

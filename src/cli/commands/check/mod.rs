@@ -15,27 +15,29 @@ use serde_json::Value;
 use exports::Exports;
 use notify::Notify;
 
-use crate::base::diag::Diagnostics;
-use crate::base::exit::Exit;
-use crate::base::ids::RunId;
-use crate::base::span::Sources;
-use crate::check::{self, ByHand, Checked, Checker, InvalidRunbooks, Planned, Plans, Scope, SinceLast, Started, Table};
-use crate::cli::args::{Common, Output, Params, plan_file, planned, scope};
-use crate::cli::env;
-use crate::cli::runtime::{self, OrExit as _, Stop};
-use crate::cli::ui::execute::{self, Answers};
-use crate::cli::ui::passwords::PasswordArgs;
-use crate::cli::ui::progress::Progress;
-use crate::cli::ui::signals::CancelHandle;
-use crate::cli::ui::{help_text, print, space};
-use crate::event::RunState;
-use crate::exec::Dry;
-use crate::journal::Journal;
-use crate::notify::Notifier;
-use crate::report::{self, CheckedBook, Checks, Detail, Unchecked, Verbosity, escape};
-use crate::transport::shared::Shared;
-use crate::transport::ssh::Options;
-use crate::view::{Readiness, ReadinessView, diagnoses};
+use crate::args::{Common, Output, Params, plan_file, planned, scope};
+use crate::env;
+use crate::runtime::{self, OrExit as _, Stop};
+use crate::ui::execute::{self, Answers};
+use crate::ui::passwords::PasswordArgs;
+use crate::ui::progress::Progress;
+use crate::ui::signals::CancelHandle;
+use crate::ui::{help_text, print, space};
+use refloat_base::diag::Diagnostics;
+use refloat_base::exit::Exit;
+use refloat_base::ids::RunId;
+use refloat_base::span::Sources;
+use refloat_check::{
+    self as check, ByHand, Checked, Checker, InvalidRunbooks, Planned, Plans, Scope, SinceLast, Started, Table,
+};
+use refloat_event::RunState;
+use refloat_exec::Dry;
+use refloat_journal::Journal;
+use refloat_notify::Notifier;
+use refloat_report::{self as report, CheckedBook, Checks, Detail, Unchecked, Verbosity, escape};
+use refloat_transport::shared::Shared;
+use refloat_transport::ssh::Options;
+use refloat_view::{Readiness, ReadinessView, diagnoses};
 
 /// `refloat check`
 #[derive(Args, Debug)]

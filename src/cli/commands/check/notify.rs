@@ -7,16 +7,16 @@ use clap::Args;
 use futures_util::future::{join, join_all};
 use serde_json::Value;
 
-use crate::base::exit::Exit;
-use crate::check::{self, Hook};
-use crate::cli::args::Common;
-use crate::cli::commands::notify::{ConfigArg, context, journal, send_news, warn, warn_of_all};
-use crate::cli::runtime::OrExit as _;
-use crate::cli::ui::{print, space};
-use crate::controller;
-use crate::exec::{Cancel, CancelLevel};
-use crate::notify::{Handover, Notifier, Round, Status, check_url, space_warnings};
-use crate::report::escape;
+use crate::args::Common;
+use crate::commands::notify::{ConfigArg, context, journal, send_news, warn, warn_of_all};
+use crate::runtime::OrExit as _;
+use crate::ui::{print, space};
+use refloat_base::exit::Exit;
+use refloat_check::{self as check, Hook};
+use refloat_controller as controller;
+use refloat_exec::{Cancel, CancelLevel};
+use refloat_notify::{Handover, Notifier, Round, Status, check_url, space_warnings};
+use refloat_report::escape;
 
 /// The receivers of a change.
 #[derive(Args, Debug)]

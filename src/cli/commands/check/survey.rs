@@ -3,20 +3,20 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use crate::base::exit::Exit;
-use crate::base::ids::RunId;
-use crate::check::{Diagnoser, Scope};
-use crate::cli::args::{Common, load};
-use crate::cli::env;
-use crate::cli::runtime::{self, OrExit as _};
-use crate::cli::ui::passwords::PasswordArgs;
-use crate::cli::ui::print;
-use crate::cli::ui::signals::CancelHandle;
-use crate::journal::Journal;
-use crate::project::{Applicable, Listed};
-use crate::serve::jobs::Errand;
-use crate::transport::shared::Shared;
-use crate::transport::ssh::Options;
+use crate::args::{Common, load};
+use crate::env;
+use crate::runtime::{self, OrExit as _};
+use crate::ui::passwords::PasswordArgs;
+use crate::ui::print;
+use crate::ui::signals::CancelHandle;
+use refloat_base::exit::Exit;
+use refloat_base::ids::RunId;
+use refloat_check::{Diagnoser, Scope};
+use refloat_journal::Journal;
+use refloat_project::{Applicable, Listed};
+use refloat_serve::jobs::Errand;
+use refloat_transport::shared::Shared;
+use refloat_transport::ssh::Options;
 
 pub fn run(
     errand: &Errand,

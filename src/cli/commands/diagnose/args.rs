@@ -4,15 +4,15 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use crate::base::exit::Exit;
-use crate::cli::args::{Common, Params, default_inventory};
-use crate::cli::runtime::OrExit as _;
-use crate::cli::ui::help_text;
-use crate::cli::ui::passwords::PasswordArgs;
-use crate::cli::ui::progress::Progress;
-use crate::discovery::charts;
-use crate::project;
-use crate::report::escape;
+use crate::args::{Common, Params, default_inventory};
+use crate::runtime::OrExit as _;
+use crate::ui::help_text;
+use crate::ui::passwords::PasswordArgs;
+use crate::ui::progress::Progress;
+use refloat_base::exit::Exit;
+use refloat_discovery::charts;
+use refloat_project as project;
+use refloat_report::escape;
 
 /// `refloat diagnose`
 #[derive(Args, Debug)]

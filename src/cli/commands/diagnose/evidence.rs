@@ -7,13 +7,13 @@ use std::path::Path;
 
 use serde_json::{Map, json};
 
-use crate::base::clock::{Clock as _, SystemClock};
-use crate::base::exit::Exit;
-use crate::check::Diagnosis;
-use crate::cli::ui::files;
-use crate::report::escape;
-use crate::transport::shared::Shared;
-use crate::view::DiagnosisView;
+use crate::ui::files;
+use refloat_base::clock::{Clock as _, SystemClock};
+use refloat_base::exit::Exit;
+use refloat_check::Diagnosis;
+use refloat_report::escape;
+use refloat_transport::shared::Shared;
+use refloat_view::DiagnosisView;
 
 /// Writes a new file that only its owner can read.
 pub fn save(file: &Path, view: &DiagnosisView, diagnosis: &Diagnosis, links: &Shared) -> Result<(), Exit> {

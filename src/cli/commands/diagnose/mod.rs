@@ -10,18 +10,18 @@ mod unreached;
 
 use std::sync::Arc;
 
-use crate::base::exit::Exit;
-use crate::base::health::Health;
-use crate::base::ids::RunId;
-use crate::check::{self, Chosen, Diagnoser, NoSurvey};
-use crate::cli::args::{Common, load, scope};
-use crate::cli::runtime::{self, OrExit as _};
-use crate::cli::ui::print;
-use crate::cli::ui::signals::CancelHandle;
-use crate::report::escape;
-use crate::transport::shared::Shared;
+use crate::args::{Common, load, scope};
+use crate::runtime::{self, OrExit as _};
+use crate::ui::print;
+use crate::ui::signals::CancelHandle;
 pub use args::DiagnoseArgs;
 use look::{Look, Looker};
+use refloat_base::exit::Exit;
+use refloat_base::health::Health;
+use refloat_base::ids::RunId;
+use refloat_check::{self as check, Chosen, Diagnoser, NoSurvey};
+use refloat_report::escape;
+use refloat_transport::shared::Shared;
 
 pub fn run(args: &DiagnoseArgs, common: &Common) -> Result<Exit, Exit> {
     if let Some(file) = args.save.iter().chain(&args.save_inventory).find(|file| file.symlink_metadata().is_ok()) {

@@ -8,20 +8,20 @@ use indexmap::IndexSet;
 use super::args::DiagnoseArgs;
 use super::terminal;
 use super::unreached::{is_shut_out, no_login};
-use crate::base::exit::Exit;
-use crate::base::health::Health;
-use crate::base::nearest::nearest;
-use crate::check::{Diagnoser, Diagnosis, Found, NoSurvey, System};
-use crate::cli::args::default_inventory::SAVED;
-use crate::cli::args::{Common, load};
-use crate::cli::runtime::OrExit as _;
-use crate::cli::ui::progress::Progress;
-use crate::cli::ui::signals::CancelHandle;
-use crate::cli::ui::{files, print};
-use crate::discovery::host_list;
-use crate::project::{self, Listed, Survey};
-use crate::report::escape;
-use crate::transport::shared::Shared;
+use crate::args::default_inventory::SAVED;
+use crate::args::{Common, load};
+use crate::runtime::OrExit as _;
+use crate::ui::progress::Progress;
+use crate::ui::signals::CancelHandle;
+use crate::ui::{files, print};
+use refloat_base::exit::Exit;
+use refloat_base::health::Health;
+use refloat_base::nearest::nearest;
+use refloat_check::{Diagnoser, Diagnosis, Found, NoSurvey, System};
+use refloat_discovery::host_list;
+use refloat_project::{self as project, Listed, Survey};
+use refloat_report::escape;
+use refloat_transport::shared::Shared;
 
 /// The state of the search. It stays empty for an inventory with groups.
 pub struct Search<'a> {

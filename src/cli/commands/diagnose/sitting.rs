@@ -8,18 +8,18 @@ use indexmap::IndexSet;
 
 use super::look::{Look, Looker};
 use super::terminal::{agrees, value};
-use crate::base::exit::Exit;
-use crate::base::health::Health;
-use crate::check::{self, Offer};
-use crate::cli::commands::duty::{self, DutyArgs};
-use crate::cli::commands::resume::{self, ResumeArgs};
-use crate::cli::commands::run::{self, Connected, RunArgs};
-use crate::cli::ui::operator::Lines;
-use crate::controller;
-use crate::project::Params;
-use crate::report::escape;
-use crate::runbook::ValueType;
-use crate::view::{CommandLine, Findings, host_list};
+use crate::args::Params;
+use crate::commands::duty::{self, DutyArgs};
+use crate::commands::resume::{self, ResumeArgs};
+use crate::commands::run::{self, Connected, RunArgs};
+use crate::ui::operator::Lines;
+use refloat_base::exit::Exit;
+use refloat_base::health::Health;
+use refloat_check::{self as check, Offer};
+use refloat_controller as controller;
+use refloat_report::escape;
+use refloat_runbook::ValueType;
+use refloat_view::{CommandLine, Findings, host_list};
 
 /// The first pause between two looks during a wait, and the longest.
 const PAUSES: [Duration; 2] = [Duration::from_secs(2), Duration::from_secs(15)];

@@ -4,14 +4,14 @@ use std::io::IsTerminal as _;
 
 use secrecy::ExposeSecret as _;
 
-use crate::base::exit::Exit;
-use crate::cli::args::{Common, Output};
-use crate::cli::ui::operator::{self, Lines};
-use crate::cli::ui::signals::CancelHandle;
-use crate::cli::ui::{hidden_input, print};
-use crate::report::{escape, wrap};
-use crate::runbook::{Param, ValueType};
-use crate::template::Value;
+use crate::args::{Common, Output};
+use crate::ui::operator::{self, Lines};
+use crate::ui::signals::CancelHandle;
+use crate::ui::{hidden_input, print};
+use refloat_base::exit::Exit;
+use refloat_report::{escape, wrap};
+use refloat_runbook::{Param, ValueType};
+use refloat_template::Value;
 
 /// Whether a person reads the output, and can answer.
 pub fn is_attended(common: &Common) -> bool {

@@ -2,9 +2,9 @@
 
 use futures_util::future::join_all;
 
-use crate::transport::destination::Destination;
-use crate::transport::shared::Shared;
-use crate::transport::{self, LinkError};
+use refloat_transport::destination::Destination;
+use refloat_transport::shared::Shared;
+use refloat_transport::{self as transport, LinkError};
 
 /// Whether the host has answered, and refloat cannot log in.
 pub(super) fn is_shut_out(error: &LinkError) -> bool {

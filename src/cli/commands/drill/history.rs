@@ -2,15 +2,15 @@
 
 use std::path::PathBuf;
 
-use crate::base::exit::Exit;
-use crate::journal::{DrillResult, Journal, JournalError, Location};
-use crate::lab::drill::{Case, Drill, History, Times};
-use crate::report::escape;
+use refloat_base::exit::Exit;
+use refloat_journal::{DrillResult, Journal, JournalError, Location};
+use refloat_lab::drill::{Case, Drill, History, Times};
+use refloat_report::escape;
 
 use super::progress::name;
-use crate::cli::args::Format;
-use crate::cli::runtime::{self, OrExit as _};
-use crate::cli::ui::print;
+use crate::args::Format;
+use crate::runtime::{self, OrExit as _};
+use crate::ui::print;
 
 fn load(location: &Location) -> Result<History, Exit> {
     match runtime::block_on(async { Journal::read_at(location)?.drills().await })? {

@@ -16,24 +16,24 @@ use std::sync::Arc;
 use clap::Args;
 
 use super::lab;
-use crate::base::clock::{Clock as _, SystemClock};
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::exit::Exit;
-use crate::base::process;
-use crate::base::span::Sources;
-use crate::cli::args::{Common, Format, Output};
-use crate::cli::env;
-use crate::cli::runtime::{self, OrExit as _};
-use crate::cli::ui::{help_text, print};
-use crate::controller::{self, trust};
-use crate::exec::Engine;
-use crate::journal::{DrillResult, Location, Relay};
-use crate::lab::drill::{Case, Drill, Kept, Outcome, Stage, load_drill};
-use crate::lab::{Isolation, Lab, LabError, job_labs};
-use crate::project::{self, FileKind};
-use crate::runbook::Risk;
-use crate::text::built_in;
+use crate::args::{Common, Format, Output};
+use crate::env;
+use crate::runtime::{self, OrExit as _};
+use crate::ui::{help_text, print};
 use interrupt::Interrupt;
+use refloat_base::clock::{Clock as _, SystemClock};
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::exit::Exit;
+use refloat_base::process;
+use refloat_base::span::Sources;
+use refloat_controller::{self as controller, trust};
+use refloat_exec::Engine;
+use refloat_journal::{DrillResult, Location, Relay};
+use refloat_lab::drill::{Case, Drill, Kept, Outcome, Stage, load_drill};
+use refloat_lab::{Isolation, Lab, LabError, job_labs};
+use refloat_project::{self as project, FileKind};
+use refloat_runbook::Risk;
+use refloat_text::built_in;
 
 /// `refloat drill`
 #[derive(Args, Debug)]

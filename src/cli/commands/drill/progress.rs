@@ -4,12 +4,12 @@ use std::io::{IsTerminal as _, Write as _};
 use std::path::Path;
 use std::time::Duration;
 
-use crate::event::Verdict;
-use crate::lab::Lab;
-use crate::lab::drill::{Case, Drill, MAIN, Outcome, Times};
-use crate::report::escape;
+use refloat_event::Verdict;
+use refloat_lab::Lab;
+use refloat_lab::drill::{Case, Drill, MAIN, Outcome, Times};
+use refloat_report::escape;
 
-use crate::cli::args::{Common, Output};
+use crate::args::{Common, Output};
 
 /// The name of a case.
 pub fn name(drill: &str, variant: &str) -> String {

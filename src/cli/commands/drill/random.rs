@@ -11,20 +11,22 @@ use serde_json::json;
 use tempfile::TempDir;
 
 use super::interrupt::Interrupt;
-use crate::base::clock::{Clock as _, SystemClock};
-use crate::base::diag::Diagnostics;
-use crate::base::exit::Exit;
-use crate::base::span::Sources;
-use crate::cli::args::{Common, Output};
-use crate::cli::commands::lab;
-use crate::cli::env;
-use crate::cli::runtime::{self, OrExit as _};
-use crate::cli::ui::print;
-use crate::controller;
-use crate::lab::drill::load_drill;
-use crate::lab::random::{Judgement, Outage, Program, Random, Record, Verdict, generate, judge, play, reduce, variant};
-use crate::lab::{Isolation, LabError, best_mode, missing_words};
-use crate::report::{escape, escape_lines};
+use crate::args::{Common, Output};
+use crate::commands::lab;
+use crate::env;
+use crate::runtime::{self, OrExit as _};
+use crate::ui::print;
+use refloat_base::clock::{Clock as _, SystemClock};
+use refloat_base::diag::Diagnostics;
+use refloat_base::exit::Exit;
+use refloat_base::span::Sources;
+use refloat_controller as controller;
+use refloat_lab::drill::load_drill;
+use refloat_lab::random::{
+    Judgement, Outage, Program, Random, Record, Verdict, generate, judge, play, reduce, variant,
+};
+use refloat_lab::{Isolation, LabError, best_mode, missing_words};
+use refloat_report::{escape, escape_lines};
 
 /// The variables that refloat gets in an outage. The user's secrets, store and server stay out.
 const INHERITED: [&str; 7] = ["PATH", "HOME", "USER", "LOGNAME", "TMPDIR", "XDG_RUNTIME_DIR", "REFLOAT_LOG"];

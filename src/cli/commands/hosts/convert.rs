@@ -4,12 +4,12 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use super::values;
-use crate::base::span::Sources;
-use crate::cli::commands::bundle::inventory::PortableInventory;
-use crate::inventory::Inventory;
-use crate::report::escape;
-use crate::template::Value;
-use crate::text::{Tree, is_snake};
+use crate::commands::bundle::inventory::PortableInventory;
+use refloat_base::span::Sources;
+use refloat_inventory::Inventory;
+use refloat_report::escape;
+use refloat_template::Value;
+use refloat_text::{Tree, is_snake};
 
 /// The text of the file. Comments at its top list everything that could not be converted.
 pub fn text(inventory: &Inventory, sources: &Sources) -> String {

@@ -12,21 +12,21 @@ use indexmap::IndexSet;
 use serde_json::json;
 
 use self::table::{Column, table};
-use crate::base::diag::Diagnostics;
-use crate::base::exit::Exit;
-use crate::base::ids::RunId;
-use crate::base::span::{Sources, Span};
-use crate::cli::args::{Common, Output, load};
-use crate::cli::ui::{help_text, print};
-use crate::cli::{env, runtime};
-use crate::discovery::Refresh;
-use crate::exec;
-use crate::inventory::{Host, HostName, Inventory, Selector, Via};
-use crate::project;
-use crate::report::{escape, inert};
-use crate::text::Sp;
-use crate::transport::Transport as _;
-use crate::transport::route::Routes;
+use crate::args::{Common, Output, load};
+use crate::ui::{help_text, print};
+use crate::{env, runtime};
+use refloat_base::diag::Diagnostics;
+use refloat_base::exit::Exit;
+use refloat_base::ids::RunId;
+use refloat_base::span::{Sources, Span};
+use refloat_discovery::Refresh;
+use refloat_exec as exec;
+use refloat_inventory::{Host, HostName, Inventory, Selector, Via};
+use refloat_project as project;
+use refloat_report::{escape, inert};
+use refloat_text::Sp;
+use refloat_transport::Transport as _;
+use refloat_transport::route::Routes;
 
 #[derive(Args, Debug)]
 #[command(after_help = help_text::HOSTS)]
@@ -118,7 +118,7 @@ async fn ping(rows: &mut [Row<'_>]) {
             }
             let link = transport.connect(&address).await.map_err(|error| Failure {
                 reason: error.to_string(),
-                help: crate::transport::help(&error, &address),
+                help: refloat_transport::help(&error, &address),
             })?;
             Ok(link.facts().login.clone())
         }

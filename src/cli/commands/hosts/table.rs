@@ -3,7 +3,7 @@
 use indexmap::IndexMap;
 use unicode_width::UnicodeWidthStr as _;
 
-use crate::report::{cut, escape};
+use refloat_report::{cut, escape};
 
 const GAP: &str = "  ";
 /// Names are cut only after all other columns have shrunk to this width.

@@ -5,10 +5,10 @@ use std::sync::LazyLock;
 use regex::Regex;
 use serde_json::{Map, Value as Json, json};
 
-use crate::base::span::{Sources, Span};
-use crate::inventory::{Host, InVault, Var, looks_secret};
-use crate::template::Value;
-use crate::text::Tree;
+use refloat_base::span::{Sources, Span};
+use refloat_inventory::{Host, InVault, Var, looks_secret};
+use refloat_template::Value;
+use refloat_text::Tree;
 
 const HIDDEN: &str = "(hidden)";
 

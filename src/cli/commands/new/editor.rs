@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 
 use clap::ValueEnum as _;
 
-use crate::cli::commands::schema::{SchemaOf, schema};
-use crate::cli::ui::print;
+use crate::commands::schema::{SchemaOf, schema};
+use crate::ui::print;
 
 /// The folder of the schemas, below `runbooks`.
 const FOLDER: &str = ".schemas";

@@ -3,13 +3,13 @@
 use std::path::{Path, PathBuf};
 
 use super::editor;
-use crate::base::exit::Exit;
-use crate::base::words::count;
-use crate::cli::args::{Common, Output};
-use crate::cli::commands::schema::SchemaOf;
-use crate::cli::ui::{files, print, welcome};
-use crate::runbook::page::{self, Draft, PageError};
-use crate::text;
+use crate::args::{Common, Output};
+use crate::commands::schema::SchemaOf;
+use crate::ui::{files, print, welcome};
+use refloat_base::exit::Exit;
+use refloat_base::words::count;
+use refloat_runbook::page::{self, Draft, PageError};
+use refloat_text as text;
 
 pub(super) fn run(name: &str, path: &Path, hosts: Option<&str>, common: &Common) -> Result<Exit, Exit> {
     let refuse = |why: &dyn std::fmt::Display| {

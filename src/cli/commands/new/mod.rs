@@ -12,12 +12,12 @@ use std::path::{Path, PathBuf};
 use clap::{Args, ValueEnum};
 
 use super::schema::SchemaOf;
-use crate::base::exit::Exit;
-use crate::cli::args::{Common, Output};
-use crate::cli::runtime::OrExit as _;
-use crate::cli::ui::{files, help_text, print, welcome};
-use crate::inventory::HostName;
-use crate::text::is_kebab;
+use crate::args::{Common, Output};
+use crate::runtime::OrExit as _;
+use crate::ui::{files, help_text, print, welcome};
+use refloat_base::exit::Exit;
+use refloat_inventory::HostName;
+use refloat_text::is_kebab;
 
 /// `refloat new`
 ///
@@ -102,7 +102,7 @@ pub fn run(args: &NewArgs, common: &Common) -> Result<Exit, Exit> {
         return Err(Exit::Usage);
     }
     let runbook = Path::new("runbooks").join(format!("{}.yaml", args.name));
-    let [test, drill] = ["test.yaml", "drill.yaml"].map(|ending| crate::project::new_companion(&runbook, ending));
+    let [test, drill] = ["test.yaml", "drill.yaml"].map(|ending| refloat_project::new_companion(&runbook, ending));
     let files = [runbook, test, drill];
     if let Some(file) = files.iter().find(|file| file.symlink_metadata().is_ok()) {
         return Err(files::not_written(file, &io::ErrorKind::AlreadyExists.into()));
@@ -201,7 +201,7 @@ fn name(text: &str) -> Result<String, String> {
         return Ok(text.to_owned());
     }
     let path = text.strip_prefix("runbooks/").unwrap_or(text);
-    let better: Vec<String> = path.trim_end_matches(".yaml").split('/').map(crate::text::slug).collect();
+    let better: Vec<String> = path.trim_end_matches(".yaml").split('/').map(refloat_text::slug).collect();
     let better = better.join("/");
     let near = if better.split('/').all(is_kebab) { format!(", such as `{better}`") } else { String::new() };
     Err(format!("expected AREA/NAME in lower-case letters, digits and dashes{near}"))

@@ -3,15 +3,15 @@
 use serde_json::json;
 
 use super::client::Client;
-use crate::base::exit::Exit;
-use crate::cli::args::Common;
-use crate::cli::commands::approve::{ApproveArgs, decide, other_question, print_gates, print_vote};
-use crate::cli::runtime::OrExit as _;
-use crate::cli::ui::plan_text;
-use crate::exec::Ballot;
-use crate::exec::approval_socket::Waiting;
-use crate::serve::team::{Approvals, NewVote};
-use crate::view::PendingApproval;
+use crate::args::Common;
+use crate::commands::approve::{ApproveArgs, decide, other_question, print_gates, print_vote};
+use crate::runtime::OrExit as _;
+use crate::ui::plan_text;
+use refloat_base::exit::Exit;
+use refloat_exec::Ballot;
+use refloat_exec::approval_socket::Waiting;
+use refloat_serve::team::{Approvals, NewVote};
+use refloat_view::PendingApproval;
 
 pub async fn run(client: &Client, args: &ApproveArgs, common: &Common) -> Result<Exit, Exit> {
     args.reason.as_deref().map_or(Ok(()), Ballot::check_reason).or_exit(Exit::Usage)?;

@@ -4,14 +4,14 @@ use tokio::sync::watch;
 
 use super::client::Client;
 use super::events;
-use crate::base::exit::Exit;
-use crate::cli::args::{Common, Output};
-use crate::cli::commands::attach::AttachArgs;
-use crate::cli::env;
-use crate::cli::runtime::OrExit as _;
-use crate::cli::ui::print;
-use crate::report;
-use crate::serve::api::RunPage;
+use crate::args::{Common, Output};
+use crate::commands::attach::AttachArgs;
+use crate::env;
+use crate::runtime::OrExit as _;
+use crate::ui::print;
+use refloat_base::exit::Exit;
+use refloat_report as report;
+use refloat_serve::api::RunPage;
 
 pub async fn run(client: &Client, args: &AttachArgs, common: &Common) -> Result<Exit, Exit> {
     let found = if let Some(id) = &args.run {

@@ -9,18 +9,18 @@ use serde_json::json;
 
 use super::client::Client;
 use super::events;
-use crate::base::exit::Exit;
-use crate::check::{Checked, document, exit, worst};
-use crate::cli::args::{Common, Output};
-use crate::cli::commands::check::CheckArgs;
-use crate::cli::runtime::OrExit as _;
-use crate::cli::ui::print;
-use crate::event::RunState;
-use crate::journal::Listed;
-use crate::report::{self, CheckedBook, Checks, Detail, Reporter, Silent, Unchecked, escape, readiness};
-use crate::serve::jobs::{Job, JobState, Work};
-use crate::serve::team::NewCheck;
-use crate::view::{LastDrill, Readiness, ReadinessRow, ReadinessView};
+use crate::args::{Common, Output};
+use crate::commands::check::CheckArgs;
+use crate::runtime::OrExit as _;
+use crate::ui::print;
+use refloat_base::exit::Exit;
+use refloat_check::{Checked, document, exit, worst};
+use refloat_event::RunState;
+use refloat_journal::Listed;
+use refloat_report::{self as report, CheckedBook, Checks, Detail, Reporter, Silent, Unchecked, escape, readiness};
+use refloat_serve::jobs::{Job, JobState, Work};
+use refloat_serve::team::NewCheck;
+use refloat_view::{LastDrill, Readiness, ReadinessRow, ReadinessView};
 
 /// The parts of the board that the events of a check do not have.
 #[derive(Deserialize)]

@@ -7,18 +7,18 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 use url::Url;
 
-use crate::base::clock::{Clock as _, SystemClock};
-use crate::base::exit::Exit;
-use crate::base::ids::RunId;
-use crate::cli::runtime::OrExit as _;
-use crate::cli::ui::{live_output, print};
-use crate::controller;
-use crate::http::{Exchange, Request, fetch_up_to};
-use crate::journal::Listed;
-use crate::report::escape;
-use crate::serve::access::is_loopback;
-use crate::serve::api::{BASE, Refusal, RunDetails};
-use crate::text;
+use crate::runtime::OrExit as _;
+use crate::ui::{live_output, print};
+use refloat_base::clock::{Clock as _, SystemClock};
+use refloat_base::exit::Exit;
+use refloat_base::ids::RunId;
+use refloat_controller as controller;
+use refloat_http::{Exchange, Request, fetch_up_to};
+use refloat_journal::Listed;
+use refloat_report::escape;
+use refloat_serve::access::is_loopback;
+use refloat_serve::api::{BASE, Refusal, RunDetails};
+use refloat_text as text;
 
 /// Longer than a server waits for an event.
 const TIMEOUT: Duration = Duration::from_secs(40);

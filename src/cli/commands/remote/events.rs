@@ -5,16 +5,16 @@ use std::time::Duration;
 use tokio::sync::{mpsc, watch};
 
 use super::client::{Client, Failure};
-use crate::base::clock::SystemClock;
-use crate::base::digest::Digest;
-use crate::base::exit::Exit;
-use crate::base::ids::RunId;
-use crate::cli::runtime::OrExit as _;
-use crate::cli::ui::live_output;
-use crate::event::{Event, EventKind, RunState, legacy};
-use crate::journal::Head;
-use crate::report::Reporter;
-use crate::serve::api::EventPage;
+use crate::runtime::OrExit as _;
+use crate::ui::live_output;
+use refloat_base::clock::SystemClock;
+use refloat_base::digest::Digest;
+use refloat_base::exit::Exit;
+use refloat_base::ids::RunId;
+use refloat_event::{Event, EventKind, RunState, legacy};
+use refloat_journal::Head;
+use refloat_report::Reporter;
+use refloat_serve::api::EventPage;
 
 /// The time between two requests for the same thing.
 pub const PAUSE: Duration = Duration::from_millis(250);

@@ -11,10 +11,10 @@ use clap::parser::ValueSource;
 use clap::{ArgMatches, CommandFactory as _};
 
 use super::{Cli, Verb};
-use crate::base::exit::Exit;
-use crate::cli::args::Common;
-use crate::cli::runtime::{self, OrExit as _};
+use crate::args::Common;
+use crate::runtime::{self, OrExit as _};
 use client::Client;
+use refloat_base::exit::Exit;
 
 /// The verbs and their options. A new option is refused until it is listed, so none is ever ignored.
 const SUPPORTED: [(&str, &[&str]); 4] = [

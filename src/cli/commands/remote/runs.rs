@@ -3,10 +3,10 @@
 use url::form_urlencoded::Serializer;
 
 use super::client::Client;
-use crate::base::exit::Exit;
-use crate::cli::args::{Common, Output};
-use crate::cli::commands::runs::{RunsArgs, is_interrupted, print_chart, print_list};
-use crate::serve::api::{MAX_LIMIT, RecoveryList, RunPage};
+use crate::args::{Common, Output};
+use crate::commands::runs::{RunsArgs, is_interrupted, print_chart, print_list};
+use refloat_base::exit::Exit;
+use refloat_serve::api::{MAX_LIMIT, RecoveryList, RunPage};
 
 pub async fn run(client: &Client, args: &RunsArgs, common: &Common) -> Result<Exit, Exit> {
     let mut before = match &args.filter.before {

@@ -4,14 +4,14 @@ use std::path::Path;
 
 use indexmap::IndexMap;
 
-use crate::base::exit::Exit;
-use crate::base::ids::RunId;
-use crate::cli::args::{Common, Output};
-use crate::cli::runtime::Stop;
-use crate::cli::ui::{files, print};
-use crate::controller;
-use crate::journal::{ARTIFACT, Journal};
-use crate::report::escape;
+use crate::args::{Common, Output};
+use crate::runtime::Stop;
+use crate::ui::{files, print};
+use refloat_base::exit::Exit;
+use refloat_base::ids::RunId;
+use refloat_controller as controller;
+use refloat_journal::{ARTIFACT, Journal};
+use refloat_report::escape;
 
 /// The files are for this user only: secrets in them are not masked.
 pub async fn save(journal: &Journal, run: &RunId, folder: &Path, common: &Common) -> Result<Exit, Stop> {

@@ -6,12 +6,12 @@ mod shown;
 use clap::{Args, ValueEnum};
 
 use super::test::from_run;
-use crate::base::exit::Exit;
-use crate::cli::args::{Common, Output};
-use crate::cli::runtime::{self, OrExit as _, Stop};
-use crate::cli::ui::{help_text, print};
-use crate::journal::{Damage, Journal, JournalError, Location};
-use crate::report::{Recorded, html, incident, markdown, run_junit};
+use crate::args::{Common, Output};
+use crate::runtime::{self, OrExit as _, Stop};
+use crate::ui::{help_text, print};
+use refloat_base::exit::Exit;
+use refloat_journal::{Damage, Journal, JournalError, Location};
+use refloat_report::{Recorded, html, incident, markdown, run_junit};
 
 /// The formats of the report of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]

@@ -1,13 +1,13 @@
 //! `refloat report --shown`: prints the full output that the steps of a run have shown.
 
-use crate::base::exit::Exit;
-use crate::base::ids::RunId;
-use crate::cli::args::{Common, Output};
-use crate::cli::runtime::Stop;
-use crate::cli::ui::print;
-use crate::journal::Journal;
-use crate::report::{escape, shown_lines};
-use crate::view::ShownView;
+use crate::args::{Common, Output};
+use crate::runtime::Stop;
+use crate::ui::print;
+use refloat_base::exit::Exit;
+use refloat_base::ids::RunId;
+use refloat_journal::Journal;
+use refloat_report::{escape, shown_lines};
+use refloat_view::ShownView;
 
 pub async fn print(journal: &Journal, run: &RunId, common: &Common) -> Result<Exit, Stop> {
     let (events, mut all, mut exit) = (journal.events(run).await?, Vec::new(), Exit::Ok);

@@ -5,13 +5,13 @@ use std::path::Path;
 use serde_json::{Value, json};
 
 use super::prune::progress;
-use crate::base::exit::Exit;
-use crate::base::words::count;
-use crate::cli::args::{Common, Output};
-use crate::cli::runtime::{self, Stop};
-use crate::cli::ui::print;
-use crate::journal::{Journal, Location};
-use crate::report::escape;
+use crate::args::{Common, Output};
+use crate::runtime::{self, Stop};
+use crate::ui::print;
+use refloat_base::exit::Exit;
+use refloat_base::words::count;
+use refloat_journal::{Journal, Location};
+use refloat_report::escape;
 
 /// Keeps a copy with damage: the rest of it may be all that is left.
 pub fn run(folder: &Path, common: &Common) -> Result<Exit, Exit> {

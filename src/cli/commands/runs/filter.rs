@@ -7,10 +7,10 @@ use jiff::civil::DateTime;
 use jiff::tz::TimeZone;
 use jiff::{Span, SpanRelativeTo};
 
-use crate::base::clock::{Clock as _, SystemClock, Timestamp};
-use crate::cli::args::InvalidArg;
-use crate::event::Mode;
-use crate::journal::{Filter, Journal, JournalError, Listed};
+use crate::args::InvalidArg;
+use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
+use refloat_event::Mode;
+use refloat_journal::{Filter, Journal, JournalError, Listed};
 
 /// Filters for the list of runs.
 #[derive(Args, Debug, Default, PartialEq)]

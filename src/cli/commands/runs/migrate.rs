@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 
-use crate::base::clock::{Clock as _, SystemClock};
-use crate::base::exit::Exit;
-use crate::cli::args::{Common, Output};
-use crate::cli::runtime;
-use crate::cli::ui::print;
-use crate::journal::Journal;
-use crate::journal::migrate::Migrated;
+use crate::args::{Common, Output};
+use crate::runtime;
+use crate::ui::print;
+use refloat_base::clock::{Clock as _, SystemClock};
+use refloat_base::exit::Exit;
+use refloat_journal::Journal;
+use refloat_journal::migrate::Migrated;
 
 /// The time between two lines of progress.
 const PROGRESS: Duration = Duration::from_secs(2);

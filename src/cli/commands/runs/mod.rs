@@ -11,20 +11,20 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 
-use crate::base::clock::{Clock as _, SystemClock};
-use crate::base::exit::Exit;
-use crate::base::ids::RunId;
-use crate::base::secret::Redactor;
-use crate::cli::args::{Common, Output};
-use crate::cli::commands::notify::tell_of_run;
-use crate::cli::runtime;
-use crate::cli::ui::{help_text, print};
-use crate::controller;
-use crate::event::{Mode, Verdict};
-use crate::journal::{Filter, Journal, JournalError, Listed, Location, Repaired, RunSummary, Saved};
-use crate::report::{escape, recovery_times, run_list};
-use crate::view::RecoveryTimes;
+use crate::args::{Common, Output};
+use crate::commands::notify::tell_of_run;
+use crate::runtime;
+use crate::ui::{help_text, print};
 use filter::RunFilter;
+use refloat_base::clock::{Clock as _, SystemClock};
+use refloat_base::exit::Exit;
+use refloat_base::ids::RunId;
+use refloat_base::secret::Redactor;
+use refloat_controller as controller;
+use refloat_event::{Mode, Verdict};
+use refloat_journal::{Filter, Journal, JournalError, Listed, Location, Repaired, RunSummary, Saved};
+use refloat_report::{escape, recovery_times, run_list};
+use refloat_view::RecoveryTimes;
 
 #[derive(Args, Debug)]
 #[command(after_help = help_text::RUNS)]

@@ -6,19 +6,19 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use super::filter::RunFilter;
-use crate::base::clock::{Clock as _, SystemClock};
-use crate::base::exit::Exit;
-use crate::base::words::count;
-use crate::cli::args::{Common, Output};
-use crate::cli::commands::serve;
-use crate::cli::runtime;
-use crate::cli::ui::print;
-use crate::journal::Journal;
-use crate::journal::prune::{Kept, OldRun, Pruning};
-use crate::project;
-use crate::report::escape;
-use crate::serve::retention::{self, Retention};
-use crate::serve::upkeep;
+use crate::args::{Common, Output};
+use crate::commands::serve;
+use crate::runtime;
+use crate::ui::print;
+use refloat_base::clock::{Clock as _, SystemClock};
+use refloat_base::exit::Exit;
+use refloat_base::words::count;
+use refloat_journal::Journal;
+use refloat_journal::prune::{Kept, OldRun, Pruning};
+use refloat_project as project;
+use refloat_report::escape;
+use refloat_serve::retention::{self, Retention};
+use refloat_serve::upkeep;
 
 /// The time between two lines of progress.
 const PROGRESS: Duration = Duration::from_secs(2);

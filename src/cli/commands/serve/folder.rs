@@ -6,19 +6,19 @@ use std::sync::Arc;
 use serde_json::json;
 use tokio::sync::watch;
 
-use crate::base::diag::Diagnostics;
-use crate::base::digest::Digest;
-use crate::base::span::Sources;
-use crate::cli::args::default_inventory;
-use crate::controller;
-use crate::discovery;
-use crate::inventory::Inventory;
-use crate::journal::{Journal, JournalError};
-use crate::project;
-use crate::serve::folder::{Folder, Inventories};
-use crate::serve::release::ReleaseLink;
-use crate::serve::settings::Settings;
-use crate::text;
+use crate::args::default_inventory;
+use refloat_base::diag::Diagnostics;
+use refloat_base::digest::Digest;
+use refloat_base::span::Sources;
+use refloat_controller as controller;
+use refloat_discovery as discovery;
+use refloat_inventory::Inventory;
+use refloat_journal::{Journal, JournalError};
+use refloat_project as project;
+use refloat_serve::folder::{Folder, Inventories};
+use refloat_serve::release::ReleaseLink;
+use refloat_serve::settings::Settings;
+use refloat_text as text;
 
 /// The inventory names to try when no setting names an inventory.
 const USUAL_INVENTORIES: [&str; 8] =

@@ -5,15 +5,15 @@ use std::sync::Arc;
 
 use tokio_util::sync::CancellationToken;
 
-use crate::base::exit::Exit;
-use crate::cli::args::Common;
-use crate::cli::runtime::OrExit as _;
-use crate::journal::Journal;
-use crate::lab::job_labs;
-use crate::serve::channels::Channels;
-use crate::serve::folder::Folder;
-use crate::serve::jobs::{Jobs, Launcher, Setup};
-use crate::serve::reload::LiveSettings;
+use crate::args::Common;
+use crate::runtime::OrExit as _;
+use refloat_base::exit::Exit;
+use refloat_journal::Journal;
+use refloat_lab::job_labs;
+use refloat_serve::channels::Channels;
+use refloat_serve::folder::Folder;
+use refloat_serve::jobs::{Jobs, Launcher, Setup};
+use refloat_serve::reload::LiveSettings;
 
 pub async fn open(
     (project, url): (String, String),
@@ -34,7 +34,7 @@ pub async fn open(
         variables: state.chain(store.map(|url| ("REFLOAT_STORE", OsString::from(url)))).collect(),
         channels: Arc::clone(channels),
     };
-    let database = store.map(crate::journal::connect_options).transpose().or_exit(Exit::Unreachable)?;
+    let database = store.map(refloat_journal::connect_options).transpose().or_exit(Exit::Unreachable)?;
     let setup = Setup {
         journal: journal.clone(),
         database,

@@ -6,18 +6,18 @@ use clap::Subcommand;
 use secrecy::{ExposeSecret as _, SecretString};
 use serde_json::json;
 
-use crate::base::digest::Digest;
-use crate::base::exit::Exit;
-use crate::cli::args::{Common, Output};
-use crate::cli::commands::notify;
-use crate::cli::runtime::{self, OrExit as _};
-use crate::cli::ui::{hidden_input, print};
-use crate::controller;
-use crate::journal::Journal;
-use crate::serve::access::settings::{NAME_RULE, is_name};
-use crate::serve::access::{Site, passwords, secrets, sessions};
-use crate::serve::settings::Settings;
-use crate::text;
+use crate::args::{Common, Output};
+use crate::commands::notify;
+use crate::runtime::{self, OrExit as _};
+use crate::ui::{hidden_input, print};
+use refloat_base::digest::Digest;
+use refloat_base::exit::Exit;
+use refloat_controller as controller;
+use refloat_journal::Journal;
+use refloat_serve::access::settings::{NAME_RULE, is_name};
+use refloat_serve::access::{Site, passwords, secrets, sessions};
+use refloat_serve::settings::Settings;
+use refloat_text as text;
 
 #[derive(Debug, Subcommand)]
 pub enum LoginCommand {

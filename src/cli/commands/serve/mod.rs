@@ -13,26 +13,26 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio_util::sync::CancellationToken;
 
 use super::notify;
-use crate::base::clock::{Clock as _, SystemClock};
-use crate::base::diag::Diagnostics;
-use crate::base::exit::Exit;
-use crate::base::span::Sources;
-use crate::base::sync::Mutex;
-use crate::base::task;
-use crate::cli::args::{Common, Output};
-use crate::cli::runtime::{self, OrExit as _};
-use crate::cli::ui::{print, space};
-use crate::journal::{Journal, Location, Patience};
-use crate::project;
-use crate::serve::access::{Listener, Site};
-use crate::serve::caller::area;
-use crate::serve::channels::Channels;
-use crate::serve::folder::Folder;
-use crate::serve::reload::LiveSettings;
-use crate::serve::settings::Settings;
-use crate::serve::team::{Watcher, notices};
-use crate::serve::{self, App, upkeep};
+use crate::args::{Common, Output};
+use crate::runtime::{self, OrExit as _};
+use crate::ui::{print, space};
 use logins::LoginCommand;
+use refloat_base::clock::{Clock as _, SystemClock};
+use refloat_base::diag::Diagnostics;
+use refloat_base::exit::Exit;
+use refloat_base::span::Sources;
+use refloat_base::sync::Mutex;
+use refloat_base::task;
+use refloat_journal::{Journal, Location, Patience};
+use refloat_project as project;
+use refloat_serve::access::{Listener, Site};
+use refloat_serve::caller::area;
+use refloat_serve::channels::Channels;
+use refloat_serve::folder::Folder;
+use refloat_serve::reload::LiveSettings;
+use refloat_serve::settings::Settings;
+use refloat_serve::team::{Watcher, notices};
+use refloat_serve::{self as serve, App, upkeep};
 
 #[derive(Args, Debug)]
 #[command(after_help = HELP)]

@@ -2,14 +2,14 @@
 
 use std::path::PathBuf;
 
-use crate::base::exit::Exit;
-use crate::base::ids::RunId;
-use crate::cli::args::Common;
-use crate::cli::runtime::{self, OrExit as _, Stop};
-use crate::event::RunState;
-use crate::journal::{Journal, Location};
-use crate::lab::test::{self, Recorded};
-use crate::plan;
+use crate::args::Common;
+use crate::runtime::{self, OrExit as _, Stop};
+use refloat_base::exit::Exit;
+use refloat_base::ids::RunId;
+use refloat_event::RunState;
+use refloat_journal::{Journal, Location};
+use refloat_lab::test::{self, Recorded};
+use refloat_plan as plan;
 
 pub struct TestFromRun {
     pub run: RunId,

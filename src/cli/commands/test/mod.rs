@@ -9,19 +9,19 @@ use clap::Args;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
-use crate::base::clock::{Clock, SystemClock};
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::base::exit::Exit;
-use crate::base::span::Sources;
-use crate::base::task;
-use crate::cli::args::{Common, Output};
-use crate::cli::runtime::OrExit as _;
-use crate::cli::ui::{help_text, live_output, print};
-use crate::journal::RunLog;
-use crate::lab::test::{self, CaseResult, Ready, Show, load_test, load_test_text};
-use crate::project::{self, FileKind};
-use crate::report::{self, escape};
-use crate::text::{self, Tree};
+use crate::args::{Common, Output};
+use crate::runtime::OrExit as _;
+use crate::ui::{help_text, live_output, print};
+use refloat_base::clock::{Clock, SystemClock};
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::exit::Exit;
+use refloat_base::span::Sources;
+use refloat_base::task;
+use refloat_journal::RunLog;
+use refloat_lab::test::{self, CaseResult, Ready, Show, load_test, load_test_text};
+use refloat_project::{self as project, FileKind};
+use refloat_report::{self as report, escape};
+use refloat_text::{self as text, Tree};
 
 #[derive(Args, Debug)]
 #[command(after_help = help_text::TEST)]

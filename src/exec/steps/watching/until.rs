@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use crate::base::reason::Code;
-use crate::journal::JournalError;
-use crate::runbook::{Step, Wait};
-use crate::watch::Followed;
+use refloat_base::reason::Code;
+use refloat_journal::JournalError;
+use refloat_runbook::{Step, Wait};
+use refloat_watch::Followed;
 
 use super::{Active, Halt, Place, Run, Stop, StopKind};
 

@@ -5,11 +5,11 @@ use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use base64::Engine as _;
 
 use super::writer::{DB, FIRST, Writer, patch};
-use crate::base::BoxFuture;
-use crate::facts::disk::{Disk, Entry};
-use crate::facts::etcd::{EtcdLog, read, record};
-use crate::facts::testing::{Memory, finish};
-use crate::facts::{LogState, Unread};
+use crate::disk::{Disk, Entry};
+use crate::etcd::{EtcdLog, read, record};
+use crate::testing::{Memory, finish};
+use crate::{LogState, Unread};
+use refloat_base::BoxFuture;
 
 /// The term and index of a log that was read.
 #[track_caller]

@@ -3,9 +3,9 @@
 use serde_json::{Value, json};
 
 use super::writer::{DB, FIRST, look, real};
-use crate::facts::LogState;
-use crate::facts::etcd::{EtcdLog, read};
-use crate::facts::testing::{Memory, finish};
+use crate::LogState;
+use crate::etcd::{EtcdLog, read};
+use crate::testing::{Memory, finish};
 
 fn damage(log: &EtcdLog) -> &str {
     assert_eq!((log.state, &log.error, &log.takeover), (LogState::Damaged, &None, &None));

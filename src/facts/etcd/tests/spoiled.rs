@@ -5,8 +5,8 @@ use proptest::prelude::*;
 use proptest::sample::Index;
 
 use super::writer::{FIRST, Writer, look, real};
-use crate::facts::LogState;
-use crate::facts::etcd::record::message;
+use crate::LogState;
+use crate::etcd::record::message;
 
 /// A log with entries of these sizes, and where the record of each ends.
 fn written(sizes: &[usize]) -> (Writer, Vec<usize>) {
@@ -22,7 +22,7 @@ fn written(sizes: &[usize]) -> (Writer, Vec<usize>) {
 }
 
 proptest! {
-    #![proptest_config(crate::facts::testing::few_cases(64))]
+    #![proptest_config(crate::testing::few_cases(64))]
 
     #[test]
     fn a_flipped_byte_hides_no_entry(sizes in vec(0..700_usize, 1..9), place: Index, bits in 1..=255_u8) {

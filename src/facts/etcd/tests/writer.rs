@@ -2,9 +2,9 @@
 
 use std::sync::LazyLock;
 
-use crate::facts::etcd::record::{self, CHAIN, ENTRY, METADATA, SNAPSHOT, STATE, encode, message, push_varint};
-use crate::facts::etcd::{EtcdLog, read};
-use crate::facts::testing::{Memory, finish};
+use crate::etcd::record::{self, CHAIN, ENTRY, METADATA, SNAPSHOT, STATE, encode, message, push_varint};
+use crate::etcd::{EtcdLog, read};
+use crate::testing::{Memory, finish};
 
 pub const DB: &str = "/one/member/snap/db";
 pub const FIRST: &str = "/one/member/wal/0000000000000000-0000000000000000.wal";

@@ -7,8 +7,8 @@ use std::process::Stdio;
 use serde_json::json;
 
 use super::is;
-use crate::facts::launch::{Launch, Subject, find, on_host};
-use crate::facts::testing::{Local, finish};
+use crate::launch::{Launch, Subject, find, on_host};
+use crate::testing::{Local, finish};
 
 #[test]
 fn a_real_process_is_read_until_it_ends() {
@@ -16,7 +16,7 @@ fn a_real_process_is_read_until_it_ends() {
     let (here, name) = (folder.path().canonicalize().unwrap(), format!("long-named-server{}x", std::process::id()));
     symlink("/bin/sh", here.join(&name)).unwrap();
     std::fs::write(here.join("serve"), "echo; read -r _").unwrap();
-    let mut command = crate::base::process::blocking(here.join(&name));
+    let mut command = refloat_base::process::blocking(here.join(&name));
     command.args(["serve", "a\nb", ""]).env_clear().env("A", "b=c").current_dir(&here);
     command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(std::fs::File::create(here.join("log")).unwrap());
     let mut child = command.spawn().unwrap();

@@ -8,9 +8,9 @@ use std::fmt::Write as _;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 use super::{Launch, Subject, UNRESOLVED, find};
-use crate::base::BoxFuture;
-use crate::facts::testing::finish;
-use crate::facts::{Host, Unread};
+use crate::testing::finish;
+use crate::{Host, Unread};
+use refloat_base::BoxFuture;
 
 /// Each part with its question, such as `file /etc/a`, its name and its text.
 #[derive(Default)]

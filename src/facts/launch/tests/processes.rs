@@ -5,8 +5,8 @@ use std::sync::atomic::Ordering;
 use serde_json::json;
 
 use super::{Recorded, fails, is};
-use crate::facts::launch::{Launch, on_host};
-use crate::facts::testing::finish;
+use crate::launch::{Launch, on_host};
+use crate::testing::finish;
 
 fn under(parent: &str) -> Recorded {
     Recorded::table(&[(1, 0, "bash"), (5, 1, parent), (6, 5, "sh"), (7, 6, "bao")])

@@ -4,8 +4,8 @@ use proptest::prelude::*;
 use serde_json::json;
 
 use super::{Recorded, fails, is, subject};
-use crate::facts::launch::{Launch, Subject, find, on_host, unit};
-use crate::facts::testing::finish;
+use crate::launch::{Launch, Subject, find, on_host, unit};
+use crate::testing::finish;
 
 const WRITTEN: &str = r#"[Service]
 ExecStart=/bin/bash -c "GOMAXPROCS=$(nproc) /usr/bin/etcd --name \"a b\" \"$$@\" ; echo" x\x41 $$N ${A} \

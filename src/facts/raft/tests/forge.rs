@@ -5,12 +5,12 @@ use std::sync::Mutex;
 
 use rmpv::Value;
 
-use crate::base::BoxFuture;
-use crate::facts::Unread;
-use crate::facts::bolt::fnv;
-use crate::facts::disk::{Disk, Entry};
-use crate::facts::raft::frames::CRC;
-use crate::facts::testing::Memory;
+use crate::Unread;
+use crate::bolt::fnv;
+use crate::disk::{Disk, Entry};
+use crate::raft::frames::CRC;
+use crate::testing::Memory;
+use refloat_base::BoxFuture;
 
 pub type Pairs = Vec<(Vec<u8>, Vec<u8>)>;
 

@@ -10,10 +10,10 @@ use proptest::prelude::*;
 use proptest::sample::Index;
 
 use super::{RaftLog, blank_log, read};
-use crate::facts::LogState::{self, Damaged, Empty, Read, Unknown};
-use crate::facts::bolt::little;
-use crate::facts::disk::Disk;
-use crate::facts::testing::{Memory, finish};
+use crate::LogState::{self, Damaged, Empty, Read, Unknown};
+use crate::bolt::little;
+use crate::disk::Disk;
+use crate::testing::{Memory, finish};
 
 const DB: &str = "/data/raft/raft.db";
 const STATE: &str = "/data/vault.db";
@@ -375,7 +375,7 @@ fn busy_server_is_read_from_its_state() {
 }
 
 proptest! {
-    #![proptest_config(crate::facts::testing::few_cases(48))]
+    #![proptest_config(crate::testing::few_cases(48))]
 
     #[test]
     fn any_bytes_give_an_answer(

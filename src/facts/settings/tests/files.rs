@@ -6,8 +6,8 @@ use serde_json::json;
 
 use super::super::{addresses, fetch, read};
 use super::{Folder, Launch, Local, Query, finish, keys, query, read_all, sound, words};
-use crate::base::BoxFuture;
-use crate::facts::{Host, Unread};
+use crate::{Host, Unread};
+use refloat_base::BoxFuture;
 
 #[test]
 fn files_come_in_order() {

@@ -11,8 +11,8 @@ use serde_json::Value;
 use tempfile::TempDir;
 
 use super::{Blocks, Keys, Query, Settings, read};
-use crate::facts::launch::Launch;
-use crate::facts::testing::{Local, finish};
+use crate::launch::Launch;
+use crate::testing::{Local, finish};
 
 fn words(text: &str) -> Vec<String> {
     text.split_whitespace().map(Into::into).collect()

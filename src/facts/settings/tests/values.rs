@@ -3,7 +3,7 @@
 use serde_json::json;
 
 use super::{Blocks, Folder, Launch, Query, keys, query, read_all, sound, words};
-use crate::facts::launch::UNRESOLVED;
+use crate::launch::UNRESOLVED;
 
 #[test]
 fn flags_are_read_as_go_reads_them() {

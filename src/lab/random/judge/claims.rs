@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use crate::base::exit::Exit;
-use crate::lab::random::file::{Random, Rule};
-use crate::lab::random::outage::{Hit, Kind};
-use crate::lab::random::record::{Cause, Diagnosis, Entry, Span, Trial};
+use crate::random::file::{Random, Rule};
+use crate::random::outage::{Hit, Kind};
+use crate::random::record::{Cause, Diagnosis, Entry, Span, Trial};
+use refloat_base::exit::Exit;
 
 use super::history::{History, Seen};
 use super::runs::NEAR;

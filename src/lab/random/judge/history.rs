@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use indexmap::IndexMap;
 
-use crate::base::words::names;
-use crate::lab::random::outage::{Hit, InForce, Kind};
-use crate::lab::random::record::{Attempt, Disk, Ended, Entry, Look, Recommendation, Record, Request, Span};
+use crate::random::outage::{Hit, InForce, Kind};
+use crate::random::record::{Attempt, Disk, Ended, Entry, Look, Recommendation, Record, Request, Span};
+use refloat_base::words::names;
 
 pub(super) struct History<'a> {
     pub(super) record: &'a Record,

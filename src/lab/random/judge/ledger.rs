@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::lab::random::file::Random;
-use crate::lab::random::outage::Kind;
-use crate::lab::random::record::{Attempt, Entry, Keys, Request, Span, Timed, Trial};
+use crate::random::file::Random;
+use crate::random::outage::Kind;
+use crate::random::record::{Attempt, Entry, Keys, Request, Span, Timed, Trial};
 
 use super::history::{History, Listing, Replica, Run};
 

@@ -13,7 +13,7 @@ mod traces;
 
 use serde::Serialize;
 
-use crate::base::words::count;
+use refloat_base::words::count;
 
 use super::file::Random;
 use super::record::{Entry, Record};

@@ -2,10 +2,10 @@
 
 use std::time::Duration;
 
-use crate::base::exit::Exit;
-use crate::base::words::count;
-use crate::lab::random::file::Random;
-use crate::lab::random::record::{Attempt, Entry, Span};
+use crate::random::file::Random;
+use crate::random::record::{Attempt, Entry, Span};
+use refloat_base::exit::Exit;
+use refloat_base::words::count;
 
 use super::history::{History, Run};
 use super::{Finding, Verdict};

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use crate::lab::random::outage::{Hit, Kind};
-use crate::lab::random::record::{
+use crate::random::outage::{Hit, Kind};
+use crate::random::record::{
     Attempt, Cause, Diagnosis, Disk, Dump, Ended, Keys, Look, Recommendation, Request, Span, Timed, Trial,
 };
 

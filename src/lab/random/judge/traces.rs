@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use crate::base::words::clip;
-use crate::lab::random::outage::Kind;
-use crate::lab::random::record::{Dump, Entry, Span};
+use crate::random::outage::Kind;
+use crate::random::record::{Dump, Entry, Span};
+use refloat_base::words::clip;
 
 use super::history::{History, Listing};
 use super::{Finding, Verdict};

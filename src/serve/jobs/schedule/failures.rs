@@ -4,12 +4,12 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::{PREFIX, Schedule};
-use crate::base::exit::Exit;
-use crate::base::reason::Code;
-use crate::journal::JournalError;
-use crate::serve::folder::Folder;
-use crate::serve::jobs::job::{Job, Work};
-use crate::serve::jobs::records::Records;
+use crate::folder::Folder;
+use crate::jobs::job::{Job, Work};
+use crate::jobs::records::Records;
+use refloat_base::exit::Exit;
+use refloat_base::reason::Code;
+use refloat_journal::JournalError;
 
 const KIND: &str = "failed schedule";
 
@@ -21,7 +21,7 @@ struct Failure {
 }
 
 /// Records or clears the failure of a finished job.
-pub(in crate::serve::jobs) async fn record(records: &Records, job: &Job) -> Result<(), JournalError> {
+pub(in crate::jobs) async fn record(records: &Records, job: &Job) -> Result<(), JournalError> {
     let (Work::Check { inventory, .. }, true) = (&job.work, job.by.starts_with(PREFIX)) else { return Ok(()) };
     let (kind, key) = (records.kind(KIND), json!([job.by, inventory]).to_string());
     // the check itself reports invalid files
@@ -33,7 +33,7 @@ pub(in crate::serve::jobs) async fn record(records: &Records, job: &Job) -> Resu
 }
 
 /// The name and reason of each failure whose schedule and inventory still exist.
-pub(in crate::serve::jobs) async fn read(
+pub(in crate::jobs) async fn read(
     records: &Records,
     schedules: &[Schedule],
     folder: &Folder,

@@ -14,11 +14,11 @@ use serde_json::json;
 
 use super::job::{Job, Work, now};
 use super::records::{Record, Records};
-use crate::base::sync::Mutex;
-use crate::serve::folder::Folder;
-use crate::serve::problem::Problem;
-use crate::serve::reload::LiveSettings;
-use crate::serve::settings::Settings;
+use crate::folder::Folder;
+use crate::problem::Problem;
+use crate::reload::LiveSettings;
+use crate::settings::Settings;
+use refloat_base::sync::Mutex;
 use times::Times;
 
 pub use settings::ScheduleSettings;

@@ -5,11 +5,11 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::times::Times;
-use crate::base::diag::{Diagnostic, Diagnostics};
-use crate::serve::caller::area;
-use crate::serve::folder::Entry;
-use crate::serve::jobs::job::now;
-use crate::text::{Dur, OneOrMany, Sp};
+use crate::caller::area;
+use crate::folder::Entry;
+use crate::jobs::job::now;
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_text::{Dur, OneOrMany, Sp};
 
 type Names = Option<Sp<OneOrMany<String>>>;
 

@@ -7,8 +7,8 @@ use croner::{Cron, CronError};
 use jiff::tz::TimeZone;
 use jiff::{SignedDuration, Timestamp};
 
-use crate::base::digest::Digest;
-use crate::text::Dur;
+use refloat_base::digest::Digest;
+use refloat_text::Dur;
 
 /// Why a value of `cron` is refused.
 #[derive(Debug, thiserror::Error)]

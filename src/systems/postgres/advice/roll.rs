@@ -1,8 +1,8 @@
 //! Checks the servers off against the hints of each other. PostgreSQL keeps no list of its members.
 
 use super::set::Set;
-use crate::systems::postgres::model::{Hint, Role, Server, Source};
-use crate::systems::words::ip;
+use crate::postgres::model::{Hint, Role, Server, Source};
+use crate::words::ip;
 
 /// A name as a slot would have it.
 fn plain(name: &str) -> String {

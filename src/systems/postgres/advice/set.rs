@@ -3,7 +3,7 @@
 use std::fmt;
 use std::sync::LazyLock;
 
-use crate::systems::postgres::model::Server;
+use crate::postgres::model::Server;
 
 /// Lists the sentences whose conditions hold.
 macro_rules! sentences {

@@ -4,8 +4,8 @@ use std::cmp::Reverse;
 
 use super::roll;
 use super::set::{Set, sentences};
-use crate::systems::postgres::model::Role::{Absent, Blank, Damaged, Fenced, Primary, Standby, Unknown};
-use crate::systems::postgres::model::{Failure, Fork, Hint, Server, Source};
+use crate::postgres::model::Role::{Absent, Blank, Damaged, Fenced, Primary, Standby, Unknown};
+use crate::postgres::model::{Failure, Fork, Hint, Server, Source};
 
 /// The first fork of a server that the other lacks.
 fn own_fork(it: &Server, other: &Server) -> Option<Fork> {

@@ -1,7 +1,7 @@
 //! The scripts, and the lines of `KEY=VALUE` that they print.
 
-use crate::systems::host::{Answer, Host, Script};
-use crate::systems::postgres::model::Server;
+use crate::host::{Answer, Host, Script};
+use crate::postgres::model::Server;
 
 macro_rules! script {
     ($name:literal) => {
@@ -23,8 +23,7 @@ pub const NAMES: Script = script!(
     r#"for it; do timeout "${LOOKUP_SECONDS:-5}" getent ahosts "$it" | cut -d' ' -f1 | tag "$it" & done; wait"#
 );
 pub const KNOCK: Script = script!("knock.sh");
-pub const LOGIN: Script =
-    Script { name: "login.sh", text: include_str!("../../../../runbooks/postgres/scripts/login.sh") };
+pub const LOGIN: Script = Script { name: "login.sh", text: include_str!("login.sh") };
 
 #[derive(Default)]
 pub struct Lines(pub String);

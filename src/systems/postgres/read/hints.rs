@@ -1,10 +1,10 @@
 //! Collects the signs of other servers.
 
 use super::ask::{Lines, NAMES, ask};
-use crate::systems::host::Host;
-use crate::systems::postgres::advice::roll;
-use crate::systems::postgres::model::{Hint, Role, Server, Source};
-use crate::systems::words::{ip, mentions, union};
+use crate::host::Host;
+use crate::postgres::advice::roll;
+use crate::postgres::model::{Hint, Role, Server, Source};
+use crate::words::{ip, mentions, union};
 
 /// More hosts with one stem in /etc/hosts are a fleet, and no cluster.
 const MOST_SIBLINGS: usize = 7;

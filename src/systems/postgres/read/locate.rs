@@ -4,12 +4,12 @@ use serde_json::{Value as Json, json};
 
 use super::ask::Lines;
 use super::hints;
-use crate::facts::last_exit::LastExit;
-use crate::facts::settings::Settings;
-use crate::systems::host::{Host, Http, ask_if};
-use crate::systems::postgres::advice::set::sentences;
-use crate::systems::postgres::model::{Hint, Server, Source};
-use crate::systems::words::{mentions, place, split_place};
+use crate::host::{Host, Http, ask_if};
+use crate::postgres::advice::set::sentences;
+use crate::postgres::model::{Hint, Server, Source};
+use crate::words::{mentions, place, split_place};
+use refloat_facts::last_exit::LastExit;
+use refloat_facts::settings::Settings;
 
 crate::settings! {
     /// The arguments of a unit. `pg_ctl` passes `options` on.

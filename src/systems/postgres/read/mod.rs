@@ -15,9 +15,9 @@ use super::advice::advise;
 use super::advice::view::{View, sample};
 use super::model::{Params, Route, Server, Source, Vars, Way};
 use super::ways;
-use crate::systems::host::{Answer, Host, NoAnswer, ask_if};
-use crate::systems::members::machine;
-use crate::systems::words::{ip, union};
+use crate::host::{Answer, Host, NoAnswer, ask_if};
+use crate::members::machine;
+use crate::words::{ip, union};
 use ask::{KNOCK, LOGIN, NAMES, ask};
 
 fn unasked(it: &Server, why: &NoAnswer) -> Server {

@@ -7,14 +7,14 @@ use serde_json::{Map, Value as Json, json};
 
 use super::ask::{BLOCKED, CRASHES, FILES, HOST, LIVE, LOGIN, Lines, ask};
 use super::{hints, locate, log, wal};
-use crate::facts::LogState;
-use crate::facts::last_exit::LastExit;
-use crate::quorum::State;
-use crate::systems::examine::{self, Api, Findings, Signs, Subject};
-use crate::systems::host::{Answer, Host, ask_if, typed};
-use crate::systems::postgres::model::{Params, Role, Server};
-use crate::systems::trouble::with_limits;
-use crate::systems::words::{mentions, union};
+use crate::examine::{self, Api, Findings, Signs, Subject};
+use crate::host::{Answer, Host, ask_if, typed};
+use crate::postgres::model::{Params, Role, Server};
+use crate::trouble::with_limits;
+use crate::words::{mentions, union};
+use refloat_facts::LogState;
+use refloat_facts::last_exit::LastExit;
+use refloat_quorum::State;
 
 /// The settings that name servers. Each setting costs a start of `postgres`.
 const NAMING: &str = "cluster_name primary_slot_name synchronous_standby_names refloat.synchronous_standby_names";

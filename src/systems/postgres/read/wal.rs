@@ -1,9 +1,9 @@
 //! The end of a server's WAL. Only the files tell: a standby that was restarted reports less than it has.
 
 use super::ask::{LIVE, Lines, WAL, ask};
-use crate::systems::host::{Answer, Host};
-use crate::systems::postgres::model::{Fork, Role, Server};
-use crate::systems::words::mentions;
+use crate::host::{Answer, Host};
+use crate::postgres::model::{Fork, Role, Server};
+use crate::words::mentions;
 
 /// The reason why a copy is damaged or unknown.
 pub type Flaw = Option<(Role, String)>;

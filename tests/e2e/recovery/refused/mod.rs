@@ -117,6 +117,7 @@ impl Outage<'_> {
 }
 
 #[test]
+#[ignore = "needs a lab"]
 fn what_is_not_safe_is_refused_by_name_and_changes_nothing() {
     if !consul() {
         return;

@@ -1,0 +1,84 @@
+//! Actions, which may change a host, and probes and guards, which only read it.
+//!
+//! Each action has one file here and one line in the list below. The file has a plain struct of the action's keys, a
+//! [`Ready`] body that is rendered for each host, and the answers of a [simulated] host to its scripts. An action that
+//! touches no host is a [`controller_action`]. Only the methods of [`Ready`] that stage, apply or undo get a
+//! [`HostWriter`](refloat_transport::HostWriter); all others get at most a [`HostReader`](refloat_transport::HostReader).
+
+pub mod check;
+mod command;
+mod content;
+pub mod controller_action;
+mod describe;
+mod ended;
+mod errexit;
+pub mod fleet;
+pub mod guard;
+pub mod inspect;
+mod leaf;
+mod login;
+mod masking;
+mod output;
+mod permissions;
+pub mod probe;
+mod programs;
+pub mod reach;
+pub mod registry;
+pub mod schema;
+mod script_file;
+pub mod simulated;
+mod staging;
+pub mod transfer;
+mod trees;
+mod undo_script;
+mod words;
+
+/// Declares the module of each action, and lists its entry in `ACTIONS`.
+macro_rules! actions {
+    ($($name:ident,)*) => {
+        $(mod $name;)*
+
+        const ACTIONS: &[leaf::Entry] = &[$($name::ENTRY,)*];
+    };
+}
+
+actions! {
+    causes,
+    copy,
+    directory,
+    download,
+    edit,
+    file,
+    follow,
+    http,
+    link,
+    r#move,
+    note,
+    pause,
+    set_permissions,
+    quorum,
+    reboot,
+    run,
+    service,
+    set,
+}
+
+pub use command::{Invoked, Program};
+pub use controller_action::{ControllerAction, ControllerOutcome};
+pub use describe::{Description, written};
+pub use download::MAX_DOWNLOAD;
+pub use ended::{ActionError, Applied, Printed};
+pub use http::SENT as REQUEST_SENT;
+pub use leaf::{Action, Cx, Effect, Holes, Logs, Ready};
+pub use login::{Login, Script};
+pub use output::Output;
+pub use programs::Programs;
+pub use script_file::{MAX_SCRIPT_FILE, ScriptFile, Shebang, Source, typed};
+pub use service::Service;
+pub use service::started::{ServiceChange, StartedService};
+pub use words::{absolute, clip, invalid, is_relative, known, seconds};
+
+use ended::{blocked, stopped, succeed};
+use login::body;
+use permissions::staged_path;
+use undo_script::put_back;

@@ -1,0 +1,1 @@
+../../../../runbooks/raft/scripts/raft.sh

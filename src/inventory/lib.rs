@@ -1,0 +1,40 @@
+//! The inventory: the hosts, how to connect to them, and their vars; and selectors, which name sets
+//! of them.
+//!
+//! An inventory is resolved when it is loaded: ranges are expanded, groups closed, settings merged. [`Vars`] are
+//! looked up when they are read, and stay a [`Tree`](refloat_text::Tree), since types and templates are the runbook's.
+
+mod ansible;
+mod build;
+mod connect;
+mod file;
+mod folder;
+mod format;
+mod host_name;
+mod layers;
+mod load;
+mod model;
+mod passwords;
+mod privilege;
+mod range;
+mod reader;
+mod schema;
+mod selector;
+mod source_files;
+mod ssh_config;
+mod var;
+mod vars;
+mod vault;
+
+pub use file::SimpleHost;
+pub use host_name::host_name;
+pub use model::{ConnectSettings, Details, Group, Host, HostName, Inventory, Via, is_name};
+pub use passwords::looks_secret;
+pub use range::MAX_NAMES;
+pub use reader::{Environment, Reader};
+pub use schema::schema;
+pub use selector::{Name, Names, Selector};
+pub use ssh_config::SshConfig;
+pub use var::{InVault, Var};
+pub use vars::Vars;
+pub use vault::{Decrypt, Need, Vault, VaultError};

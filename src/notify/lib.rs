@@ -1,0 +1,46 @@
+//! Notifies people of changes: by mail, in a chat, by pager, or through a webhook.
+//!
+//! ```text
+//! checks → findings → alerts, one for each cause ┐
+//! the states of a server's clusters              │
+//! runs that have ended, and their duties         ├→ messages → an outbox for each channel → the service
+//! warnings about refloat itself                  ┘
+//! ```
+//!
+//! Open alerts and outboxes are documents in the journal. A message is stored before its alert counts as sent, and
+//! removed after the service has accepted it: a crash can repeat a message, but cannot lose one.
+
+mod alerts;
+mod clusters;
+mod failure;
+mod findings;
+mod mail;
+mod message;
+mod notifier;
+mod outbox;
+mod retry;
+mod runs;
+mod served;
+mod settings;
+mod source;
+mod space;
+mod teams;
+mod warning;
+mod web;
+mod wording;
+
+pub use clusters::{Hold, Watched};
+pub use failure::Failure;
+pub use findings::{Check, Round, Server};
+pub use message::{About, Message, Status, Topic};
+pub use notifier::{Handover, Notifier};
+pub use outbox::{Delivery, Outbox};
+pub use retry::{Queued, patiently};
+pub use runs::Run;
+pub use served::{Served, ServedInventory};
+pub use settings::{Config, Settings};
+pub use source::{Context, SettingError, hide_secrets};
+pub use source::{Source, validate_secret};
+pub use space::space_warnings;
+pub use warning::Warning;
+pub use web::{UrlError, check_url, post_signed};

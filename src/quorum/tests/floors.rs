@@ -1,0 +1,65 @@
+//! The start from a snapshot: clusters of the model in which some logs are damaged, each beside a sound snapshot.
+
+use refloat_quorum::{Cluster, Floor, advise};
+
+use super::clusters::{self, Limits};
+use super::judge::{Verdict, choice, require, spares_others};
+use super::log::{Log, each, has, subsets};
+use super::readings::{members, number, set};
+use super::world::World;
+
+/// Checks the advice if each snapshot lacks so many writes. Counts the starts from one.
+fn check(world: &World, lag: usize, starts: &mut usize) -> Verdict {
+    let floor = |server| if lag == 0 { Some(world.log(server)) } else { world.log(server).writes().nth(lag) };
+    let told = |log: Log| Floor { term: log.term, index: log.index, servers: members(log.config), since: 0 };
+    let mut cluster = Cluster { starts_from_snapshot: true, ..world.read() };
+    for it in cluster.servers.iter_mut().filter(|it| has(world.torn & !world.unread(), number(&it.name))) {
+        it.log.floor = floor(number(&it.name)).map(told);
+        it.log.applied = it.log.floor.as_ref().map(|floor| floor.index);
+    }
+    let advice = advise(&cluster);
+    let (way, readable) = (&advice.force, world.with_data() & world.reachable() & !world.unread());
+    let Some(first) = way.hosts.first().map(|name| number(name)) else { return Ok(()) };
+    let kept =
+        if way.from_snapshot.is_some() { floor(first) } else { advice.newest.as_ref().map(|it| world.log(number(it))) };
+    let kept = kept.ok_or("nothing is kept")?;
+    let mut sound =
+        each(readable & world.torn).filter_map(floor).chain(each(readable & !world.damaged).map(|it| world.log(it)));
+    require(!sound.any(|log| log.holds(kept) && log.index > kept.index), "a better copy or snapshot is given up")?;
+    let Some(start) = &way.from_snapshot else { return Ok(()) };
+    *starts += 1;
+    spares_others(world, &advice)?;
+    choice(world, "snapshot", way, 0)?;
+    require(world.writers() & world.in_sight() == 0, "a working cluster is interrupted")?;
+    let unfenced = world.all & !world.observers & !set(&advice.lost) | set(&way.hosts);
+    require(unfenced == 1 << first, "a server that forgot its votes meets old members")?;
+    require(each(world.with_data()).all(|it| world.log(it).term < start.term), "a term is used twice")?;
+    for write in each(world.with_data()).flat_map(|it| world.log(it).writes()).filter(|write| !kept.holds(*write)) {
+        let holders = world.holding(write);
+        // no reading tells two entries of one term and index apart
+        let has_twin = kept.writes().any(|own| own.last() == write.last());
+        require(holders & set(&way.loses) != 0 || has_twin, "a write is lost without a word")?;
+        require(holders & readable == 0 || holders & set(&way.backup) != 0, "a write is lost without a backup")?;
+    }
+    Ok(())
+}
+
+#[test]
+fn advice_holds_with_snapshots() {
+    let mut starts = 0;
+    let mut visit = |world: World| {
+        for torn in subsets(world.with_data() & world.reachable() & !world.up) {
+            let world = World { torn: world.torn | torn, damaged: world.damaged | torn, ..world };
+            for lag in [0, 1] {
+                assert_eq!(check(&world, lag, &mut starts), Ok(()), "snapshots lack {lag} writes in {world}");
+            }
+        }
+    };
+    for (size, faults) in [(1, 1), (2, 1), (3, 0)] {
+        clusters::every(size, Limits { faults, complications: faults }, |_| true, &mut visit);
+    }
+    for size in 3..=5 {
+        clusters::sample(size, 1000, 1, &mut visit);
+    }
+    assert!(starts > 1000, "{starts}");
+}

@@ -1,0 +1,107 @@
+//! Reporters: they show a run to people and programs. Each consumes events, live or replayed. Nothing here decides anything, and
+//! a reporter that fails or lags never stops a run.
+//!
+//! - [`Live`]: a terminal, with the [`progress`] in its last lines. [`Plain`]: lines for pipes and logs.
+//!   [`JsonLines`]: one event a line, for programs. [`for_stdout`] chooses.
+//! - [`Report`]: a run afterwards, as text or one JSON document. [`load_view`]: all of it, for [`html`], [`markdown()`]
+//!   and [`run_junit`].
+//!
+//! Invariant: text from outside (hosts, runbooks, people) reaches a terminal or a document only through [`escape`] or the escapes
+//! of the document's own language.
+
+mod check;
+mod check_files;
+mod columns;
+mod diagnosis;
+pub mod diagnostics;
+mod escape;
+mod events;
+mod evidence;
+mod fold;
+mod hosts;
+pub mod html;
+pub mod incident;
+mod junit;
+mod leftovers;
+mod lines;
+mod live;
+mod load;
+mod log;
+mod markdown;
+mod metrics;
+mod milestones;
+mod overview;
+mod progress;
+mod progress_lines;
+pub mod readiness;
+mod readiness_text;
+pub mod recovery_times;
+mod reporter;
+mod routine;
+mod run;
+pub mod run_list;
+mod run_view;
+mod runbook;
+mod sections;
+mod shown;
+pub mod space;
+mod step_lines;
+mod steps;
+mod style;
+mod summary;
+mod why;
+
+use std::io::IsTerminal as _;
+
+use tokio::sync::watch;
+
+use refloat_event::Activity;
+
+pub use check::{Checks, Detail, Silent, check_json};
+pub use check_files::{CheckedBook, Unchecked};
+pub use diagnosis::{INCOMPLETE, diagnosed_text, diagnosis_cells, diagnosis_text};
+pub use escape::{escape, escape_lines, in_markdown, inert};
+pub use junit::{junit, run_junit};
+pub use lines::{JsonLines, Plain};
+pub use live::{CLEAR, Live};
+pub use load::{Recorded, load_view};
+pub use log::{LogEntry, LogFilter};
+pub use markdown::markdown;
+pub use metrics::{Gauges, prometheus};
+pub use overview::{runbook_overview, stages_text};
+pub use progress::progress;
+pub use readiness_text::readiness_text;
+pub use reporter::Reporter;
+pub use routine::Verbosity;
+pub use run::{Report, timeline};
+pub use runbook::{runbook_json, runbook_markdown, runbook_text};
+pub use shown::shown_lines;
+pub use style::Look;
+pub use why::{NoUnit, why, why_json, why_text};
+
+pub use events::verdict_mark;
+pub use readiness_text::ago;
+pub use runbook::{paragraphs, sections as runbook_sections};
+pub use style::{cut, took, wrap};
+
+/// The reporter that fits standard output: JSON lines when asked for, a live display on a terminal, else plain lines.
+/// `supports_cursor`: the terminal can move its cursor. Colours follow `NO_COLOR`, `CLICOLOR_FORCE` and the terminal.
+pub fn for_stdout(
+    json: bool,
+    supports_cursor: bool,
+    verbosity: Verbosity,
+    activity: &watch::Sender<Activity>,
+) -> Box<dyn Reporter> {
+    let out = std::io::stdout();
+    if json {
+        Box::new(JsonLines::new(out))
+    } else if out.is_terminal() && supports_cursor {
+        Box::new(Live::new(out, Look::of_stdout, verbosity, activity.subscribe()))
+    } else {
+        let terminal = out.is_terminal().then(Look::of_stdout);
+        Box::new(Plain::new(out, verbosity).on(terminal).with_progress(activity.subscribe()))
+    }
+}
+
+#[cfg(test)]
+mod tests;

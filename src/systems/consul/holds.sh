@@ -1,0 +1,1 @@
+../../../runbooks/consul/scripts/holds.sh

@@ -1,0 +1,1 @@
+../../../runbooks/etcd/scripts/state.sh

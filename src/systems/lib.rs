@@ -1,0 +1,29 @@
+//! The products that refloat knows. Each reads its servers through [`host`], judges them by [`examine`], and gets its
+//! advice from a pure function of [`refloat_quorum`]. The step `inspect` gives the result to runbooks.
+
+pub mod consul;
+pub mod etcd;
+pub mod examine;
+pub mod members;
+pub mod nomad;
+pub mod postgres;
+pub mod raft;
+pub mod tls;
+pub mod trouble;
+pub mod vault;
+pub mod words;
+
+pub use refloat_inspect::{host, settings, system};
+
+use raft::finder::WithMembers;
+use system::AnySystem;
+
+pub fn all() -> &'static [&'static dyn AnySystem] {
+    &[
+        &WithMembers(consul::Consul),
+        &WithMembers(etcd::Etcd),
+        &WithMembers(nomad::Nomad),
+        &postgres::Postgres,
+        &WithMembers(vault::Vault),
+    ]
+}

@@ -1,0 +1,1 @@
+../../../../runbooks/postgres/scripts/login.sh

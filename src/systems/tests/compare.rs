@@ -1,0 +1,152 @@
+//! The comparison of servers with each other, on a table of cases.
+
+use refloat_facts::certificate::{Certificate, Link};
+use refloat_facts::last_exit::LastExit;
+use refloat_quorum::{Kind, Log, Member, Reading, Serves, State};
+use refloat_systems::raft::compare::{Credentials, Profile, compare, digest, refusals};
+use refloat_systems::tls::{Name, Tls, expiry};
+use refloat_systems::trouble::Trouble;
+
+struct Case {
+    readings: [Reading; 3],
+    profiles: [Profile; 3],
+    found: [Credentials; 3],
+}
+
+fn link(subject: &str, issuer: &str) -> Link {
+    let [key_id, issuer_key_id] = [subject, issuer].map(|name| Some(format!("key of {name}")));
+    Link { subject: subject.into(), issuer: issuer.into(), key_id, issuer_key_id, ..Link::default() }
+}
+
+fn certificate() -> Certificate {
+    let chain = vec![link("own", "middle"), link("middle", "root")];
+    Certificate { names: Some(vec!["*.dc1.consul".into()]), chain, ..Certificate::default() }
+}
+
+/// Compares three running servers without a leader, which fit each other before the change.
+fn compared(change: impl Fn(&mut Case)) -> [Reading; 3] {
+    let members = [0, 1, 2].map(|n| Member { id: n.to_string(), address: format!("10.0.0.{n}:1"), voter: true });
+    let readings = members.clone().map(|Member { id, address, .. }| Reading {
+        name: id.clone(),
+        state: State::Running,
+        id: Some(id),
+        address: Some(address),
+        log: Log { state: Some(Kind::Read), servers: members.to_vec(), ..Log::default() },
+        ..Reading::default()
+    });
+    let name = Name::Required("server.dc1.consul".into());
+    let tls = Tls { own: certificate(), trusted: vec![link("root", "root")], name };
+    let found = [0, 1, 2].map(|n| Credentials {
+        id: Some(n.to_string()),
+        keys: vec!["a".into()],
+        tls: tls.clone(),
+        uncompared: None,
+    });
+    let mut case = Case { readings, profiles: Default::default(), found };
+    change(&mut case);
+    compare(&mut case.readings, &case.profiles, &case.found);
+    case.readings
+}
+
+fn obstacles(change: impl Fn(&mut Case)) -> String {
+    compared(change).map(|it| it.obstacle.unwrap_or("-".into())).join(" ")
+}
+
+#[test]
+fn unusable_address_is_refused() {
+    for address in ["127.0.0.1:1", "[::1]:1", "localhost:1", "0.0.0.0:1", "10.0.0.0:1"] {
+        assert_eq!(obstacles(|it| it.readings[2].address = Some(address.into())), "- - address", "{address}");
+    }
+    let all = compared(|it| it.readings.iter_mut().for_each(|it| it.address = Some("127.0.0.1:1".into())));
+    assert_eq!(refusals(all.iter(), &["0".into(), "2".into()]).len(), 2);
+}
+
+#[test]
+fn one_machine_may_use_loopback() {
+    let local = |it: &mut Reading| (it.address, it.log) = (Some(format!("127.0.0.1:{}", it.name)), Log::default());
+    assert_eq!(obstacles(|it| it.readings.iter_mut().for_each(local)), "- - -");
+}
+
+#[test]
+fn local_listener_is_no_partition() {
+    assert_eq!(obstacles(|it| it.profiles[2].listens = Some("127.0.0.1".into())), "- - -", "a proxy answers");
+    let [first, _, last] = compared(|it| {
+        it.profiles[2].listens = Some("127.0.0.1".into());
+        it.readings[0].ports.refused.push("10.0.0.2:1".into());
+    });
+    assert_eq!((last.obstacle.as_deref(), first.ports.refused.len()), (Some("address"), 0));
+}
+
+#[test]
+fn copied_id_names_both() {
+    assert_eq!(obstacles(|it| it.found[1].id = Some("2".into())), "- settings settings");
+}
+
+#[test]
+fn other_key_blames_the_minority() {
+    let with = |keys: [&'static str; 3]| {
+        obstacles(|it| (0..3).for_each(|n| it.found[n].keys = keys[n].chars().map(Into::into).collect()))
+    };
+    assert_eq!(with(["a", "b", "a"]), "- settings -");
+    assert_eq!(with(["a", "b", ""]), "settings settings -");
+    assert_eq!(with(["ab", "ba", "ab"]), "- - -", "a rotation is under way");
+    assert_eq!(digest(Some("abc")), "ba7816bf", "as sha256sum prints it");
+}
+
+#[test]
+fn certificates_as_peers_verify_them() {
+    type Fault = fn(&mut Tls);
+    let faults: [(Fault, &str); 5] = [
+        (|it| it.own.chain.truncate(1), "the issuer middle is not trusted"),
+        (|it| it.own.chain[1].issuer_key_id = Some("another".into()), "the issuer root is not trusted"),
+        (|it| it.own.chain[1].expired = true, "middle expired"),
+        (|it| it.own.names = Some(vec!["other".into()]), "lacks the name server.dc1.consul"),
+        (|it| it.trusted = vec![link("old", "old")], "its CA file refuses"),
+    ];
+    for (fault, words) in faults {
+        let [first, second, _] = compared(|it| fault(&mut it.found[1].tls));
+        assert!(first.obstacle.is_none() && second.why.unwrap().contains(words), "{words}");
+    }
+    assert_eq!(obstacles(|it| it.found[1].tls.own = Certificate::default()), "- - -", "unread");
+}
+
+#[test]
+fn likely_name_needs_a_server_that_has_it() {
+    let named =
+        |count: usize| obstacles(|it| (0..count).for_each(|n| it.found[n].tls.name = Name::Likely("lb".into())));
+    assert_eq!([named(1), named(3)], ["certificate - -", "- - -"]);
+}
+
+#[test]
+fn expiry_follows_the_chain() {
+    let mut found = certificate();
+    found.chain[1].expired = true;
+    assert!(expiry(&found).unwrap().contains("intermediate certificate, middle"));
+    found.chain.push(link("middle", "root"));
+    assert_eq!(expiry(&found), None, "it was renewed");
+    let chain = vec![Link { expired: true, ..link("old", "old") }, link("new", "new")];
+    assert_eq!(expiry(&Certificate { expired: Some(true), chain, ..found }), None, "a bundle");
+}
+
+#[test]
+fn panic_beside_a_leader_gets_a_new_copy() {
+    let copy = |serves| {
+        let [.., last] = compared(|it| {
+            (it.readings[0].leader, it.readings[0].serves) = (Some("0".into()), Some(serves));
+            (it.readings[2].obstacle, it.profiles[2].trouble.is_of_data) = (Some("crash".into()), true);
+        });
+        last.log.state.unwrap()
+    };
+    assert_eq!([copy(Serves::Ok), copy(Serves::Hung)], [Kind::Damaged, Kind::Read]);
+}
+
+#[test]
+fn log_that_takes_no_entry_is_damaged() {
+    let errors = ["nothing new to snapshot", "non-monotonic log entries: tried to append index 63 after 60"];
+    let trouble = Trouble::of(Some(&LastExit { errors: errors.map(Into::into).into(), ..LastExit::default() }));
+    assert_eq!(trouble.log.as_deref(), Some(errors[1]));
+    let copy = |serves| {
+        compared(|it| (it.readings[0].serves, it.profiles[0].trouble) = (serves, trouble.clone()))[0].log.state
+    };
+    assert_eq!([copy(None), copy(Some(Serves::Ok))], [Some(Kind::Damaged), Some(Kind::Read)]);
+}

@@ -1,0 +1,255 @@
+//! Consul 1.8.7. In the recordings, consul-3 gets a mistake in its settings, which is mended after consul-2 has lost its
+//! power. Then consul-3 loses its power too.
+
+use refloat_systems::consul::{Config, ending};
+use refloat_systems::examine::Ending;
+use refloat_systems::raft::read::Stats;
+use refloat_systems::system::Context;
+use serde_json::{Value as Json, json};
+
+use super::recording::Recording;
+
+fn recorded(name: &str) -> Recording {
+    Recording::of("consul", name)
+}
+
+fn has(text: &Json, words: &str) -> bool {
+    text.as_str().unwrap().contains(words)
+}
+
+fn printed(text: &str) -> Json {
+    json!({ "exit": 0, "stdout": text, "stderr": "" })
+}
+
+#[test]
+fn healthy_cluster() {
+    let found = logging(&[]).survey();
+    assert_eq!([&found["state"], &found["leader"], &found["datacenter"]], ["healthy", "consul-3", "dc1"]);
+    let server = &found["each"]["consul-1"];
+    assert_eq!([&server["version"], &server["store"], &server["rpc_address"]], ["1.8.7", "raft.db", "10.66.0.11:8300"]);
+    assert_eq!(server["unknowns"], json!([]));
+}
+
+#[test]
+fn crash_is_quoted_until_mended() {
+    let found = recorded("crash-loop").survey();
+    assert_eq!(found["causes"]["crash"], json!(["consul-3"]));
+    assert!(has(&found["table"][2]["why"], "invalid config key log_levle"));
+    assert_eq!(recorded("mended").survey()["causes"]["crash"], json!([]));
+}
+
+#[test]
+fn timeout_never_flatters() {
+    for name in ["crash-loop", "mended", "lost-quorum"] {
+        for (question, late) in recorded(name).with_each_timeout() {
+            let found = late.survey();
+            assert_ne!(found["state"], "healthy", "{name}, {question}");
+            assert_eq!(found["are"]["empty"], json!([]), "{name}, {question}");
+        }
+    }
+}
+
+#[test]
+fn only_sound_copy_is_not_given_up() {
+    let crashing = recorded("crash-loop").survey()["causes"]["crash"][0].clone();
+    let others = ["consul-1", "consul-2", "consul-3"].into_iter().filter(|host| crashing != *host);
+    let alone = others.fold(recorded("crash-loop"), Recording::silent);
+    let offers_restore = |error: &str| {
+        let found = alone.clone().change(crashing.as_str().unwrap(), "last_exit", |it| it["reason"] = error.into());
+        found.survey()["messages"]["crash"].as_str().unwrap().contains("restore a backup")
+    };
+    assert_eq!(["invalid config key", "panic: failed to restore"].map(offers_restore), [false, true]);
+}
+
+#[test]
+fn host_without_any_answer_may_still_vote() {
+    let found = recorded("mended").change("consul-3", "", |it| *it = Json::Null).survey();
+    let server = &found["each"]["consul-3"];
+    assert_eq!((&server["reading"]["state"], &server["cause"]), (&json!("hung"), &Json::Null));
+    assert_eq!(found["force"]["hosts"], json!([]));
+}
+
+#[test]
+fn force_needs_a_fence_that_can_work() {
+    assert_eq!(recorded("mended").survey()["next"], "force");
+    let read_only = recorded("mended").change("consul-3", "volume", |it| it["writable"] = false.into());
+    assert_eq!(read_only.survey()["force"]["refused"], "obstacle");
+}
+
+#[test]
+fn force_is_refused_without_each_answer() {
+    let room = json!({ "free_bytes": 1 << 30 });
+    let answers = [
+        ("agents.sh", printed("[46]")),
+        ("du -sk /var/lib/consul", printed("80")),
+        (r#"{"disk":"/var/lib/consul"}"#, room.clone()),
+        (r#"{"disk":"/var/lib"}"#, room),
+        (r#"{"path":"/var/lib/consul/raft/peers.info"}"#, json!({ "exists": true })),
+        ("/opt/lab/bin/consul validate /etc/consul.d/10-server.hcl", printed("Configuration is valid!")),
+    ];
+    let whole = answers.iter().fold(recorded("lost-quorum"), |all, (asked, answer)| all.add("consul-1", asked, answer));
+    let force = |it: &Recording| it.inspect(Some("force"), json!({ "lost": ["consul-2", "consul-3"] }));
+    let found = force(&whole);
+    assert_eq!([&found["refusal"], &found["forced"]["peers"][0]["address"]], ["", "10.66.0.11:8300"]);
+    for (asked, _) in answers {
+        let found = force(&whole.clone().change("consul-1", asked, |it| *it = Json::Null));
+        assert!(has(&found["refusal"], "consul-1: cannot tell") && has(&found["refusal"], "in time"), "{asked}");
+    }
+}
+
+/// The duty for a server of the healthy cluster, after a recovery that kept consul-1 at index 5.
+fn fence(recording: Recording, host: &str, since: u64, joined: &str) -> Json {
+    let voter = |n: u8| json!({ "Address": format!("10.66.0.1{n}:8300"), "Voter": true, "Healthy": true });
+    let health = json!({ "status": 200, "body": json!({ "Servers": ([1, 2, 3].map(voter)) }).to_string() });
+    let mut recording = recording
+        .add("consul-1", "http /v1/operator/autopilot/health", &health)
+        .add("consul-1", r#"{"raft_log":{"path":"/var/lib/consul/raft"}}"#, &json!({ "state": "read", "since": since }))
+        .add(host, r#"{"read":"/var/lib/consul/refloat-joined"}"#, &json!({ "value": joined }));
+    let forced = json!({ "entries": { "consul-1": { "term": 1, "index": 5 } } });
+    let before = json!({ "targets": { "newest": "consul-1" }, "forced": forced, "lost": ["consul-2", "consul-3"],
+        "each": recording.context.before["each"] });
+    recording.context = Context { run: "run-2".into(), subject: Some(host.into()), before, ..Context::default() };
+    recording.inspect(Some("fence"), json!({ "lost": [host] }))
+}
+
+#[test]
+fn fence_takes_only_an_old_follower() {
+    let found = fence(recorded("healthy"), "consul-2", 9, "run-1");
+    assert_eq!((&found["refusal"], &found["late"]["due"]), (&json!(""), &json!(true)));
+    assert_eq!(found["late"]["id"], found["each"]["consul-2"]["node_id"]);
+    assert_eq!(fence(recorded("healthy"), "consul-2", 9, "run-3")["late"]["due"], false);
+    assert!(has(&fence(recorded("healthy"), "consul-2", 1, "run-1")["refusal"], "the recovery did not take place"));
+}
+
+#[test]
+fn fence_spares_a_pod_with_a_new_id() {
+    let due = |(pod_state, old_id): (&str, &Json)| {
+        let mut now = recorded("healthy").set("consul-2", "vars", json!({ "pod_state": pod_state }));
+        let old = json!([{ "id": old_id, "address": "10.66.0.12:8300", "voter": true }]);
+        now.context.before["each"]["consul-1"]["reading"]["log"]["servers"] = old;
+        fence(now, "consul-2", 9, "run-1")["late"]["due"].take()
+    };
+    let (same, other) = (&recorded("healthy").survey()["each"]["consul-2"]["node_id"], &json!("other"));
+    assert_eq!([("listed", other), ("listed", same), ("", other)].map(due), [false, true, true]);
+}
+
+#[test]
+fn fence_spares_a_new_second_voter() {
+    let mut now = recorded("healthy").without("consul-1").set("consul-2", "vars", json!({ "pod_state": "listed" }));
+    now = now.set("consul-3", "host", "consul-1".into());
+    for host in ["consul-1", "consul-2"] {
+        let demote = |text: &str| text.replace("Voter ID:051c", "Nonvoter ID:051c");
+        now = now.change(host, "raft.sh", |it| it["stdout"] = demote(it["stdout"].as_str().unwrap()).into());
+    }
+    let old = json!([{ "id": "other", "address": "10.66.0.12:8300", "voter": true }]);
+    now.context.before["each"]["consul-1"]["reading"]["log"]["servers"] = old;
+    let found = fence(now, "consul-2", 9, "run-1");
+    assert_eq!([&found["leads"], &found["late"]["due"]], [false, false]);
+}
+
+#[test]
+fn fence_names_the_whole_old_side() {
+    let mut now = recorded("crash-loop");
+    now.context.before["each"]["consul-2"]["rpc_address"] = "10.66.0.12:8300".into();
+    assert_eq!(fence(now, "consul-3", 9, "run-1")["late"]["loses"], json!(["consul-3", "consul-2"]));
+}
+
+#[test]
+fn fence_needs_the_members_of_the_survivor() {
+    let blind = recorded("healthy").change("consul-1", "raft.sh", |it| *it = Json::Null);
+    assert!(has(&fence(blind, "consul-2", 9, "run-1")["refusal"], "no Raft data that can be read"));
+}
+
+#[test]
+fn fence_spares_a_leader_at_a_new_address() {
+    let moved = recorded("healthy").change("consul-3", "settings", |it| it["values"]["address"] = "10.66.9.13".into());
+    assert!(has(&fence(moved, "consul-3", 9, "run-1")["refusal"], "it leads the survivors"));
+}
+
+#[test]
+fn short_election_is_no_outage() {
+    let found = recorded("healthy")
+        .at_first("raft.sh", "leader_addr = 10.66.0.13:8300", "leader_addr = ")
+        .at_first("http /v1/status/leader", "10.66.0.13:8300", "")
+        .survey();
+    assert_eq!(found["state"], "healthy", "{}", found["causes"]);
+}
+
+#[test]
+fn restore_names_a_left_out_host() {
+    let mut two = recorded("mended").without("consul-3");
+    two.context.others.insert("consul-3".into(), Vec::new());
+    assert!(has(&two.inspect(Some("restore"), json!({}))["seed"]["left_out"], "consul-3 is left out"));
+}
+
+#[test]
+fn stats_need_a_whole_position() {
+    let log = "last_log_index = 3\nlast_log_term = 1\n";
+    let stats = Stats::parse(&format!("{log}last_snapshot_index = 9\nlast_snapshot_term = 2")).unwrap();
+    assert_eq!((stats.term, stats.index), (2, 9));
+    assert!(Stats::parse(&format!("{log}last_snapshot_index = 9")).is_none());
+}
+
+#[test]
+fn settings_and_errors() {
+    let api = |given: &str| Config { http: Some(given.into()), ..Config::default() }.api("fd00::1").unwrap();
+    assert_eq!(api("10.0.0.1 0.0.0.0"), "http://127.0.0.1:8500");
+    assert_eq!(api("{{ GetPrivateIP }}"), "http://[fd00::1]:8500");
+    assert_eq!(Config { rejoin_age: Some("1h30m".into()), ..Config::default() }.rejoin_seconds(), 5400);
+    assert_eq!(ending("panic: failed to decode request: EOF"), Ending::Damage);
+}
+
+/// The healthy cluster, in which consul-1 has these errors in its log.
+fn logging(errors: &[&str]) -> Recording {
+    let asked = r#"{"last_exit":{"service":"consul","log":"/var/log/consul/current"}}"#;
+    recorded("healthy").add("consul-1", asked, &json!({ "failed": false, "errors": errors }))
+}
+
+fn without_api(recording: Recording) -> Recording {
+    ["http", "raft.sh"].iter().fold(recording, |all, asked| all.change("consul-1", asked, |it| *it = Json::Null))
+}
+
+#[test]
+fn sick_server_is_quoted() {
+    let logged = logging(&["sync failed: No cluster leader", "accept: too many open files"]);
+    assert!(!logged.survey()["messages"].to_string().contains("open files"), "it serves");
+    let said = &without_api(logged).survey()["messages"]["no_answer"];
+    assert!(has(said, "too many open files") && has(said, "no answer in time"), "{said}");
+}
+
+#[test]
+fn rejoin_age_is_no_hang() {
+    let waiting = without_api(logging(&["startup error: offline for more than server_rejoin_age_max"]));
+    let found = waiting.add("consul-1", "off.sh /var/lib/consul", &printed("864000")).survey();
+    let server = &found["each"]["consul-1"];
+    assert_eq!([&server["reading"]["state"], &server["cause"]], ["stopped", "too_old"]);
+}
+
+#[test]
+fn repair_names_its_way_on() {
+    assert!(has(&recorded("crash-loop").survey()["messages"]["crash"], "consul/failed-server-rejoin"));
+}
+
+#[test]
+fn wrong_id_in_raft_needs_allow_outsider() {
+    let lone = recorded("lost-quorum");
+    assert_eq!(lone.survey()["survey"]["outsider"], false);
+    assert_eq!(
+        lone.change("consul-1", "node-id", |it| it["value"] = "new".into()).survey()["survey"]["outsider"],
+        true
+    );
+}
+
+#[test]
+fn stopped_server_with_a_template_has_not_moved() {
+    let template = |it: &mut Json| {
+        it["values"]["address"] = "{{ GetPrivateIP }}".into();
+        it["addresses"] = json!([{ "interface": "eth1", "ip": "10.66.5.3" }]);
+    };
+    let second =
+        |it: &mut Json| *it = serde_json::from_str(&it.to_string().replace("10.66.0.13", "10.66.5.3")).unwrap();
+    let all = recorded("mended").change("consul-3", "datacenter", template).change("consul-3", "raft_log", second);
+    assert_eq!(all.survey()["each"]["consul-3"]["serf_address"], "10.66.5.3:8301");
+    let alone = all.without("consul-1").without("consul-2");
+    assert!(alone.inspect(Some("restore"), json!({}))["seed"].to_string().contains("10.66.5.3:8300"));
+}

@@ -1,0 +1,113 @@
+//! The examination, on a table of cases.
+
+use refloat_facts::LogState;
+use refloat_facts::last_exit::LastExit;
+use refloat_quorum::State::{self, Hung, Running, Silent, Stopped};
+use refloat_systems::examine::{Api, Condition, Ending, Findings, Signs, Subject, examine};
+use refloat_systems::host::NoAnswer;
+
+struct Case {
+    subject: Subject,
+    signs: Signs,
+    findings: Findings,
+}
+
+/// Examines a stopped server with its data, whose last start has failed with `error` a minute ago.
+fn after(error: Option<&str>, change: fn(&mut Case)) -> Condition {
+    let reason = error.map(Into::into);
+    let exit = LastExit { failed: Some(error.is_some()), age_seconds: Some(60), reason, ..LastExit::default() };
+    let mut case = Case {
+        subject: Subject { data_dir: "/d".into(), store: "/d/raft".into(), installed: true, ..Subject::default() },
+        signs: Signs { reachable: true, exit: Some(exit), denied: Some(Ok(None)), ..Signs::default() },
+        findings: Findings { copy: LogState::Read, ..Findings::default() },
+    };
+    change(&mut case);
+    examine(&case.subject, &case.signs, &case.findings)
+}
+
+fn late<T>() -> Result<T, NoAnswer> {
+    Err(NoAnswer::Unknown("too late".into()))
+}
+
+#[test]
+fn states() {
+    let state = |error, change| -> State { after(error, change).state };
+    assert_eq!(state(None, |_| {}), Stopped);
+    assert_eq!(state(None, |it| it.signs.reachable = false), Silent);
+    assert_eq!(state(None, |it| it.signs.api = Api::Answers), Running);
+    assert_eq!(state(None, |it| it.subject.running = true), Hung);
+    assert_eq!(state(None, |it| (it.subject.running, it.subject.volume.full) = (true, Some(true))), Hung);
+    assert_eq!(state(None, |it| (it.subject.running, it.signs.api) = (true, Api::Idle)), Stopped);
+    assert_eq!(state(Some("bad key"), |it| it.subject.running = true), Stopped);
+}
+
+#[test]
+fn young_server_names_an_unread_log() {
+    fn unread(it: &mut Case, age: u64) {
+        (it.signs.api, it.subject.age_seconds) = (Api::Answers, Some(age));
+        it.signs.exit = Some(LastExit { error: Some("denied".into()), ..LastExit::default() });
+    }
+    assert!(after(None, |it| unread(it, 20)).why.unwrap().ends_with("earlier crashes are unknown: denied"));
+    assert_eq!(after(None, |it| unread(it, 600)).why, None);
+}
+
+#[test]
+fn crash_counts_until_shown_mended() {
+    let counts = |error, change| after(Some(error), change).crash.is_some();
+    assert!(counts("bad key", |_| {}));
+    assert!(counts("bad key", |it| it.signs.unchanged_seconds = Some(Ok(58))));
+    assert!(counts("bad key", |it| it.signs.unchanged_seconds = Some(late())));
+    assert!(!counts("bad key", |it| it.signs.unchanged_seconds = Some(Ok(57))));
+    assert!(!counts("write: no space left", |_| {}));
+    assert!(counts("write: no space left", |it| it.subject.volume.error = Some("too late".into())));
+    assert!(!counts("open /d/raft/db: permission denied", |_| {}));
+    assert!(counts("open /d/raft/db: permission denied", |it| it.signs.denied = Some(late())));
+    assert!(counts("open /etc/key: permission denied", |_| {}));
+    assert!(!counts("panic: bad page", |it| it.findings.copy = LogState::Empty));
+    assert!(counts("panic: bad page", |it| it.findings.copy = LogState::Unknown));
+}
+
+#[test]
+fn first_cause_wins() {
+    let cause = |change| after(Some("bad key"), change).cause.unwrap();
+    assert_eq!(cause(|_| {}), "crash");
+    assert_eq!(cause(|it| it.findings.interrupted = true), "interrupted");
+    assert_eq!(cause(|it| (it.findings.interrupted, it.subject.volume.full) = (true, Some(true))), "disk_full");
+    assert_eq!(cause(|it| (it.findings.ending, it.subject.volume.full) = (Ending::Damage, Some(true))), "damaged");
+    assert_eq!(
+        cause(|it| (it.findings.ending, it.subject.volume.writable) = (Ending::Damage, Some(false))),
+        "file_access"
+    );
+}
+
+#[test]
+fn unmounted_copy_is_unknown() {
+    let found =
+        after(None, |it| (it.findings.copy, it.subject.volume.unmounted) = (LogState::Empty, Some("/d".into())));
+    assert_eq!((found.copy, found.obstacle()), (LogState::Unknown, Some("not_mounted")));
+}
+
+#[test]
+fn unknown_keeps_its_reason() {
+    let found = after(None, |it| it.signs.disk_hangs = Some(late()));
+    assert_eq!(found.unknowns, ["the state of its disk is unknown: too late"]);
+}
+
+#[test]
+fn loop_shows_between_two_crashes() {
+    fn restarted(it: &mut Case, restarts: &[u64]) {
+        let exit = LastExit { restarts: restarts.into(), memory_limit: Some("1 GiB".into()), ..LastExit::default() };
+        (it.signs.api, it.signs.exit) = (Api::Answers, Some(exit));
+    }
+    let found = after(None, |it| restarted(it, &[15, 35]));
+    assert_eq!((found.state, found.cause), (Running, Some("crash")));
+    assert!(found.why.unwrap().ends_with("its memory limit is 1 GiB"));
+    assert_eq!(after(None, |it| restarted(it, &[15])).cause, None);
+    assert_eq!(after(None, |it| restarted(it, &[50, 70])).cause, None);
+}
+
+#[test]
+fn start_limit_is_named() {
+    let found = after(Some("bad key"), |it| it.signs.exit.as_mut().unwrap().start_limit = Some("3 starts".into()));
+    assert!(found.why.unwrap().ends_with("start limit, 3 starts"));
+}

@@ -1,0 +1,17 @@
+//! The products, on answers that `refloat diagnose --save` has recorded from the real programs.
+
+mod compare;
+mod consul;
+mod copies;
+mod etcd;
+mod examine;
+mod machines;
+mod nomad;
+mod pods;
+mod postgres;
+mod recording;
+mod stale;
+mod timelines;
+mod vault;
+
+const ANSWERS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/answers");

@@ -1,0 +1,126 @@
+//! Plays the answers of real hosts back to a product. `tests/scripts/answers.sh` makes a recording.
+
+use std::collections::HashSet;
+use std::sync::Mutex;
+
+use futures_util::FutureExt as _;
+use refloat_base::BoxFuture;
+use refloat_systems::host::{Answer, Asker, Host, Manner, NoAnswer, Question};
+use refloat_systems::system::{Context, Input};
+use serde_json::{Value as Json, json};
+
+/// The lines of one host: the first has its name and address, and each other a question. Without any, it is down.
+#[derive(Clone)]
+struct Recorded(Vec<Json>);
+
+/// A host in one inspection, with the questions that it was asked.
+struct Playing<'a>(&'a [Json], Mutex<HashSet<String>>);
+
+impl Asker for Playing<'_> {
+    fn ask<'a>(&'a self, question: &'a Question<'a>, _: &'a Manner) -> BoxFuture<'a, Answer<Json>> {
+        let is_first = self.1.lock().unwrap().insert(question.to_string());
+        let fits = |line: &&Json| line["asked"] == question.to_string() && (is_first || line["once"] != true);
+        let answer = match self.0.iter().find(fits) {
+            Some(line) if line["answer"].is_null() => Err(serde_json::from_value(line["no_answer"].clone()).unwrap()),
+            Some(line) => Ok(line["answer"].clone()),
+            // a recording has no digests, so all servers agree unless a test adds some
+            None if question.to_string().starts_with("keys.sh") => Ok(json!({ "exit": 0, "stdout": "", "stderr": "" })),
+            None if question.to_string().contains("checksums") => Ok(json!({})),
+            None => Err(NoAnswer::Unknown(format!("not recorded: {question}"))),
+        };
+        Box::pin(async { answer })
+    }
+}
+
+#[derive(Clone)]
+pub struct Recording {
+    system: String,
+    hosts: Vec<Recorded>,
+    pub context: Context,
+}
+
+impl Recording {
+    /// Reads `answers/SYSTEM-NAME.jsonl`.
+    pub fn of(system: &str, name: &str) -> Self {
+        let file = format!("{}/{system}-{name}.jsonl", super::ANSWERS);
+        let text = std::fs::read_to_string(file).unwrap();
+        let lines: Vec<Json> = text.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
+        let hosts = lines.chunk_by(|_, next| next["host"].is_null()).map(|lines| Recorded(lines.to_vec())).collect();
+        Self { system: system.to_owned(), hosts, context: Context::default() }
+    }
+
+    fn lines(&mut self, host: &str) -> &mut Vec<Json> {
+        &mut self.hosts.iter_mut().find(|it| it.0[0]["host"] == host).expect("a recorded host").0
+    }
+
+    /// Changes the answers of a host to the questions that contain `words`. Null stands for a timeout.
+    pub fn change(mut self, host: &str, words: &str, change: impl Fn(&mut Json)) -> Self {
+        let is_meant = |line: &&mut Json| line["asked"].as_str().is_some_and(|asked| asked.contains(words));
+        let meant: Vec<&mut Json> = self.lines(host).iter_mut().filter(is_meant).collect();
+        assert!(!meant.is_empty(), "{host} was not asked for {words}");
+        for line in meant {
+            change(&mut line["answer"]);
+            line["no_answer"] = json!({ "unknown": "no answer in time" });
+        }
+        self
+    }
+
+    /// Adds the answer to a question that the survey has not asked.
+    pub fn add(mut self, host: &str, asked: &str, answer: &Json) -> Self {
+        self.lines(host).insert(1, json!({ "asked": asked, "answer": answer }));
+        self
+    }
+
+    /// Changes a text in each host's first answer to a question.
+    pub fn at_first(mut self, asked: &str, from: &str, to: &str) -> Self {
+        for Recorded(lines) in &mut self.hosts {
+            let usual = lines.iter().find(|line| line["asked"] == asked).unwrap().to_string();
+            assert!(usual.contains(from), "{usual}");
+            lines.insert(1, serde_json::from_str(&usual.replace(from, to)).unwrap());
+            lines[1]["once"] = true.into();
+        }
+        self
+    }
+
+    /// Changes the `host`, `address` or `vars` of a host in the inventory.
+    pub fn set(mut self, host: &str, key: &str, value: Json) -> Self {
+        self.lines(host)[0][key] = value;
+        self
+    }
+
+    pub fn silent(mut self, host: &str) -> Self {
+        self.lines(host).truncate(1);
+        self
+    }
+
+    pub fn without(mut self, host: &str) -> Self {
+        self.hosts.retain(|it| it.0[0]["host"] != host);
+        self
+    }
+
+    /// The recording once for each answer, with a timeout in its place, and the name of that question.
+    pub fn with_each_timeout(&self) -> Vec<(String, Self)> {
+        let lines = self.hosts.iter().flat_map(|it| it.0[1..].iter().map(|line| [&it.0[0]["host"], &line["asked"]]));
+        let late = |[host, asked]: [&str; 2]| {
+            (format!("{host}: {asked}"), self.clone().change(host, asked, |it| *it = Json::Null))
+        };
+        lines.map(|names| late(names.map(|name| name.as_str().unwrap()))).collect()
+    }
+
+    pub fn survey(&self) -> Json {
+        self.inspect(None, json!({}))
+    }
+
+    /// The outputs of the step `inspect`.
+    pub fn inspect(&self, way: Option<&str>, params: Json) -> Json {
+        let playing: Vec<_> = self.hosts.iter().map(|it| Playing(&it.0, Mutex::default())).collect();
+        let hosts = playing.iter().map(|it| {
+            let [name, address] = ["host", "address"].map(|key| it.0[0][key].as_str().unwrap());
+            let vars = it.0[0].get("vars").cloned().unwrap_or(json!({}));
+            (Host::new(name, address, (it.0.len() > 1).then_some(it as &dyn Asker)), vars)
+        });
+        let system = refloat_systems::all().iter().find(|system| system.name() == self.system).unwrap();
+        let input = Input { hosts: hosts.collect(), way, params, context: self.context.clone() };
+        system.inspect(input).now_or_never().expect("a recording never waits").unwrap().outputs
+    }
+}
