@@ -72,6 +72,10 @@ pub fn main(version: &'static str, manual: &Dir<'_>) -> ExitCode {
     let log_format = if let Some(Verb::Serve(args)) = &cli.verb { args.log_format } else { Output::Text };
     logging::init(cli.common.verbose, log_format);
     env::crash_points();
+    if let Err(error) = refloat_controller::connect_timeout() {
+        print::error(error);
+        return ExitCode::from(Exit::Usage.code());
+    }
     let Some(verb) = &mut cli.verb else {
         // a script that lost its arguments must not take this for success
         print::tell(&welcome::text());

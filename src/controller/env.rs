@@ -3,9 +3,11 @@
 use std::ffi::OsString;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
 use refloat_base::ids::RunId;
 use refloat_inventory::Environment;
+use refloat_text::Dur;
 use refloat_transport::local::LocalTransport;
 use refloat_transport::ssh::Options;
 use refloat_transport::{Connect, HostAddr, Link, LinkError, Transport as _, Via};
@@ -87,9 +89,27 @@ pub fn path() -> OsString {
     std::env::var_os("PATH").unwrap_or_default()
 }
 
+/// `REFLOAT_CONNECT_TIMEOUT` has no usable value.
+#[derive(Debug, thiserror::Error)]
+#[error("REFLOAT_CONNECT_TIMEOUT must be a duration from 1s to 1h, such as `30s`")]
+pub struct BadTimeout;
+
+/// The time limit of an SSH login, if the user has set one for refloat.
+pub fn connect_timeout() -> Result<Option<Duration>, BadTimeout> {
+    let Some(text) = var("REFLOAT_CONNECT_TIMEOUT") else { return Ok(None) };
+    let timeout = text.trim().parse::<Dur>().map_err(|_| BadTimeout)?.0;
+    if (1..=3600).contains(&timeout.as_secs()) { Ok(Some(timeout)) } else { Err(BadTimeout) }
+}
+
 /// The settings for the connections of a run.
 pub fn ssh_options(run: RunId) -> Options {
-    Options { no_shell: var("SHELL").is_some_and(|shell| is_no_shell(&shell)), ..Options::new(run, control()) }
+    let usual =
+        Options { no_shell: var("SHELL").is_some_and(|shell| is_no_shell(&shell)), ..Options::new(run, control()) };
+    match connect_timeout() {
+        Ok(Some(connect_timeout)) => Options { connect_timeout, overrules_ssh_timeout: true, ..usual },
+        // the program refuses a bad value at its start
+        Ok(None) | Err(BadTimeout) => usual,
+    }
 }
 
 /// A link to this machine, for requests outside of a run.

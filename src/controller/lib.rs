@@ -12,6 +12,6 @@ pub mod vault;
 mod env;
 
 pub use env::{
-    SERVED_FOR, cache, environment, home, local_link, name, operator, path, served_for, ssh_options, user_state, var,
-    vars,
+    BadTimeout, SERVED_FOR, cache, connect_timeout, environment, home, local_link, name, operator, path, served_for,
+    ssh_options, user_state, var, vars,
 };

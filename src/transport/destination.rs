@@ -24,6 +24,7 @@ pub struct Destination {
     pub is_relayed: bool,
     /// The last jump host, as ssh calls it.
     pub jump: Option<String>,
+    pub connect_timeout: Option<Duration>,
 }
 
 /// The IP addresses that a name has for a host. Empty if it cannot tell.
@@ -55,6 +56,7 @@ impl Destination {
             port: value("port").and_then(|port| port.parse().ok()),
             is_relayed: ["proxyjump", "proxycommand"].into_iter().filter_map(value).any(|relay| relay != "none"),
             jump: value("proxyjump").filter(|hops| *hops != "none").map(|hops| last_jump(hops).to_owned()),
+            connect_timeout: value("connecttimeout").and_then(|seconds| seconds.parse().ok()).map(Duration::from_secs),
         }
     }
 
@@ -89,7 +91,8 @@ mod tests {
                 host: Some("10.0.0.1".into()),
                 port: Some(2222),
                 is_relayed: true,
-                jump: Some("bastion".into())
+                jump: Some("bastion".into()),
+                connect_timeout: None
             }
         );
     }

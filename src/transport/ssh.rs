@@ -3,15 +3,18 @@
 //! Host key checking is always strict. Concurrent connection attempts are bounded, and only errors from a busy or restarting
 //! server are retried.
 
+use std::collections::HashMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::Semaphore;
+use tokio::time::Instant;
 
 use super::channel::{self, NoGreeting};
 use super::connections::Connections;
 use super::control::ControlDir;
+use super::destination::Destination;
 use super::master::Master;
 use super::passwords::Passwords;
 use super::runner::RunnerLink;
@@ -21,12 +24,16 @@ use super::ssh_errors::{Retry, interpret};
 use super::{HostAddr, Link, LinkError, Transport, retry};
 use refloat_base::BoxFuture;
 use refloat_base::ids::RunId;
+use refloat_base::sync::Mutex;
 
 /// The shell that executes the runner.
 const SHELL: &str = "/bin/sh";
 
 /// The number of unauthenticated connections that sshd always allows by default (`MaxStartups`).
 const STARTUPS: usize = 9;
+
+/// ssh rounds its timeout, and may give up so much earlier.
+const EARLY: Duration = Duration::from_millis(100);
 
 /// A run's settings for its transports.
 #[derive(Clone, Debug)]
@@ -40,6 +47,8 @@ pub struct Options {
     pub no_shell: bool,
     /// The timeout of one connection attempt, up to the runner's greeting.
     pub connect_timeout: Duration,
+    /// Whether `connect_timeout` also holds for a host whose SSH settings have a longer `ConnectTimeout`.
+    pub overrules_ssh_timeout: bool,
     /// The total time for all attempts to connect to a host.
     pub connect_deadline: Duration,
     /// The keepalive interval. A link is lost after three unanswered keepalives.
@@ -60,6 +69,7 @@ impl Options {
             ssh: "ssh".into(),
             no_shell: false,
             connect_timeout: Duration::from_secs(5),
+            overrules_ssh_timeout: false,
             connect_deadline: Duration::from_secs(30),
             keepalive: Duration::from_secs(5),
             parallel: 32,
@@ -76,6 +86,8 @@ pub struct SshTransport {
     places: Semaphore,
     /// The number of `places` that may still be given up to back off.
     spare: Semaphore,
+    /// The `ConnectTimeout` of each host that has timed out once, if it is longer than ours.
+    timeouts: Mutex<HashMap<String, Option<Duration>>>,
 }
 
 impl SshTransport {
@@ -85,7 +97,7 @@ impl SshTransport {
             .map_err(|e| LinkError::local(format!("make a folder in {}", options.control_dir.display()), e))?;
         let places = Semaphore::new(options.parallel.max(1));
         let spare = Semaphore::new(options.parallel.saturating_sub(STARTUPS));
-        Ok(Self { options, control: Arc::new(control), places, spare })
+        Ok(Self { options, control: Arc::new(control), places, spare, timeouts: Mutex::default() })
     }
 
     /// Makes one attempt when a permit is free. Each busy error lowers the concurrency for good, down to `STARTUPS`, since all
@@ -95,7 +107,12 @@ impl SshTransport {
             tracing::debug!("waiting for other hosts to connect");
         }
         let place = self.places.acquire().await;
-        let tried = self.try_once(host).await;
+        let began = Instant::now();
+        let mut tried = self.try_once(host).await;
+        if tried.is_err() && began.elapsed() + EARLY >= self.options.connect_timeout && self.extends_timeout(host).await
+        {
+            tried = self.try_once(host).await;
+        }
         if let (Err((_, Retry::Busy)), Ok(place), Ok(spare)) = (&tried, place, self.spare.try_acquire()) {
             place.forget();
             spare.forget();
@@ -103,16 +120,28 @@ impl SshTransport {
         tried
     }
 
+    /// Reads the host's `ConnectTimeout`, and returns whether it now gets more time. That costs a process, so it is done once,
+    /// and only after a timeout.
+    async fn extends_timeout(&self, host: &HostAddr) -> bool {
+        if self.options.overrules_ssh_timeout || self.timeouts.lock().contains_key(&host.name) {
+            return false;
+        }
+        let longer = Destination::of(host).await.connect_timeout.filter(|own| *own > self.options.connect_timeout);
+        self.timeouts.lock().insert(host.name.clone(), longer);
+        longer.is_some()
+    }
+
     async fn try_once(&self, host: &HostAddr) -> Result<Arc<dyn Link>, (LinkError, Retry)> {
         let no = |error| (error, Retry::No);
         let command = channel::command(SHELL);
-        let (master, channel) = Master::start(host, &self.options, Arc::clone(&self.control), command).map_err(no)?;
+        let own = self.timeouts.lock().get(&host.name).copied().flatten();
+        let options = Options { connect_timeout: own.unwrap_or(self.options.connect_timeout), ..self.options.clone() };
+        let (master, channel) = Master::start(host, &options, Arc::clone(&self.control), command).map_err(no)?;
         let terms = RunnerOptions::new(&self.options.run, &host.connect, SHELL);
-        let patience = self.options.connect_timeout + Duration::from_secs(2);
+        let patience = options.connect_timeout + Duration::from_secs(2);
         match Session::greet(channel, &terms, patience).await {
             Ok(first) => {
-                let connections =
-                    Connections::new(master, host.clone(), self.options.clone(), Arc::clone(&self.control));
+                let connections = Connections::new(master, host.clone(), options, Arc::clone(&self.control));
                 let link = RunnerLink::new(
                     Access::new(host, &self.options.passwords),
                     Arc::new(connections),

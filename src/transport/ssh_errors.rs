@@ -87,7 +87,11 @@ pub fn help(error: &LinkError, host: &HostAddr) -> Option<String> {
         LinkError::Unreachable { reason } if host.connect.via == Via::Ssh => reason,
         _ => return None,
     };
-    let mends: [(&[&str], &str); 7] = [
+    let mends: [(&[&str], &str); 8] = [
+        (
+            &["timed out during banner exchange"],
+            "If its login is slow, raise ConnectTimeout in ssh_config, or set REFLOAT_CONNECT_TIMEOUT.",
+        ),
         (&NO_NAME, "Correct its address in the inventory, DNS or ssh_config."),
         (&REFUSED, "Start the SSH server there (systemctl start sshd), or correct the port."),
         (&SILENT, "Check that it is up and that no firewall is in the way."),

@@ -302,6 +302,23 @@ async fn a_warning_of_ssh_is_not_the_reason_for_a_silent_shell() {
 }
 
 #[tokio::test]
+async fn slow_login_gets_its_connect_timeout() {
+    if !tier("sshd", available()) {
+        return;
+    }
+    let sshd = Sshd::start("");
+    let connects = async |timeout: &str, overrules_ssh_timeout| {
+        sshd.client(&format!("{timeout}\nProxyCommand sh -c 'sleep 2; exec nc %h %p'"), "client", "known");
+        let usual = Options::new(RunId::generate(), sshd.path(""));
+        let options = Options { connect_timeout: Duration::from_secs(1), overrules_ssh_timeout, ..usual };
+        SshTransport::new(options).expect("a control folder").connect(&sshd.host()).await.is_ok()
+    };
+    assert!(connects("ConnectTimeout 60", false).await);
+    assert!(!connects("ConnectTimeout 60", true).await);
+    assert!(!connects("", false).await);
+}
+
+#[tokio::test]
 async fn noise_before_the_handshake_is_discarded() {
     if !tier("sshd", available()) {
         return;
