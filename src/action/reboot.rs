@@ -13,6 +13,7 @@ use serde::Deserialize;
 use crate::words::{clip, seconds};
 use refloat_base::BoxFuture;
 use refloat_base::diag::Diagnostics;
+use refloat_base::patience::stretch;
 use refloat_template::{AnyText, EvalError, Value};
 use refloat_text::{self as text, Dur, Tree};
 use refloat_transport::{Answer, Command, HostReader, HostWriter, LinkError, Work};
@@ -123,7 +124,7 @@ impl Restart {
     /// Waits for a boot other than `before`, or for an error in `file`.
     async fn another(&self, look: &dyn HostReader, before: &str, file: Option<&str>) -> Result<(), ActionError> {
         let mut last = Ok(());
-        let waited = tokio::time::timeout(self.within, async {
+        let waited = tokio::time::timeout(stretch(self.within), async {
             loop {
                 last = match boot(look).await {
                     Ok(now) if !now.is_empty() && now != before => return Ok(()),
@@ -139,7 +140,7 @@ impl Restart {
         if let Ok(ended) = waited.await {
             return ended;
         }
-        let within = seconds(self.within);
+        let within = seconds(stretch(self.within));
         Err(match last {
             Ok(()) => ActionError::failed(format!("the host did not restart within {within}")),
             Err(error) => {

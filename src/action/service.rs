@@ -11,6 +11,7 @@ use crate::words::{clip, invalid, seconds};
 use refloat_base::BoxFuture;
 use refloat_base::diag::Diagnostics;
 use refloat_base::ids::UnitKey;
+use refloat_base::patience;
 use refloat_template::{AnyText, EvalError, Plain, Text, Value};
 use refloat_text::{self as text, Dur, Sp, Tree};
 use refloat_transport::{Done, HostReader, HostWriter, Work};
@@ -225,19 +226,23 @@ case $was_enabled in yes|no) ;; *) was_enabled=-;; esac
 set -- "$1" "$2" "$w" "$was_enabled" "$5" "${again:+${6-}}" '' "$was_mask"
 "#;
 
-impl Change {
-    /// The script's time limit in seconds: just under the step's timeout, so that it can still report the cause.
-    fn limit(&self) -> u64 {
-        self.work.timeout.as_secs().saturating_sub(3).max(1)
-    }
+/// The script's time limit in seconds: just under the step's timeout, so that it can still report the cause.
+fn limit(timeout: Duration) -> u64 {
+    timeout.as_secs().saturating_sub(3).max(1)
+}
 
+impl Change {
     /// The change script, preceded by `first`.
     fn text(&self, first: &str) -> String {
-        manager::script(&self.name, &format!("limit={}\n{first}{CHANGE}", self.limit()))
+        manager::script(
+            &self.name,
+            &format!("limit={} factor={}\n{first}{CHANGE}", limit(self.work.timeout), patience::factor()),
+        )
     }
 
     fn script(&self) -> Script {
-        let limit = self.limit();
+        // a resume may have another `--patience`, and must send the same arguments
+        let limit = limit(self.work.timeout / patience::factor());
         let enabled = self.enabled.map_or("-", |enabled| if enabled { "yes" } else { "no" });
         let wanted = self.state.map_or("-", Wanted::word);
         let patience = limit.min(120 + self.kill_after.map_or(0, |after| after.as_secs())).to_string();

@@ -12,6 +12,7 @@ pub mod health;
 pub mod ids;
 pub mod memo;
 pub mod nearest;
+pub mod patience;
 pub mod permit;
 pub mod privilege;
 pub mod process;

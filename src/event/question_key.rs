@@ -21,6 +21,8 @@ pub enum QuestionKind {
     Duty,
     /// Whether hosts are taken over from a run that has ended.
     Takeover,
+    /// Whether a wait without progress goes on.
+    Wait,
     /// A kind of a later version.
     #[serde(other)]
     Other,

@@ -258,6 +258,7 @@ impl<'a> Walk<'a> {
             self.found.touched.extend(hosts);
         }
         self.guards(step.guards());
+        step.progress().iter().filter_map(|probe| probe.from.as_ref()).for_each(|selector| self.add(selector));
         step.undo.steps().for_each(|entry| self.step(entry));
         match &step.body {
             Body::Judge(_, guards) => self.guards(guards),

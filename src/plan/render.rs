@@ -6,6 +6,7 @@ use refloat_action::fleet::Placement;
 use refloat_action::guard::Amount;
 use refloat_action::transfer::{Route, SourceHost, SourceUser, Transfer};
 use refloat_action::{Action, Cx, Holes, Login, Ready, clip, invalid, known, seconds};
+use refloat_base::patience::stretch;
 use refloat_base::words::count;
 use refloat_inventory::{HostName, Selector};
 use refloat_runbook::{Body, Entry, LogName, Pattern, Step, Sudo, Wants, Watch};
@@ -162,7 +163,7 @@ fn ready(
         scope: &View::new(scope, placement.map(|placement| placement.subject.as_str()), None),
         login,
         timeout: step.surroundings.timeout(),
-        idle_timeout: step.surroundings.idle_timeout,
+        idle_timeout: step.surroundings.idle_timeout.map(stretch),
         run: &scope.run().id,
         template: &|name: &str| scope.template(name),
         files: &|name: &str| scope.file(name),

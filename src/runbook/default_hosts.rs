@@ -18,7 +18,7 @@ impl Step {
         let itself = match &self.body {
             Body::Action(_) | Body::Gather(_) => true,
             Body::Judge(_, guards) => guards.iter().any(Guard::needs_host),
-            Body::Wait(wait) => wait.until.iter().any(Guard::needs_host),
+            Body::Wait(wait) => wait.progress.is_some() || wait.until.iter().any(Guard::needs_host),
             Body::Watch => self.watch.as_ref().is_some_and(|watch| watch.hosts.is_none()),
             Body::Pick(_) | Body::Gate(_) | Body::Controller(_) | Body::Use(_) | Body::Group(_) => false,
         };

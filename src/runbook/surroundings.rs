@@ -6,6 +6,7 @@ use indexmap::IndexMap;
 use serde::Deserialize;
 
 use refloat_base::diag::Diagnostics;
+use refloat_base::patience::stretch;
 use refloat_base::span::Span;
 use refloat_template::{AnyText, Plain, Text};
 use refloat_text::{self as text, Dur, Node, Scalar, Sp, Tree};
@@ -109,7 +110,7 @@ impl Surroundings {
     }
 
     pub fn timeout(&self) -> Duration {
-        self.timeout.unwrap_or(DEFAULT_TIMEOUT)
+        stretch(self.timeout.unwrap_or(DEFAULT_TIMEOUT))
     }
 
     /// An action's longest wait for a lost connection; `None` means until its timeout, which the author has chosen.

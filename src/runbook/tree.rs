@@ -45,6 +45,14 @@ impl Step {
         if let Body::Pick(picks) = &self.body { picks } else { &[] }
     }
 
+    /// The probe that shows the progress of its wait or watch.
+    pub fn progress(&self) -> Option<&Probe> {
+        match &self.body {
+            Body::Wait(wait) => wait.progress.as_deref(),
+            _ => self.watch.as_ref()?.progress.as_deref(),
+        }
+    }
+
     /// The probes that it asks by itself, those of its guards too.
     pub fn probes(&self) -> Vec<&Probe> {
         let bodies = std::iter::once(&self.body).chain(&self.besides);
@@ -59,6 +67,7 @@ impl Step {
             }
         }
         probes.extend(guards.into_iter().filter_map(Guard::probe));
+        probes.extend(std::iter::once(self).chain(self.undo.steps()).filter_map(Self::progress));
         probes
     }
 }

@@ -6,7 +6,9 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use refloat_action::guard::Guard;
+use refloat_action::probe::Probe;
 use refloat_base::diag::Diagnostics;
+use refloat_base::patience::stretch;
 use refloat_text::{self as text, Dur, Sp, Tree};
 
 /// Default for `every`.
@@ -19,6 +21,8 @@ pub struct Wait {
     pub until: Vec<Guard>,
     /// Timeout, including `hold`.
     pub within: Duration,
+    /// A probe whose growth begins the timeout anew.
+    pub progress: Option<Box<Probe>>,
     /// Polling interval.
     pub every: Duration,
     /// Time for which the guards must keep holding.
@@ -34,6 +38,10 @@ pub(super) struct Fields {
     until: Tree,
     /// The time limit; after it, the step fails.
     within: Option<Sp<Dur>>,
+    /// A probe whose number, or map of numbers, grows while the hosts work. `within` then counts only time without growth,
+    /// and its end undoes nothing.
+    #[schemars(with = "Option<refloat_action::schema::Probe>")]
+    progress: Option<Tree>,
     /// How often to check; default: 500ms.
     every: Option<Sp<Dur>>,
     /// How long the guards must keep holding.
@@ -43,13 +51,13 @@ pub(super) struct Fields {
 impl Wait {
     /// Guards that decide beside something else that goes on.
     pub(super) fn beside(until: Vec<Guard>, within: Duration, hold: Duration) -> Self {
-        Self { until, within, every: DEFAULT_EVERY, hold }
+        Self { until, within, progress: None, every: DEFAULT_EVERY, hold }
     }
 
     pub(super) fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Self> {
         let fields: Fields = text::decode(tree, diags)?;
-        let given =
-            text::key_span(tree, "within").is_some() || text::is_slip(tree, "within", &["until", "every", "hold"]);
+        let given = text::key_span(tree, "within").is_some()
+            || text::is_slip(tree, "within", &["until", "progress", "every", "hold"]);
         if !given {
             let at = text::head(tree);
             diags
@@ -62,7 +70,8 @@ impl Wait {
         }
         Some(Self {
             until: Guard::decode_all(&fields.until, diags),
-            within: fields.within.map_or(Duration::ZERO, |d| d.value.0),
+            within: stretch(fields.within.map_or(Duration::ZERO, |d| d.value.0)),
+            progress: fields.progress.as_ref().and_then(|tree| Probe::decode_whole(tree, diags)).map(Box::new),
             every: fields.every.map_or(DEFAULT_EVERY, |d| d.value.0),
             hold: fields.hold.map_or(Duration::ZERO, |d| d.value.0),
         })

@@ -6,7 +6,9 @@ use schemars::JsonSchema;
 use serde::Deserialize;
 
 use refloat_action::guard::{Amount, Guard};
+use refloat_action::probe::Probe;
 use refloat_base::diag::Diagnostics;
+use refloat_base::patience::stretch;
 use refloat_base::span::Span;
 use refloat_inventory::Selector;
 use refloat_template::{AnyText, Plain, Regex, Text};
@@ -29,6 +31,8 @@ pub struct Watch {
     pub since: Option<Sp<String>>,
     /// Timeout, counted from the end of the action, or from the start of a standalone watch.
     pub within: Duration,
+    /// A probe whose growth begins the timeout anew.
+    pub progress: Option<Box<Probe>>,
     /// Time for which the result must stay the same.
     pub settle: Duration,
     /// Guards that decide the result instead of the lines.
@@ -72,6 +76,10 @@ pub(super) struct Fields {
     hosts: Option<Tree>,
     /// The time limit after the action; default: 1m.
     within: Option<Sp<Dur>>,
+    /// A probe whose number, or map of numbers, grows while the hosts work. `within` then counts only time without growth,
+    /// and its end undoes nothing.
+    #[schemars(with = "Option<refloat_action::schema::Probe>")]
+    progress: Option<Tree>,
     /// How long the result must stay the same.
     settle: Option<Sp<Dur>>,
     /// Guards that decide instead of the lines: the watch passes once they have held for `settle`. Missing lines of
@@ -138,7 +146,7 @@ impl Watch {
             diags.error("no-entry", tree.span, "this `watch` has no lines").help("add `expect` or `never`");
         }
         let hosts = fields.hosts.as_ref().map(|tree| Selector::decode_anyway(tree, diags));
-        let within = fields.within.map_or(DEFAULT_WITHIN, |d| d.value.0);
+        let within = stretch(fields.within.map_or(DEFAULT_WITHIN, |d| d.value.0));
         let settle = fields.settle.map_or(Duration::ZERO, |d| d.value.0);
         let until = fields.until.as_ref().map(|tree| Wait::beside(Guard::decode_all(tree, diags), within, settle));
         Some(Self {
@@ -147,6 +155,7 @@ impl Watch {
             hosts,
             since: fields.since,
             within,
+            progress: fields.progress.as_ref().and_then(|tree| Probe::decode_whole(tree, diags)).map(Box::new),
             settle,
             until,
             expect,

@@ -15,6 +15,7 @@ mod nobody;
 mod notify;
 mod parallel;
 mod postgres;
+mod progress;
 mod restored_journal;
 mod reworded;
 mod rounds;

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use refloat_base::diag::Diagnostics;
+use refloat_base::patience::stretch;
 use refloat_base::span::Span;
 use refloat_inventory::Selector;
 use refloat_template::Expr;
@@ -84,7 +85,7 @@ impl Guard {
                 .error("no-guard", tree.span, "this guard is empty")
                 .help(format!("write `that`, a probe, or one of {}", KINDS.join(", ")));
         }
-        let within = fields.within.map_or(Duration::ZERO, |within| within.0);
+        let within = stretch(fields.within.map_or(Duration::ZERO, |within| within.0));
         let mut kinds = kinds.into_iter();
         let kind = kinds.next().unwrap_or(GuardKind::That(that));
         let also = kinds.collect();

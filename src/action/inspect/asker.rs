@@ -13,6 +13,7 @@ use crate::script_file::NAMED;
 use crate::words::seconds;
 use refloat_base::BoxFuture;
 use refloat_base::diag::Diagnostics;
+use refloat_base::patience::stretch;
 use refloat_base::span::Span;
 use refloat_inspect::host::{Answer, Asker, Http, Manner, NoAnswer, Question};
 use refloat_template::{Base, Read, ReadError, Scope, Value};
@@ -107,7 +108,7 @@ impl LinkAsker {
         let (script, words) = match question {
             Question::Probe(written) => {
                 let (probe, texts) = self.decode(written.clone())?;
-                let probe = Probe { timeout: manner.timeout, ..probe };
+                let probe = Probe { timeout: stretch(manner.timeout), ..probe };
                 let once = Once { host: self.link.look(), answers: &self.setup };
                 let is_setup = ["settings", "launch"].iter().any(|key| written.get(key).is_some());
                 let host = if is_setup && manner.user.is_none() && manner.env.is_empty() { &once } else { once.host };
@@ -118,11 +119,14 @@ impl LinkAsker {
             Question::Program(words) => (String::new(), words),
         };
         let argv = Some(words.iter().map(|word| (*word).to_owned()).collect());
-        let command = Command { script, argv, secret: manner.secret, shell: None, ..login.command(manner.timeout) };
+        let command =
+            Command { script, argv, secret: manner.secret, shell: None, ..login.command(stretch(manner.timeout)) };
         let answer = self.link.look().ask(&command).await?;
         let [stdout, stderr] = [&answer.stdout, &answer.stderr].map(|bytes| String::from_utf8_lossy(bytes));
         match answer.exit {
-            _ if answer.timed_out => Err(ProbeError::Unasked(format!("no answer within {}", seconds(manner.timeout)))),
+            _ if answer.timed_out => {
+                Err(ProbeError::Unasked(format!("no answer within {}", seconds(stretch(manner.timeout)))))
+            }
             _ if answer.cut_stdout => Err(ProbeError::Unasked("the host sent more than 16 MiB".to_owned())),
             exit => Ok(Value::from_json(&json!({ "exit": exit, "stdout": stdout, "stderr": stderr }))),
         }
@@ -133,7 +137,7 @@ impl LinkAsker {
         let to = api.and_then(Product::find).map_or(To::Url(path.to_owned()), |api| To::Api(api, path.to_owned()));
         let files = Files { ca, cert, key, unverified, ..Files::default() };
         let sending = Sending { method: if body.is_some() { "POST" } else { "GET" }, to, headers, body, files };
-        let answer = reach::send(&sending, self.link.look(), login, manner.timeout).await;
+        let answer = reach::send(&sending, self.link.look(), login, stretch(manner.timeout)).await;
         let mut answer = answer.map_err(|unanswered| match unanswered.why {
             Why::Refused(why) => ProbeError::Absent(why),
             Why::Unasked(why) => ProbeError::Unasked(why),

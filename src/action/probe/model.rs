@@ -11,6 +11,7 @@ use crate::command::inline_script;
 use crate::reach::{Asked, Parts};
 use crate::{Invoked, Program, Source};
 use refloat_base::diag::Diagnostics;
+use refloat_base::patience::stretch;
 use refloat_base::span::Span;
 use refloat_inventory::Selector;
 use refloat_template::{AnyText, Expr, Plain, Reference, Regex, Shell, Text, Url, Value};
@@ -328,7 +329,7 @@ impl Probe {
             value: fields.value,
             matches: fields.matches,
             optional: fields.optional,
-            timeout: fields.timeout.map_or(timeout, |d| d.value.0),
+            timeout: stretch(fields.timeout.map_or(timeout, |d| d.value.0)),
             from: fields.from.as_ref().map(|tree| Selector::decode_anyway(tree, diags)),
             ok,
             broken,

@@ -2,7 +2,7 @@
 # What `service` does on a host, behind manager.sh and `limit`, the seconds that there are. Its arguments are the name, the
 # manager, the wish, whether it is to be enabled, how many seconds a service may take that does not stay, `begun` where a
 # start is over when the main process runs, `kill_after` in milliseconds, and the word for its mask, or `-`.
-name=$1 wanted=$3 enabled=$4 patience=$5 begun=${6-} kill_after=${7-} mask=${8-} said=
+name=$1 wanted=$3 enabled=$4 patience=$(($5 * factor)) begun=${6-} kill_after=${7-} mask=${8-} said=
 manager "$2" "$name"
 s=$(state "$name"); before=$s
 case $s in absent*) echo "service $name is not known to $m" >&2; exit 3;; esac

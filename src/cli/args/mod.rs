@@ -67,6 +67,20 @@ pub enum Format {
     Json,
 }
 
+/// The option that stretches time limits.
+#[derive(Args, Debug, Default)]
+pub struct Patience {
+    /// Multiply the time limits of steps, for large or slow servers.
+    #[arg(long, value_name = "FACTOR", value_parser = clap::value_parser!(u32).range(1..=1000))]
+    patience: Option<u32>,
+}
+
+impl Patience {
+    pub fn apply(&self) {
+        self.patience.into_iter().for_each(refloat_base::patience::set);
+    }
+}
+
 /// A runbook, its hosts and its params.
 #[derive(Args, Debug)]
 pub struct Subject {

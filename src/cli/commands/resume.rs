@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use clap::Args;
 
-use crate::args::{Common, Output, Params, owner, params, stored, value_at_plan};
+use crate::args::{Common, Output, Params, Patience, owner, params, stored, value_at_plan};
 use crate::runtime::{self, Stop};
 use crate::ui::execute::{self, Answers};
 use crate::ui::passwords::PasswordArgs;
@@ -50,6 +50,8 @@ pub struct ResumeArgs {
     #[arg(long, value_name = "TEXT")]
     pub reason: Option<String>,
     #[command(flatten)]
+    pub patience: Patience,
+    #[command(flatten)]
     pub password: PasswordArgs,
 }
 
@@ -62,6 +64,7 @@ fn unit_and_outcome(text: &str) -> Result<(String, Mark), String> {
 }
 
 pub fn run(args: &ResumeArgs, common: &Common) -> Result<Exit, Exit> {
+    args.patience.apply();
     operator::can_ask(args.step)?;
     runtime::block_on_hosts(run_with(args, common, None))?
 }

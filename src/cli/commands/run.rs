@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use clap::Args;
 
-use crate::args::{Common, Params, Subject, owner, plan_file, planned, value_at_plan};
+use crate::args::{Common, Params, Patience, Subject, owner, plan_file, planned, value_at_plan};
 use crate::runtime::{self, Stop};
 use crate::ui::execute::{self, Answers};
 use crate::ui::passwords::PasswordArgs;
@@ -58,6 +58,8 @@ pub struct RunArgs {
     #[arg(long, value_name = "TEXT")]
     pub reason: Option<String>,
     #[command(flatten)]
+    pub patience: Patience,
+    #[command(flatten)]
     pub password: PasswordArgs,
 }
 
@@ -87,6 +89,7 @@ struct Prepared {
 }
 
 pub fn run(args: &RunArgs, common: &Common) -> Result<Exit, Exit> {
+    args.patience.apply();
     let prepared = prepare(args, common)?;
     runtime::block_on_hosts(execute_run(args, common, prepared, None))?.map_err(|stop| stop.exit(runtime::no_journal))
 }

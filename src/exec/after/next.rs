@@ -21,6 +21,7 @@ impl Run {
             let when = match stop.kind {
                 _ if !open.is_empty() => Some(format!("to ask the hosts what became of {}", open.join(", "))),
                 StopKind::Cancelled | StopKind::Sibling => Some("to continue".to_owned()),
+                StopKind::Stalled => Some("nothing was stopped or undone; to keep waiting".to_owned()),
                 StopKind::Unreachable => Some("when the hosts can be reached".to_owned()),
                 _ if stop.kind == StopKind::Unknown || self.has_changed_hosts() => {
                     Some("fix the cause, then".to_owned())

@@ -3,6 +3,7 @@
 mod advice;
 pub(super) mod fleet;
 mod give_up;
+pub(super) mod limit;
 pub(super) mod partial;
 pub(super) mod symptom;
 pub(super) mod wait;

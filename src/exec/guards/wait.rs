@@ -5,6 +5,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use tokio::time::Instant;
 
+use super::limit::Limit;
 use crate::cancel::CancelLevel;
 use crate::walk::halt::{Halt, Stop, StopKind};
 use crate::walk::place::Place;
@@ -20,8 +21,8 @@ use super::{Guards, against, failures};
 const DONE_EVERY: Duration = Duration::from_millis(500);
 
 /// The timeout and interval of a poll, and the time for which the guards must hold.
-struct Patience {
-    within: Duration,
+struct Patience<'a> {
+    limit: &'a Limit<'a>,
     every: Duration,
     hold: Duration,
 }
@@ -41,7 +42,8 @@ impl Guards<'_> {
         step: &Step,
         hosts: &[String],
     ) -> Result<Vec<Judgement>, Halt> {
-        let patience = Patience { within: wait.within, every: wait.every, hold: wait.hold };
+        let limit = &Limit::new(wait.within, step.progress());
+        let patience = Patience { limit, every: wait.every, hold: wait.hold };
         let (judgements, held) = self.poll(at, &wait.until, step, hosts, patience).await?;
         self.write_judgements(&step.path, &judgements).await?;
         if held {
@@ -51,8 +53,11 @@ impl Guards<'_> {
         let why = failures(&judgements, Code::WaitUnmet, self.clock.now()).unwrap_or_else(brief);
         let has_given_up = step.surroundings.give_up_after.is_some() && awaits_lost_host(&judgements)
             || judgements.iter().any(Judgement::is_mistaken);
-        let end = if has_given_up { "not met".to_owned() } else { format!("not met within {}", seconds(wait.within)) };
-        Err(unmet(why.prefixed(end), &judgements))
+        if has_given_up {
+            return Err(unmet(why.prefixed("not met"), &judgements));
+        }
+        let kind = if limit.follows_progress() { StopKind::Stalled } else { StopKind::Failed };
+        Err(Stop::of(kind, why.prefixed(format!("not met within {limit}"))).on(against(&judgements)).into())
     }
 
     /// The judgements of `done_when`, if it holds on a host now.
@@ -63,7 +68,8 @@ impl Guards<'_> {
 
     /// Waits for `done_when` after an action, up to the step's timeout, since the effect may lag.
     pub(crate) async fn wait_until_done(&self, at: &Place, step: &Step, hosts: &[String]) -> Result<(), Halt> {
-        let patience = Patience { within: step.surroundings.timeout(), every: DONE_EVERY, hold: Duration::ZERO };
+        let limit = &Limit::new(step.surroundings.timeout(), None);
+        let patience = Patience { limit, every: DONE_EVERY, hold: Duration::ZERO };
         let (judgements, held) = self.poll(at, &step.done_when, step, hosts, patience).await?;
         self.write_judgements(&step.path, &judgements).await?;
         if held {
@@ -129,13 +135,14 @@ impl Guards<'_> {
         guards: &[Guard],
         step: &Step,
         hosts: &[String],
-        patience: Patience,
+        patience: Patience<'_>,
     ) -> Result<(Vec<Judgement>, bool), Stop> {
-        let polled = self.judge_until_held(at, guards, step, hosts, patience);
-        let Some(after) = step.surroundings.give_up_after else { return polled.await };
+        let limit = patience.limit;
+        let give_up = step.surroundings.give_up_after;
         tokio::select! {
-            polled = polled => polled,
-            stop = Box::pin(self.service_ends(hosts, after)) => Err(stop),
+            polled = self.judge_until_held(at, guards, step, hosts, patience) => polled,
+            stop = Box::pin(self.service_ends(hosts, give_up.unwrap_or_default())), if give_up.is_some() => Err(stop),
+            never = Box::pin(self.follow(at, step, hosts, limit)) => match never {},
         }
     }
 
@@ -145,12 +152,11 @@ impl Guards<'_> {
         guards: &[Guard],
         step: &Step,
         hosts: &[String],
-        patience: Patience,
+        patience: Patience<'_>,
     ) -> Result<(Vec<Judgement>, bool), Stop> {
         let cancelled = || Stop::cancelled("cancelled while waiting");
-        let Patience { within, every, hold } = patience;
+        let Patience { limit, every, hold } = patience;
         let began = Instant::now();
-        let deadline = began + within;
         let mut since: Option<Instant> = None;
         let (mut said, mut lost_since) = (false, None);
         loop {
@@ -167,13 +173,14 @@ impl Guards<'_> {
             } else {
                 since = None;
                 if !std::mem::replace(&mut said, true) {
-                    self.note_waiting(step, within, &judgements).await;
+                    self.note_waiting(step, limit, &judgements).await;
                 }
             }
             lost_since = awaits_lost_host(&judgements).then(|| lost_since.unwrap_or(asked));
             if lost_since.zip(step.surroundings.give_up_after).is_some_and(|(lost, after)| lost.elapsed() >= after) {
                 return Ok((judgements, false));
             }
+            let deadline = limit.deadline();
             let next = (asked + self.clock.interval(every, asked - began)).min(deadline).max(asked + every);
             let next = since.map_or(next, |held_since| next.min(held_since + hold));
             // a poll that starts after the deadline cannot show that the guards held in time
@@ -188,9 +195,9 @@ impl Guards<'_> {
     }
 
     /// Notes why the run waits. A journal error surfaces at the next event.
-    async fn note_waiting(&self, step: &Step, within: Duration, judgements: &[Judgement]) {
+    async fn note_waiting(&self, step: &Step, limit: &Limit<'_>, judgements: &[Judgement]) {
         let why = failures(judgements, Code::WaitUnmet, self.clock.now()).unwrap_or_default();
-        let _ = self.log.note(Some(&step.path), format!("waiting up to {}: {why}", seconds(within))).await;
+        let _ = self.log.note(Some(&step.path), format!("waiting up to {limit}: {why}")).await;
     }
 
     /// The judgements of `done_when`, if the step has one and it holds on all hosts now.

@@ -1,4 +1,4 @@
-//! Asks the questions that belong to no gate: `run --step`, `on_failure: ask`, and the takeover of hosts.
+//! Asks the questions that belong to no gate: `run --step`, `on_failure: ask`, a stalled wait, and the takeover of hosts.
 //!
 //! The journal records them with their answers. A resumed run does not repeat the first two.
 
@@ -102,6 +102,22 @@ impl Prompts<'_> {
         Ok(self.ask_way(at, &question).await?.is_ok() && self.has_ended(run).await?)
     }
 
+    /// Asks the person at a terminal whether a stalled wait goes on. Parallel branches ask nothing.
+    pub(crate) async fn keeps_waiting(&self, at: &Place, step: &Step, waited: &Result<(), Halt>) -> Result<bool, Halt> {
+        let Err(Halt::Stop(Stop { kind: StopKind::Stalled, reason, .. })) = waited else { return Ok(false) };
+        if !self.operator.is_present() || !at.branches.is_empty() {
+            return Ok(false);
+        }
+        let question = Question {
+            step: step.path.clone(),
+            kind: QuestionKind::Wait,
+            values: json!([reason.code, reason.subject]),
+            message: format!("{reason}\nKeep waiting? `stop` ends the run, and leaves the hosts as they are."),
+            expects: Expects::Way { skip: false },
+        };
+        Ok(self.ask_way(at, &question).await?.is_ok())
+    }
+
     async fn has_ended(&self, run: &RunId) -> Result<bool, JournalError> {
         Ok(self.log.end_of(run).await?.is_some_and(|verdict| verdict != Verdict::Detached))
     }
@@ -150,7 +166,7 @@ impl Prompts<'_> {
         stop: &Stop,
         last: bool,
     ) -> Result<Option<OnFailure>, JournalError> {
-        if wanted != Some(OnFailure::Ask) || stop.kind == StopKind::Cancelled {
+        if wanted != Some(OnFailure::Ask) || matches!(stop.kind, StopKind::Cancelled | StopKind::Stalled) {
             return Ok(wanted);
         }
         let choices: &[&str] = if last { &[UNDO, STOP] } else { &[UNDO, STOP, CONTINUE] };

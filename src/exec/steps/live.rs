@@ -55,7 +55,12 @@ impl Driver for Live {
                 Body::Gather(probes) => run.gather(at, probes, step, &hosts).await,
                 Body::Pick(picks) => run.pick(at, picks, step).await,
                 Body::Judge(_, guards) => run.guards().require(at, guards, step, &hosts).await,
-                Body::Wait(wait) => run.guards().wait(at, wait, step, &hosts).await,
+                Body::Wait(wait) => loop {
+                    let waited = run.guards().wait(at, wait, step, &hosts).await;
+                    if !run.prompts().keeps_waiting(at, step, &waited).await? {
+                        break waited;
+                    }
+                },
                 Body::Watch => run.watch_alone(at, step, &hosts).await,
                 Body::Gate(gate) if let Some(skip) = run.gates().waived(at, gate, step) => {
                     return Ok(Ended::Skipped(skip));

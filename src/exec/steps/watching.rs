@@ -12,6 +12,7 @@ use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
 
 use crate::cancel::CancelLevel;
+use crate::guards::limit::Limit;
 use crate::resume::memory::Memory;
 use crate::resume::outputs::HIDDEN;
 use crate::run::Run;
@@ -326,9 +327,16 @@ impl Watching {
     ) -> Result<(), Halt> {
         let (Some(active), Some(watch)) = (&mut self.0, &step.watch) else { return Ok(()) };
         let deadline = tokio::time::Instant::now() + watch.within;
-        let decided = match &watch.until {
-            Some(until) => active.beside_guards(run, at, step, until, hosts).await,
-            None => active.by_lines(run, step, watch, deadline).await,
+        let decided = loop {
+            let decided = match &watch.until {
+                Some(until) => active.beside_guards(run, at, step, until, hosts).await,
+                None => active.by_lines(run, at, step, watch).await,
+            };
+            match run.prompts().keeps_waiting(at, step, &decided).await {
+                Ok(true) => {}
+                Ok(false) => break decided,
+                Err(halt) => break Err(halt),
+            }
         };
         let decided = match decided {
             Ok(()) => {
@@ -374,14 +382,15 @@ impl Watching {
 
 impl Active {
     /// Waits until the log lines pass or fail the watch.
-    async fn by_lines(
-        &mut self,
-        run: &Run,
-        step: &Step,
-        watch: &Watch,
-        deadline: tokio::time::Instant,
-    ) -> Result<(), Halt> {
-        let within = refloat_action::seconds(watch.within);
+    async fn by_lines(&mut self, run: &Run, at: &Place, step: &Step, watch: &Watch) -> Result<(), Halt> {
+        let (limit, guards, hosts) = (Limit::new(watch.within, step.progress()), run.guards(), self.hosts.clone());
+        tokio::select! {
+            decided = self.match_lines(run, step, watch, &limit) => decided,
+            never = Box::pin(guards.follow(at, step, &hosts, &limit)) => match never {},
+        }
+    }
+
+    async fn match_lines(&mut self, run: &Run, step: &Step, watch: &Watch, within: &Limit<'_>) -> Result<(), Halt> {
         if matches!(self.matcher.verdict(run.moment()), Progress::Pending { .. }) {
             let what = self.matcher.open().unwrap_or_else(|| {
                 format!("the log is as expected, and must stay so for {}", refloat_action::seconds(watch.settle))
@@ -389,7 +398,7 @@ impl Active {
             run.note(Some(step), format!("waiting up to {within}: {what}")).await?;
         }
         let verdict = loop {
-            let now = run.moment();
+            let (now, deadline) = (run.moment(), within.deadline());
             let wake = match self.matcher.verdict(now) {
                 Progress::Pending { until: Some(until) } => {
                     deadline.min(tokio::time::Instant::now() + until.since(now))
@@ -400,7 +409,7 @@ impl Active {
             tokio::select! {
                 Some((host, message)) = self.lines.recv() => self.take(run, step, &host, message).await?,
                 () = tokio::time::sleep_until(wake) => {
-                    if tokio::time::Instant::now() >= deadline {
+                    if tokio::time::Instant::now() >= within.deadline() {
                         break self.matcher.at_deadline(run.moment());
                     }
                 }
@@ -418,7 +427,9 @@ impl Active {
             }
             Progress::Pending { .. } => (StopKind::Failed, unmet, format!("undecided after {within}")),
         };
-        Err(Stop::new(kind, code, why).into())
+        let is_stalled =
+            within.follows_progress() && code != Code::LogForbidden && tokio::time::Instant::now() >= within.deadline();
+        Err(Stop::new(if is_stalled { StopKind::Stalled } else { kind }, code, why).into())
     }
 
     /// Reads until each host has passed a point of no return or logged a forbidden line, or until the deadline. Returns at once

@@ -97,7 +97,7 @@ impl Undoer<'_> {
         mut left: Left,
         mut stop: Stop,
     ) -> Result<Stop, JournalError> {
-        if stop.kind == StopKind::Cancelled {
+        if matches!(stop.kind, StopKind::Cancelled | StopKind::Stalled) {
             return Ok(stop);
         }
         let state = self.log.state();

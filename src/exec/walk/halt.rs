@@ -30,6 +30,8 @@ pub(crate) enum StopKind {
     /// Hosts lack requirements of later steps. Nothing was changed, and `on_failure` does not apply.
     Unready,
     Failed,
+    /// A wait saw no progress. That is no evidence of a failure, so nothing is undone, retried or tolerated.
+    Stalled,
     Unreachable,
     /// The outcome is unknown.
     Unknown,
@@ -114,7 +116,7 @@ impl Stop {
     /// | kind | nothing changed yet | something changed | past a point of no return |
     /// |---|---|---|---|
     /// | refused | refused | failed | needs attention |
-    /// | failed | refused | failed | needs attention |
+    /// | failed, stalled | refused | failed | needs attention |
     /// | unreachable | unreachable | failed | needs attention |
     /// | unknown | needs attention | needs attention | needs attention |
     /// | cancelled | cancelled | cancelled | needs attention |
@@ -122,11 +124,15 @@ impl Stop {
         match (self.kind, changed, no_return) {
             (StopKind::Unknown, ..) | (_, _, true) => Verdict::NeedsAttention,
             (StopKind::Cancelled | StopKind::Sibling, ..) => Verdict::Cancelled,
-            (StopKind::Refused | StopKind::Unready | StopKind::Failed, false, _) => Verdict::Refused,
-            (StopKind::Unreachable, false, _) => Verdict::Unreachable,
-            (StopKind::Refused | StopKind::Unready | StopKind::Failed | StopKind::Unreachable, true, _) => {
-                Verdict::Failed
+            (StopKind::Refused | StopKind::Unready | StopKind::Failed | StopKind::Stalled, false, _) => {
+                Verdict::Refused
             }
+            (StopKind::Unreachable, false, _) => Verdict::Unreachable,
+            (
+                StopKind::Refused | StopKind::Unready | StopKind::Failed | StopKind::Stalled | StopKind::Unreachable,
+                true,
+                _,
+            ) => Verdict::Failed,
         }
     }
 
@@ -134,7 +140,7 @@ impl Stop {
         let reason = self.reason.redact(redactor);
         match self.kind {
             StopKind::Refused | StopKind::Unready => StepOutcome::Refused { reason },
-            StopKind::Failed | StopKind::Unreachable => StepOutcome::Failed { reason },
+            StopKind::Failed | StopKind::Stalled | StopKind::Unreachable => StepOutcome::Failed { reason },
             StopKind::Unknown => StepOutcome::Unknown { reason },
             StopKind::Cancelled | StopKind::Sibling => StepOutcome::Cancelled { reason: reason.text },
         }
@@ -158,7 +164,8 @@ pub(crate) fn add(stops: &mut Option<Stop>, stop: Stop) {
 /// Merges two stops, keeping the more severe kind and both messages.
 pub(crate) fn worse(a: Stop, b: Stop) -> Stop {
     let rank = |stop: &Stop| match stop.kind {
-        StopKind::Unknown => 4,
+        StopKind::Unknown => 5,
+        StopKind::Stalled => 4,
         StopKind::Failed => 3,
         StopKind::Unreachable => 2,
         StopKind::Refused | StopKind::Unready => 1,

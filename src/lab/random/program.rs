@@ -89,6 +89,7 @@ impl Typist {
         self.answer = match (kind, self.given.get(id)) {
             // a takeover confirms no loss
             (Some(QuestionKind::Takeover), _) => Some((Expects::GO.to_owned(), false)),
+            (Some(QuestionKind::Wait), _) => Some((Expects::STOP.to_owned(), false)),
             (Some(QuestionKind::Gate), Some(all)) => {
                 let turn = ended.asked.entry(id.to_owned()).or_default();
                 *turn += 1;

@@ -1,6 +1,7 @@
 //! Describes the steps of a runbook in sentences.
 
 use refloat_action::guard::Guard;
+use refloat_action::probe::Probe;
 use refloat_action::{Description, seconds, written};
 use refloat_inventory::Selector;
 use refloat_runbook::{
@@ -158,9 +159,13 @@ fn body(step: &Step, targets: &dyn TargetResolver<'_>, lines: &mut Vec<Line>) {
         }
         Body::Judge(Judge::Symptom, list) => guards("Continues only if:", list, lines),
         Body::Judge(Judge::Require, list) => guards("Requires:", list, lines),
-        Body::Wait(Wait { until, within, hold, every: _ }) => {
+        Body::Wait(Wait { until, within, hold, progress, every: _ }) => {
             let hold = if hold.is_zero() { String::new() } else { format!(" for {}", seconds(*hold)) };
-            guards(&format!("Waits up to {} until this holds{hold}:", seconds(*within)), until, lines);
+            guards(
+                &format!("Waits up to {} until this holds{hold}:", time_limit(*within, progress.as_deref())),
+                until,
+                lines,
+            );
         }
         Body::Gate(gate) => {
             let itself = match gate.wants {
@@ -220,7 +225,7 @@ fn watched(watch: &Watch, targets: &dyn TargetResolver<'_>, lines: &mut Vec<Line
     };
     let hosts = watch.hosts.as_ref().map(|hosts| format!(" of {}", targets.whom(hosts))).unwrap_or_default();
     let since = watch.since.as_ref().map(|since| format!(" since `{}` started", since.value)).unwrap_or_default();
-    let within = seconds(watch.within);
+    let within = time_limit(watch.within, watch.progress.as_deref());
     let stays = || format!(" and stay so for {}", seconds(watch.settle));
     let settle = if watch.settle.is_zero() { String::new() } else { stays() };
     let log = format!("log {}{hosts}", written(&watch.log));
@@ -312,4 +317,9 @@ fn undo(step: &Step, lines: &mut Vec<Line>) {
         _ if can_be_undone(step) => lines.push(say("Can be undone: restores what was there before.")),
         _ => lines.push(say("Has no undo.")),
     }
+}
+
+fn time_limit(within: std::time::Duration, progress: Option<&Probe>) -> String {
+    let since = progress.map(|probe| format!(" after the last progress ({})", probe.asked()));
+    seconds(within) + &since.unwrap_or_default()
 }

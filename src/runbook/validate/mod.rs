@@ -172,6 +172,7 @@ impl Check<'_> {
         }
         step.besides.iter().for_each(|body| self.body(body, &place));
         step.flow.always.iter().for_each(|member| self.step(member));
+        step.progress().into_iter().for_each(|probe| self.probe(probe, &NameScope::host()));
         if let Some(watch) = &step.watch {
             watch.texts(&mut |text| self.texts.check(text, &self.known, &place));
             watch.until.iter().for_each(|wait| self.guards(&wait.until, &place));

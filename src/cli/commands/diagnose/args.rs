@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-use crate::args::{Common, Params, default_inventory};
+use crate::args::{Common, Params, Patience, default_inventory};
 use crate::runtime::OrExit as _;
 use crate::ui::help_text;
 use crate::ui::passwords::PasswordArgs;
@@ -44,6 +44,8 @@ pub struct DiagnoseArgs {
     /// Save the diagnosis and what was read, without secrets, as JSON.
     #[arg(long, value_name = "FILE")]
     pub(super) save: Option<PathBuf>,
+    #[command(flatten)]
+    pub(super) patience: Patience,
     #[command(flatten)]
     pub(super) password: PasswordArgs,
 }

@@ -24,6 +24,7 @@ use refloat_report::escape;
 use refloat_transport::shared::Shared;
 
 pub fn run(args: &DiagnoseArgs, common: &Common) -> Result<Exit, Exit> {
+    args.patience.apply();
     if let Some(file) = args.save.iter().chain(&args.save_inventory).find(|file| file.symlink_metadata().is_ok()) {
         return Err(format!("{} exists already; name a new file", escape(&file.display().to_string())))
             .or_exit(Exit::Usage);

@@ -1,0 +1,145 @@
+//! The time limit of a wait or watch. With `progress`, it begins anew whenever a host gets further.
+
+use std::collections::HashMap;
+use std::convert::Infallible;
+use std::fmt;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use serde_json::Value as Json;
+use tokio::time::{Instant, sleep};
+
+use super::Guards;
+use crate::walk::place::Place;
+use refloat_action::fleet::Placement;
+use refloat_action::probe::Probe;
+use refloat_action::seconds;
+use refloat_base::sync::Mutex;
+use refloat_runbook::Step;
+
+/// The longest pause between two readings.
+const READ_EVERY: Duration = Duration::from_secs(5);
+/// The shortest pause between two notes on one host.
+const NOTE_EVERY: Duration = Duration::from_secs(10);
+
+pub(crate) struct Limit<'a> {
+    within: Duration,
+    progress: Option<&'a Probe>,
+    since: Mutex<Instant>,
+}
+
+impl<'a> Limit<'a> {
+    pub(crate) fn new(within: Duration, progress: Option<&'a Probe>) -> Self {
+        Self { within, progress, since: Mutex::new(Instant::now()) }
+    }
+
+    pub(crate) fn deadline(&self) -> Instant {
+        *self.since.lock() + self.within
+    }
+
+    pub(crate) fn follows_progress(&self) -> bool {
+        self.progress.is_some()
+    }
+}
+
+impl fmt::Display for Limit<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}{}", seconds(self.within), if self.follows_progress() { " after the last progress" } else { "" })
+    }
+}
+
+/// The numbers in a reading, each with its key; a bare number has none.
+fn numbers(reading: &Json) -> Vec<(String, f64)> {
+    let number = |value: &Json| value.as_f64().or_else(|| value.as_str()?.trim().parse().ok());
+    match reading {
+        Json::Object(all) => all.iter().filter_map(|(key, value)| Some((key.clone(), number(value)?))).collect(),
+        one => number(one).map(|it| (String::new(), it)).into_iter().collect(),
+    }
+}
+
+/// The highest value of each number so far. A server that crashes and begins again does not pass them.
+#[derive(Default)]
+struct Highs(HashMap<String, f64>);
+
+impl Highs {
+    /// Takes a reading, and returns whether it has a new high.
+    fn advance(&mut self, numbers: &[(String, f64)]) -> bool {
+        let mut advanced = false;
+        for (key, now) in numbers {
+            let high = self.0.entry(key.clone()).or_insert(*now);
+            advanced |= *now > *high;
+            *high = high.max(*now);
+        }
+        advanced
+    }
+}
+
+impl Guards<'_> {
+    /// Renews the limit while one of these hosts gets further. A simulated host never does.
+    pub(crate) async fn follow(&self, at: &Place, step: &Step, hosts: &[String], limit: &Limit<'_>) -> Infallible {
+        if let Some(probe) = limit.progress {
+            let placements = at.placements(step, hosts).unwrap_or_default();
+            let is_real = |it: &&Placement| self.hosts.link(&it.executor).is_some_and(|it| !it.look().is_simulated());
+            let all: Vec<_> =
+                placements.iter().filter(is_real).map(|it| self.follow_host(at, step, probe, it, limit)).collect();
+            join_all(all).await;
+        }
+        std::future::pending().await
+    }
+
+    async fn follow_host(&self, at: &Place, step: &Step, probe: &Probe, host: &Placement, limit: &Limit<'_>) {
+        let (surface, mut highs) = (self.surface(at, step), Highs::default());
+        let (mut next_note, mut has_failed) = (Instant::now(), false);
+        loop {
+            sleep(READ_EVERY.min(limit.within / 8)).await;
+            let reading = match surface.value("progress", probe, host).await {
+                Ok(value) => {
+                    Some(numbers(&value.to_json())).filter(|all| !all.is_empty()).ok_or("it has no number".to_owned())
+                }
+                Err(error) => Err(error.to_string()),
+            };
+            let note = match reading {
+                Ok(numbers) if highs.advance(&numbers) => {
+                    *limit.since.lock() = Instant::now();
+                    if Instant::now() < next_note {
+                        continue;
+                    }
+                    next_note = Instant::now() + NOTE_EVERY;
+                    let all: Vec<_> = numbers.iter().map(|(key, number)| format!("{number} {key}")).collect();
+                    format!("{host} is making progress: {}", all.join(", ").trim_end())
+                }
+                Err(why) if !std::mem::replace(&mut has_failed, true) => {
+                    format!("{host}: cannot read its progress: {why}")
+                }
+                _ => continue,
+            };
+            if !step.sensitive {
+                // a journal error surfaces at the next event
+                let _ = self.log.note(Some(&step.path), note).await;
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn advances(readings: &Json) -> Vec<bool> {
+        let mut highs = Highs::default();
+        readings.as_array().unwrap().iter().map(|it| highs.advance(&numbers(it))).collect()
+    }
+
+    #[test]
+    fn only_a_new_high_is_progress() {
+        assert_eq!(advances(&json!([1, "5\n", 5, 0, 4, null, 6])), [false, true, false, false, false, false, true]);
+    }
+
+    #[test]
+    fn any_number_of_a_map_counts() {
+        let readings = json!([{ "a": 1, "b": 9 }, { "a": 2, "b": 0 }, { "a": 2, "b": 9 }, { "b": 10 }]);
+        assert_eq!(advances(&readings), [false, true, false, true]);
+    }
+}
