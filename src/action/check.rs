@@ -41,6 +41,8 @@ pub struct Makes {
     pub needs: Option<String>,
     /// Whether its service must run before.
     pub reloads: bool,
+    /// Whether it removes the mask of its service.
+    pub unmasks: bool,
 }
 
 /// Resources that an action may create.
@@ -74,6 +76,8 @@ pub enum Missing<'a> {
     Path(&'a str),
     /// The service that the action manages.
     Service,
+    /// A prerequisite of its next start: no mask, its program, or readable settings.
+    Start,
     /// A prerequisite that no file provides, such as space for claims or a journal.
     Host,
     /// A user or group, or the permission to become that user.
@@ -160,6 +164,7 @@ impl Makes {
             // the caller checks a source by its path, against the changes on the source's host
             (_, Missing::Source) => false,
             (Affects::Anything, _) if self.brings == MayCreate::Everything => true,
+            (Affects::Paths(paths), Missing::Start) => self.below || paths.iter().any(|path| may_affect_start(path)),
             (_, Missing::Host) | (Affects::Anything | Affects::AnyPath, Missing::User) => false,
             (Affects::Anything, missing) => match (&self.brings, missing) {
                 (MayCreate::Paths(paths), Missing::Path(wanted)) => paths.iter().any(|path| overlap(path, wanted)),
@@ -168,6 +173,10 @@ impl Makes {
                 }
                 (MayCreate::Paths(paths) | MayCreate::Files(paths), Missing::Service) => {
                     paths.iter().any(|path| may_be_service(path))
+                }
+                (_, Missing::Start) if self.unmasks => true,
+                (MayCreate::Paths(paths) | MayCreate::Files(paths), Missing::Start) => {
+                    paths.iter().any(|path| may_affect_start(path))
                 }
                 (MayCreate::Paths(_), Missing::Room) => false,
                 (brings, _) => *brings != MayCreate::Nothing,
@@ -233,6 +242,12 @@ fn may_be_service(path: &str) -> bool {
     const FOLDERS: [&str; 9] =
         ["systemd", "sv", "service", "services", "runit", "runsvdir", "init.d", "containers", "manifests"];
     path.is_empty() || path.ends_with(".service") || path.split('/').any(|folder| FOLDERS.contains(&folder))
+}
+
+/// Whether a path may be that of a service, its program or its settings.
+fn may_affect_start(path: &str) -> bool {
+    may_be_service(path)
+        || path.split('/').any(|name| ["etc", "usr", "bin", "sbin"].contains(&name) || name.contains("conf"))
 }
 
 /// Standard symbolic links on Linux.

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use schemars::{Schema, SchemaGenerator};
 
+use super::service::Service;
 use refloat_base::BoxFuture;
 use refloat_base::diag::Diagnostics;
 use refloat_base::digest::Digest;
@@ -84,6 +85,8 @@ pub struct Cx<'a> {
     pub holes: Holes,
     /// The endpoints of its [`Transfer`], if it has one.
     pub route: Route,
+    /// Whether a later step starts its service on this host.
+    pub start_follows: bool,
 }
 
 /// The places where placeholders may stand for unknown values, so that the rest can be shown.
@@ -140,6 +143,11 @@ pub trait Action: Debug + Send + Sync {
     fn invoked(&self) -> Option<Invoked<'_>> {
         None
     }
+    /// Itself, if it is the action `service`.
+    fn as_service(&self) -> Option<&Service> {
+        None
+    }
+
     /// The file that it copies, if any.
     fn transfer(&self) -> Option<&Transfer> {
         None

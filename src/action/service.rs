@@ -33,6 +33,7 @@ pub struct Service {
     state: Option<Wanted>,
     wait: bool,
     kill_after: Option<Duration>,
+    check_start: Option<bool>,
     enabled: Option<bool>,
     masked: Option<bool>,
 }
@@ -50,6 +51,9 @@ struct Fields {
     wait: Option<Sp<bool>>,
     /// With `state: stopped`: the time that it gets to stop before its processes are killed.
     kill_after: Option<Sp<Dur>>,
+    /// Whether to refuse a stop or restart if the service would not start again. By default, it is checked unless the stop is
+    /// for good.
+    check_start: Option<Sp<bool>>,
     /// Whether it starts at boot.
     enabled: Option<bool>,
     /// Whether nothing can start it, not even another unit; only systemd has masks.
@@ -67,7 +71,7 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
-    let Fields { name, state, wait, kill_after, enabled, masked } = text::decode(tree, diags)?;
+    let Fields { name, state, wait, kill_after, check_start, enabled, masked } = text::decode(tree, diags)?;
     let starts = matches!(state.as_ref().map(|state| state.value), Some(Wanted::Started | Wanted::Restarted));
     if let (Some(wait), false) = (&wait, starts) {
         diags.error("not-on-this", wait.span, "`wait` needs `state: started` or `state: restarted`").help("remove it");
@@ -76,6 +80,13 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
     if let (Some(kill_after), false) = (&kill_after, stops) {
         diags.error("not-on-this", kill_after.span, "`kill_after` needs `state: stopped`").help("remove it");
     }
+    let restarts = state.as_ref().is_some_and(|state| state.value == Wanted::Restarted);
+    if let (Some(check), false) = (&check_start, stops || restarts) {
+        diags
+            .error("not-on-this", check.span, "`check_start` needs `state: stopped` or `state: restarted`")
+            .help("remove it");
+    }
+    let check_start = check_start.map(|check| check.value);
     if let Some(masked) = masked.filter(|masked| masked.value && (enabled == Some(true) || (state.is_some() && !stops)))
     {
         let message = "a masked service can be neither started nor enabled";
@@ -92,18 +103,46 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
     }
     let wait = wait.is_none_or(|wait| wait.value);
     let kill_after = kill_after.map(|after| after.value.0);
-    Some(Box::new(Service { name, state: state.map(|s| s.value), wait, kill_after, enabled, masked }))
+    Some(Box::new(Service { name, state: state.map(|s| s.value), wait, kill_after, check_start, enabled, masked }))
 }
 
 impl Service {
+    /// Whether one of these later steps starts this service, and none changes its mask before.
+    pub fn is_started_by<'a>(&self, later: impl Iterator<Item = &'a Self>) -> bool {
+        let same = later.filter(|other| other.name.source().value == self.name.source().value);
+        same.take_while(|other| other.masked.is_none())
+            .any(|other| matches!(other.state, Some(Wanted::Started | Wanted::Restarted)))
+    }
+
+    fn checks_start(&self, start_follows: bool) -> bool {
+        self.check_start.unwrap_or(match self.state {
+            _ if self.masked.is_some() => false,
+            Some(Wanted::Restarted) => true,
+            Some(Wanted::Stopped) => start_follows && self.enabled != Some(false),
+            _ => false,
+        })
+    }
+
     pub fn started(name: Text<Plain>) -> Self {
-        Self { name, state: Some(Wanted::Started), wait: true, kill_after: None, enabled: None, masked: None }
+        Self {
+            name,
+            state: Some(Wanted::Started),
+            wait: true,
+            kill_after: None,
+            check_start: None,
+            enabled: None,
+            masked: None,
+        }
     }
 }
 
 impl Action for Service {
     fn key(&self) -> &'static str {
         "service"
+    }
+
+    fn as_service(&self) -> Option<&Service> {
+        Some(self)
     }
 
     fn undoes_itself(&self) -> bool {
@@ -176,6 +215,7 @@ impl Action for Service {
             kill_after: self.kill_after,
             enabled: self.enabled,
             masked: self.masked,
+            checks_start: self.checks_start(cx.start_follows),
             repeats: false,
             manager: cx.login.service_manager.clone().unwrap_or_default(),
             login: cx.login.clone(),
@@ -193,6 +233,8 @@ pub(super) struct Change {
     kill_after: Option<Duration>,
     enabled: Option<bool>,
     masked: Option<bool>,
+    /// Whether it refuses to stop a service that would not start again.
+    checks_start: bool,
     /// Whether its undo restarts or reloads the service again, if it ran before.
     repeats: bool,
     manager: String,
@@ -203,12 +245,18 @@ pub(super) struct Change {
 /// Prints the state before and after.
 const CHANGE: &str = include_str!("service/change.sh");
 
-/// Prints the state. Fails if `$3` asks for a mask and the manager has none.
+/// Prints the state, and the obstacle to a new start if that is checked. Fails if `$3` asks for a mask and the manager has none.
 const LOOK: &str = r#"
 manager "$2" "$1"
 can_mask "${3-}"
-state "$1"
+name=$1
+s=$(state "$name")
+echo "$s"
+[ -z "${checks_start-}" ] || obstacle "$s"
 "#;
+
+/// Precedes [`CHANGE`] and [`LOOK`] for `check_start`.
+const STARTABLE: &str = concat!("checks_start=1\n", include_str!("service/startable.sh"));
 
 /// Precedes [`CHANGE`] for `kill_after`.
 const KILL: &str = include_str!("service/kill.sh");
@@ -258,7 +306,12 @@ impl Change {
             args.resize(7, "");
             args.push(if masked { "masked" } else { "-" });
         }
-        Script::new("service", self.text(if kill_after.is_some() { KILL } else { "" }), &args)
+        let kill = if kill_after.is_some() { KILL } else { "" };
+        Script::new("service", self.text(&self.with_check(kill)), &args)
+    }
+
+    fn with_check(&self, text: &str) -> String {
+        [if self.checks_start { STARTABLE } else { "" }, text].concat()
     }
 
     /// The order that its undo repeats.
@@ -320,7 +373,11 @@ impl Ready for Change {
 
     fn makes(&self) -> Makes {
         let reloads = self.state == Some(Wanted::Reloaded);
-        Makes { reloads, ..Makes::service(&self.name, self.state != Some(Wanted::Stopped)) }
+        Makes {
+            reloads,
+            unmasks: self.masked == Some(false),
+            ..Makes::service(&self.name, self.state != Some(Wanted::Stopped))
+        }
     }
 
     fn with_repeat(&self) -> Option<Box<dyn Ready>> {
@@ -328,7 +385,14 @@ impl Ready for Change {
     }
 
     fn service(&self) -> Option<ServiceChange> {
-        let running = Self { state: Some(Wanted::Started), wait: false, enabled: None, masked: None, ..self.clone() };
+        let running = Self {
+            state: Some(Wanted::Started),
+            wait: false,
+            checks_start: false,
+            enabled: None,
+            masked: None,
+            ..self.clone()
+        };
         let started = (self.state? != Wanted::Stopped).then(|| StartedService(running));
         Some(ServiceChange { name: self.name.clone(), started })
     }
@@ -342,12 +406,20 @@ impl Ready for Change {
             if let Some(pod) = pod::of(look, &self.name) {
                 return self.check_pod(look, pod).await;
             }
-            let mut script =
-                Script::new("service-state", manager::script(&self.name, LOOK), &[&self.name, &self.manager]);
+            let mut script = Script::new(
+                "service-state",
+                manager::script(&self.name, &self.with_check(LOOK)),
+                &[&self.name, &self.manager],
+            );
             script.args.extend((self.masked == Some(true)).then(|| "masked".to_owned()));
             let answer = look.ask(&script.ask(&self.work)).await?;
-            let line = String::from_utf8_lossy(&answer.stdout).into_owned();
-            manager::parse(&line).map_or_else(|| super::blocked(&answer), |state| Ok(self.predict(&state)))
+            let said = String::from_utf8_lossy(&answer.stdout).into_owned();
+            let mut lines = said.lines();
+            let Some(state) = lines.next().and_then(manager::parse) else { return super::blocked(&answer) };
+            Ok(match lines.next() {
+                Some(why) => Prediction::Blocked(format!("{} would not start again: {why}", self.name), Missing::Start),
+                None => self.predict(&state),
+            })
         })
     }
 

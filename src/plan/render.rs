@@ -168,7 +168,22 @@ fn ready(
         template: &|name: &str| scope.template(name),
         files: &|name: &str| scope.file(name),
         holes,
+        start_follows: placement.is_some_and(|it| start_follows(action, step, &it.subject, scope)),
     })
+}
+
+/// Whether a later step of the runbook may start the service of this action on a host.
+fn start_follows(action: &dyn Action, step: &Step, host: &str, scope: &RunScope) -> bool {
+    let Some(service) = action.as_service() else { return false };
+    let may_run_here = |other: &Step| {
+        let hosts = other.hosts.as_ref().filter(|hosts| scope.waits_for(hosts).is_none());
+        hosts.and_then(|hosts| scope.subjects(hosts).ok()).is_none_or(|all| all.iter().any(|it| it == host))
+    };
+    let later = scope.book().own_steps().into_iter().skip_while(|other| other.path != step.path).skip(1);
+    service.is_started_by(later.filter_map(|other| match &other.body {
+        Body::Action(action) => action.as_service().filter(|_| may_run_here(other)),
+        _ => None,
+    }))
 }
 
 fn first_placement(step: &Step, host: &str, scope: &RunScope) -> Placement {

@@ -81,3 +81,20 @@ fn is_shown_and_validated() {
     bench.run(&step("state: restarted, kill_after: 2s")).failed("`kill_after` needs `state: stopped`");
     bench.run(&step("state: stopped, kill_after: 2m")).failed("must be shorter than the step's `timeout`");
 }
+
+#[test]
+fn stops_only_what_starts_again() {
+    let Some(runit) = Runit::start("echo $$ >ready; exec sleep 600") else { return };
+    fs::remove_file(runit.bench.out("web/run")).expect("a file");
+    let start = step("state: started").replace("id: stop", "id: start");
+    // a command may repair it, so only the stop itself can refuse
+    let repair = "  - { id: repair, hosts: a, run: 'sh -c :', undo: none, why: a test }\n";
+    for steps in
+        [step("state: restarted"), step("state: stopped") + &start, [repair, &step("state: stopped"), &start].concat()]
+    {
+        let ran = runit.bench.run(&steps);
+        assert!(format!("{ran:?}").contains("would not start again: its program"), "{ran:?}");
+        assert!(runit.runs());
+    }
+    runit.bench.run(&step("state: stopped")).well(&["changed"]);
+}

@@ -7,6 +7,10 @@ manager "$2" "$name"
 s=$(state "$name"); before=$s
 case $s in absent*) echo "service $name is not known to $m" >&2; exit 3;; esac
 can_mask "$mask"
+if [ -n "${checks_start-}" ]; then
+  why=$(obstacle "$s")
+  [ -z "$why" ] || { echo "service $name keeps running, since it would not start again: $why" >&2; exit 5; }
+fi
 # to be put back when it is undone
 [ -z "$refloat_kept" ] || [ -e "$refloat_kept" ] || { echo "$s"; boot_levels "$name"; } >"$refloat_kept"
 nap() { sleep "${1:-0.2}" 2>/dev/null || sleep 1; }

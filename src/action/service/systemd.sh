@@ -31,6 +31,8 @@ order() {
   enable|disable) systemctl "$1" --quiet -- "$name";;
   # a start that takes longer than there is time goes on by itself
   *)
+    # an edited unit would start with its old settings. A user may have the right to start it, and not to reload
+    [ "$1" = stop ] || [ "$(property NeedDaemonReload)" != yes ] || systemctl daemon-reload >&2 || :
     case $1.${active-} in *start.failed) clear_failure;; esac # its start limit may hold
     code=0; said=$(timeout "$limit" systemctl ${begun:+--no-block} "$1" -- "$name" 2>&1) || code=$?
     said=$(printf '%s\n' "$said" | sed -n '/^Warning:/d; /^See /d; p; q')
@@ -40,7 +42,8 @@ order() {
 # systemd restarts no unit that has a stop job
 kill_service() {
   systemctl --no-block stop -- "$name" 2>/dev/null || return 1
-  systemctl kill --signal=KILL -- "$name" 2>/dev/null || :
+  case $(property KillMode) in process|none) whom=main;; *) whom=all;; esac # its own stop leaves the others, such as Nomad's tasks
+  systemctl kill --kill-who="$whom" --signal=KILL -- "$name" 2>/dev/null || :
 }
 # no job is queued, and only targets pull it in: no socket, timer or other service, which may do so at any time
 stays_down() {
