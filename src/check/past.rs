@@ -7,8 +7,10 @@ use std::time::Duration;
 use super::failed::recent;
 use refloat_base::clock::Timestamp;
 use refloat_base::health::Health;
+use refloat_base::ids::RunId;
 use refloat_base::secret::Redactor;
 use refloat_discovery as discovery;
+use refloat_event::Resumed;
 use refloat_journal::{Journal, JournalError, Listed, Location, PastDiagnosis, RunSummary, places};
 use refloat_view::Findings;
 
@@ -20,6 +22,8 @@ pub struct Past {
     /// The runs with open duties.
     pub owing: Vec<RunSummary>,
     pub recent: Vec<Listed>,
+    /// The recent runs whose resume has failed too.
+    failed_again: Vec<RunId>,
     diagnoses: Vec<PastDiagnosis>,
     /// None if the journal could not be read.
     location: Option<Location>,
@@ -34,12 +38,17 @@ impl Past {
                 journal => journal?,
             };
             let (owing, diagnoses) = (journal.owing(usize::MAX).await?, journal.diagnoses().await?);
-            Ok(Self { owing, recent: recent(&journal).await?, diagnoses, ..empty })
+            let (recent, mut failed_again) = (recent(&journal).await?, Vec::new());
+            for run in recent.iter().filter(|run| run.has_stopped() && run.has_failed() && !run.is_cut_off()) {
+                let was_resumed = |it: RunSummary| it.state.sessions().iter().any(|(_, it)| it.verb == Resumed::RESUME);
+                failed_again.extend(journal.summary(&run.run).await.is_ok_and(was_resumed).then(|| run.run.clone()));
+            }
+            Ok(Self { owing, recent, failed_again, diagnoses, ..empty })
         })
         .await
     }
 
-    /// The last recent run that has changed these hosts, if it has stopped halfway.
+    /// The last recent run that has changed these hosts, if it has stopped halfway and no resume of it has failed.
     pub fn halfway(&self, inventory: &[PathBuf]) -> Option<&Listed> {
         let own = places_of(inventory);
         // the hosts of the run may have been saved as this inventory
@@ -48,7 +57,11 @@ impl Past {
         let here: Vec<&String> = linked.flatten().chain(&own).collect();
         let is_here =
             |run: &&Listed| !run.untouched && places(&run.inventory).iter().any(|place| here.contains(&place));
-        self.recent.iter().filter(is_here).max_by_key(|run| run.opened).filter(|run| run.has_stopped())
+        self.recent
+            .iter()
+            .filter(is_here)
+            .max_by_key(|run| run.opened)
+            .filter(|run| run.has_stopped() && !self.failed_again.contains(&run.run))
     }
 
     /// Notes the findings that are news. Each of `inventories` has the sources of the same hosts.

@@ -9,12 +9,13 @@ use crate::runtime::{self, Stop};
 use crate::ui::execute::{self, Answers};
 use crate::ui::passwords::PasswordArgs;
 use crate::ui::signals::CancelHandle;
-use crate::ui::{drift, help_text, operator};
+use crate::ui::{drift, help_text, operator, print, terminal};
 use refloat_base::exit::Exit;
 use refloat_base::ids::RunId;
 use refloat_exec::{Engine, EngineError, Mark, ResumeRequest, Resumption};
 use refloat_journal::Location;
 use refloat_report::escape;
+use refloat_runbook::Risk;
 use refloat_transport::passwords::Passwords;
 
 #[derive(Args, Debug, Default)]
@@ -84,6 +85,17 @@ async fn resume_run(
     let handle = CancelHandle::new();
     let engine = Engine::open(location, common.caller.job())?;
     let (run, found) = engine.load_resumable(args.run.as_deref()).await?;
+    let is_unconfirmed = found.is_older && !terminal::is_attended(common);
+    if found.is_older && !is_unconfirmed {
+        let question = format!(
+            "The newest run cannot be resumed. Resume the older run {} ({})?",
+            run.id,
+            escape(&run.state.header().runbook)
+        );
+        if !terminal::agrees(&question, false, &handle).await? {
+            return Ok(Exit::Refused);
+        }
+    }
     if args.run.is_none() && common.output == Output::Text {
         let ended = found.verdict.map(|verdict| format!("it ended with the result: {}", verdict.words()));
         let why = ended.as_deref().unwrap_or("it was interrupted");
@@ -100,6 +112,13 @@ async fn resume_run(
     let resumption = Resumption::new(request, &run.state, found)?;
     let bytes = engine.stored_plan(&run).await?.ok_or_else(|| EngineError::PlanMissing(run.id.clone()))?;
     let plan = stored::restore_run(&bytes, &run.state, &args.param, common)?;
+    if is_unconfirmed && plan.runbook.risk.value == Risk::Destructive {
+        print::error(format!(
+            "this run is destructive, and not the newest; to resume it, name it: refloat resume {}",
+            run.id
+        ));
+        return Ok(Exit::Refused);
+    }
     resumption.check_skips(&plan, &run.id)?;
     let answers = Answers::checked(&plan, &args.confirm, args.yes)?.by_step(args.step);
     drift::tell(&plan, run.state.header(), &plan.redactor(), common);

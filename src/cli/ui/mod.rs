@@ -18,6 +18,7 @@ pub mod plan_text;
 pub mod progress;
 pub mod signals;
 pub mod space;
+pub mod terminal;
 pub mod usual_time;
 pub mod vault;
 pub mod verb_groups;

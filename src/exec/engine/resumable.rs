@@ -14,6 +14,8 @@ use super::error::EngineError;
 pub struct Resumable {
     /// `None` if the run was interrupted.
     pub verdict: Option<Verdict>,
+    /// Whether the user named no run, and a newer one was passed over.
+    pub is_older: bool,
     pub(super) changed: Changed,
 }
 
@@ -43,12 +45,13 @@ pub async fn find(journal: &Journal, run: Option<&str>) -> Result<(RunId, Resuma
         }
     }
     let (summary, verdict) = can.ok_or(EngineError::NoneResumable)?;
+    let is_older = named.is_none() && !others.is_empty();
     // older runs may have been resumed since
     others.extend(journal.resumed().await?);
     let run = summary.run();
     let changed = changed_since(&summary.state, &others);
     if named.is_some() {
-        return Ok((run.clone(), Resumable { verdict, changed }));
+        return Ok((run.clone(), Resumable { verdict, is_older, changed }));
     }
     let named = |other: &RunSummary| format!("run {} ({})", other.run(), other.state.header().runbook.escape_debug());
     let later = others.iter().find(|other| changed.values().any(|(_, run)| run == other.run()));
@@ -62,7 +65,7 @@ pub async fn find(journal: &Journal, run: Option<&str>) -> Result<(RunId, Resuma
         let runbook = summary.state.header().runbook.escape_debug().to_string();
         return Err(EngineError::Superseded { run: run.clone(), runbook, since });
     }
-    Ok((run.clone(), Resumable { verdict, changed }))
+    Ok((run.clone(), Resumable { verdict, is_older, changed }))
 }
 
 /// Hosts that another run has changed, with the start of its last change and its ID.

@@ -2,5 +2,6 @@
 
 pub(super) mod memory;
 pub(super) mod outputs;
+mod reentry;
 pub(super) mod replay;
 pub(super) mod sensitive;

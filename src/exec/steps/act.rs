@@ -94,7 +94,7 @@ impl Run {
                 }
                 Err(error) => {
                     let mut stop = stop_of(&attempt.placement, &error, &step.path);
-                    if stop.kind == StopKind::Unknown && self.turns_out_done(at, step, attempt).await? {
+                    if stop.kind == StopKind::Unknown && self.turns_out_done(at, step, attempt, &error).await? {
                         outcomes.insert(host, "changed");
                         continue;
                     }

@@ -6,12 +6,12 @@ use crate::resume::replay::replay_unit;
 use crate::run::Run;
 use crate::walk::halt::{Halt, Stop, StopKind, worse};
 use crate::walk::place::{Place, Redo};
-use refloat_action::Effect;
 use refloat_action::fleet::Placement;
+use refloat_action::{ActionError, Effect};
 use refloat_base::reason::Code;
 use refloat_event::{EventKind, Outcome, RunState, Unit};
 use refloat_runbook::Step;
-use refloat_transport::Record;
+use refloat_transport::{LinkError, Record};
 
 use super::{Attempt, Units};
 
@@ -130,9 +130,19 @@ impl Run {
     }
 
     /// Like [`Self::is_seen_done`], for a unit whose outcome was just lost. Waits for `done_when`, since the effect may lag.
-    pub(crate) async fn turns_out_done(&self, at: &Place, step: &Step, attempt: &Attempt) -> Result<bool, Halt> {
+    pub(crate) async fn turns_out_done(
+        &self,
+        at: &Place,
+        step: &Step,
+        attempt: &Attempt,
+        error: &ActionError,
+    ) -> Result<bool, Halt> {
         if step.done_when.is_empty() {
             return Ok(false);
+        }
+        // no command outlives a reboot
+        if matches!(error, ActionError::Link(LinkError::Unknown { restarted: true, .. })) {
+            return self.is_seen_done(at, step, attempt).await;
         }
         match self.guards().wait_until_done(at, step, std::slice::from_ref(&attempt.placement.subject)).await {
             Ok(()) => self.is_seen_done(at, step, attempt).await,

@@ -8,12 +8,12 @@ use indexmap::IndexMap;
 use crate::resume::outputs;
 use crate::run::Run;
 use refloat_base::reason::Code;
-use refloat_event::{EventKind, Phase};
+use refloat_event::EventKind;
 use refloat_runbook::{OnFailure, Step, Use};
 
 use super::driver::Ended;
 use super::halt::{Failed, Halt, Stop, StopKind};
-use super::place::{Group, Place, Redo, Tally, is_within};
+use super::place::{Group, Place, Tally};
 use super::skip::Skip;
 
 /// Result of the checks before the first step of a group.
@@ -43,7 +43,11 @@ impl Run {
         let at = at.without(done.iter().cloned());
         // hosts that leave the group still run its `always` steps
         let last = at.inside(Group::default()).regardless_of_siblings();
-        let inside = at.inside(Group::new(step, batch, std::mem::take(tally)));
+        let inside = self.reenter(&at, step).map_err(|stop| here(stop.into()))?.inside(Group::new(
+            step,
+            batch,
+            std::mem::take(tally),
+        ));
         let mut result = if step.flow.parallel_steps {
             self.parallel(&inside, step).await
         } else {
@@ -196,68 +200,5 @@ impl Run {
             }
             other => other,
         }
-    }
-
-    /// Runs the `always` steps of a group, except after a cancel or a journal error.
-    async fn always(
-        &self,
-        at: &Place,
-        step: &Step,
-        hosts: (&[String], &[String]),
-        result: Result<(), Failed>,
-    ) -> Result<(), Failed> {
-        let ends = match &result {
-            Ok(()) => false,
-            Err((_, Halt::Stop(stop))) => stop.kind == StopKind::Cancelled,
-            Err((_, Halt::Journal(_))) => true,
-        };
-        if step.flow.always.is_empty() || ends {
-            return result;
-        }
-        let at = at.doing_again(self.overtaken(at, step, hosts));
-        let after = self.steps(&at, &step.flow.always).await;
-        match (result, after) {
-            (Ok(()), after) => after,
-            (Err((_, Halt::Stop(stop))), Err(failed)) if stop.kind == StopKind::Sibling => Err(failed),
-            (Err((_, Halt::Stop(_))), Err((path, Halt::Journal(error)))) => Err((path, error.into())),
-            (Err((path, Halt::Stop(mut stop))), Err((other, Halt::Stop(more)))) => {
-                stop.reason.text =
-                    format!("{}; `{other}`, which always runs, failed too: {}", stop.reason, more.reason);
-                stop.next.extend(more.next);
-                if more.kind == StopKind::Unknown {
-                    stop.kind = StopKind::Unknown;
-                }
-                Err((path, stop.into()))
-            }
-            (result, _) => result,
-        }
-    }
-
-    /// Returns the `always` steps to repeat, because `--retry-failed` restarted a step of the group after they ran.
-    fn overtaken(&self, at: &Place, step: &Step, (batch, all): (&[String], &[String])) -> Redo {
-        let mut again = Redo::clone(&at.redo);
-        if self.memory.is_none() {
-            return again;
-        }
-        let item = at.scope.index();
-        let always = |path: &str| step.flow.always.iter().any(|last| is_within(path, &last.path));
-        self.log.with_state(|state| {
-            let here = state.units().enumerate().filter(|(_, unit)| {
-                let of = &unit.start.unit;
-                let meant = of.about.as_ref().is_none_or(|about| batch.contains(about) || !all.contains(about));
-                of.phase == Phase::Apply && of.item == item && meant && is_within(&of.step, &step.path)
-            });
-            let (after, before): (Vec<_>, Vec<_>) = here.partition(|(_, unit)| always(&unit.start.unit.step));
-            let latest = before.last().map(|(place, _)| *place);
-            if after.last().is_some_and(|(place, _)| latest > Some(*place)) {
-                again.units.extend(after.iter().map(|(_, unit)| (unit.start.unit.done(), unit.start.unit.attempt)));
-            }
-        });
-        // also repeat the steps and groups that contain these units
-        let steps = self.plan.runbook.all_steps().into_iter().map(|step| &step.path).filter(|path| always(path));
-        let overtaken = steps.filter(|path| again.units.keys().any(|unit| is_within(&unit.step, path)));
-        let overtaken: Vec<String> = overtaken.cloned().collect();
-        again.steps.extend(overtaken);
-        again
     }
 }

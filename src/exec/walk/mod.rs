@@ -4,6 +4,7 @@
 //! in waves of at most `parallel` hosts. Work that the journal has as done is not repeated, so to continue without a failed host,
 //! the walk runs the step again for the other hosts.
 
+mod always;
 pub(super) mod branch;
 pub(super) mod driver;
 pub(super) mod execute;

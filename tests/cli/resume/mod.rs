@@ -1,6 +1,7 @@
 //! Manual `resume`: marking, skipping and retrying units, supplying secrets again, moved runs and edited files.
 
 mod after_undo;
+mod groups;
 mod unknown_steps;
 
 use std::fs;
@@ -478,7 +479,7 @@ fn what_failed_in_a_group_is_begun_anew_with_all_that_belongs_to_it() {
     hosts: a
     rolling: 1
     steps:
-      - { id: drain, run: echo drain >> OUT/log, undo: none, why: a test }
+      - { id: drain, run: { command: echo drain >> OUT/log, idempotent: true }, undo: none, why: a test }
       - { id: upgrade, run: 'echo upgrade >> OUT/log; [ -e OUT/good ]', undo: none, why: a test }
     always:
       - { id: undrain, run: echo undrain >> OUT/log, undo: none, why: a test }
@@ -488,7 +489,7 @@ fn what_failed_in_a_group_is_begun_anew_with_all_that_belongs_to_it() {
     env.touch("good");
     env.refloat(&["resume", "--retry-failed"]).is(0, "");
     let log = fs::read_to_string(env.path("out/log")).expect("a file");
-    assert_eq!(log.lines().collect::<Vec<_>>(), ["drain", "upgrade", "undrain", "upgrade", "undrain"]);
+    assert_eq!(log.lines().collect::<Vec<_>>(), ["drain", "upgrade", "undrain", "drain", "upgrade", "undrain"]);
 }
 
 /// A host outside of the batches, as a load balancer is, has its turn in each of them, also after a kill.
@@ -512,7 +513,7 @@ fn a_host_outside_of_the_batches_has_its_turn_in_each() {
     fs::write(env.path("inventory.yaml"), format!("inventory: test\nhosts: {{ {hosts} }}\n")).expect("a file");
     whole(&env).is(1, "exit 1");
     env.touch("good");
-    env.refloat(&["resume", "--retry-failed"]).is(0, "");
+    env.refloat(&["resume", "--retry-failed", "--skip", "all/upgrade"]).is(0, "");
     let log = fs::read_to_string(env.path("out/log")).expect("a file");
     let expected = ["a", "reload", "noted", "b", "reload", "noted", "reload", "noted"];
     assert_eq!(log.lines().collect::<Vec<_>>(), expected);

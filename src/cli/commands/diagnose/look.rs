@@ -6,13 +6,13 @@ use std::time::Duration;
 
 use super::args::DiagnoseArgs;
 use super::search::Search;
-use super::terminal::is_attended;
 use super::unreached::{dead_jump_host, is_shut_out, no_login};
 use crate::args::{Common, Output, load, scope};
 use crate::env;
 use crate::ui::print;
 use crate::ui::progress::Progress;
 use crate::ui::signals::CancelHandle;
+use crate::ui::terminal::is_attended;
 use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
 use refloat_base::exit::Exit;
 use refloat_base::ids::RunId;

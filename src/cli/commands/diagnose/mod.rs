@@ -5,7 +5,6 @@ mod evidence;
 mod look;
 mod search;
 mod sitting;
-mod terminal;
 mod unreached;
 
 use std::sync::Arc;

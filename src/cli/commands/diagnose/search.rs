@@ -6,13 +6,13 @@ use std::sync::Arc;
 use indexmap::IndexSet;
 
 use super::args::DiagnoseArgs;
-use super::terminal;
 use super::unreached::{is_shut_out, no_login};
 use crate::args::default_inventory::SAVED;
 use crate::args::{Common, load};
 use crate::runtime::OrExit as _;
 use crate::ui::progress::Progress;
 use crate::ui::signals::CancelHandle;
+use crate::ui::terminal;
 use crate::ui::{files, print};
 use refloat_base::exit::Exit;
 use refloat_base::health::Health;

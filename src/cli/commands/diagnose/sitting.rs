@@ -7,12 +7,12 @@ use std::time::Duration;
 use indexmap::IndexSet;
 
 use super::look::{Look, Looker};
-use super::terminal::{agrees, value};
 use crate::args::Params;
 use crate::commands::duty::{self, DutyArgs};
 use crate::commands::resume::{self, ResumeArgs};
 use crate::commands::run::{self, Connected, RunArgs};
 use crate::ui::operator::Lines;
+use crate::ui::terminal::{agrees, value};
 use refloat_base::exit::Exit;
 use refloat_base::health::Health;
 use refloat_check::{self as check, Offer};

@@ -1,4 +1,4 @@
-//! The questions of a diagnosis.
+//! The questions that a verb asks outside of a run.
 
 use std::io::IsTerminal as _;
 

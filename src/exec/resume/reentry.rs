@@ -1,0 +1,137 @@
+//! Decides which finished steps of a group a resumed run must do again: after the group's `always`, or after its undo.
+//!
+//! Both follow from the order of the units in the journal, so they also hold if the retry itself is interrupted.
+
+use indexmap::IndexSet;
+
+use super::memory::Memory;
+use crate::after::next::has_to_retry;
+use crate::run::Run;
+use crate::walk::halt::{Stop, StopKind};
+use crate::walk::place::{Place, Redo, is_within};
+use refloat_action::Effect;
+use refloat_base::reason::Code;
+use refloat_event::{Phase, RunState, UnitState};
+use refloat_runbook::{Body, OnFailure, Step};
+
+/// A unit that was to change a host, with its step.
+type Work<'a> = (&'a Step, &'a UnitState);
+
+fn effect(step: &Step) -> Effect {
+    if let Body::Action(action) = &step.body { action.effect() } else { Effect::Reads }
+}
+
+fn ended_well(unit: &UnitState) -> bool {
+    unit.end.as_ref().is_some_and(|end| end.outcome.is_good())
+}
+
+/// The last attempts in a group for one item and batch, oldest first.
+fn work_in<'a>(state: &'a RunState, at: &Place, group: &'a Step) -> Vec<Work<'a>> {
+    let mut steps = std::collections::HashMap::new();
+    for step in group.and_inside().into_iter().filter(|step| effect(step) != Effect::Reads) {
+        let openings = state.step(&step.path, Phase::Apply).into_iter().flat_map(|known| &known.openings);
+        let here = openings.filter(|opening| opening.pass.starts_with(&at.pass));
+        steps.extend(here.flat_map(|opening| &opening.units).map(|key| (key, step)));
+    }
+    let is_last =
+        |unit: &UnitState| state.last_attempt(&unit.start.unit).is_some_and(|last| last.start.key == unit.start.key);
+    let all = state.units().filter_map(|unit| Some((*steps.get(&unit.start.key)?, unit)));
+    all.filter(|(_, unit)| is_last(unit)).collect()
+}
+
+impl Redo {
+    fn add_units<'a>(&mut self, work: impl Iterator<Item = &'a Work<'a>>) {
+        self.units.extend(work.map(|(_, unit)| (unit.start.unit.done(), unit.start.unit.attempt)));
+    }
+
+    fn add_steps<'a>(&mut self, steps: impl Iterator<Item = &'a Step>) {
+        self.steps.extend(steps.map(|step| step.path.clone()));
+    }
+}
+
+impl Run {
+    /// Returns the place from which the steps of a group run, or refuses to enter it again.
+    pub(crate) fn reenter(&self, at: &Place, group: &Step) -> Result<Place, Stop> {
+        let Some(memory) = &self.memory else { return Ok(at.same()) };
+        let (work, mut redo) = (work_in(&memory.state, at, group), Redo::clone(&at.redo));
+        after_undo(memory, group, &work, &mut redo);
+        self.after_always(memory, at, group, &work, &mut redo)?;
+        Ok(at.doing_again(redo))
+    }
+
+    /// `always` may have released what any step before it took, such as a lock. So all of those run again, or no step does.
+    fn after_always(
+        &self,
+        memory: &Memory,
+        at: &Place,
+        group: &Step,
+        work: &[Work<'_>],
+        redo: &mut Redo,
+    ) -> Result<(), Stop> {
+        let Memory { state, again } = memory;
+        let is_always = |step: &Step| group.flow.always.iter().any(|last| is_within(&step.path, &last.path));
+        let Some(release) = work.iter().rposition(|(step, unit)| is_always(step) && unit.may_have_had_an_effect())
+        else {
+            return Ok(());
+        };
+        let is_skipped = |step: &Step| self.skips.reason(step).is_some();
+        let is_due = |step: &Step| !is_skipped(step) && !memory.is_finished(at, step);
+        if !group.members().iter().any(is_due) || !again.goes_on() && has_to_retry(state) {
+            return Ok(());
+        }
+        let stands = |(step, unit): &&Work<'_>| {
+            ended_well(unit) && !state.is_undone(&unit.start.unit) && !is_always(step) && !is_skipped(step)
+        };
+        let before = || work[..release].iter().filter(stands);
+        let once: IndexSet<&str> =
+            before().filter(|(step, _)| effect(step) == Effect::Once).map(|(step, _)| step.path.as_str()).collect();
+        let (run, (last, unit)) = (self.log.run(), work[release]);
+        let refuse = |why: String| Stop::new(StopKind::Unready, Code::ActionBlocked, why);
+        if unit.end.is_none() && again.goes_on() && before().next().is_some() {
+            return Err(refuse(format!("`{}` may still run", last.path))
+                .next(format!("to finish it first: refloat resume {run}")));
+        }
+        if unit.end.is_none() {
+            return Ok(());
+        }
+        if !once.is_empty() {
+            let once = Vec::from_iter(once);
+            let why = format!(
+                "`{}` has run, and may have reversed `{}`, which cannot run twice",
+                last.path,
+                once.join("`, `")
+            );
+            let skips = once.join(" --skip ");
+            return Err(refuse(why)
+                .next("start a new run, which begins the group anew")
+                .next(format!("or, if that work still stands or you have repeated it: refloat resume {run} --retry-failed --skip {skips}")));
+        }
+        redo.add_units(before());
+        // a wait shows that a lock or drain has taken effect
+        let repeats = |step: &Step| effect(step) != Effect::Reads || matches!(step.body, Body::Wait(_));
+        let inside = group.members().iter().flat_map(Step::and_inside);
+        redo.add_steps(inside.filter(|step| step.and_inside().into_iter().any(repeats)));
+        Ok(())
+    }
+}
+
+/// An undo also takes away what a step has found in place, such as a running service. So the steps are judged anew, from the last
+/// one on whose change, answer or choice still stands.
+fn after_undo(Memory { state, again }: &Memory, group: &Step, work: &[Work<'_>], redo: &mut Redo) {
+    let undoes = group.on_failure.as_ref().is_some_and(|it| matches!(it.value, OnFailure::Undo | OnFailure::Ask));
+    if !undoes || !again.goes_on() || !state.undone_units().any(|unit| is_within(&unit.step, &group.path)) {
+        return;
+    }
+    let stands = |step: &Step| match step.body {
+        Body::Gate(_) | Body::Pick(_) => !step.sensitive && state.step(&step.path, Phase::Apply).is_some(),
+        _ => work.iter().any(|(of, unit)| {
+            of.path == step.path && unit.may_have_had_an_effect() && !state.is_undone(&unit.start.unit)
+        }),
+    };
+    for member in group.members().iter().rev().take_while(|member| !member.and_inside().into_iter().any(stands)) {
+        redo.add_steps(member.and_inside().into_iter());
+        let is_harmless =
+            |(step, _): &&Work<'_>| is_within(&step.path, &member.path) && effect(step) == Effect::Idempotent;
+        redo.add_units(work.iter().filter(is_harmless));
+    }
+}

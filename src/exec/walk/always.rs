@@ -1,0 +1,101 @@
+//! Runs the `always` steps of a group, which release what its other steps have locked or paused.
+
+use super::halt::{Failed, Halt, StopKind};
+use super::place::{Place, Redo, is_within};
+use crate::run::Run;
+use refloat_event::Phase;
+use refloat_runbook::{Body, Step};
+
+/// Adds the result of an `always` step to that of its group.
+fn merge(result: Result<(), Failed>, after: Result<(), Failed>) -> Result<(), Failed> {
+    match (result, after) {
+        (Ok(()), after) => after,
+        (Err((_, Halt::Stop(stop))), Err(failed)) if stop.kind == StopKind::Sibling => Err(failed),
+        (Err((_, Halt::Stop(_))), Err((path, Halt::Journal(error)))) => Err((path, error.into())),
+        (Err((path, Halt::Stop(mut stop))), Err((other, Halt::Stop(more)))) => {
+            stop.reason.text = format!("{}; `{other}`, which always runs, failed too: {}", stop.reason, more.reason);
+            stop.next.extend(more.next);
+            if more.kind == StopKind::Unknown {
+                stop.kind = StopKind::Unknown;
+            }
+            Err((path, stop.into()))
+        }
+        (result, _) => result,
+    }
+}
+
+impl Run {
+    /// Runs each `always` step, also after another has failed. A cancel or a journal error starts none.
+    pub(super) async fn always(
+        &self,
+        at: &Place,
+        step: &Step,
+        hosts: (&[String], &[String]),
+        mut result: Result<(), Failed>,
+    ) -> Result<(), Failed> {
+        if step.flow.always.is_empty() {
+            return result;
+        }
+        let at = at.doing_again(self.overtaken(at, step, hosts));
+        let is_cancel = |result: &Result<(), Failed>| matches!(result, Err((_, Halt::Stop(stop))) if stop.kind == StopKind::Cancelled);
+        let mut cancelled = is_cancel(&result);
+        for last in &step.flow.always {
+            if matches!(result, Err((_, Halt::Journal(_)))) {
+                break;
+            }
+            if !cancelled {
+                let after = self.steps(&at, std::slice::from_ref(last)).await;
+                cancelled = is_cancel(&after);
+                result = merge(result, after);
+            }
+            if let (true, Err((_, Halt::Stop(stop)))) = (cancelled, &mut result) {
+                stop.next.extend(last.and_inside().into_iter().filter_map(|inner| by_hand(&at, step, inner)));
+            }
+        }
+        result
+    }
+
+    /// Returns the `always` steps to repeat, because `--retry-failed` restarted a step of the group after they ran.
+    fn overtaken(&self, at: &Place, step: &Step, (batch, all): (&[String], &[String])) -> Redo {
+        let mut again = Redo::clone(&at.redo);
+        if self.memory.is_none() {
+            return again;
+        }
+        let item = at.scope.index();
+        let always = |path: &str| step.flow.always.iter().any(|last| is_within(path, &last.path));
+        self.log.with_state(|state| {
+            let here = state.units().enumerate().filter(|(_, unit)| {
+                let of = &unit.start.unit;
+                let meant = of.about.as_ref().is_none_or(|about| batch.contains(about) || !all.contains(about));
+                of.phase == Phase::Apply && of.item == item && meant && is_within(&of.step, &step.path)
+            });
+            let (after, before): (Vec<_>, Vec<_>) = here.partition(|(_, unit)| always(&unit.start.unit.step));
+            let latest = before.last().map(|(place, _)| *place);
+            if after.last().is_some_and(|(place, _)| latest > Some(*place)) {
+                again.units.extend(after.iter().map(|(_, unit)| (unit.start.unit.done(), unit.start.unit.attempt)));
+            }
+        });
+        // also repeat the steps and groups that contain these units
+        let steps = self.plan.runbook.all_steps().into_iter().map(|step| &step.path).filter(|path| always(path));
+        let overtaken = steps.filter(|path| again.units.keys().any(|unit| is_within(&unit.step, path)));
+        let overtaken: Vec<String> = overtaken.cloned().collect();
+        again.steps.extend(overtaken);
+        again
+    }
+}
+
+/// Says how to do an `always` action that a cancel has left out.
+fn by_hand(at: &Place, group: &Step, step: &Step) -> Option<String> {
+    let Body::Action(action) = &step.body else { return None };
+    let at = at.with(at.scope.around(&step.path));
+    let mut hosts = step.hosts.as_ref().and_then(|hosts| at.scope.subjects(hosts).ok()).unwrap_or_default();
+    hosts.retain(|host| at.includes(host) && super::when::holds(&at, step, Some(host)).unwrap_or(true));
+    let mut all = indexmap::IndexMap::<_, Vec<_>>::new();
+    for placement in at.placements(step, &hosts).unwrap_or_default() {
+        let ready = at.prepare(&**action, step, [&placement]).ok().and_then(|mut all| all.pop());
+        all.entry(ready.map_or_else(|| action.brief(), |it| it.summary())).or_default().push(placement.executor);
+    }
+    let all: Vec<_> = all.iter().map(|(what, hosts)| format!("on {}: {what}", hosts.join(", "))).collect();
+    let stays = format!("`{}` is not done, so a lock or pause of `{}` stays until you resume", step.path, group.path);
+    (!all.is_empty()).then(|| format!("{stays}; to do it by hand {}", all.join("; ")))
+}
