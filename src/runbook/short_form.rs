@@ -54,7 +54,9 @@ mod tests {
             let help = format!("write for example `{example}`");
             let expected = ("expected a map, found a string".to_owned(), Some(help));
             assert_eq!(findings(&format!("{}: web", about.key)), [expected], "{}", about.key);
-            assert_eq!(findings(&example), [], "{}", about.key);
+            // only the program registers products
+            let no_product = (about.key == "inspect").then(|| ("`inspect` knows no system `consul`".to_owned(), None));
+            assert_eq!(findings(&example), no_product.as_slice(), "{}", about.key);
             shown.push(about.key);
         }
         for key in ["confirm", "gather", "pick", "service", "set", "use", "wait"] {

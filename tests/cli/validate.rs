@@ -54,12 +54,12 @@ fn laughs() -> String {
     laughs
 }
 
-/// `refloat validate` or `refloat plan` of a text in 256 MiB of address space.
+/// `refloat validate` or `refloat plan` of a text in 160 MiB of data. The program's own code does not count.
 fn refloat(verb: &str, text: &str) -> CommandOutput {
     let env = TestEnv::new().isolated();
     env.write("book.yaml", text);
     env.write("inventory.yaml", "inventory: t\nhosts: { \"web-[1:200]\": }\n");
-    let limited = ["sh", "-c", "ulimit -v 262144 && exec \"$0\" \"$@\""];
+    let limited = ["sh", "-c", "ulimit -d 163840 && exec \"$0\" \"$@\""];
     env.behind(&limited, &[verb, "book.yaml", "-i", "inventory.yaml", "--output", "json"]).capture()
 }
 
