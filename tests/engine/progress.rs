@@ -41,7 +41,7 @@ fn progress_extends_wait() {
 
 #[test]
 fn progress_extends_watch() {
-    outlasts_limit("watch: { LIMIT, log: OUT/log, expect: [ { line: at 10 } ] }");
+    outlasts_limit("watch: { LIMIT, log: OUT/log, since: start, expect: [ { line: at 10 } ] }");
 }
 
 #[test]
@@ -68,7 +68,7 @@ fn person_can_keep_waiting() {
 fn forbidden_line_still_undoes() {
     let progress = "progress: { command: 'echo panic >>OUT/log; echo 1' }";
     let env = after_start(&format!(
-        "watch: {{ {progress}, log: OUT/log, expect: [ {{ line: up }} ], never: [ {{ line: panic }} ] }}"
+        "watch: {{ {progress}, log: OUT/log, since: start, expect: [ {{ line: up }} ], never: [ {{ line: panic }} ] }}"
     ));
     env.ends(1, RUN);
     assert!(!env.out("runs"));

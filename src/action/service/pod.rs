@@ -125,7 +125,8 @@ impl Change {
             }
             Ok::<_, PodError>(state(&pod.status().await?))
         };
-        let limit = Duration::from_secs(self.limit()) + if starts { BACK_OFF } else { Duration::ZERO };
+        let limit =
+            Duration::from_secs(super::limit(self.work.timeout)) + if starts { BACK_OFF } else { Duration::ZERO };
         let ended = tokio::select! {
             ended = tokio::time::timeout(limit, orders) => ended,
             () = writer.interrupted() => return Err(self.failed("cancelled; Kubernetes still carries out the order")),

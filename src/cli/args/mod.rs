@@ -70,7 +70,7 @@ pub enum Format {
 /// The option that stretches time limits.
 #[derive(Args, Debug, Default)]
 pub struct Patience {
-    /// Multiply the time limits of steps, for large or slow servers.
+    /// Multiply the time limits of steps by this whole number.
     #[arg(long, value_name = "FACTOR", value_parser = clap::value_parser!(u32).range(1..=1000))]
     patience: Option<u32>,
 }

@@ -158,7 +158,7 @@ impl Check<'_> {
                 let is_probed = makes.needs.iter().chain(&makes.thing).any(|path| self.is_probed(of, path, false));
                 of.is_own() && !of.varies && makes.removes.is_none() && !is_probed
             }
-            Some(Missing::Program(_) | Missing::User | Missing::Host) | None => true,
+            Some(Missing::Program(_) | Missing::User | Missing::Host | Missing::Start) | None => true,
         };
         match unless {
             _ if of.role == Role::Branch => Some("the command may not get there".to_owned()),

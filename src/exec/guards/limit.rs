@@ -48,11 +48,15 @@ impl fmt::Display for Limit<'_> {
     }
 }
 
-/// The numbers in a reading, each with its key; a bare number has none.
+/// The numbers in a reading, each with its key; a bare number has none. The age of a file or process grows by itself.
 fn numbers(reading: &Json) -> Vec<(String, f64)> {
     let number = |value: &Json| value.as_f64().or_else(|| value.as_str()?.trim().parse().ok());
     match reading {
-        Json::Object(all) => all.iter().filter_map(|(key, value)| Some((key.clone(), number(value)?))).collect(),
+        Json::Object(all) => all
+            .iter()
+            .filter(|(key, _)| *key != "age_seconds")
+            .filter_map(|(key, value)| Some((key.clone(), number(value)?)))
+            .collect(),
         one => number(one).map(|it| (String::new(), it)).into_iter().collect(),
     }
 }
@@ -135,6 +139,11 @@ mod tests {
     #[test]
     fn only_a_new_high_is_progress() {
         assert_eq!(advances(&json!([1, "5\n", 5, 0, 4, null, 6])), [false, true, false, false, false, false, true]);
+    }
+
+    #[test]
+    fn age_is_no_progress() {
+        assert_eq!(advances(&json!([{ "age_seconds": 1 }, { "age_seconds": 2 }])), [false, false]);
     }
 
     #[test]

@@ -79,8 +79,14 @@ impl Run {
         if !group.members().iter().any(is_due) || !again.goes_on() && has_to_retry(state) {
             return Ok(());
         }
+        // an inner `always` is repeated by its own group, and the last step takes nothing for another
+        let cleanups: Vec<&Step> = group.and_inside().into_iter().flat_map(|inner| &inner.flow.always).collect();
+        let may_take = |step: &Step| {
+            !cleanups.iter().any(|last| is_within(&step.path, &last.path))
+                && group.members().last().is_some_and(|last| last.path != step.path)
+        };
         let stands = |(step, unit): &&Work<'_>| {
-            ended_well(unit) && !state.is_undone(&unit.start.unit) && !is_always(step) && !is_skipped(step)
+            ended_well(unit) && !state.is_undone(&unit.start.unit) && may_take(step) && !is_skipped(step)
         };
         let before = || work[..release].iter().filter(stands);
         let once: IndexSet<&str> =
@@ -101,10 +107,18 @@ impl Run {
                 last.path,
                 once.join("`, `")
             );
-            let skips = once.join(" --skip ");
-            return Err(refuse(why)
-                .next("start a new run, which begins the group anew")
-                .next(format!("or, if that work still stands or you have repeated it: refloat resume {run} --retry-failed --skip {skips}")));
+            let mut stop = refuse(why).next(format!(
+                "in place of `refloat resume {run}`, start a new run, with --limit if some hosts are done"
+            ));
+            let is_over = |step: &Step| {
+                group.members().iter().any(|member| is_within(&step.path, &member.path) && !is_due(member))
+            };
+            // a skip holds for all hosts, batches and items
+            if at.pass.is_empty() && before().all(|(step, _)| is_over(step)) {
+                let resume = format!("refloat resume {run} --retry-failed --skip {}", once.join(" --skip "));
+                stop = stop.next(format!("or, if that work still stands or you have repeated it: {resume}"));
+            }
+            return Err(stop);
         }
         redo.add_units(before());
         // a wait shows that a lock or drain has taken effect

@@ -97,7 +97,7 @@ impl Undoer<'_> {
         mut left: Left,
         mut stop: Stop,
     ) -> Result<Stop, JournalError> {
-        if matches!(stop.kind, StopKind::Cancelled | StopKind::Stalled) {
+        if stop.kind == StopKind::Cancelled {
             return Ok(stop);
         }
         let state = self.log.state();
@@ -109,6 +109,9 @@ impl Undoer<'_> {
         let past = self.check_no_return(at, steps).await?;
         if !past.is_empty() {
             self.refuse_past_return(at, &state, steps, &past, &mut stop);
+            return Ok(stop);
+        }
+        if stop.kind == StopKind::Stalled {
             return Ok(stop);
         }
         let backs = unwind(&state, steps, only);

@@ -25,7 +25,7 @@ fn merge(result: Result<(), Failed>, after: Result<(), Failed>) -> Result<(), Fa
 }
 
 impl Run {
-    /// Runs each `always` step, also after another has failed. A cancel or a journal error starts none.
+    /// Runs each `always` step, also after another has failed. A cancel, a stalled wait or a journal error starts none.
     pub(super) async fn always(
         &self,
         at: &Place,
@@ -37,18 +37,21 @@ impl Run {
             return result;
         }
         let at = at.doing_again(self.overtaken(at, step, hosts));
-        let is_cancel = |result: &Result<(), Failed>| matches!(result, Err((_, Halt::Stop(stop))) if stop.kind == StopKind::Cancelled);
-        let mut cancelled = is_cancel(&result);
+        let kind = |result: &Result<(), Failed>| match result {
+            Err((_, Halt::Stop(stop))) => Some(stop.kind),
+            _ => None,
+        };
+        let mut stays_open = matches!(kind(&result), Some(StopKind::Cancelled | StopKind::Stalled));
         for last in &step.flow.always {
             if matches!(result, Err((_, Halt::Journal(_)))) {
                 break;
             }
-            if !cancelled {
+            if !stays_open {
                 let after = self.steps(&at, std::slice::from_ref(last)).await;
-                cancelled = is_cancel(&after);
+                stays_open = kind(&after) == Some(StopKind::Cancelled);
                 result = merge(result, after);
             }
-            if let (true, Err((_, Halt::Stop(stop)))) = (cancelled, &mut result) {
+            if let (true, Err((_, Halt::Stop(stop)))) = (stays_open, &mut result) {
                 stop.next.extend(last.and_inside().into_iter().filter_map(|inner| by_hand(&at, step, inner)));
             }
         }
@@ -84,7 +87,7 @@ impl Run {
     }
 }
 
-/// Says how to do an `always` action that a cancel has left out.
+/// Says how to do an `always` action that was left out.
 fn by_hand(at: &Place, group: &Step, step: &Step) -> Option<String> {
     let Body::Action(action) = &step.body else { return None };
     let at = at.with(at.scope.around(&step.path));

@@ -27,7 +27,7 @@ pub(crate) struct Stop {
 pub(crate) enum StopKind {
     /// A guard or a gate refused.
     Refused,
-    /// Hosts lack requirements of later steps. Nothing was changed, and `on_failure` does not apply.
+    /// Hosts lack requirements of later steps, or a group cannot be entered again. `on_failure` does not apply.
     Unready,
     Failed,
     /// A wait saw no progress. That is no evidence of a failure, so nothing is undone, retried or tolerated.

@@ -175,8 +175,9 @@ fn merge(branches: Vec<Result<(), Failed>>) -> Result<(), Failed> {
     stops.sort_by_key(|(_, stop)| match stop.kind {
         StopKind::Unready => 0,
         StopKind::Refused | StopKind::Failed | StopKind::Unreachable | StopKind::Unknown => 1,
-        StopKind::Cancelled => 2,
-        StopKind::Sibling => 3,
+        StopKind::Stalled => 2,
+        StopKind::Cancelled => 3,
+        StopKind::Sibling => 4,
     });
     let mut stops = stops.into_iter();
     let Some((path, mut all)) = stops.next() else { return Ok(()) };

@@ -106,3 +106,41 @@ fn bare_resume_asks_before_older_run() {
         assert_eq!((terminal.end().0, env.out("copy")), (Some(code), code == 0));
     }
 }
+
+#[test]
+fn stalled_wait_keeps_lock() {
+    let env = locked(false, "wait: { within: 1s, progress: { command: echo 1 }, until: { path: OUT/room } }");
+    env.ends(1, RUN).is(1, "`all/unlock` is not done");
+    env.touch("room");
+    env.ends(0, "resume");
+    assert!(env.out("copy") && !env.out("lock"));
+}
+
+#[test]
+fn skip_is_not_offered_in_a_loop() {
+    let env = locked(false, NEEDS_ROOM);
+    env.write("book.yaml", &env.read("book.yaml").replace("hosts: a", "hosts: a\n    for_each: [ 1, 2 ]"));
+    env.ends(1, RUN);
+    let said = env.ends(1, "resume --retry-failed").all();
+    assert!(said.contains("start a new run") && !said.contains("--retry-failed"), "{said}");
+}
+
+#[test]
+fn inner_always_and_last_step_allow_retry() {
+    let env = LocalRun::with(
+        "
+  - id: all
+    hosts: a
+    steps:
+      - id: inner
+        steps: [ { id: lock, run: { command: echo lock >>OUT/log, idempotent: true }, undo: none, why: a test } ]
+        always: [ { id: unlock, run: echo unlock >>OUT/log, undo: none, why: a test } ]
+      - { id: work, for_each: [ log, room ], run: 'test -e OUT/{{item}}; echo {{item}} >>OUT/log', undo: none, why: a test }
+    always: [ { id: end, run: echo end >>OUT/log, undo: none, why: a test } ]
+",
+    );
+    env.ends(1, RUN);
+    env.touch("room");
+    env.ends(0, "resume --retry-failed");
+    assert_eq!(env.read("out/log").replace('\n', " "), "lock unlock log end lock unlock room end ");
+}

@@ -96,3 +96,55 @@ fn a_service_that_cannot_become_what_is_wanted_is_told_at_once_and_why() {
         env.run(&[&env.write("service.yaml", &text), "-i", &env.inventory()]).ended(1, "go", why);
     }
 }
+
+/// A unit that reads a settings file as `nobody`, ignores TERM, and has a task that is to outlive it.
+const SERVER: &str = r#"set -e
+mkdir -p /etc/db; echo 'key_file = "/etc/db/key"' >/etc/db/a.hcl; touch /etc/db/key /etc/db/env; chmod -R a+rX /etc/db
+printf '#!/bin/sh\ntrap "" TERM\nsleep 7777 &\nwait\n' >/srv/db; chmod 755 /srv/db
+cat >/run/systemd/system/db.service <<END
+[Service]
+User=nobody
+KillMode=process
+TimeoutStopSec=1
+EnvironmentFile=/etc/db/env
+ExecStart=/srv/db -config-dir=/etc/db
+END
+systemctl daemon-reload; systemctl start db"#;
+
+const STOP_AND_START: &str = "
+runbook: test/restart
+risk: reversible
+defaults: { hosts: nodes, sudo: true }
+steps:
+  - { id: stop, service: { name: db, state: stopped, kill_after: 200ms } }
+  - { id: start, service: { name: db, state: started } }
+";
+
+#[test]
+#[ignore = "needs a lab"]
+fn stop_and_start_respect_the_unit() {
+    if !systemd() {
+        return;
+    }
+    let lab = TestLab::up(Spec { class: Class::Systemd, ..Spec::numbered("node", 1, "nodes") });
+    let root = |script: &str| lab.say("node-1", &format!("sudo -n sh <<'SCRIPT'\n{script}\nSCRIPT"));
+    root(SERVER);
+    let env = Controller::at(&lab);
+    let run = || env.run(&[&env.write("restart.yaml", STOP_AND_START), "-i", &env.inventory()]).said;
+    for (drift, repair, why) in [
+        ("systemctl mask db", "systemctl unmask db", "it is masked"),
+        ("mv /srv/db /srv/old", "mv /srv/old /srv/db", "its program /srv/db is missing"),
+        ("rm /etc/db/env", "touch /etc/db/env", "its EnvironmentFile /etc/db/env is missing"),
+        ("chmod 600 /etc/db/a.hcl", "chmod 644 /etc/db/a.hcl", "its user nobody cannot read /etc/db/a.hcl"),
+        ("chmod 600 /etc/db/key", "chmod 644 /etc/db/key", "its user nobody cannot read /etc/db/key"),
+    ] {
+        root(drift);
+        run().is(4, why);
+        root(repair);
+    }
+    let task = root("pgrep -fx 'sleep 7777'");
+    root("echo Environment=NEW=1 >>/run/systemd/system/db.service");
+    run().is(0, "");
+    root(&format!("grep -q 7777 /proc/{task}/cmdline"));
+    root("grep -q NEW=1 /proc/$(systemctl show --value -p MainPID db)/environ");
+}

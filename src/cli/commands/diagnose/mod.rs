@@ -13,6 +13,7 @@ use crate::args::{Common, load, scope};
 use crate::runtime::{self, OrExit as _};
 use crate::ui::print;
 use crate::ui::signals::CancelHandle;
+use crate::ui::terminal;
 pub use args::DiagnoseArgs;
 use look::{Look, Looker};
 use refloat_base::exit::Exit;
