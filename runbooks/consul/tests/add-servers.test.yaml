@@ -87,7 +87,7 @@ cases:
 
   - name: it does not get a vote
     world: { consul-3: { http: { "http://127.0.0.1:8500/v1/operator/raft/configuration": { json: { Servers: [] } } } } }
-    expect: { outcome: failed, step: votes, undone: [ start, folder ] }
+    expect: { outcome: failed, step: votes, undone: [] }
 
   - name: a server without its volume is not new
     world: { consul-3: { facts: { volume *: { unmounted: /var/lib/consul } } } }

@@ -139,7 +139,7 @@ cases:
 
   - name: it does not get a vote
     world: { consul-3: { http: { "http://127.0.0.1:8500/v1/operator/raft/configuration": { json: { Servers: [] } } } } }
-    expect: { outcome: failed, step: votes, undone: [ start ] }
+    expect: { outcome: failed, step: votes, undone: [] }
 
   - name: a copy that the leader has outgrown is backed up, and the duty of an earlier run learns of the join
     answers: { accept-overruled: "yes" }

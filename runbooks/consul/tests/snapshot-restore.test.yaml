@@ -141,10 +141,10 @@ cases:
     world: *useless
     expect: { outcome: refused, step: cluster-safe, message: its settings expect more servers }
 
-  - name: nobody is elected, and the old data is put back
+  - name: nobody is elected, and the server is left running
     params: { data_is_useless: true }
     world: { consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody }, after: { lead: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } } } } }
-    expect: { outcome: failed, step: lead, message: it knows no leader, undone: [ scout, put-aside, stop ], files: { consul-2: { /var/lib/consul/raft/raft.db: x } } }
+    expect: { outcome: failed, step: loaded, message: it knows no leader, undone: [] }
 
   - name: the snapshot cannot be restored
     params: { data_is_useless: true }

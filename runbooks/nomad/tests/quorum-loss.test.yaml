@@ -176,8 +176,8 @@ cases:
           token.sh *: { exit: 1 }
     expect: { outcome: refused, step: cluster-safe, message: no reachable server knows, changed: [] }
 
-  - name: Nomad does not read peers.json, and all is as before
-    expect: { outcome: failed, step: taken-in, undone: [ peers, stop ] }
+  - name: Nomad does not read peers.json, and is left running
+    expect: { outcome: failed, step: taken-in, undone: [] }
 
   - name: the write is not read back
     world:

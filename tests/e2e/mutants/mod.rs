@@ -22,7 +22,8 @@ const RUNBOOK: &str = "runbooks/consul/quorum-loss.yaml";
 const TEST: &str = "runbooks/consul/tests/quorum-loss.test.yaml";
 const GIVE_UP: &str = "runbooks/raft/parts/give-up.part.yaml";
 /// The files that it needs beside itself.
-const BESIDE: [&str; 4] = [
+const BESIDE: [&str; 5] = [
+    "runbooks/consul/scripts/loading.sh",
     "runbooks/consul/parts/access.part.yaml",
     "runbooks/consul/scripts/agents.sh",
     "runbooks/consul/scripts/reach.sh",

@@ -103,7 +103,13 @@ pub const KILLED: &[(&str, &str)] = &[
     ("backup before stop", "a lost server comes back before the survivors get peers.json"),
     ("without follow", "the backup of a copy that is overruled is gone"),
     ("follow before backup", "a recovery has stopped halfway, and one survivor still has its peers.json"),
-    ("last-seen before follow", "the backup of a copy that is overruled is gone"),
+    ("stopped before follow", "a survivor is started during the backup"),
+    ("without stopped", "invalid: unknown-step"),
+    ("stopped: not require 1", "two survivors recover together"),
+    ("last-seen before stopped", "invalid: later-step"),
+    ("last-seen: without still stopped", "a survivor is started before the time of its last run is moved"),
+    ("peers: without still stopped", "a survivor is started just before it gets peers.json"),
+    ("swap-log: without still stopped", "a survivor is started before its log is replaced"),
 ];
 
 /// What makes no difference that anybody could notice, and why.
