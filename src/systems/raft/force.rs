@@ -7,12 +7,14 @@ use serde_json::{Value as Json, json};
 use super::new_log::{self, Move, NewLog};
 use super::node::{Gaps, Node, Product, those};
 use super::read::ports;
-use super::room::{lack_of_room, room};
-use crate::host::Host;
+use crate::host::{Answer, Host, Printed, Script, typed};
 use crate::system::Refusals;
 use crate::words::{both, ip, minus, place, split_place, union};
 use refloat_facts::raft::RaftLog;
 use refloat_quorum::{Advice, FromSnapshot, Member, Refusal, Role, State};
+
+/// A folder that is partly unreadable still has a size.
+const SIZE: Script = Script { name: "du -sk", text: r#"du -sk "$1/" | cut -f1 | grep . || echo 0"# };
 
 /// The params of a forced quorum.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -79,6 +81,28 @@ pub struct Read {
     answering: Vec<String>,
     /// The files of a survivor that starts from its snapshot.
     damaged: RaftLog,
+}
+
+/// The size of a copy in KiB, and the first folder that has no room for as much.
+async fn room(host: &Host<'_>, node: &Node) -> Answer<(u64, Option<String>)> {
+    let kib: u64 = host.script(SIZE, &[&node.data_dir]).await.and_then(Printed::json)?;
+    let copies = node.pod.copies_at(&node.data_dir);
+    // another disk, if the data folder is a mount point
+    let beside = copies.rsplit_once('/').map(|(folder, _)| folder).filter(|it| !it.is_empty()).unwrap_or("/");
+    for folder in [&node.data_dir, beside] {
+        if typed::<u64>(host.probe::<Json>(json!({ "disk": folder })).await?["free_bytes"].take())? <= kib << 10 {
+            return Ok((kib, Some(folder.to_owned())));
+        }
+    }
+    Ok((kib, None))
+}
+
+fn lack_of_room(node: &Node, room: &Answer<(u64, Option<String>)>) -> Option<String> {
+    match room {
+        Ok((_, None)) => None,
+        Ok((_, Some(folder))) => Some(format!("{}: not enough disk space for the backup in {folder}", node.name)),
+        Err(why) => Some(format!("{}: cannot tell whether the backup has room: {why}", node.name)),
+    }
 }
 
 /// Reads only whether these servers have room for a backup.

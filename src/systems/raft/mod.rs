@@ -15,7 +15,6 @@ mod latest;
 mod new_log;
 mod node;
 pub mod read;
-mod room;
 pub mod seed;
 
 pub use node::{Gaps, Node, Pod, Product, those};
