@@ -20,7 +20,7 @@ const MAX_VALUE: u64 = 64 << 20;
 
 /// The unit of the cache. The first block holds both meta pages.
 const BLOCK: u64 = 256 << 10;
-const MAX_BLOCKS: usize = 384;
+const MAX_BLOCKS: usize = 128;
 /// The most bytes that are fetched from the host.
 const MAX_FETCHED: u64 = 512 << 20;
 /// The most bytes that are taken from the cache. A small piece counts as [`MIN_PIECE`].

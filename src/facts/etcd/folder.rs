@@ -66,12 +66,14 @@ impl Folder {
 
     async fn read_log(&mut self, disk: &dyn Disk) -> Result<(), Fault> {
         let Some(oldest) = self.segments.first() else { return Ok(()) };
+        // with its members, the database stands in for the entries that it has applied
+        let known = self.db.as_ref().map_or(0, |db| if db.members.is_empty() { 0 } else { db.applied });
         let files: Vec<&Entry> = snapshot::newest(&self.snap_files).take(MAX_SNAPSHOTS).collect();
         for file in files {
             let Some(snapshot) = snapshot::read(disk, &self.snap_path, file).await? else { continue };
             let Some(segments) = wal::since(&self.segments, snapshot.at.index) else { continue };
             self.log = Log::after(snapshot.at);
-            let scanned = wal::scan(disk, &self.wal_path, segments, &mut self.log).await;
+            let scanned = wal::scan(disk, &self.wal_path, segments, known, &mut self.log).await;
             if scanned.is_err() || self.log.confirms_base() {
                 self.snapshot = Some(snapshot);
                 return scanned;
@@ -81,6 +83,7 @@ impl Folder {
         let applied = self.db.as_ref().map_or(0, |db| db.applied);
         let index = if self.is_purged() { applied.max(oldest.index) } else { 0 };
         self.log = Log::after(Point { term: 0, index });
-        wal::scan(disk, &self.wal_path, wal::since(&self.segments, index).unwrap_or_default(), &mut self.log).await
+        wal::scan(disk, &self.wal_path, wal::since(&self.segments, index).unwrap_or_default(), known, &mut self.log)
+            .await
     }
 }

@@ -46,6 +46,10 @@ pub(super) struct Log {
     pending: Point,
     /// The index of the first snapshot after the base that came from a leader, in place of entries.
     leap: Option<u64>,
+    /// Whether entries were left unread, since the database has them.
+    pub has_skipped: bool,
+    /// Whether the next record follows unread ones.
+    is_unchained: bool,
     /// The index and the first bytes of the first entry with data.
     pub mark: Option<(u64, String)>,
     /// The same for each of the last terms.
@@ -77,6 +81,22 @@ impl Log {
         self.leap.is_some_and(|index| index <= self.snapshot.index)
     }
 
+    /// Whether the start of the log has told all that only it can tell.
+    pub fn knows_start(&self) -> bool {
+        self.mark.as_ref().is_some_and(|(index, _)| *index <= self.commit)
+            && (self.base.term == 0 || self.confirms_base())
+    }
+
+    /// Goes on with the segment that begins at `index`. A term may begin in between, so the earlier ones are dropped.
+    pub fn skip_to(&mut self, index: u64) {
+        (self.has_skipped, self.is_unchained) = (true, true);
+        self.entry.index = index.saturating_sub(1);
+        self.terms.clear();
+        // a new leader may have replaced these
+        self.marks.retain(|(at, _)| at.index <= self.commit);
+        self.changes.retain(|change| change.index <= self.commit);
+    }
+
     pub fn changes_after(&self, index: u64) -> impl Iterator<Item = &Change> {
         self.changes.iter().filter(move |change| index < change.index && change.index <= self.last().index)
     }
@@ -94,8 +114,10 @@ impl Log {
             return damaged("a record out of place");
         }
         match record.kind {
-            CHAIN if self.ids.is_some() && record.crc != self.crc => return damaged("a wrong checksum"),
-            CHAIN => {}
+            CHAIN if self.ids.is_some() && !self.is_unchained && record.crc != self.crc => {
+                return damaged("a wrong checksum");
+            }
+            CHAIN => self.is_unchained = false,
             METADATA => {
                 let (ids, _) = record::parse(record.data).ok_or_else(foreign)?;
                 if *self.ids.get_or_insert(ids) != ids {

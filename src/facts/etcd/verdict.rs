@@ -96,7 +96,7 @@ fn fits_snapshot(folder: &Folder, db: &Database) -> Result<(), Fault> {
     Ok(())
 }
 
-/// Whether every entry from the first was read.
+/// Whether the log has every entry from the first.
 fn is_unbroken(folder: &Folder) -> bool {
     folder.snapshot.is_none() && !folder.is_purged() && !folder.log.leaps()
 }
@@ -109,6 +109,7 @@ pub(super) fn members(folder: &Folder) -> Option<Vec<Member>> {
     let in_db = db.filter(|db| !db.members.is_empty() && db.applied >= log.snapshot.index);
     let (base, index) = (in_file.and_then(|file| Some((file.members.as_ref()?, file.at.index))))
         .or_else(|| is_unbroken(folder).then_some((&none, 0)))
+        .filter(|_| !log.has_skipped)
         .or_else(|| in_db.map(|db| (&db.members, db.applied)))?;
     Some(members::after(base.clone(), log.changes_after(index), db.map_or(&none, |db| &db.members)))
 }

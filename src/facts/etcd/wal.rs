@@ -8,6 +8,8 @@ use crate::{Fault, Unread};
 /// The first range of the last segment. The next ones grow, so that few of its unused zeros are read.
 const FIRST_RANGE: usize = 256 << 10;
 const MAX_RECORD: usize = 64 << 20;
+/// The size from which a segment is not read if the database has its entries. etcd cuts them at 64 MB.
+const LARGE: u64 = 32 << 20;
 
 #[derive(Debug)]
 pub(super) struct Segment {
@@ -39,11 +41,18 @@ pub(super) fn since(segments: &[Segment], index: u64) -> Option<&[Segment]> {
     Some(&segments[segments.iter().rposition(|segment| segment.index <= index)?..])
 }
 
-/// Adds the records of the segments to `log`, up to the first fault.
-pub(super) async fn scan(disk: &dyn Disk, folder: &str, segments: &[Segment], log: &mut Log) -> Result<(), Fault> {
+/// Adds the records of the segments to `log`, up to the first fault. The database has the entries up to `applied`.
+pub(super) async fn scan(
+    disk: &dyn Disk,
+    folder: &str,
+    segments: &[Segment],
+    applied: u64,
+    log: &mut Log,
+) -> Result<(), Fault> {
     for (place, segment) in segments.iter().enumerate() {
         let (path, next) = (format!("{folder}/{}", segment.name), segments.get(place + 1));
-        scan_segment(disk, &path, segment.size, next.is_none(), log).await?;
+        let skip_to = next.map(|next| next.index).filter(|index| *index <= applied && segment.size >= LARGE);
+        scan_segment(disk, &path, segment.size, next.is_none(), skip_to, log).await?;
         if log.end == 0 || log.ids.is_none() {
             return Err(damaged(&format!("{path} has lost its first records")));
         }
@@ -54,11 +63,22 @@ pub(super) async fn scan(disk: &dyn Disk, folder: &str, segments: &[Segment], lo
     Ok(())
 }
 
-async fn scan_segment(disk: &dyn Disk, path: &str, size: u64, is_last: bool, log: &mut Log) -> Result<(), Fault> {
-    let (mut range, mut needed) = (if is_last { FIRST_RANGE } else { MAX_RANGE }, 0);
+async fn scan_segment(
+    disk: &dyn Disk,
+    path: &str,
+    size: u64,
+    is_last: bool,
+    skip_to: Option<u64>,
+    log: &mut Log,
+) -> Result<(), Fault> {
+    let (mut range, mut needed) = (if is_last || skip_to.is_some() { FIRST_RANGE } else { MAX_RANGE }, 0);
     log.end = 0;
     // The listed size ends the chase of a member that writes.
     while log.end < size {
+        if let Some(index) = skip_to.filter(|_| log.end > 0 && log.knows_start()) {
+            log.skip_to(index);
+            break;
+        }
         // A range starts with a record, so that no record is pieced together from an old and a new reading.
         let length = range.max(needed);
         let bytes = read(disk, path, log.end, length).await?;

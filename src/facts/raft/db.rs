@@ -3,6 +3,7 @@
 use super::entry::{Applied, Config, Entry, MAX_RECORD, Server};
 use super::walk::Walk;
 use crate::bolt::{Bolt, Bucket};
+use crate::disk::Disk;
 use crate::protobuf::{Field, fields};
 use crate::{Fault, Unread};
 
@@ -18,12 +19,14 @@ pub(super) async fn main_bucket(bolt: &mut Bolt<'_>, path: &str, name: &str) -> 
 
 /// Walks the entries of `raft.db`.
 pub(super) async fn walk(bolt: &mut Bolt<'_>, path: &str, walk: &mut Walk) -> Result<(), Fault> {
+    // first, since each election moves it
+    let freelist = bolt.check_freelist().await;
     if let Some(logs) = main_bucket(bolt, path, "logs").await? {
         let mut cursor = logs.backwards();
         while !walk.is_done() {
             let Some((key, value)) = bolt.previous(&mut cursor).await? else { break };
             let key = key.try_into().map_err(|_| Fault::Damaged(format!("{path} has a key that is no index")))?;
-            walk.take(path, u64::from_be_bytes(key), Entry::from_msgpack(&value))?;
+            walk.take(path, u64::from_be_bytes(key), Entry::from_msgpack(&value), value.len())?;
         }
         while walk.is_done()
             && let Ok(Some((_, value))) = bolt.previous(&mut cursor).await
@@ -31,7 +34,15 @@ pub(super) async fn walk(bolt: &mut Bolt<'_>, path: &str, walk: &mut Walk) -> Re
         {}
     }
     walk.finish(path)?;
-    bolt.check_freelist().await
+    freelist
+}
+
+/// The term and index of the last entry in `raft.db`, if that can be read.
+pub(super) async fn last(disk: &dyn Disk, path: &str, size: u64) -> Option<(u64, u64)> {
+    let mut bolt = Bolt::open(disk, path, size).await.ok()?;
+    let logs = bolt.bucket(b"logs").await.ok()??;
+    let (_, value) = bolt.previous(&mut logs.backwards()).await.ok()??;
+    Entry::from_msgpack(&value).map(|entry| (entry.term, entry.index))
 }
 
 /// The last entry that a state file has applied.

@@ -3,7 +3,7 @@
 use super::entry::Applied;
 use super::log::RaftLog;
 use super::snapshots::{self, Base};
-use super::walk::Walk;
+use super::walk::{Extent, Walk};
 use super::{db, wal};
 use crate::bolt::Bolt;
 use crate::disk::{Disk, Entry};
@@ -31,7 +31,7 @@ impl<'a> Reading<'a> {
     }
 
     /// Reads the log. The result counts only if the reading is not spoiled.
-    pub async fn log(&mut self, folder: &str, state_file: Option<&str>) -> Result<RaftLog, Fault> {
+    pub async fn log(&mut self, folder: &str, state_file: Option<&str>, extent: Extent) -> Result<RaftLog, Fault> {
         let files = self.disk.list(folder).await?.unwrap_or_default();
         self.pending = Some(size(&files, "peers.json").is_some());
         // Consul and Vault prefer raft.db. Nomad uses it too, or does not start.
@@ -46,10 +46,18 @@ impl<'a> Reading<'a> {
             let listed = snapshots::list(self.disk, &snapshots).await?;
             (snapshots::base(self.disk, &snapshots, &listed).await?, Some(listed))
         };
-        let mut walk = Walk::down_to(base.sound.as_ref().map_or(u64::MAX, |sound| sound.index));
+        let mut walk = Walk::down_to(base.sound.as_ref().map_or(u64::MAX, |sound| sound.index), extent);
+        let state_files = self.opened.len();
         let fault = self.entries(folder, &files, &mut walk).await.err();
-        for bolt in &self.opened {
-            self.spoiled |= bolt.changed().await?;
+        for (n, bolt) in self.opened.iter().enumerate() {
+            if bolt.changed().await? {
+                // An election writes to raft.db, and moves no entry. A long walk would never get in between two.
+                let size = size(&files, DB).filter(|_| n == state_files && fault.is_none());
+                self.spoiled |= match size {
+                    Some(size) => db::last(self.disk, &format!("{folder}/{DB}"), size).await != walk.last(),
+                    None => true,
+                };
+            }
         }
         if let Some(listed) = listed {
             self.spoiled |= snapshots::list(self.disk, &snapshots).await? != listed;

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::entry::{Applied, Server};
 use super::snapshots::Base;
-use super::walk::{Checksums, Walk};
+use super::walk::{Checksums, Extent, Walk};
 use crate::etcd::Point;
 use crate::{Fault, LogState};
 
@@ -94,7 +94,7 @@ impl RaftLog {
 
     /// The log of a server that has applied all of it.
     pub(super) fn of(applied: Applied) -> Self {
-        let mut walk = Walk::down_to(applied.index);
+        let mut walk = Walk::down_to(applied.index, Extent::Whole);
         let fault = walk.finish("").err();
         Self::judge(&Base::sound(applied), &walk, fault)
     }

@@ -16,20 +16,22 @@ pub use blank::blank_log;
 pub use entry::Server;
 use folder::Reading;
 pub use log::{Floor, RaftLog};
+pub use walk::Extent;
 
 use super::LogState;
 use super::disk::Disk;
 
-/// The most readings of a log that its server keeps writing to. Even a lone candidate stores each term.
+/// The most readings of a log that its server keeps writing to.
 const READINGS: usize = 10;
 
 /// Reads the log in `folder`. `state_file` is a Bolt database that takes the place of snapshots, as `vault.db` does.
-pub async fn read(disk: &dyn Disk, folder: &str, state_file: Option<&str>) -> RaftLog {
+pub async fn read(disk: &dyn Disk, folder: &str, state_file: Option<&str>, extent: Extent) -> RaftLog {
     let folder = folder.strip_suffix('/').filter(|rest| !rest.is_empty()).unwrap_or(folder);
     let (mut before, mut applied, mut left) = (None, 0, READINGS);
     loop {
         let mut reading = Reading::new(disk);
-        let log = reading.log(folder, state_file).await.unwrap_or_else(|fault| RaftLog::unknown(fault.to_string()));
+        let log =
+            reading.log(folder, state_file, extent).await.unwrap_or_else(|fault| RaftLog::unknown(fault.to_string()));
         let log = (!reading.spoiled).then_some(log);
         left -= 1;
         let mut log = match (log, reading.state) {

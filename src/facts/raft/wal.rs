@@ -159,7 +159,7 @@ fn take(path: &str, segment: &Segment, bytes: &[u8], frames: &Frames, walk: &mut
         }
         let entry = bytes.get(data.clone()).and_then(Entry::from_binary);
         if !walk.is_done() {
-            walk.take(path, index, entry)?;
+            walk.take(path, index, entry, data.len())?;
         } else if !walk.glance(entry, data.len()) {
             break;
         }

@@ -12,6 +12,18 @@ const MAX_TERMS: usize = 64;
 const MAX_BELOW: usize = 1 << 20;
 /// The most entries whose checksums are kept.
 const MAX_CHECKSUMS: usize = 2048;
+/// The most bytes of entries in a tail.
+const MAX_TAIL: usize = 2 << 20;
+
+/// How much of a log is read.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Extent {
+    /// All entries since the snapshot.
+    #[default]
+    Whole,
+    /// Only the last ones. They may not show the configuration.
+    Tail,
+}
 
 /// The checksums of the entries of one term, from `index` on.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -38,19 +50,23 @@ pub(super) struct Walk {
     checksums: Vec<(Point, u32)>,
     /// The bytes that were read below the snapshot.
     below: usize,
+    /// The bytes that were read above it.
+    above: usize,
+    extent: Extent,
 }
 
 impl Walk {
-    pub fn down_to(floor: u64) -> Self {
-        Self { floor, ..Self::default() }
+    pub fn down_to(floor: u64, extent: Extent) -> Self {
+        Self { floor, extent, ..Self::default() }
     }
 
     pub fn is_done(&self) -> bool {
-        self.last.is_some() && self.next <= self.floor
+        self.last.is_some() && (self.next <= self.floor || self.extent == Extent::Tail && self.above >= MAX_TAIL)
     }
 
     /// Takes what `file` holds as entry `index`; `None` if that cannot be decoded.
-    pub fn take(&mut self, file: &str, index: u64, entry: Option<Entry>) -> Result<(), Fault> {
+    pub fn take(&mut self, file: &str, index: u64, entry: Option<Entry>, size: usize) -> Result<(), Fault> {
+        self.above += size;
         let entry = entry.filter(|entry| entry.index == index);
         let entry = entry.ok_or_else(|| Fault::Damaged(format!("{file} is corrupt in entry {index}")))?;
         if self.last.is_some() && index != self.next {

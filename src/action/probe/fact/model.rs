@@ -275,6 +275,9 @@ pub struct RaftLogFields {
     /// Whether to list the checksums of the last entries.
     #[serde(default)]
     pub(super) checksums: bool,
+    /// Whether to read only the last few MiB of entries. `servers` may then be null.
+    #[serde(default)]
+    pub(super) tail: bool,
 }
 
 /// The data of an etcd member.

@@ -205,6 +205,21 @@ fn a_long_log_takes_few_round_trips() {
 }
 
 #[test]
+fn applied_segments_are_not_read_whole() {
+    let mut writer = Writer::new();
+    writer.put(1, 9).commit(2).put(40, 900_000).commit(42).cut().put(2, 9).commit(44).applied(43).change(
+        3,
+        2,
+        &at("b", true),
+    );
+    let log = writer.look();
+    assert_eq!((last(&log), members(&log).len(), log.mark_at), ((2, 45), 2, Some(2)));
+    assert!(writer.disk.bytes.load(Relaxed) < 1 << 20);
+    writer.applied(41).look();
+    assert!(writer.disk.bytes.load(Relaxed) > 32 << 20);
+}
+
+#[test]
 fn a_record_may_exceed_a_range() {
     assert_eq!(last(&Writer::new().put(1, 9 << 20).put(1, 9).look()), (2, 3));
 }

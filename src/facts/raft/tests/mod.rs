@@ -37,7 +37,7 @@ fn log_with(disk: &dyn Disk, state_file: Option<&str>) -> RaftLog {
     fn sendable<T: Send>(future: T) -> T {
         future
     }
-    let log = finish(sendable(read(disk, "/data/raft", state_file)));
+    let log = finish(sendable(read(disk, "/data/raft", state_file, super::Extent::Whole)));
     assert_eq!((log.error.is_some(), log.damage.is_some()), (log.state == Unknown, log.state == Damaged));
     assert!(!matches!(log.state, Read | Empty) || (log.index.is_some() && log.servers.is_some()), "{log:?}");
     log
@@ -343,6 +343,26 @@ fn commit(disk: &mut Memory, path: &str, number: usize) {
 }
 
 #[test]
+fn only_new_entries_spoil_a_reading() {
+    let state = |new: u64| {
+        let write = move |disk: &mut Memory, reads: usize| {
+            *disk = db(&entries(1..=4 + new * reads as u64, 1));
+            commit(disk, DB, reads);
+        };
+        log_with(&Busy(Mutex::new((db(&entries(1..=4, 1)), 0)), write), None).state
+    };
+    assert_eq!([state(0), state(1)], [Read, Unknown]);
+}
+
+#[test]
+fn tail_of_long_log_is_cheap() {
+    let disk = db(&entries(1..=8000, 3000));
+    let log = finish(read(&disk, "/data/raft", None, super::Extent::Tail));
+    assert_eq!((log.state, log.index, log.servers), (Read, Some(8000), None));
+    assert!(disk.bytes.load(Relaxed) < 12 << 20);
+}
+
+#[test]
 fn written_file_is_never_damaged() {
     let busy_until = |end: usize| {
         let write = move |disk: &mut Memory, reads: usize| {
@@ -364,7 +384,7 @@ fn busy_server_is_read_from_its_state() {
         let write = move |disk: &mut Memory, reads: usize| {
             let indexes = vec![8, 3, 16, u8::try_from(50 + reads * step).unwrap()];
             disk.files.insert(STATE.into(), bolt(PAGE, "config", &vec![("latest_indexes".into(), indexes)]));
-            commit(disk, DB, reads);
+            commit(disk, STATE, reads);
         };
         log_with(&Busy(Mutex::new((real("vault"), 0)), write), Some(STATE))
     };
