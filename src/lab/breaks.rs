@@ -27,7 +27,7 @@ impl Fault {
         let program = match self {
             Self::Drop { .. } | Self::Hide { .. } => ("nft", "nftables"),
             Self::Stall { how: Stall::HangDisk, .. } => ("strace", "strace"),
-            Self::Mishap { how: Mishap::Tear | Mishap::Flip, .. } => ("perl", "perl-base"),
+            Self::Mishap { how: Mishap::Tear | Mishap::Flip, .. } | Self::SlowStart { .. } => ("perl", "perl-base"),
             Self::Mishap { how: Mishap::ChangeOwner, .. } if mode != Isolation::Root => return vec![Missing::Users],
             _ => return Vec::new(),
         };
@@ -78,6 +78,13 @@ pub(super) fn apply(lab: &Lab, fault: &Fault, cancelled: &dyn Fn() -> bool) -> R
         Fault::Stall { how, host, process } => {
             found(&stall(lab, host, *how, process)?, host, process)?;
             if *how == Stall::HangDisk { files::write(&hung_mark(lab, host), 0o644, process) } else { Ok(()) }
+        }
+        Fault::SlowStart { host, process, time } => {
+            let seconds = time.as_secs_f64().to_string();
+            inside(lab, host, &["perl", "-e", include_str!("assets/slow-start.pl"), process, &seconds]).map(drop)
+        }
+        Fault::Agent { host, service } => {
+            inside(lab, host, &["bash", "-c", include_str!("assets/agent.sh"), "agent.sh", service]).map(drop)
         }
         Fault::Heal => heal(lab),
         Fault::Slow { host, millis, loss } => slow(lab, host, *millis, loss),

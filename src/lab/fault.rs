@@ -106,6 +106,22 @@ pub enum Fault {
         /// The exact name of the process.
         process: String,
     },
+    /// Stretches each start of a service until the host boots: its process advances in small steps.
+    SlowStart {
+        /// The host.
+        host: String,
+        /// The exact name of the process.
+        process: String,
+        /// The time that a start takes longer.
+        time: Duration,
+    },
+    /// Starts a service once, right after its next stop, as a run of Puppet would.
+    Agent {
+        /// The host.
+        host: String,
+        /// The name of the service.
+        service: String,
+    },
     /// Spoils a file or folder, or repairs it.
     Mishap {
         /// The fault.
@@ -194,7 +210,8 @@ pub const USAGE: &str = "kill HOST PROCESS [keep-down] | stop HOST SERVICE | sta
                          power-off HOST | power-on HOST | reboot HOST | new-address HOST [ADDRESS] | cut-link HOST | \
                          mend-link HOST | partition HOST.. / HOST.. | drop HOST.. / HOST.. [PORT] | hide HOST | \
                          heal | slow HOST MILLISECONDS [LOSS] | pause HOST PROCESS | hang-disk HOST PROCESS | \
-                         resume HOST PROCESS | \
+                         resume HOST PROCESS | slow-start HOST PROCESS DURATION | agent HOST SERVICE | \
+                         crowd-disk HOST PATH | \
                          fill-disk HOST PATH | free-disk HOST PATH | wipe-data HOST PATH | damage-data HOST PATH | \
                          tear-data HOST PATH | flip-data HOST PATH | unmount HOST PATH | mount HOST PATH | \
                          read-only HOST PATH | writable HOST PATH | change-owner HOST PATH | \
@@ -245,6 +262,10 @@ impl Fault {
             [name, host, path] if let Some(how) = Mishap::named(name) => {
                 Self::Mishap { how, host: own(host), path: own(path) }
             }
+            ["slow-start", host, process, time] => {
+                Self::SlowStart { host: own(host), process: own(process), time: duration(time)? }
+            }
+            ["agent", host, service] => Self::Agent { host: own(host), service: own(service) },
             ["heal"] => Self::Heal,
             ["slow", host, millis, loss @ ..] if loss.len() < 2 => {
                 let number = |text: &str| text.parse::<f64>().ok().filter(|n| (0.0..=100.0).contains(n));
@@ -302,6 +323,8 @@ impl Fault {
             Self::Hide { .. } => "hide",
             Self::Stall { how, .. } => how.name(),
             Self::Mishap { how, .. } => how.name(),
+            Self::SlowStart { .. } => "slow-start",
+            Self::Agent { .. } => "agent",
             Self::Heal => "heal",
             Self::Slow { .. } => "slow",
             Self::KeepData { .. } => "keep-data",

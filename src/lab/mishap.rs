@@ -19,6 +19,8 @@ pub enum Mishap {
     ChangeOwner,
     /// Gives them back.
     RestoreOwner,
+    /// Fills its disk to 70%.
+    Crowd,
 }
 
 /// A fault of a process, or its repair.
@@ -33,7 +35,7 @@ pub enum Stall {
 }
 
 impl Mishap {
-    const ALL: [Self; 8] = [
+    const ALL: [Self; 9] = [
         Self::Tear,
         Self::Flip,
         Self::Unmount,
@@ -42,6 +44,7 @@ impl Mishap {
         Self::Writable,
         Self::ChangeOwner,
         Self::RestoreOwner,
+        Self::Crowd,
     ];
 
     pub(super) fn name(self) -> &'static str {
@@ -54,6 +57,7 @@ impl Mishap {
             Self::Writable => "writable",
             Self::ChangeOwner => "change-owner",
             Self::RestoreOwner => "restore-owner",
+            Self::Crowd => "crowd-disk",
         }
     }
 

@@ -44,12 +44,19 @@ pub(super) fn environment(command: &mut std::process::Command, dir: &Path, recor
         Isolation::User => "user",
         Isolation::Loopback => "loopback",
     };
+    let disks = if record.spec.on_disk {
+        "real"
+    } else if record.spec.ext4 {
+        "ext4"
+    } else {
+        "tmpfs"
+    };
     command
         .env("REFLOAT_LAB_DIR", dir)
         .env("REFLOAT_LAB_ID", &record.id)
         .env("REFLOAT_LAB_CLASS", record.spec.class.name())
         .env("REFLOAT_LAB_MODE", mode)
-        .env("REFLOAT_LAB_DISKS", if record.spec.ext4 { "ext4" } else { "tmpfs" })
+        .env("REFLOAT_LAB_DISKS", disks)
         .env("REFLOAT_LAB_GATEWAY", gateway.to_string())
         .env("REFLOAT_LAB_BRIDGE", format!("{gateway}/16"))
         .env("PATH", PATH)

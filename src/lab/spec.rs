@@ -30,6 +30,9 @@ pub struct Spec {
     /// Whether disks are ext4 and not tmpfs, so that a loss of power drops what was not synced.
     #[serde(default)]
     pub ext4: bool,
+    /// Whether the hosts' files lie in the lab's folder, and not in memory.
+    #[serde(default)]
+    pub on_disk: bool,
 }
 
 /// One host.
@@ -136,6 +139,7 @@ impl Spec {
             mode: None,
             disks: vec![Disk { path: "/var/lib".to_owned(), mib: 512 }],
             ext4: false,
+            on_disk: false,
         }
     }
 

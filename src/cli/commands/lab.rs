@@ -54,6 +54,9 @@ pub enum LabVerb {
         /// Boot each host with systemd instead of runit; needs root.
         #[arg(long, conflicts_with = "loopback")]
         systemd: bool,
+        /// Keep the hosts' files in the lab's folder instead of memory, for large data.
+        #[arg(long, conflicts_with = "loopback")]
+        on_disk: bool,
         /// Use no namespaces: one sshd per host on a loopback address.
         #[arg(long)]
         loopback: bool,
@@ -152,7 +155,7 @@ pub fn failed(error: &LabError) -> Exit {
 fn execute(args: &LabArgs, kit: Kit) -> Result<(), LabError> {
     let dir = folder(args)?;
     match &args.verb {
-        LabVerb::Up { hosts, group, systemd, loopback, .. } => {
+        LabVerb::Up { hosts, group, systemd, on_disk, loopback, .. } => {
             if args.dir.is_none()
                 && let Some(state) = dir.ancestors().nth(2)
             {
@@ -162,6 +165,7 @@ fn execute(args: &LabArgs, kit: Kit) -> Result<(), LabError> {
                 Some(group) => Spec::grouped(kit, *hosts, group)?,
                 None => Spec::of(kit, *hosts),
             };
+            spec.on_disk = *on_disk;
             if *systemd {
                 spec.class = Class::Systemd;
             }

@@ -4,6 +4,7 @@
 # Arguments: host, mount point, `full` or `free`.
 set -eu
 cd "$REFLOAT_LAB_DIR"
+[ "$REFLOAT_LAB_DISKS" != real ] || { echo "this lab shares a disk with the machine" >&2 && exit 1; }
 # --options-mode=ignore: otherwise mount adds options with user IDs that a user namespace does not know
 disk=disk/$1${2%/}
 size=$(awk -v host="$1" -v path="$2" '$1 == host && $2 == path { print $3 }' disks.list)

@@ -20,7 +20,7 @@ if [ "$REFLOAT_LAB_DISKS" = ext4 ]; then
 else
     while read -r name path size; do
         mkdir -p "disk/$name$path"
-        mount -t tmpfs -o "mode=755,size=$size" lab "disk/$name$path"
+        [ "$REFLOAT_LAB_DISKS" = real ] || mount -t tmpfs -o "mode=755,size=$size" lab "disk/$name$path"
     done <disks.list
 fi
 while read -r name _; do

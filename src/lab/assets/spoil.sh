@@ -93,5 +93,11 @@ case $3 in
         [ -e "$owner" ] || stat -c %u:%g "$path" >"$owner"
         chown -hR 0:0 "$path"
         ;;
+    crowd-disk)
+        [ "$REFLOAT_LAB_DISKS" != real ] || { echo "this lab shares a disk with the machine" >&2 && exit 1; }
+        read -r used free mount < <(df -k --output=used,avail,target "$path" | tail -n 1)
+        more=$(((used + free) * 7 / 10 - used))
+        [ "$more" -le 0 ] || fallocate -l "${more}K" "$(mktemp -p "$mount" .other-data.XXXX)"
+        ;;
     restore-owner) [ ! -e "$owner" ] || chown -hR "$(cat "$owner")" "$path" ;;
 esac

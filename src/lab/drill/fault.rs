@@ -12,7 +12,8 @@ use refloat_plan::RunScope;
 use refloat_text::{self as text, Dur, Node, Sp, Tree};
 
 use super::fault_fields::{
-    Data, FillDisk, Hosts, Kill, NewAddress, Process, Requests, RunFields, Service, SkewClock, Slow, Times, Wait,
+    Data, FillDisk, Hosts, Kill, NewAddress, Process, Requests, RunFields, Service, SkewClock, Slow, SlowStart, Times,
+    Wait,
 };
 
 /// The point in a drill at which a fault happens.
@@ -78,6 +79,9 @@ pub(super) const KINDS: &[&str] = &[
     "hang_disk",
     "resume",
     "slow",
+    "slow_start",
+    "agent",
+    "crowd_disk",
     "fill_disk",
     "free_disk",
     "wipe_data",
@@ -240,6 +244,8 @@ impl What {
                     .help("other faults end with `power_on`, `start`, `mend_link` and `free_disk`");
                 None
             }
+            "slow_start" => slow_start(tree, diags),
+            "agent" => service(|host, service| Fault::Agent { host, service }),
             "slow" => slow(tree, diags),
             "fill_disk" => disk(|host, path| Fault::FillDisk { host, path }),
             "free_disk" => disk(|host, path| Fault::FreeDisk { host, path }),
@@ -280,6 +286,15 @@ impl What {
 
 fn first_line(command: &str) -> String {
     format!(": {}", command.lines().next().unwrap_or_default())
+}
+
+fn slow_start(tree: &Tree, diags: &Diagnostics) -> Described {
+    let SlowStart { hosts, process, by } = text::decode(tree, diags)?;
+    each(&hosts, &format!(" {process} {by}"), diags, move |host| Fault::SlowStart {
+        host,
+        process: process.clone(),
+        time: by.0,
+    })
 }
 
 fn new_address(tree: &Tree, diags: &Diagnostics) -> Described {

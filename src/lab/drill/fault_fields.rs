@@ -41,6 +41,19 @@ pub(super) struct Process {
     pub(super) process: String,
 }
 
+/// Starts to stretch.
+#[derive(Deserialize, JsonSchema)]
+#[schemars(rename = "fault-slow-start", deny_unknown_fields)]
+pub(super) struct SlowStart {
+    /// Hosts, as a selector.
+    #[schemars(with = "Selector")]
+    pub(super) hosts: Tree,
+    /// Exact name of the process.
+    pub(super) process: String,
+    /// Time that a start takes longer.
+    pub(super) by: Dur,
+}
+
 /// Requests to drop.
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "fault-drop", deny_unknown_fields)]

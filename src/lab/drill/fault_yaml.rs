@@ -15,9 +15,10 @@ impl Fault {
             Self::Kill { host, process, keep_down } => {
                 on(host, &(field("process", process) + if *keep_down { ", keep_down: true" } else { "" }))
             }
-            Self::Stop { host, service } | Self::Start { host, service } | Self::Restart { host, service } => {
-                on(host, &field("service", service))
-            }
+            Self::Stop { host, service }
+            | Self::Start { host, service }
+            | Self::Restart { host, service }
+            | Self::Agent { host, service } => on(host, &field("service", service)),
             Self::PowerOff { host }
             | Self::PowerOn { host }
             | Self::Reboot { host }
@@ -34,6 +35,9 @@ impl Fault {
                 format!("{{ from: {}, to: {}{port} }}", json!(from), json!(to))
             }
             Self::Stall { host, process, .. } => on(host, &field("process", process)),
+            Self::SlowStart { host, process, time } => {
+                on(host, &format!("{}, by: {}", field("process", process), Dur(*time)))
+            }
             Self::Heal => "partitions".to_owned(),
             Self::Slow { host, millis, loss } => on(host, &format!(", delay: {millis}ms, loss: \"{loss}%\"")),
             Self::FillDisk { host, path }

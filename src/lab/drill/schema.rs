@@ -5,7 +5,8 @@ use serde_json::{Value, json};
 
 use super::fault::KINDS;
 use super::fault_fields::{
-    Data, FillDisk, Hosts, Kill, NewAddress, Process, Requests, RunFields, Service, SkewClock, Slow, Times, Wait,
+    Data, FillDisk, Hosts, Kill, NewAddress, Process, Requests, RunFields, Service, SkewClock, Slow, SlowStart, Times,
+    Wait,
 };
 use super::fields::Fields;
 use refloat_inventory::Selector;
@@ -70,6 +71,9 @@ fn form(kind: &str, g: &mut SchemaGenerator) -> (Schema, &'static str) {
         "power_on" => (of::<Selector>(g), "Power hosts on."),
         "cut_link" => (of::<Selector>(g), "Cut the network links of hosts, also for SSH."),
         "slow" => (of::<Slow>(g), "Delay or drop packets to hosts."),
+        "slow_start" => (of::<SlowStart>(g), "Stretch each start of a service, until its host boots."),
+        "agent" => (of::<Service>(g), "Start a service once, right after its next stop, as Puppet would."),
+        "crowd_disk" => (of::<Data>(g), "Fill the disk of a path to 70%."),
         "fill_disk" => (of::<FillDisk>(g), "Fill the disk of a path."),
         "stale_data" => (of::<Hosts>(g), "Restore the data from before `setup`, or from `keep_data`."),
         "skew_clock" => (of::<SkewClock>(g), "Not possible in a lab."),

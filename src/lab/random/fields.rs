@@ -4,6 +4,7 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use super::condition::Condition;
 use refloat_template::Text;
 use refloat_text::{Dur, OneOrMany, Sp, Tree};
 
@@ -28,6 +29,9 @@ pub(crate) struct Fields {
     pub(super) data: String,
     /// Faults that may happen, by kind, or by a name of your own with `like`.
     pub(super) faults: Sp<IndexMap<Sp<String>, Option<RuleFields>>>,
+    /// Conditions of production, one of which half of the outages have: `slow_start`, `crowd_disk` or `agent`.
+    #[serde(default)]
+    pub(super) conditions: Vec<Condition>,
     /// Causes of a diagnosis that pass by themselves.
     #[serde(default)]
     pub(super) wait_on: Vec<String>,

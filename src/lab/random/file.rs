@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use indexmap::IndexMap;
 
+use super::condition::Condition;
 use crate::Spec;
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::Sources;
@@ -29,6 +30,7 @@ pub struct Random {
     pub labs: IndexMap<String, World>,
     pub(super) area: Option<String>,
     pub(super) faults: IndexMap<String, Rule>,
+    pub(super) conditions: Vec<Condition>,
     pub(super) wait_on: Vec<String>,
     pub(super) decide_on: Vec<String>,
     pub(super) vital: Vital,
@@ -167,9 +169,10 @@ impl Random {
             }
         }
         let patience = fields.patience.map_or(PATIENCE, Duration::from);
-        let Fields { area, wait_on, decide_on, fails_without: vital, from_host, restore, commands, .. } = fields;
+        let Fields { area, conditions, wait_on, decide_on, fails_without: vital, from_host, restore, commands, .. } =
+            fields;
         let restore = restore.map(|restore| restore.value);
-        Self { labs, area, faults, wait_on, decide_on, vital, patience, from_host, restore, commands }
+        Self { labs, area, faults, conditions, wait_on, decide_on, vital, patience, from_host, restore, commands }
     }
 
     /// The faults that a lab can have.
@@ -192,12 +195,16 @@ impl Random {
     /// Reads an outage from the words in which it is shown.
     pub fn outage(&self, words: &str) -> Result<Outage, NoOutage> {
         let (head, faults) = words.split_once(':').ok_or(NoOutage::Form)?;
+        let (head, condition) = match head.split_once(" with ") {
+            Some((head, name)) => (head, Some(condition(name.trim())?)),
+            None => (head, None),
+        };
         let (lab, from) = head.split_once(" from ").map_or((head, None), |(lab, host)| (lab, Some(host.trim())));
         let all = &self.labs.get(lab).ok_or_else(|| unknown("lab", lab, self.labs.keys()))?.hosts;
         if let Some(other) = from.filter(|from| !all.iter().any(|host| host == from)) {
             return Err(unknown("host", other, all.iter()));
         }
-        let mut outage = Outage { lab: lab.to_owned(), from: from.map(str::to_owned), ..Outage::default() };
+        let mut outage = Outage { lab: lab.to_owned(), from: from.map(str::to_owned), condition, ..Outage::default() };
         for fault in faults.split(';').map(str::trim).filter(|fault| !fault.is_empty()) {
             let (first, rest) = fault.split_once(' ').unwrap_or((fault, ""));
             match first.strip_prefix('@') {
@@ -231,6 +238,12 @@ impl Random {
         }
         Ok(Hit { kind, name: name.to_owned(), hosts })
     }
+}
+
+fn condition(name: &str) -> Result<Condition, NoOutage> {
+    let mut all = Condition::ALL.into_iter();
+    all.find(|it| it.name() == name)
+        .ok_or_else(|| unknown("condition", name, Condition::ALL.map(Condition::name).iter()))
 }
 
 /// Reads `RUNBOOK NAME=VALUE...`.
@@ -269,6 +282,7 @@ impl Random {
             labs: [("one".to_owned(), world(1)), ("three".to_owned(), world(3))].into(),
             area: None,
             faults: Kind::all().map(|kind| (kind.name().to_owned(), rule(kind))).collect(),
+            conditions: Condition::ALL.into(),
             wait_on: Vec::new(),
             decide_on: vec!["decide".to_owned()],
             vital: Vital::Majority,
@@ -315,6 +329,7 @@ mod tests {
         for (words, why) in [
             ("three", "expected `LAB:"),
             ("two: kill h-1", "no lab `two`; available: one, three"),
+            ("one with rain: kill h-1", "no condition `rain`; available: slow_start"),
             ("one: kill", "the fault `kill` needs hosts"),
             ("one: melt h-1", "no fault `melt`"),
             ("one: kill h-2", "no host `h-2`; available: h-1"),

@@ -95,7 +95,8 @@ pub fn generate(random: &Random, seed: u64) -> Option<Outage> {
     let during = writer.during();
     let is_from_host = random.from_host && world.inventory.is_none() && seed % 2 == 1;
     let from = writer.dice.some(&world.hosts, usize::from(is_from_host)).pop();
-    Some(Outage { lab: lab.clone(), from, before: writer.hits, during, chosen: Vec::new() })
+    let condition = writer.dice.choose(random.conditions.iter().map(|it| (*it, 1))).filter(|_| seed % 4 < 2);
+    Some(Outage { lab: lab.clone(), from, condition, before: writer.hits, during, chosen: Vec::new() })
 }
 
 struct Writer<'a> {
@@ -277,6 +278,12 @@ mod tests {
         assert_eq!(from_host(&random), 500);
         random.from_host = false;
         assert_eq!(from_host(&random), 0);
+    }
+
+    #[test]
+    fn half_have_a_condition() {
+        let all: Vec<&str> = outages(&Random::example()).iter().filter_map(|it| Some(it.condition?.name())).collect();
+        assert_eq!((all.len(), BTreeSet::from_iter(all).len()), (500, 3));
     }
 
     #[test]

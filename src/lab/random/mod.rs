@@ -13,6 +13,7 @@
 
 mod addresses;
 mod client;
+mod condition;
 mod effects;
 mod fields;
 mod file;

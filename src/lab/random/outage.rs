@@ -4,6 +4,7 @@ use std::fmt;
 
 use indexmap::IndexSet;
 
+use super::condition::Condition;
 use super::record::Recommendation;
 
 /// A kind of fault.
@@ -212,6 +213,7 @@ pub struct Outage {
     pub lab: String,
     /// The host whose name is all that the person has; `None` if they have the lab's inventory.
     pub(super) from: Option<String>,
+    pub(super) condition: Option<Condition>,
     /// The faults before the recovery begins.
     pub(super) before: Vec<Hit>,
     /// A fault during the recovery.
@@ -238,7 +240,8 @@ impl fmt::Display for Outage {
         });
         let all: Vec<String> = self.before.iter().map(Hit::to_string).chain(during).chain(chosen).collect();
         let from = self.from.as_ref().map(|host| format!(" from {host}")).unwrap_or_default();
-        f.write_str(format!("{}{from}: {}", self.lab, all.join("; ")).trim_end())
+        let with = self.condition.map(|it| format!(" with {}", it.name())).unwrap_or_default();
+        f.write_str(format!("{}{from}{with}: {}", self.lab, all.join("; ")).trim_end())
     }
 }
 

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use indexmap::IndexMap;
 
+use super::condition::Condition;
 use crate::kit::Made;
 use crate::{Fault, Lab, Machine, files, job_labs};
 use refloat_base::exit::Exit;
@@ -51,6 +52,7 @@ pub fn play(random: &Random, outage: &Outage, program: &Program<'_>, machine: &M
             params: world.params.clone(),
             addresses: Addresses::default(),
             from: outage.from.clone(),
+            condition: outage.condition.filter(|it| !it.is_lasting()),
             has_restored: false,
             during: outage.during.clone(),
             duties: Vec::new(),
@@ -103,6 +105,8 @@ struct Person<'a> {
     addresses: Addresses,
     /// The host of the first diagnosis, until that is done.
     from: Option<String>,
+    /// The condition during each run.
+    condition: Option<Condition>,
     has_restored: bool,
     /// The pending fault.
     during: Option<(When, Hit)>,
@@ -281,6 +285,7 @@ impl<'a> Person<'a> {
     /// Runs a recovery or a duty, with the pending fault if its time comes. Lists the disks before and after it.
     fn run(&mut self, args: &[String], followed: Option<&Recommendation>) -> Result<Ended, Halt> {
         self.stage.list()?;
+        self.stage.set_condition(self.condition, true)?;
         let (began, mut running, mut is_disturbed) = (self.stage.client.now(), self.start(args, true)?, false);
         while let Some(step) = running.next_change()? {
             let Some((when, hit)) = self.during.take() else { continue };
@@ -296,6 +301,8 @@ impl<'a> Person<'a> {
             }
         }
         let mut ended = running.wait()?;
+        self.stage.set_condition(self.condition, false)?;
+        self.condition.take_if(|it| *it == Condition::Agent && !ended.is(Exit::Ok));
         ended.told = ended.told.iter().map(|question| self.addresses.named(question)).collect();
         self.stage.note(began, Entry::Ran(followed.cloned(), ended.clone()));
         self.stage.look(if ended.is(Exit::Ok) && !is_disturbed { AT_ONCE } else { self.stage.world.settle })?;

@@ -15,9 +15,12 @@ pub fn reduce(mut outage: Outage, tries: usize, mut fails: impl FnMut(&Outage) -
     outage
 }
 
-/// The outages with one fault less, then those with one host less in a fault.
+/// The outages with one condition or fault less, then those with one host less in a fault.
 fn smaller(outage: &Outage) -> Vec<Outage> {
     let mut all = Vec::new();
+    if outage.condition.is_some() {
+        all.push(Outage { condition: None, ..outage.clone() });
+    }
     if outage.during.is_some() {
         all.push(Outage { during: None, ..outage.clone() });
     }

@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use indexmap::IndexMap;
 
+use super::condition::Condition;
 use crate::{Fault, Lab, LabError};
 use refloat_base::clock::{Clock as _, SystemClock};
 
@@ -127,6 +128,7 @@ impl Stage<'_> {
 
     /// Causes the faults before the recovery.
     pub(super) fn break_down(&mut self, outage: &Outage) -> Result<(), Halt> {
+        self.set_condition(outage.condition.filter(|it| it.is_lasting()), true)?;
         if outage.hits().any(|hit| hit.kind == Kind::StaleData) {
             // one by one, since a copy halts the process
             self.cause(&self.world.hosts.iter().map(|host| vec![Fault::KeepData { host: host.clone() }]).collect())?;
@@ -166,6 +168,16 @@ impl Stage<'_> {
         self.keep_crashing();
         self.note(began, Entry::Hit { hit, after });
         Ok(())
+    }
+
+    /// Begins or ends a condition on the hosts that have power.
+    pub(super) fn set_condition(&self, condition: Option<Condition>, holds: bool) -> Result<(), LabError> {
+        let Some(condition) = condition else { return Ok(()) };
+        let set = |host: &String| {
+            // not `cause`, whose sync would hide what a run has left unsynced
+            self.lab.fault(&if holds { condition.begin(self.world, host.clone()) } else { Condition::end(host) })
+        };
+        at_once(&self.hosts(|host| !self.known.in_force.is_off(host)), set).into_iter().collect()
     }
 
     fn keep_crashing(&self) {

@@ -23,6 +23,7 @@ pub fn variant(random: &Random, outage: &Outage, record: &Record) -> String {
     let effects = Effects { random, world, script: &|host, command| Ok(script(host, command)) };
     let setup = random.commands.setup.iter().flat_map(|setup| world.hosts.iter().map(move |host| (host, setup)));
     let mut faults: Vec<String> = setup.map(|(host, setup)| Fault::run(host, &script(host, setup)).yaml()).collect();
+    faults.extend(world.hosts.iter().filter_map(|host| Some(outage.condition?.begin(world, host.clone()).yaml())));
     let (mut run, mut is_called) = (None, false);
     for entry in &record.entries {
         match &entry.what {
