@@ -75,7 +75,7 @@ pub use output::Output;
 pub use programs::Programs;
 pub use script_file::{MAX_SCRIPT_FILE, ScriptFile, Shebang, Source, typed};
 pub use service::Service;
-pub use service::started::{ServiceChange, StartedService};
+pub use service::started::ServiceChange;
 pub use words::{absolute, clip, invalid, is_relative, known, seconds};
 
 use ended::{blocked, stopped, succeed};

@@ -20,7 +20,7 @@ use super::check::{Makes, Missing, Prediction};
 use super::leaf::{Decode, Entry};
 use super::{Action, ActionError, Applied, Cx, Description, Effect, Login, Logs, Ready, Script, written};
 use manager::{State, Wanted};
-use started::{ServiceChange, StartedService};
+use started::ServiceChange;
 
 pub(super) mod manager;
 pub(super) mod pod;
@@ -34,6 +34,7 @@ pub struct Service {
     wait: bool,
     kill_after: Option<Duration>,
     check_start: Option<bool>,
+    check_stopped: bool,
     enabled: Option<bool>,
     masked: Option<bool>,
 }
@@ -54,6 +55,8 @@ struct Fields {
     /// Whether to refuse a stop or restart if the service would not start again. By default, it is checked unless the stop is
     /// for good.
     check_start: Option<Sp<bool>>,
+    /// With `state: stopped`: whether to check that it is still stopped before each later change in the step's group.
+    check_stopped: Option<Sp<bool>>,
     /// Whether it starts at boot.
     enabled: Option<bool>,
     /// Whether nothing can start it, not even another unit; only systemd has masks.
@@ -71,7 +74,8 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
-    let Fields { name, state, wait, kill_after, check_start, enabled, masked } = text::decode(tree, diags)?;
+    let Fields { name, state, wait, kill_after, check_start, check_stopped, enabled, masked } =
+        text::decode(tree, diags)?;
     let starts = matches!(state.as_ref().map(|state| state.value), Some(Wanted::Started | Wanted::Restarted));
     if let (Some(wait), false) = (&wait, starts) {
         diags.error("not-on-this", wait.span, "`wait` needs `state: started` or `state: restarted`").help("remove it");
@@ -80,6 +84,10 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
     if let (Some(kill_after), false) = (&kill_after, stops) {
         diags.error("not-on-this", kill_after.span, "`kill_after` needs `state: stopped`").help("remove it");
     }
+    if let (Some(check), false) = (&check_stopped, stops) {
+        diags.error("not-on-this", check.span, "`check_stopped` needs `state: stopped`").help("remove it");
+    }
+    let check_stopped = check_stopped.is_some_and(|check| check.value);
     let restarts = state.as_ref().is_some_and(|state| state.value == Wanted::Restarted);
     if let (Some(check), false) = (&check_start, stops || restarts) {
         diags
@@ -103,15 +111,34 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
     }
     let wait = wait.is_none_or(|wait| wait.value);
     let kill_after = kill_after.map(|after| after.value.0);
-    Some(Box::new(Service { name, state: state.map(|s| s.value), wait, kill_after, check_start, enabled, masked }))
+    Some(Box::new(Service {
+        name,
+        state: state.map(|s| s.value),
+        wait,
+        kill_after,
+        check_start,
+        check_stopped,
+        enabled,
+        masked,
+    }))
 }
 
 impl Service {
     /// Whether one of these later steps starts this service, and none changes its mask before.
     pub fn is_started_by<'a>(&self, later: impl Iterator<Item = &'a Self>) -> bool {
         let same = later.filter(|other| other.name.source().value == self.name.source().value);
-        same.take_while(|other| other.masked.is_none())
-            .any(|other| matches!(other.state, Some(Wanted::Started | Wanted::Restarted)))
+        same.take_while(|other| other.masked.is_none()).any(|other| other.starts(self))
+    }
+
+    /// Whether it stops a service that must stay stopped.
+    pub fn checks_stopped(&self) -> bool {
+        self.check_stopped
+    }
+
+    /// Whether it starts the service of another step.
+    pub fn starts(&self, other: &Self) -> bool {
+        self.name.source().value == other.name.source().value
+            && matches!(self.state, Some(Wanted::Started | Wanted::Restarted))
     }
 
     fn checks_start(&self, start_follows: bool) -> bool {
@@ -130,6 +157,7 @@ impl Service {
             wait: true,
             kill_after: None,
             check_start: None,
+            check_stopped: false,
             enabled: None,
             masked: None,
         }
@@ -385,16 +413,10 @@ impl Ready for Change {
     }
 
     fn service(&self) -> Option<ServiceChange> {
-        let running = Self {
-            state: Some(Wanted::Started),
-            wait: false,
-            checks_start: false,
-            enabled: None,
-            masked: None,
-            ..self.clone()
-        };
-        let started = (self.state? != Wanted::Stopped).then(|| StartedService(running));
-        Some(ServiceChange { name: self.name.clone(), started })
+        let starts = self.state? != Wanted::Stopped;
+        let state = Some(if starts { Wanted::Started } else { Wanted::Stopped });
+        let wanted = Self { state, wait: false, checks_start: false, enabled: None, masked: None, ..self.clone() };
+        Some(ServiceChange { name: self.name.clone(), starts, wanted })
     }
 
     fn body(&self) -> String {

@@ -30,6 +30,8 @@ pub enum Code {
     GateRefused,
     /// A way of `quorum` lacks a backup, or a question about a loss.
     AdviceUnmet,
+    /// Something has started a service that must stay stopped.
+    ServiceStarted,
     /// A `pick` cannot choose its hosts.
     PickFailed,
     /// The steps of the runbook have no hosts.

@@ -8,9 +8,10 @@ use super::failed::recent;
 use refloat_base::clock::Timestamp;
 use refloat_base::health::Health;
 use refloat_base::ids::RunId;
+use refloat_base::reason::Code;
 use refloat_base::secret::Redactor;
 use refloat_discovery as discovery;
-use refloat_event::Resumed;
+use refloat_event::{Resumed, RunState};
 use refloat_journal::{Journal, JournalError, Listed, Location, PastDiagnosis, RunSummary, places};
 use refloat_view::Findings;
 
@@ -22,8 +23,8 @@ pub struct Past {
     /// The runs with open duties.
     pub owing: Vec<RunSummary>,
     pub recent: Vec<Listed>,
-    /// The recent runs whose resume has failed too.
-    failed_again: Vec<RunId>,
+    /// The recent runs that a resume would not help.
+    given_up: Vec<RunId>,
     diagnoses: Vec<PastDiagnosis>,
     /// None if the journal could not be read.
     location: Option<Location>,
@@ -38,17 +39,18 @@ impl Past {
                 journal => journal?,
             };
             let (owing, diagnoses) = (journal.owing(usize::MAX).await?, journal.diagnoses().await?);
-            let (recent, mut failed_again) = (recent(&journal).await?, Vec::new());
+            let (recent, mut given_up) = (recent(&journal).await?, Vec::new());
             for run in recent.iter().filter(|run| run.has_stopped() && run.has_failed() && !run.is_cut_off()) {
-                let was_resumed = |it: RunSummary| it.state.sessions().iter().any(|(_, it)| it.verb == Resumed::RESUME);
-                failed_again.extend(journal.summary(&run.run).await.is_ok_and(was_resumed).then(|| run.run.clone()));
+                given_up.extend(
+                    journal.summary(&run.run).await.is_ok_and(|it| needs_new_run(&it.state)).then(|| run.run.clone()),
+                );
             }
-            Ok(Self { owing, recent, failed_again, diagnoses, ..empty })
+            Ok(Self { owing, recent, given_up, diagnoses, ..empty })
         })
         .await
     }
 
-    /// The last recent run that has changed these hosts, if it has stopped halfway and no resume of it has failed.
+    /// The last recent run that has changed these hosts, if it has stopped halfway and a resume may help.
     pub fn halfway(&self, inventory: &[PathBuf]) -> Option<&Listed> {
         let own = places_of(inventory);
         // the hosts of the run may have been saved as this inventory
@@ -61,7 +63,7 @@ impl Past {
             .iter()
             .filter(is_here)
             .max_by_key(|run| run.opened)
-            .filter(|run| run.has_stopped() && !self.failed_again.contains(&run.run))
+            .filter(|run| run.has_stopped() && !self.given_up.contains(&run.run))
     }
 
     /// Notes the findings that are news. Each of `inventories` has the sources of the same hosts.
@@ -94,6 +96,12 @@ impl Past {
         })
         .await
     }
+}
+
+/// Whether a failed run was resumed in vain, or can no longer trust what it has read.
+fn needs_new_run(state: &RunState) -> bool {
+    state.sessions().iter().any(|(_, it)| it.verb == Resumed::RESUME)
+        || state.closed().is_some_and(|(_, it)| it.reason.code == Some(Code::ServiceStarted))
 }
 
 fn clean(text: &str) -> String {

@@ -16,6 +16,7 @@ use super::run::{Run, Setup};
 use super::steps::inspect::Given;
 use super::steps::live::Live;
 use super::walk::place::Place;
+use super::walk::when;
 use refloat_action::guard::{Guard, GuardKind};
 use refloat_action::{ControllerAction, ControllerOutcome};
 use refloat_inventory::HostName;
@@ -27,11 +28,13 @@ use refloat_transport::{Link, LinkError};
 /// The age up to which a run takes the inspection of its head start.
 const FRESH: Duration = Duration::from_secs(5);
 
-/// The first steps, as far as they only read, wait for nothing, and are certain to run.
+/// The first steps, as far as they only read and wait for nothing. A question that depends on a `when` is passed over.
 fn opening(plan: &Plan) -> impl Iterator<Item = &Step> {
     let mut has_inspected = false;
-    plan.runbook.steps.iter().take_while(move |step| {
-        let is_plain = step.when.is_empty() && step.guards().next().is_none() && !step.flow.has_items();
+    let is_side_question = |step: &Step| matches!(step.body, Body::Gate(_)) && !step.when.is_empty();
+    plan.runbook.steps.iter().filter(move |step| !is_side_question(step)).take_while(move |step| {
+        let is_certain = step.when.is_empty() || matches!(step.body, Body::Judge(..));
+        let is_plain = is_certain && step.guards().next().is_none() && !step.flow.has_items();
         let reads = match &step.body {
             _ if step.inspection().is_some() => step.hosts.is_none() && !std::mem::replace(&mut has_inspected, true),
             Body::Controller(action) => action.key() == "set",
@@ -112,6 +115,7 @@ impl Run {
                         at.scope.pick(&pick.name.value, chosen.into_iter().map(HostName::from).collect());
                     }
                 }
+                _ if !when::holds(at, step, None).unwrap_or(false) => {}
                 _ => {
                     let down: Vec<Guard> = step.own_guards().iter().filter(|guard| is_down(guard)).cloned().collect();
                     self.guards().judge_once(at, &down, step, &hosts).await.ok()?;

@@ -11,6 +11,7 @@ use super::leftovers::end_reason;
 use super::style::{between, time_of_day};
 use refloat_base::health::Health;
 use refloat_base::ids::RunId;
+use refloat_base::reason::Code;
 use refloat_event::{Closed, Forecast, Foreseen, HostStatus, Mode, Opened, RunState, Symptom, Unchecked, Verdict};
 use refloat_journal::RunStatus;
 use refloat_view::{Answer, HostView, Mark, Named, RunKind, RunView, TextKind, host_list};
@@ -228,6 +229,7 @@ fn way_on(run: &RunId, closed: &Closed) -> Option<String> {
         return None;
     }
     match closed.verdict {
+        _ if closed.reason.code == Some(Code::ServiceStarted) => None,
         Verdict::Recovered | Verdict::Ready | Verdict::NotReady | Verdict::Refused | Verdict::Bug => None,
         Verdict::Failed | Verdict::NeedsAttention => Some(format!("fix the cause, then: {resume} --retry-failed")),
         Verdict::Unreachable | Verdict::Detached | Verdict::Cancelled => Some(format!("to resume: {resume}")),

@@ -159,6 +159,19 @@ fn a_run_that_stopped_halfway_is_resumed() {
 }
 
 #[test]
+fn failed_resume_is_not_offered_again() {
+    let env = outage();
+    edit(&env, "force", "  - { id: force,", "  - { id: fails, hosts: web-1, run: exit 1 }\n  - { id: force,");
+    let mut terminal = sit(&env, "");
+    terminal.answers("[y/N] ", "y");
+    terminal.answers("Type force", "force");
+    terminal.answers("Look again? [Y/n] ", "y");
+    terminal.answers("Resume web/force? [y/N] ", "y");
+    terminal.answers("Look again? [Y/n] ", "y");
+    terminal.shows("Start web/force");
+}
+
+#[test]
 fn a_run_that_did_not_help_is_no_success() {
     let env = outage();
     let mut terminal = sit(&env, "");

@@ -94,3 +94,14 @@ fn patience_stretches_limits_of_same_plan() {
 fn bad_connect_timeout_is_refused() {
     stalled().line(RUN).env("REFLOAT_CONNECT_TIMEOUT", "soon").capture().is(2, "must be a duration");
 }
+
+#[test]
+fn finished_host_does_not_extend_wait() {
+    let grows = "[ {{host.name}} != a ] || echo >>OUT/log; [ {{host.name}} != a ] && echo 0 || wc -l <OUT/log";
+    let until = "[ {{host.name}} = a ] || [ $(wc -l <OUT/log) -gt 40 ]";
+    let env = LocalRun::with(&format!(
+        "\n  - {{ id: all, hosts: [ a, controller ], wait: {{ within: 2s, progress: {{ command: '{grows}' }}, until: {{ command: '{until}' }} }} }}\n"
+    ));
+    env.touch("log");
+    env.ends(4, RUN).is(4, "after the last progress");
+}

@@ -26,6 +26,8 @@ pub enum EngineError {
     WasCheck(RunId),
     #[error("run {0} was undone; start a new run instead")]
     WasUndone(RunId),
+    #[error("something has started a service that run {0} had stopped, so its data must be read anew; start a new run")]
+    WasDisturbed(RunId),
     #[error("the undo of run {0} is incomplete; continue it with: refloat undo {0}")]
     UndoIncomplete(RunId),
     #[error("run {0} is done, except for its duties: refloat duty {0}")]

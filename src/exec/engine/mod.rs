@@ -101,8 +101,9 @@ impl Engine {
         let filter = Filter { runbook: Some(plan.runbook.name.value.clone()), limit: Some(50), ..Filter::real_runs() };
         let mut runs = self.journal.list(&filter).await.ok()?;
         runs.retain(|run| run.inventory == inventory && (!run.untouched || run.has_succeeded()));
-        let last =
-            runs.first().filter(|last| last.has_stopped() && !last.untouched && last.code != Some(Code::Undone))?;
+        let last = runs.first().filter(|last| {
+            last.has_stopped() && !last.untouched && !matches!(last.code, Some(Code::Undone | Code::ServiceStarted))
+        })?;
         self.journal.settlements(&runs, |_| ()).await.ok()?.is_open(last).then_some(())?;
         let state = self.journal.summary(&last.run).await.ok()?.state;
         // a failure that its run has undone leaves nothing to finish

@@ -4,6 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 
 use refloat_base::clock::Timestamp;
 use refloat_base::ids::RunId;
+use refloat_base::reason::Code;
 use refloat_event::{Mode, RunState, Verdict};
 use refloat_inventory::HostName;
 use refloat_journal::{Journal, RunStatus, RunSummary};
@@ -109,6 +110,9 @@ fn can_resume(summary: &RunSummary) -> Result<Option<Verdict>, EngineError> {
         RunStatus::CutOff => return Ok(None),
         RunStatus::Closed(Verdict::Recovered | Verdict::Ready | Verdict::NotReady) => {
             if state.open_duties().next().is_some() { EngineError::OnlyDuties } else { EngineError::Done }
+        }
+        RunStatus::Closed(_) if state.closed().is_some_and(|(_, it)| it.reason.code == Some(Code::ServiceStarted)) => {
+            EngineError::WasDisturbed
         }
         RunStatus::Closed(verdict) => return Ok(Some(verdict)),
     };

@@ -28,12 +28,13 @@ pub(super) fn awaits_lost_host(judgements: &[Judgement]) -> bool {
 impl Guards<'_> {
     /// Remembers a service that a step has started, or forgets one that it has stopped.
     pub(crate) fn note_service(&self, host: &str, change: Option<ServiceChange>) {
-        let Some(ServiceChange { name, started }) = change else { return };
-        let (mut services, key) = (self.services.lock(), (host.to_owned(), name));
-        match started {
-            Some(started) => services.insert(key, (started, Instant::now())),
-            None => services.shift_remove(&key),
-        };
+        let Some(change) = change else { return };
+        let (mut services, key) = (self.services.lock(), (host.to_owned(), change.name.clone()));
+        if change.starts {
+            services.insert(key, (change, Instant::now()));
+        } else {
+            services.shift_remove(&key);
+        }
     }
 
     /// Returns once a started service on one of these hosts has been down for `after`. Without hosts, all count.

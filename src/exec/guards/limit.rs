@@ -9,9 +9,10 @@ use futures_util::future::join_all;
 use serde_json::Value as Json;
 use tokio::time::{Instant, sleep};
 
-use super::Guards;
+use super::{Guards, against};
 use crate::walk::place::Place;
 use refloat_action::fleet::Placement;
+use refloat_action::guard::Judgement;
 use refloat_action::probe::Probe;
 use refloat_action::seconds;
 use refloat_base::sync::Mutex;
@@ -26,11 +27,21 @@ pub(crate) struct Limit<'a> {
     within: Duration,
     progress: Option<&'a Probe>,
     since: Mutex<Instant>,
+    /// The hosts that are done. Their numbers may grow for ever.
+    done: Mutex<Vec<String>>,
 }
 
 impl<'a> Limit<'a> {
     pub(crate) fn new(within: Duration, progress: Option<&'a Probe>) -> Self {
-        Self { within, progress, since: Mutex::new(Instant::now()) }
+        Self { within, progress, since: Mutex::new(Instant::now()), done: Mutex::default() }
+    }
+
+    /// Notes the hosts that the guards have asked, and found nothing against.
+    pub(crate) fn note_done(&self, judgements: &[Judgement]) {
+        let awaited = against(judgements);
+        let asked = judgements.iter().flat_map(|it| &it.seen).filter_map(|seen| seen.host.clone());
+        // a failure without a host may be anyone's
+        *self.done.lock() = asked.filter(|host| !awaited.is_empty() && !awaited.contains(host)).collect();
     }
 
     pub(crate) fn deadline(&self) -> Instant {
@@ -93,7 +104,7 @@ impl Guards<'_> {
 
     async fn follow_host(&self, at: &Place, step: &Step, probe: &Probe, host: &Placement, limit: &Limit<'_>) {
         let (surface, mut highs) = (self.surface(at, step), Highs::default());
-        let (mut next_note, mut has_failed) = (Instant::now(), false);
+        let (mut next_note, mut failures) = (Instant::now(), 0);
         loop {
             sleep(READ_EVERY.min(limit.within / 8)).await;
             let reading = match surface.value("progress", probe, host).await {
@@ -102,8 +113,9 @@ impl Guards<'_> {
                 }
                 Err(error) => Err(error.to_string()),
             };
+            failures = if reading.is_ok() { 0 } else { failures + 1 };
             let note = match reading {
-                Ok(numbers) if highs.advance(&numbers) => {
+                Ok(numbers) if highs.advance(&numbers) && !limit.done.lock().contains(&host.subject) => {
                     *limit.since.lock() = Instant::now();
                     if Instant::now() < next_note {
                         continue;
@@ -112,7 +124,8 @@ impl Guards<'_> {
                     let all: Vec<_> = numbers.iter().map(|(key, number)| format!("{number} {key}")).collect();
                     format!("{host} is making progress: {}", all.join(", ").trim_end())
                 }
-                Err(why) if !std::mem::replace(&mut has_failed, true) => {
+                // one reading may meet a process that is just ending
+                Err(why) if failures == 2 => {
                     format!("{host}: cannot read its progress: {why}")
                 }
                 _ => continue,

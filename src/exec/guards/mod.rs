@@ -5,6 +5,7 @@ pub(super) mod fleet;
 mod give_up;
 pub(super) mod limit;
 pub(super) mod partial;
+mod stopped;
 pub(super) mod symptom;
 pub(super) mod wait;
 

@@ -172,6 +172,7 @@ impl Guards<'_> {
                 return Ok((judgements, false));
             } else {
                 since = None;
+                limit.note_done(&judgements);
                 if !std::mem::replace(&mut said, true) {
                     self.note_waiting(step, limit, &judgements).await;
                 }

@@ -123,7 +123,8 @@ impl Run {
         Ok(if changed { Ended::Changed } else { ended })
     }
 
-    /// Checks the advice, locks the hosts and rechecks `still`. Returns whether each `asked` attempt has started on its host.
+    /// Checks the advice, locks the hosts and rechecks `still` and the stops.
+    /// Returns whether each `asked` attempt has started on its host.
     async fn before_it_acts(
         &self,
         at: &Place,
@@ -135,6 +136,7 @@ impl Run {
         let acts = !fresh.is_empty() || !asked.is_empty();
         if acts && action.effect() != Effect::Reads {
             let hosts: Vec<String> = fresh.iter().chain(asked).map(|it| it.placement.subject.clone()).collect();
+            Box::pin(self.require_outage(at, step)).await?;
             Box::pin(self.guards().keep_advice(at, step, &hosts)).await?;
             self.locks().acquire(at, &step.path).await?;
             self.units().check_marked_attempts(at, step, fresh).await?;
@@ -143,6 +145,11 @@ impl Run {
         let claimed = self.units().claimed(at, step, asked).await;
         if !fresh.is_empty() || claimed.contains(&false) {
             self.guards().recheck_still(at, step).await?;
+        }
+        if action.effect() != Effect::Reads {
+            let unclaimed = asked.iter().zip(&claimed).filter(|(_, claimed)| !**claimed).map(|(attempt, _)| attempt);
+            let hosts: Vec<&str> = fresh.iter().chain(unclaimed).map(|it| it.placement.executor.as_str()).collect();
+            Box::pin(self.guards().require_stopped(at, step, &hosts)).await?;
         }
         Ok(claimed)
     }

@@ -120,6 +120,7 @@ impl Undoer<'_> {
         if backs.is_empty() && before.is_empty() {
             return Ok(stop);
         }
+        self.leave_started(at, &backs, &mut left).await?;
         let mut by_hand = Vec::new();
         for back in &backs {
             let place = self.loops.place_of(at, back.step, back.item);
@@ -162,6 +163,27 @@ impl Undoer<'_> {
         stop.next.push("or by hand, in this order:".to_owned());
         stop.next.extend(by_hand);
         Ok(stop)
+    }
+
+    /// Leaves out the hosts on which an undo would move data under a service that something has started.
+    async fn leave_started(&self, at: &Place, backs: &[UndoBatch<'_>], left: &mut Left) -> Result<(), JournalError> {
+        for back in backs.iter().filter(|back| back.step.body.key() == "move" && back.step.undo.has_auto()) {
+            let at = &self.loops.place_of(at, back.step, back.item);
+            for Placement { subject, executor } in back.placements.keys() {
+                if left.contains_key(subject) {
+                    continue;
+                }
+                match Box::pin(self.guards.require_stopped(at, back.step, &[executor])).await {
+                    Ok(()) => {}
+                    Err(Halt::Stop(_)) => drop(left.insert(
+                        subject.clone(),
+                        "its service must be stopped first. Finish this undo before a new run".to_owned(),
+                    )),
+                    Err(Halt::Journal(error)) => return Err(error),
+                }
+            }
+        }
+        Ok(())
     }
 
     /// Whether a step with `undo: none` leaves nothing behind. A reversible runbook says so, but that is not true of a

@@ -140,7 +140,8 @@ impl Run {
         tally: &mut Tally,
         stop: &Stop,
     ) -> Result<bool, Halt> {
-        let failed = matches!(stop.kind, StopKind::Failed | StopKind::Refused | StopKind::Unreachable);
+        let failed = matches!(stop.kind, StopKind::Failed | StopKind::Refused | StopKind::Unreachable)
+            && stop.reason.code != Some(Code::ServiceStarted);
         // a watch is judged for all hosts together
         if !failed || stop.hosts.is_empty() || step.watch.is_some() || self.cancel.ends().await {
             return Ok(false);

@@ -5,7 +5,7 @@ use std::collections::{HashMap, HashSet};
 use indexmap::{IndexMap, IndexSet};
 use tokio::time::Instant;
 
-use refloat_action::{Effect, StartedService};
+use refloat_action::{Effect, ServiceChange};
 use refloat_base::sync::Mutex;
 use refloat_event::{Phase, RunState, UnitState};
 use refloat_plan::{Items, Plan};
@@ -25,6 +25,8 @@ pub(crate) struct Progress {
     pub(crate) silent: HostSet,
     /// Hosts that no longer have the backups of this run.
     pub(crate) bare: HostSet,
+    /// Whether this process has found that the outage of a resumed run goes on.
+    pub(crate) saw_outage: Mutex<bool>,
     pub(crate) loops: Loops,
     pub(crate) services: Services,
     /// Log positions from the start of each watch's `since` step.
@@ -36,7 +38,7 @@ pub(crate) struct Progress {
 pub(crate) type HostSet = Mutex<IndexSet<String>>;
 
 /// The services that this process has started and not stopped, by host and name, each with the time of its start.
-pub(crate) type Services = Mutex<IndexMap<(String, String), (StartedService, Instant)>>;
+pub(crate) type Services = Mutex<IndexMap<(String, String), (ServiceChange, Instant)>>;
 
 /// Log positions, by the path of the watch's step and by host.
 pub(crate) type MarkedLogs = HashMap<String, HashMap<String, Result<Cursor, CursorError>>>;

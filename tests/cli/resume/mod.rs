@@ -2,6 +2,7 @@
 
 mod after_undo;
 mod groups;
+mod others;
 mod unknown_steps;
 
 use std::fs;

@@ -1,7 +1,7 @@
 //! `refloat undo`: undoes a run later, however it ended, across any number of processes.
 
 mod no_return;
-mod restarts;
+pub mod restarts;
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;

@@ -19,7 +19,7 @@ const CERT: &str = "{ id: cert, file: { path: HERE/cert, content: new } }";
 const FAILS: &str = "{ id: proof, require: { path: HERE/accepted } }";
 
 /// A renewal that keeps its key, and writes a new certificate.
-fn env(steps: &str) -> TestEnv {
+pub fn env(steps: &str) -> TestEnv {
     let env = TestEnv::new().with_home().with_state().with_control();
     let here = env.root().display().to_string();
     let files =

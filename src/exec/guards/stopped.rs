@@ -1,0 +1,85 @@
+//! `check_stopped`: a stop guards the later changes in its group, until the run starts the service.
+
+use futures_util::future::join_all;
+
+use super::{Guards, failures};
+use crate::walk::halt::{Halt, Stop, StopKind};
+use crate::walk::place::{Place, is_within};
+use refloat_action::Service;
+use refloat_action::fleet::Placement;
+use refloat_action::guard::Truth;
+use refloat_base::reason::Code;
+use refloat_event::{Phase, RunState};
+use refloat_runbook::{Body, Step};
+
+fn service(step: &Step) -> Option<&Service> {
+    if let Body::Action(action) = &step.body { action.as_service() } else { None }
+}
+
+fn restarts(step: &Step, stop: &Step) -> bool {
+    service(step).zip(service(stop)).is_some_and(|(step, stop)| step.starts(stop))
+}
+
+/// Whether a stop guards a later step.
+fn guards(stop: &Step, step: &Step) -> bool {
+    service(stop).is_some_and(Service::checks_stopped)
+        && stop.path.rsplit_once('/').is_none_or(|(group, _)| is_within(&step.path, group))
+        && !restarts(step, stop)
+}
+
+/// Whether a stop has succeeded on a host, and none of `starts` has been tried there since.
+fn stands(state: &RunState, stop: &Step, starts: &[&Step], host: &str) -> bool {
+    let units = state.units().filter(|unit| {
+        let of = &unit.start.unit;
+        of.phase == Phase::Apply
+            && of.on.as_deref() == Some(host)
+            && (of.step == stop.path || starts.iter().any(|start| start.path == of.step))
+            && !state.is_undone(of)
+    });
+    units.last().is_some_and(|last| {
+        last.start.unit.step == stop.path && last.end.as_ref().is_some_and(|end| end.outcome.is_good())
+    })
+}
+
+impl Guards<'_> {
+    /// Refuses a change on these hosts if a service runs there that must stay stopped.
+    pub(crate) async fn require_stopped(&self, at: &Place, step: &Step, hosts: &[&str]) -> Result<(), Halt> {
+        let (all, mut looks) = (self.plan.runbook.all_steps(), Vec::new());
+        for stop in all.iter().take_while(|other| other.path != step.path).filter(|stop| guards(stop, step)) {
+            let starts: Vec<&Step> = all.iter().copied().filter(|other| restarts(other, stop)).collect();
+            for host in hosts.iter().filter(|host| self.log.with_state(|state| stands(state, stop, &starts, host))) {
+                looks.push(self.require_stopped_on(at, stop, host));
+            }
+        }
+        join_all(looks).await.into_iter().collect()
+    }
+
+    /// Asks the service manager, and the stop's `verify` for a process that was started by hand.
+    async fn require_stopped_on(&self, at: &Place, stop: &Step, host: &str) -> Result<(), Halt> {
+        let (Body::Action(action), Some(link)) = (&stop.body, self.hosts.link(host)) else { return Ok(()) };
+        let (at, hosts) =
+            (&at.with(at.scope.around(&stop.path).of_items(at.scope.items().cloned())), [host.to_owned()]);
+        let Some(service) = at.prepare(&**action, stop, [&Placement::at(host)])?.pop().and_then(|it| it.service())
+        else {
+            return Ok(());
+        };
+        let (runs, judged) =
+            tokio::join!(service.is_reversed(link.look()), self.judge_once(at, &stop.verify, stop, &hosts));
+        let (name, judged) = (&service.name, judged?);
+        if matches!(runs, Ok(true)) || judged.iter().any(|it| it.verdict == Truth::Fails) {
+            let why = format!("{host}: something has started {name}, which must stay stopped");
+            let then =
+                if at.late { "stop it, and try the duty again" } else { "start a new run, which reads the data anew" };
+            let stop = Stop::new(StopKind::Refused, Code::ServiceStarted, why).on(hosts);
+            return Err(stop.next(format!("pause Puppet or the like, and ask your colleagues; then {then}")).into());
+        }
+        let unread = runs.err().map(|error| error.to_string());
+        match unread.or_else(|| Some(failures(&judged, Code::GuardUnknown, self.clock.now())?.text)) {
+            None => Ok(()),
+            Some(why) => {
+                let why = format!("{host}: cannot tell whether {name} is still stopped: {why}");
+                Err(Stop::new(StopKind::Refused, Code::GuardUnknown, why).on(hosts).into())
+            }
+        }
+    }
+}
