@@ -2,18 +2,19 @@
 
 With two of three hosts silent, each round gets a new lab, and is timed from the start of `diagnose` to the first write that
 Consul accepts. All questions are answered at once. refloat takes turns with a bare script, which kills Consul, writes
-peers.json and starts it.
+peers.json and starts it. SHOW=1 prints the screens of refloat.
 """
 
 import argparse
 import json
 import os
 import pty
+import re
 import statistics
 import subprocess
 import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
@@ -23,8 +24,8 @@ from pathlib import Path
 CONNECT_TIMEOUT = 5
 # The limit of a recovery is the connect timeout, and so many times the script.
 SCRIPTS = 2
-ANSWERS = [("[y/N] ", "y"), ("to stop: ", "dc1")]
 RECOVERED = "recovered in "
+GIVEN_UP = "run ended: (?!recovered)\\w+ |Wait for .*\\? "
 
 API = "http://127.0.0.1:8500/v1"
 NO_LEADER = f"""until [ "$(curl -s {API}/status/leader)" = '""' ]; do sleep 0.1; done"""
@@ -78,11 +79,11 @@ class Lab:
 
 
 @contextmanager
-def cluster(binary: Path, kit: str = "consul") -> Iterator[Lab]:
+def cluster(binary: Path, kit: str = "consul", hosts: int = 3, options: Sequence[str] = ()) -> Iterator[Lab]:
     with tempfile.TemporaryDirectory(prefix="refloat-bench.") as folder:
         lab = Lab(binary, Path(folder))
         try:
-            lab.lab("up", "3", "--kit", kit)
+            lab.lab("up", str(hosts), "--kit", kit, *options)
             yield lab
         finally:
             lab.lab("down", check=False)
@@ -98,26 +99,52 @@ def lose_quorum(lab: Lab) -> str:
     return next(str(server["Address"]) for server in servers if server["Node"] == "consul-1")
 
 
-def time_recovery(lab: Lab) -> float:
+def answer(screen: str, secrets: list[str]) -> str | None:
+    """Agrees to the question at the end of a screen, if there is one."""
+    if screen.endswith("[y/N] "):
+        return "y"
+    if word := re.search(r"Type (\S+) .* to stop: $", screen):
+        return word[1]
+    return secrets.pop(0) if secrets and re.search(r"Unseal key.*: $", screen, re.DOTALL) else None
+
+
+def peak_memory(lab: Lab) -> int:
+    """The MB of the running `diagnose`."""
+    found = subprocess.run(["pgrep", "-f", f"^{lab.binary} diagnose -i {lab.inventory}"], capture_output=True, text=True, check=False)
+    states = (Path(f"/proc/{pid}/status").read_text() for pid in found.stdout.split())
+    return max(int(status.split("VmHWM:")[1].split()[0]) for status in states) * 1024 // 1_000_000
+
+
+def recover(lab: Lab, secrets: list[str]) -> int:
+    """Runs the first recovery that `diagnose` offers at a terminal. Returns the peak of its memory in MB."""
     inside = [str(lab.binary), "lab", "--dir", str(lab.folder / "lab"), "run", "--", str(lab.binary)]
+    command, env = [*inside, "diagnose", "-i", lab.inventory], {**lab.env, "TERM": "dumb"}
     keys, terminal = pty.openpty()
+    with subprocess.Popen(command, cwd=lab.folder, env=env, stdin=terminal, stdout=terminal, stderr=terminal) as run:
+        os.close(terminal)
+        screen, answered = "", 0
+        # the end of the last writer is an error on a terminal
+        with suppress(OSError):
+            while not re.search(f"{RECOVERED}|{GIVEN_UP}", screen) and (more := os.read(keys, 4096)):
+                screen += more.decode(errors="replace")
+                if word := answer(screen[answered:], secrets):
+                    answered = len(screen)
+                    os.write(keys, f"{word}\n".encode())
+        memory = peak_memory(lab) if RECOVERED in screen else None
+        # hanging up declines whatever it offers next
+        os.close(keys)
+        run.terminate()
+    if memory is None:
+        raise SystemExit(f"the recovery ended with {run.returncode}:\n{screen}")
+    if "SHOW" in os.environ:
+        print(screen)
+    return memory
+
+
+def time_recovery(lab: Lab) -> float:
     with ThreadPoolExecutor() as pool:
         written, began = pool.submit(lab.wait_for_write), time.monotonic()
-        command, env = [*inside, "diagnose", "-i", lab.inventory], {**lab.env, "TERM": "dumb"}
-        with subprocess.Popen(command, cwd=lab.folder, env=env, stdin=terminal, stdout=terminal, stderr=terminal) as run:
-            os.close(terminal)
-            screen, answers = "", list(ANSWERS)
-            # the end of the last writer is an error on a terminal
-            with suppress(OSError):
-                while RECOVERED not in screen and (more := os.read(keys, 4096)):
-                    screen += more.decode(errors="replace")
-                    if answers and answers[0][0] in screen:
-                        os.write(keys, f"{answers.pop(0)[1]}\n".encode())
-            # hanging up declines whatever it offers next
-            os.close(keys)
-            run.terminate()
-        if RECOVERED not in screen:
-            raise SystemExit(f"the recovery ended with {run.returncode}:\n{screen}")
+        recover(lab, [])
         return written.result() - began
 
 

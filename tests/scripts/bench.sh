@@ -1,7 +1,7 @@
 #!/bin/sh
 # `make bench`: refloat, an unguarded floor and its peers side by side on a farm of real sshds. The peers are installed
 # into target/peers; where that fails the others are measured without them, and the table says so. What takes part is in
-# benches/side_by_side. ROUNDS is 5 if it is not given; ONLY names workloads, or is `clusters`, `copy`, `diagnose` or `outage`;
+# benches/side_by_side. ROUNDS is 5 if it is not given; ONLY names workloads, or is `clusters`, `copy`, `diagnose`, `large` or `outage`;
 # WHO names contenders; PROFILE=release measures the build of `cargo install` in place of `dist`.
 set -eu
 profile=${PROFILE:-dist}
@@ -11,12 +11,14 @@ sh tests/scripts/packages.sh bench
 copy() { python3 benches/copy_file.py "${CARGO_TARGET_DIR:-target}/$profile/refloat" --rounds "${ROUNDS:-5}"; }
 clusters() { python3 -B benches/clusters.py "${CARGO_TARGET_DIR:-target}/$profile/refloat"; }
 outage() { python3 benches/outage.py "${CARGO_TARGET_DIR:-target}/$profile/refloat" --rounds "${ROUNDS:-5}"; }
-diagnose() (
+diagnose() { with_programs diagnose; }
+large() { with_programs large; }
+with_programs() (
     variables=$(sh tests/scripts/programs.sh etcd-3.5 nomad vault-2.0)
     eval "$variables"
-    python3 -B benches/diagnose.py "${CARGO_TARGET_DIR:-target}/$profile/refloat" --rounds "${ROUNDS:-5}"
+    python3 -B "benches/$1.py" "${CARGO_TARGET_DIR:-target}/$profile/refloat" --rounds "${ROUNDS:-5}"
 )
-if [ "${ONLY-}" = clusters ] || [ "${ONLY-}" = copy ] || [ "${ONLY-}" = diagnose ] || [ "${ONLY-}" = outage ]; then
+if [ "${ONLY-}" = clusters ] || [ "${ONLY-}" = copy ] || [ "${ONLY-}" = diagnose ] || [ "${ONLY-}" = large ] || [ "${ONLY-}" = outage ]; then
     cargo build --profile "$profile" --locked
     "$ONLY"
     exit
@@ -33,6 +35,7 @@ cargo bench --profile "$profile" --locked --bench side_by_side --no-run
 [ -n "${ONLY-}" ] || python3 benches/report.py "${CARGO_TARGET_DIR:-target}/$profile/refloat"
 [ -n "${ONLY-}" ] || outage
 [ -n "${ONLY-}" ] || diagnose
+[ -n "${ONLY-}" ] || large
 [ -n "${ONLY-}" ] || copy
 [ -n "${ONLY-}" ] || clusters
 cargo bench --profile "$profile" --locked --bench side_by_side -- --rounds "${ROUNDS:-5}" ${ONLY:+--only "$ONLY"} ${WHO:+--who "$WHO"}
