@@ -2,10 +2,12 @@
 
 mod causes;
 mod fences;
+mod loading;
 mod manual;
 #[path = "../../src/systems/tests/recording.rs"]
 #[expect(dead_code, reason = "only the crate's own tests change a recording")]
 mod recording;
+mod safety_copy;
 mod sizes;
 
 const ANSWERS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/systems/tests/answers");

@@ -83,7 +83,7 @@ cases:
 
   - name: it does not find the others
     world: { consul-3: { after: { join: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } } } } }
-    expect: { outcome: failed, step: join, undone: [ start, folder ] }
+    expect: { outcome: failed, step: led, undone: [] }
 
   - name: it does not get a vote
     world: { consul-3: { http: { "http://127.0.0.1:8500/v1/operator/raft/configuration": { json: { Servers: [] } } } } }

@@ -15,7 +15,9 @@ world:
       "http://127.0.0.1:8500/v1/operator/raft/configuration":
         json: { Servers: [ { Address: "10.66.0.11:8300", Voter: true }, { Address: "10.66.0.12:8300", Voter: true }, { Address: "10.66.0.13:8300", Voter: true } ] }
     commands:
-      "umask 077*tar -C*": { files: { "/var/lib/consul.before-{{run.id}}.tar.gz": backup } }
+      "*tar -C*": { stdout: "/var/lib/consul.before-{{run.id}}.tar.gz", files: { "/var/lib/consul.before-{{run.id}}.tar.gz": packed } }
+      du -sk *: { stdout: "120" }
+      "*refloat-copy.json*": { files: { "/var/lib/consul.before-{{run.id}}/raft": backup } }
       "case *": { exit: 1 }
       "consul kv put refloat/canary/*": {}
       "consul kv get -stale refloat/canary/*": { exit: 1 }

@@ -23,6 +23,7 @@ world:
       "http://127.0.0.1:8500/v1/agent/self": { json: { Config: { Datacenter: dc1 }, Member: { Tags: { raft_vsn: "3" } } } }
     facts: { settings consul agent: { values: { datacenter: dc1 } } }
     commands:
+      "*tar -C*": { stdout: "/var/lib/consul/refloat.before-{{run.id}}.tar.gz", files: { "/var/lib/consul/refloat.before-{{run.id}}.tar.gz": packed } }
       raft.sh:
         stdout: |
           { "term": 2, "index": 14, "leader": "", "servers": [
@@ -34,7 +35,7 @@ world:
       holds.sh * key *: { stdout: "yes" }
       consul version: { stdout: Consul v1.8.7 }
       "du -sk *": { stdout: "120\n" }
-      "umask 077*tar -C*": { files: { "/var/lib/consul/refloat.before-{{run.id}}.tar.gz": backup } }
+      "*refloat-copy.json*": { files: { "/var/lib/consul/refloat.before-{{run.id}}/raft": backup } }
       "consul kv get * && echo *": { stdout: "true" }
       "consul kv put refloat/canary *": {}
     after:

@@ -50,6 +50,7 @@ random:
     kept: |
       {
         grep -rsahoE 'Key.outages/[0-9]+' "$DATA"/raft.* || true
+        grep -rsahoE 'Key.outages/[0-9]+' "$DATA"/refloat.before-*/raft || true
         for backup in "$DATA"/refloat.before-*.tar.gz; do gzip -dc "$backup" 2>/dev/null | grep -aoE 'Key.outages/[0-9]+' || true; done
       } | cut -d/ -f2
     log: cat /var/log/pods/consul_*/consul/*.log | tail -n 1000

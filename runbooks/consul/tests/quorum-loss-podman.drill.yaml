@@ -46,6 +46,7 @@ random:
     kept: |
       {
         grep -rsahoE 'Key.outages/[0-9]+' "$DATA"/raft.* || true
+        grep -rsahoE 'Key.outages/[0-9]+' "$DATA".before-*/raft || true
         for backup in "$DATA".before-*.tar.gz; do gzip -dc "$backup" 2>/dev/null | grep -aoE 'Key.outages/[0-9]+' || true; done
       } | cut -d/ -f2
     log: podman logs --tail 1000 consul 2>&1

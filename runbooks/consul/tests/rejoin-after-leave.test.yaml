@@ -24,9 +24,11 @@ world:
       "http://127.0.0.1:8500/v1/operator/raft/configuration":
         json: { Servers: [ { Address: "10.66.0.11:8300", Voter: true }, { Address: "10.66.0.12:8300", Voter: true }, { Address: "10.66.0.13:8300", Voter: true } ] }
     commands:
+      "*tar -C*": { stdout: "/var/lib/consul.before-{{run.id}}.tar.gz", files: { "/var/lib/consul.before-{{run.id}}.tar.gz": packed } }
+      du -sk *: { stdout: "120" }
       consul version: { stdout: Consul v1.8.7 }
       reach.sh *: { stdout: "{}" }
-      "umask 077*tar -C*": { files: { "/var/lib/consul.before-{{run.id}}.tar.gz": backup } }
+      "*refloat-copy.json*": { files: { "/var/lib/consul.before-{{run.id}}/raft": backup } }
       "case *": { exit: 1 }
       "consul kv put refloat/canary/*": {}
       "consul kv get -stale refloat/canary/*": { exit: 1 }
@@ -120,7 +122,7 @@ cases:
       consul_servers: *leaderless
       consul-1: { commands: { raft.sh: &none { stdout: '{ "from": "api", "term": 0, "index": 0, "servers": [] }' } } }
       consul-2: { services: { consul: stopped }, facts: &newer { raft_log *: { term: 3, index: 12, terms: [ { term: 2, index: 1 }, { term: 3, index: 10 } ], servers: *three } } }
-    expect: { outcome: ok, changed: [ hold-back, backup, start ], files: { consul-3: { "/var/lib/consul.before-{{run.id}}.tar.gz": backup } } }
+    expect: { outcome: ok, changed: [ hold-back, backup, start ], files: { consul-3: { "/var/lib/consul.before-{{run.id}}.tar.gz": packed } } }
 
   - name: a stopped server with newer data is not left out
     params: { left: "consul-[2:3]" }
@@ -200,7 +202,7 @@ cases:
 
   - name: it does not join
     world: { consul-3: { after: { join: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } } } } }
-    expect: { outcome: failed, step: join }
+    expect: { outcome: failed, step: led }
 
   - name: it does not get a vote
     world: { consul-3: { http: { "http://127.0.0.1:8500/v1/operator/raft/configuration": { json: { Servers: [] } } } } }

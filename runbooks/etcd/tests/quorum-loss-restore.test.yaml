@@ -16,6 +16,7 @@ world:
           "frozen": false, "serves": "",
           "why": "", "revision": 50, "db_size": 100, "alarms": [], "members": [] }
       "*hashkv*": {}
+      "*.undone-*": {}
       reach.sh *: &clear
         stdout: >-
           { "open": [], "silent": [], "refused": [], "not_down": [] }

@@ -7,6 +7,7 @@ world:
     files: { /d/raft/raft.db: x, /d/raft/peers.info: x, /d/keystore/key: kept }
     services: { nomad: running }
     commands:
+      "*tar -C*": { stdout: "/d.before-{{run.id}}.tar.gz", files: { "/d.before-{{run.id}}.tar.gz": packed } }
       raft.sh:
         stdout: |
           { "from": "api", "term": 2, "index": 20, "leader": "10.0.0.9:4647", "servers": [
@@ -31,7 +32,7 @@ world:
     files: { /d/node-id: id-1 }
     after: { start: { files: { /d/raft/peers.json: null } } }
     commands:
-      "umask 077*": { files: { "/d.before-{{run.id}}.tar.gz": backup } }
+      "*refloat-copy.json*": { files: { "/d.before-{{run.id}}/raft": backup } }
     facts:
       settings *:
         launch: { running: true, supervisor: systemd, program: nomad }

@@ -8,6 +8,7 @@ world:
     files: { /d/raft/raft.db: x, /d/raft/peers.info: x, /d/keystore/key: kept }
     services: { nomad: running }
     commands:
+      "*tar -C*": { stdout: "/d.before-{{run.id}}.tar.gz", files: { "/d.before-{{run.id}}.tar.gz": packed } }
       raft.sh:
         stdout: |
           { "from": "api", "term": 2, "index": 20, "leader": "", "servers": [
@@ -39,7 +40,7 @@ world:
   nomad-1:
     files: { /d/node-id: id-1 }
     commands:
-      "umask 077*": { files: { "/d.before-{{run.id}}.tar.gz": backup } }
+      "*refloat-copy.json*": { files: { "/d.before-{{run.id}}/raft": backup } }
     facts:
       settings *:
         launch: { running: true, supervisor: systemd, program: nomad }

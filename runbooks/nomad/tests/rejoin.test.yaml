@@ -8,6 +8,7 @@ world:
     files: { /d/raft/raft.db: x, /d/raft/peers.info: x, /d/keystore/key: kept }
     services: { nomad: running }
     commands:
+      "*tar -C*": { stdout: "/d.before-{{run.id}}.tar.gz", files: { "/d.before-{{run.id}}.tar.gz": packed } }
       raft.sh:
         stdout: |
           { "from": "api", "term": 2, "index": 20, "leader": "10.0.0.1:4647", "servers": [
@@ -194,7 +195,7 @@ cases:
               Servers:
                 - { ID: id-1, Node: nomad-1, Address: "10.0.0.1:4647", Voter: true, Leader: true }
                 - { ID: id-2, Node: nomad-2, Address: "10.0.0.2:4647", Voter: true, Leader: false }
-    expect: { outcome: failed, step: voter }
+    expect: { outcome: failed, step: member }
 
   - name: it knows no token and refuses the join, so the leader joins it
     params: { token: management }
@@ -230,5 +231,5 @@ cases:
 
   - name: it may have writes of an earlier term, and is backed up
     world:
-      nomad-3: { facts: *doubtful, commands: { "umask 077*": { files: { "/d.before-{{run.id}}.tar.gz": backup } } } }
+      nomad-3: { facts: *doubtful, commands: { "*refloat-copy.json*": { files: { "/d.before-{{run.id}}/raft": backup } } } }
     expect: { outcome: ok, changed: [ backup, start ], files: { nomad-3: { /d/raft/raft.db: x } } }

@@ -83,3 +83,10 @@ variants:
     faults: [ *down, *wiped, run: { hosts: nomad-1, command: truncate -s 1000 /var/tmp/drill.snap } ]
     expect: { outcome: refused, step: cluster-safe, message: damaged, unchanged: [ nomad-1 ] }
     verify: []
+
+  - name: slow-start           # three times the limit of its wait
+    faults:
+      - *down
+      - *wiped
+      - slow_start: { hosts: nomad-1, process: nomad, by: 15m }
+    expect: { outcome: ok }

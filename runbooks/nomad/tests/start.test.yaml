@@ -7,6 +7,7 @@ world:
     files: { /d/raft/raft.db: x, /d/raft/peers.info: x, /d/keystore/key: kept }
     services: { nomad: running }
     commands:
+      "*tar -C*": { stdout: "/d.before-{{run.id}}.tar.gz", files: { "/d.before-{{run.id}}.tar.gz": packed } }
       raft.sh:
         stdout: |
           { "from": "api", "term": 2, "index": 20, "leader": "", "servers": [
@@ -96,7 +97,7 @@ cases:
     params: { stopped: "nomad-[2:3]" }
     world:
       nomad_servers: { http: { "http://127.0.0.1:4646/v1/agent/join?address=10.0.0.2%3A4648": {} } }
-      nomad-1: { commands: { "umask 077*": { files: &backup { "/d.before-{{run.id}}.tar.gz": backup } } } }
+      nomad-1: { commands: { "*refloat-copy.json*": { files: &backup { "/d.before-{{run.id}}/raft": backup } } } }
       "nomad-[2:3]": { facts: { raft_log *: { term: 3, index: 40, servers: *servers } } }
     expect: { outcome: ok, files: { nomad-1: *backup } }
 
@@ -125,7 +126,7 @@ cases:
                 { "voter": true, "id": "id-3", "address": "10.0.0.3:4647" } ] }
       nomad-2:
         commands:
-          "umask 077*": { files: { "/d.before-{{run.id}}.tar.gz": backup } }
+          "*refloat-copy.json*": { files: { "/d.before-{{run.id}}/raft": backup } }
       nomad-3:
         files: { /d/node-id: id-4 }
         facts:
@@ -252,7 +253,7 @@ cases:
   - name: the leader has removed it meanwhile
     world:
       "nomad-[1:3]":
-        commands: { "umask 077*": { files: { "/d.before-{{run.id}}.tar.gz": backup } } }
+        commands: { "*refloat-copy.json*": { files: { "/d.before-{{run.id}}/raft": backup } } }
       nomad-1:
         commands:
           raft.sh:

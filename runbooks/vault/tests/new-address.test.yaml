@@ -27,6 +27,7 @@ world:
         servers:
           - { id: v1, address: "10.0.0.1:8201", voter: true }
     commands:
+      "*tar -C*": { stdout: "/data.before-{{run.id}}.tar.gz", files: { "/data.before-{{run.id}}.tar.gz": packed } }
       "*/node-id *": { stdout: "" }
       reach.sh 2 *: &closed { stdout: '{ "open": [], "silent": [], "not_down": [] }' }
       reach.sh 3 *: *closed
@@ -34,7 +35,7 @@ world:
       resolve.sh *: { stdout: address host short ip own }
       blocked.sh *: { stdout: "false" }
       sync -f /data: {}
-      "umask 077*tar -C*": { files: { "/data.before-{{run.id}}.tar.gz": backup } }
+      "*refloat-copy.json*": { files: { "/data.before-{{run.id}}/raft": backup } }
       "du -sk *": { stdout: "120" }
     after:
       submit:

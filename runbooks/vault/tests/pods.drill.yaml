@@ -54,6 +54,7 @@ random:
     kept: |
       {
         find "$DATA"/{vault.db,raft}.* -type f -exec cat {} +
+        find "$DATA"/refloat.before-*/ -type f -exec cat {} +
         for file in "$DATA"/refloat.before-*.tar.gz; do tar -xzOf "$file"; done
       } 2>/dev/null | LC_ALL=C grep -aoE 'outages/[0-9]+' | cut -d/ -f2 | sort -u
     follows: LC_ALL=C grep -aqE "outages/$VALUE([^0-9]|$)" "$DATA/vault.db"

@@ -80,3 +80,12 @@ variants:
       - run: { hosts: vault-2, command: truncate -s -2000 /var/vault.snap }
     expect: { outcome: refused, step: safe, message: is damaged, unchanged: [ vault-1, vault-2 ] }
     verify: []
+
+  - name: slow-start           # three times the limit of its wait
+    faults:
+      - *stop
+      - damage_data: { hosts: vault-1, path: /var/lib/vault }
+      - wipe_data: { hosts: "vault-[2:3]", path: /var/lib/vault }
+      - start: { hosts: vault-2, service: vault }
+      - slow_start: { hosts: vault-1, process: vault, by: 6m }
+    expect: { outcome: ok }

@@ -25,6 +25,8 @@ world:
           - { id: v2, address: "10.0.0.2:8201", voter: true }
           - { id: v3, address: "10.0.0.3:8201", voter: true }
     commands:
+      "*tar -C*": { stdout: "/data.before-{{run.id}}.tar.gz", files: { "/data.before-{{run.id}}.tar.gz": packed } }
+      du -sk *: { stdout: "120" }
       "*/node-id *": { stdout: "" }
       reach.sh 2 *: &closed { stdout: '{ "open": [], "silent": [], "not_down": [] }' }
       reach.sh 3 *: *closed
@@ -108,7 +110,7 @@ cases:
   - name: the survivor is unsealed, and the lost majority is not
     world:
       vault-1: *recovered
-      "vault-[2:3]": { commands: { "umask 077*": { files: &backup { "/data.before-{{run.id}}.tar.gz": backup } } } }
+      "vault-[2:3]": { commands: { "*refloat-copy.json*": { files: &backup { "/data.before-{{run.id}}/raft": backup } } } }
     answers: { accept-loss: "yes" }
     expect:
       outcome: ok

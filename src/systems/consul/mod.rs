@@ -16,7 +16,7 @@ pub use model::{Cluster, Params, Server, Targets, Vars, Way};
 pub use state::ending;
 
 use super::host::{Host, ask_if, typed};
-use super::raft::{Node, census, fence, force, seed};
+use super::raft::{Node, census, fence, force, safety_copy, seed};
 use super::system::{Picture, Refusals, Request, System};
 use super::words::{minus, union};
 use model::{PRODUCT, cluster, nodes};
@@ -27,6 +27,7 @@ pub struct Consul;
 pub struct Read {
     servers: Vec<Server>,
     force: force::Read,
+    sizes: safety_copy::Read,
     fence: fence::Read,
     joins: seed::Joins,
     /// The reasons against the way that only a question of its own shows.
@@ -84,6 +85,9 @@ impl System for Consul {
             it.seen.gaps = gaps.clone();
         }
         let nodes: Vec<Node> = nodes(&read.servers);
+        if matches!(way, Some(Way::Change | Way::Start | Way::Rejoin | Way::Force)) {
+            read.sizes = safety_copy::read(&hosts, &nodes, &params.force.copy, *way == Some(Way::Force)).await;
+        }
         if *way == Some(Way::Force) {
             let advice = ways::advise_force(&read.servers, params);
             let (shared, own) = (
@@ -102,14 +106,15 @@ impl System for Consul {
     }
 
     fn judge(Request { way, params, context, .. }: &Request<'_, Self>, read: Read) -> Picture<Self> {
-        let Read { servers, force, fence, joins, refusals: mut more } = read;
+        let Read { servers, force, sizes, fence, joins, refusals: mut more } = read;
         let (mut found, mut targets, mut refusals) =
             (Cluster::of(&servers, params), Targets::of(&servers, params), Refusals::default());
         let mut needs = union(&[&params.changed, &params.new, &params.left]);
         guards::settings(&servers, params, *way, &mut refusals);
         match way {
             None => survey::judge(&servers, params, &mut found),
-            Some(Way::Settings | Way::Change) => {}
+            Some(Way::Settings) => {}
+            Some(Way::Change) => targets.force.to_back_up = model::those(&servers, |_| true),
             Some(Way::Add) => guards::add(&servers, params, &targets, &mut refusals),
             Some(Way::Remove) => guards::remove(&servers, params, &targets, &mut found, &mut refusals),
             Some(Way::Restore) => {
@@ -151,6 +156,14 @@ impl System for Consul {
             }
         }
         refusals.0.append(&mut more.0);
+        let restarted = match way {
+            Some(Way::Force) => &needs[..],
+            Some(Way::Change) => &targets.force.to_back_up,
+            _ => &[],
+        };
+        let work = safety_copy::Work { product: &PRODUCT, params: &params.force.copy, restarted, run: &context.run };
+        found.safety_copies = sizes.plan(&work, &targets.force.to_back_up, &mut refusals);
+        found.forced.kib = sizes.kib(targets.force.newest.as_ref());
         Picture { servers, cluster: found, targets, refusals, needs }
     }
 }

@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use crate::host::Host;
+use crate::raft::safety_copy::SafetyCopies;
 use crate::raft::seed::Seed;
 use crate::raft::{Gaps, Node, Pod, Product, compare, fence, force};
 use crate::words::{Messages, table};
@@ -293,6 +294,8 @@ pub struct Cluster {
     /// The number of servers that are certain to be meant to vote.
     pub expected_voters: usize,
     pub forced: force::Forced,
+    /// The `folder`, `archive` and contents (`holds`) of each safety copy, by host.
+    pub safety_copies: SafetyCopies,
     pub late: fence::Late,
     pub answer: Option<Reading>,
     /// Why a start must be refused; otherwise empty.

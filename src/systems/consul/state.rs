@@ -105,7 +105,7 @@ async fn read_one(host: &Host<'_>, server: &mut Server, stats: Option<Stats>, ot
     if let Some(stats) = &stats {
         findings.copy = stats.state();
     } else {
-        disk = host.fact(json!({ "raft_log": server.raft_dir })).await;
+        disk = host.within(120).fact(json!({ "raft_log": server.raft_dir })).await;
         server.seen.pending |= disk.pending == Some(true);
         findings.interrupted = server.seen.pending;
         (findings.copy, findings.copy_why) = copy(server, &disk);

@@ -39,6 +39,15 @@ pub struct Params {
     pub remove: Vec<String>,
     pub lost: Vec<String>,
     pub discard_data: bool,
+    pub safety_copy: Option<bool>,
+    pub copy_to: Option<String>,
+}
+
+impl Params {
+    /// The folder for a copy that does not lie with the data.
+    pub fn spare_folder(&self) -> &str {
+        self.copy_to.as_deref().unwrap_or("/var/tmp")
+    }
 }
 
 #[derive(Default, Serialize, Deserialize)]
@@ -112,7 +121,7 @@ pub struct Server {
     pub reading: Reading,
     pub moved: bool,
     pub gaps: Gaps,
-    /// The help of its program for a restore, and the room in /var/tmp.
+    /// The help of its program for a restore, and the room in the spare folder.
     pub restore_help: String,
     pub spare_bytes: u64,
 }

@@ -78,7 +78,7 @@ impl Server {
         answer.unwrap_or_default()
     }
 
-    async fn look(&mut self, host: &Host<'_>, way: Option<Way>) {
+    async fn look(&mut self, host: &Host<'_>, params: &Params, way: Option<Way>) {
         self.signs.reachable = host.is_up();
         if self.own.problem.is_none() && host.is_up() || self.subject.running {
             let live = host.within(120).script(STATE, &[&self.subject.running.to_string(), &self.own.listens]).await;
@@ -90,7 +90,11 @@ impl Server {
         if self.is_known() && matches!(way, Some(Way::Force | Way::Restore)) {
             let help = host.script(Script { name: "snapshot restore --help", text: HELP }, &[]).await;
             self.restore_help = self.needed("its program for a restore", help.and_then(Printed::text));
-            self.spare_bytes = examine::volume(host, "/var/tmp", None).await.free_bytes.unwrap_or(0);
+        }
+        if self.is_known() && (way == Some(Way::Force) || params.copy_to.is_some()) {
+            let spare = examine::volume(host, params.spare_folder(), None).await;
+            let is_missing = params.copy_to.is_some() && spare.exists == Some(false);
+            self.spare_bytes = spare.free_bytes.filter(|_| !is_missing && spare.writable != Some(false)).unwrap_or(0);
         }
         self.examine(way, false);
     }
@@ -242,7 +246,7 @@ pub(super) fn anchor<'a>(all: &'a [Server], params: &Params) -> Option<&'a Serve
 
 pub(super) async fn read(hosts: &[(Host<'_>, Vars)], all: &mut [Server], params: &Params, way: Option<Way>) {
     let hosts: Vec<Host<'_>> = all.iter().zip(hosts).map(|(it, (host, _))| it.client(host, params)).collect();
-    join_all(all.iter_mut().zip(&hosts).map(|(it, host)| it.look(host, way))).await;
+    join_all(all.iter_mut().zip(&hosts).map(|(it, host)| it.look(host, params, way))).await;
     for (n, host) in hosts.iter().enumerate() {
         all[n].reading.role = if all[n].is_outsider(host, all) { Role::Outsider } else { Role::Server };
     }

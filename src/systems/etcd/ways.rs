@@ -8,6 +8,7 @@ use super::survey::{RENEW, Survey};
 use crate::host::typed;
 use crate::raft::compare;
 use crate::raft::fence;
+use crate::raft::safety_copy::fits;
 use crate::system::{Context, Refusals};
 use crate::words::{both, minus, union};
 use refloat_facts::LogState;
@@ -74,6 +75,7 @@ impl Survey<'_> {
         to.to_back_up = both(&to.known, &union(&[&start.backup, &readdress.backup, &both(&join.backup, returning)]));
         to.given_up = both(&to.to_back_up, &union(&[&join.loses, &readdress.loses]));
         (to.learners, to.to_stop) = (promoted, union(&[&copies.broken, &start.stop]));
+        self.require_room_for_backups(refuse);
         self.targets = std::mem::take(to);
         let needless = "no member that could serve is stopped or has moved; see `refloat diagnose`";
         ((is_idle && stopped.is_empty()).then(|| needless.into()), Json::Null)
@@ -107,7 +109,7 @@ impl Survey<'_> {
         refuse.when(misses(&new, &others) || misses(&others, &new), "it misses other members: repair the network");
         let needs =
             WAL_BYTES + 2 * self.named(&self.targets.known).iter().fold(0, |most, it| it.live.db_size.max(most));
-        refuse.on(self.among(&fresh, |it| it.own.free_bytes <= needs), "free some space on the disk of etcd's data");
+        self.require_room(&fresh, needs, "", refuse);
         let usable = self.among(&fresh, |it| !discard_data && (!it.is_in(broken) || *leads && it.is_in(&are.ahead)));
         let way = format!("has usable or newer data: see etcd/start-members and `refloat diagnose`. {DISCARD}");
         let unnamed = union(&[member, remove]).is_empty().then(|| "name the host that joins with `-p member=…`".into());
@@ -132,6 +134,27 @@ impl Survey<'_> {
             (minus(&both(&working, &self.holders), &self.targets.moved), working);
         let needless = "no member with a leader has reached its quota";
         ((!self.all.iter().any(Server::is_over_quota)).then(|| needless.into()), Json::Null)
+    }
+
+    fn require_room(&self, hosts: &[String], bytes: u64, other_way: &str, refuse: &mut Refusals) {
+        for it in self.named(hosts) {
+            if let Err(lack) = fits(bytes >> 10, it.own.free_bytes >> 10) {
+                refuse.0.push(format!(
+                    "{}: free some space on the disk of etcd's data: {lack}{other_way}",
+                    it.reading.name
+                ));
+            }
+        }
+    }
+
+    fn require_room_for_backups(&self, refuse: &mut Refusals) {
+        for it in self.named(&self.targets.to_back_up).into_iter().filter(|_| self.params.safety_copy == Some(true)) {
+            let own = (&it.own.data_dir, it.own.free_bytes);
+            let (folder, free) = self.params.copy_to.as_ref().map_or(own, |folder| (folder, it.spare_bytes));
+            if let Err(lack) = fits(it.own.disk.size.unwrap_or(0) >> 10, free >> 10) {
+                refuse.0.push(format!("{}: {}", it.reading.name, lack.of_backup(folder)));
+            }
+        }
     }
 
     /// Chooses the hosts of a new cluster, and refuses unless they can form one.
@@ -181,12 +204,17 @@ impl Survey<'_> {
         let why = format!(" may have writes that {name} lacks, in damaged or foreign data. {DISCARD}");
         refuse.when(!self.params.discard_data && !newer.is_empty(), newer.join(", ") + &why);
         let [each, copy] = [2 * best.disk.db_size.unwrap_or(0), best.disk.size.unwrap_or(0)].map(|it| it + WAL_BYTES);
-        let why = "free some space on the disk of etcd's data, or leave that member out with `-p lost=…`";
-        refuse.on(self.among(&self.targets.fresh, |it| it.own.free_bytes <= each), why);
-        let rest = "for a copy of etcd's data, beside it or in /var/tmp";
-        refuse.when(best.free_bytes.max(*spare_bytes) <= copy, format!("free some space on {name} {rest}"));
-        plan["work"] =
-            json!(format!("{}/salvage-{run}", if best.free_bytes > copy { &best.data_dir } else { "/var/tmp" }));
+        self.require_room(&self.targets.fresh, each, ". Or leave that member out with `-p lost=…`", refuse);
+        let is_inside = self.params.copy_to.is_none() && best.free_bytes > copy;
+        let (folder, free) =
+            if is_inside { (&*best.data_dir, best.free_bytes) } else { (self.params.spare_folder(), *spare_bytes) };
+        if let Err(lack) = fits(copy >> 10, free >> 10) {
+            refuse.0.push(format!(
+                "free some space on {name} for a copy of etcd's data, beside it or in {folder}: {lack}. Or name another \
+                 folder with `-p copy_to=FOLDER`"
+            ));
+        }
+        plan["work"] = json!(format!("{folder}/salvage-{run}"));
         plan["kept"] = json!({ "term": best.disk.term, "index": best.disk.index, "mark": best.disk.mark });
         let spent = self.among(&self.copies.broken, |it| !it.is_copy() && it.own.disk.fenced != Some(true));
         self.targets.given_up = union(&[&self.advice.force.loses, &newer, &spent]);

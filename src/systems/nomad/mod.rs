@@ -13,7 +13,7 @@ mod ways;
 use futures_util::future::join_all;
 
 use super::host::{Host, Script, ask_if, typed};
-use super::raft::{Node, census, compare, fence, force, seed};
+use super::raft::{Node, census, compare, fence, force, safety_copy, seed};
 use super::system::{Context, Picture, Refusals, Request, System};
 use super::words::minus;
 use model::{Cluster, PRODUCT, Params, Server, Targets, Vars, Way, those};
@@ -29,6 +29,7 @@ pub struct Read {
     all: Vec<Server>,
     found: Cluster,
     force: force::Read,
+    sizes: safety_copy::Read,
     fence: fence::Read,
     /// The autopilot's reason against a fence.
     unhealthy: Option<String>,
@@ -63,7 +64,10 @@ impl System for Nomad {
     async fn read(request @ Request { hosts, way, params, context }: &Request<'_, Self>) -> Read {
         let mut read = Read::default();
         if *way == Some(Way::Start) {
-            return Read { all: hosts.iter().map(|(host, _)| as_asked(host.name, params, context)).collect(), ..read };
+            read.all = hosts.iter().map(|(host, vars)| as_asked(host.name, vars, params, context)).collect();
+            let hosts: Vec<_> = hosts.iter().map(|(host, _)| host.clone()).collect();
+            let nodes: Vec<_> = read.all.iter().map(Server::node).collect();
+            return Read { sizes: safety_copy::read(&hosts, &nodes, &params.force.copy, false).await, ..read };
         }
         (read.all, read.found.region) = settings::read(hosts, context.before["region"].as_str()).await;
         if *way == Some(Way::Settings) {
@@ -97,6 +101,9 @@ impl System for Nomad {
             }
             Some(_) => drop(join_all(each.map(|(host, it)| prepare(host, it, params)).collect::<Vec<_>>()).await),
         }
+        if matches!(way, Some(Way::Rejoin | Way::Readdress | Way::Force)) {
+            read.sizes = safety_copy::read(&hosts, &nodes, &params.force.copy, *way == Some(Way::Force)).await;
+        }
         if *way == Some(Way::Force) {
             let lost = Some(params.force.lost.clone());
             read.found.advice = quorum::advise(&quorum::Cluster { lost, ..PRODUCT.cluster(&nodes) });
@@ -106,7 +113,7 @@ impl System for Nomad {
     }
 
     fn judge(Request { way, params, context, .. }: &Request<'_, Self>, read: Read) -> Picture<Self> {
-        let Read { mut all, mut found, force, fence, unhealthy, left, joins } = read;
+        let Read { mut all, mut found, force, sizes, fence, unhealthy, left, joins } = read;
         let (nodes, mut refuse) = (&all.iter().map(Server::node).collect::<Vec<_>>(), Refusals::default());
         let (paused, cluster) = (paused(context), survey::cluster(&all, nodes));
         let only = Some([&params.named[..], &paused].concat());
@@ -162,7 +169,11 @@ impl System for Nomad {
             }
             Some(way) => found.more = plan.mild(*way, &paused),
         }
-        let Plan { targets, refuse: refusals, .. } = plan;
+        let Plan { targets, refuse: mut refusals, .. } = plan;
+        let restarted = if matches!(way, Some(Way::Readdress | Way::Force)) { &targets.awaited[..] } else { &[] };
+        let work = safety_copy::Work { product: &PRODUCT, params: &params.force.copy, restarted, run: &context.run };
+        found.safety_copies = sizes.plan(&work, &targets.force.to_back_up, &mut refusals);
+        found.forced.kib = sizes.kib(targets.force.newest.as_ref());
         // a lost server may come back as a client, whose service stays
         all.iter_mut().filter(|it| found.late.due && !it.is_server).for_each(|it| it.has_service = false);
         found.overview = if context.before.is_null() { settings::overview(&all) } else { String::new() };
@@ -192,13 +203,15 @@ fn paused(context: &Context) -> Vec<String> {
 }
 
 /// A server as the way `ask` has left it. Only its next start tells whether the reason of a crash is gone.
-fn as_asked(name: &str, params: &Params, context: &Context) -> Server {
+fn as_asked(name: &str, vars: &Vars, params: &Params, context: &Context) -> Server {
     let mut it =
         Reading { name: name.into(), ..typed(context.before["each"][name]["reading"].clone()).unwrap_or_default() };
     it.state = if paused(context).contains(&it.name) { State::Stopped } else { it.state };
     it.obstacle.take_if(|code| params.named.contains(&it.name) && (code == "crash" || code == "certificate_expired"));
     it.log = params.answers.iter().find(|(asked, _)| asked == name).map_or(it.log, |(_, log)| log.clone());
-    Server { reading: it, ..Server::default() }
+    let data_dir = typed(context.before["each"][name]["data_dir"].clone()).unwrap_or_default();
+    let seen = model::Seen { pod: vars.pod.clone(), ..model::Seen::default() };
+    Server { reading: it, data_dir, seen, ..Server::default() }
 }
 
 /// Says how the survivor takes a returned server out of Raft and gossip.

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
+use crate::raft::safety_copy::SafetyCopies;
 use crate::raft::{Gaps, Node, Pod, Product, compare, fence, force};
 use crate::words::Messages;
 use refloat_facts::{settings::Settings, volume::Volume};
@@ -203,6 +204,8 @@ pub struct Cluster {
     /// The values that only the survey or the required way has.
     pub more: Json,
     pub forced: force::Forced,
+    /// The `folder`, `archive` and contents (`holds`) of each safety copy, by host.
+    pub safety_copies: SafetyCopies,
     pub late: fence::Late,
 }
 

@@ -10,7 +10,7 @@ use crate::system::Context;
 
 const LEFT: Script = Script {
     name: "left.sh",
-    text: r#"ls -d "$1"/keystore/*.nks.json "$1"/raft.*-* "$1".before-*.tar.gz 2>/dev/null || true"#,
+    text: r#"ls -d "$1"/keystore/*.nks.json "$1"/raft.*-* "$1".before-* "$1"/refloat.before-* 2>/dev/null || true"#,
 };
 
 /// A server's keys and earlier copies, and whether its log is shown to be of another cluster than the snapshot.

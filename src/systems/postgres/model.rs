@@ -36,6 +36,8 @@ pub struct Params {
     pub conninfo: Option<String>,
     pub discard_data: bool,
     pub new_copy: bool,
+    pub safety_copy: Option<bool>,
+    pub copy_to: Option<String>,
     pub required: bool,
     pub force: bool,
 }

@@ -256,12 +256,15 @@ pub fn rejoin(view: &View<'_>, params: &Params, run: &str, found: &mut Cluster, 
         "by": by, "sets_aside": sets_aside, "stops": params.new_copy || !view.in_line.has(it),
         "name": free.unwrap_or(&snake), "slot": if gets_slot { &snake } else { &it.slot },
     });
+    let kept = params.copy_to.clone().unwrap_or_else(|| format!("{}.before-{run}", it.data));
+    let deletes = params.safety_copy == Some(false);
     found.question.extend(sentences! {
         true => "{name} ({}) becomes a standby of {head}, by {by}.\n", it.unit;
         it.role == Role::Blank => "It has no data. If its disk is only not mounted, mount that instead.";
         by == "following" => "It keeps its data.";
         by == "a rewind" && !sets_aside => "It has no commits of its own. If the rewind fails, it gets a new copy.";
-        sets_aside => "Commits that only it has leave the cluster. Its old data is kept in {}.before-{run}.", it.data;
+        sets_aside && !deletes => "Commits that only it has leave the cluster. Its old data is kept in {kept}.";
+        by != "following" && deletes => "\nNo copy of its old data is kept: commits that only it has are lost for good.";
         it.standby_name.is_empty() && targets.donor.is_none() && params.conninfo.is_none() =>
             "\nNo server has a primary_conninfo to copy, so it will not verify the primary's certificate. To set that \
             or other options, add conninfo='sslmode=verify-full sslrootcert=FILE'.";

@@ -14,10 +14,11 @@ use refloat_quorum::Reading;
 /// The start of the name of a mark. Its value is the first server with the same command in that entry.
 const ENTRY: &str = "entry ";
 
-/// Reads a log with its checksums. `keys` are those of the probe `raft_log`.
+/// Reads the tail of a log with its checksums. `keys` are those of the probe `raft_log`.
 pub(super) async fn read(host: &Host<'_>, keys: &Json) -> RaftLog {
     let mut keys = keys.clone();
     keys["checksums"] = true.into();
+    keys["tail"] = true.into();
     host.fact(json!({ "raft_log": keys })).await
 }
 

@@ -15,7 +15,8 @@ use refloat_quorum::{Aside, Position};
 const LIST: Script = Script {
     name: "fenced.sh",
     text: r#"for file; do [ ! -e "${file%/*}/" ] || ls "${file%/*}/" >/dev/null || exit; done
-ls -d -- "$1".fenced-* "$1".failed-* "$1".old-* "$1".useless-* "$1".replaced-* "$2".before-* 2>/dev/null || true"#,
+ls -d -- "$1".fenced-* "$1".failed-* "$1".old-* "$1".useless-* "$1".replaced-* "$2".before-* \
+  "$2"/refloat.before-* 2>/dev/null || true"#,
 };
 /// The keys of the probe `raft_log` that name a copy's files.
 const FILES: [&str; 2] = ["path", "state_file"];

@@ -1,20 +1,16 @@
 //! A forced quorum by peers.json: its guards, its hosts and its question. The part `raft/fence` acts on these.
 
-use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
 use super::new_log::{self, Move, NewLog};
 use super::node::{Gaps, Node, Product, those};
 use super::read::ports;
-use crate::host::{Answer, Host, Printed, Script, typed};
+use crate::host::Host;
 use crate::system::Refusals;
 use crate::words::{both, ip, minus, place, split_place, union};
 use refloat_facts::raft::RaftLog;
 use refloat_quorum::{Advice, FromSnapshot, Member, Refusal, Role, State};
-
-/// A folder that is partly unreadable still has a size.
-const SIZE: Script = Script { name: "du -sk", text: r#"du -sk "$1/" | cut -f1 | grep . || echo 0"# };
 
 /// The params of a forced quorum.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -24,6 +20,8 @@ pub struct Params {
     pub unlisted: Vec<String>,
     pub allow_outsider: bool,
     pub discard_data: bool,
+    #[serde(flatten)]
+    pub copy: super::safety_copy::Params,
 }
 
 /// The output `forced`.
@@ -75,45 +73,10 @@ pub struct Targets {
 pub struct Read {
     forced: Forced,
     targets: Targets,
-    /// The survivors that lack room for a backup, each with the reason.
-    pub cramped: Vec<String>,
     /// The ports of servers that cannot be fenced, and are not shown to be down.
     answering: Vec<String>,
     /// The files of a survivor that starts from its snapshot.
     damaged: RaftLog,
-}
-
-/// The size of a copy in KiB, and the first folder that has no room for as much.
-async fn room(host: &Host<'_>, node: &Node) -> Answer<(u64, Option<String>)> {
-    let kib: u64 = host.script(SIZE, &[&node.data_dir]).await.and_then(Printed::json)?;
-    let copies = node.pod.copies_at(&node.data_dir);
-    // another disk, if the data folder is a mount point
-    let beside = copies.rsplit_once('/').map(|(folder, _)| folder).filter(|it| !it.is_empty()).unwrap_or("/");
-    for folder in [&node.data_dir, beside] {
-        if typed::<u64>(host.probe::<Json>(json!({ "disk": folder })).await?["free_bytes"].take())? <= kib << 10 {
-            return Ok((kib, Some(folder.to_owned())));
-        }
-    }
-    Ok((kib, None))
-}
-
-fn lack_of_room(node: &Node, room: &Answer<(u64, Option<String>)>) -> Option<String> {
-    match room {
-        Ok((_, None)) => None,
-        Ok((_, Some(folder))) => Some(format!("{}: not enough disk space for the backup in {folder}", node.name)),
-        Err(why) => Some(format!("{}: cannot tell whether the backup has room: {why}", node.name)),
-    }
-}
-
-/// Reads only whether these servers have room for a backup.
-pub async fn read_room(hosts: &[Host<'_>], nodes: &[Node], names: &[String]) -> Read {
-    let mut read = Read::default();
-    for (host, node) in hosts.iter().zip(nodes) {
-        if names.contains(&node.name) {
-            read.cramped.extend(lack_of_room(node, &room(host, node).await));
-        }
-    }
-    read
 }
 
 /// `hosts` and `nodes` have the same order.
@@ -137,12 +100,8 @@ pub async fn read(hosts: &[Host<'_>], nodes: &[Node], advice: &Advice, params: &
         read.forced.ports.insert(node.name.clone(), place(address, port).into());
     }
     read.forced.inner_ports.extend(params.unlisted.clone());
-    let survivors: Vec<_> = hosts.iter().zip(nodes).filter(|(_, node)| !is_lost(node)).collect();
-    let rooms: Vec<_> = survivors.iter().map(|(host, node)| room(host, node)).collect();
-    for ((host, node), room) in survivors.iter().zip(join_all(rooms).await) {
-        read.cramped.extend(lack_of_room(node, &room));
+    for (host, node) in hosts.iter().zip(nodes) {
         if read.targets.newest.as_ref() == Some(&node.name) {
-            read.forced.kib = room.map_or(0, |(kib, _)| kib);
             read.answering = ports(host, "2", &unfenced).await.not_down;
             if advice.force.from_snapshot.is_some() {
                 read.damaged = host.fact(json!({ "raft_log": node.raft_log })).await;
@@ -178,11 +137,10 @@ pub struct Force<'a> {
 
 impl Force<'_> {
     pub fn judge(&self, read: Read, refusals: &mut Refusals) -> (Forced, Targets) {
-        let Read { mut forced, targets, cramped, answering, damaged } = read;
+        let Read { mut forced, targets, answering, damaged } = read;
         let newest = targets.newest.as_deref().unwrap_or("no server");
         refusals.0.extend(Gaps::of(self.nodes).refusal());
         self.check_members(newest, &targets, refusals);
-        refusals.0.extend(cramped);
         refusals.0.extend(super::compare::refusals(self.nodes.iter().map(|it| &it.reading), &self.advice.survivors));
         let unlisted =
             "a server in `unlisted` still answers, and cannot be fenced; add it to the inventory, or stop it";
@@ -362,6 +320,8 @@ impl Force<'_> {
             }
             let overruled = if force.from_snapshot.is_some() {
                 "starts from its snapshot: all later writes are lost. Its damaged log is moved aside."
+            } else if self.params.copy.safety_copy == Some(false) {
+                "may have writes that the newest data lacks: they are lost."
             } else {
                 "may have writes that the newest data lacks: they are lost. Its data is backed up first."
             };

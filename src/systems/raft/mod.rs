@@ -15,6 +15,7 @@ mod latest;
 mod new_log;
 mod node;
 pub mod read;
+pub mod safety_copy;
 pub mod seed;
 
 pub use node::{Gaps, Node, Pod, Product, those};

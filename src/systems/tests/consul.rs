@@ -81,7 +81,7 @@ fn force_is_refused_without_each_answer() {
     let room = json!({ "free_bytes": 1 << 30 });
     let answers = [
         ("agents.sh", printed("[46]")),
-        ("du -sk /var/lib/consul", printed("80")),
+        ("du -sk /var/lib/consul /var/lib", printed("80")),
         (r#"{"disk":"/var/lib/consul"}"#, room.clone()),
         (r#"{"disk":"/var/lib"}"#, room),
         (r#"{"path":"/var/lib/consul/raft/peers.info"}"#, json!({ "exists": true })),

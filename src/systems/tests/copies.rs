@@ -169,7 +169,8 @@ fn unconfirmed_difference_is_shown() {
 #[test]
 fn spoilt_entry_holds_the_start() {
     let with = |last: Json| {
-        let asked = json!({ "raft_log": { "path": "/var/lib/nomad/server/raft", "checksums": true } }).to_string();
+        let asked = json!({ "raft_log": { "path": "/var/lib/nomad/server/raft", "checksums": true, "tail": true } })
+            .to_string();
         let usual = json!({ "term": 2, "index": 15, "crc": [5, 6, 7] });
         let logs = [("nomad-1", usual.clone()), ("nomad-2", usual), ("nomad-3", last)];
         let add = |all: Recording, (host, sums)| all.add(host, &asked, &json!({ "checksums": [sums] }));
@@ -204,7 +205,8 @@ fn failed_comparison_is_shown() {
         why(Recording::of("consul", "crash-loop").add("consul-1", "keys.sh 31", &large)),
         "data not compared: the store is too large"
     );
-    let asked = json!({ "raft_log": { "path": "/var/lib/nomad/server/raft", "checksums": true } }).to_string();
+    let asked =
+        json!({ "raft_log": { "path": "/var/lib/nomad/server/raft", "checksums": true, "tail": true } }).to_string();
     let unread = Recording::of("nomad", "stopped").add("nomad-1", &asked, &json!({ "error": "I/O error" }));
     let found = unread.inspect(Some("force"), json!({ "lost": ["nomad-2", "nomad-3"] }));
     assert_says(&found["forced"]["question"], "nomad-1: entries not compared: I/O error.");

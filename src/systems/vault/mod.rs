@@ -14,10 +14,10 @@ mod ways;
 pub use state::ending;
 
 use super::host::Host;
-use super::raft::{census, fence, force};
+use super::raft::{census, fence, force, safety_copy};
 use super::system::{Picture, Refusals, Request, System};
 use super::words::table;
-use model::{Cluster, Params, Targets, Way};
+use model::{Cluster, PRODUCT, Params, Targets, Way};
 use refloat_quorum::{self as quorum, Advice};
 use server::{Server, cluster, nodes, those};
 
@@ -51,7 +51,7 @@ impl System for Vault {
     type Way = Way;
     type Params = Params;
     type Vars = server::Vars;
-    type Read = (Vec<Server>, Advice, force::Read, fence::Read);
+    type Read = (Vec<Server>, Advice, force::Read, fence::Read, safety_copy::Read);
     type Server = Server;
     type Cluster = Cluster;
     type Targets = Targets;
@@ -59,7 +59,7 @@ impl System for Vault {
     async fn read(request @ Request { hosts, way, params, context }: &Request<'_, Self>) -> Self::Read {
         let mut servers = settings::read(hosts).await;
         let hosts: Vec<Host<'_>> = hosts.iter().map(|(host, _)| host.clone()).collect();
-        let (mut advice, mut force, mut fence) = Default::default();
+        let (mut advice, mut force, mut fence, mut sizes) = Default::default();
         if *way != Some(Way::Settings) {
             state::read(&hosts, &mut servers, way.is_none()).await;
             let gaps = census::gaps(request, &hosts, servers.iter().map(|it| &it.reading).collect()).await;
@@ -73,14 +73,16 @@ impl System for Vault {
         match way {
             Some(Way::Force) => force = force::read(&hosts, &nodes(&servers), &advice, &params.force).await,
             Some(Way::Fence) => fence = fence::read(&hosts, &nodes(&servers), context).await.joining_only_empty(),
-            Some(Way::Readdress) => force = force::read_room(&hosts, &nodes(&servers), &advice.readdress.hosts).await,
             _ => {}
         }
-        (servers, advice, force, fence)
+        if matches!(way, Some(Way::Start | Way::Readdress | Way::Force)) {
+            sizes = safety_copy::read(&hosts, &nodes(&servers), &params.force.copy, *way != Some(Way::Start)).await;
+        }
+        (servers, advice, force, fence, sizes)
     }
 
     fn judge(Request { way, params, context, .. }: &Request<'_, Self>, read: Self::Read) -> Picture<Self> {
-        let (servers, advice, force, fence) = read;
+        let (servers, advice, force, fence, sizes) = read;
         let threshold = servers.iter().find_map(|it| it.seen.status.t.filter(|keys| *keys > 0));
         let found = Cluster { advice: advice.clone(), overview: overview(&servers), threshold, ..Cluster::default() };
         let (targets, refusals) =
@@ -94,7 +96,7 @@ impl System for Vault {
         match way {
             None => survey::judge(&servers, &mut plan.found),
             Some(Way::Start) if plan.refusals.0.is_empty() => plan.start(),
-            Some(Way::Readdress) if plan.refusals.0.is_empty() => plan.readdress(force),
+            Some(Way::Readdress) if plan.refusals.0.is_empty() => plan.readdress(),
             Some(Way::Rejoin) if plan.refusals.0.is_empty() => plan.rejoin(),
             Some(Way::Remove) if plan.refusals.0.is_empty() => plan.remove(),
             Some(Way::Force) => plan.force(force, &context.run),
@@ -102,7 +104,11 @@ impl System for Vault {
             Some(Way::Fence) => plan.fence(&fence, context),
             Some(_) => {}
         }
-        let ways::Plan { found, targets, refusals, .. } = plan;
+        let ways::Plan { mut found, targets, mut refusals, .. } = plan;
+        let restarted = if *way == Some(Way::Start) { &[] } else { &targets.waking[..] };
+        let work = safety_copy::Work { product: &PRODUCT, params: &params.force.copy, restarted, run: &context.run };
+        found.safety_copies = sizes.plan(&work, &targets.force.to_back_up, &mut refusals);
+        found.forced.kib = sizes.kib(targets.force.newest.as_ref());
         let needs = if *way == Some(Way::Force) { targets.waking.clone() } else { Vec::new() };
         Picture { servers, cluster: found, targets, refusals, needs }
     }

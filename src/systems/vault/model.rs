@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
+use crate::raft::safety_copy::SafetyCopies;
 use crate::raft::{Product, fence, force};
 use crate::words::Messages;
 use refloat_quorum::Advice;
@@ -66,6 +67,8 @@ pub struct Cluster {
     /// Whether Vault answers on a host that SSH does not reach.
     pub may_be_led: bool,
     pub forced: force::Forced,
+    /// The `folder`, `archive` and contents (`holds`) of each safety copy, by host.
+    pub safety_copies: SafetyCopies,
     pub late: fence::Late,
 }
 

@@ -131,8 +131,7 @@ impl Plan<'_> {
         self.refuse(&waking, |it| it.is_pending() && members.len() != 1, why);
     }
 
-    pub fn readdress(&mut self, read: force::Read) {
-        self.refusals.0.extend(read.cramped);
+    pub fn readdress(&mut self) {
         let way = &self.advice.readdress;
         let why = "no server is the only voter, at a new address and able to start. vault/rejoin moves one of \
             several, and `refloat diagnose` says what keeps one from starting";

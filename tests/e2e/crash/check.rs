@@ -18,7 +18,7 @@ const EFFECTS: [(&str, &str, &[&str]); 7] = [
 ];
 
 /// Steps on the survivor with the newest data. Which one that is depends on what was replicated before the outage.
-const NEWEST: [&str; 4] = ["recover/backup", "keep-backup", "canary", "after"];
+const NEWEST: [&str; 5] = ["recover/backup", "pack", "keep-backup", "canary", "after"];
 
 /// A run that was not killed, against which the others are held.
 pub struct Whole {

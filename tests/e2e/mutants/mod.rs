@@ -21,8 +21,11 @@ use crate::support::{Capture as _, TestEnv};
 const RUNBOOK: &str = "runbooks/consul/quorum-loss.yaml";
 const TEST: &str = "runbooks/consul/tests/quorum-loss.test.yaml";
 const GIVE_UP: &str = "runbooks/raft/parts/give-up.part.yaml";
+const NO_COPY: &str = "runbooks/raft/parts/no-copy.part.yaml";
 /// The files that it needs beside itself.
-const BESIDE: [&str; 5] = [
+const BESIDE: [&str; 7] = [
+    "runbooks/raft/scripts/keep.sh",
+    "runbooks/raft/scripts/pack.sh",
     "runbooks/consul/scripts/loading.sh",
     "runbooks/consul/parts/access.part.yaml",
     "runbooks/consul/scripts/agents.sh",
@@ -63,7 +66,7 @@ fn judge(book: &Value, test: &Value) -> Result<Vec<String>, BTreeSet<String>> {
     let env = TestEnv::new();
     let beside = BESIDE.map(|name| (name, shipped(name)));
     for (name, text) in [(RUNBOOK, book.to_string()), (TEST, test.to_string())].into_iter().chain(beside) {
-        env.write(name, &text);
+        env.write(&name.replace("/raft/", "/consul/"), &text);
     }
     let output = env.command(&["test", "consul/quorum-loss", "--output", "json"]).env("TMPDIR", env.root()).capture();
     let said: Value = serde_json::from_str(&output.out).unwrap_or_else(|error| panic!("{error}: {output:?}"));
@@ -101,7 +104,10 @@ fn the_test_of_the_recovery_notices_every_mutant() {
     let test = yaml(TEST);
     let (mut book, part) = (with_parts(yaml(RUNBOOK)), yaml(GIVE_UP));
     book["targets"] = part["targets"].clone();
-    book["params"].as_object_mut().expect("params").extend(part["params"].as_object().expect("params").clone());
+    book["params"]
+        .as_object_mut()
+        .expect("params")
+        .extend([part, yaml(NO_COPY)].iter().flat_map(|it| it["params"].as_object().expect("params").clone()));
     let mutants = mutants(&book);
     let names: BTreeSet<&str> = mutants.iter().map(|mutant| &*mutant.name).collect();
     assert_eq!(names.len(), mutants.len(), "each has a name of its own");

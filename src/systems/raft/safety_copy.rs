@@ -1,0 +1,307 @@
+//! The safety copy of a server's data: where it goes, and whether each disk has room for its share.
+
+use std::collections::BTreeMap;
+
+use futures_util::future::join_all;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value as Json, json};
+
+use super::node::{Node, Product};
+use crate::host::{Answer, Host, NoAnswer, Printed, Script, typed};
+use crate::system::Refusals;
+
+const SIZES: Script = Script { name: "du -sk", text: include_str!("sizes.sh") };
+/// The room for peers.json and the first new entries.
+const SPARE_KIB: u64 = 1024;
+/// A larger copy is packed only to free the data volume, since the next recovery waits for that.
+const PACK_KIB: u64 = 256 << 10;
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Params {
+    /// None in a runbook that packs the data at once, by the part `raft/backup`.
+    pub safety_copy: Option<bool>,
+    pub copy_to: Option<String>,
+}
+
+/// The safety copies, by host.
+pub type SafetyCopies = BTreeMap<String, SafetyCopy>;
+
+#[derive(Clone, Debug, Serialize)]
+pub struct SafetyCopy {
+    pub folder: String,
+    /// The archive that replaces the folder once the service is back; none if it stays a folder.
+    pub archive: Option<String>,
+    /// What the inspection has found in the data.
+    pub holds: Contents,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub struct Contents {
+    system: String,
+    host: String,
+    run: String,
+    data_dir: String,
+    node_id: Option<String>,
+    term: Option<u64>,
+    index: Option<u64>,
+}
+
+/// A server's data and disks, in KiB.
+#[derive(Clone, Debug, Default)]
+struct Sizes {
+    data: u64,
+    raft: u64,
+    snapshots: Vec<u64>,
+    free: u64,
+    /// The room in the folder for copies.
+    free_beside: u64,
+    /// Whether that folder is on another disk, to which nothing can be linked.
+    is_apart: bool,
+    /// Why that folder takes no copy.
+    unfit: Option<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Place {
+    /// The data folder.
+    Inside,
+    /// The folder for copies.
+    Beside,
+}
+
+/// A disk without the room that it needs, in KiB.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Lack {
+    needed: u64,
+    free: u64,
+}
+
+impl std::fmt::Display for Lack {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "it needs {} MiB, and {} MiB are free", self.needed.div_ceil(1024), self.free >> 10)
+    }
+}
+
+impl Lack {
+    /// The refusal for a backup in this folder, with the ways on.
+    pub fn of_backup(&self, folder: &str) -> String {
+        format!(
+            "not enough disk space for the backup in {folder}: {self}. Name a folder on another disk with \
+             `-p copy_to=FOLDER`, or do without a backup with `-p safety_copy=false`"
+        )
+    }
+}
+
+pub fn fits(needed: u64, free: u64) -> Result<(), Lack> {
+    if needed < free { Ok(()) } else { Err(Lack { needed, free }) }
+}
+
+impl Sizes {
+    fn linked(&self) -> u64 {
+        self.snapshots.iter().sum()
+    }
+
+    /// The snapshot that a server writes when it takes in peers.json. Most entries of a log overwrite others.
+    fn new_snapshot(&self) -> u64 {
+        self.snapshots.iter().max().unwrap_or(&0) + self.raft.saturating_sub(self.linked()) / 2
+    }
+
+    /// Chooses the quickest place with room. `reserved` must stay free on the data volume.
+    fn place(&self, reserved: u64, may_choose: bool) -> Result<Place, Lack> {
+        let copied = self.data.saturating_sub(self.linked());
+        let on_volume = copied + copied / 10 + reserved + SPARE_KIB;
+        if !self.is_apart {
+            return fits(on_volume, self.free_beside).map(|()| Place::Beside);
+        }
+        let beside = fits(self.data + self.data / 10 + SPARE_KIB, self.free_beside);
+        if may_choose && on_volume < self.free && (self.linked() > copied || beside.is_err()) {
+            return Ok(Place::Inside);
+        }
+        beside.map(|()| Place::Beside)
+    }
+}
+
+impl Params {
+    /// The start of the names of a server's copies. Servers may share the folder `copy_to`.
+    fn prefix(&self, node: &Node) -> String {
+        match &self.copy_to {
+            // a copy leaves out what begins with this name
+            Some(folder) if folder.trim_end_matches('/') == node.data_dir => format!("{}/refloat", node.data_dir),
+            Some(folder) => format!("{}/{}", folder.trim_end_matches('/'), node.name),
+            None => node.pod.copies_at(&node.data_dir),
+        }
+    }
+
+    fn folder(&self, node: &Node) -> String {
+        self.prefix(node)
+            .rsplit_once('/')
+            .map(|(folder, _)| folder)
+            .filter(|it| !it.is_empty())
+            .unwrap_or("/")
+            .to_owned()
+    }
+}
+
+async fn free(host: &Host<'_>, folder: &str) -> Answer<u64> {
+    Ok(typed::<u64>(host.probe::<Json>(json!({ "disk": folder })).await?["free_bytes"].take())? >> 10)
+}
+
+async fn sizes(host: &Host<'_>, node: &Node, params: &Params) -> Answer<Sizes> {
+    let folders = [node.data_dir.as_str(), &params.folder(node)];
+    let (said, own, beside) =
+        tokio::join!(host.script(SIZES, &folders), free(host, folders[0]), free(host, folders[1]));
+    let said = said.and_then(Printed::text)?;
+    let all = |label| said.lines().filter_map(move |line: &str| line.strip_prefix(label));
+    let number = |text: &str| text.trim().parse::<u64>().map_err(|_| NoAnswer::Unknown(format!("du said: {text}")));
+    let unfit = all("unfit ").next().filter(|_| params.safety_copy.is_some()).map(Into::into);
+    Ok(Sizes {
+        data: number(said.lines().next().unwrap_or_default())?,
+        raft: all("raft ").map(number).sum::<Answer<u64>>()?,
+        snapshots: all("snapshot ").map(number).collect::<Answer<_>>()?,
+        free: own?,
+        free_beside: if unfit.is_some() { 0 } else { beside? },
+        unfit,
+        is_apart: all("mount ").next() != all("mount ").nth(1),
+    })
+}
+
+/// The sizes of the servers that can be reached.
+#[derive(Clone, Debug, Default)]
+pub struct Read(Vec<(Node, Answer<Sizes>)>);
+
+/// `hosts` and `nodes` have the same order. `writes_peers`: the way needs room even in a runbook without the params.
+pub async fn read(hosts: &[Host<'_>], nodes: &[Node], params: &Params, writes_peers: bool) -> Read {
+    let mut all = Vec::new();
+    for (host, node) in hosts.iter().zip(nodes) {
+        if host.is_up() && (writes_peers || params.safety_copy.is_some()) {
+            all.push(async move { (node.clone(), sizes(host, node, params).await) });
+        }
+    }
+    Read(join_all(all).await)
+}
+
+/// The work of a recovery that takes room.
+pub struct Work<'a> {
+    pub product: &'a Product,
+    pub params: &'a Params,
+    /// The servers that take in a peers.json.
+    pub restarted: &'a [String],
+    /// The ID of the run.
+    pub run: &'a str,
+}
+
+impl Read {
+    /// The KiB of a server's data; 0 if that is unknown.
+    pub fn kib(&self, name: Option<&String>) -> u64 {
+        self.0.iter().filter(|(node, _)| Some(&node.name) == name).flat_map(|(_, sizes)| sizes).map(|it| it.data).sum()
+    }
+
+    /// Plans the copies of these servers, and refuses where a disk lacks room.
+    pub fn plan(&self, work: &Work<'_>, to_back_up: &[String], refusals: &mut Refusals) -> SafetyCopies {
+        let mut copies = SafetyCopies::new();
+        for (node, sizes) in &self.0 {
+            let is_copied = work.params.safety_copy == Some(true) && to_back_up.contains(&node.name);
+            if !is_copied && !work.restarted.contains(&node.name) {
+                continue;
+            }
+            let refusal = match sizes {
+                Err(why) => Some(format!("cannot tell whether the backup has room: {why}")),
+                Ok(sizes) if work.params.safety_copy.is_none() => work.against_archive(node, sizes),
+                Ok(sizes) => work.against(node, sizes, is_copied),
+            };
+            refusals.0.extend(refusal.map(|why| format!("{}: {why}", node.name)));
+            copies.extend(is_copied.then(|| (node.name.clone(), work.copy(node, &sizes.clone().unwrap_or_default()))));
+        }
+        copies
+    }
+}
+
+impl Work<'_> {
+    fn reserved(&self, node: &Node, sizes: &Sizes) -> u64 {
+        // Vault keeps its state in a file of its own, and writes no snapshot
+        let writes = self.restarted.contains(&node.name) && node.raft_log["state_file"].is_null();
+        if writes { sizes.new_snapshot() } else { 0 }
+    }
+
+    fn place(&self, node: &Node, sizes: &Sizes) -> Result<Place, Lack> {
+        sizes.place(self.reserved(node, sizes), self.params.prefix(node) == node.data_dir)
+    }
+
+    fn against(&self, node: &Node, sizes: &Sizes, is_copied: bool) -> Option<String> {
+        if let Err(lack) = fits(self.reserved(node, sizes) + SPARE_KIB, sizes.free) {
+            return Some(format!(
+                "not enough disk space in {} for {} to recover: {lack}",
+                node.data_dir, self.product.name
+            ));
+        }
+        let lack = self.place(node, sizes).err().filter(|_| is_copied)?;
+        let folder = self.params.folder(node);
+        Some(match &sizes.unfit {
+            Some(why) => format!("{folder} {why}, so it cannot take the backup. Name another with `-p copy_to=FOLDER`"),
+            None => lack.of_backup(&folder),
+        })
+    }
+
+    /// The refusal for a runbook with `raft/backup`. Its tests match these words.
+    fn against_archive(&self, node: &Node, sizes: &Sizes) -> Option<String> {
+        let disks = [(node.data_dir.clone(), sizes.free), (self.params.folder(node), sizes.free_beside)];
+        let (folder, _) = disks.into_iter().find(|(_, free)| *free <= sizes.data)?;
+        Some(format!("not enough disk space for the backup in {folder}"))
+    }
+
+    fn copy(&self, node: &Node, sizes: &Sizes) -> SafetyCopy {
+        let (run, is_inside) = (self.run, self.place(node, sizes) == Ok(Place::Inside));
+        let beside = format!("{}.before-{run}", self.params.prefix(node));
+        SafetyCopy {
+            archive: (is_inside || sizes.data < PACK_KIB).then(|| format!("{beside}.tar.gz")),
+            folder: if is_inside { format!("{}/refloat.before-{run}", node.data_dir) } else { beside },
+            holds: Contents {
+                system: self.product.name.to_lowercase(),
+                host: node.name.clone(),
+                run: run.to_owned(),
+                data_dir: node.data_dir.clone(),
+                node_id: node.id.clone(),
+                term: node.log.term,
+                index: node.log.index,
+            },
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const MIB: u64 = 1024;
+
+    /// Two snapshots of 300 MiB and a log of 100 MiB, with so many MiB free on its volume and beside it.
+    fn server(free: u64, beside: Option<u64>) -> Sizes {
+        let (data, snapshots) = (700 * MIB, vec![300 * MIB; 2]);
+        let free_beside = beside.unwrap_or(free) * MIB;
+        Sizes { data, raft: data, snapshots, free: free * MIB, free_beside, is_apart: beside.is_some(), unfit: None }
+    }
+
+    #[test]
+    fn linked_snapshots_need_no_room() {
+        assert_eq!(server(120, None).place(0, true), Ok(Place::Beside));
+    }
+
+    #[test]
+    fn one_disk_holds_copy_and_new_snapshot() {
+        let sizes = server(400, None);
+        let lack = sizes.place(sizes.new_snapshot(), true).unwrap_err();
+        assert_eq!(lack.to_string(), "it needs 461 MiB, and 400 MiB are free");
+    }
+
+    #[test]
+    fn own_volume_takes_links_if_it_has_room() {
+        assert_eq!(server(200, Some(5000)).place(0, true), Ok(Place::Inside));
+        assert_eq!(server(200, Some(5000)).place(150 * MIB, true), Ok(Place::Beside));
+    }
+
+    #[test]
+    fn chosen_folder_needs_room_for_all() {
+        assert_eq!(server(5000, Some(700)).place(0, false), Err(Lack { needed: 771 * MIB, free: 700 * MIB }));
+    }
+}
