@@ -32,7 +32,7 @@ pub struct SafetyCopy {
     pub folder: String,
     /// The archive that replaces the folder once the service is back; none if it stays a folder.
     pub archive: Option<String>,
-    /// What the inspection has found in the data.
+    /// The origin and last entry of the data, for the note in the copy.
     pub holds: Contents,
 }
 

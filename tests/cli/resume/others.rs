@@ -1,4 +1,4 @@
-//! Somebody else acts on the hosts during a run, or before its resume.
+//! Changes by Puppet or a colleague during a run, or before its resume.
 
 use crate::cli::undo::restarts::env;
 
