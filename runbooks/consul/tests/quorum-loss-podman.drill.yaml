@@ -17,7 +17,7 @@ faults:
 verify:
   - id: data-intact
     hosts: consul-1
-    require: { command: curl -fsS '127.0.0.1:8500/v1/kv/drill/old?raw&consistent', that: result.value == "kept" }
+    require: { command: "curl -fsS '127.0.0.1:8500/v1/kv/drill/old?raw&consistent'", that: result.value == "kept" }
 
 random:
   area: consul
