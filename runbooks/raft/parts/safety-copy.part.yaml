@@ -12,7 +12,7 @@ steps:
     env: { HOLDS: "{{json(outputs.cluster.safety_copies[host.name].holds)}}" }
     run:
       script: keep.sh
-      args: [ "{{outputs.server.data_dir}}", &folder "{{outputs.cluster.safety_copies[host.name].folder}}" ]
-    done_when: { path: *folder }
-    backed_up: { path: *folder }
+      args: [ "{{outputs.server.data_dir}}", "{{outputs.cluster.safety_copies[host.name].folder}}" ]
+    done_when: { path: "{{outputs.cluster.safety_copies[host.name].folder}}" }
+    backed_up: { path: "{{outputs.cluster.safety_copies[host.name].folder}}" }
     undo: none                 # the backup is needed even more then

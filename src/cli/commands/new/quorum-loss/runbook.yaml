@@ -35,12 +35,12 @@ steps:
   - id: see
     title: Read each server
     hosts: up
-    gather: &readings
+    gather:
       node_id: { read: "{{vars.data_dir}}/node-id", optional: true }
       log: { raft_log: "{{vars.data_dir}}/raft", value: known(result) }
       runs: { command: { script: agents.sh }, parse: json, value: not empty(result.value) }
       leader:                  # ask your service for its leader's Raft address: "" if it has none, null if it is silent
-        http: &leader "http://127.0.0.1:{{vars.api_port}}/v1/status/leader"
+        http: "http://127.0.0.1:{{vars.api_port}}/v1/status/leader"
         parse: json
         value: known(result.body)
       service: { service: "{{vars.service}}", value: result.state, optional: true }
@@ -62,7 +62,8 @@ steps:
           rpc_address: "{{host.address}}:{{vars.raft_port}}"
           own_rpc_address: "{{null}}"   # the address in its own settings: with it, a lone survivor may have moved
           cluster: @service@
-      - { id: peer, set: { id: "{{outputs.server.node_id}}" } }   # its ID in peers.json
+      - id: peer               # its ID in peers.json
+        set: { id: "{{outputs.server.node_id}}" }
       - id: reading
         set:
           name: "{{host.name}}"
@@ -90,7 +91,7 @@ steps:
     symptom:
       every:
         hosts: [ survivors, fenceable ]
-        http: *leader
+        http: "http://127.0.0.1:{{vars.api_port}}/v1/status/leader"
         parse: json
         optional: true         # a server that is down knows no leader
         that: empty(result.body)
@@ -106,8 +107,29 @@ steps:
     hosts: "lost:!fenceable"
     reach: later               # a duty until then
     steps:
-      - { id: returned, gather: *readings }
-      - { id: kept, run_on: newest, gather: *readings }
+      - id: returned
+        gather:
+          node_id: { read: "{{vars.data_dir}}/node-id", optional: true }
+          log: { raft_log: "{{vars.data_dir}}/raft", value: known(result) }
+          runs: { command: { script: agents.sh }, parse: json, value: not empty(result.value) }
+          leader:
+            http: "http://127.0.0.1:{{vars.api_port}}/v1/status/leader"
+            parse: json
+            value: known(result.body)
+          service: { service: "{{vars.service}}", value: result.state, optional: true }
+          data_kib: { command: "du -sk {{vars.data_dir}}/ | cut -f1 | grep . || echo 0", parse: int }
+      - id: kept
+        run_on: newest
+        gather:
+          node_id: { read: "{{vars.data_dir}}/node-id", optional: true }
+          log: { raft_log: "{{vars.data_dir}}/raft", value: known(result) }
+          runs: { command: { script: agents.sh }, parse: json, value: not empty(result.value) }
+          leader:
+            http: "http://127.0.0.1:{{vars.api_port}}/v1/status/leader"
+            parse: json
+            value: known(result.body)
+          service: { service: "{{vars.service}}", value: result.state, optional: true }
+          data_kib: { command: "du -sk {{vars.data_dir}}/ | cut -f1 | grep . || echo 0", parse: int }
       - id: now
         title: Compare it with the cluster
         quorum:
@@ -145,7 +167,7 @@ steps:
       - id: start
         hosts: survivors
         service: { name: "{{vars.service}}", state: started, wait: false }
-        no_return: { path: &peers "{{vars.data_dir}}/raft/peers.json", that: not result.exists }
+        no_return: { path: "{{vars.data_dir}}/raft/peers.json", that: not result.exists }
       - id: leads
         title: Has each survivor read peers.json, and is there a leader?
         hosts: survivors
@@ -153,15 +175,18 @@ steps:
           within: 60s
           hold: 2s
           until:
-            - { path: *peers, that: not result.exists }
-            - { http: *leader, parse: json, that: not empty(result.body) }
+            - { path: "{{vars.data_dir}}/raft/peers.json", that: not result.exists }
+            - { http: "http://127.0.0.1:{{vars.api_port}}/v1/status/leader", parse: json, that: not empty(result.body) }
 
   # The proof that it helped. Write to your service here, and read it back.
   - id: canary
     title: Write a test value
     hosts: newest
     http:
-      url: &canary "http://127.0.0.1:{{vars.api_port}}/v1/kv/refloat/canary?raw"
+      url: "http://127.0.0.1:{{vars.api_port}}/v1/kv/refloat/canary?raw"
       method: PUT
       json: { run: "{{run.id}}" }
-    done_when: { http: *canary, optional: true, that: '(result.body ?? "").contains(run.id)' }
+    done_when:
+      http: "http://127.0.0.1:{{vars.api_port}}/v1/kv/refloat/canary?raw"
+      optional: true
+      that: '(result.body ?? "").contains(run.id)'
