@@ -20,7 +20,6 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 trap 'exit 130' INT TERM HUP
 book=runbooks/consul/quorum-loss.yaml
-give_up=runbooks/raft/parts/give-up.part.yaml
 
 # Filters a file through a command, which must change it.
 edit() { # FILE COMMAND...
@@ -62,8 +61,8 @@ END
 }
 
 fence() {
-    never "$give_up" fence-now
-    never "$give_up" fence
+    never runbooks/raft/parts/fence-reachable.part.yaml fence-now
+    never runbooks/consul/parts/late-fence.part.yaml fence
 }
 
 # From its next start on, a server refuses every value, and still leads.

@@ -38,10 +38,10 @@ fn without_fencing_there_are_two_leaders_and_the_drill_is_red() {
     }
     let range = Range::new();
     texts(&range);
-    let path = range.path("texts/runbooks/raft/parts/give-up.part.yaml");
+    let path = range.path("texts/runbooks/raft/parts/fence-reachable.part.yaml");
     let text = fs::read_to_string(&path).expect("a text");
-    let (before, after) = text.split_once("    id: fence-now\n").expect("the step that fences");
-    fs::write(&path, format!("{before}    id: fence-now\n    when: empty(run.id)\n{after}")).expect("a file");
+    let (before, after) = text.split_once("  - id: fence-now\n").expect("the step that fences");
+    fs::write(&path, format!("{before}  - id: fence-now\n    when: empty(run.id)\n{after}")).expect("a file");
     let drill = range.path("texts/runbooks/consul/tests").join(FILE);
     let text = fs::read_to_string(&drill).expect("a text");
     // what is expected of the fencing itself would be a wrong text now
