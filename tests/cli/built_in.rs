@@ -47,6 +47,8 @@ fn a_copy_replaces_the_built_in_runbook_and_knows_when_it_is_old() {
         "runbooks/consul/parts/access.part.yaml",
         "runbooks/consul/scripts/agents.sh",
         "runbooks/raft/parts/give-up.part.yaml",
+        "runbooks/consul/parts/late-fence.part.yaml",
+        "templates/consul/survivors/peers.json.hbs",
     ] {
         assert!(copied.contains(file) && env.path(file).is_file(), "{copied}");
     }

@@ -23,7 +23,8 @@ const TEST: &str = "runbooks/consul/tests/quorum-loss.test.yaml";
 const GIVE_UP: &str = "runbooks/raft/parts/give-up.part.yaml";
 const NO_COPY: &str = "runbooks/raft/parts/no-copy.part.yaml";
 /// The files that it needs beside itself.
-const BESIDE: [&str; 7] = [
+const BESIDE: [&str; 8] = [
+    "templates/consul/survivors/peers.json.hbs",
     "runbooks/raft/scripts/keep.sh",
     "runbooks/raft/scripts/pack.sh",
     "runbooks/consul/scripts/loading.sh",
