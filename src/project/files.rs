@@ -18,8 +18,9 @@ const PART: &str = ".part.yaml";
 const PARTS: &str = "parts";
 /// The built-in parts of the area `raft` that users may include, as `docs/raft.md` lists them. All others are private.
 const PUBLIC_PARTS: &str = "agree-to-force backup causes compare-copies confirm-loss copies fence-holds fence-late \
-    fence-now gossip-names keep-copies lost lost-is-down may-fence may-force may-start minority must-force not-needed \
-    note-last-entry pods read-copies safe-to-force stop without-silent write-peers";
+    fence-now fence-reachable gossip-names keep-copies lost lost-is-down may-fence may-force may-start minority \
+    move-returned must-force not-needed note-last-entry pods read-copies safe-to-force stop stop-returned \
+    without-silent write-peers";
 /// The folder for the scripts of an area, and other files that are sent.
 const SCRIPTS: &str = "scripts";
 /// The folder for its tests and drills.

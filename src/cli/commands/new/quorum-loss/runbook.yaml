@@ -58,11 +58,14 @@ steps:
           user: "{{vars.service_user}}"
           data_dir: "{{vars.data_dir}}"
           raft_dir: "{{vars.data_dir}}/raft"
+          raft_files: [ "{{vars.data_dir}}/raft" ]   # what a fence moves aside
+          has_service: '{{host.name in targets.up and outputs.see.service != "absent"}}'
+          reading: { id: "{{outputs.see.node_id if host.name in targets.up else null}}" }   # its ID in peers.json
           node_id: "{{outputs.see.node_id if host.name in targets.up else null}}"
           rpc_address: "{{host.address}}:{{vars.raft_port}}"
           own_rpc_address: "{{null}}"   # the address in its own settings: with it, a lone survivor may have moved
           cluster: @service@
-      - id: peer               # its ID in peers.json
+      - id: peer               # its ID in the Raft configuration
         set: { id: "{{outputs.server.node_id}}" }
       - id: reading
         set:
@@ -100,7 +103,7 @@ steps:
   - include: raft/must-force         # are the survivors too few to elect one?
   - include: raft/may-force          # does peers.json fit the Raft configuration, and is the newest data kept?
   - include: raft/agree-to-force     # say what may be lost, and ask
-  - include: raft/fence-now          # stop the lost servers for good: two clusters would both take writes
+  - include: raft/fence-reachable    # stop the lost servers for good: two clusters would both take writes
 
   - id: fence
     title: Fence the other lost servers when they come back
@@ -147,13 +150,15 @@ steps:
               leader: "{{outputs.returned.leader}}"
               log: "{{outputs.returned.log}}"
       - id: has-no-vote
+        title: Is it out of Raft?
         require:
           that: not empty(outputs.now.members) and host.name not in outputs.now.are.voters
           message: it may vote again, so stopping it could cost the quorum; remove it from the Raft configuration first
       - include: raft/may-fence
       - id: back
-        set: { installed: "{{true}}", service: "{{vars.service}}", raft_dir: "{{vars.data_dir}}/raft" }
-      - include: raft/fence-late
+        set: { has_service: "{{true}}", service: "{{vars.service}}", raft_files: [ "{{vars.data_dir}}/raft" ] }
+      - include: raft/stop-returned
+      - include: raft/move-returned
 
   - include: raft/lost-is-down
 
@@ -163,8 +168,20 @@ steps:
     steps:
       - include: raft/stop
       - include: raft/keep-copies
-      - include: raft/write-peers
+      - id: peers              # the ID and the address of each survivor
+        title: Write peers.json
+        hosts: survivors
+        still: [ lost-is-down ]
+        file:
+          path: "{{outputs.server.raft_dir}}/peers.json"
+          template: raft/survivors/peers.json.hbs
+          validate: json
+          owner: "{{outputs.server.user}}"
+          mode: "0640"
+          show_values: true
+          identical: true
       - id: start
+        title: Start the survivors
         hosts: survivors
         service: { name: "{{vars.service}}", state: started, wait: false }
         no_return: { path: "{{vars.data_dir}}/raft/peers.json", that: not result.exists }
