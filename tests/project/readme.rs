@@ -50,3 +50,12 @@ fn example_has_no_warning() {
     let said = followed().ends(0, "validate roll-back.yaml -i inventory.yaml");
     assert!(said.err.is_empty(), "{}", said.err);
 }
+
+#[test]
+fn peers_example_is_the_shipped_one() {
+    let readme = manual::read("README.md").text;
+    for file in ["runbooks/examples/peers-json.yaml", "templates/examples/peers.json.hbs"] {
+        let text = fs::read_to_string(manual::root().join(file)).expect("a shipped file");
+        assert!(readme.contains(&text), "copy {file} into the README");
+    }
+}

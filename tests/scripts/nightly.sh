@@ -33,6 +33,7 @@ drills-consul-2     drills consul 2 4
 drills-consul-3     drills consul 3 4
 drills-consul-4     drills consul 4 4
 drills-etcd         drills etcd 1 1
+drills-examples     drills examples 1 1
 drills-nomad        drills nomad 1 1
 drills-postgres     drills postgres 1 1
 drills-vault        drills vault 1 1
