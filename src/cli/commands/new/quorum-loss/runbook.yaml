@@ -35,12 +35,12 @@ steps:
   - id: see
     title: Read each server
     hosts: up
-    gather:
+    gather: &readings
       node_id: { read: "{{vars.data_dir}}/node-id", optional: true }
       log: { raft_log: "{{vars.data_dir}}/raft", value: known(result) }
       runs: { command: { script: agents.sh }, parse: json, value: not empty(result.value) }
       leader:                  # ask your service for its leader's Raft address: "" if it has none, null if it is silent
-        http: "http://127.0.0.1:{{vars.api_port}}/v1/status/leader"
+        http: &leader "http://127.0.0.1:{{vars.api_port}}/v1/status/leader"
         parse: json
         value: known(result.body)
       service: { service: "{{vars.service}}", value: result.state, optional: true }
@@ -94,7 +94,7 @@ steps:
     symptom:
       every:
         hosts: [ survivors, fenceable ]
-        http: "http://127.0.0.1:{{vars.api_port}}/v1/status/leader"
+        http: *leader
         parse: json
         optional: true         # a server that is down knows no leader
         that: empty(result.body)
@@ -111,28 +111,10 @@ steps:
     reach: later               # a duty until then
     steps:
       - id: returned
-        gather:
-          node_id: { read: "{{vars.data_dir}}/node-id", optional: true }
-          log: { raft_log: "{{vars.data_dir}}/raft", value: known(result) }
-          runs: { command: { script: agents.sh }, parse: json, value: not empty(result.value) }
-          leader:
-            http: "http://127.0.0.1:{{vars.api_port}}/v1/status/leader"
-            parse: json
-            value: known(result.body)
-          service: { service: "{{vars.service}}", value: result.state, optional: true }
-          data_kib: { command: "du -sk {{vars.data_dir}}/ | cut -f1 | grep . || echo 0", parse: int }
+        gather: *readings
       - id: kept
         run_on: newest
-        gather:
-          node_id: { read: "{{vars.data_dir}}/node-id", optional: true }
-          log: { raft_log: "{{vars.data_dir}}/raft", value: known(result) }
-          runs: { command: { script: agents.sh }, parse: json, value: not empty(result.value) }
-          leader:
-            http: "http://127.0.0.1:{{vars.api_port}}/v1/status/leader"
-            parse: json
-            value: known(result.body)
-          service: { service: "{{vars.service}}", value: result.state, optional: true }
-          data_kib: { command: "du -sk {{vars.data_dir}}/ | cut -f1 | grep . || echo 0", parse: int }
+        gather: *readings
       - id: now
         title: Compare it with the cluster
         quorum:
@@ -193,7 +175,7 @@ steps:
           hold: 2s
           until:
             - { path: "{{vars.data_dir}}/raft/peers.json", that: not result.exists }
-            - { http: "http://127.0.0.1:{{vars.api_port}}/v1/status/leader", parse: json, that: not empty(result.body) }
+            - { http: *leader, parse: json, that: not empty(result.body) }
 
   # The proof that it helped. Write to your service here, and read it back.
   - id: canary
