@@ -41,7 +41,7 @@ steps:
             repeat: { at_most: 4, delay: 100ms, until: { that: outputs.forget.value, message: it keeps its vote } }
             steps:
               - id: disable    # only a stop disables a container
-                title: Disable the service
+                title: Keep it from starting at boot
                 when: not outputs.back.service.contains(":")
                 service: { name: "{{outputs.back.service}}", enabled: false }
               - id: once-more
@@ -61,7 +61,7 @@ steps:
                   command: consul operator raft list-peers
                   that: not result.value.contains(outputs.now.late.id)
               - id: halt
-                title: Stop the service
+                title: Stop Consul
                 service: { name: "{{outputs.back.service}}", state: stopped, enabled: false, kill_after: 2s }
               - id: forget     # else the leader adds it again
                 title: Take it out of gossip (consul force-leave)
