@@ -20,6 +20,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 trap 'exit 130' INT TERM HUP
 book=runbooks/consul/quorum-loss.yaml
+late=runbooks/consul/parts/late-fence.part.yaml
 
 # Filters a file through a command, which must change it.
 edit() { # FILE COMMAND...
@@ -41,7 +42,8 @@ without_step() { # PART ID
 # Skips a step at any depth, whose first line is its ID.
 never() { # FILE ID
     # shellcheck disable=SC2016  # for awk
-    edit "$1" awk -v id="$2" 'found && $1 == "when:" { found = 0; next } { print; found = ($NF == id && $(NF - 1) == "id:") }
+    edit "$1" awk -v id="$2" 'found && $1 == "title:" { print; next }
+        found && $1 == "when:" { found = 0; next } { print; found = ($NF == id && $(NF - 1) == "id:") }
         found { printf "%*s%s\n", index($0, "id:") - 1, "", "when: run.id == \"\"" }'
 }
 
@@ -62,7 +64,7 @@ END
 
 fence() {
     never runbooks/raft/parts/fence-reachable.part.yaml fence-now
-    never runbooks/consul/parts/late-fence.part.yaml fence
+    never "$late" fence
 }
 
 # From its next start on, a server refuses every value, and still leads.
@@ -168,7 +170,7 @@ delete_at_start() {
 }
 
 after_fence() { # STEP
-    edit "$give_up" sed "/id: late-vote/a\\          - $1"
+    edit "$late" sed "\$a\\          - $1"
 }
 
 delete_fenced() {
@@ -188,7 +190,7 @@ no_force() {
 }
 
 silent_fence() {
-    never "$give_up" accept-fence
+    never "$late" accept-fence
 }
 
 duty_stops_leader() {
@@ -213,7 +215,8 @@ older_copy() {
 }
 
 fence_until_boot() {
-    edit "$give_up" sed '/id: halt/s/ enabled: false,//; /name: &service/s/false/true/; /id: late-data/d'
+    edit "$late" sed 's/ enabled: false,//; s/enabled: false }/enabled: true }/; /move-returned/d'
+    edit runbooks/raft/parts/stop-returned.part.yaml sed '/enabled: false/d'
 }
 
 survey_deletes() {
