@@ -1,5 +1,5 @@
 #!/bin/sh
-# `make lint`: rustfmt, shellcheck, actionlint, ruff, mypy, eslint and clippy.
+# `make lint`: rustfmt, shellcheck, actionlint, ruff, mypy, yamllint, eslint and clippy.
 # `lint.sh --no-clippy` is for .ci/run, which runs clippy with the build.
 set -eu
 cd "$(dirname "$0")/../.."
@@ -15,6 +15,8 @@ typed='benches/clusters.py benches/copy_file.py benches/outage.py tests/manual/g
 "$python/bin/ruff" check --no-cache $typed tests/fixtures/served/make.py
 # shellcheck disable=SC2086
 "$python/bin/mypy" --strict --follow-imports=silent --cache-dir "$python/cache" $typed
+[ -x "$python/bin/yamllint" ] || "$python/bin/pip" install --quiet yamllint==1.38.0
+"$python/bin/yamllint" --strict runbooks
 # conda-forge has a build of actionlint; without micromamba, the Python package downloads that of its makers
 conda=$(realpath "${CARGO_TARGET_DIR:-target}")/actionlint
 if [ -x "$conda/bin/actionlint" ] || command -v micromamba >/dev/null; then

@@ -57,7 +57,7 @@ random:
     params: { backup: /var/tmp/backup, backup_host: "all[0]", discard_data: "true" }
 
   commands:
-    setup: "! etcdctl version" # only the image has it
+    setup: "! etcdctl version"   # only the image has it
     backup: etcd-admin snapshot save /var/tmp/backup
     write: etcd-admin put "outages/$VALUE/" "$VALUE"
     update: etcd-admin put "outages/$KEY/" "$VALUE"
