@@ -140,7 +140,12 @@ fn opposite(guard: &mut Value) {
             guard.insert(other.to_owned(), members);
         }
         (None, None) => {
-            let other = [("command", "result.exit != 0"), ("service", "result.state != \"running\"")];
+            let other = [
+                ("command", "result.exit != 0"),
+                ("service", "result.state != \"running\""),
+                ("path", "not result.exists"),
+                ("http", "result.status != 200"),
+            ];
             let other = other.iter().find(|(kind, _)| guard.contains_key(*kind));
             guard.insert("that".to_owned(), json!(other.unwrap_or_else(|| panic!("{guard:?}")).1));
         }
