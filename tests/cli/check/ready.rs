@@ -96,7 +96,7 @@ fn a_healthy_datacenter_is_ready_and_whatever_a_run_would_miss_is_named() {
     for host in ["consul-1", "consul-2", "consul-3"] {
         let id = lab.say(host, "sudo -n cat /var/lib/consul/node-id");
         peers.push(format!(
-            "{{\n+    \"id\": \"{id}\",\n+    \"address\": \"10.66.0.1{}:8300\",\n+    \"non_voter\": false\n+  }}",
+            "{{ \"id\": \"{id}\", \"address\": \"10.66.0.1{}:8300\", \"non_voter\": false }}",
             &host[7..]
         ));
     }

@@ -86,8 +86,8 @@ fn consul_cannot_parse_the_file_and_everything_is_put_back() {
     assert!(before[0].contains("runs") && !before[0].contains("peers.json"), "{}", before[0]);
     // the file names no voter, which is good JSON, and Consul does not take it
     let right = std::mem::take(&mut outage.runbook);
-    let no_voter = "[ { id: one, address: \"10.66.0.11:8300\", non_voter: true } ]";
-    let wrong = std::fs::read_to_string(&right).unwrap().replace("\"{{outputs.cluster.forced.peers}}\"", no_voter);
+    let no_voter = "json: [ { id: one, address: \"10.66.0.11:8300\", non_voter: true } ]";
+    let wrong = std::fs::read_to_string(&right).unwrap().replace("template: consul/survivors/peers.json.hbs", no_voter);
     assert!(wrong.contains(no_voter));
     crate::support::copy_runbooks(&outage.env.path("here"));
     outage.runbook = outage.env.write("here/runbooks/consul/quorum-loss.yaml", &wrong);
