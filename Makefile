@@ -1,4 +1,4 @@
-.PHONY: help demo drills outages outages-red pods containers quorums quorums-red worlds test nightly lint install-test release-test reworded fuzz bench rebuilds picture screenshots book build static deb image
+.PHONY: help demo drills outages outages-red pods containers quorums quorums-red worlds test nightly lint install-test release-test reworded fuzz bench upgrade rebuilds picture screenshots book build static deb image
 
 help: ## shows this list
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' Makefile
@@ -56,6 +56,9 @@ fuzz: ## fuzzes the parsers and the rendering of diagnostics for ten minutes, or
 
 bench: ## beside an unguarded floor and its peers, on up to 1,000 real sshds; ROUNDS=N, ONLY=w2-50,..., WHO=refloat,pdsh,...
 	@sh tests/scripts/bench.sh
+
+upgrade: ## carries out a duty and a copied runbook of an earlier release: OLD=PROGRAM
+	@sh tests/scripts/upgrade.sh
 
 rebuilds: ## times a build after a commit, and after an edit to a runbook or to src/systems
 	@sh tests/scripts/rebuilds.sh

@@ -31,6 +31,10 @@ pub trait ControllerAction: Debug + Send + Sync {
     fn inspection(&self) -> Option<&super::inspect::Inspect> {
         None
     }
+    /// The keys of its nested outputs, if they are known.
+    fn shape(&self) -> Option<&refloat_inspect::shape::Shape> {
+        None
+    }
     /// Whether the hosts of its step must be reachable.
     fn needs_link(&self) -> bool {
         true

@@ -8,6 +8,8 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
+use crate::fact::Fact;
+use crate::settings::{Keys, Sources};
 use refloat_base::BoxFuture;
 use refloat_facts::settings::Settings;
 
@@ -158,10 +160,20 @@ pub struct Path {
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
 pub struct Service {
-    /// `running`, `stopped` or `absent`, among others.
-    pub state: String,
+    pub state: ServiceState,
     pub enabled: Option<bool>,
     pub pid: Option<u32>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ServiceState {
+    Running,
+    Absent,
+    /// Any other state, or an unknown one.
+    #[default]
+    #[serde(other)]
+    Other,
 }
 
 /// Decodes JSON in which null stands for a missing key.
@@ -177,29 +189,6 @@ fn each_value(json: &mut Json, change: &dyn Fn(&mut Json)) {
         Json::Object(map) => map.values_mut().for_each(|item| each_value(item, change)),
         _ => {}
     }
-}
-
-/// The settings of a product, declared by [`settings!`](crate::settings).
-pub trait Keys: Default + DeserializeOwned {
-    /// Adds its names to the keys of the probe `settings`.
-    fn add_to(probe: &mut Json);
-}
-
-/// Declares a struct of settings. Each field has its kind and its sources, as the probe `settings` takes them.
-#[macro_export]
-macro_rules! settings {
-    ($(#[$about:meta])* $vis:vis struct $name:ident { $($field:ident: $type:ty = $kind:ident $sources:tt,)* }) => {
-        $(#[$about])*
-        #[derive(Clone, Default, serde::Deserialize)]
-        #[serde(default)]
-        $vis struct $name { $(pub $field: $type,)* }
-
-        impl $crate::host::Keys for $name {
-            fn add_to(probe: &mut serde_json::Value) {
-                $(probe[stringify!($kind)][stringify!($field)] = serde_json::json!($sources);)*
-            }
-        }
-    };
 }
 
 /// A host of the inventory. Each answer of one that cannot be reached is unknown.
@@ -269,19 +258,34 @@ impl<'a> Host<'a> {
     }
 
     /// Asks a probe, such as `json!({ "disk": path })`. Keys that are null count as missing.
-    pub async fn probe<T: DeserializeOwned>(&self, probe: Json) -> Answer<T> {
+    async fn probe<T: DeserializeOwned>(&self, probe: Json) -> Answer<T> {
         self.ask(Question::Probe(typed(probe)?)).await
     }
 
-    /// Reads one of [`refloat_facts`]. Without an answer, it has an `error`.
-    pub async fn fact<T: DeserializeOwned + Default>(&self, probe: Json) -> T {
+    /// Asks a probe whose result has the field `error`, and puts there why an answer is missing or cannot be decoded.
+    async fn probe_or_error<T: DeserializeOwned + Default>(&self, probe: Json) -> T {
         self.probe(probe).await.unwrap_or_else(|why| typed(json!({ "error": why.to_string() })).unwrap_or_default())
     }
 
-    /// Reads settings. `sources` has the other keys of the probe: `program`, `service`, `files` and so on.
-    pub async fn settings<T: Keys>(&self, mut sources: Json) -> (Settings, T) {
+    /// Reads a fact. Without an answer, it has an `error`.
+    pub async fn fact<F: Fact>(&self, fact: F) -> F::Result {
+        self.probe_or_error(json!({ F::PROBE: fact })).await
+    }
+
+    /// The room on the disk of a folder.
+    pub async fn free_bytes(&self, folder: &str) -> Answer<u64> {
+        Ok(typed(self.probe::<Json>(json!({ "disk": folder })).await?["free_bytes"].take())?)
+    }
+
+    /// The IDs of the processes of this name.
+    pub async fn pids(&self, name: &str) -> Answer<Vec<u32>> {
+        Ok(typed(self.probe::<Json>(json!({ "process": name })).await?["pids"].take())?)
+    }
+
+    pub async fn settings<T: Keys>(&self, sources: &Sources) -> (Settings, T) {
+        let mut sources = json!(sources);
         T::add_to(&mut sources);
-        let mut settings: Settings = self.fact(json!({ "settings": sources })).await;
+        let mut settings: Settings = self.probe_or_error(json!({ "settings": sources })).await;
         let mut values = Json::Object(std::mem::take(&mut settings.values));
         // a test may describe a number without quotes
         each_value(&mut values, &|value| {

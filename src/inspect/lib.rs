@@ -1,6 +1,10 @@
 //! The interface between the engine and a product: its trait, the questions that it asks hosts, and the registry.
 
+pub mod fact;
 pub mod host;
+pub mod refusal;
+pub mod settings;
+pub mod shape;
 pub mod system;
 
 use std::sync::OnceLock;

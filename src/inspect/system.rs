@@ -1,12 +1,15 @@
 //! The trait of a product, and its form without types for the step `inspect`.
 
-use indexmap::IndexMap;
+use indexmap::{IndexMap, IndexSet};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value as Json, json};
 
 use super::host::{Host, typed};
+use super::refusal::{Refusals, Verdict};
+use super::shape::Shape;
 use refloat_base::BoxFuture;
+use refloat_quorum::HostSet;
 
 /// The var with the other names, addresses and IDs of a host. Every product takes it.
 pub const KNOWN_AS: &str = "known_as";
@@ -22,13 +25,15 @@ pub trait System: Sized + Sync + 'static {
     type Params: Default + Serialize + DeserializeOwned + Send + Sync;
     /// The vars that it takes from the inventory.
     type Vars: Default + Serialize + DeserializeOwned + Send + Sync;
+    /// The outputs that it reads of the inspection which `again` names.
+    type Earlier: DeserializeOwned + Send + Sync;
     /// All answers of the hosts.
     type Read: Send;
     /// The outputs for each server.
     type Server: Default + Serialize;
     /// The outputs for the cluster.
     type Cluster: Default + Serialize;
-    /// The targets: a `Vec` of names, or an `Option` for at most one host.
+    /// The targets: a [`HostSet`], or an `Option` for at most one host.
     type Targets: Default + Serialize;
 
     /// Asks the hosts, and changes nothing.
@@ -36,6 +41,12 @@ pub trait System: Sized + Sync + 'static {
 
     /// Decides what the answers mean.
     fn judge(request: &Request<'_, Self>, read: Self::Read) -> Picture<Self>;
+
+    /// The summaries of all reasons for which a way may be refused, in groups.
+    fn reasons(way: Self::Way) -> Vec<&'static [&'static str]>;
+
+    /// Outputs with the keys that the default ones lack.
+    fn examples() -> (Vec<Self::Server>, Vec<Self::Cluster>);
 }
 
 /// The input of an inspection.
@@ -44,6 +55,7 @@ pub struct Request<'a, S: System> {
     /// `None` for a survey.
     pub way: Option<S::Way>,
     pub params: S::Params,
+    pub earlier: Option<S::Earlier>,
     pub context: Context,
 }
 
@@ -54,8 +66,7 @@ pub struct Context {
     pub run: String,
     /// The host of the step, as in a duty. It is among the hosts.
     pub subject: Option<String>,
-    /// The outputs of the inspection that `again` names; otherwise null.
-    pub before: Json,
+
     /// The hosts of the servers' group that are not among the servers, each with all its names and addresses.
     pub others: IndexMap<String, Vec<String>>,
 }
@@ -69,26 +80,9 @@ pub struct Picture<S: System> {
     /// The reasons against the way, each with the way on.
     pub refusals: Refusals,
     /// The hosts that must be reachable.
-    pub needs: Vec<String>,
-}
-
-#[derive(Clone, Debug, Default)]
-pub struct Refusals(pub Vec<String>);
-
-impl Refusals {
-    pub fn when(&mut self, holds: bool, why: impl Into<String>) {
-        self.0.extend(holds.then(|| why.into()));
-    }
-
-    /// Whether a reason begins with this host, as those of [`Self::on`] do. A check lists the refusal under it.
-    fn name(&self, host: &str) -> bool {
-        self.0.iter().filter_map(|why| why.split_once(": ")).any(|(hosts, _)| hosts.split(", ").any(|it| it == host))
-    }
-
-    /// Refuses if there are any such hosts, and names them.
-    pub fn on(&mut self, hosts: impl AsRef<[String]>, why: impl AsRef<str>) {
-        self.when(!hosts.as_ref().is_empty(), format!("{}: {}", hosts.as_ref().join(", "), why.as_ref()));
-    }
+    pub needs: HostSet,
+    /// Whether a survey has found a state that passes in a moment, as an election does. A second reading then decides.
+    pub may_pass: bool,
 }
 
 /// The names that a product has in the language.
@@ -97,8 +91,8 @@ pub struct Names {
     pub ways: Vec<&'static str>,
     pub params: Vec<String>,
     pub vars: Vec<String>,
-    pub server: Vec<String>,
-    pub cluster: Vec<String>,
+    pub server: Shape,
+    pub cluster: Shape,
     /// Each with whether it has at most one host.
     pub targets: IndexMap<String, bool>,
 }
@@ -108,6 +102,8 @@ pub struct Input<'a> {
     pub hosts: Vec<(Host<'a>, Json)>,
     pub way: Option<&'a str>,
     pub params: Json,
+    /// The outputs of the inspection that `again` names; otherwise null.
+    pub before: Json,
     pub context: Context,
 }
 
@@ -115,13 +111,17 @@ pub struct Input<'a> {
 pub struct Output {
     /// The outputs for the cluster, with those that every product has.
     pub outputs: Json,
-    pub needs: Vec<String>,
+    pub refusals: Refusals,
+    pub needs: HostSet,
 }
 
 pub trait AnySystem: Sync {
     fn name(&self) -> &'static str;
     fn names(&self) -> Names;
-    /// Fails if a param or var has the wrong type.
+    /// The summaries of all reasons for which a way may be refused.
+    fn reasons(&self, way: &str) -> Vec<&'static str>;
+
+    /// Fails if a param, a var or an earlier output has the wrong type.
     fn inspect<'a>(&self, input: Input<'a>) -> BoxFuture<'a, Result<Output, serde_json::Error>>;
 }
 
@@ -144,21 +144,89 @@ fn given<T: DeserializeOwned>(mut values: Json) -> Result<T, serde_json::Error> 
     typed(values)
 }
 
+fn shape<T: Default + Serialize>(examples: Vec<T>) -> Shape {
+    let mut shape = Shape::default();
+    std::iter::once(T::default()).chain(examples).for_each(|example| shape.learn(&json!(example)));
+    shape
+}
+
+fn way_named<S: System>(name: &str) -> Option<S::Way> {
+    S::WAYS.iter().find(|(own, _)| *own == name).map(|(_, way)| *way)
+}
+
+/// The outputs that every product has.
+#[derive(Serialize)]
+struct Common<S, T> {
+    each: IndexMap<String, S>,
+    targets: T,
+    verdict: Verdict,
+    safe: bool,
+    refusal: String,
+    /// Whether no refusal is about a server, by its name.
+    fit: IndexMap<String, bool>,
+    /// False if there are refusals, and none is about a server.
+    fit_as_whole: bool,
+}
+
+impl<S, T> Common<S, T> {
+    fn new(hosts: &HostSet, reachable: &HostSet, servers: Vec<S>, targets: T, refusals: &Refusals) -> Self {
+        let verdict = refusals.verdict(reachable);
+        let unfit = refusals.hosts().among(hosts);
+        Self {
+            each: hosts.iter().cloned().zip(servers).collect(),
+            targets,
+            verdict,
+            safe: verdict == Verdict::Fits,
+            refusal: refusals.to_string(),
+            fit: hosts.iter().map(|host| (host.clone(), !unfit.contains(host))).collect(),
+            fit_as_whole: verdict == Verdict::Fits || !unfit.is_empty(),
+        }
+    }
+}
+
+/// Judges a reading. Also returns [`Picture::may_pass`].
+fn output<S: System>(request: &Request<'_, S>, read: S::Read) -> (Output, bool) {
+    #[derive(Serialize)]
+    struct Outputs<A, B> {
+        #[serde(flatten)]
+        own: A,
+        #[serde(flatten)]
+        common: B,
+    }
+
+    let Picture { servers, cluster, targets, refusals, needs, may_pass } = S::judge(request, read);
+    let hosts = || request.hosts.iter().map(|(host, _)| host);
+    let reachable = hosts().filter(|host| host.is_up()).map(|host| host.name).collect();
+    let common = Common::new(&hosts().map(|host| host.name).collect(), &reachable, servers, targets, &refusals);
+    (Output { outputs: json!(Outputs { own: cluster, common }), refusals, needs }, may_pass)
+}
+
 impl<S: System> AnySystem for S {
     fn name(&self) -> &'static str {
         S::NAME
     }
 
+    fn reasons(&self, way: &str) -> Vec<&'static str> {
+        let all = way_named::<S>(way).into_iter().flat_map(S::reasons).flatten();
+        all.copied().collect::<IndexSet<_>>().into_iter().collect()
+    }
+
     fn names(&self) -> Names {
+        let (servers, clusters) = S::examples();
+        let mut cluster = shape(clusters);
+        cluster.learn(&json!(Common::new(
+            &HostSet::new(),
+            &HostSet::new(),
+            Vec::<()>::new(),
+            S::Targets::default(),
+            &Refusals::default()
+        )));
         Names {
             ways: S::WAYS.iter().map(|(name, _)| *name).collect(),
             params: keys::<S::Params>(),
             vars: [keys::<S::Vars>(), vec![KNOWN_AS.to_owned()]].concat(),
-            server: keys::<S::Server>(),
-            cluster: keys::<S::Cluster>()
-                .into_iter()
-                .chain(["each", "targets", "safe", "refusal", "fit", "fit_as_whole"].map(Into::into))
-                .collect(),
+            server: shape(servers),
+            cluster,
             targets: fields::<S::Targets>().map(|(name, hosts)| (name, hosts.is_null())).collect(),
         }
     }
@@ -172,31 +240,13 @@ impl<S: System> AnySystem for S {
             });
             let request = Request::<S> {
                 hosts: hosts.collect::<Result<_, _>>()?,
-                way: S::WAYS.iter().find(|(name, _)| input.way == Some(name)).map(|(_, way)| *way),
+                way: input.way.and_then(way_named::<S>),
+                earlier: typed(input.before)?,
                 params: given(input.params)?,
                 context: input.context,
             };
-            let mut read = S::read(&request).await;
-            // an election takes a moment, in which clients only wait: it counts if a second reading finds it too
-            let mut may_repeat = request.way.is_none();
-            let Picture { servers, cluster, targets, refusals, needs } = loop {
-                {
-                    let found = S::judge(&request, read);
-                    if !std::mem::take(&mut may_repeat) || json!(found.cluster)["causes"]["election"][0].is_null() {
-                        break found;
-                    }
-                }
-                read = S::read(&request).await;
-            };
-            let mut outputs = json!(cluster);
-            outputs["each"] = request.hosts.iter().zip(servers).map(|((host, _), it)| (host.name, json!(it))).collect();
-            outputs["targets"] = json!(targets);
-            outputs["fit"] = request.hosts.iter().map(|(host, _)| (host.name, !refusals.name(host.name))).collect();
-            let is_of_hosts = request.hosts.iter().any(|(host, _)| refusals.name(host.name));
-            outputs["fit_as_whole"] = (refusals.0.is_empty() || is_of_hosts).into();
-            outputs["safe"] = refusals.0.is_empty().into();
-            outputs["refusal"] = refusals.0.join("\n").into();
-            Ok(Output { outputs, needs })
+            let (first, may_pass) = output(&request, S::read(&request).await);
+            Ok(if may_pass { output(&request, S::read(&request).await).0 } else { first })
         })
     }
 }

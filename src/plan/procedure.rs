@@ -1,12 +1,13 @@
 //! Reduces a runbook to what a reviewer reads: by stage, the changes, the questions and guards, and the point of no return.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use indexmap::{IndexMap, IndexSet};
 
 use super::blast_radius::{can_be_undone, no_return_words};
 use super::render::sketch;
 use refloat_action::guard::Guard;
+use refloat_action::inspect::Inspect;
 use refloat_runbook::{Body, Runbook, Step, Sudo, Wants};
 use refloat_template::Sketch;
 use refloat_view::{Change, HostState, StageView, StepView, host_list};
@@ -18,6 +19,7 @@ const HOSTS: usize = 60;
 pub fn procedure(book: &Runbook, views: &[StepView]) -> Vec<StageView> {
     let views: HashMap<&str, &StepView> = views.iter().map(|view| (view.step.as_str(), view)).collect();
     let (titles, mut stages) = (book.stages(), Vec::<StageView>::new());
+    let mut listed = HashSet::new();
     let mut around: Vec<&Step> = Vec::new();
     for step in book.all_steps() {
         around.retain(|group| group.encloses(&step.path));
@@ -30,6 +32,8 @@ pub fn procedure(book: &Runbook, views: &[StepView]) -> Vec<StageView> {
         let is_conditional = around.iter().any(|it| views.get(it.path.as_str()).is_some_and(|it| it.is_conditional));
         stage.changes.extend(changes(step, view, &around, is_conditional));
         stage.guards.extend(guards(step));
+        let reasons = step.inspection().map(Inspect::reasons).unwrap_or_default();
+        stage.refusals.extend(reasons.into_iter().filter(|reason| listed.insert(*reason)));
         stage.no_return.extend(no_return_words(step, title));
         stages.push(stage);
     }

@@ -4,10 +4,16 @@ use std::collections::BTreeMap;
 
 use serde::Serialize;
 
+use super::host_set::HostSet;
 use super::reading::Member;
 
+/// A cause that a caller knows. The codes are open, since a runbook may name its own obstacles.
+pub trait CauseCode: Copy {
+    fn code(self) -> &'static str;
+}
+
 /// The servers that each cause is about, by its code.
-pub(super) type Causes = BTreeMap<String, Vec<String>>;
+pub(super) type Causes = BTreeMap<String, HostSet>;
 
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Advice {
@@ -28,9 +34,9 @@ pub struct Advice {
     /// The members that are no host of the readings, and do not answer.
     pub gone: Vec<Member>,
     /// The servers that a forced quorum keeps.
-    pub survivors: Vec<String>,
+    pub survivors: HostSet,
     /// The servers that it fences; never outsiders or observers.
-    pub lost: Vec<String>,
+    pub lost: HostSet,
     /// The servers, sorted into groups.
     pub are: Groups,
     /// A row for each server, for the output `hosts` of a survey.
@@ -55,10 +61,13 @@ pub struct Advice {
     pub force: Way,
     /// Restore a backup.
     pub restore: Way,
+    /// Whether no reachable server has a copy to go on with.
+    #[serde(skip)]
+    pub lacks_copies: bool,
     /// The advice for a duty.
     pub fence: Fence,
     /// The hosts whose writes each way may lose, by its name.
-    pub at_risk: BTreeMap<&'static str, Vec<String>>,
+    pub at_risk: BTreeMap<&'static str, HostSet>,
 }
 
 /// The names of the ways, mildest first.
@@ -66,8 +75,9 @@ pub const WAYS: [&str; 8] = ["ask", "readdress", "start", "join", "replace", "re
 
 impl Advice {
     /// The servers that a cause is about.
-    pub fn cause(&self, code: &str) -> &[String] {
-        self.causes.get(code).map_or(&[], Vec::as_slice)
+    pub fn cause(&self, cause: impl CauseCode) -> &HostSet {
+        static NONE: HostSet = HostSet::new();
+        self.causes.get(cause.code()).unwrap_or(&NONE)
     }
 
     /// The ways with their names, mildest first.
@@ -93,22 +103,22 @@ pub enum Health {
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Way {
     /// `first` and `later`. Empty if this way is not advised.
-    pub hosts: Vec<String>,
+    pub hosts: HostSet,
     /// The servers to stop beforehand.
-    pub stop: Vec<String>,
+    pub stop: HostSet,
     /// The copies that may be overruled.
-    pub backup: Vec<String>,
+    pub backup: HostSet,
     /// The servers to act on together. If the copies differ, they are so few that only the newest can win.
-    pub first: Vec<String>,
+    pub first: HostSet,
     /// The servers to act on one by one, once a leader commits.
-    pub later: Vec<String>,
+    pub later: HostSet,
     /// The servers that may have acknowledged writes which the cluster will lack.
-    pub loses: Vec<String>,
+    pub loses: HostSet,
     /// Those of them that can be reached and are newer, of another history, or unknown. A run needs `discard_data` for
     /// them.
-    pub gives_up: Vec<String>,
+    pub gives_up: HostSet,
     /// The servers that an election leaves out, since they cannot be reached or read. They may have the last writes if other disks went back in time.
-    pub silent: Vec<String>,
+    pub silent: HostSet,
     /// `loses` and `silent` in words; empty if nothing is lost.
     pub warning: String,
     /// Why a quorum is not forced.
@@ -162,11 +172,11 @@ pub enum Refusal {
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Fence {
     /// The servers to fence.
-    pub hosts: Vec<String>,
+    pub hosts: HostSet,
     /// Those that have, or may have, entries beyond the copy that the recovery kept.
-    pub loses: Vec<String>,
+    pub loses: HostSet,
     /// Of these, the ones with an entry that the kept copy has with another content.
-    pub differ: Vec<String>,
+    pub differ: HostSet,
     /// The possible loss, in words.
     pub warning: String,
     /// The reason not to fence: `no_leader` or `needed`.
@@ -177,41 +187,41 @@ pub struct Fence {
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Groups {
     /// Client agents, and servers of other clusters.
-    pub outsiders: Vec<String>,
+    pub outsiders: HostSet,
     /// Servers that SSH does not reach.
-    pub silent: Vec<String>,
+    pub silent: HostSet,
     /// Silent servers whose Raft port answers.
-    pub alive: Vec<String>,
+    pub alive: HostSet,
     /// Servers without an obstacle.
-    pub able: Vec<String>,
+    pub able: HostSet,
     /// Servers that a partition cuts off.
-    pub cut: Vec<String>,
+    pub cut: HostSet,
     /// Servers whose last entry is known.
-    pub read: Vec<String>,
+    pub read: HostSet,
     /// Servers without an entry.
-    pub empty: Vec<String>,
+    pub empty: HostSet,
     /// Servers with a corrupt copy.
-    pub damaged: Vec<String>,
+    pub damaged: HostSet,
     /// Servers whose copy cannot be read.
-    pub unknown: Vec<String>,
+    pub unknown: HostSet,
     /// Servers outside the cluster that are newer, or of another history.
-    pub ahead: Vec<String>,
+    pub ahead: HostSet,
     /// Servers that a fellow member has dropped in a later configuration. No way is advised while one of them leads.
-    pub stale: Vec<String>,
+    pub stale: HostSet,
     /// Servers in the configuration.
-    pub members: Vec<String>,
+    pub members: HostSet,
     /// Members with a vote.
-    pub voters: Vec<String>,
+    pub voters: HostSet,
     /// Members with a new address.
-    pub moved: Vec<String>,
+    pub moved: HostSet,
     /// Servers that lead.
-    pub leaders: Vec<String>,
+    pub leaders: HostSet,
     /// Servers that know a leader.
-    pub led: Vec<String>,
+    pub led: HostSet,
     /// Servers that know a leader, have not moved, and have their vote.
-    pub working: Vec<String>,
+    pub working: HostSet,
     /// Servers that elect a leader once all of them run.
-    pub electors: Vec<String>,
+    pub electors: HostSet,
 }
 
 /// A line of a survey's table. `None` is not known.

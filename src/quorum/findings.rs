@@ -2,6 +2,7 @@
 
 use super::advice::{Causes, Groups, Health, Refusal, Row, Way};
 use super::history::{Fit, differ, is_misnamed};
+use super::host_set::HostSet;
 use super::reading::{Kind, Reading, Role, Serves, State};
 use super::stale::is_stale;
 use super::starting::MildWays;
@@ -13,7 +14,7 @@ const OBSTACLES: [&str; 6] =
 
 impl<'a> View<'a> {
     /// `kept` is the view of the forced quorum: this one, unless that starts from a snapshot.
-    pub fn causes(&self, mild: &MildWays<'a>, force: &Way, restore: &Way, kept: &Self) -> Causes {
+    pub fn causes(&self, mild: &MildWays<'a>, force: &Way, kept: &Self) -> Causes {
         let leaders = self.leaders();
         let is_led = !leaders.is_empty();
         let ahead = self.ahead();
@@ -26,7 +27,7 @@ impl<'a> View<'a> {
         let is_electing = mild.start.hosts.is_empty() && !mild.electors.is_empty();
         let has_room = !self.led.iter().any(|server| server.full);
         let lacks_votes = leaders.len() == 1 && !self.commits() && has_room && mild.start.hosts.is_empty();
-        let is_bare = !restore.warning.is_empty();
+        let is_bare = self.lacks_copies();
         // a snapshot beside a damaged log may be newer than any backup
         let has_snapshot = |it: &Reading| it.log.floor.is_some() || it.is_blind() && it.log.applied > Some(0);
         let with_snapshot = self.those(|it| is_bare && it.kind() == Kind::Damaged && has_snapshot(it));
@@ -71,14 +72,11 @@ impl<'a> View<'a> {
         let two_leaders = leaders.iter().filter(|_| leaders.len() > 1).map(|leader| (*leader).to_owned());
         causes.insert("two_leaders".to_owned(), two_leaders.collect());
         causes.insert("unlisted".to_owned(), kept.strangers().iter().map(|member| member.address.clone()).collect());
-        causes.extend(OBSTACLES.map(|code| (code.to_owned(), Vec::new())));
+        causes.extend(OBSTACLES.map(|code| (code.to_owned(), HostSet::new())));
         let obstacles = self.servers.iter().filter_map(|server| Some((server.obstacle.as_ref()?, &server.name)));
         let concerns = self.cluster.concerns.iter().flat_map(|(code, hosts)| hosts.iter().map(move |it| (code, it)));
         for (code, name) in obstacles.chain(concerns) {
-            let hosts = causes.entry(code.clone()).or_default();
-            if !hosts.contains(name) {
-                hosts.push(name.clone());
-            }
+            causes.entry(code.clone()).or_default().insert(name.clone());
         }
         causes
     }

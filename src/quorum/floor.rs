@@ -6,6 +6,7 @@
 
 use super::advice::{FromSnapshot, Way};
 use super::history::{Fit, fit};
+use super::host_set::HostSet;
 use super::reading::{Cluster, Kind, Log, Position, Reading};
 use super::view::{View, names};
 
@@ -54,7 +55,7 @@ impl View<'_> {
         // a snapshot has no entries that would show another copy to be a part of it
         way.backup = names(&self.those(|it| it.is_reachable() && it.kind() != Kind::Empty));
         for hosts in [&mut way.loses, &mut way.gives_up] {
-            hosts.insert(0, server.clone());
+            *hosts = HostSet::of([server.clone()]).with(hosts);
         }
         let others = if way.warning.is_empty() { String::new() } else { format!(", and {}", way.warning) };
         let warning = format!("all writes after the snapshot of {server} at index {index}{others}");

@@ -2,6 +2,7 @@
 
 use super::advice::{Fence, Refusal, Way, warning};
 use super::history::{Fit, fit, have_spoilt_entry, is_alone};
+use super::host_set::HostSet;
 use super::reading::{Kind, Note, Position, Reading, Role, State, majority};
 use super::starting::MildWays;
 use super::view::{Servers, View, names};
@@ -36,8 +37,8 @@ impl<'a> View<'a> {
             way = self.giving_up_log(survivor, way);
         }
         if way.refused.is_some() {
-            way.hosts.clear();
-            way.first.clear();
+            way.hosts = HostSet::new();
+            way.first = HostSet::new();
         }
         Forced { way, survivors, lost }
     }
@@ -133,9 +134,7 @@ impl<'a> View<'a> {
 
     /// A backup is the way on if every server that can be reached is shown to have no usable copy.
     pub fn restore(&self) -> Way {
-        let reachable = self.those(Reading::is_reachable);
-        let is_bare = reachable.iter().all(|server| matches!(server.kind(), Kind::Empty | Kind::Damaged));
-        if !is_bare || !self.led.is_empty() || self.servers.iter().any(|server| self.is_alive(server)) {
+        if !self.lacks_copies() {
             return Way::default();
         }
         let overruled: Vec<_> = self.servers.iter().map(|copy| (*copy, self.fit(copy))).collect();
@@ -143,6 +142,13 @@ impl<'a> View<'a> {
         let holders =
             if way.loses.is_empty() { String::new() } else { format!(", which {} may have", way.loses.join(", ")) };
         Way { warning: format!("all writes since the backup{holders}"), ..way }
+    }
+
+    /// Whether no server that can be reached, or that may run, has a copy to go on with.
+    pub fn lacks_copies(&self) -> bool {
+        let is_bare =
+            self.those(Reading::is_reachable).iter().all(|it| matches!(it.kind(), Kind::Empty | Kind::Damaged));
+        is_bare && self.led.is_empty() && !self.servers.iter().any(|server| self.is_alive(server))
     }
 
     /// The fence of the lost servers that can be reached, as the cluster is now.

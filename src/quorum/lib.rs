@@ -9,6 +9,7 @@ mod findings;
 mod floor;
 mod forcing;
 mod history;
+mod host_set;
 mod promise;
 mod reading;
 mod rebuilding;
@@ -16,10 +17,12 @@ mod stale;
 mod starting;
 mod view;
 
-pub use advice::{Advice, Fence, FromSnapshot, Groups, Health, Refusal, Row, WAYS, Way};
+pub use advice::{Advice, CauseCode, Fence, FromSnapshot, Groups, Health, Refusal, Row, WAYS, Way};
+pub use host_set::HostSet;
 pub use promise::{Due, due};
 pub use reading::{
-    Aside, Cluster, Floor, Kind, Log, Member, MovedVotes, Note, Ports, Position, Reading, Role, Serves, State,
+    Aside, Checksums, Cluster, Floor, Kind, Log, Member, MovedVotes, Note, Ports, Position, Reading, Role, Serves,
+    State,
 };
 pub use rebuilding::{Copies, ORIGIN, Rebuild, copies};
 
@@ -42,12 +45,12 @@ pub fn advise(cluster: &Cluster) -> Advice {
     // the configuration in the snapshot counts then
     let kept = rewound.as_ref().unwrap_or(&view);
     let restore = view.restore();
-    let causes = view.causes(&ways, &force.way, &restore, kept);
+    let causes = view.causes(&ways, &force.way, kept);
     let state = view.health(&causes, &ways);
     if cluster.halted || !view.stale_leaders().is_empty() {
         ways = starting::MildWays { electors: ways.electors, ..Default::default() };
         let refused = force.way.refused.or(Some(Refusal::Obstacle));
-        force.way = Way { hosts: Vec::new(), first: Vec::new(), refused, ..force.way };
+        force.way = Way { hosts: HostSet::new(), first: HostSet::new(), refused, ..force.way };
     }
     let advice = Advice {
         state,
@@ -72,6 +75,7 @@ pub fn advise(cluster: &Cluster) -> Advice {
         remove: ways.remove,
         force: force.way,
         restore,
+        lacks_copies: view.lacks_copies(),
         fence: view.fence(),
         at_risk: [].into(),
     };

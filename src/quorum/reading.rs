@@ -4,6 +4,9 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use super::advice::CauseCode;
+use super::host_set::HostSet;
+
 /// All that is known of a cluster.
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
@@ -18,9 +21,9 @@ pub struct Cluster {
     /// Whether a forced quorum can replace a damaged log, and start from the snapshot beside it.
     pub starts_from_snapshot: bool,
     /// The only stopped servers that may be started.
-    pub only: Option<Vec<String>>,
+    pub only: Option<HostSet>,
     /// The servers that a person gives up.
-    pub lost: Option<Vec<String>>,
+    pub lost: Option<HostSet>,
     /// The server whose history stays, if there are two.
     pub history: Option<String>,
     /// The last entry of the copy that a recovery kept.
@@ -36,13 +39,16 @@ pub struct Cluster {
     /// Whether an outsider has no leader, and may be of the cluster that a person means.
     pub other_is_down: bool,
     /// The servers of further causes, by code. These keep the cluster from being healthy, and block no way.
-    pub concerns: BTreeMap<String, Vec<String>>,
+    pub concerns: BTreeMap<String, HostSet>,
     /// Whether no recovery but a restore would run until a person has acted.
     pub halted: bool,
     /// Whether the readings do not fit this setup, so that they tell no state.
     pub opaque: bool,
     /// Whether another service keeps the data. Then there are no copies, and one server is enough.
     pub stores_elsewhere: bool,
+    /// Whether each start gives a server a new address, as in pods. A lone server has not moved then: no peer dials it.
+    #[serde(skip)]
+    pub addresses_change: bool,
 }
 
 /// Whether a server takes part in elections from a new address.
@@ -101,6 +107,9 @@ pub struct Reading {
     /// A copy that an earlier run has left. It changes no advice.
     #[serde(skip)]
     pub fenced: Option<Aside>,
+    /// Whether its copy counts as damaged only because the server fails on it. It changes no advice.
+    #[serde(skip)]
+    pub fails_on_data: bool,
     /// Whether its disk has no room for an entry.
     #[serde(default)]
     pub full: bool,
@@ -279,6 +288,10 @@ impl PartialEq for Reading {
 }
 
 impl Reading {
+    pub fn has_obstacle(&self, cause: impl CauseCode) -> bool {
+        self.obstacle.as_deref() == Some(cause.code())
+    }
+
     /// The kind of its copy. One that lacks its last entry or its configuration is unknown.
     pub(super) fn kind(&self) -> Kind {
         match (self.log.state, self.position()) {

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use super::advice::Refusal;
 use super::history::Fit;
+use super::host_set::HostSet;
 use super::reading::{Cluster, Kind, Reading, Serves, State};
 use super::view::{View, names};
 
@@ -17,24 +18,24 @@ pub struct Rebuild {
     /// The ID under which the cluster lists each host, by its name.
     pub listed: BTreeMap<String, String>,
     /// The hosts that may have data beside their log.
-    pub with_database: Vec<String>,
+    pub with_database: HostSet,
     /// The hosts that a person leaves out of a new cluster.
-    pub left_out: Vec<String>,
+    pub left_out: HostSet,
 }
 
 /// The servers by the worth of their copies. An unknown copy is in no list, unless its server serves.
 #[derive(Clone, Debug, Default)]
 pub struct Copies {
     /// Members with data of the history that counts.
-    pub intact: Vec<String>,
+    pub intact: HostSet,
     /// Copies of another cluster, or of one that began anew or was forced under the same ID.
-    pub foreign: Vec<String>,
+    pub foreign: HostSet,
     /// Of these, all but those that a working cluster has left out, and that serve nobody.
-    pub rivals: Vec<String>,
+    pub rivals: HostSet,
     /// Empty and damaged copies, and those of removed members.
-    pub broken: Vec<String>,
+    pub broken: HostSet,
     /// Of these, the ones that may have the last writes.
-    pub doubtful: Vec<String>,
+    pub doubtful: HostSet,
     /// Whether the intact copies that stay would elect a leader once their hosts are mended.
     pub suffice: bool,
 }

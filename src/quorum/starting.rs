@@ -5,6 +5,7 @@ use std::cmp::Reverse;
 use super::advice::{Way, warning};
 use super::election::{may_win, unknown_may_win};
 use super::history::{Fit, fit, is_alone, is_misnamed};
+use super::host_set::HostSet;
 use super::reading::{Kind, Log, MovedVotes, Reading, Role, Serves, State, majority};
 use super::stale::is_stale;
 use super::view::{Servers, View, names};
@@ -24,13 +25,13 @@ pub(super) struct MildWays<'a> {
 impl Way {
     /// A way for these servers, which may overrule these copies.
     pub(super) fn new(first: &[&Reading], later: &[&Reading], overruled: &[(&Reading, Fit)]) -> Self {
-        let those = |holds: fn(&Reading, Fit) -> bool| -> Vec<String> {
+        let those = |holds: fn(&Reading, Fit) -> bool| -> HostSet {
             overruled.iter().filter(|(copy, fit)| holds(copy, *fit)).map(|(copy, _)| copy.name.clone()).collect()
         };
         let loses = those(|_, fit| fit >= Fit::Doubtful);
         Self {
-            hosts: [names(first), names(later)].concat(),
-            stop: Vec::new(),
+            hosts: names(first).with(&names(later)),
+
             backup: those(|copy, fit| copy.is_reachable() && fit >= Fit::Stale),
             first: names(first),
             later: names(later),
@@ -42,8 +43,8 @@ impl Way {
     }
 
     /// Adds the members whose copies cannot be compared. No reading shows that a disk went back in time, but a person may know.
-    fn without(mut self, mut silent: Vec<String>) -> Self {
-        silent.retain(|name| !self.loses.contains(name));
+    fn without(mut self, silent: &HostSet) -> Self {
+        let silent = silent.without(&self.loses);
         if !silent.is_empty() {
             let doubt = format!("{}, if another disk was restored from a backup or an image", warning(&silent));
             self.warning = if self.warning.is_empty() { doubt } else { format!("{}, and {doubt}", self.warning) };
@@ -67,7 +68,7 @@ impl<'a> View<'a> {
 
     /// Whether it runs or may be started.
     fn is_available(&self, server: &Reading) -> bool {
-        let is_named = |only: &Vec<String>| only.contains(&server.name) && !is_stale(server, self.cluster);
+        let is_named = |only: &HostSet| only.contains(&server.name) && !is_stale(server, self.cluster);
         let is_wanted = self.cluster.only.as_ref().is_none_or(is_named);
         server.is_able() && !self.is_lost(server) && (server.runs() || is_wanted)
     }
@@ -104,7 +105,7 @@ impl<'a> View<'a> {
         let rivals = self.those(|it| it != moved && it.runs() && (may_win(it, &running) || it.kind() == Kind::Unknown));
         let overruled = if self.led.is_empty() { self.at_stake(Some(moved), &[]) } else { Vec::new() };
         let readdress = Way { stop: names(&rivals), ..Way::new(&[moved], &[], &overruled) };
-        let readdress = if self.led.is_empty() { readdress.without(self.left_out()) } else { readdress };
+        let readdress = if self.led.is_empty() { readdress.without(&self.left_out()) } else { readdress };
         Some(MildWays { readdress, ..MildWays::default() })
     }
 
@@ -138,13 +139,13 @@ impl<'a> View<'a> {
         if ways.start.hosts.is_empty() && ways.electors.is_empty() {
             return ways;
         }
-        MildWays { start: ways.start.without(self.left_out()), ..ways }
+        MildWays { start: ways.start.without(&self.left_out()), ..ways }
     }
 
     /// The servers whose copies an election cannot compare. A disk that went back in time may not list them as members.
-    fn left_out(&self) -> Vec<String> {
+    fn left_out(&self) -> HostSet {
         let unlisted = self.unlisted().filter(|member| member.voter).map(|member| member.address.clone());
-        names(&self.those(|it| !it.is_reachable() || it.is_blind())).into_iter().chain(unlisted).collect()
+        names(&self.those(|it| !it.is_reachable() || it.is_blind())).iter().cloned().chain(unlisted).collect()
     }
 
     /// Starts the servers so that no copy but the winner's can be elected: first no more than leave it so, then the rest.
@@ -280,7 +281,7 @@ impl<'a> View<'a> {
             let overruled = self.at_stake(self.best, &running);
             let is_safe = !first.is_empty() && ahead.is_empty() && !Self::may_lead_apart(best, &running);
             let start =
-                if is_safe { Way::new(&first, &later, &overruled).without(self.left_out()) } else { Way::default() };
+                if is_safe { Way::new(&first, &later, &overruled).without(&self.left_out()) } else { Way::default() };
             return MildWays { start, readdress, ..MildWays::default() };
         }
         let start = way(&first, &later);

@@ -1,6 +1,7 @@
 //! Finds the leader, the copy that counts, and the place of each server in the configuration of that copy.
 
 use super::history::{Fit, fit, has_other_commits, is_misnamed, is_of_other_servers};
+use super::host_set::HostSet;
 use super::reading::{Cluster, Kind, Member, Reading, Role, Serves, State, majority};
 use super::stale::{is_stale, successor};
 
@@ -19,7 +20,7 @@ pub(super) struct View<'a> {
     pub is_rewound: bool,
 }
 
-pub(super) fn names(servers: &[&Reading]) -> Vec<String> {
+pub(super) fn names(servers: &[&Reading]) -> HostSet {
     servers.iter().map(|server| server.name.clone()).collect()
 }
 
@@ -165,7 +166,10 @@ impl<'a> View<'a> {
 
     pub fn has_moved(&self, server: &Reading) -> bool {
         let is_elsewhere = |entry: &Member| server.address.is_some() && !server.is_at(&entry.address);
-        server.is_reachable() && self.entry(server).is_some_and(is_elsewhere)
+        let is_alone = self.cluster.servers.len() == 1 && self.members.len() == 1;
+        server.is_reachable()
+            && self.entry(server).is_some_and(is_elsewhere)
+            && !(self.cluster.addresses_change && is_alone)
     }
 
     /// Whether the configuration has it with its ID and its address.

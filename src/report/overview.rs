@@ -24,7 +24,19 @@ pub fn runbook_overview(view: &RunbookView, stages: &[StageView]) -> String {
         let about = param.words.split_once("required. ").map_or(&*param.words, |(_, about)| about);
         lines.extend(paragraph("", &format!("Needs -p {}: {about}", param.name)));
     }
-    format!("{}\n{}", lines.join("\n"), stages_text(stages, false))
+    format!("{}\n{}{}", lines.join("\n"), stages_text(stages, false), refusals_text(stages))
+}
+
+/// The reasons for which each stage refuses.
+fn refusals_text(stages: &[StageView]) -> String {
+    let mut lines = Vec::new();
+    for stage in stages.iter().filter(|stage| !stage.refusals.is_empty()) {
+        let name = if stage.title.is_empty() { "It".to_owned() } else { format!("The stage \"{}\"", stage.title) };
+        lines.push(String::new());
+        lines.extend(paragraph("", &format!("{name} refuses if:")));
+        lines.extend(stage.refusals.iter().flat_map(|reason| paragraph("  - ", reason)));
+    }
+    lines.into_iter().map(|line| line + "\n").collect()
 }
 
 /// The stages after an empty line, and a legend. Without `in_full`, a change is cut to two lines.

@@ -2,10 +2,10 @@
 //!
 //! [`signs`] asks the host, and [`examine`] is pure.
 
-use serde_json::json;
-
+use super::cause::Cause;
+use super::fact::{CertificateIn, LastExitOf, VolumeOf};
 use super::host::{Answer, Host, NoAnswer, Printed, Script, ask_if};
-use super::words::mentions;
+use super::text::mentions;
 use super::{tls, trouble};
 use refloat_facts::LogState;
 use refloat_facts::certificate::Certificate;
@@ -110,13 +110,17 @@ impl Signs {
 }
 
 pub async fn volume(host: &Host<'_>, path: &str, user: Option<&str>) -> Volume {
-    host.fact(json!({ "volume": { "path": path, "user": user } })).await
+    host.fact(VolumeOf { path, user }).await
+}
+
+pub async fn certificate(host: &Host<'_>, file: Option<&str>) -> Option<Certificate> {
+    Some(host.fact(CertificateIn(file?)).await)
 }
 
 /// Says which of these certificate files has expired, and when.
 pub async fn expired(host: &Host<'_>, files: &[Option<&str>]) -> Option<String> {
     for file in files.iter().flatten() {
-        let found: Certificate = host.fact(json!({ "certificate": file })).await;
+        let found = host.fact(CertificateIn(file)).await;
         if let Some(expiry) = tls::expiry(&found) {
             return Some(format!("{file} {expiry}"));
         }
@@ -129,11 +133,11 @@ pub async fn signs(host: &Host<'_>, subject: &Subject, api: Api) -> Signs {
         return Signs::default();
     }
     let may_crash = api == Api::Silent || subject.age_seconds.unwrap_or(0) < YOUNG_SECONDS;
-    let last_exit = json!({ "last_exit": { "service": subject.service, "log": subject.log } });
+    let last_exit = LastExitOf { service: &subject.service, log: subject.log.as_deref() };
     let pid = subject.pid.unwrap_or(0).to_string();
     let blocked = [&*pid, &subject.data_dir];
     let (mut exit, blocked) =
-        tokio::join!(host.fact::<LastExit>(last_exit), ask_if(subject.pid.is_some(), host.script(BLOCKED, &blocked)));
+        tokio::join!(host.fact(last_exit), ask_if(subject.pid.is_some(), host.script(BLOCKED, &blocked)));
     exit.failed = if may_crash { exit.failed } else { Some(false) };
     let mut signs = Signs { reachable: true, api, exit: Some(exit), ..Signs::default() };
     if signs.failure().is_some() {
@@ -153,7 +157,7 @@ pub async fn signs(host: &Host<'_>, subject: &Subject, api: Api) -> Signs {
 
 /// The findings that only the product can make.
 #[derive(Clone, Debug, Default)]
-pub struct Findings {
+pub struct Observed {
     pub copy: LogState,
     /// Why the copy is damaged or unknown.
     pub copy_why: Option<String>,
@@ -165,18 +169,18 @@ pub struct Findings {
     pub interrupted: bool,
     /// Why the product does not let it join with this data.
     pub too_old: Option<String>,
-    /// A cause in its setup, with its code. It counts before damage.
-    pub setup: Option<(&'static str, String)>,
+    /// A cause in its setup. It counts before damage.
+    pub setup: Option<(Cause, String)>,
     /// Any other cause of the product's own. It counts after a crash.
-    pub other: Option<(&'static str, String)>,
+    pub other: Option<(Cause, String)>,
 }
 
 /// The result of the examination.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Condition {
     pub state: State,
-    /// The code of the first cause.
-    pub cause: Option<&'static str>,
+    /// The first cause.
+    pub cause: Option<Cause>,
     /// The evidence for that cause, or else why the copy is unknown.
     pub why: Option<String>,
     pub copy: LogState,
@@ -192,43 +196,45 @@ pub struct Condition {
 
 impl Condition {
     /// The cause, if a person must mend it. The advice has ways on for the others.
-    pub fn obstacle(&self) -> Option<&'static str> {
-        self.cause.filter(|code| !matches!(*code, "damaged" | "disk_full" | "too_old"))
+    pub fn obstacle(&self) -> Option<Cause> {
+        self.cause.filter(|cause| cause.is_obstacle())
     }
 
     /// The part of a reading that the examination decides.
     pub fn reading(&self, name: &str) -> Reading {
-        let (obstacle, why) = (self.obstacle().map(Into::into), self.why.clone());
+        let obstacle = self.obstacle().map(Into::into);
+        let why = self.why.clone();
         let Self { state, full, too_old, unfenceable, .. } = *self;
         Reading { name: name.to_owned(), state, obstacle, why, full, too_old, unfenceable, ..Reading::default() }
     }
 }
 
 /// Whether the reason of a crash is gone, or is read anew. If that cannot be told, the crash counts.
-fn is_mended(error: &str, subject: &Subject, signs: &Signs, findings: &Findings) -> bool {
+fn is_mended(error: &str, subject: &Subject, signs: &Signs, observed: &Observed) -> bool {
     let lower = error.to_lowercase();
     let is_in = |folder: &str| error.contains(&format!("{folder}/"));
     let is_of_volume = lower.contains("no space left")
         || is_in(&subject.data_dir) && lower.contains("read-only file system")
         || is_in(&subject.store) && lower.contains("permission denied") && matches!(signs.denied, Some(Ok(_)));
-    let is_of_data = matches!(findings.ending, Ending::Damage | Ending::Storage)
+    let is_of_data = matches!(observed.ending, Ending::Damage | Ending::Storage)
         || !subject.running && mentions(&lower, &["panic", "fatal error"]);
-    findings.ending == Ending::ReadAnew
+    observed.ending == Ending::ReadAnew
         || is_of_volume && subject.volume.error.is_none()
-        || is_of_data && findings.copy == LogState::Empty && !lower.contains("permission denied")
+        || is_of_data && observed.copy == LogState::Empty && !lower.contains("permission denied")
         || signs.has_changed()
 }
 
-pub fn examine(subject: &Subject, signs: &Signs, findings: &Findings) -> Condition {
+pub fn examine(subject: &Subject, signs: &Signs, observed: &Observed) -> Condition {
     if !signs.reachable {
         return Condition::default();
     }
     let Subject { volume, data_dir, user, .. } = subject;
-    let (failure, answers) = (signs.failure(), signs.api == Api::Answers);
-    let crash = failure.filter(|error| !is_mended(error, subject, signs, findings)).map(str::to_owned);
-    let damage = match findings.copy {
-        LogState::Damaged => findings.copy_why.clone().or_else(|| Some("its data is damaged".to_owned())),
-        LogState::Read if findings.ending == Ending::Damage => crash.clone(),
+    let failure = signs.failure();
+    let answers = signs.api == Api::Answers;
+    let crash = failure.filter(|error| !is_mended(error, subject, signs, observed)).map(str::to_owned);
+    let damage = match observed.copy {
+        LogState::Damaged => observed.copy_why.clone().or_else(|| Some("its data is damaged".to_owned())),
+        LogState::Read if observed.ending == Ending::Damage => crash.clone(),
         _ => None,
     };
     let crash = crash.or(signs.exit.as_ref().filter(|_| failure.is_none()).and_then(trouble::crash_loop));
@@ -238,28 +244,30 @@ pub fn examine(subject: &Subject, signs: &Signs, findings: &Findings) -> Conditi
     let full = volume.full == Some(true) || volume.free_bytes.is_some_and(|free| free < needs);
     let is_missing = !subject.installed && !subject.running && signs.api == Api::Silent;
     // a link to nothing in place of the data may lead to a volume that is not there
-    let link = volume.broken_link.as_ref().filter(|_| !answers && findings.copy != LogState::Read);
+    let link = volume.broken_link.as_ref().filter(|_| !answers && observed.copy != LogState::Read);
     let hidden = volume.unmounted.as_ref().or(link);
     let causes = [
-        hidden.map(|path| ("not_mounted", format!("{path} is not mounted"))),
-        findings.setup.clone(),
+        hidden.map(|path| (Cause::NotMounted, format!("{path} is not mounted"))),
+        observed.setup.clone(),
         signs
             .denied
             .iter()
             .flatten()
             .flatten()
             .next()
-            .map(|file| ("file_access", format!("{user} cannot read {file}"))),
-        (volume.writable == Some(false)).then(|| ("file_access", format!("{data_dir} is read-only"))),
-        damage.clone().map(|why| ("damaged", why)),
-        full.then(|| ("disk_full", format!("no space is left for {data_dir}"))),
-        findings.expired.clone().map(|why| ("certificate_expired", why)),
-        findings.interrupted.then(|| ("interrupted", failure.unwrap_or("raft/peers.json waits to be read").to_owned())),
-        findings.too_old.clone().map(|why| ("too_old", why)),
-        crash.clone().map(|why| ("crash", why)),
-        signs.disk_hangs().then(|| ("requests_hang", "its disk hangs".to_owned())),
-        findings.other.clone(),
-        is_missing.then(|| ("not_installed", "it is not installed".to_owned())),
+            .map(|file| (Cause::FileAccess, format!("{user} cannot read {file}"))),
+        (volume.writable == Some(false)).then(|| (Cause::FileAccess, format!("{data_dir} is read-only"))),
+        damage.clone().map(|why| (Cause::Damaged, why)),
+        full.then(|| (Cause::DiskFull, format!("no space is left for {data_dir}"))),
+        observed.expired.clone().map(|why| (Cause::CertificateExpired, why)),
+        observed
+            .interrupted
+            .then(|| (Cause::Interrupted, failure.unwrap_or("raft/peers.json waits to be read").to_owned())),
+        observed.too_old.clone().map(|why| (Cause::TooOld, why)),
+        crash.clone().map(|why| (Cause::Crash, why)),
+        signs.disk_hangs().then(|| (Cause::RequestsHang, "its disk hangs".to_owned())),
+        observed.other.clone(),
+        is_missing.then(|| (Cause::NotInstalled, "it is not installed".to_owned())),
     ];
     let (cause, why) = causes.into_iter().flatten().next().unzip();
     let state = match signs.api {
@@ -268,14 +276,14 @@ pub fn examine(subject: &Subject, signs: &Signs, findings: &Findings) -> Conditi
         Api::Silent if subject.running && failure.is_none() && damage.is_none() => State::Hung,
         Api::Silent | Api::Idle => State::Stopped,
     };
-    let copy = match findings.copy {
+    let copy = match observed.copy {
         // a server that has started without its volume is empty, and its data is not
         copy if hidden.is_some() && !(answers && copy == LogState::Read) => LogState::Unknown,
         _ if damage.is_some() => LogState::Damaged,
         copy => copy,
     };
-    let (why, too_old) =
-        (why.or_else(|| findings.copy_why.clone()).or(unseen_loop(subject, signs)), findings.too_old.is_some());
+    let why = why.or_else(|| observed.copy_why.clone()).or(unseen_loop(subject, signs));
+    let too_old = observed.too_old.is_some();
     let unfenceable = volume.writable == Some(false) || signs.disk_hangs();
     Condition {
         state,
@@ -286,19 +294,20 @@ pub fn examine(subject: &Subject, signs: &Signs, findings: &Findings) -> Conditi
         too_old,
         unfenceable,
         crash,
-        unknowns: unknowns(subject, signs, findings),
+        unknowns: unknowns(subject, signs, observed),
     }
 }
 
 /// Says so if a server has just started, and nothing shows how it ended before.
 fn unseen_loop(subject: &Subject, signs: &Signs) -> Option<String> {
-    let (age, why) = (subject.age_seconds.filter(|age| *age < 60)?, signs.exit.as_ref()?.error.as_ref()?);
+    let age = subject.age_seconds.filter(|age| *age < 60)?;
+    let why = signs.exit.as_ref()?.error.as_ref()?;
     Some(format!("it started {age} s ago, and earlier crashes are unknown: {why}"))
 }
 
-fn unknowns(subject: &Subject, signs: &Signs, findings: &Findings) -> Vec<String> {
+fn unknowns(subject: &Subject, signs: &Signs, observed: &Observed) -> Vec<String> {
     let all = [
-        ("its data", findings.copy_why.clone().filter(|_| findings.copy == LogState::Unknown)),
+        ("its data", observed.copy_why.clone().filter(|_| observed.copy == LogState::Unknown)),
         ("its volume", subject.volume.error.clone()),
         ("its last exit", signs.exit.as_ref().and_then(|exit| exit.error.clone())),
         ("the access to its files", signs.denied.clone().and_then(Result::err).map(|why| why.to_string())),

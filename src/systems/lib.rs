@@ -1,19 +1,25 @@
 //! The products that refloat knows. Each reads its servers through [`host`], judges them by [`examine`], and gets its
 //! advice from a pure function of [`refloat_quorum`]. The step `inspect` gives the result to runbooks.
 
+pub mod address;
+pub mod cause;
 pub mod consul;
 pub mod etcd;
 pub mod examine;
+pub mod findings;
 pub mod members;
 pub mod nomad;
+pub mod outputs;
 pub mod postgres;
+pub mod proposal;
 pub mod raft;
+pub mod text;
 pub mod tls;
 pub mod trouble;
 pub mod vault;
 pub mod words;
 
-pub use refloat_inspect::{host, settings, system};
+pub use refloat_inspect::{fact, host, refusal, settings, system};
 
 use raft::finder::WithMembers;
 use system::AnySystem;

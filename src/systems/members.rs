@@ -2,8 +2,8 @@
 
 use serde::Serialize;
 
+use super::address::{ip, split_place};
 use super::host::{Host, Printed, Script};
-use super::words::{ip, split_place};
 
 /// Clones share /etc/machine-id, and containers the ID of the boot. A clone of a running machine differs only in its addresses.
 const MACHINE: Script = Script {

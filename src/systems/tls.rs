@@ -2,7 +2,7 @@
 //!
 //! A chain is followed by names and key IDs, without signatures. What cannot be read is no fault.
 
-use super::words::ip;
+use super::address::ip;
 use refloat_facts::certificate::{Certificate, Link};
 
 /// The certificates of one server, for one purpose.

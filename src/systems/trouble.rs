@@ -1,8 +1,10 @@
 //! A server's own account of its trouble: the errors of its requests and its log, its restarts, and its limits.
 
+use super::cause::Cause;
+use super::findings::Findings;
 use super::host::{Answer, Response};
-use super::words::{Messages, mentions};
-use refloat_base::words::{names, shorten};
+use super::text::mentions;
+use super::words::causes::common::Common;
 use refloat_facts::last_exit::LastExit;
 
 /// Errors that follow from any outage, and explain none. In lower case.
@@ -10,9 +12,14 @@ const SYMPTOMS: &str = "no cluster leader|no leader|election timeout|heartbeat t
     leadership lost|not the leader|deadline exceeded|timed out|took too long|no known consul servers|no nomad servers|\
     node not active|vault is sealed|health check|autopilot|nothing new to snapshot|rejecting pre-vote";
 /// The causes that only a server's own words explain.
-const VAGUE: [&str; 6] = ["no_answer", "requests_fail", "no_forwarding", "requests_hang", "catching_up", "election"];
-/// The most characters of a quote.
-const WIDTH: usize = 240;
+const VAGUE: [Cause; 6] = [
+    Cause::NoAnswer,
+    Cause::RequestsFail,
+    Cause::NoForwarding,
+    Cause::RequestsHang,
+    Cause::CatchingUp,
+    Cause::Election,
+];
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Trouble {
@@ -71,25 +78,31 @@ pub fn with_limits(why: &str, exit: Option<&LastExit>) -> String {
 
 /// Quotes the servers that run and do not serve, each in the cause that names it. Beside a leader, one that no cause
 /// names gets `not_serving`. A cause has the words of one server, since the others mostly say the same.
-pub fn quote(messages: &mut Messages, sick: &[(&str, &Trouble)], is_led: bool) {
-    messages.when("not_serving", false, "");
-    let (said, mut quoted) = (messages.0.clone(), Vec::new());
+pub fn quote(found: &mut Findings, sick: &[(&String, &Trouble)], is_led: bool) {
+    let mut quoted = Vec::new();
     let mut sick = sick.to_vec();
     sick.sort_by_key(|(_, trouble)| (trouble.log.is_none(), trouble.request.is_none()));
-    for (name, Trouble { request, log, .. }) in sick {
-        let is_about = |code: &&str| {
-            said.get(code).is_some_and(|text| names(text, name) || *code == "election" && !text.is_empty())
-        };
-        let own = (is_led && log.is_some() && !said.values().any(|text| names(text, name))).then_some("not_serving");
-        let Some(code) = VAGUE.into_iter().find(is_about).or(own).filter(|code| !quoted.contains(code)) else {
-            continue;
-        };
-        quoted.push(code);
-        messages.when(code, code == "not_serving", format!("{name} runs and does not serve."));
-        for (lead, words) in [("A request to", request), ("The log of", log)] {
-            if let Some(line) = words.as_ref().and_then(|words| words.lines().next()) {
-                messages.append(code, &format!("{lead} {name} says: “{}”.", shorten(line, WIDTH)));
+    for (host, Trouble { request, log, .. }) in sick {
+        let is_about =
+            |cause: &Cause| found.hosts(*cause).contains(host) || *cause == Cause::Election && found.has(*cause);
+        let cause = match VAGUE.into_iter().find(is_about) {
+            Some(cause) => cause,
+            None if is_led && log.is_some() && !found.all().iter().any(|it| it.hosts.contains(host)) => {
+                found.add([host.clone()], Common::NotServing);
+                Cause::NotServing
             }
+            None => continue,
+        };
+        if quoted.contains(&cause) {
+            continue;
+        }
+        quoted.push(cause);
+        let first_line = |text: &Option<String>| text.as_ref()?.lines().next().map(str::to_owned);
+        if let Some(line) = first_line(request) {
+            found.remark(Common::RequestSays { cause, host: host.clone(), line });
+        }
+        if let Some(line) = first_line(log) {
+            found.remark(Common::LogSays { cause, host: host.clone(), line });
         }
     }
 }

@@ -9,6 +9,8 @@ pub struct StageView {
     pub changes: Vec<Change>,
     /// Its guards, waits and questions, a sentence each.
     pub guards: IndexSet<String>,
+    /// The reasons for which its inspections refuse, except for those of earlier stages.
+    pub refusals: Vec<&'static str>,
     /// The events after which nothing is undone.
     pub no_return: Vec<String>,
 }

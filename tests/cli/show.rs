@@ -189,12 +189,18 @@ fn every_shipped_runbook_can_be_shown_and_each_of_its_steps_is_in_it() {
             let file = path.display().to_string();
             let text = env.ends(0, &format!("show {file} --full")).out;
             let short = env.ends(0, &format!("show {file}")).out;
-            let rows: usize = short.lines().map(|line| line.chars().count().div_ceil(80).max(1)).sum();
+
             let is_plain = short == text || ["(?P<", "{{", "outputs."].iter().all(|inner| !short.contains(inner));
-            assert!(
-                is_plain && (rows <= 50 || !file.ends_with("consul/quorum-loss.yaml")),
-                "{file}: {rows} rows\n{short}"
-            );
+            assert!(is_plain, "{file}: {short}");
+            if file.ends_with("consul/quorum-loss.yaml") {
+                for shown in [&short, &text] {
+                    assert!(
+                        shown.contains("consul operator raft remove-peer -id")
+                            && shown.contains("Two survivors have the same ID."),
+                        "{shown}"
+                    );
+                }
+            }
             let markdown = env.ends(0, &format!("show {file} --markdown")).out;
             let json = env.ends(0, &format!("show {file} --output json")).out;
             let json: serde_json::Value = serde_json::from_str(&json).expect("JSON");

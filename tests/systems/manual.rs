@@ -27,7 +27,7 @@ fn path(page: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join(page)
 }
 
-struct Names(Json);
+pub struct Names(pub Json);
 
 impl Scope for Names {
     fn read(&self, _: Base<'_>, path: &[&str]) -> Result<Read, ReadError> {
@@ -36,17 +36,17 @@ impl Scope for Names {
 }
 
 /// The survey of a system, and its outputs for a recording.
-fn surveyed(system: &str, recording: &str) -> (Survey, Value) {
+pub fn surveyed(system: &str, recording: &Recording) -> (Survey, Value) {
     refloat::register();
     let survey = project::surveys(project::area(system)).0.swap_remove(0);
-    let cluster = Recording::of(system, recording).survey();
+    let cluster = recording.survey();
     let scope = Names(json!({ "outputs": { "cluster": cluster }, "targets": { "servers": [] } }));
     let outputs = survey.listed.book.iter().flat_map(|book| &book.outputs);
     let outputs: Map<_, _> = outputs.map(|(name, it)| (name.clone(), it.eval(&scope).expect(name).to_json())).collect();
     (survey, Value::from_json(&outputs.into()))
 }
 
-fn recommendations(survey: &Survey, found: &Value) -> Vec<Recommendation> {
+pub fn recommendations(survey: &Survey, found: &Value) -> Vec<Recommendation> {
     let mut proposals: Vec<_> = survey.proposals.iter().map(|(it, at)| (&it.book, &it.book.diagnose[*at])).collect();
     proposals.sort_by_key(|(book, proposal)| (proposal.rank, &book.name.value));
     let fitting = proposals.into_iter().filter_map(|(book, proposal)| {
@@ -70,7 +70,7 @@ fn recommendations(survey: &Survey, found: &Value) -> Vec<Recommendation> {
 #[test]
 fn diagnoses_are_real() {
     for (page, system, recording) in SHOWN {
-        let (survey, found) = surveyed(system, recording);
+        let (survey, found) = surveyed(system, &Recording::of(system, recording));
         let view = DiagnosisView::new(vec![survey.findings(&found, None)], vec![], recommendations(&survey, &found));
         let screen = diagnosis_text(&view, Look { width: 80, ..Look::PLAIN });
         let text = fs::read_to_string(path(page)).unwrap();
@@ -88,7 +88,13 @@ fn diagnoses_are_real() {
 fn causes_are_listed() {
     let mut codes = BTreeSet::new();
     for (_, system, recording) in SHOWN {
-        codes.extend(surveyed(system, recording).1.to_json()["causes"].as_object().unwrap().keys().cloned());
+        codes.extend(
+            surveyed(system, &Recording::of(system, recording)).1.to_json()["causes"]
+                .as_object()
+                .unwrap()
+                .keys()
+                .cloned(),
+        );
     }
     let page = fs::read_to_string(path("docs/causes.md")).unwrap();
     let cells = page.lines().filter_map(|row| row.strip_prefix('|')?.split('|').next());

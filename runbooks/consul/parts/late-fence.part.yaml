@@ -35,7 +35,7 @@ steps:
               message: "Fence the server that is back? Clients lose the writes of its side."
 
           - id: leave
-            title: Take its vote (consul operator raft remove-peer)
+            title: Take its vote
             why: Stopping a voter could cost the quorum. If it gets its vote again, it has to run once more.
             when: outputs.back.has_service
             repeat: { at_most: 4, delay: 100ms, until: { that: outputs.forget.value, message: it keeps its vote } }
@@ -49,7 +49,7 @@ steps:
                 when: index > 0
                 service: { name: "{{outputs.back.service}}", state: started, wait: false }
               - id: fence-vote   # it may join just after it was removed
-                title: Take its vote (consul operator raft remove-peer)
+                title: Take its vote
                 run_on: newest
                 env: { PATH: "{{outputs.now.each[targets.newest.one.name].path}}" }
                 timeout: 20s
@@ -78,7 +78,7 @@ steps:
                     then echo true; else echo false; fi
 
           - id: vote-again     # a duty that is tried again repeats no change
-            title: Take its vote (consul operator raft remove-peer)
+            title: Take its vote
             run_on: newest
             env: { PATH: "{{outputs.now.each[targets.newest.one.name].path}}" }
             timeout: 20s
@@ -105,7 +105,7 @@ steps:
           - include: raft/move-returned
 
           - id: late-vote      # the leader may have added it meanwhile
-            title: Take its vote (consul operator raft remove-peer)
+            title: Take its vote
             run_on: newest
             env: { PATH: "{{outputs.now.each[targets.newest.one.name].path}}" }
             timeout: 20s

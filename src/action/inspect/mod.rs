@@ -17,6 +17,7 @@ pub use asker::{LinkAsker, revealed};
 use super::Description;
 use super::controller_action::{ControllerAction, ControllerOutcome};
 use refloat_base::diag::Diagnostics;
+use refloat_inspect::shape::Shape;
 use refloat_inspect::system::{AnySystem, Names};
 use refloat_inventory::Selector;
 use refloat_template::{AnyText, Data, EvalError, Scope, UnknownReason, Value};
@@ -76,6 +77,11 @@ fn is_known(kind: &str, name: &Sp<String>, known: &[impl AsRef<str>], diags: &Di
 }
 
 impl Inspect {
+    /// The reasons for which its way may be refused.
+    pub fn reasons(&self) -> Vec<&'static str> {
+        self.way.as_ref().map(|way| self.system.reasons(way)).unwrap_or_default()
+    }
+
     /// `earlier` has the inspections before it, by their IDs.
     pub fn decode(id: &str, tree: &Tree, earlier: &IndexMap<String, Arc<Self>>, diags: &Diagnostics) -> Option<Self> {
         let mut fields: Fields = text::decode(tree, diags)?;
@@ -122,7 +128,11 @@ impl ControllerAction for Inspect {
     }
 
     fn outputs(&self) -> Vec<&str> {
-        self.names.cluster.iter().map(String::as_str).collect()
+        self.names.cluster.keys()
+    }
+
+    fn shape(&self) -> Option<&Shape> {
+        Some(&self.names.cluster)
     }
 
     fn inspection(&self) -> Option<&Inspect> {
@@ -157,7 +167,11 @@ impl ControllerAction for Share {
     }
 
     fn outputs(&self) -> Vec<&str> {
-        self.of.names.server.iter().map(String::as_str).collect()
+        self.of.names.server.keys()
+    }
+
+    fn shape(&self) -> Option<&Shape> {
+        Some(&self.of.names.server)
     }
 
     fn needs_link(&self) -> bool {

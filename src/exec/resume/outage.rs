@@ -63,10 +63,15 @@ impl Run {
                 }
             } else if tells_fit(earlier, passed) {
                 let mut judged = self.guards().judge_again(at, earlier, |host| self.hosts.link(host).is_some()).await?;
-                judged.retain(|it| it.verdict == Truth::Fails);
+                judged.retain(|it| it.verdict != Truth::Holds);
+                let lead = if judged.iter().any(|it| it.verdict == Truth::Fails) {
+                    "the outage of this run has ended or changed"
+                } else {
+                    "the outage of this run may have ended"
+                };
                 self.guards().write_judgements(&step.path, &judged).await?;
                 if let Some(why) = failures(&judged, Code::SymptomAbsent, self.clock.now()) {
-                    let stop = Stop::of(StopKind::Unready, why.prefixed("the outage of this run has ended or changed"));
+                    let stop = Stop::of(StopKind::Unready, why.prefixed(lead));
                     return Err(stop
                         .next(format!("to go on anyway: refloat resume {} --skip {path}", self.log.run()))
                         .into());

@@ -27,6 +27,7 @@ pub(crate) struct Given {
     /// The hosts, each with its vars.
     pub(crate) hosts: IndexMap<String, Json>,
     params: Json,
+    before: Json,
     context: Context,
 }
 
@@ -74,8 +75,8 @@ impl Given {
         // a resumed run lacks only the parts that held a secret
         let before = if matches!(before, Value::Map(_)) { revealed(&before) } else { known(&before)? };
         let context =
-            Context { run: at.scope.run().id.clone(), subject: subject.map(Into::into), before, ..Context::default() };
-        Ok(Self { hosts, params: params.into(), context })
+            Context { run: at.scope.run().id.clone(), subject: subject.map(Into::into), ..Context::default() };
+        Ok(Self { hosts, params: params.into(), before, context })
     }
 }
 
@@ -127,10 +128,17 @@ impl Run {
                 (host, vars.clone())
             });
         }
-        let input = Input { hosts: join_all(hosts).await, way: inspect.way.as_deref(), params: given.params, context };
+        let input = Input {
+            hosts: join_all(hosts).await,
+            way: inspect.way.as_deref(),
+            params: given.params,
+            before: given.before,
+            context,
+        };
         let found = self.cancel.unless_stopped(inspect.system.inspect(input)).await?;
-        let Output { outputs, needs } =
-            found.map_err(|why| Stop::bad_expression(format!("`inspect` cannot use a param or var: {why}")))?;
+        let Output { outputs, needs, .. } = found.map_err(|why| {
+            Stop::bad_expression(format!("`inspect` cannot use a param, a var or an earlier output: {why}"))
+        })?;
         let (mut evidence, mut failed, mut kind) = (Vec::new(), IndexMap::new(), StopKind::Unreachable);
         let silent = all.iter().filter(|(.., asker, _)| asker.is_none()).map(|(_, name, ..)| name.clone()).collect();
         let lacks_password = all.iter().any(|(.., asker, _)| asker.as_ref().is_some_and(LinkAsker::lacks_password));
@@ -152,8 +160,13 @@ impl Run {
             return Err(Stop::of(kind, Reason { unreachable, ..why }).on(failed.keys()));
         }
         let summary = clip(outputs["summary"].as_str().filter(|it| !it.is_empty()).unwrap_or("reads the servers"));
-        let outputs =
-            inspect.names.cluster.iter().map(|name| (name.clone(), Value::from_json(&outputs[name]))).collect();
+        let outputs = inspect
+            .names
+            .cluster
+            .keys()
+            .into_iter()
+            .map(|name| (name.to_owned(), Value::from_json(&outputs[name])))
+            .collect();
         let outcome = ControllerOutcome { summary, outputs, ..ControllerOutcome::default() };
         Ok(Found { outcome, evidence, lacks_password })
     }

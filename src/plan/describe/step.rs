@@ -1,6 +1,7 @@
 //! Describes the steps of a runbook in sentences.
 
 use refloat_action::guard::Guard;
+use refloat_action::inspect::Inspect;
 use refloat_action::probe::Probe;
 use refloat_action::{Description, seconds, written};
 use refloat_inventory::Selector;
@@ -145,7 +146,13 @@ fn guards(words: &str, guards: &[Guard], lines: &mut Vec<Line>) {
 fn body(step: &Step, targets: &dyn TargetResolver<'_>, lines: &mut Vec<Line>) {
     match &step.body {
         Body::Action(action) => told(action.describe(), lines),
-        Body::Controller(action) => told(action.describe(), lines),
+        Body::Controller(action) => {
+            told(action.describe(), lines);
+            if let Some(reasons) = action.inspection().map(Inspect::reasons).filter(|all| !all.is_empty()) {
+                lines.push(say("Refuses if:"));
+                lines.extend(reasons.into_iter().map(|reason| Line::Point(reason.to_owned())));
+            }
+        }
         Body::Gather(probes) => {
             lines.push(say("Reads for later steps:"));
             lines.extend(probes.iter().map(|(name, probe)| {

@@ -224,7 +224,7 @@ impl Checker {
                 Some(world)
             };
             for now in returned.wait().into_iter().flat_map(|world| [Some(world), courted(world)]).flatten() {
-                let cluster = Cluster { lost: Some(names(pending)), recovered_at: Some(kept), ..now.read() };
+                let cluster = Cluster { lost: Some(names(pending).into()), recovered_at: Some(kept), ..now.read() };
                 let advice = self.advise(&cluster);
                 let mut fenced = now;
                 fenced.wipe(set(&advice.fence.hosts));
@@ -245,7 +245,7 @@ impl Checker {
             for back in each(pending).map(|it| 1 << it) {
                 let now = World { silent: at_recovery.silent & !back, far: 0, ..apart };
                 let advice =
-                    self.advise(&Cluster { lost: Some(names(pending)), recovered_at: Some(kept), ..now.read() });
+                    self.advise(&Cluster { lost: Some(names(pending).into()), recovered_at: Some(kept), ..now.read() });
                 let mut fenced = now;
                 fenced.wipe(set(&advice.fence.hosts));
                 let verdict = fence(&at_recovery, &now, &fenced.replicate(), back, &advice);
@@ -255,7 +255,7 @@ impl Checker {
     }
 
     fn guard_start(&mut self, world: &World, only: Set) {
-        let advice = self.advise(&Cluster { only: Some(names(only)), ..world.read() });
+        let advice = self.advise(&Cluster { only: Some(names(only).into()), ..world.read() });
         for (name, way) in advice.ways().into_iter().take(5).filter(|(_, way)| !way.hosts.is_empty()) {
             let step = format!("{name} with only");
             let others = set(&way.hosts) & !world.up & !only;
@@ -266,7 +266,7 @@ impl Checker {
     }
 
     fn guard_force(&mut self, world: &World, lost: Set) {
-        let advice = self.advise(&Cluster { lost: Some(names(lost)), ..world.read() });
+        let advice = self.advise(&Cluster { lost: Some(names(lost).into()), ..world.read() });
         let case = || format!("{world}  lost: {:?}\n{}\n  {:?}", names(lost), gist(&advice), advice.fence);
         self.note(judge::spares_others(world, &advice).and(facts(world, &advice, lost)), "force with lost", case);
         if !advice.force.hosts.is_empty() {

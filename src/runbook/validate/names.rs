@@ -483,6 +483,16 @@ impl<'a> Known<'a> {
                 names.sort_unstable();
                 Err(Wrong::lacks(&format!("step `{step}`"), "output", name, names))
             }
+            _ => self.nested_output(step, rest),
+        }
+    }
+
+    fn nested_output(&self, step: &str, path: &[&str]) -> Result<(), Wrong> {
+        let Some(Body::Controller(action)) = self.runbook.step(step).map(|step| &step.body) else { return Ok(()) };
+        match action.shape().and_then(|shape| shape.first_unknown(path)) {
+            Some((at @ 1.., known)) => {
+                Err(Wrong::lacks(&format!("`outputs.{step}.{}`", path[..at].join(".")), "field", path[at], known))
+            }
             _ => Ok(()),
         }
     }

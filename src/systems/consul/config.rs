@@ -2,11 +2,11 @@
 
 use std::net::IpAddr;
 
-use serde_json::{Value as Json, json};
-
+use super::model::TokenKind;
+use crate::address::{ip, place};
 use crate::raft::compare::{Profile, digest};
+use crate::settings::{SettingKind, Sources};
 use crate::tls::Name;
-use crate::words::{ip, place};
 use refloat_facts::launch::Launch;
 
 crate::settings! {
@@ -63,12 +63,18 @@ crate::settings! {
     }
 }
 
-/// The keys of the probe `settings` that find a server's configuration.
-pub(super) fn sources(service: Option<&str>) -> Json {
-    json!({
-        "service": service.unwrap_or("consul"), "program": "consul agent", "prefer": "server", "inline": "-hcl",
-        "files": ["-config-file", "-config-dir"], "default_files": "/etc/consul.d",
-    })
+/// The places of a server's configuration.
+pub(super) fn sources(service: Option<&str>) -> Sources {
+    let all = Sources {
+        service: Some(service.unwrap_or("consul").into()),
+        program: &["consul agent"],
+        prefer: Some("server"),
+        inline: Some("-hcl"),
+        files: &["-config-file", "-config-dir"],
+        default_files: vec!["/etc/consul.d".into()],
+        ..Sources::default()
+    };
+    all.with(SettingKind::Switches, "server", &["-server", "server"])
 }
 
 fn is_off(port: Option<&String>) -> Option<bool> {
@@ -109,7 +115,8 @@ impl Config {
 
     /// The settings that must fit those of the other servers.
     pub fn profile(&self, data_dir: &str) -> Profile {
-        let (site, domain) = (self.datacenter.as_deref().unwrap_or("dc1"), self.domain.as_deref().unwrap_or("consul"));
+        let site = self.datacenter.as_deref().unwrap_or("dc1");
+        let domain = self.domain.as_deref().unwrap_or("consul");
         let name = Name::Required(format!("server.{site}.{}", domain.trim_end_matches('.')));
         let verifies = [self.verify_outgoing, self.verify_name].contains(&Some(true));
         Profile {
@@ -132,12 +139,12 @@ impl Config {
     }
 
     /// Names what a token, or else the default one, is to this configuration.
-    pub fn token_kind(&self, given: Option<&str>) -> &'static str {
+    pub fn token_kind(&self, given: Option<&str>) -> TokenKind {
         match given.or(self.usual.as_deref()) {
-            None | Some("") => "none",
-            used if used == self.initial.as_deref() => "initial",
-            used if used == self.recovery.as_deref() => "recovery",
-            _ => given.map_or("default", |_| "other"),
+            None | Some("") => TokenKind::None,
+            used if used == self.initial.as_deref() => TokenKind::Initial,
+            used if used == self.recovery.as_deref() => TokenKind::Recovery,
+            _ => given.map_or(TokenKind::Default, |_| TokenKind::Other),
         }
     }
 

@@ -24,11 +24,9 @@ fn without_token<'a>(_: &'a Host<'a>, _: u64) -> BoxFuture<'a, Answer<String>> {
 }
 
 pub(super) async fn compare(hosts: &[Host<'_>], servers: &mut [Server], params: &Params) {
-    let lacks_token = params.token.is_none() && servers.iter().any(|it| it.acls == Some(true));
+    let lacks_token = params.token.is_none() && servers.iter().any(|it| it.own.acls == Some(true));
     let up_to = if lacks_token { without_token } else { up_to };
     let hosts: Vec<_> =
         hosts.iter().zip(&*servers).map(|(host, it)| host.with_env(&[("RAFT_DIR", Some(&it.raft_dir))])).collect();
-    let mut readings: Vec<_> = servers.iter().map(|it| it.reading.clone()).collect();
-    Digests { stats: INFO, up_to }.compare(&hosts, &mut readings).await;
-    servers.iter_mut().zip(readings).for_each(|(server, reading)| server.reading = reading);
+    Digests { stats: INFO, up_to }.compare_servers(&hosts, servers).await;
 }

@@ -1,7 +1,5 @@
 //! The hints of Consul about its servers.
 
-use serde_json::{Value as Json, json};
-
 use super::model::{self, Params, Vars, Way};
 use super::{Consul, config, settings};
 use crate::host::{Host, Response, ask_if};
@@ -9,16 +7,15 @@ use crate::members::Member;
 use crate::raft::census::Hinting;
 use crate::raft::finder::{Finder, Told, configuration};
 use crate::raft::hints::Standing;
+use crate::settings::{SettingKind, Sources};
 
 impl Hinting for Consul {
     const JOIN_LIST: &'static str = "retry_join";
 
-    fn sources(vars: &Vars) -> Json {
-        let mut probe = config::sources(vars.consul_service.as_deref());
-        probe["switches"] = json!({ "server": ["-server", "server"] });
-        probe["keys"] = json!({ "size": ["-bootstrap-expect", "bootstrap_expect"] });
-        probe["lists"] = json!({ "joins": ["-retry-join", "retry_join", "-join", "start_join"] });
-        probe
+    fn sources(vars: &Vars) -> Sources {
+        config::sources(vars.consul_service.as_deref())
+            .with(SettingKind::Keys, "size", &["-bootstrap-expect", "bootstrap_expect"])
+            .with(SettingKind::Lists, "joins", &["-retry-join", "retry_join", "-join", "start_join"])
     }
 
     fn given(vars: &Vars) -> Option<usize> {
@@ -42,11 +39,13 @@ impl Hinting for Consul {
 impl Finder for Consul {
     async fn tell(own: &(Host<'_>, Vars), params: &Params) -> Option<Told> {
         let mut all = settings::read(std::slice::from_ref(own), params, Some(Way::Settings), None).await;
-        let it = all.pop().filter(|it| it.outsider.is_none())?;
-        let (client, log) = (it.client(&own.0, params), own.0.fact(json!({ "raft_log": it.raft_dir })));
-        let (log, gossip) = tokio::join!(log, ask_if(!it.mute, Self::gossip(&client)));
+        let it = all.pop().filter(|it| it.own.outsider.is_none())?;
+        let client = it.client(&own.0, params);
+        let log = own.0.fact(it.log_at());
+        let (log, gossip) = tokio::join!(log, ask_if(!it.own.mute, Self::gossip(&client)));
         let snapshot = Some((format!("{}/serf/local.snapshot", it.data_dir), String::new()));
-        let (members, gossip) = (configuration(&log), gossip.unwrap_or_default());
+        let members = configuration(&log);
+        let gossip = gossip.unwrap_or_default();
         Some(Told { id: it.node_id, address: it.rpc_address, members, gossip, snapshot })
     }
 }

@@ -2,12 +2,13 @@
 
 use futures_util::future::join_all;
 use serde::Deserialize;
-use serde_json::{Value as Json, json};
 
 use super::config::{Config, sources};
-use super::model::{Member, Params, Server, Vars, Way};
-use crate::host::{Host, Http, NoAnswer, Printed, Response, Script, ask_if};
-use crate::words::{place, split_place};
+use super::model::{Details, Holds, Member, Params, Server, Store, TokenKind, Vars, Way};
+use crate::address::{place, split_place};
+use crate::host::{Host, Http, NoAnswer, Printed, Response, Script, ServiceState, ask_if, typed};
+use crate::settings::{Keys, SettingKind};
+use crate::text::distinct;
 use crate::{examine, trouble};
 use refloat_facts::settings::Settings;
 
@@ -31,8 +32,25 @@ struct Own<'a> {
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "PascalCase")]
 struct Agent {
-    config: Json,
+    config: Running,
     member: Option<Member>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Running {
+    datacenter: Option<String>,
+}
+
+#[derive(Default, Deserialize)]
+struct Zone {
+    zone: Option<String>,
+}
+
+impl Keys for Zone {}
+
+async fn holds(host: &Host<'_>, args: &[&str]) -> Option<Holds> {
+    typed(host.within(120).script(HOLDS, args).await.and_then(Printed::text).ok()?.into()).ok()
 }
 
 /// A server as gossip knows it.
@@ -47,7 +65,8 @@ struct Peer {
 fn peers(text: &str) -> Vec<Peer> {
     let peer = |line: &str| {
         let mut words = line.trim_start_matches("alive: ").split_whitespace();
-        let (name, (ip, port)) = (words.next()?, split_place(words.next()?));
+        let name = words.next()?;
+        let (ip, port) = split_place(words.next()?);
         let rpc_port = line.split(',').find_map(|tag| tag.strip_prefix("port=")).map(|port| port.trim().to_owned());
         Some((name.to_owned(), Peer { name: name.into(), ip: ip.into(), serf_port: port.into(), rpc_port }))
     };
@@ -97,18 +116,14 @@ impl Own<'_> {
             var.clone().or(own.clone().filter(|_| needed && config.is_https()))
         };
         let needs_cert = [config.verify_incoming, config.verify_incoming_https].contains(&Some(true));
-        let (site, domain) = (datacenter.as_deref().unwrap_or("dc1"), config.domain.as_deref().unwrap_or("consul"));
+        let site = datacenter.as_deref().unwrap_or("dc1");
+        let domain = config.domain.as_deref().unwrap_or("consul");
         let acls = config.acls == Some(true) || config.acl_datacenter.is_some();
         let is_secondary = config.primary_datacenter.as_ref().is_some_and(|it| Some(it.to_lowercase()) != datacenter);
         let in_pod = all.iter().any(|it| it.settings.launch.supervisor.as_deref() == Some("kubernetes"));
         let mut pod = vars.pod.clone();
         pod.pod_state = pod.pod_state.or(in_pod.then(|| "listed".to_owned()));
-        Server {
-            service: first([&vars.consul_service, &launch.service])
-                .unwrap_or_else(|| usual(all, |it| it.settings.launch.service.clone(), "consul")),
-            user: first([&vars.consul_user, &launch.user])
-                .unwrap_or_else(|| usual(all, |it| it.settings.launch.user.clone(), "consul")),
-            log: first([&vars.consul_log, &launch.log]).unwrap_or("journal:consul.service".into()),
+        let own = Details {
             config_dir: first([&vars.config_dir, &settings.folders.first().cloned()]).unwrap_or("/etc/consul.d".into()),
             http_addr: first([&vars.http_addr, &config.api(host.address)]).unwrap_or("http://127.0.0.1:8500".into()),
             ca: tls(&vars.ca, &config.ca, true),
@@ -121,13 +136,11 @@ impl Own<'_> {
                 config.verify_name == Some(true),
             ),
             unit_type: launch.unit_type.clone(),
-            pid: launch.pid,
-            age_seconds: launch.age_seconds,
+
             program: launch.program.clone(),
-            raft_dir: format!("{data_dir}/raft"),
-            raft_files: vec![format!("{data_dir}/raft")],
+
             settings_files: settings.files.clone(),
-            unread: settings.error.clone().filter(|_| host.is_up()),
+
             observer: config.observer == Some(true),
             rejoin_seconds: config.rejoin_seconds(),
             log_level: config.log_level.as_deref().map(str::to_lowercase),
@@ -136,19 +149,33 @@ impl Own<'_> {
             acls: host.is_up().then_some(acls),
             acls_deny: config.acl_policy.as_deref() == Some("deny"),
             secondary: host.is_up().then_some(is_secondary),
-            token: acls.then(|| config.token_kind(params.token.as_deref()).to_owned()),
+            token: acls.then(|| config.token_kind(params.token.as_deref())),
             bootstraps: config.bootstrap == Some(true) || config.bootstrap_expect.as_deref() == Some("1"),
             stop_leaves: config.stop_leaves(launch, self.is_server()),
             datacenter,
-            data_dir,
             in_pod,
-            pod,
-            ..Server::default()
+            ..Details::default()
+        };
+        Server {
+            service: first([&vars.consul_service, &launch.service])
+                .unwrap_or_else(|| usual(all, |it| it.settings.launch.service.clone(), "consul")),
+            user: first([&vars.consul_user, &launch.user])
+                .unwrap_or_else(|| usual(all, |it| it.settings.launch.user.clone(), "consul")),
+            service_log: Some(first([&vars.consul_log, &launch.log]).unwrap_or("journal:consul.service".into())),
+            pid: launch.pid,
+            age_seconds: launch.age_seconds,
+            raft_dir: format!("{data_dir}/raft"),
+            settings_paths: distinct([&own.config_dir].into_iter().chain(&settings.files)),
+            settings_error: settings.error.clone().filter(|_| host.is_up()),
+            data_dir,
+            own,
+            ..Server::on(host, pod)
         }
     }
 
     async fn read_program(&self, server: &mut Server) {
-        let (host, launch) = (self.host, &self.settings.launch);
+        let host = self.host;
+        let launch = &self.settings.launch;
         let program = launch.program.as_deref().unwrap_or("consul");
         let words = [program, "version"];
         let (service, version, path) = tokio::join!(
@@ -156,27 +183,31 @@ impl Own<'_> {
             host.program(&words),
             ask_if(launch.program.is_some(), host.script(PATH, &words[..1]))
         );
-        (server.seen.may_run, server.seen.may_be_installed) =
-            (launch.running.is_none() && service.is_err(), version.is_err());
-        let (service, version) = (service.unwrap_or_default(), version.and_then(Printed::text).unwrap_or_default());
-        server.running = launch.running == Some(true) || service.state == "running";
-        (server.has_service, server.seen.service_pid) = (service.state != "absent", service.pid);
-        server.version =
+        server.own.may_run = launch.running.is_none() && service.is_err();
+        server.own.may_be_installed = version.is_err();
+        let service = service.unwrap_or_default();
+        let version = version.and_then(Printed::text).unwrap_or_default();
+        server.running = launch.running == Some(true) || service.state == ServiceState::Running;
+        server.has_service = service.state != ServiceState::Absent;
+        server.own.service_pid = service.pid;
+        server.own.version =
             version.split_once("Consul v").and_then(|(_, it)| it.split_whitespace().next()).map(Into::into);
-        server.path = path.and_then(|path| path.and_then(Printed::text).ok()).filter(|path| !path.is_empty());
-        server.installed = first([&server.version, &launch.program, &launch.container]).is_some();
-        server.expired = examine::expired(host, &[server.rpc_cert.as_deref(), server.rpc_ca.as_deref()]).await;
+        server.own.path = path.and_then(|path| path.and_then(Printed::text).ok()).filter(|path| !path.is_empty());
+        server.own.installed = first([&server.own.version, &launch.program, &launch.container]).is_some();
+        server.expired = examine::expired(host, &[server.own.rpc_cert.as_deref(), server.own.rpc_ca.as_deref()]).await;
         if let Some(tag) = &self.config.zone_tag {
-            let mut keys = sources(self.vars.consul_service.as_deref());
-            keys["switches"] = json!({ "server": ["-server", "server"] });
-            keys["keys"] = json!({ "zone": format!("node_meta.{tag}") });
-            server.seen.zone =
-                host.fact::<Json>(json!({ "settings": keys })).await["values"]["zone"].as_str().map(Into::into);
+            let keys = sources(self.vars.consul_service.as_deref()).with(
+                SettingKind::Keys,
+                "zone",
+                &[format!("node_meta.{tag}")],
+            );
+            server.own.zone = host.settings::<Zone>(&keys).await.1.zone;
         }
     }
 
     async fn read_data(&self, server: &mut Server) {
-        let (host, folder) = (self.host, &server.data_dir);
+        let host = self.host;
+        let folder = &server.data_dir;
         let path = async |name: &str| host.path(&format!("{folder}{name}")).await.ok();
         let id = format!("{folder}/node-id");
         let (id, volume, top, raft, bolt, wal) = tokio::join!(
@@ -188,50 +219,55 @@ impl Own<'_> {
             path("/raft/wal/wal-meta.db")
         );
         let has_raft = raft.map(|raft| raft.exists);
-        let stores = [("raft.db", bolt), ("wal", wal)];
-        server.store = stores.into_iter().find_map(|(name, file)| (file?.size_bytes > 0).then(|| name.to_owned()));
-        server.seen.wants_bolt = self.config.log_store.as_deref() == Some("boltdb");
-        server.seen.segment_bytes =
+        let stores = [(Store::Bolt, bolt), (Store::Wal, wal)];
+        server.own.store = stores.into_iter().find_map(|(name, file)| (file?.size_bytes > 0).then_some(name));
+        server.own.wants_bolt = self.config.log_store.as_deref() == Some("boltdb");
+        server.own.segment_bytes =
             self.config.segment_mb.as_ref().and_then(|mb| mb.parse::<u64>().ok()?.checked_mul(1 << 20));
         server.node_id = self.config.node_id.as_deref().map(str::to_lowercase).or(id.ok());
         let is_its_folder = self.config.data_dir.is_some() && self.is_whole()
             || self.vars.data_dir.is_some()
-            || server.version.is_none() && self.settings.launch.found == Some(false);
+            || server.own.version.is_none() && self.settings.launch.found == Some(false);
         let is_in_sight = first([&volume.unmounted, &volume.broken_link, &volume.error]).is_none();
         server.has_data = has_raft.filter(|has_raft| *has_raft || is_its_folder && is_in_sight);
-        server.unmounted = first([&volume.unmounted, &volume.broken_link.clone().filter(|_| has_raft != Some(true))]);
-        server.has_folder = top.is_none_or(|folder| folder.exists);
+        server.own.unmounted =
+            first([&volume.unmounted, &volume.broken_link.clone().filter(|_| has_raft != Some(true))]);
+        server.own.has_folder = top.is_none_or(|folder| folder.exists);
         let is_mount = volume.mount.is_some() && volume.mount == volume.path;
-        server.movable_data = if is_mount { server.raft_dir.clone() } else { folder.clone() };
-        (server.read_only, server.disk_full) = (volume.writable == Some(false), volume.full == Some(true));
-        (server.free_bytes, server.seen.volume) = (volume.free_bytes, volume);
+        server.own.movable_data = if is_mount { server.raft_dir.clone() } else { folder.clone() };
+        server.own.read_only = volume.writable == Some(false);
+        server.own.disk_full = volume.full == Some(true);
+        server.own.free_bytes = volume.free_bytes;
+        server.volume = volume;
     }
 
     async fn read(&self, all: &[Self], params: &Params, way: Option<Way>) -> (Server, Member, Vec<Peer>) {
-        let (mut server, config) = (self.server(all, params), &self.config);
-        (server.reading.name, server.seen.is_up) = (self.host.name.to_owned(), self.host.is_up());
+        let mut server = self.server(all, params);
+        let config = &self.config;
+
         self.read_program(&mut server).await;
         let client = server.client(self.host, params);
         // other requests may take long just after an outage, so a server that hangs gets none of them
         let quick = client.within(5);
         let (leader, ()) = tokio::join!(quick.get("consul", "/v1/status/leader"), self.read_data(&mut server));
-        server.mute = self.host.is_up() && matches!(leader, Err(NoAnswer::Unknown(_)));
+        server.own.mute = self.host.is_up() && matches!(leader, Err(NoAnswer::Unknown(_)));
         server
             .unknowns
-            .extend(leader.as_ref().err().filter(|_| server.mute).map(|why| format!("its API is mute: {why}")));
+            .extend(leader.as_ref().err().filter(|_| server.own.mute).map(|why| format!("its API is mute: {why}")));
         if self.is_whole() && config.data_dir.is_some() {
-            server.seen.profile = config.profile(&server.data_dir);
+            server.profile = config.profile(&server.data_dir);
         }
-        server.seen.profile.trouble.request = trouble::error(&leader);
-        server.seen.leader = leader.and_then(Response::json).ok();
+        server.profile.trouble.request = trouble::error(&leader);
+        server.own.told_leader = leader.and_then(Response::json).ok();
         let about =
             Http { api: Some("consul"), path: "/v1/agent/self", keep: &["Config", "Member"], ..Http::default() };
-        let agent =
-            ask_if(!server.mute, client.within(10).http(about)).await.and_then(|it| it.and_then(Response::json).ok());
+        let agent = ask_if(!server.own.mute, client.within(10).http(about))
+            .await
+            .and_then(|it| it.and_then(Response::json).ok());
         let Agent { config: told, member } = agent.unwrap_or_default();
-        let told = told["Datacenter"].as_str().map(str::to_owned);
-        server.seen.datacenter = first([&config.datacenter.as_deref().map(str::to_lowercase), &told]);
-        server.datacenter = first([&self.vars.consul_datacenter, &server.datacenter, &told]);
+        let told = told.datacenter;
+        server.own.told_datacenter = first([&config.datacenter.as_deref().map(str::to_lowercase), &told]);
+        server.own.datacenter = first([&self.vars.consul_datacenter, &server.own.datacenter, &told]);
         let is_client = match &member {
             Some(member) => member.tags.get("role").is_some_and(|role| role == "node"),
             // a lost server may come back as a client, beside its old data
@@ -241,21 +277,20 @@ impl Own<'_> {
                     && (server.has_data == Some(false) || way == Some(Way::Fence))
             }
         };
-        server.outsider = is_client.then(|| "a client agent".to_owned());
+        server.own.outsider = is_client.then(|| "a client agent".to_owned());
         let member = member.unwrap_or_default();
-        server.raft_protocol = config.raft_protocol.clone().or(member.tags.get("raft_vsn").cloned());
-        server.seen.bootstrap_expect = config.bootstrap_expect.as_ref().and_then(|it| it.parse().ok());
-        server.seen.protocol =
-            server.raft_protocol.as_ref().and_then(|it| it.parse().ok()).or(params.raft_protocol).unwrap_or(3);
-        let slow = client.within(120);
+        server.own.raft_protocol = config.raft_protocol.clone().or(member.tags.get("raft_vsn").cloned());
+        server.own.bootstrap_expect = config.bootstrap_expect.as_ref().and_then(|it| it.parse().ok());
+        server.own.protocol =
+            server.own.raft_protocol.as_ref().and_then(|it| it.parse().ok()).or(params.raft_protocol).unwrap_or(3);
+
         if let Some(key) = params.canary_key.as_ref().filter(|_| !matches!(way, Some(Way::Fence | Way::Restore))) {
-            server.canary = slow.script(HOLDS, &[&server.raft_dir, "key", key]).await.and_then(Printed::text).ok();
+            server.own.canary = holds(&client, &[&server.raft_dir, "key", key]).await;
         }
-        if params.will_write(way) && server.token.as_deref() == Some("other") && server.secondary != Some(true) {
-            let held = slow.script(HOLDS, &[&server.raft_dir, "token"]).await.and_then(Printed::text);
-            server.seen.lacks_token = held.is_ok_and(|held| held == "no");
+        if params.will_write(way) && server.own.token == Some(TokenKind::Other) && server.own.secondary != Some(true) {
+            server.own.lacks_token = holds(&client, &[&server.raft_dir, "token"]).await == Some(Holds::No);
         }
-        let can_tell = self.settings.launch.running == Some(true) && !server.mute;
+        let can_tell = self.settings.launch.running == Some(true) && !server.own.mute;
         let is_wanted = all.iter().any(|it| it.config.ip().is_none());
         let gossip = ask_if(can_tell && is_wanted, client.script(GOSSIP, &[&server.data_dir])).await;
         (server, member, peers(&gossip.and_then(|it| it.and_then(Printed::text).ok()).unwrap_or_default()))
@@ -268,8 +303,10 @@ impl Own<'_> {
         // Serf's snapshot has no Raft port, and does not tell servers from clients
         let there: Vec<&Peer> = gossip.iter().filter(|it| host.is_called(&it.ip) && it.rpc_port.is_some()).collect();
         let guess = if let [only] = there[..] { &only.name } else { host.name };
-        server.node_name = first([&vars.node_name, &config.node_name, &hostname, &member.name]).unwrap_or(guess.into());
-        let (peer, own) = (gossip.iter().find(|it| it.name == server.node_name), first([&config.ip(), &member.addr]));
+        server.own.node_name =
+            first([&vars.node_name, &config.node_name, &hostname, &member.name]).unwrap_or(guess.into());
+        let peer = gossip.iter().find(|it| it.name == server.own.node_name);
+        let own = first([&config.ip(), &member.addr]);
         let addresses = settings.addresses.iter().map(|it| &it.ip);
         let saved = addresses.clone().find(|ip| host.is_called(ip) && *ip != host.address).cloned();
         let ip = first([&vars.consul_address, &own, &peer.map(|it| it.ip.clone()), &saved]);
@@ -279,10 +316,10 @@ impl Own<'_> {
         let rpc = rpc.or_else(|| all.iter().find_map(Self::rpc_port)).unwrap_or("8300".into());
         let serf = serf.or_else(|| all.iter().find_map(Self::serf_port)).unwrap_or("8301".into());
         server.rpc_address = vars.rpc_address.clone().unwrap_or_else(|| place(&ip, &rpc));
-        server.serf_address = vars.serf_address.clone().unwrap_or_else(|| place(&ip, &serf));
+        server.own.serf_address = vars.serf_address.clone().unwrap_or_else(|| place(&ip, &serf));
         let is_guess = first([&vars.rpc_address, &vars.consul_address, &own]).is_none();
-        server.rpc_places = addresses.filter(|_| is_guess).map(|ip| place(ip, &rpc)).collect();
-        server.rpc_places.push(server.rpc_address.clone());
+        server.own.rpc_places = addresses.filter(|_| is_guess).map(|ip| place(ip, &rpc)).collect();
+        server.own.rpc_places.push(server.rpc_address.clone());
         let port = self.rpc_port().or(member.tags.get("port").cloned());
         server.own_rpc_address =
             own.map(|ip| place(&ip, port.as_deref().unwrap_or(split_place(&server.rpc_address).1)));
@@ -290,7 +327,7 @@ impl Own<'_> {
 }
 
 async fn own<'a>((host, vars): &'a (Host<'a>, Vars)) -> Own<'a> {
-    let (settings, config) = host.settings(sources(vars.consul_service.as_deref())).await;
+    let (settings, config) = host.settings(&sources(vars.consul_service.as_deref())).await;
     Own { host, vars, settings, config }
 }
 
@@ -304,16 +341,16 @@ pub(super) async fn read(
     let all = join_all(hosts.iter().map(own).collect::<Vec<_>>()).await;
     let found = join_all(all.iter().map(|own| own.read(&all, params, way)).collect::<Vec<_>>()).await;
     let gossip = found.iter().map(|(.., peers)| &peers[..]).find(|peers| !peers.is_empty()).unwrap_or_default();
-    let sites = found.iter().filter_map(|(it, ..)| it.datacenter.as_ref());
+    let sites = found.iter().filter_map(|(it, ..)| it.own.datacenter.as_ref());
     let is_named = |site: &str| datacenter.is_some_and(|named| named.eq_ignore_ascii_case(site));
     let main = sites.clone().rev().max_by_key(|site| (is_named(site), sites.clone().filter(|it| it == site).count()));
     let complete = |(own, (server, member, _)): (&Own<'_>, &(Server, Member, Vec<Peer>))| {
         let mut server = server.clone();
         own.place(&all, &mut server, member, gossip);
-        let other = server.datacenter.as_ref().filter(|site| Some(*site) != main);
-        server.outsider = other.map(|site| format!("of datacenter {site}")).or(server.outsider);
-        let zone = &server.seen.zone;
-        server.shares_zone = zone.is_some() && found.iter().filter(|(it, ..)| it.seen.zone == *zone).count() > 1;
+        let other = server.own.datacenter.as_ref().filter(|site| Some(*site) != main);
+        server.own.outsider = other.map(|site| format!("of datacenter {site}")).or(server.own.outsider);
+        let zone = &server.own.zone;
+        server.own.shares_zone = zone.is_some() && found.iter().filter(|(it, ..)| it.own.zone == *zone).count() > 1;
         server
     };
     all.iter().zip(&found).map(complete).collect()

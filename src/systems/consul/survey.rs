@@ -1,138 +1,182 @@
 //! The causes that only Consul has, and the params that its survey proposes for each runbook.
 
-use serde_json::{Value as Json, json};
-
-use super::model::{Cluster, PRODUCT, Params, Server, cluster, nodes, those};
+use super::model::{PRODUCT, Params, Server, Servers, TokenKind, Way};
+use super::plan;
 use super::ways::at_stake;
+use crate::cause::Cause;
+use crate::findings::Findings;
+use crate::outputs::consul::{self as outputs, Cluster, Survey};
+use crate::proposal;
+use crate::proposal::Proposal;
+use crate::raft::causes::Causes;
+use crate::raft::earlier::Earlier;
 use crate::raft::force::is_outsider;
-use crate::raft::{causes, copies};
-use crate::words::{Messages, both, minus, union};
-use refloat_quorum::{self as quorum, Advice, State, Way};
+use crate::raft::{causes, force, those};
+use crate::system::Context;
+use crate::text::distinct;
+use crate::words::causes::consul::Found;
+use crate::words::causes::raft::Raft;
+use crate::words::summaries;
+use refloat_quorum::{self as quorum, Advice, HostSet, State};
 
-pub(super) fn judge(servers: &[Server], params: &Params, found: &mut Cluster) {
-    let is_down = |it: &Server| it.outsider.is_some() && it.reading.leader.is_none() && it.has_data == Some(true);
-    let down = those(servers, |it| params.datacenter.is_none() && is_down(it));
-    let mut cluster = quorum::Cluster { can_ask: true, other_is_down: !down.is_empty(), ..cluster(servers) };
-    // each new pod has a new address. No peer dials the old one, and mending it would stop the only server
-    if let ([it], [reading]) = (servers, &mut cluster.servers[..])
-        && let [entry] = &mut reading.log.servers[..]
-        && it.pod.pod_state.is_some()
-        && it.node_id.as_ref() == Some(&entry.id)
-    {
-        entry.address.clone_from(&it.rpc_address);
-    }
-    found.advice = quorum::advise(&cluster);
-    let best = servers.iter().find(|it| it.is_in(found.advice.newest.as_slice()));
-    found.messages = messages(servers, best, &found.advice, &down);
-    found.survey = proposals(servers, best, &found.advice);
+pub(super) fn judge(servers: &Servers, params: &Params, context: &Context, cluster: &mut Cluster) -> Findings {
+    let is_down = |it: &Server| it.own.outsider.is_some() && it.leader.is_none() && it.has_data == Some(true);
+    let down = those(servers, is_down).only_if(params.datacenter.is_none());
+    let advice = quorum::advise(&quorum::Cluster {
+        can_ask: true,
+        other_is_down: !down.is_empty(),
+        ..super::model::cluster(servers)
+    });
+    let mut found = findings(servers, &advice, &down);
+    let survey = sort(servers, &advice);
+    cluster.ways =
+        proposal::judge(&proposals(servers, &advice, &survey), advice.state, &servers.reachable(), &mut found, |it| {
+            let servers = servers.limited_to(it.servers.as_ref().or(survey.servers.as_ref()));
+            plan::plan(&servers, &plan::Answers::default(), Some(it.way), &it.params, context, &Earlier::default())
+                .refusals
+        });
+    cluster.messages = outputs::messages(&found);
+    cluster.survey = Some(survey);
+    cluster.advice = advice;
+    found
 }
 
-fn messages(servers: &[Server], best: Option<&Server>, advice: &Advice, down: &[String]) -> Messages {
-    let (mut all, are) = (causes::messages(&PRODUCT, &nodes(servers), advice), &advice.are);
-    let (failing, leader) = (advice.cause("requests_fail"), advice.leader.as_slice());
-    let join = format!("`consul join {}`", best.map_or("LEADER", |it| &it.serf_address));
-    let sentence = format!("Requests to HOSTS do not reach the leader. If this lasts, run {join} there.");
-    all.say("no_forwarding", minus(&minus(failing, leader), &are.cut), sentence);
-    all.when("requests_fail", both(failing, leader).is_empty(), "");
-    let points = union(&[&servers.iter().filter_map(|it| it.unmounted.clone()).collect::<Vec<_>>()]).join(", ");
-    let sentence = format!(
-        "The volume for Consul's data is not mounted on HOSTS, and may have the newest data. Stop Consul there if it runs, \
-         and mount {points}."
-    );
-    all.say("not_mounted", advice.cause("not_mounted"), sentence);
-    for server in servers.iter().filter(|it| it.is_in(advice.cause("crash")) && it.node_id.as_deref() == Some("")) {
-        if let Some(entry) = server.reading.log.servers.iter().find(|entry| entry.address == server.rpc_address) {
-            let file = format!("On {}, {}/node-id is empty.", server.name(), server.data_dir);
-            all.append("crash", &format!("{file} Write its ID in Raft, {}, into that file.", entry.id));
+fn findings(servers: &Servers, advice: &Advice, down: &HostSet) -> Findings {
+    let mut causes = Causes::new(&PRODUCT, servers, advice);
+    let are = &advice.are;
+    let best = servers.named(advice.newest.as_ref());
+    causes.explain(Cause::RequestsFail, &are.cut.without(advice.leader.as_slice()));
+    let followers = causes.unexplained(Cause::RequestsFail).without(advice.leader.as_slice());
+    causes.add(followers, Found::NoForwarding { leader: best.map(|it| it.own.serf_address.clone()) });
+    causes.add_for_rest(Found::NotMounted {
+        points: distinct(servers.iter().filter_map(|it| it.own.unmounted.as_ref())),
+    });
+    causes.add_for_rest(Raft::DataDiffers { snapshot: "consul snapshot" });
+    causes.add_for_rest(Found::IgnoresWal);
+    for it in servers.iter().filter(|it| it.has_obstacle(Cause::Crash) && it.node_id.as_deref() == Some("")) {
+        if let Some(entry) = it.log.servers.iter().find(|entry| entry.address == it.rpc_address) {
+            causes.remark(Found::EmptyId {
+                host: it.name.clone(),
+                data_dir: it.data_dir.clone(),
+                id: entry.id.clone(),
+            });
         }
     }
-    copies::diverged(&mut all, advice, "consul snapshot");
-    let sentence = "Consul would ignore the log in raft/wal on HOSTS, and start without its last writes. Set \
-        `raft_logstore.backend` to \"wal\" there.";
-    all.say("log_store", advice.cause("log_store"), sentence);
-    let is_unplaced = |it: &Server| are.led.is_empty() && it.is_in(&are.moved) && it.reading.address_guessed;
-    all.say(
-        "address",
-        those(servers, |it| it.is_in(advice.newest.as_slice()) && is_unplaced(it)),
-        "The address of HOSTS cannot be read while Consul is stopped. Start it there, or set `consul_address` in the \
-         inventory.",
-    );
-    let sentence = "The Raft log of HOSTS is behind, and has not grown for 8 seconds. Check the disk there.";
-    all.say("requests_hang", those(servers, |it| it.seen.lags && it.reading.obstacle.is_none()), sentence);
-    all.say(
-        "requests_hang",
-        those(servers, |it| it.cause.as_deref() == Some("requests_hang")),
-        "Consul has waited for its disk for 5 seconds on HOSTS. Check that disk. If the other servers are a majority, \
-         stop Consul there.",
-    );
-    let site = servers.iter().filter(|it| it.is_in(down)).find_map(|it| it.datacenter.clone()).unwrap_or_default();
-    let sentence = format!(
-        "HOSTS knows no leader, and is of another datacenter. To look at that one, add `-p datacenter={site}`."
-    );
-    all.say("other_cluster", down, sentence);
-    let troubles: Vec<_> = servers.iter().map(|it| (&it.reading, &it.seen.profile.trouble)).collect();
-    causes::complete(&mut all, &PRODUCT, advice, &troubles);
-    all
+    let unplaced = those(servers, |it| are.led.is_empty() && it.is_in(&are.moved) && it.address_guessed);
+    causes.add(unplaced.among(advice.newest.as_slice()), Found::AddressUnread);
+
+    let blocked = those(servers, |it| it.cause == Some(Cause::RequestsHang));
+    let stalled = those(servers, |it| it.log_stalls && it.obstacle.is_none());
+    if !blocked.with(&stalled).is_empty() {
+        causes.explain(Cause::RequestsHang, &servers.names());
+    }
+    causes.add(blocked, Found::DiskHangs);
+    causes.add(stalled, Found::LogStalls);
+
+    let site = servers.iter().filter(|it| it.is_in(down)).find_map(|it| it.own.datacenter.clone()).unwrap_or_default();
+    causes.add(down, Found::OtherDatacenter { site });
+    causes.finish()
 }
 
 /// The servers to start without a leader. The run asks the unknown copies first, and then knows which of them it needs.
-fn to_start(Advice { are, ask, start, readdress, .. }: &Advice) -> Vec<String> {
+fn to_start(Advice { are, ask, start, readdress, .. }: &Advice) -> HostSet {
     if !are.led.is_empty() {
-        Vec::new()
+        HostSet::new()
     } else if !ask.hosts.is_empty() {
-        minus(&are.able, &union(&[&are.empty, &are.damaged]))
+        are.able.without(&are.empty.with(&are.damaged))
     } else if start.hosts.is_empty() {
-        union(&[&are.electors, &readdress.hosts])
+        are.electors.with(&readdress.hosts)
     } else {
-        union(&[&start.hosts, &both(&start.gives_up, &are.able)])
+        start.hosts.with(&start.gives_up.among(&are.able))
     }
 }
 
-fn proposals(servers: &[Server], best: Option<&Server>, advice: &Advice) -> Json {
+/// Sorts the servers by the runbook that they need.
+fn sort(servers: &Servers, advice: &Advice) -> Survey {
     let Advice { are, ask, start, join, force, leads, .. } = advice;
+    let best = servers.named(advice.newest.as_ref());
     let doubted = at_stake(servers, advice);
-    let loses = |way: &Way| match both(&way.backup, &doubted) {
-        more if more.is_empty() => way.warning.clone(),
-        more if way.loses.is_empty() => {
-            format!("writes that only {} may have, if the disks of the others went back in time", more.join(", "))
-        }
-        more => format!("writes that only {} may have", union(&[&way.loses, &more]).join(", ")),
-    };
     // servers that have left, or have data from before a recovery, could elect one of their own
-    let strays = both(&minus(&join.hosts, &are.members), &are.read);
-    let one_by_one =
-        those(servers, |it| it.is_in(&join.hosts) && (it.is_in(&are.empty) || it.is_in(&strays) && strays.len() > 1));
-    let to_start = both(&those(servers, |it| it.seen.is_up), &to_start(advice));
+    let strays = join.hosts.without(&are.members).among(&are.read);
+    let one_by_one = servers.names().among(&join.hosts).among(&are.empty.with(&strays.only_if(strays.len() > 1)));
+    let to_start = servers.reachable().among(&to_start(advice));
     // Consul forgets only a server that has failed in its gossip
-    let alive = best.iter().filter_map(|it| it.seen.members.as_ref()).flatten().filter(|member| member.status == 1);
-    let is_alive = |it: &Server| alive.clone().any(|member| member.name.as_ref() == Some(&it.node_name));
-    let own = those(servers, |it| it.outsider.is_none());
-    let gone: Vec<String> = advice.gone.iter().map(|member| member.address.clone()).collect();
-    let voting = union(&[&advice.survivors, &advice.lost]);
-    let asked =
-        format!("writes that only {} may have, if the copies disagree; the run asks you first", ask.hosts.join(", "));
-    json!({
-        "servers": (own.len() < servers.len()).then_some(&own),
-        "best": advice.newest.as_slice(),
-        "raft_protocol": best.map(|it| &it.raft_protocol),
-        "gone": gone,
-        "start_loses": if ask.hosts.is_empty() { loses(start) } else { asked },
-        "doubted": doubted,
-        "returning": if are.led.is_empty() { Vec::new() } else { minus(&union(&[&start.hosts, &join.hosts]), &one_by_one) },
-        "one_by_one": one_by_one,
-        "join_loses": loses(join),
-        "replace_loses": loses(&advice.replace),
-        "joining": those(servers, |it| *leads && advice.cause("settings").is_empty() && it.is_in(advice.cause("catching_up")) && it.is_in(&are.able)),
-        "removable": those(servers, |it| it.is_in(&advice.remove.hosts) && !is_alive(it)),
+    let is_alive = |it: &Server| best.and_then(|best| best.own.roster.as_ref()).is_some_and(|all| all.is_alive(it));
+    let own = those(servers, |it| it.own.outsider.is_none());
+    let voting = advice.survivors.with(&advice.lost);
+    Survey {
+        best: HostSet::of(&advice.newest),
+        raft_protocol: best.and_then(|it| it.own.raft_protocol.clone()),
+        gone: causes::gone(advice),
+        start_loses: if ask.hosts.is_empty() {
+            summaries::loss_with_doubts(start, &doubted)
+        } else {
+            summaries::loss_after_asking(&ask.hosts)
+        },
+        join_loses: summaries::loss_with_doubts(join, &doubted),
+        replace_loses: summaries::loss_with_doubts(&advice.replace, &doubted),
+        returning: start.hosts.with(&join.hosts).without(&one_by_one).only_if(!are.led.is_empty()),
+        joining: are
+            .able
+            .among(advice.cause(Cause::CatchingUp))
+            .only_if(*leads && advice.cause(Cause::Settings).is_empty()),
+        removable: those(servers, |it| it.is_in(&advice.remove.hosts) && !is_alive(it)),
         // with three servers, Consul mends the address by itself once they have joined
-        "misplaced": *leads && !advice.readdress.hosts.is_empty() && advice.members.len() == 1 && own.len() < 3,
-        "to_start": to_start,
-        "stopped": servers.iter().any(|it| it.is_in(&to_start) && it.reading.state == State::Stopped),
-        "in_pods": servers.iter().any(|it| it.in_pod),
-        "discard": !are.damaged.is_empty() && minus(&force.gives_up, &are.damaged).is_empty(),
-        "forced": (voting.len() < servers.len()).then_some(voting),
-        "unknown_copies": minus(&union(&[&are.silent, &are.damaged, &gone]), &advice.survivors),
-        "needs_token": servers.iter().any(|it| it.acls_deny && matches!(it.token.as_deref(), Some("none" | "recovery"))),
-        "outsider": is_outsider(&nodes(servers), advice),
-    })
+        misplaced: *leads && !advice.readdress.hosts.is_empty() && advice.members.len() == 1 && own.len() < 3,
+        stopped: servers.iter().any(|it| it.is_in(&to_start) && it.state == State::Stopped),
+        in_pods: servers.iter().any(|it| it.own.in_pod),
+        discard: !are.damaged.is_empty() && force.gives_up.without(&are.damaged).is_empty(),
+        forced: (voting.len() < servers.len()).then_some(voting),
+        unknown_copies: are.silent.with(&are.damaged).with(&causes::gone(advice)).without(&advice.survivors),
+        needs_token: servers
+            .iter()
+            .any(|it| it.own.acls_deny && matches!(it.own.token, Some(TokenKind::None | TokenKind::Recovery))),
+        outsider: is_outsider(servers, advice),
+        servers: (own.len() < servers.len()).then_some(own),
+        doubted,
+        one_by_one,
+        to_start,
+    }
+}
+
+fn proposals(servers: &Servers, advice: &Advice, survey: &Survey) -> Vec<Proposal<Way, Params>> {
+    let Survey { to_start, returning, one_by_one, removable, joining, gone, misplaced, .. } = survey;
+    let useless = &advice.replace.hosts;
+    // the copies that only a start can show decide on the rest
+    let first = if advice.ask.hosts.is_empty() { Way::Start } else { Way::Ask };
+    let start = |name, left: &HostSet| {
+        Proposal::new(name, PRODUCT.start.0, first, Params { left: left.clone(), ..Params::default() })
+    };
+    let rejoin = |name, failed: &HostSet, discard| {
+        let params = Params { failed: failed.clone(), force: force::Params::discarding(discard), ..Params::default() };
+        Proposal::new(name, PRODUCT.rejoin, Way::Rejoin, params).when(!failed.is_empty())
+    };
+    let remove = Params {
+        failed: removable.clone(),
+        force: force::Params { unlisted: gone.clone(), ..force::Params::default() },
+        ..Params::default()
+    };
+    let force = force::Params { discard_data: survey.discard, ..force::Params::advised(servers, advice) };
+    let restore =
+        Params { changed: servers.names(), data_is_useless: !advice.are.damaged.is_empty(), ..Params::default() };
+    let only_votes_lack = !joining.is_empty() && !misplaced && returning.with(one_by_one).with(useless).is_empty();
+    vec![
+        start("start", to_start).when(!to_start.is_empty()),
+        start("bring_back", returning).when(!returning.is_empty() && !misplaced),
+        Proposal::new("readdress", "consul/single-server-new-address", Way::Change, Params::default()).when(*misplaced),
+        Proposal::new("wait", "consul/proof", Way::Settings, Params::default())
+            .among(Some(advice.are.led.clone()))
+            .when(only_votes_lack),
+        rejoin("rejoin", one_by_one, false),
+        rejoin("replace", useless, true),
+        Proposal::new("remove", "consul/failed-server-remove", Way::Remove, remove)
+            .when(advice.leads && !removable.with(gone).is_empty() && joining.is_empty()),
+        Proposal::new("force", PRODUCT.force, Way::Force, Params { force, ..Params::default() })
+            .among(survey.forced.clone())
+            .when(!advice.force.hosts.is_empty())
+            .last_resort(),
+        Proposal::new("restore", PRODUCT.restore, Way::Restore, restore)
+            .when(!advice.restore.hosts.is_empty())
+            .last_resort(),
+    ]
 }

@@ -1,22 +1,19 @@
 //! The hints of etcd about its members.
 
-use serde_json::{Value as Json, json};
-
 use super::model::{Params, Vars};
-use super::{Etcd, settings};
+use super::{Etcd, config, settings};
 use crate::host::{Host, ask_if};
 use crate::members::Member;
 use crate::raft::census::Hinting;
 use crate::raft::finder::{Finder, Told};
-use refloat_facts::etcd::EtcdLog;
+use crate::settings::{SettingKind, Sources};
 
 impl Hinting for Etcd {
     const JOIN_LIST: &'static str = "initial-cluster";
 
-    fn sources(vars: &Vars) -> Json {
-        let keys =
-            json!({ "except": settings::NO_MEMBERS, "lists": { "joins": settings::sources("initial_cluster") } });
-        settings::probe(vars.etcd_service.as_deref(), keys)
+    fn sources(vars: &Vars) -> Sources {
+        let members = Sources { except: &config::NO_MEMBERS, ..config::sources(vars.etcd_service.as_deref()) };
+        members.with(SettingKind::Lists, "joins", &config::places("initial_cluster"))
     }
 
     fn given(vars: &Vars) -> Option<usize> {
@@ -26,8 +23,9 @@ impl Hinting for Etcd {
 
 impl Finder for Etcd {
     async fn tell((host, vars): &(Host<'_>, Vars), _: &Params) -> Option<Told> {
-        let (own, patient) = (settings::read(host, vars, &Json::Null).await.own, host.within(300));
-        let log = patient.fact::<EtcdLog>(json!({ "etcd_log": { "path": own.data_dir, "wal": own.wal_dir } }));
+        let own = settings::read(host, vars, None).await.own;
+        let patient = host.within(300);
+        let log = patient.fact(own.log_at());
         let log = ask_if(!own.data_dir.is_empty(), log).await.unwrap_or_default();
         let members = log.members.into_iter().flatten().filter_map(|it| {
             let name = Some(it.name).filter(|name| !name.is_empty());

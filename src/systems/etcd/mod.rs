@@ -1,7 +1,9 @@
 //! etcd. `settings` and `state` read its members; `survey` and `ways` say what the advice means for its runbooks.
 
+mod config;
+mod earlier;
 mod members;
-mod model;
+pub mod model;
 mod settings;
 mod state;
 mod survey;
@@ -9,9 +11,21 @@ mod ways;
 
 use futures_util::future::join_all;
 
+use super::cause::Cause;
+use super::outputs::etcd::{self as outputs, Cluster, Plan};
+use super::proposal;
 use super::raft::census;
-use super::system::{Picture, Refusals, Request, System};
-use model::{Cluster, Server, Setup, Way};
+use super::raft::census::Gaps;
+use super::refusal::Refusals;
+use super::system::{Picture, Request, System};
+use super::words::refusals::etcd::{
+    CannotChange, CannotCompact, CannotForm, CannotRebuild, CannotReplace, CannotRestore, CannotRetire, CannotStart,
+    DiskFull, NoLogin, Problem, Unsupported,
+};
+use super::words::refusals::raft::{CannotEnter, Incomplete, NeedsItsVote};
+use earlier::Earlier;
+use model::{Server, Setup, Way};
+use refloat_quorum::HostSet;
 
 pub struct Etcd;
 
@@ -30,51 +44,84 @@ impl System for Etcd {
     type Way = Way;
     type Params = model::Params;
     type Vars = model::Vars;
-    type Read = Vec<Server>;
+    type Earlier = Earlier;
+    type Read = (Vec<Server>, Gaps);
     type Server = Setup;
     type Cluster = Cluster;
     type Targets = model::Targets;
 
-    async fn read(request @ Request { hosts, way, params, context }: &Request<'_, Self>) -> Vec<Server> {
-        let each = hosts.iter().map(|(host, vars)| settings::read(host, vars, &context.before["each"][host.name]));
+    async fn read(request @ Request { hosts, way, params, earlier, .. }: &Request<'_, Self>) -> Self::Read {
+        let each = hosts
+            .iter()
+            .map(|(host, vars)| settings::read(host, vars, earlier.as_ref().and_then(|it| it.each.get(host.name))));
         let mut all = join_all(each).await;
-        if *way != Some(Way::Settings) {
-            state::read(hosts, &mut all, params, *way).await;
-            let hosts: Vec<_> = hosts.iter().map(|(host, _)| host.clone()).collect();
-            let gaps = census::gaps(request, &hosts, all.iter().map(|it| &it.reading).collect()).await;
-            for it in &mut all {
-                it.gaps = gaps.clone();
-            }
+        if *way == Some(Way::Settings) {
+            return (all, Gaps::default());
         }
-        all
+        state::read(hosts, &mut all, params, *way).await;
+        let hosts: Vec<_> = hosts.iter().map(|(host, _)| host.clone()).collect();
+        let gaps = census::gaps(request, &hosts, all.iter().map(|it| &it.reading).collect()).await;
+        (all, gaps)
     }
 
-    fn judge(Request { way, params, context, .. }: &Request<'_, Self>, all: Vec<Server>) -> Picture<Self> {
-        let (mut found, [mut refusals, mut more]) = (survey::Survey::of(&all, params), <[Refusals; 2]>::default());
-        match way {
-            None | Some(Way::Settings | Way::Fence) => {}
-            Some(Way::Force | Way::Restore) => {
-                refusals.0.extend(all.first().and_then(|it| it.gaps.refusal()));
-                found.check_hosts(&found.targets.known, &mut refusals);
-            }
-            Some(_) => found.check_hosts(&params.member, &mut refusals),
+    fn judge(
+        Request { way, params, context, earlier, .. }: &Request<'_, Self>,
+        (all, gaps): Self::Read,
+    ) -> Picture<Self> {
+        let none = Earlier::default();
+        let earlier = earlier.as_ref().unwrap_or(&none);
+        let mut survey = survey::Survey::of(&all, &gaps, params);
+
+        let mut cluster = Cluster::default();
+        let mut refusals = Refusals::default();
+        if let Some(way) = way {
+            (ways::Outcome { needless: cluster.needless, plan: cluster.plan }, refusals) =
+                survey.plan(*way, context, earlier);
         }
-        let (needless, plan) = match way {
-            None => (None, found.proposals()),
-            Some(Way::Settings) => (None, settings::overview(&all, &mut more)),
-            Some(Way::Start) => found.start(&mut more),
-            Some(Way::Replace) => found.replace(&mut more),
-            Some(Way::Compact) => found.compact(&mut more),
-            Some(Way::Force) => found.force(&context.run, &mut more),
-            Some(Way::Restore) => found.restore(&mut more),
-            Some(Way::Fence) => found.fence(context, &mut more),
-        };
-        // a host that cannot be worked on makes all other reasons doubtful
-        let (refusals, needless) = if refusals.0.is_empty() { (more, needless) } else { (refusals, None) };
-        let (messages, survey::Survey { mut advice, targets, .. }) = (found.messages(), found);
+        let mut found = survey.findings();
+        if way.is_none() {
+            let sorted = survey.sort();
+            let reachable = model::those(&all, |it| it.signs.reachable);
+            cluster.ways = proposal::judge(
+                &survey::proposals(&sorted, params),
+                survey.advice.state,
+                &reachable,
+                &mut found,
+                |it| {
+                    let (outcome, refusals) =
+                        survey::Survey::of(&all, &gaps, &it.params).plan(it.way, context, earlier);
+                    if refusals.is_empty() { outcome.needless } else { refusals }
+                },
+            );
+            cluster.plan = Some(Plan::Survey(Box::new(sorted)));
+        }
+        let survey::Survey { mut advice, targets, .. } = survey;
         advice.summary =
             if *way == Some(Way::Settings) { String::new() } else { advice.summary.replace("server", "member") };
-        let cluster = Cluster { advice, messages, needless: needless.unwrap_or_default(), plan };
-        Picture { servers: all.into_iter().map(|it| it.own).collect(), cluster, targets, refusals, needs: Vec::new() }
+        Picture {
+            servers: all.into_iter().map(|it| it.own).collect(),
+            cluster: Cluster { advice, messages: outputs::messages(&found), ..cluster },
+            targets,
+            refusals,
+            needs: HostSet::new(),
+            may_pass: way.is_none() && found.has(Cause::Election),
+        }
+    }
+
+    fn reasons(way: Way) -> Vec<&'static [&'static str]> {
+        let own = match way {
+            Way::Settings => return vec![Problem::ALL],
+            Way::Fence => return vec![CannotRetire::ALL, NeedsItsVote::ALL],
+            Way::Start => vec![CannotStart::ALL],
+            Way::Replace => vec![CannotReplace::ALL, DiskFull::ALL, CannotEnter::ALL],
+            Way::Compact => vec![CannotCompact::ALL],
+            Way::Force => vec![CannotRebuild::ALL, CannotForm::ALL, DiskFull::ALL, Incomplete::ALL, CannotEnter::ALL],
+            Way::Restore => vec![CannotRestore::ALL, CannotForm::ALL, Incomplete::ALL, CannotEnter::ALL],
+        };
+        [own, vec![NoLogin::ALL, CannotChange::ALL, Problem::ALL, Unsupported::ALL]].concat()
+    }
+
+    fn examples() -> (Vec<Setup>, Vec<Cluster>) {
+        (Vec::new(), outputs::examples())
     }
 }

@@ -4,11 +4,12 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
 use crate::examine::{Condition, Signs, Subject};
-use crate::raft::Gaps;
+use crate::fact::EtcdLogAt;
 use crate::raft::compare::Profile;
-use crate::words::Messages;
+use crate::words::refusals::etcd::Problem;
 use refloat_facts::etcd::{EtcdLog, Member};
-use refloat_quorum::{Advice, Reading};
+use refloat_facts::volume::Volume;
+use refloat_quorum::{HostSet, Reading, Serves};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Way {
@@ -28,16 +29,16 @@ pub enum Way {
     Fence,
 }
 
-#[derive(Default, Serialize, Deserialize)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Params {
-    pub history: Vec<String>,
+    pub history: HostSet,
     pub user: String,
     pub password: Option<String>,
     pub promote: bool,
-    pub member: Vec<String>,
-    pub remove: Vec<String>,
-    pub lost: Vec<String>,
+    pub member: HostSet,
+    pub remove: HostSet,
+    pub lost: HostSet,
     pub discard_data: bool,
     pub safety_copy: Option<bool>,
     pub copy_to: Option<String>,
@@ -67,7 +68,7 @@ pub struct Vars {
 #[derive(Default, Serialize)]
 pub struct Setup {
     /// The reason why refloat must leave it alone.
-    pub problem: Option<String>,
+    pub problem: Option<Problem>,
     pub service: String,
     pub name: String,
     pub data_dir: String,
@@ -79,14 +80,61 @@ pub struct Setup {
     pub advertised: String,
     pub expired: Option<String>,
     /// The other outputs of `etcd/server`.
-    pub settings: Json,
-    pub client: Json,
+    pub settings: Installation,
+    pub client: Client,
     /// The member that the cluster lists for this host.
     pub entry: Option<Member>,
     /// The URLs at which peers reach it now, and the host and port of the first.
     pub urls: Vec<String>,
     pub address: String,
     pub disk: EtcdLog,
+}
+
+/// Its programs, its process and its volume.
+#[derive(Default, Serialize)]
+pub struct Installation {
+    pub certificates: [String; 2],
+    pub proxy: bool,
+    pub running: bool,
+    pub user: String,
+    pub unknown: Option<Problem>,
+    pub kept: bool,
+    pub version: Option<String>,
+    pub path: Option<String>,
+    pub program: String,
+    pub addresses: Vec<String>,
+    pub peer_flags: String,
+    pub log: String,
+    pub volume: Volume,
+}
+
+/// The way in for a client on its host.
+#[derive(Default, Serialize)]
+pub struct Client {
+    #[serde(rename = "client_url")]
+    pub url: Option<String>,
+    pub ca: Option<String>,
+    pub cert: Option<String>,
+    pub key: Option<String>,
+    pub cert_user: Option<String>,
+}
+
+impl Setup {
+    pub fn log_at(&self) -> EtcdLogAt {
+        EtcdLogAt { path: self.data_dir.clone(), wal: self.wal_dir.clone() }
+    }
+}
+
+impl Problem {
+    /// Whether another program runs the member, which may still work well.
+    pub fn is_kept(&self) -> bool {
+        matches!(self, Self::Container | Self::StaticPod { .. } | Self::OtherSupervisor { .. })
+    }
+}
+
+/// Decodes a value that a script may leave empty.
+fn known<'de, D: serde::Deserializer<'de>, T: serde::de::DeserializeOwned>(from: D) -> Result<Option<T>, D::Error> {
+    Ok(serde_json::from_value(Json::deserialize(from)?).ok())
 }
 
 /// The answer of state.sh, which explains the fields.
@@ -101,7 +149,8 @@ pub struct Live {
     pub closed: bool,
     pub frozen: bool,
     pub leader: String,
-    pub serves: Json,
+    #[serde(deserialize_with = "known")]
+    pub serves: Option<Serves>,
     pub revision: u64,
     pub db_size: u64,
     pub members: Vec<Member>,
@@ -120,21 +169,10 @@ pub struct Server {
     pub condition: Condition,
     pub reading: Reading,
     pub moved: bool,
-    pub gaps: Gaps,
-    /// The help of its program for a restore, and the room in the spare folder.
-    pub restore_help: String,
-    pub spare_bytes: u64,
-}
 
-#[derive(Default, Serialize)]
-pub struct Cluster {
-    #[serde(flatten)]
-    pub advice: Advice,
-    pub messages: Messages,
-    /// The reason why the way does not fit the outage; otherwise empty.
-    pub needless: String,
-    /// The values that only this way or the survey has.
-    pub plan: Json,
+    /// The help of its program for a restore, and the room in the spare folder. Only a run asks.
+    pub restore_help: Option<String>,
+    pub spare_bytes: Option<u64>,
 }
 
 #[derive(Clone, Default, Serialize)]
@@ -144,31 +182,31 @@ pub struct Targets {
     /// The member through which refloat works.
     pub guide: Option<String>,
     /// The unreachable hosts.
-    pub silent: Vec<String>,
+    pub silent: HostSet,
     /// The hosts of this cluster that were read.
-    pub known: Vec<String>,
+    pub known: HostSet,
     /// The members that have their data.
-    pub intact: Vec<String>,
+    pub intact: HostSet,
     /// The learners; in a start, those to promote.
-    pub learners: Vec<String>,
+    pub learners: HostSet,
     /// The members that a start brings back.
-    pub returning: Vec<String>,
+    pub returning: HostSet,
     /// The members with a new address.
-    pub moved: Vec<String>,
+    pub moved: HostSet,
     /// The members that start together.
-    pub first: Vec<String>,
+    pub first: HostSet,
     /// The members to stop before a start or a replacement.
-    pub to_stop: Vec<String>,
+    pub to_stop: HostSet,
     /// The copies that a start may overrule.
-    pub to_back_up: Vec<String>,
+    pub to_back_up: HostSet,
     /// The members whose writes may be lost.
-    pub given_up: Vec<String>,
+    pub given_up: HostSet,
     /// The host that joins, or the hosts of a new cluster.
-    pub fresh: Vec<String>,
+    pub fresh: HostSet,
     /// The members to compact, or the hosts of a new cluster.
-    pub working: Vec<String>,
+    pub working: HostSet,
     /// The members that must take a write at the end.
-    pub serving: Vec<String>,
+    pub serving: HostSet,
 }
 
 /// The host and port of a URL, or of the first in a list.
@@ -177,6 +215,6 @@ pub(super) fn address(urls: &str) -> String {
 }
 
 /// The names of the servers of which something holds.
-pub(super) fn those(servers: &[Server], holds: impl Fn(&Server) -> bool) -> Vec<String> {
+pub(super) fn those(servers: &[Server], holds: impl Fn(&Server) -> bool) -> HostSet {
     servers.iter().filter(|it| holds(it)).map(|it| it.reading.name.clone()).collect()
 }

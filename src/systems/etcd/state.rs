@@ -1,18 +1,21 @@
 //! Asks each member how it is doing, finds its place in the cluster, and makes its reading.
 
 use futures_util::future::join_all;
-use serde_json::json;
 
-use super::model::{Live, Params, Server, Vars, Way, address, those};
-use crate::examine::{self, Api, Ending, Findings};
-use crate::host::{Answer, Host, Printed, Script, ask_if, typed};
-use crate::raft::compare;
+use super::model::{Client, Live, Params, Server, Vars, Way, address, those};
+use crate::address::{place, split_place};
+use crate::cause::Cause;
+use crate::examine::{self, Api, Ending, Observed};
+use crate::host::{Answer, Host, Printed, Script, ask_if};
+use crate::raft::compare::LogAt;
 use crate::raft::read::{kind, try_ports};
+use crate::raft::{compare, read};
+use crate::text::{distinct, mentions};
 use crate::tls::Name;
-use crate::words::{both, mentions, place, split_place, union};
+use crate::words::refusals::etcd::Problem;
 use refloat_facts::LogState;
 use refloat_facts::etcd::Member;
-use refloat_quorum::{self as quorum, Log, ORIGIN, Reading, Role};
+use refloat_quorum::{self as quorum, HostSet, Log, ORIGIN, Reading, Role, Serves};
 
 /// The room that a new WAL needs.
 pub(super) const WAL_BYTES: u64 = 150 << 20;
@@ -28,7 +31,7 @@ const DAMAGE: &str = "crc mismatch|invalid database|checksum error|find database
     already freed|file size too small|error: fault|tocommit|fault address|failed to unmarshal|assertion failed";
 
 impl Server {
-    pub(super) fn is_in(&self, names: &[String]) -> bool {
+    pub fn is_in(&self, names: &[String]) -> bool {
         names.contains(&self.reading.name)
     }
 
@@ -37,7 +40,7 @@ impl Server {
         self.signs.reachable && self.reading.role != Role::Outsider && (self.own.problem.is_none() || self.live.works)
     }
 
-    pub(super) fn is_copy(&self) -> bool {
+    pub fn is_copy(&self) -> bool {
         self.is_known() && self.condition.copy == LogState::Read
     }
 
@@ -63,17 +66,19 @@ impl Server {
     }
 
     fn client<'a>(&self, host: &Host<'a>, Params { user, password, .. }: &Params) -> Host<'a> {
-        let [url, ca, cert, key] = ["client_url", "ca", "cert", "key"].map(|it| self.own.client[it].as_str());
-        let (user, password) = (password.as_ref().map(|_| user.as_str()), password.as_deref());
-        host.with_env(&[("PATH", self.own.settings["path"].as_str()), ("ETCDCTL_API", Some("3"))])
+        let Client { url, ca, cert, key, .. } = &self.own.client;
+        let [url, ca, cert, key] = [url, ca, cert, key].map(Option::as_deref);
+        let user = password.as_ref().map(|_| user.as_str());
+        let password = password.as_deref();
+        host.with_env(&[("PATH", self.own.settings.path.as_deref()), ("ETCDCTL_API", Some("3"))])
             .with_env(&[("ETCDCTL_ENDPOINTS", url), ("ETCDCTL_USER", user), ("ETCDCTL_PASSWORD", password)])
             .with_env(&[("ETCDCTL_CACERT", ca), ("ETCDCTL_CERT", cert), ("ETCDCTL_KEY", key)])
             .with_env(&[("ETCDCTL_INSECURE_SKIP_TLS_VERIFY", ca.is_none().then_some("true"))])
     }
 
     /// An answer without which refloat must leave the host alone.
-    fn needed<T: Default>(&mut self, what: &str, answer: Answer<T>) -> T {
-        let why = answer.as_ref().err().map(|why| format!("{what} cannot be read: {why}"));
+    fn needed<T: Default>(&mut self, what: &'static str, answer: Answer<T>) -> T {
+        let why = answer.as_ref().err().map(|why| Problem::Unread { what, why: why.to_string() });
         self.own.problem = self.own.problem.take().or(why);
         answer.unwrap_or_default()
     }
@@ -81,20 +86,29 @@ impl Server {
     async fn look(&mut self, host: &Host<'_>, params: &Params, way: Option<Way>) {
         self.signs.reachable = host.is_up();
         if self.own.problem.is_none() && host.is_up() || self.subject.running {
-            let live = host.within(120).script(STATE, &[&self.subject.running.to_string(), &self.own.listens]).await;
-            self.live = self.needed("its state", live.and_then(Printed::json));
-            let (api, patient) = (if self.live.answers { Api::Answers } else { Api::Silent }, host.within(300));
-            let disk = patient.fact(json!({ "etcd_log": { "path": self.own.data_dir, "wal": self.own.wal_dir } }));
-            (self.own.disk, self.signs) = tokio::join!(disk, examine::signs(host, &self.subject, api));
+            let process = async {
+                let live =
+                    host.within(120).script(STATE, &[&self.subject.running.to_string(), &self.own.listens]).await;
+                let live = live.and_then(Printed::json::<Live>);
+                let api = if live.as_ref().is_ok_and(|it| it.answers) { Api::Answers } else { Api::Silent };
+                (live, examine::signs(host, &self.subject, api).await)
+            };
+            // without a leader, a member takes seconds to answer
+            let patient = host.within(300);
+            let ((live, signs), disk) = tokio::join!(process, patient.fact(self.own.log_at()));
+            self.live = self.needed("its state", live);
+            self.signs = signs;
+            self.own.disk = disk;
         }
         if self.is_known() && matches!(way, Some(Way::Force | Way::Restore)) {
             let help = host.script(Script { name: "snapshot restore --help", text: HELP }, &[]).await;
-            self.restore_help = self.needed("its program for a restore", help.and_then(Printed::text));
+            self.restore_help = Some(self.needed("its program for a restore", help.and_then(Printed::text)));
         }
         if self.is_known() && (way == Some(Way::Force) || params.copy_to.is_some()) {
             let spare = examine::volume(host, params.spare_folder(), None).await;
             let is_missing = params.copy_to.is_some() && spare.exists == Some(false);
-            self.spare_bytes = spare.free_bytes.filter(|_| !is_missing && spare.writable != Some(false)).unwrap_or(0);
+            self.spare_bytes =
+                Some(spare.free_bytes.filter(|_| !is_missing && spare.writable != Some(false)).unwrap_or(0));
         }
         self.examine(way, false);
     }
@@ -103,12 +117,13 @@ impl Server {
     async fn locate(&mut self, host: &Host<'_>) {
         let own: Vec<String> = self.own.peer_url.split(',').map(str::to_owned).collect();
         let listed = self.own.entry.clone().map(|it| it.urls).filter(|it| !it.is_empty()).unwrap_or(own.clone());
-        if self.is_known() && both(&own, &listed).len() < own.len().max(listed.len()) {
-            let (at, scheme) = (address(&listed[0]), listed[0].split(':').next().unwrap_or_default());
+        if self.is_known() && HostSet::of(&own).among(&listed).len() < own.len().max(listed.len()) {
+            let at = address(&listed[0]);
+            let scheme = listed[0].split(':').next().unwrap_or_default();
             let (name, port) = split_place(&at);
             let ips = self.needed("its address", host.script(LOOKUP, &[name]).await.and_then(Printed::text));
             let listens = |ip| self.own.listens.split(',').any(|url| url == format!("{scheme}://{}", place(ip, port)));
-            let has = |ip: &str| self.own.settings["addresses"].as_array().is_some_and(|all| all.contains(&json!(ip)));
+            let has = |ip: &str| self.own.settings.addresses.iter().any(|own| own == ip);
             let mut here = ips.lines().filter(|ip| ip.starts_with("127.") || has(ip));
             self.moved = !here.any(|ip| [ip, "0.0.0.0", "::", name].into_iter().any(listens));
         }
@@ -128,8 +143,11 @@ impl Server {
 
     /// `is_shut` says that no other member reaches its client port.
     fn examine(&mut self, way: Option<Way>, is_shut: bool) {
-        let (Self { own, live, .. }, mut subject, mut signs) = (&*self, self.subject.clone(), self.signs.clone());
-        let (disk, error) = (&own.disk, self.signs.failure().unwrap_or_default());
+        let Self { own, live, .. } = &*self;
+        let mut subject = self.subject.clone();
+        let mut signs = self.signs.clone();
+        let disk = &own.disk;
+        let error = self.signs.failure().unwrap_or_default();
         let ending = match signs.exit.as_ref().and_then(|exit| exit.age_seconds) {
             // etcd reads more of its database than refloat. Data that never ran is not to blame
             _ if disk.started == Some(true) && DAMAGE.split('|').any(|it| error.contains(it)) => Ending::Damage,
@@ -149,22 +167,24 @@ impl Server {
         // files that a recovery moves aside need not be readable
         signs.denied = Some(Ok(subject.volume.denied.clone().filter(|_| copy == LogState::Read && !live.works)));
         if !self.is_known() {
-            (subject.running, signs.exit) = (true, None); // nothing shows that it does not vote
+            subject.running = true;
+            signs.exit = None; // nothing shows that it does not vote
         } else if !live.answers && subject.running && error.is_empty() && (!live.barred || own.expired.is_some()) {
             // without a leader, a member that has just started answers only on its peer port
             let api = if live.frozen && copy == LogState::Read { Api::Silent } else { Api::Answers };
             signs.api = if self.reading.ports.refused.contains(&own.address) { Api::Idle } else { api };
         }
-        let problem = own.problem.clone().filter(|_| !(live.works && own.settings["kept"] == true));
+        let problem = own.problem.clone().filter(|_| !(live.works && own.settings.kept));
         let barred = own.expired.clone().or(live.barred.then(|| live.why.clone()));
-        let setup = problem.map(|why| ("not_managed", why)).or(barred.map(|why| ("certificate", why)));
+        let setup =
+            problem.map(|why| (Cause::NotManaged, why.to_string())).or(barred.map(|why| (Cause::Certificate, why)));
         let copy_why = disk.error.clone().or((disk.fenced == Some(true)).then(|| "fenced".into()));
         let copy_why = copy_why.or(disk.damage.clone()).or((ending == Ending::Damage).then(|| error.to_owned()));
         let is_bare = live.works && own.problem.is_none() && is_spent(disk.state);
-        let setup = setup.or(is_bare.then(|| ("damaged", copy_why.clone().unwrap_or("no data".into()))));
-        let other = is_shut.then(|| ("requests_fail", "the others do not reach its client port".into()));
-        let findings = Findings { copy, copy_why, ending, setup, other, ..Findings::default() };
-        self.condition = examine::examine(&subject, &signs, &findings);
+        let setup = setup.or(is_bare.then(|| (Cause::Damaged, copy_why.clone().unwrap_or("no data".into()))));
+        let other = is_shut.then(|| (Cause::RequestsFail, "the others do not reach its client port".into()));
+        let observed = Observed { copy, copy_why, ending, setup, other, ..Observed::default() };
+        self.condition = examine::examine(&subject, &signs, &observed);
     }
 
     fn leader(&self, all: &[Self]) -> Option<String> {
@@ -175,37 +195,54 @@ impl Server {
             return told.or((!self.is_learner()).then(|| "unnamed".into()));
         }
         // a member whose disk hangs does not learn of a new leader
-        let witness = led.find(|it| self.live.serves == "hung" && it.own.disk.cluster == self.own.disk.cluster);
+        let witness =
+            led.find(|it| self.live.serves == Some(Serves::Hung) && it.own.disk.cluster == self.own.disk.cluster);
         Some(witness.unwrap_or(self).live.leader.clone()).filter(|id| !id.is_empty())
     }
 
     fn to_reading(&self, all: &[Self]) -> Reading {
         let Self { own, live: Live { works, serves, .. }, condition, reading: so_far, .. } = self;
-        let (disk, mut it) = (&own.disk, condition.reading(&so_far.name));
+        let disk = &own.disk;
+        let mut it = condition.reading(&so_far.name);
         let member = |Member { id, urls, learner, .. }| quorum::Member {
             id,
             address: address(&urls.join(",")),
             voter: !learner,
         };
-        let (state, servers) = (Some(kind(condition.copy)), self.members().iter().cloned().map(member).collect());
-        it.log =
-            Log { state, applied: disk.commit.max(self.floor()), servers, ..typed(json!(disk)).unwrap_or_default() };
+        let state = Some(kind(condition.copy));
+        let servers = self.members().iter().cloned().map(member).collect();
+        it.log = Log {
+            state,
+            applied: disk.commit.max(self.floor()),
+            servers,
+            term: disk.term,
+            index: disk.index,
+            snapshot: disk.snapshot,
+            terms: read::terms(&disk.terms),
+            floor: None,
+        };
         it.id = disk.member.clone().filter(|_| self.is_copy()).or(own.entry.clone().map(|entry| entry.id));
-        (it.address, it.leader, it.serves) = (Some(own.address.clone()), self.leader(all), typed(serves.clone()).ok());
-        (it.ports, it.marks) = (so_far.ports.clone(), so_far.marks.clone());
-        it.why = own.problem.clone().or(it.why).filter(|_| so_far.role != Role::Outsider);
+        it.address = Some(own.address.clone());
+        it.leader = self.leader(all);
+        it.serves = *serves;
+        it.ports = so_far.ports.clone();
+        it.marks = so_far.marks.clone();
+        it.why = own.problem.as_ref().map(Problem::to_string).or(it.why).filter(|_| so_far.role != Role::Outsider);
         // beside three or five voters, one more vote would make up for no further failure
         let voters = those(all, |other| other.reading.role != Role::Outsider && !other.is_learner()).len();
         it.role = if self.is_learner() && [3, 5, 7].contains(&voters) { Role::Observer } else { so_far.role };
         if *works {
-            (it.obstacle, it.full) = (condition.cause.map(Into::into), false); // its open WAL has room
+            it.obstacle = condition.cause.map(Into::into);
+            it.full = false; // its open WAL has room
         }
         if self.is_copy() {
-            it.marks.extend(disk.marks.iter().map(|(name, mark)| (name.clone(), json!(mark))));
-            it.marks.extend(disk.cluster.as_ref().map(|id| (format!("{ORIGIN}cluster"), json!(id))));
-            it.marks.extend(disk.mark_at.zip(disk.mark.as_ref()).map(|(at, it)| (format!("{ORIGIN}{at}"), json!(it))));
+            it.marks.extend(disk.marks.iter().map(|(name, mark)| (name.clone(), mark.as_str().into())));
+            it.marks.extend(disk.cluster.as_ref().map(|id| (format!("{ORIGIN}cluster"), id.as_str().into())));
+            it.marks.extend(
+                disk.mark_at.zip(disk.mark.as_ref()).map(|(at, it)| (format!("{ORIGIN}{at}"), it.as_str().into())),
+            );
             let voters = Some(self.voters()).filter(|all| *works && !all.is_empty());
-            it.marks.extend(voters.map(|all| (format!("{ORIGIN}voters"), json!(all))));
+            it.marks.extend(voters.map(|all| (format!("{ORIGIN}voters"), all.into_iter().cloned().collect())));
         }
         it
     }
@@ -214,7 +251,7 @@ impl Server {
         let Self { own, profile, signs, live, .. } = self;
         let listens = split_place(&address(&own.listens)).0.replace("localhost", "127.0.0.1");
         profile.listens = (!own.listens.contains(',')).then_some(listens);
-        profile.etcd_log = json!({ "path": own.data_dir, "wal": own.wal_dir });
+        profile.log = Some(LogAt::Etcd(own.log_at()));
         profile.cert.take_if(|_| !own.urls[0].starts_with("https:"));
         profile.name = Name::Likely(split_place(&own.address).0.to_owned());
         profile.trouble = signs.trouble(Some(live.why.clone()).filter(|why| !why.is_empty()));
@@ -222,7 +259,7 @@ impl Server {
 
     /// Whether it is a proxy, or a member of another cluster that shares no host with a larger one.
     fn is_outsider(&self, host: &Host<'_>, all: &[Self]) -> bool {
-        if self.own.settings["proxy"] == true {
+        if self.own.settings.proxy {
             return all.iter().flat_map(Self::members).all(|member| member.name != host.name && !is_on(member, host));
         }
         let shares_id =
@@ -230,7 +267,7 @@ impl Server {
         let kin = |one: &Self| those(all, |it| shares_id(one, it) || one.members().iter().any(|m| it.has_url_of(m)));
         let own = kin(self);
         self.members().len() > 1
-            && all.iter().map(kin).any(|other| other.len() > own.len() && both(&own, &other).is_empty())
+            && all.iter().map(kin).any(|other| other.len() > own.len() && own.among(&other).is_empty())
     }
 }
 
@@ -264,12 +301,13 @@ pub(super) async fn read(hosts: &[(Host<'_>, Vars)], all: &mut [Server], params:
     let peers = all.iter().filter(|it| it.reading.role != Role::Outsider).map(|it| it.own.address.clone());
     let clients = all.iter().filter(|it| it.is_in(&led)).map(|it| address(&it.own.advertised));
     let unclaimed = free.iter().map(|it| address(&it.urls.join(",")));
-    let places = union(&[&peers.chain(clients).chain(unclaimed).collect::<Vec<_>>()]);
+    let places = distinct(peers.chain(clients).chain(unclaimed));
     let revision = all.iter().filter(|it| it.is_known()).map(|it| it.live.revision).max().unwrap_or(0);
     let known = all.iter_mut().zip(&hosts).filter(|(it, _)| it.is_known());
     join_all(known.map(|(it, host)| it.compare(host, &places, revision))).await;
     for n in 0..all.len() {
-        let (port, others) = (address(&all[n].own.advertised), all.iter().filter(|it| it.reading != all[n].reading));
+        let port = address(&all[n].own.advertised);
+        let others = all.iter().filter(|it| it.reading != all[n].reading);
         let tried = others.filter(|it| it.is_in(&led)).map(|it| &it.reading.ports);
         let is_shut = tried.map(|it| it.silent.contains(&port) || it.refused.contains(&port)).min() == Some(true);
         all[n].examine(way, is_shut && all[n].live.works);

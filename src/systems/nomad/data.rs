@@ -36,7 +36,5 @@ fn up_to<'a>(host: &'a Host<'a>, index: u64) -> BoxFuture<'a, Answer<String>> {
 }
 
 pub(super) async fn compare(hosts: &[Host<'_>], all: &mut [Server]) {
-    let mut readings: Vec<_> = all.iter().map(|it| it.reading.clone()).collect();
-    Digests { stats: INFO, up_to }.compare(hosts, &mut readings).await;
-    all.iter_mut().zip(readings).for_each(|(it, reading)| it.reading = reading);
+    Digests { stats: INFO, up_to }.compare_servers(hosts, all).await;
 }

@@ -1,26 +1,49 @@
 //! The hints of Nomad about its servers. Its gossip and its join lists also have those of other regions.
 
-use serde_json::{Value as Json, json};
+use serde::Deserialize;
 
 use super::model::{Params, Vars};
 use super::{Nomad, client, settings};
-use crate::host::{Host, Response, ask_if, typed};
+use crate::host::{Host, Response, ask_if};
 use crate::members::Member;
 use crate::raft::census::Hinting;
 use crate::raft::finder::{Finder, Told, configuration};
 use crate::raft::hints::Standing;
+use crate::settings::{SettingKind, Sources};
+
+/// The answer of `/v1/agent/members`.
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Gossip {
+    server_region: String,
+    members: Vec<Peer>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "PascalCase")]
+struct Peer {
+    name: String,
+    addr: Option<String>,
+    status: Option<String>,
+    tags: std::collections::HashMap<String, String>,
+}
 
 impl Hinting for Nomad {
     const JOIN_LIST: &'static str = "retry_join";
 
-    fn sources(vars: &Vars) -> Json {
-        json!({
-            "service": vars.nomad_service.as_deref().unwrap_or("nomad"), "program": "nomad agent", "prefer": "server",
-            "files": ["-config"], "switches": { "server": ["-server", "server.enabled"] },
-            "keys": { "size": ["-bootstrap-expect", "server.bootstrap_expect"] },
-            "lists": { "joins": ["-retry-join", "server.server_join.retry_join", "server.retry_join",
-                "-join", "server.server_join.start_join", "server.start_join"] },
-        })
+    fn sources(vars: &Vars) -> Sources {
+        let joins = [
+            "-retry-join",
+            "server.server_join.retry_join",
+            "server.retry_join",
+            "-join",
+            "server.server_join.start_join",
+            "server.start_join",
+        ];
+        settings::sources(vars)
+            .with(SettingKind::Switches, "server", &["-server", "server.enabled"])
+            .with(SettingKind::Keys, "size", &["-bootstrap-expect", "server.bootstrap_expect"])
+            .with(SettingKind::Lists, "joins", &joins)
     }
 
     fn given(vars: &Vars) -> Option<usize> {
@@ -28,31 +51,29 @@ impl Hinting for Nomad {
     }
 
     async fn gossip(client: &Host<'_>) -> Vec<(Member, Standing)> {
-        let all: Json =
-            client.within(2).get("nomad", "/v1/agent/members").await.and_then(Response::json).unwrap_or_default();
-        let peer = |it: &Json| {
-            let name = it["Name"].as_str()?.strip_suffix(&format!(".{}", all["ServerRegion"].as_str()?));
-            let standing = match it["Status"].as_str()? {
+        let answer = client.within(2).get("nomad", "/v1/agent/members").await.and_then(Response::json);
+        let Ok(Gossip { server_region, members }) = answer else { return Vec::new() };
+        let peer = |mut it: Peer| {
+            let name = it.name.strip_suffix(&format!(".{server_region}")).map(str::to_owned);
+            let standing = match it.status?.as_str() {
                 _ if name.is_none() => Standing::Foreign,
                 "leaving" | "left" => Standing::Left,
                 _ => Standing::Present,
             };
-            let [id, name, address] =
-                [it["Tags"]["id"].as_str(), name, it["Addr"].as_str()].map(|it| it.map(String::from));
-            Some((Member { id, name, address: address? }, standing))
+            Some((Member { id: it.tags.remove("id"), name, address: it.addr? }, standing))
         };
-        all["Members"].as_array().into_iter().flatten().filter_map(peer).collect()
+        members.into_iter().filter_map(peer).collect()
     }
 }
 
 impl Finder for Nomad {
     async fn tell(own: &(Host<'_>, Vars), params: &Params) -> Option<Told> {
         let (mut all, region) = settings::read(std::slice::from_ref(own), None).await;
-        let it = all.pop().filter(|it| !it.is_client)?;
+        let it = all.all.pop().filter(|it| !it.own.is_client)?;
         let gossip = ask_if(it.running, Self::gossip(&client(&own.0, &it, params))).await.unwrap_or_default();
         let snapshot =
             Some((format!("{}/serf/snapshot", it.data_dir), format!(".{}", region.as_deref().unwrap_or("global"))));
-        let members = configuration(&typed(it.raft_log).unwrap_or_default());
-        Some(Told { id: it.reading.id, address: it.rpc_address, members, gossip, snapshot })
+        let members = configuration(&it.disk);
+        Some(Told { id: it.node_id, address: it.rpc_address, members, gossip, snapshot })
     }
 }

@@ -3,7 +3,8 @@
 
 mod data;
 mod members;
-mod model;
+pub mod model;
+mod plan;
 mod settings;
 mod snapshot;
 mod state;
@@ -12,29 +13,24 @@ mod ways;
 
 use futures_util::future::join_all;
 
-use super::host::{Host, Script, ask_if, typed};
-use super::raft::{Node, census, compare, fence, force, safety_copy, seed};
-use super::system::{Context, Picture, Refusals, Request, System};
-use super::words::minus;
-use model::{Cluster, PRODUCT, Params, Server, Targets, Vars, Way, those};
-use refloat_quorum::{self as quorum, Reading, State};
-use ways::Plan;
+use super::cause::Cause;
+use super::host::{Host, Script};
+use super::outputs::nomad::{self as outputs, Cluster, Each};
+use super::raft::earlier::Earlier;
+use super::raft::{fence, force, safety_copy, seed, sequence};
+use super::system::{Picture, Request, System};
+use super::words::tables;
+use model::{Params, Server, Servers, Targets, Vars, Way};
+use refloat_quorum::State;
 
 const HOLDS_TOKEN: Script = Script { name: "token.sh", text: r#"printenv NOMAD_TOKEN | grep -rqaFf - "$1""# };
 
 pub struct Nomad;
 
-#[derive(Default)]
 pub struct Read {
-    all: Vec<Server>,
-    found: Cluster,
-    force: force::Read,
-    sizes: safety_copy::Read,
-    fence: fence::Read,
-    /// The autopilot's reason against a fence.
-    unhealthy: Option<String>,
-    left: Vec<snapshot::Left>,
-    joins: seed::Joins,
+    servers: Servers,
+    region: Option<String>,
+    answers: plan::Answers,
 }
 
 impl System for Nomad {
@@ -56,176 +52,109 @@ impl System for Nomad {
     type Way = Way;
     type Params = Params;
     type Vars = Vars;
+    type Earlier = Earlier;
     type Read = Read;
-    type Server = Server;
+    type Server = Each;
     type Cluster = Cluster;
     type Targets = Targets;
 
-    async fn read(request @ Request { hosts, way, params, context }: &Request<'_, Self>) -> Read {
-        let mut read = Read::default();
-        if *way == Some(Way::Start) {
-            read.all = hosts.iter().map(|(host, vars)| as_asked(host.name, vars, params, context)).collect();
-            let hosts: Vec<_> = hosts.iter().map(|(host, _)| host.clone()).collect();
-            let nodes: Vec<_> = read.all.iter().map(Server::node).collect();
-            return Read { sizes: safety_copy::read(&hosts, &nodes, &params.force.copy, false).await, ..read };
+    async fn read(request @ Request { hosts, way, params, context, earlier }: &Request<'_, Self>) -> Read {
+        let mut answers = plan::Answers::default();
+        let none = Earlier::default();
+        let earlier = earlier.as_ref().unwrap_or(&none);
+        let (mut servers, region) = match way {
+            Some(Way::Start) => {
+                (Servers::new(hosts.iter().map(|(host, vars)| as_asked(host, vars, params, earlier)).collect()), None)
+            }
+            _ => settings::read(hosts, earlier.site.as_deref()).await,
+        };
+        let hosts: Vec<_> = hosts.iter().zip(servers.iter()).map(|((host, _), it)| client(host, it, params)).collect();
+        if !matches!(way, Some(Way::Settings | Way::Start)) {
+            sequence::read(request, &hosts, &mut servers).await;
         }
-        (read.all, read.found.region) = settings::read(hosts, context.before["region"].as_str()).await;
-        if *way == Some(Way::Settings) {
-            return read;
-        }
-        let hosts: Vec<_> = hosts.iter().zip(&read.all).map(|((host, _), it)| client(host, it, params)).collect();
-        state::read(&hosts, &mut read.all).await;
-        let profiles = read.all.iter_mut().map(|it| (&mut it.reading, it.seen.profile.clone())).collect();
-        compare::check(&hosts, profiles, way.is_none()).await;
-        let readings: Vec<_> = read.all.iter().map(|it| it.reading.clone()).collect();
-        let compared = ask_if(way.is_none(), data::compare(&hosts, &mut read.all));
-        let (gaps, _) = tokio::join!(census::gaps(request, &hosts, readings.iter().collect()), compared);
-        for it in &mut read.all {
-            it.seen.gaps = gaps.clone();
-        }
-        let (nodes, each): (Vec<Node>, _) =
-            (read.all.iter().map(Server::node).collect(), hosts.iter().zip(&mut read.all));
+        let each = hosts.iter().zip(servers.iter_mut());
         match way {
-            None => {}
+            None | Some(Way::Settings | Way::Start) => {}
             Some(Way::Restore) => {
-                read.left = join_all(each.map(|(host, it)| snapshot::read(host, it, params)).collect::<Vec<_>>()).await;
-                let own =
-                    request.hosts.iter().zip(&read.all).filter(|(_, it)| it.is_server && it.other_region.is_none());
-                read.joins = seed::joins::<Self>(own.map(|(host, it)| (host, &it.rpc_address)).collect()).await;
+                answers.left =
+                    Some(join_all(each.map(|(host, it)| snapshot::read(host, it, params)).collect::<Vec<_>>()).await);
+                let own = request
+                    .hosts
+                    .iter()
+                    .zip(servers.iter())
+                    .filter(|(_, it)| it.own.is_server && it.own.other_region.is_none());
+                answers.joins = seed::joins::<Self>(own.map(|(host, it)| (host, &it.rpc_address)).collect()).await;
             }
             Some(Way::Fence) => {
-                read.fence = fence::read(&hosts, &nodes, context).await;
-                let back = nodes.iter().filter(|it| context.subject.as_ref() == Some(&it.name));
-                let leaves = |at: &str| back.clone().any(|it| it.address.as_deref() == Some(at));
-                read.unhealthy = fence::unhealthy(&hosts, "nomad", leaves, context).await;
+                answers.fence = fence::read(&hosts, &servers, context.subject.as_ref(), earlier.newest()).await;
+                let leaves = |at: &str| servers.named(context.subject.as_ref()).is_some_and(|it| it.rpc_address == at);
+                answers.unhealthy = fence::unhealthy(&hosts, "nomad", leaves, earlier.newest()).await;
             }
             Some(_) => drop(join_all(each.map(|(host, it)| prepare(host, it, params)).collect::<Vec<_>>()).await),
         }
-        if matches!(way, Some(Way::Rejoin | Way::Readdress | Way::Force)) {
-            read.sizes = safety_copy::read(&hosts, &nodes, &params.force.copy, *way == Some(Way::Force)).await;
+        if matches!(way, Some(Way::Start | Way::Rejoin | Way::Readdress | Way::Force)) {
+            answers.sizes = safety_copy::read(&hosts, &servers, &params.force.copy, *way == Some(Way::Force)).await;
         }
         if *way == Some(Way::Force) {
-            let lost = Some(params.force.lost.clone());
-            read.found.advice = quorum::advise(&quorum::Cluster { lost, ..PRODUCT.cluster(&nodes) });
-            read.force = force::read(&hosts, &nodes, &read.found.advice, &params.force).await;
+            answers.force = force::read(&hosts, &servers, &plan::advise_force(&servers, params), &params.force).await;
         }
-        read
+        Read { servers, region, answers }
     }
 
-    fn judge(Request { way, params, context, .. }: &Request<'_, Self>, read: Read) -> Picture<Self> {
-        let Read { mut all, mut found, force, sizes, fence, unhealthy, left, joins } = read;
-        let (nodes, mut refuse) = (&all.iter().map(Server::node).collect::<Vec<_>>(), Refusals::default());
-        let (paused, cluster) = (paused(context), survey::cluster(&all, nodes));
-        let only = Some([&params.named[..], &paused].concat());
-        match way {
-            Some(Way::Settings | Way::Force) => {}
-            Some(Way::Fence) => {
-                (found.advice, found.late) = fence::judge(&PRODUCT, cluster, &fence, context, &mut refuse);
-            }
-            Some(Way::Start) => found.advice = quorum::advise(&quorum::Cluster { only, can_ask: false, ..cluster }),
-            _ => found.advice = quorum::advise(&cluster),
+    fn judge(Request { way, params, context, earlier, .. }: &Request<'_, Self>, mut read: Read) -> Picture<Self> {
+        let mut picture = plan::plan(&read, *way, params, context, earlier.as_ref().unwrap_or(&Earlier::default()));
+        if way.is_none() {
+            picture.may_pass = survey::judge(&read, params, context, &mut picture.cluster).has(Cause::Election);
         }
-        let (advice, own) = (&found.advice, those(&all, |it| !it.is_in(&found.advice.are.outsiders)));
-        let voters = those(&all, |it| it.is_in(&own) && !it.is_in(&advice.are.silent) && !it.seen.config.observer);
-        let founder = voters.iter().min_by_key(|name| !all.iter().any(|it| it.bootstraps && it.reading.name == **name));
-        let guide = if matches!(way, None | Some(Way::Restore)) { founder } else { advice.newest.as_ref() };
-        let (awaited, following) = (params.named.clone(), advice.are.led.clone());
-        let targets = Targets { guide: guide.cloned(), awaited, following, ..Targets::default() };
-        let mut plan = Plan { all: &all, params, advice, targets, refuse };
-        if !matches!(way, None | Some(Way::Settings | Way::Fence)) {
-            plan.can_change(&own, *way != Some(Way::Restore));
+        if earlier.is_none() {
+            picture.cluster.overview = tables::nomad(&read.servers);
         }
-        let entering = match way {
-            Some(Way::Add | Way::Rejoin) => &params.named[..],
-            Some(Way::Restore) => &own,
-            _ => &[],
-        };
-        plan.refuse.0.extend(compare::refusals(all.iter().map(|it| &it.reading), entering));
-        match way {
-            None => (found.messages, found.more) = survey::judge(&all, nodes, advice, params.token.is_some()),
-            Some(Way::Settings) => plan.refuse.when(
-                !params.mixed && all.iter().any(|it| it.other_region.is_some()),
-                "these servers are in several regions; name those of one: `-p servers=GROUP`",
-            ),
-            Some(Way::Force) => {
-                plan.reads_peers(minus(&own, &params.force.lost), &own);
-                let cluster = found.region.as_deref();
-                let asked = force::Force {
-                    product: &PRODUCT,
-                    nodes,
-                    advice,
-                    params: &params.force,
-                    cluster,
-                    run: &context.run,
-                };
-                (found.forced, plan.targets.force) = asked.judge(force, &mut plan.refuse);
-                plan.targets.guide.clone_from(&plan.targets.force.newest);
-            }
-            Some(Way::Fence) if found.late.due => leave(&mut plan, context, &mut found.late, unhealthy),
-            Some(Way::Fence) => {}
-            Some(Way::Restore) => {
-                found.more = snapshot::judge(&mut plan, &left, &joins, context);
-                plan.refuse.0.extend(joins.refusals.0);
-            }
-            Some(way) => found.more = plan.mild(*way, &paused),
-        }
-        let Plan { targets, refuse: mut refusals, .. } = plan;
-        let restarted = if matches!(way, Some(Way::Readdress | Way::Force)) { &targets.awaited[..] } else { &[] };
-        let work = safety_copy::Work { product: &PRODUCT, params: &params.force.copy, restarted, run: &context.run };
-        found.safety_copies = sizes.plan(&work, &targets.force.to_back_up, &mut refusals);
-        found.forced.kib = sizes.kib(targets.force.newest.as_ref());
         // a lost server may come back as a client, whose service stays
-        all.iter_mut().filter(|it| found.late.due && !it.is_server).for_each(|it| it.has_service = false);
-        found.overview = if context.before.is_null() { settings::overview(&all) } else { String::new() };
-        found.client = all.iter().filter(|it| it.is_in(targets.guide.as_slice())).flat_map(Server::client).collect();
-        let needs = if *way == Some(Way::Force) { targets.awaited.clone() } else { Vec::new() };
-        Picture { servers: all, cluster: found, targets, refusals, needs }
+        for it in read.servers.iter_mut().filter(|it| picture.cluster.late.due && !it.own.is_server) {
+            it.has_service = false;
+        }
+        Picture { servers: read.servers.all.into_iter().map(Each).collect(), ..picture }
+    }
+
+    fn reasons(way: Way) -> Vec<&'static [&'static str]> {
+        plan::reasons(way)
+    }
+
+    fn examples() -> (Vec<Each>, Vec<Cluster>) {
+        outputs::examples()
     }
 }
 
 fn client<'a>(host: &Host<'a>, it: &Server, params: &Params) -> Host<'a> {
-    let env: Vec<_> = it.env.iter().map(|(name, value)| (*name, value.as_deref())).collect();
+    let env: Vec<_> = it.own.env.iter().map(|(name, value)| (*name, value.as_deref())).collect();
     host.with_env(&env).with_env(&[("NOMAD_TOKEN", params.token.as_deref())])
 }
 
 /// Asks what only a change needs. Without a leader, only the files can tell whether the token will work.
 async fn prepare(host: &Host<'_>, it: &mut Server, params: &Params) {
-    it.seen.has_peers_info = host.path(&format!("{}/peers.info", it.raft_dir)).await.ok().map(|file| file.exists);
-    it.seen.knows_token = match it.reading.leader {
-        _ if params.token.is_none() || !it.acls => None,
+    it.own.lacks_peers_info = !host.path(&format!("{}/peers.info", it.raft_dir)).await.is_ok_and(|file| file.exists);
+    it.own.knows_token = match it.reading.leader {
+        _ if params.token.is_none() || !it.own.acls => None,
         Some(_) => host.get("nomad", "/v1/operator/raft/configuration?stale").await.ok().map(|it| it.status != 403),
         None => host.within(300).script(HOLDS_TOKEN, &[&it.raft_dir]).await.ok().map(|it| it.exit == 0),
     };
 }
 
-fn paused(context: &Context) -> Vec<String> {
-    typed(context.before["targets"]["paused"].clone()).unwrap_or_default()
-}
-
 /// A server as the way `ask` has left it. Only its next start tells whether the reason of a crash is gone.
-fn as_asked(name: &str, vars: &Vars, params: &Params, context: &Context) -> Server {
-    let mut it =
-        Reading { name: name.into(), ..typed(context.before["each"][name]["reading"].clone()).unwrap_or_default() };
-    it.state = if paused(context).contains(&it.name) { State::Stopped } else { it.state };
-    it.obstacle.take_if(|code| params.named.contains(&it.name) && (code == "crash" || code == "certificate_expired"));
-    it.log = params.answers.iter().find(|(asked, _)| asked == name).map_or(it.log, |(_, log)| log.clone());
-    let data_dir = typed(context.before["each"][name]["data_dir"].clone()).unwrap_or_default();
-    let seen = model::Seen { pod: vars.pod.clone(), ..model::Seen::default() };
-    Server { reading: it, data_dir, seen, ..Server::default() }
-}
-
-/// Says how the survivor takes a returned server out of Raft and gossip.
-fn leave(plan: &mut Plan<'_>, context: &Context, late: &mut fence::Late, unhealthy: Option<String>) {
-    plan.refuse.0.extend(unhealthy.filter(|_| plan.refuse.0.is_empty()));
-    plan.refuse.when(plan.advice.members.is_empty(), "the members of the recovered cluster cannot be read; try again");
-    plan.can_change(context.subject.as_slice(), false);
-    late.client =
-        plan.all.iter().filter(|it| it.reading.name == fence::newest(context)).flat_map(Server::client).collect();
-    for it in plan.all.iter().filter(|it| it.is_in(context.subject.as_slice())) {
-        let unread = settings::unread(it).filter(|_| !it.is_server);
-        plan.refuse.0.extend(unread.map(|why| why + "Correct that, or fence it by hand and close the duty"));
-        plan.refuse.0.extend(it.seen.id_error.clone().filter(|_| !it.running));
-        late.forget = ["server", "force-leave", &it.seen.node_name].map(Into::into).into();
+fn as_asked(host: &Host<'_>, vars: &Vars, params: &Params, earlier: &Earlier) -> Server {
+    let mut it = Server::on(host, vars.pod.clone());
+    if let Some(before) = earlier.each.get(host.name) {
+        it.reading = before.reading.clone();
+        it.data_dir.clone_from(&before.data_dir);
     }
-    late.remove = ["operator", "raft", "remove-peer", "-peer-id", &late.id].map(Into::into).into();
+    if it.is_in(&earlier.targets.paused) {
+        it.reading.state = State::Stopped;
+    }
+    if it.is_in(&params.named) && (it.has_obstacle(Cause::Crash) || it.has_obstacle(Cause::CertificateExpired)) {
+        it.reading.obstacle = None;
+    }
+    if let Some((_, log)) = params.answers.iter().find(|(asked, _)| asked == host.name) {
+        it.reading.log = log.clone();
+    }
+    it
 }

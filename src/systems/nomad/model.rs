@@ -1,15 +1,13 @@
-//! The names that Nomad has in the language: its ways, params, vars, outputs and targets.
+//! The names that Nomad has in the language: its ways, params, vars and targets.
 
 use serde::{Deserialize, Serialize};
-use serde_json::{Value as Json, json};
 
-use crate::raft::safety_copy::SafetyCopies;
-use crate::raft::{Gaps, Node, Pod, Product, compare, fence, force};
-use crate::words::Messages;
-use refloat_facts::{settings::Settings, volume::Volume};
-use refloat_quorum::{Advice, Log, Reading};
+use crate::raft::{Pod, Product, RaftServer, RaftServers, force};
+use refloat_facts::launch::Launch;
+use refloat_facts::settings::Settings;
+use refloat_quorum::{HostSet, Log};
 
-pub(super) const PRODUCT: Product = Product {
+pub static PRODUCT: Product = Product {
     name: "Nomad",
     start: ("nomad/start", "stopped"),
     rejoin: "nomad/rejoin",
@@ -50,12 +48,12 @@ pub struct Params {
     pub mixed: bool,
     pub token: Option<String>,
     /// The servers to start, add, rejoin or remove.
-    pub named: Vec<String>,
+    pub named: HostSet,
     /// The name and the log of each server that was started alone.
     pub answers: Vec<(String, Log)>,
     pub snapshot: String,
     /// The output of snapshot.sh for that file.
-    pub saved: Json,
+    pub saved: super::snapshot::Saved,
     pub without_keys: bool,
     #[serde(flatten)]
     pub force: force::Params,
@@ -71,8 +69,13 @@ pub struct Vars {
     pub pod: Pod,
 }
 
+#[derive(Clone, Deserialize)]
+pub struct Keyring {
+    pub label: Option<String>,
+}
+
 crate::settings! {
-    pub(super) struct Config {
+    pub struct Config {
         server: Option<bool> = switches ["-server", "server.enabled"],
         client: Option<bool> = switches ["-client", "client.enabled"],
         observer: bool = switches "server.non_voting_server",
@@ -94,7 +97,7 @@ crate::settings! {
         serf_port: Option<String> = keys "ports.serf",
         rpc: Option<String> = keys ["addresses.rpc", "-bind", "bind_addr"],
         encrypt: Option<String> = secrets ["-encrypt", "server.encrypt"],
-        keyrings: Vec<Json> = blocks { "at": "keyring.*" },
+        keyrings: Vec<Keyring> = blocks { "at": "keyring.*" },
         server_dir: Option<String> = paths "server.data_dir",
         data_dir: Option<String> = paths ["-data-dir", "data_dir"],
         ca: Option<String> = paths "tls.ca_file",
@@ -103,110 +106,55 @@ crate::settings! {
     }
 }
 
+pub type Server = RaftServer<Details>;
+pub type Servers = RaftServers<Details>;
+
+/// The answers that only this product has. Those that are not skipped are outputs.
 #[derive(Clone, Default, Serialize)]
-#[expect(clippy::struct_excessive_bools, clippy::struct_field_names, reason = "they are outputs")]
-pub struct Server {
+#[expect(clippy::struct_excessive_bools, reason = "they are independent answers")]
+pub struct Details {
     pub is_server: bool,
     pub is_client: bool,
     pub other_region: Option<String>,
     /// Its container or supervisor, if refloat cannot stop it.
     pub in_charge: Option<String>,
-    pub running: bool,
-    pub service: String,
-    pub has_service: bool,
-    pub user: String,
-    /// The server's part of Nomad's data folder.
-    pub data_dir: String,
-    pub raft_dir: String,
-    pub raft_files: Vec<String>,
-    pub raft_log: Json,
-    pub has_data: Option<bool>,
-    pub volume: Volume,
     /// The files that a loss of power has left empty. Nomad does not start with them.
     pub torn: Vec<&'static str>,
-    pub rpc_address: String,
-    pub own_rpc_address: Option<String>,
     pub serf_address: String,
     /// Its API, if that listens for the other servers too.
     pub api_place: Option<String>,
     /// The variables with which `nomad` reaches it, without the token.
     pub env: indexmap::IndexMap<&'static str, Option<String>>,
-    pub expired: Option<String>,
     pub uses_vault: bool,
     pub acls: bool,
     pub bootstraps: bool,
-    /// The other outputs of `nomad/server`.
-    pub more: Json,
-    pub reading: Reading,
-    pub unknowns: Vec<String>,
-    #[serde(skip)]
-    pub(super) seen: Seen,
-}
 
-/// The answers that are no outputs. `None` is unknown.
-#[derive(Clone, Default)]
-pub(super) struct Seen {
-    pub gaps: Gaps,
+    #[serde(skip)]
     pub settings: Settings,
+    #[serde(skip)]
     pub config: Config,
-    pub profile: compare::Profile,
-    pub pod: Pod,
+    #[serde(skip)]
     pub region: Option<String>,
+    #[serde(skip)]
     pub node_name: String,
+    #[serde(skip)]
     pub ip: Option<String>,
     /// The names and addresses that gossip has noted in its region, latest first.
+    #[serde(skip)]
     pub gossip: Vec<(String, String)>,
     /// Why its node ID could not be read.
+    #[serde(skip)]
     pub id_error: Option<String>,
-    pub tells_raft: bool,
+    #[serde(skip)]
     pub lacks_keys: bool,
-    pub has_peers_json: Option<bool>,
-    pub has_peers_info: Option<bool>,
+    /// Whether a run has looked for peers.info, and not found it.
+    #[serde(skip)]
+    pub lacks_peers_info: bool,
+    #[serde(skip)]
     pub knows_token: Option<bool>,
-}
-
-impl Server {
-    pub(super) fn is_in(&self, names: &[String]) -> bool {
-        names.contains(&self.reading.name)
-    }
-
-    pub(super) fn client(&self) -> Vec<String> {
-        let env = self.env.iter().map(|(name, value)| format!("{name}={}", value.as_deref().unwrap_or_default()));
-        env.chain(self.env.get("PROGRAM").cloned().flatten()).collect()
-    }
-
-    pub(super) fn node(&self) -> Node {
-        let (reading, raft_log) = (self.reading.clone(), json!({ "path": self.raft_dir }));
-        Node {
-            gaps: self.seen.gaps.clone(),
-            reading,
-            pod: self.seen.pod.clone(),
-            data_dir: self.data_dir.clone(),
-            raft_log,
-        }
-    }
-}
-
-/// The names of the servers of which something holds.
-pub(super) fn those(servers: &[Server], holds: impl Fn(&Server) -> bool) -> Vec<String> {
-    servers.iter().filter(|it| holds(it)).map(|it| it.reading.name.clone()).collect()
-}
-
-#[derive(Default, Serialize)]
-pub struct Cluster {
-    #[serde(flatten)]
-    pub advice: Advice,
-    pub messages: Messages,
-    pub region: Option<String>,
-    pub overview: String,
-    /// The program on the `guide`, as `env` takes it.
-    pub client: Vec<String>,
-    /// The values that only the survey or the required way has.
-    pub more: Json,
-    pub forced: force::Forced,
-    /// The `folder`, `archive` and contents (`holds`) of each safety copy, by host.
-    pub safety_copies: SafetyCopies,
-    pub late: fence::Late,
+    /// Its process or service, unless that is shown to be no server.
+    #[serde(skip)]
+    pub launch: Launch,
 }
 
 #[derive(Default, Serialize)]
@@ -216,25 +164,25 @@ pub struct Targets {
     /// The server that starts before a restore, empty, to show that no cluster is in reach.
     pub scout: Option<String>,
     /// The servers that must vote in the end.
-    pub awaited: Vec<String>,
+    pub awaited: HostSet,
     /// The servers that already know the leader.
-    pub following: Vec<String>,
+    pub following: HostSet,
     /// The servers that must know no leader.
-    pub leaderless: Vec<String>,
+    pub leaderless: HostSet,
     /// The servers that stop while the unknown copies are asked.
-    pub paused: Vec<String>,
+    pub paused: HostSet,
     /// The servers that start alone, to tell their last entry.
-    pub to_ask: Vec<String>,
+    pub to_ask: HostSet,
     /// The servers to stop. A rejoin moves their data aside.
-    pub to_stop: Vec<String>,
+    pub to_stop: HostSet,
     /// The servers that start together.
-    pub first: Vec<String>,
+    pub first: HostSet,
     /// The servers that start once there is a leader.
-    pub later: Vec<String>,
+    pub later: HostSet,
     /// The servers to start that Raft no longer has.
-    pub removed: Vec<String>,
+    pub removed: HostSet,
     /// The servers whose writes a rejoin may lose.
-    pub given_up: Vec<String>,
+    pub given_up: HostSet,
     #[serde(flatten)]
     pub force: force::Targets,
 }

@@ -1,16 +1,20 @@
 //! Reads how Nomad is set up on each host. A host that does not tell is taken to be like the others.
 
 use futures_util::future::join_all;
-use serde_json::{Value as Json, json};
 
-use super::model::{Config, Seen, Server, Vars};
+use super::model::{Config, Details, Server, Servers, Vars};
+use crate::address::{ip, place, split_place};
 use crate::examine;
-use crate::host::{Host, NoAnswer, Printed, Script, typed};
-use crate::raft::census;
+use crate::fact::CertificateIn;
+use crate::host::{Host, NoAnswer, Printed, Script};
 use crate::raft::compare::{Profile, digest};
+use crate::raft::read;
+use crate::settings::Sources;
+use crate::text::distinct;
 use crate::tls::Name;
-use crate::words::{ip, place, split_place, table};
-use refloat_facts::{certificate::Certificate, launch::Launch, raft::RaftLog, settings::Settings};
+use refloat_facts::LogState;
+use refloat_facts::launch::Launch;
+use refloat_facts::settings::Settings;
 
 const RESOLVE: Script = Script { name: "getent", text: r#"getent ahostsv4 "$1" | sed 's/ .*//; q'"# };
 const GOSSIP: Script =
@@ -41,7 +45,7 @@ async fn resolve(host: &Host<'_>, settings: &Settings, value: Option<&str>) -> O
 
 /// Finds its address for Raft, which is that of gossip, and its API. Returns the URL of that.
 async fn locate(host: &Host<'_>, vars: &Vars, it: &mut Server, suffix: &str) -> String {
-    let Seen { ref settings, ref config, ref mut gossip, ref node_name, .. } = it.seen;
+    let Details { ref settings, ref config, ref mut gossip, ref node_name, .. } = it.own;
     let noted = host.script(GOSSIP, &[&it.data_dir]).await.and_then(Printed::text).unwrap_or_default();
     let noted = noted.lines().filter_map(|line| line.split_once(' ')).filter(|(name, _)| name.ends_with(suffix));
     gossip.extend(noted.map(|(name, at)| (name.to_owned(), split_place(at).0.to_owned())));
@@ -50,67 +54,87 @@ async fn locate(host: &Host<'_>, vars: &Vars, it: &mut Server, suffix: &str) -> 
     let ipv4: Vec<&String> = own.filter(|it| !it.contains(':')).collect();
     let is_any = |at: &String| ip(at).is_some_and(|it| it.is_unspecified());
     let bound = resolve(host, settings, config.gossip.as_deref()).await.filter(|at| !is_any(at));
-    it.seen.ip = bound.or(last.map(|(_, at)| at).or((ipv4.len() == 1).then(|| ipv4[0])).cloned());
+    it.own.ip = bound.or(last.map(|(_, at)| at).or((ipv4.len() == 1).then(|| ipv4[0])).cloned());
     let api = resolve(host, settings, config.api.as_deref()).await;
     let port = config.http_port.as_deref().unwrap_or("4646");
-    if vars.nomad_addr.is_none() && api.as_ref().is_some_and(|at| is_any(at) || api == it.seen.ip) {
-        it.api_place =
-            Some(place(vars.nomad_address.as_deref().or(it.seen.ip.as_deref()).unwrap_or(host.address), port));
+    if vars.nomad_addr.is_none() && api.as_ref().is_some_and(|at| is_any(at) || api == it.own.ip) {
+        it.own.api_place =
+            Some(place(vars.nomad_address.as_deref().or(it.own.ip.as_deref()).unwrap_or(host.address), port));
     }
-    let at = api.as_deref().or(it.seen.ip.as_deref()).filter(|at| *at != "0.0.0.0").unwrap_or("127.0.0.1");
+    let at = api.as_deref().or(it.own.ip.as_deref()).filter(|at| *at != "0.0.0.0").unwrap_or("127.0.0.1");
     let scheme = if is_on(&config.https_on) { "https" } else { "http" };
     format!("{scheme}://{}", place(if at == "::" { "::1" } else { at }, port))
 }
 
+/// The places of a server's configuration. Its host may also run a client.
+pub(super) fn sources(vars: &Vars) -> Sources {
+    Sources {
+        service: vars.nomad_service.clone().or(Some("nomad".into())),
+        program: &["nomad agent"],
+        prefer: Some("server"),
+        files: &["-config"],
+        ..Sources::default()
+    }
+}
+
 async fn read_own(host: &Host<'_>, vars: &Vars) -> Server {
     let service = vars.nomad_service.clone().unwrap_or("nomad".into());
-    // a host may also run a client
-    let mut sources = json!({ "service": service, "program": "nomad agent", "prefer": "server", "files": ["-config"] });
-    let (mut settings, mut config) = host.settings::<Config>(sources.clone()).await;
+    let mut sources = sources(vars);
+    let (mut settings, mut config) = host.settings::<Config>(&sources).await;
     if settings.launch.found == Some(false) && settings.launch.error.is_none() {
         // Nomad itself has no default; this is the folder of its packages
-        sources["default_files"] = json!(["/etc/nomad.d"]);
-        (settings, config) = host.settings(sources).await;
+        sources.default_files = vec!["/etc/nomad.d".into()];
+        (settings, config) = host.settings(&sources).await;
     }
     settings.error.take_if(|_| !host.is_up());
-    let (serves, is_whole) = (config.server == Some(true) || is_on(&config.server_on), settings.error.is_none());
-    let (mut it, region) = (Server { service, ..Server::default() }, config.region.as_deref().unwrap_or("global"));
+    let serves = config.server == Some(true) || is_on(&config.server_on);
+    let is_whole = settings.error.is_none();
+    let mut it = Server { service, ..Server::on(host, vars.pod.clone()) };
+    let region = config.region.as_deref().unwrap_or("global");
     let folder = config.server_dir.clone().or(config.data_dir.as_ref().map(|top| format!("{top}/server")));
-    (it.is_server, it.is_client) = (serves && folder.is_some(), !serves && is_whole && config.client == Some(true));
-    (it.acls, it.bootstraps) = (config.acls || is_on(&config.acls_on), config.expect.as_deref() == Some("1"));
-    it.uses_vault = config.keyrings.iter().any(|keyring| keyring["label"] == "transit");
+    it.own.is_server = serves && folder.is_some();
+    it.own.is_client = !serves && is_whole && config.client == Some(true);
+    it.own.acls = config.acls || is_on(&config.acls_on);
+    it.own.bootstraps = config.expect.as_deref() == Some("1");
+    it.own.uses_vault = config.keyrings.iter().any(|keyring| keyring.label.as_deref() == Some("transit"));
     it.data_dir = folder.filter(|_| serves).unwrap_or("/opt/nomad/data/server".into());
     let node_name = format!("{}.{region}", config.name.as_deref().or(settings.hostname.as_deref()).unwrap_or_default());
-    it.seen = Seen { settings, config: config.clone(), node_name, pod: vars.pod.clone(), ..Seen::default() };
+    it.settings_paths = distinct(settings.files.iter().chain(&settings.folders));
+    it.settings_error.clone_from(&settings.error);
+    it.service_log = settings.launch.log.clone().filter(|log| !log.starts_with("journal:"));
+    it.pid = settings.launch.pid;
+    it.age_seconds = settings.launch.age_seconds;
+    it.own = Details { settings, config: config.clone(), node_name, ..it.own };
     let has_tls = is_on(&config.https_on) || is_on(&config.tls_rpc_on);
     let [ca, cert, key] = [config.ca, config.cert, config.key].map(|file| file.filter(|_| has_tls));
     let mut name = (has_tls && is_on(&config.verify_name_on)).then(|| format!("server.{region}.nomad"));
     let mut url = "http://127.0.0.1:4646".to_owned();
-    if it.is_server && is_whole {
+    if it.own.is_server && is_whole {
         let [ca, cert] = [&ca, &cert].map(|file| file.clone().filter(|_| is_on(&config.tls_rpc_on)));
         let keyring = Some((format!("{}/serf.keyring", it.data_dir), digest(config.encrypt.as_deref())));
         let name = name.clone().map_or(Name::Any, Name::Required);
-        it.seen.profile = Profile { listens: config.rpc.clone(), keyring, cert, ca, name, ..Profile::default() };
+        it.profile = Profile { listens: config.rpc.clone(), keyring, cert, ca, name, ..Profile::default() };
     }
-    if it.is_server {
+    if it.own.is_server {
         // settings that were read in part may lack the region
-        it.seen.region = (is_whole || config.region.is_some()).then(|| region.to_owned());
+        it.own.region = (is_whole || config.region.is_some()).then(|| region.to_owned());
         url = locate(host, vars, &mut it, &format!(".{region}")).await;
         it.expired = examine::expired(host, &[cert.as_deref(), ca.as_deref()]).await;
         match host.read(&format!("{}/node-id", it.data_dir)).await {
-            Err(NoAnswer::Unknown(why)) => {
-                it.seen.id_error = Some(format!("{}: its node-id is unknown: {why}", host.name));
-            }
-            id => it.reading.id = id.ok().filter(|id| !id.is_empty()).map(|id| id.to_lowercase()),
+            Err(NoAnswer::Unknown(why)) => it.own.id_error = Some(why),
+            id => it.node_id = id.ok().filter(|id| !id.is_empty()).map(|id| id.to_lowercase()),
         }
-        if name.is_none() && cert.is_some() {
-            let names = host.fact::<Certificate>(json!({ "certificate": cert })).await.names;
+        it.reading.id.clone_from(&it.node_id);
+        if name.is_none()
+            && let Some(cert) = &cert
+        {
+            let names = host.fact(CertificateIn(cert)).await.names;
             name = names.iter().flatten().find(|it| ip(it).is_none()).map(|it| it.replace('*', "server"));
         }
     }
     let names = ["NOMAD_ADDR", "NOMAD_CACERT", "NOMAD_CLIENT_CERT", "NOMAD_CLIENT_KEY", "NOMAD_TLS_SERVER_NAME"];
-    it.env = names.into_iter().zip([vars.nomad_addr.clone().or(Some(url)), ca, cert, key, name]).collect();
-    it.env.insert("PROGRAM", it.seen.settings.launch.program.clone().or(Some("nomad".into())));
+    it.own.env = names.into_iter().zip([vars.nomad_addr.clone().or(Some(url)), ca, cert, key, name]).collect();
+    it.own.env.insert("PROGRAM", it.own.settings.launch.program.clone().or(Some("nomad".into())));
     it
 }
 
@@ -124,75 +148,57 @@ fn in_charge(Launch { container, running, error, supervisor, parent, .. }: &Laun
 }
 
 /// Fills in from a `usual` server what a host does not tell, and reads its Raft log.
-async fn complete((host, vars): &(Host<'_>, Vars), own: &Server, usual: Option<&Server>) -> Server {
-    let (mut it, Seen { settings, config, .. }) = (own.clone(), &own.seen);
-    let (like, is_whole) = (usual.filter(|_| !own.is_server).unwrap_or(own), settings.error.is_none());
-    let launch = if own.is_server || !is_whole { settings.launch.clone() } else { Launch::default() };
-    let Seen { settings: theirs, gossip, .. } = usual.map(|it| it.seen.clone()).unwrap_or_default();
-    (it.in_charge, it.running) = (in_charge(&launch).map(Into::into), launch.running == Some(true));
+async fn complete((host, vars): &(Host<'_>, Vars), read: &Server, usual: Option<&Server>) -> Server {
+    let mut it = read.clone();
+    let Details { settings, .. } = &read.own;
+    let like = usual.filter(|_| !read.own.is_server).unwrap_or(read);
+    let is_whole = settings.error.is_none();
+    let launch = if read.own.is_server || !is_whole { settings.launch.clone() } else { Launch::default() };
+    let Details { settings: theirs, gossip, .. } = usual.map(|it| it.own.clone()).unwrap_or_default();
+    it.own.in_charge = in_charge(&launch).map(Into::into);
+    it.running = launch.running == Some(true);
+    it.own.launch = launch.clone();
     it.service = launch.service.or(theirs.launch.service).unwrap_or(it.service);
     it.user = launch.user.or(theirs.launch.user).unwrap_or("root".into());
-    (it.data_dir, it.raft_dir) = (like.data_dir.clone(), format!("{}/raft", like.data_dir));
-    (it.reading.name, it.raft_files) = (host.name.into(), vec![it.raft_dir.clone()]);
+    it.data_dir = like.data_dir.clone();
+    it.raft_dir = format!("{}/raft", like.data_dir);
+
     let noted = gossip.iter().find(|(name, _)| name.starts_with(&format!("{}.", host.name))).map(|(_, at)| at);
-    let at = vars.nomad_address.as_ref().or(own.seen.ip.as_ref()).or(noted).map_or(host.ssh_address(), String::as_str);
+    let at = vars.nomad_address.as_ref().or(read.own.ip.as_ref()).or(noted).map_or(host.ssh_address(), String::as_str);
     let address = |advertised: &str, port: &str| place(at, with_port(advertised).map_or(port, |(_, port)| port));
-    let ports = &like.seen.config;
+    let ports = &like.own.config;
     it.rpc_address = address(&ports.advertised_rpc, ports.rpc_port.as_deref().unwrap_or("4647"));
-    it.serf_address = address(&ports.advertised_serf, ports.serf_port.as_deref().unwrap_or("4648"));
-    let is_placed = vars.nomad_address.is_some() || is_whole && own.seen.ip.is_some();
+    it.own.serf_address = address(&ports.advertised_serf, ports.serf_port.as_deref().unwrap_or("4648"));
+    let is_placed = vars.nomad_address.is_some() || is_whole && read.own.ip.is_some();
     it.own_rpc_address = is_placed.then(|| it.rpc_address.clone());
-    if host.is_up() {
-        let log: Json = host.within(120).fact(json!({ "raft_log": it.raft_dir })).await;
-        it.raft_log = json!(typed::<RaftLog>(log.clone()).unwrap_or_default());
-        it.raft_log["unmounted"] = log["unmounted"].clone();
-    }
+    it.read_disk(host).await;
     let is_bare = settings.launch.found == Some(false) && settings.launch.program.is_none();
-    it.has_data = match it.raft_log["state"].as_str() {
-        Some("read" | "damaged") => Some(true),
-        Some("empty") if is_whole && (own.is_server || is_bare) => Some(false),
+    it.has_data = match it.disk.state {
+        LogState::Read | LogState::Damaged => Some(true),
+        LogState::Empty if is_whole && (read.own.is_server || is_bare) => Some(false),
         _ => None,
     };
-    it.more = json!({
-        "is_observer": config.observer, "expects": config.expect.as_deref().unwrap_or("0"),
-        "pid": launch.pid, "age_seconds": launch.age_seconds, "program": settings.launch.program,
-        "log": launch.log.as_deref().unwrap_or("journal:nomad.service"),
-        "settings_error": settings.error, "config_files": settings.files, "config_folders": settings.folders,
-    });
+
     it
 }
 
 /// Returns the servers and their region: the `known` one, or else that with most hosts, also silent ones.
-pub(super) async fn read(hosts: &[(Host<'_>, Vars)], known: Option<&str>) -> (Vec<Server>, Option<String>) {
+pub(super) async fn read(hosts: &[(Host<'_>, Vars)], known: Option<&str>) -> (Servers, Option<String>) {
     let all = join_all(hosts.iter().map(|(host, vars)| read_own(host, vars)).collect::<Vec<_>>()).await;
-    let region = |it: &Server| it.seen.config.region.clone().unwrap_or("global".into());
-    let usual = all.iter().rev().filter(|it| it.is_server).max_by_key(|it| {
-        let has_met = |host: &Host<'_>| it.seen.gossip.iter().any(|(_, at)| host.is_called(at));
+    let region = |it: &Server| it.own.config.region.clone().unwrap_or("global".into());
+    let usual = all.iter().rev().filter(|it| it.own.is_server).max_by_key(|it| {
+        let has_met = |host: &Host<'_>| it.own.gossip.iter().any(|(_, at)| host.is_called(at));
         let silent = hosts.iter().filter(|(host, _)| !host.is_up() && has_met(host)).count();
-        (silent + all.iter().filter(|other| other.seen.region == Some(region(it))).count(), it.seen.gossip.len())
+        (silent + all.iter().filter(|other| other.own.region == Some(region(it))).count(), it.own.gossip.len())
     });
     let region = known.map(Into::into).or(usual.map(region));
     let mut all =
         join_all(hosts.iter().zip(&all).map(|(host, it)| complete(host, it, usual)).collect::<Vec<_>>()).await;
-    for it in all.iter_mut().filter(|it| it.seen.region != region) {
-        it.other_region = it.seen.region.clone();
+    for it in all.iter_mut().filter(|it| it.own.region != region) {
+        it.own.other_region = it.own.region.clone();
     }
-    let members: Vec<_> = all.iter().flat_map(|it| typed::<Vec<_>>(it.raft_log["servers"].clone())).flatten().collect();
-    let places = all.iter_mut().map(|it| (it.reading.id.as_ref(), &mut it.rpc_address)).collect();
-    census::place_silent(hosts.iter().map(|(host, _)| host), places, &members);
-    (all, region)
-}
-
-/// A sentence for a server whose settings were not all read.
-pub(super) fn unread(it: &Server) -> Option<String> {
-    Some(format!("The settings of {} cannot all be read: {}. ", it.reading.name, it.seen.settings.error.as_ref()?))
-}
-
-pub(super) fn overview(all: &[Server]) -> String {
-    let rows = all.iter().filter(|it| it.is_server).map(|it| {
-        let api = it.env["NOMAD_ADDR"].clone().unwrap_or_default();
-        [&it.reading.name, &it.service, &it.user, &it.rpc_address, &api, &it.data_dir].map(Clone::clone)
-    });
-    table(["server", "service", "user", "Raft", "API", "data"], rows)
-        + &all.iter().filter_map(unread).collect::<String>()
+    let members = read::members(all.iter().flat_map(|it| &it.disk.servers).flatten());
+    let mut servers = Servers::new(all);
+    servers.place_silent(hosts.iter().map(|(host, _)| host), &members);
+    (servers, region)
 }

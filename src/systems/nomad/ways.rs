@@ -1,52 +1,50 @@
 //! The hosts and the refusals of each way.
 
-use serde_json::{Value as Json, json};
-
-use super::model::{Params, Server, Targets, Way, those};
+use super::model::{Params, Server, Servers, Targets, Way};
 use super::survey::in_place;
-use crate::system::Refusals;
-use crate::words::{both, minus, union};
-use refloat_quorum::{Advice, Kind, Member, Role, State};
+use crate::cause::Cause;
+use crate::outputs::nomad::{More, Rejoin, Remove};
+use crate::raft::those;
+use crate::refusal::{Reason, Refusals};
+use crate::words::refusals::nomad::{
+    CannotAdd, CannotChange, CannotJoin, CannotRejoin, CannotRemove, CannotRestart, CannotRestore, CannotRun,
+    CannotStart, NoLeader, NoLogin, Partition, Unplaced, Unsupported,
+};
+use refloat_facts::volume::Volume;
+use refloat_quorum::{Advice, HostSet, Kind, Member, Role, State};
 
-/// A fault of a server, and the way on.
-type Rule = (fn(&Server) -> bool, &'static str);
+/// The first reason why a server could not run.
+fn cannot_run(it: &Server) -> Option<CannotRun> {
+    let Volume { unmounted, denied, broken_link, writable, .. } = &it.volume;
+    let faults = [
+        (it.state == State::Silent, CannotRun::Silent),
+        (it.own.other_region.is_some(), CannotRun::OtherRegion),
+        (!it.own.is_server && it.settings_error.is_some(), CannotRun::SettingsUnread),
+        (!it.own.is_server || !it.has_service, CannotRun::NoService),
+        (unmounted.is_some(), CannotRun::NotMounted),
+        (it.full, CannotRun::DiskFull),
+        (denied.is_some() || broken_link.is_some() || *writable == Some(false), CannotRun::FileAccess),
+    ];
+    faults.into_iter().find_map(|(holds, reason)| holds.then_some(reason))
+}
 
-const UNPLACED: Rule =
-    (|it| it.own_rpc_address.is_none(), "its settings do not give its address; set `nomad_address` in the inventory");
-const CUT: &str = "these and the other servers do not reach each other; repair the network first";
-
-const TO_RUN: &[Rule] = &[
-    (|it| it.reading.state == State::Silent, "it cannot be reached, and may have newer data; bring it back first"),
-    (|it| it.other_region.is_some(), "it is of another region"),
-    (|it| !it.is_server && it.seen.settings.error.is_some(), "its settings cannot be read; see `refloat diagnose`"),
-    (|it| !it.is_server || !it.has_service, "no service runs a Nomad server; configure one, or set `nomad_service`"),
-    (|it| it.volume.unmounted.is_some(), "the volume for Nomad's data is not mounted; mount it first"),
-    (|it| it.reading.full, "the disk for Nomad's data is full; free some space first"),
-    (
-        |it| it.volume.denied.is_some() || it.volume.broken_link.is_some() || it.volume.writable == Some(false),
-        "Nomad cannot use its files; correct their owner, or the mount",
-    ),
-];
-
-const TO_READ_PEERS: &[Rule] = &[
-    // a stopped one may only have a flag that is worked out when it starts
-    (|it| it.running && it.seen.settings.error.is_some(), "its settings cannot be read, so it may not start again"),
-    (
-        |it| !has_copy(it) && it.reading.log.floor.is_none() || it.reading.id.is_none(),
-        "a survivor has no usable data or no node-id; name it in `lost`",
-    ),
-    (
-        |it| it.seen.has_peers_info != Some(true),
-        "raft/peers.info was not found, so Nomad would delete peers.json unread; start Nomad there once",
-    ),
-];
+/// The first reason why a survivor would not start with peers.json.
+fn cannot_read_peers(it: &Server) -> Option<CannotRestart> {
+    let faults = [
+        // a stopped one may only have a flag that is worked out when it starts
+        (it.running && it.settings_error.is_some(), CannotRestart::SettingsUnread),
+        (!has_copy(it) && it.log.floor.is_none() || it.id.is_none(), CannotRestart::NoData),
+        (it.own.lacks_peers_info, CannotRestart::NoPeersInfo),
+    ];
+    faults.into_iter().find_map(|(holds, reason)| holds.then_some(reason))
+}
 
 fn has_copy(Server { reading: it, .. }: &Server) -> bool {
     it.state != State::Silent && it.role != Role::Outsider && !matches!(it.log.state, Some(Kind::Empty | Kind::Damaged))
 }
 
 pub(super) struct Plan<'a> {
-    pub all: &'a [Server],
+    pub all: &'a Servers,
     pub params: &'a Params,
     pub advice: &'a Advice,
     pub targets: Targets,
@@ -54,15 +52,22 @@ pub(super) struct Plan<'a> {
 }
 
 impl Plan<'_> {
-    /// Refuses each of these servers for its first fault.
-    fn check(&mut self, hosts: &[String], rules: &[&[Rule]]) {
+    /// Refuses each of these servers that could not run, or else has this fault.
+    fn check<R: Reason>(&mut self, hosts: &[String], fault: impl Fn(&Server) -> Option<R>) {
         for it in self.all.iter().filter(|it| it.is_in(hosts)) {
-            let fault = rules.concat().into_iter().find(|(holds, _)| holds(it));
-            self.refuse.0.extend(fault.map(|(_, why)| format!("{}: {why}", it.reading.name)));
+            match cannot_run(it) {
+                None => self.refuse.of_host(&it.name, fault(it)),
+                first => self.refuse.of_host(&it.name, first),
+            }
         }
     }
 
-    fn in_state(&self, state: State) -> Vec<String> {
+    fn check_address(&mut self, hosts: &[String]) {
+        let unplaced = those(self.all, |it| it.own_rpc_address.is_none() && cannot_run(it).is_none());
+        self.refuse.on(unplaced.among(hosts), Unplaced::NoAddress);
+    }
+
+    fn in_state(&self, state: State) -> HostSet {
         those(self.all, |it| it.reading.state == state && it.reading.role != Role::Outsider)
     }
 
@@ -78,214 +83,167 @@ impl Plan<'_> {
     pub fn can_change(&mut self, hosts: &[String], with_token: bool) {
         let Self { all, params, advice: Advice { are, newest, .. }, .. } = *self;
         for it in all.iter().filter(|it| it.is_in(hosts)) {
-            self.refuse.0.extend(it.in_charge.iter().map(|other| {
-                format!(
-                    "{}: Nomad runs under {other}, and refloat \
-                needs a service of systemd or runit. Run it as one, or do this by hand",
-                    it.reading.name
-                )
-            }));
-            self.refuse.0.extend(it.seen.id_error.clone().filter(|_| it.running));
+            if it.own.launch.container.is_some() {
+                self.refuse.of_host(&it.name, Some(Unsupported::Container));
+            } else {
+                self.refuse.of_host(&it.name, it.own.in_charge.clone().map(|other| CannotChange::NoService { other }));
+            }
+            self.refuse.of_host(
+                &it.name,
+                it.own.id_error.clone().filter(|_| it.running).map(|why| CannotChange::IdUnknown { why }),
+            );
         }
         let has_data = |it: &Server| has_copy(it) || it.is_in(newest.as_slice());
-        let knowing = those(all, |it| has_data(it) && it.seen.knows_token == Some(true));
+        let knowing = those(all, |it| has_data(it) && it.own.knows_token == Some(true));
         // without a leader nobody can log in, so such a recovery may begin without a token
         match (&params.token, are.led.is_empty()) {
-            _ if !with_token || !all.iter().any(|it| has_data(it) && it.acls) => {}
-            (None, is_down) => self.refuse.when(!is_down, "ACLs are on: export a management token as NOMAD_TOKEN"),
-            (_, true) => self.refuse.when(
-                knowing.is_empty(),
-                "no reachable server knows NOMAD_TOKEN; export a management token of this cluster, or unset it",
-            ),
-            _ => self.refuse.on(minus(newest.as_slice(), &knowing), "NOMAD_TOKEN is no management token there"),
+            _ if !with_token || !all.iter().any(|it| has_data(it) && it.own.acls) => {}
+            (None, is_down) => self.refuse.when(!is_down, NoLogin::Missing),
+            (_, true) => self.refuse.when(knowing.is_empty(), NoLogin::Unknown),
+            _ => self.refuse.on(HostSet::of(newest).without(&knowing), NoLogin::NoManagement),
         }
     }
 
     fn can_start(&mut self) {
         let Self { all, params: Params { named, .. }, advice, .. } = *self;
-        self.check(
-            named,
-            &[
-                TO_RUN,
-                &[(
-                    |it| it.seen.has_peers_json != Some(false),
-                    "a recovery may have left \
-            raft/peers.json, which Nomad would read; resume or undo that run, or remove the file",
-                )],
-            ],
-        );
+        self.check(named, |it| (it.has_peers_json != Some(false)).then_some(CannotJoin::PeersFile));
         let may_be_empty = |it: &Server| !has_copy(it) || it.has_data.is_none() && all.len() > 1;
-        self.refuse.on(
-            those(all, |it| it.is_in(named) && it.bootstraps && may_be_empty(it)),
-            "with `bootstrap_expect = 1`, an empty server starts a cluster of its own; change that setting first",
-        );
-        self.refuse.on(both(named, &advice.are.cut), CUT);
+        self.refuse
+            .on(those(all, |it| it.is_in(named) && it.own.bootstraps && may_be_empty(it)), CannotJoin::Bootstraps);
+        self.refuse.on(named.among(&advice.are.cut), Partition::Cut);
     }
 
     /// Refuses unless Nomad can be stopped on these servers, and the survivors will read peers.json.
-    pub fn reads_peers(&mut self, survivors: Vec<String>, to_stop: &[String]) {
-        self.check(&survivors, &[TO_RUN, TO_READ_PEERS]);
-        self.refuse.on(
-            both(to_stop, &self.in_state(State::Hung)),
-            "Nomad runs and does not say whether it has a leader; check `nomad_addr`, or stop it there",
-        );
+    pub fn reads_peers(&mut self, survivors: HostSet, to_stop: &HostSet) {
+        self.check(&survivors, cannot_read_peers);
+        self.refuse.on(to_stop.among(&self.in_state(State::Hung)), CannotRestart::NoAnswer);
         self.targets.awaited = survivors;
     }
 
     /// Plans a way that gives no server up, and returns its output `more`.
-    pub fn mild(&mut self, way: Way, paused: &[String]) -> Json {
+    pub fn mild(&mut self, way: Way, paused: &[String]) -> Option<More> {
         let Self { params: Params { named, .. }, advice: Advice { are, ask, newest, readdress, .. }, .. } = *self;
-        let has_leader = !are.led.is_empty() && self.advice.cause("two_leaders").is_empty() && newest.is_some();
-        self.refuse.when(
-            !has_leader && !matches!(way, Way::Ask | Way::Start | Way::Readdress),
-            "Nomad has no leader, or several; `refloat diagnose` says what to do first",
-        );
+        let has_leader = !are.led.is_empty() && self.advice.cause(Cause::TwoLeaders).is_empty() && newest.is_some();
+        self.refuse.when(!has_leader && !matches!(way, Way::Ask | Way::Start | Way::Readdress), NoLeader::NotOne);
         if matches!(way, Way::Ask | Way::Add | Way::Rejoin) {
             self.can_start();
         }
         match way {
-            Way::Start => return self.start(paused),
-            Way::Rejoin => return self.rejoin(),
-            Way::Remove => return self.remove(),
-            Way::Add => self.refuse.on(
-                minus(&minus(named, &are.led), &minus(&are.empty, &are.members)),
-                "it has data, or Raft still counts it; use nomad/rejoin",
-            ),
+            Way::Start => return Some(self.start(paused)),
+            Way::Rejoin => return Some(self.rejoin()),
+            Way::Remove => return Some(self.remove()),
+            Way::Add => {
+                self.refuse.on(named.without(&are.led).without(&are.empty.without(&are.members)), CannotAdd::IsKnown);
+            }
             Way::Ask => {
-                self.targets.to_ask = both(named, &ask.hosts);
-                self.targets.paused = if self.targets.to_ask.is_empty() { Vec::new() } else { ask.stop.clone() };
-                self.targets.leaderless = if are.led.is_empty() { self.in_state(State::Running) } else { Vec::new() };
+                self.targets.to_ask = named.among(&ask.hosts);
+                self.targets.paused = if self.targets.to_ask.is_empty() { HostSet::new() } else { ask.stop.clone() };
+                self.targets.leaderless =
+                    if are.led.is_empty() { self.in_state(State::Running) } else { HostSet::new() };
             }
             Way::Readdress => {
-                self.reads_peers(newest.as_slice().into(), newest.as_slice());
-                self.check(newest.as_slice(), &[&[UNPLACED]]);
-                self.targets.force.to_back_up = union(&[newest.as_slice(), &readdress.backup]);
+                let moved = HostSet::of(newest);
+                self.reads_peers(moved.clone(), &moved);
+                self.check_address(&moved);
+                self.targets.force.to_back_up = moved.with(&readdress.backup);
             }
             _ => self.targets.awaited.clone_from(&are.led),
         }
-        Json::Null
+        None
     }
 
-    fn start(&mut self, paused: &[String]) -> Json {
+    fn start(&mut self, paused: &[String]) -> More {
         let Self { params: Params { named, answers, .. }, advice: Advice { are, start, join, newest, .. }, .. } = *self;
-        let (stopped, copies) =
-            (minus(&both(named, &self.in_state(State::Stopped)), paused), those(self.all, has_copy));
-        self.refuse.on(minus(named, &copies), "it has no usable data; nomad/rejoin adds it when there is a leader");
-        self.refuse.on(
-            union(&[self.advice.cause("two_histories"), &both(named, &are.ahead)]),
-            "it may have writes that the others lack, and these would be overwritten; see `refloat diagnose`",
-        );
+        let stopped = named.among(&self.in_state(State::Stopped)).without(paused);
+        let copies = those(self.all, has_copy);
+        self.refuse.on(named.without(&copies), CannotStart::NoData);
+        self.refuse.on(self.advice.cause(Cause::TwoHistories).with(&named.among(&are.ahead)), CannotStart::NewerData);
         self.refuse.when(
-            union(&[&are.electors, &are.led, &are.unknown, &are.alive]).is_empty() && answers.is_empty(),
-            "too few voters have their data and their address; bring more back, or use nomad/quorum-loss",
+            are.electors.with(&are.led).with(&are.unknown).with(&are.alive).is_empty() && answers.is_empty(),
+            CannotStart::TooFew,
         );
-        self.refuse.when(
-            both(named, &join.hosts).len() > 1,
-            "several of them are not in Raft, and could elect a leader of their own; use nomad/rejoin",
-        );
-        if self.refuse.0.is_empty() && (answers.is_empty() || start.hosts.is_empty()) {
-            self.refuse.on(
-                minus(&stopped, &union(&[&start.hosts, &minus(&join.hosts, &join.loses)])),
-                "it is not in Raft at its address; leave it out, and see `refloat diagnose` afterwards",
-            );
+        self.refuse.when(named.among(&join.hosts).len() > 1, CannotStart::Strays);
+        if self.refuse.is_empty() && (answers.is_empty() || start.hosts.is_empty()) {
+            self.refuse.on(stopped.without(&start.hosts.with(&join.hosts.without(&join.loses))), CannotStart::NoMember);
         }
-        let running = minus(&both(&self.in_state(State::Running), &copies), &union(&[&are.cut, &start.stop]));
-        let (to, guides) = (&mut self.targets, union(&[&running, &are.led, &start.first]));
+        let running = self.in_state(State::Running).among(&copies).without(&are.cut.with(&start.stop));
+        let to = &mut self.targets;
+        let guides = running.with(&are.led).with(&start.first);
         // the leader, else a server that will elect one
-        to.guide = guides.into_iter().min_by_key(|it| (!are.led.contains(it), newest.as_ref() != Some(it)));
-        (to.to_stop, to.first, to.later) = (start.stop.clone(), start.first.clone(), start.later.clone());
-        to.removed = both(&stopped, &join.hosts);
-        to.force.to_back_up = union(&[&start.backup, &to.removed]);
-        to.awaited = union(&[&minus(named, &union(&[&stopped, &start.stop, paused])), &start.hosts, &to.removed]);
-        json!({ "may_split": are.led.is_empty() && !both(&are.silent, &are.members).is_empty() })
+        to.guide = guides.iter().cloned().min_by_key(|it| (!are.led.contains(it), newest.as_ref() != Some(it)));
+        to.to_stop = start.stop.clone();
+        to.first = start.first.clone();
+        to.later = start.later.clone();
+        to.removed = stopped.among(&join.hosts);
+        to.force.to_back_up = start.backup.with(&to.removed);
+        to.awaited = named.without(&stopped.with(&start.stop).with(paused)).with(&start.hosts).with(&to.removed);
+        More::Start { may_split: are.led.is_empty() && are.silent.overlaps(&are.members) }
     }
 
-    fn rejoin(&mut self) -> Json {
+    fn rejoin(&mut self) -> More {
         let Self { all, params: Params { named, force, .. }, advice: Advice { are, start, join, .. }, .. } = *self;
         // only Nomad itself finds some damage
-        let failing = those(all, |it| force.discard_data && has_copy(it) && it.is_in(self.advice.cause("crash")));
-        let useless = both(named, &union(&[&are.damaged, &are.ahead, &failing, &self.advice.replace.hosts]));
-        self.refuse.on(
-            those(all, |it| it.is_in(&useless) && !force.discard_data),
-            "its data is damaged, or may have \
-            writes that the cluster lacks. To move it aside, add `-p discard_data=true`",
-        );
-        let emptied =
-            self.entries(&both(named, &union(&[&useless, &both(&are.empty, &self.in_state(State::Stopped))])));
+        let failing = those(all, |it| force.discard_data && has_copy(it) && it.is_in(self.advice.cause(Cause::Crash)));
+        let useless = named.among(&are.damaged.with(&are.ahead).with(&failing).with(&self.advice.replace.hosts));
+        self.refuse.on(those(all, |it| it.is_in(&useless) && !force.discard_data), CannotRejoin::UselessData);
+        let emptied = self.entries(&named.among(&useless.with(&are.empty.among(&self.in_state(State::Stopped)))));
         // an unknown copy may also overrule the leader
-        let leader = self.advice.leader.clone().filter(|_| !both(named, &are.unknown).is_empty());
-        self.targets.force.to_back_up =
-            both(&union(&[&start.backup, &join.backup]), &union(&[named, leader.as_slice()]));
-        self.targets.given_up = both(named, &union(&[&useless, &start.loses, &join.loses]));
+        let leader = self.advice.leader.clone().filter(|_| !named.among(&are.unknown).is_empty());
+        self.targets.force.to_back_up = start.backup.with(&join.backup).among(&named.with(leader.as_slice()));
+        self.targets.given_up = named.among(&useless.with(&start.loses).with(&join.loses));
         self.targets.to_stop = useless;
         // Nomad soon removes the entry of a server with a new ID, and that of a leader with a new address
-        let (mut live, mut down) = (0, Vec::new());
-        let running = union(&[&self.in_state(State::Running), &self.in_state(State::Hung)]);
+        let mut live = 0;
+        let mut down = Vec::new();
+        let running = self.in_state(State::Running).with(&self.in_state(State::Hung));
         for Member { id, address, .. } in self.advice.members.iter().filter(|it| it.voter) {
             let own = those(all, |it| it.reading.id.as_ref() == Some(id));
             let there = those(all, |it| it.rpc_address == *address);
-            let replacing =
-                union(&[&both(&minus(&there, &own), &running), &both(&own, &both(&are.leaders, &are.moved))]);
-            let is_down = both(&own, &are.led).is_empty() && both(&there, &are.alive).is_empty();
-            down.extend((replacing.is_empty() && is_down).then_some(id));
+            let replacing = there.without(&own).among(&running).with(&own.among(&are.leaders.among(&are.moved)));
+            let is_down = own.among(&are.led).is_empty() && there.among(&are.alive).is_empty();
+            down.extend((replacing.is_empty() && is_down).then(|| id.clone()));
             live += usize::from(replacing.is_empty() && !is_down);
         }
         let down = if live > down.len() { Vec::new() } else { down };
-        json!({ "outside": minus(named, &in_place(all, self.advice)), "emptied": emptied, "in_the_way": down })
+        More::Rejoin(Rejoin { outside: named.without(&in_place(all, self.advice)), emptied, in_the_way: down })
     }
 
-    fn remove(&mut self) -> Json {
+    fn remove(&mut self) -> More {
         let Self { all, params: Params { named, force, .. }, advice: Advice { are, members, newest, .. }, .. } = *self;
-        self.refuse.when(
-            named.is_empty() && force.unlisted.is_empty(),
-            "name the servers in `failed`, or their addresses in `unlisted`",
-        );
+        self.refuse.when(named.is_empty() && force.unlisted.is_empty(), CannotRemove::Unnamed);
         self.refuse.on(
             those(all, |it| !it.is_in(&are.silent) && force.unlisted.contains(&it.rpc_address)),
-            "an address in `unlisted` belongs to this server of the inventory; name it in `failed`",
+            CannotRemove::IsListed,
         );
-        let leaves = |it: &&Member| force.unlisted.contains(&it.address) || self.entries(named).contains(it);
-        let (entries, staying): (Vec<_>, Vec<_>) = members.iter().partition(leaves);
-        (self.targets.to_stop, self.targets.awaited) = (minus(named, &are.silent), newest.as_slice().into());
-        let not_down = minus(&self.targets.to_stop, &self.in_state(State::Stopped));
-        json!({ "entries": entries, "voters": staying.iter().filter(|it| it.voter).count(), "not_down": not_down })
+        let leaves = |it: &Member| force.unlisted.contains(&it.address) || self.entries(named).contains(it);
+        let (entries, staying): (Vec<_>, Vec<_>) = members.iter().cloned().partition(leaves);
+        self.targets.to_stop = named.without(&are.silent);
+        self.targets.awaited = HostSet::of(newest);
+        let not_down = self.targets.to_stop.without(&self.in_state(State::Stopped));
+        More::Remove(Remove { entries, voters: staying.iter().filter(|it| it.voter).count(), not_down })
     }
 
-    /// Refuses unless a restore is the last way and can succeed. Returns a warning for each copy.
-    pub fn restore(&mut self) -> Vec<String> {
+    /// Refuses unless a restore is the last way and can succeed. Returns the servers with data.
+    pub fn restore(&mut self) -> HostSet {
         let Self { all, params, advice: Advice { are, .. }, .. } = *self;
         let own = all.iter().filter(|it| !it.is_in(&are.outsiders) && !it.is_in(&are.silent));
         let with_data = those(all, |it| has_copy(it) || it.is_in(&are.damaged));
         self.targets.awaited = own.clone().map(|it| it.reading.name.clone()).collect();
-        self.targets.leaderless = minus(&self.targets.awaited, &self.in_state(State::Hung));
-        self.refuse.on(
-            &are.silent,
-            "it cannot be reached, and may have newer data. Bring it back, or put an empty server in its place",
-        );
-        self.refuse.on(self.advice.cause("unlisted"), "it is in Raft and may still run; add it to the inventory");
+        self.targets.leaderless = self.targets.awaited.without(&self.in_state(State::Hung));
+        self.refuse.on(&are.silent, CannotRestore::Silent);
+        self.refuse.on(self.advice.cause(Cause::Unlisted), CannotRestore::Unlisted);
         if !params.force.discard_data {
-            self.refuse.on(
-                &are.led,
-                "these are another cluster than the snapshot's, and it has a leader. If they have \
-                formed it after they lost their data, add `-p discard_data=true`",
-            );
-            self.refuse.on(
-                minus(&with_data, &are.led),
-                "it may have newer data than any snapshot, which nomad/start or \
-                nomad/quorum-loss may keep: see `refloat diagnose`. To give it up, add `-p discard_data=true`",
-            );
+            self.refuse.on(&are.led, CannotRestore::HasLeader);
+            self.refuse.on(with_data.without(&are.led), CannotRestore::HasData);
         }
         let is_sick = |it: &Server| it.expired.is_some() || it.reading.unfenceable;
-        let rules = [(is_sick as fn(&Server) -> bool, "it needs a repair first; see `refloat diagnose`"), UNPLACED];
-        self.check(&self.targets.awaited.clone(), &[TO_RUN, &rules]);
-        self.refuse.on(&are.cut, CUT);
-        let expects: Vec<&str> = own.filter_map(|it| it.seen.config.expect.as_deref()).filter(|n| *n != "0").collect();
+        let awaited = self.targets.awaited.clone();
+        self.check(&awaited, |it| is_sick(it).then_some(CannotRestore::NeedsRepair));
+        self.check_address(&awaited);
+        self.refuse.on(&are.cut, Partition::Cut);
+        let expects: Vec<&str> = own.filter_map(|it| it.own.config.expect.as_deref()).filter(|n| *n != "0").collect();
         let elects = (expects.len().clamp(1, 2)..=expects.len()).any(|n| expects.iter().all(|it| it.parse() == Ok(n)));
-        self.refuse.when(
-            !elects,
-            "give all voters the same `bootstrap_expect`, at most their number, and 1 only to a \
-            lone server. Otherwise they elect no leader, or several",
-        );
-        with_data.iter().map(|name| format!("{name} has data that may be newer. It is moved aside.")).collect()
+        self.refuse.when(!elects, CannotRestore::NoElection);
+        with_data
     }
 }

@@ -1,12 +1,12 @@
 //! The outputs of `postgres/members`.
 
-use serde_json::{Value as Json, json};
-
-use super::advice::roll::{listed, means, unmatched};
-use super::advice::set::{Set, sentences};
+use super::advice::roll::{means, unmatched};
+use super::advice::set::Set;
 use super::model::{Hint, Role, Server, Source};
+use crate::address::ip;
 use crate::members::{Entry, Member};
-use crate::words::ip;
+use crate::outputs::postgres::Members;
+use crate::words::postgres as words;
 
 fn member(hint: &Hint) -> Option<Member> {
     let name = hint.addresses.iter().find(|name| ip(name).is_none());
@@ -56,24 +56,20 @@ fn entry(it: &Server, all: &Set<'_>) -> Entry {
     }
 }
 
-pub fn outputs(all: &Set<'_>) -> Json {
+pub fn outputs(all: &Set<'_>) -> Members {
     let servers = all.that(|it| it.present);
     let hints: Vec<&Hint> = servers.0.iter().flat_map(|it| &it.hints).collect();
     let surest = |it: &Server| hints.iter().copied().filter(|hint| means(hint, it)).min_by_key(|hint| hint.source);
     let silent = all.that(|it| !it.reachable).each(surest);
     let guessed: Vec<&Hint> = silent.into_iter().flatten().filter(|hint| hint.source > Source::Sender).collect();
-    let (open, primaries) = (open(all, &servers), servers.that(|it| it.role == Role::Primary && it.answers));
+    let open = open(all, &servers);
+    let primaries = servers.that(|it| it.role == Role::Primary && it.answers);
     let is_listed = |it: &Server| hints.iter().any(|hint| hint.source != Source::Stream && means(hint, it));
     let standbys = servers.but(&[&primaries]);
     let would_tell = standbys.some() && !standbys.any(|it| it.slot.is_empty() && !is_listed(it));
-    let caveat = sentences! {
-        !open.is_empty() => "{} may be of this cluster too.", listed(&open);
-        !guessed.is_empty() => "{} is taken for a server, and cannot be asked.", listed(&guessed);
-        open.is_empty() && !(primaries.some() && would_tell) => "PostgreSQL names only the standbys that are connected.";
-    };
-    json!({
-        "servers": servers.each(|it| entry(it, all)),
-        "without": all.that(|it| it.reachable && !it.present && !it.unasked).names(),
-        "caveat": (!caveat.is_empty()).then(|| caveat.join(" ")),
-    })
+    Members {
+        servers: servers.each(|it| entry(it, all)),
+        without: all.that(|it| it.reachable && !it.present && !it.unasked).names(),
+        caveat: words::caveat(&open, &guessed, primaries.some() && would_tell),
+    }
 }

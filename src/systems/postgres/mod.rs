@@ -5,15 +5,20 @@ pub mod advice;
 mod members;
 pub mod model;
 mod read;
-mod survey;
+pub mod survey;
 pub mod ways;
 
-use serde_json::json;
-
-use super::host::typed;
-use super::system::{Picture, Refusals, Request, System};
+use super::outputs::postgres::{self as outputs, Cluster, Plan, Survey};
+use super::proposal;
+use super::refusal::Refusals;
+use super::system::{Context, Picture, Request, System};
+use super::words::postgres as words;
+use super::words::refusals::postgres::{
+    CannotChange, CannotFailOver, CannotLead, CannotPromote, CannotRejoin, CannotRetire, CannotStart, CannotSwitch,
+    NoFailover, NoLogin, Unread, Unsupported,
+};
 use advice::view::View;
-use model::{Cluster, Params, Server, Targets, Vars, Way};
+use model::{Earlier, Params, Server, Targets, Vars, Way};
 
 pub struct Postgres;
 
@@ -34,6 +39,7 @@ impl System for Postgres {
     type Way = Way;
     type Params = Params;
     type Vars = Vars;
+    type Earlier = Earlier;
     type Read = Vec<Server>;
     type Server = Server;
     type Cluster = Cluster;
@@ -43,55 +49,101 @@ impl System for Postgres {
         read::all(&request.hosts, &request.params, request.way).await
     }
 
-    fn judge(Request { way, params, context, .. }: &Request<'_, Self>, servers: Vec<Server>) -> Picture<Self> {
-        let earlier = context.before["each"].as_object().into_iter().flatten();
-        let earlier: Vec<Server> = earlier.filter_map(|(_, it)| typed(it.clone()).ok()).collect();
-        let (view, mut before) = (View::of(&servers, &params.server), View::of(&earlier, &[]));
-        before.newest = before.all.that(|it| context.before["targets"]["candidate"] == it.name);
-        let (new, foreign) = (before.newest.one(), ways::in_charge(&view));
-        let mut cluster =
-            Cluster { in_charge: foreign.is_empty(), primary: json!(view.head.one()), ..Cluster::default() };
-        let sets = [&view.up, &view.silent, &view.installed, &view.copies, &view.stopped];
-        let ([up, silent, installed, copies, to_start], leader) =
-            (sets.map(advice::set::Set::names), view.head.names().pop());
-        let mut targets = Targets { up, silent, installed, copies, leader, to_start, ..Targets::default() };
-        let refusals = match way {
-            None => {
-                cluster.survey = survey::outputs(&view, &advice::advise(&view));
-                cluster.summary.extend(cluster.survey["summary"].as_str());
-                Vec::new()
-            }
-            Some(Way::Members) => {
-                cluster.members = members::outputs(&view.all);
-                Vec::new()
-            }
-            Some(Way::Read) => ways::problems(&view.all.that(|it| it.unasked)),
-            Some(Way::Promote | Way::Promoted | Way::Fence) if !before.newest.some() => {
-                vec!["`again` must name an inspection that has required `failover`".to_owned()]
-            }
-            Some(Way::Promote) => ways::promote(&view.all, &before),
-            Some(Way::Promoted) => {
-                let now = view.all.that(|it| it.name == new.name).one();
-                let served = ways::followers(&before).0.that(|it| it.last_record >= now.oldest).names();
-                let release = !new.released && new.needed > new.confirming(&now.senders);
-                (cluster.primary, cluster.plan) = (json!(now), json!({ "served": served, "release": release }));
-                ways::problems(&view.all.that(|it| it.unasked || it.timeline == 0))
-            }
-            Some(Way::Fence) => {
-                let back = view.all.that(|it| context.subject.as_ref() == Some(&it.name));
-                ways::fence(back.one(), &view.all, new, &mut cluster.plan)
-            }
-            Some(_) if !cluster.in_charge => foreign,
-            Some(Way::Start) => ways::start(&view, &mut cluster),
-            Some(Way::Synchronous) => ways::synchronous(&view, params, &mut cluster),
-            Some(Way::Rejoin) => ways::rejoin(&view, params, &context.run, &mut cluster, &mut targets),
-            Some(Way::Failover) => {
-                let refusals = ways::failover(&view, params, &mut cluster, &mut targets);
-                cluster.question.extend(ways::of_left_out(context));
-                refusals
-            }
-        };
-        let needs = view.all.that(|_| matches!(way, Some(Way::Promote | Way::Promoted))).names();
-        Picture { servers, cluster, targets, refusals: Refusals(refusals), needs }
+    fn judge(Request { way, params, context, earlier, .. }: &Request<'_, Self>, servers: Vec<Server>) -> Picture<Self> {
+        let none = Earlier::default();
+        let mut picture = plan(&servers, *way, params, context, earlier.as_ref().unwrap_or(&none));
+        if way.is_none() {
+            let view = View::of(&servers, &params.server);
+            let advice = advice::advise(&view);
+            let mut found = survey::findings(&view, &advice);
+            picture.cluster.ways =
+                proposal::judge(&survey::proposals(&view, &advice), advice.state, &view.up.names(), &mut found, |it| {
+                    let Picture { refusals, cluster, .. } = plan(&servers, Some(it.way), &it.params, context, &none);
+                    if refusals.is_empty() { cluster.needless } else { refusals }
+                });
+            picture.cluster.summary = words::summary(&view, &advice);
+            picture.cluster.survey = Some(Survey::of(&view, &advice, &found));
+        }
+        Picture { servers, ..picture }
     }
+
+    fn reasons(way: Way) -> Vec<&'static [&'static str]> {
+        let own = match way {
+            Way::Members => return Vec::new(),
+            Way::Read => return vec![Unread::ALL],
+            Way::Promote => return vec![CannotPromote::ALL, NoFailover::ALL],
+            Way::Promoted => return vec![Unread::ALL, NoFailover::ALL],
+            Way::Fence => return vec![CannotRetire::ALL, NoFailover::ALL],
+            Way::Start => vec![CannotStart::ALL],
+            Way::Synchronous => vec![CannotSwitch::ALL],
+            Way::Rejoin => vec![CannotRejoin::ALL, NoLogin::ALL],
+            Way::Failover => vec![CannotFailOver::ALL, CannotLead::ALL],
+        };
+        [own, vec![Unsupported::ALL, Unread::ALL, CannotChange::ALL]].concat()
+    }
+
+    fn examples() -> (Vec<Server>, Vec<Cluster>) {
+        (Vec::new(), outputs::examples())
+    }
+}
+
+/// The picture, without the outputs of each server. A run and a survey both call this.
+fn plan(
+    servers: &[Server],
+    way: Option<Way>,
+    params: &Params,
+    context: &Context,
+    earlier: &Earlier,
+) -> Picture<Postgres> {
+    let stored = earlier.servers();
+    let view = View::of(servers, &params.server);
+    let mut before = View::of(&stored, &[]);
+    before.newest = before.all.that(|it| earlier.targets.candidate.as_ref() == Some(&it.name));
+    let new = before.newest.one();
+    let foreign = ways::in_charge(&view);
+    let mut cluster = Cluster { in_charge: foreign.is_empty(), primary: view.head.one().clone(), ..Cluster::default() };
+    let sets = [&view.up, &view.silent, &view.installed, &view.copies, &view.stopped];
+    let [up, silent, installed, copies, to_start] = sets.map(advice::set::Set::names);
+    let leader = view.head.first_name();
+    let mut targets = Targets { up, silent, installed, copies, leader, to_start, ..Targets::default() };
+    let refusals = match way {
+        None => Refusals::default(),
+        Some(Way::Members) => {
+            cluster.members = Some(members::outputs(&view.all));
+            Refusals::default()
+        }
+        Some(Way::Read) => ways::problems(&view.all.that(|it| it.unasked)),
+        Some(Way::Promote | Way::Promoted | Way::Fence) if !before.newest.some() => {
+            let mut refuse = Refusals::default();
+            refuse.add(NoFailover::Earlier);
+            refuse
+        }
+        Some(Way::Promote) => ways::promote(&view.all, &before),
+        Some(Way::Promoted) => {
+            let now = view.all.that(|it| it.name == new.name).one();
+            let served = ways::followers(&before).0.that(|it| it.last_record >= now.oldest).names();
+            let release = !new.released && new.needed > new.confirming(&now.senders);
+            cluster.primary = now.clone();
+            cluster.plan = Some(Plan::Promoted { served, release });
+            ways::problems(&view.all.that(|it| it.unasked || it.timeline == 0))
+        }
+        Some(Way::Fence) => {
+            let back = view.all.that(|it| context.subject.as_ref() == Some(&it.name));
+            ways::fence(back.one(), &view.all, new, &mut cluster)
+        }
+        Some(_) if !cluster.in_charge => {
+            cluster.needless = proposal::unjudged(advice::advise(&view).state, &foreign);
+            foreign
+        }
+        Some(Way::Start) => ways::start(&view, &mut cluster),
+        Some(Way::Synchronous) => ways::synchronous(&view, params, &mut cluster),
+        Some(Way::Rejoin) => ways::rejoin(&view, params, &context.run, &mut cluster, &mut targets),
+        Some(Way::Failover) => {
+            let refusals = ways::failover(&view, params, &mut cluster, &mut targets);
+            cluster.question.extend(words::of_left_out(context));
+            refusals
+        }
+    };
+    let needs = view.all.that(|_| matches!(way, Some(Way::Promote | Way::Promoted))).names();
+    Picture { servers: Vec::new(), cluster, targets, refusals, needs, may_pass: false }
 }

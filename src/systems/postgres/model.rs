@@ -1,7 +1,9 @@
-//! The params, vars and outputs of PostgreSQL's inspection.
+//! The params, vars, readings and targets of PostgreSQL's inspection.
 
+use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
-use serde_json::Value as Json;
+
+use refloat_quorum::HostSet;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Way {
@@ -30,8 +32,8 @@ pub enum Way {
 #[expect(clippy::struct_excessive_bools, reason = "the params of the runbooks")]
 pub struct Params {
     pub cluster: Option<String>,
-    pub primary: Vec<String>,
-    pub server: Vec<String>,
+    pub primary: HostSet,
+    pub server: HostSet,
     pub password: Option<String>,
     pub conninfo: Option<String>,
     pub discard_data: bool,
@@ -62,6 +64,59 @@ pub enum Role {
     Absent,
     #[default]
     Unknown,
+}
+
+/// Another program that is in charge of a server.
+#[derive(PartialEq, Eq)]
+pub enum Manager {
+    Patroni,
+    /// Patroni, by a file in this data folder.
+    PatroniFile(String),
+    Repmgr,
+    AutoFailover,
+    Restore,
+    Pacemaker,
+    Unit(String),
+    Container,
+}
+
+/// The way in which a server becomes a standby again.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub enum WayBack {
+    #[default]
+    Following,
+    Rewind,
+    NewCopy,
+}
+
+/// The outputs of the inspection before a failover. Stored runs have them under these names.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub struct Earlier {
+    each: IndexMap<String, Stored>,
+    pub targets: Picked,
+}
+
+#[derive(Default, Deserialize)]
+pub struct Picked {
+    pub candidate: Option<String>,
+}
+
+/// A stored reading. A resumed run lacks the parts that held a secret.
+#[derive(Deserialize)]
+#[serde(untagged)]
+enum Stored {
+    Whole(Box<Server>),
+    Unknown(serde::de::IgnoredAny),
+}
+
+impl Earlier {
+    pub fn servers(&self) -> Vec<Server> {
+        self.each
+            .values()
+            .filter_map(|it| if let Stored::Whole(it) = it { Some((**it).clone()) } else { None })
+            .collect()
+    }
 }
 
 /// The subject of the error with which a start has failed.
@@ -122,6 +177,7 @@ pub struct Server {
     pub unread: String,    // why its files may not be all that it has
     pub unknowns: Vec<String>,
     pub manager: String,           // another program that is in charge
+    pub manages_for_good: bool,    // that program is meant to stay in charge
     pub hidden: bool,              // that program may run another cluster than this
     pub waits_for: Option<String>, // the store that does not answer Patroni; empty if it is of another kind
     pub manager_stopped: bool,
@@ -244,27 +300,15 @@ pub struct Route {
 }
 
 #[derive(Default, Serialize)]
-pub struct Cluster {
-    pub summary: String,
-    pub survey: Json,
-    pub members: Json,
-    pub in_charge: bool,  // no other program is, and the servers can be read
-    pub needless: String, // why the way does not fit the outage
-    pub question: String, // empty if nobody has to agree
-    pub primary: Json,    // the server that leads afterwards
-    pub plan: Json,
-}
-
-#[derive(Default, Serialize)]
 pub struct Targets {
     /// The reachable hosts.
-    pub up: Vec<String>,
+    pub up: HostSet,
     /// The unreachable hosts.
-    pub silent: Vec<String>,
+    pub silent: HostSet,
     /// The hosts that have the server installed.
-    pub installed: Vec<String>,
+    pub installed: HostSet,
     /// The servers with a copy of the data.
-    pub copies: Vec<String>,
+    pub copies: HostSet,
     /// The primary.
     pub leader: Option<String>,
     /// The standby to promote.
@@ -272,13 +316,13 @@ pub struct Targets {
     /// The server that lends its `primary_conninfo` to a rejoin.
     pub donor: Option<String>,
     /// The other standbys in a failover.
-    pub followers: Vec<String>,
+    pub followers: HostSet,
     /// The servers to start.
-    pub to_start: Vec<String>,
+    pub to_start: HostSet,
     /// The standbys to point at the new primary.
-    pub to_point: Vec<String>,
+    pub to_point: HostSet,
     /// The servers to fence.
-    pub to_fence: Vec<String>,
+    pub to_fence: HostSet,
     /// The standbys that must follow in the end.
-    pub to_await: Vec<String>,
+    pub to_await: HostSet,
 }

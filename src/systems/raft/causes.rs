@@ -1,181 +1,207 @@
-//! The sentences for the causes that every Raft service has.
+//! The findings that every product with Raft has.
 
-use super::compare::CANNOT_START;
-use super::node::{Gaps, Node, Product, those};
-use crate::trouble::{self, Trouble};
-use crate::words::{Messages, minus};
-use refloat_quorum::{Advice, Reading, Serves, State};
+use super::{Product, RaftServer, RaftServers, copies, fenced, those};
+use crate::cause::Cause;
+use crate::findings::{Evidence, Findings};
+use crate::trouble;
+use crate::words::causes::raft::{General, Raft, WayOn};
+use refloat_quorum::{Advice, HostSet, Role, Serves, State};
 
-/// The codes in the order in which they are shown. [`messages`] fills in the words in capitals.
-#[rustfmt::skip]
-const CAUSES: &[(&str, &str)] = &[
-    ("two_leaders", "Both LEADERS lead and take writes. Decide which side keeps its data, and stop PRODUCT on the \
-        other."),
-    ("silent", "HOSTS cannot be reached. If you can, bring THEM back: that loses nothing."),
-    ("pod_stopped", "The container of HOSTS does not run, and its volume cannot be read. That volume is not lost, so its data \
-        may be the newest. Mend it: `kubectl describe pod` and `kubectl logs` say why it does not start."),
-    ("scaled_down", "The StatefulSet was scaled down, and Raft still counts the other servers. Their claims are \
-        there, so scaling up loses nothing: `HOSTS`"),
-    ("partition", "HOSTS and the other servers do not reach each other on the Raft port. Repair the network or the \
-        firewall."),
-    ("not_mounted", "The data volume is not mounted on HOSTS, and may have the newest data. Stop PRODUCT there if it \
-        runs, and mount it."),
-    ("file_access", "PRODUCT cannot use its files on HOSTS. Repair their owner, mode or volume: that loses nothing."),
-    ("disk_full", "The disk for PRODUCT's data is full on HOSTS. Free some space, but delete nothing in its folder."),
-    ("certificate_expired", "A certificate has expired on HOSTS. Renew it, and restart PRODUCT there."),
-    ("certificate", "TLS between HOSTS and the other servers fails. Correct the certificate or the CA file, and restart \
-        PRODUCT there."),
-    ("address", "The other servers cannot use the address of HOSTS. Correct it in the settings, and restart PRODUCT \
-        there."),
-    ("settings", "The settings of HOSTS do not fit those of the other servers. Correct them, and restart PRODUCT there."),
-    ("crash", "PRODUCT ends with an error on HOSTS. Correct what its log names, and start it."),
-    ("not_installed", "PRODUCT is not installed on HOSTS. Install and configure it, and do not start it."),
-    ("interrupted", "A raft/peers.json waits on HOSTS, and counts at the next start. If a run left it, resume or \
-        undo that: `refloat runs`. Otherwise remove it."),
-    ("no_answer", "PRODUCT runs on HOSTS and does not answer. Check the address of its API, or restart it."),
-    ("requests_hang", "Requests to HOSTS get no answer. If all do so, the leader's disk may hang: check it, and stop \
-        PRODUCT there so that another server leads."),
-    ("requests_fail", "Requests to HOSTS fail. Read the log there."),
-    ("not_asked", "refloat could not send a client's request to HOSTS, so it cannot tell whether clients are served."),
-    ("diverged", "The data of HOSTS differs from that of the others, so answers depend on the server. Decide which \
-        is right, and replace the other with REJOIN and discard_data=true."),
-    ("newer_data", "HOSTS may have writes that the cluster lacks, and must not start with them. To give them up, run \
-        REJOIN with discard_data=true."),
-    ("two_histories", "HOSTS and NEWEST have different histories, as after a recovery without a fence. Decide whose \
-        data stays, and name the others as `lost` of FORCE."),
-    ("damaged", "The data of HOSTS is damaged, and is the newest. Repair it: a snapshot beside a damaged log may be \
-        sound. Or give it up: run GIVE_UP."),
-    ("rolled_back", "HOSTS has lost writes since a recovery read its data. That run may have kept them beside the \
-        data, there as *.before-RUN or elsewhere as *.fenced-RUN: put the newest copy back. To give them up, \
-        delete *.last-entry.json beside the data folder."),
-    ("unread_note", "The file *.last-entry.json beside the data folder of HOSTS cannot be read, so a disk that has \
-        gone back in time would not show. Repair that file. If you cannot, check that no copy in *.before-RUN or \
-        *.fenced-RUN is newer than the data in use. Then delete only *.last-entry.json."),
-    ("unlisted", "HOSTS is in Raft and may still run, but the inventory lacks it. Add it to the group of servers."),
-    ("unasked", "Raft also has HOSTS, which the inventory lacks, so refloat has not asked there and cannot fence. If \
-        these servers still exist, add them and diagnose again: they may work without the others, or have newer \
-        data."),
-    ("unread", "The Raft log of HOSTS cannot be read, and may be the newest: WHY. Repair that if you can."),
-    ("no_data", "No reachable server has usable data. Is its disk mounted? An earlier recovery keeps copies beside \
-        the data, as *.fenced-RUN or *.before-RUN. If the data is gone, restore a backup with RESTORE."),
-    ("catching_up", "The leader has not yet given a vote to HOSTS at the current address. If this lasts, read the \
-        logs."),
-    ("election", "Enough servers run to elect a leader, so an election may be under way. If this lasts, read their \
-        logs."),
-];
-
-/// Whether Raft has voters that the inventory lacks. A server that was made anew accounts for one.
-fn lacks_voters(nodes: &[Node], advice: &Advice) -> bool {
-    let new = those(nodes, |node| !advice.are.members.contains(&node.name));
-    advice.gone.iter().filter(|member| member.voter).count() > new.len()
+/// Collects the findings of a survey. A product adds its own first; each cause of the advice that is then still unexplained
+/// on a host gets a general finding.
+pub struct Causes<'a, D> {
+    pub product: &'static Product,
+    pub servers: &'a RaftServers<D>,
+    pub advice: &'a Advice,
+    /// Whether another service keeps the data, so that no runbook can replace it.
+    pub stores_elsewhere: bool,
+    found: Findings,
+    explained: Vec<(Cause, HostSet)>,
 }
 
-pub fn messages(product: &Product, nodes: &[Node], advice: &Advice) -> Messages {
-    let are = &advice.are;
-    let scale_up = nodes.first().and_then(|node| node.pod.scale_up.clone()).filter(|_| lacks_voters(nodes, advice));
-    let is_unasked = are.led.is_empty() && scale_up.is_none() && lacks_voters(nodes, advice);
-    let unread = advice.table.iter().find(|row| advice.cause("unread").contains(&row.server));
-    let discard = format!("{} with discard_data=true", product.force);
-    let words = [
-        ("PRODUCT", product.name),
-        ("REJOIN", product.rejoin),
-        ("FORCE", product.force),
-        ("RESTORE", product.restore),
-        ("GIVE_UP", if advice.newest.is_some() { &discard } else { product.restore }),
-        ("THEM", if are.silent.len() == 1 { "it" } else { "them" }),
-        ("LEADERS", &advice.cause("two_leaders").join(" and ")),
-        ("NEWEST", advice.newest.as_deref().unwrap_or_default()),
-        ("WHY", unread.map_or("", |row| &row.why)),
-    ];
-    let mut all = Messages::default();
-    for &(code, sentence) in CAUSES {
-        let hosts = match code {
-            "pod_stopped" => those(nodes, |node| node.pod.is_stopped() && are.silent.contains(&node.name)),
-            "scaled_down" => scale_up.iter().cloned().collect(),
-            "unasked" => advice.gone.iter().filter(|_| is_unasked).map(|member| member.address.clone()).collect(),
-            "catching_up" => minus(advice.cause(code), &[advice.cause("settings"), advice.cause("address")].concat()),
-            _ => advice.cause(code).to_vec(),
+impl<'a, D> Causes<'a, D> {
+    pub fn new(product: &'static Product, servers: &'a RaftServers<D>, advice: &'a Advice) -> Self {
+        Self { product, servers, advice, stores_elsewhere: false, found: Findings::default(), explained: Vec::new() }
+    }
+
+    pub fn add(&mut self, hosts: impl AsRef<[String]>, evidence: impl Evidence + 'static) {
+        self.found.add(hosts, evidence);
+    }
+
+    pub fn remark(&mut self, remark: impl Evidence + 'static) {
+        self.found.remark(remark);
+    }
+
+    /// Notes that a cause of the advice follows from another finding on these hosts.
+    pub fn explain(&mut self, cause: Cause, hosts: &HostSet) {
+        self.explained.push((cause, hosts.clone()));
+    }
+
+    /// The hosts for which the advice has a cause, and no finding says more.
+    pub fn unexplained(&self, cause: Cause) -> HostSet {
+        let mut open = self.advice.cause(cause).without(&self.found.hosts(cause));
+        for other in cause.explained_by() {
+            open = open.without(self.advice.cause(*other)).without(&self.found.hosts(*other));
+        }
+        self.explained.iter().filter(|(own, _)| *own == cause).fold(open, |open, (_, hosts)| open.without(hosts))
+    }
+
+    /// Adds a finding for the hosts on which its cause is unexplained.
+    pub fn add_for_rest(&mut self, evidence: impl Evidence + 'static) {
+        self.add(self.unexplained(evidence.cause()), evidence);
+    }
+
+    pub fn finish(mut self) -> Findings {
+        self.of_silent_hosts();
+        self.of_other_members();
+        self.of_crashes();
+        copies::add(&mut self);
+        if self.advice.lacks_copies {
+            fenced::add(&mut self);
+        }
+        self.of_advice();
+        self.quote_sick_servers();
+        self.ways_on();
+        self.found
+    }
+
+    fn of_silent_hosts(&mut self) {
+        let Self { product, servers, advice: Advice { are, leads, .. }, .. } = *self;
+        let silent = servers.iter().filter(|it| it.is_in(&are.silent));
+        // the reason of each server that could not try its port; `None` for one that got an answer
+        let tries = |host: &RaftServer<D>| -> Vec<Option<&str>> {
+            let at = host.address.clone().unwrap_or_default();
+            let asked = servers.iter().filter(|it| it.ports.not_down.contains(&at) || it.ports.open.contains(&at));
+            asked.map(|it| it.untried(&at)).collect()
         };
-        all.say(code, hosts, words.iter().fold(sentence.to_owned(), |text, (name, word)| text.replace(name, word)));
+        let answering = those(servers, |it| it.is_in(&are.alive) && tries(it).contains(&None));
+        let untried = are.alive.without(&answering);
+        if !answering.is_empty() {
+            let in_pods = servers.iter().any(|it| it.pod.pod_state.is_some());
+            self.add_for_rest(Raft::SilentButAnswers { product, answering, in_pods });
+        } else if !untried.is_empty() {
+            self.add_for_rest(Raft::SilentAndUntried);
+        } else if *leads && !are.silent.without(&are.members).is_empty() {
+            self.add_for_rest(Raft::SilentFormerMember);
+        }
+        if let Some(why) = silent.clone().filter(|it| it.is_in(&untried)).flat_map(tries).flatten().next() {
+            self.remark(Raft::PortUntried { product, untried, why: why.to_owned() });
+        }
+        for (host, why) in silent.filter_map(|it| Some((it.name.clone(), it.pod.no_node.clone()?))) {
+            self.remark(Raft::NoNode { host, why });
+        }
+        self.add(those(servers, |it| it.pod.is_stopped() && it.is_in(&are.silent)), Raft::PodStopped);
     }
-    super::copies::add(&mut all, product, nodes, advice);
-    if !advice.restore.warning.is_empty() {
-        super::fenced::add(&mut all, product, nodes);
-    }
-    let gaps = Gaps::of(nodes);
-    if let Some(why) = gaps.refusal() {
-        all.when("unasked", true, why + ".");
-    }
-    all.when("missing", true, gaps.missing.map(|(_, sentence)| sentence).unwrap_or_default());
-    if !are.alive.is_empty() {
-        all.say("silent", &are.silent, format!("HOSTS cannot be reached{}", may_run(product, nodes, &are.alive)));
-    } else if advice.leads && !minus(&are.silent, &are.members).is_empty() {
-        let sentence = "HOSTS cannot be reached. With data from before a recovery, a server may lead a second cluster: \
-            if a recovery has left a duty for it, finish that as soon as it is back.";
-        all.say("silent", &are.silent, sentence);
-    }
-    let unplaced = nodes.iter().filter(|it| are.silent.contains(&it.name));
-    for (it, why) in unplaced.filter_map(|it| Some((it, it.pod.no_node.as_ref()?))) {
-        all.append("silent", &format!("{} has no node: {why}.", it.name));
-    }
-    all
-}
 
-/// The rest of a sentence on silent hosts whose servers answer, or could not be tried.
-fn may_run(Product { name, .. }: &Product, nodes: &[Node], alive: &[String]) -> String {
-    let tries = |host: &Node| -> Vec<Option<&str>> {
-        let at = host.address.clone().unwrap_or_default();
-        let asked = nodes.iter().filter(|it| it.ports.not_down.contains(&at) || it.ports.open.contains(&at));
-        asked.map(|it| it.untried(&at)).collect()
-    };
-    let answering = those(nodes, |it| alive.contains(&it.name) && tries(it).contains(&None));
-    let way = if nodes.iter().any(|it| it.pod.pod_state.is_some()) { "`kubectl exec`" } else { "SSH" };
-    let mut text = match answering.join(", ") {
-        none if none.is_empty() => ".".to_owned(),
-        hosts => format!(", but {name} answers on {hosts}: repair {way} there."),
-    };
-    let unknown = minus(alive, &answering);
-    let why = nodes.iter().filter(|it| unknown.contains(&it.name)).flat_map(tries).flatten().next();
-    let hosts = unknown.join(", ");
-    text.extend(why.map(|why| format!(" {name} may still run on {hosts}, whose port could not be tried: {why}.")));
-    text
-}
+    fn of_other_members(&mut self) {
+        let Self { servers, advice, .. } = *self;
+        let gone = gone(advice);
+        // a server that was made anew accounts for one
+        let lacks_voters =
+            advice.gone.iter().filter(|it| it.voter).count() > servers.names().without(&advice.are.members).len();
+        match servers.first().and_then(|it| it.pod.scale_up.clone()) {
+            Some(command) => self.add(gone.only_if(lacks_voters), Raft::ScaledDown { command }),
+            None if gone.len() > servers.gaps.left_out.len() => {
+                self.add(gone.only_if(lacks_voters && advice.are.led.is_empty()), Raft::Unasked);
+            }
+            None => {}
+        }
+        if let Some(reason) = servers.gaps.refusal() {
+            self.add(&servers.gaps.left_out, Raft::LeftOut { reason });
+        }
+        if let Some(shortfall) = servers.gaps.missing.clone() {
+            self.add([shortfall.host.clone()], Raft::Missing { shortfall });
+        }
+    }
 
-/// Completes a product's messages: with the errors of sick servers, and the way on if a repair is not possible.
-pub fn complete(all: &mut Messages, product: &Product, advice: &Advice, servers: &[(&Reading, &Trouble)]) {
-    let is_sick = |it: &Reading| matches!(it.state, State::Running | State::Hung) && it.serves != Some(Serves::Ok);
-    let sick = servers.iter().filter(|(it, _)| is_sick(it) && !advice.are.outsiders.contains(&it.name));
-    trouble::quote(all, &sick.map(|(it, trouble)| (it.name.as_str(), *trouble)).collect::<Vec<_>>(), advice.leads);
-    for code in ["not_mounted", "file_access"] {
-        all.append(code, "If the volume is lost, mount an empty one and diagnose again.");
+    fn of_crashes(&mut self) {
+        let Self { product, servers, .. } = *self;
+        self.add(those(servers, |it| it.fails_on_data), Raft::FailsOnData { product });
+        self.add(self.lacking_memory(), Raft::OutOfMemory { product });
     }
-    if 2 * advice.cause("diverged").len() >= advice.are.led.len() {
-        all.append("diverged", "No majority agrees, so the leader's data may be the wrong one.");
+
+    fn lacking_memory(&self) -> HostSet {
+        those(self.servers, |it| it.profile.trouble.lacks_memory).among(self.advice.cause(Cause::Crash))
     }
-    all.append("disk_full", "If you cannot, move that folder to a larger volume.");
-    all.append("partition", "If you cannot, shut down the hosts of one side and diagnose again.");
-    let is_sound = |(it, trouble): &(&Reading, &Trouble)| advice.are.read.contains(&it.name) && !trouble.is_of_data;
-    for code in ["crash", "unread"].into_iter().filter(|_| !product.restore.is_empty()) {
-        let way = match minus(&advice.are.read, advice.cause(code))[..] {
-            _ if advice.leads => format!("copy the leader's data: run {} with discard_data=true", product.rejoin),
-            [] if servers.iter().any(is_sound) => {
-                all.append(
-                    code,
-                    "No other sound copy was read. If the host is beyond repair, move its data to a new one.",
-                );
+
+    fn of_advice(&mut self) {
+        let Self { product, advice, .. } = *self;
+        let unread = advice.table.iter().find(|row| advice.cause(Cause::Unread).contains(&row.server));
+        let general = [
+            General::TwoLeaders { product },
+            General::NotMounted { product },
+            General::FileAccess { product },
+            General::DiskFull { product },
+            General::CertificateExpired { product },
+            General::Certificate { product },
+            General::Address { product },
+            General::Settings { product },
+            General::Crash { product },
+            General::NotInstalled { product },
+            General::NoAnswer { product },
+            General::RequestsHang { product },
+            General::Diverged { product },
+            General::NewerData { product },
+            General::NoData { product },
+            General::Silent,
+            General::Partition,
+            General::Interrupted,
+            General::RequestsFail,
+            General::NotAsked,
+            General::RolledBack,
+            General::UnreadNote,
+            General::Unlisted,
+            General::CatchingUp,
+            General::Election,
+            General::TwoHistories { product, newest: advice.newest.clone().unwrap_or_default() },
+            General::Damaged { product, has_other_copy: advice.newest.is_some() },
+            General::Unread { why: unread.map(|row| row.why.clone()).unwrap_or_default() },
+        ];
+        for evidence in general {
+            self.add_for_rest(evidence);
+        }
+    }
+
+    fn quote_sick_servers(&mut self) {
+        let is_sick = |it: &&RaftServer<D>| {
+            matches!(it.state, State::Running | State::Hung)
+                && it.serves != Some(Serves::Ok)
+                && it.role != Role::Outsider
+        };
+        let sick: Vec<_> = self.servers.iter().filter(is_sick).map(|it| (&it.name, &it.profile.trouble)).collect();
+        trouble::quote(&mut self.found, &sick, self.advice.leads);
+    }
+
+    /// Says what to do if a repair is not possible.
+    fn ways_on(&mut self) {
+        let Self { product, servers, advice, stores_elsewhere, .. } = *self;
+        self.remark(WayOn::EmptyVolume { cause: Cause::NotMounted });
+        self.remark(WayOn::EmptyVolume { cause: Cause::FileAccess });
+        self.remark(WayOn::LargerVolume);
+        self.remark(WayOn::OneSide);
+        if 2 * advice.cause(Cause::Diverged).len() >= advice.are.led.len() {
+            self.remark(WayOn::NoMajority);
+        }
+        let has_sound_copy = servers.iter().any(|it| it.is_in(&advice.are.read) && !it.profile.trouble.is_of_data);
+        for cause in [Cause::Crash, Cause::Unread] {
+            let has_way = self.lacking_memory().with(&those(servers, |it| it.fails_on_data));
+            if stores_elsewhere || self.found.hosts(cause).without(&has_way).is_empty() {
                 continue;
             }
-            [] => format!("restore a backup with {}", product.restore),
-            _ => format!("name the host as `lost` of {}, with discard_data=true", product.force),
-        };
-        all.append(code, &format!("If its data is beyond repair, {way}."));
+            self.remark(if advice.leads {
+                WayOn::Rejoin { cause, product }
+            } else if !advice.are.read.without(advice.cause(cause)).is_empty() {
+                WayOn::Force { cause, product }
+            } else if has_sound_copy {
+                WayOn::NewHost { cause }
+            } else {
+                WayOn::Restore { cause, product }
+            });
+        }
     }
-    let spoilt = servers.iter().filter(|(it, _)| it.why.as_ref().is_some_and(|why| why.starts_with(CANNOT_START)));
-    let spoilt: Vec<String> = spoilt.map(|(it, _)| it.name.clone()).collect();
-    if advice.cause("crash").is_empty() {
-        all.say("crash", spoilt, format!("{} ends at each start on HOSTS. A new copy may mend that.", product.name));
-    } else if servers.iter().all(|(it, trouble)| trouble.lacks_memory || !advice.cause("crash").contains(&it.name)) {
-        let sentence = "was killed on HOSTS for lack of memory. Raise its memory limit, or give it a larger host.";
-        all.say("crash", advice.cause("crash"), format!("{} {sentence}", product.name));
-    }
+}
+
+/// The addresses of the members that are no host, and do not answer.
+pub fn gone(advice: &Advice) -> HostSet {
+    advice.gone.iter().map(|member| &member.address).collect()
 }

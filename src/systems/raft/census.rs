@@ -1,17 +1,17 @@
-//! Counts the machines of a cluster: reads the hints of its servers, and finds silent hosts among its members.
+//! Counts the machines of a cluster: reads the hints of its servers, and finds those that were not asked.
 
 use futures_util::future::join_all;
 use serde::Deserialize;
-use serde_json::{Value as Json, json};
 
 use super::hints::{Hints, Source, Standing, joins};
-use super::node::Gaps;
-use crate::host::{Host, Printed, Script, ask_if, typed};
+use crate::address::ip;
+use crate::host::{Host, Printed, Script, ask_if};
 use crate::members::{Member, bare};
+use crate::settings::{Keys, Sources};
 use crate::system::{Context, Request, System};
-use crate::words::{ip, union};
+use crate::words::refusals::raft::Incomplete;
 use refloat_facts::settings::Settings;
-use refloat_quorum::{self as quorum, Reading, Role, State};
+use refloat_quorum::{self as quorum, HostSet, Reading, Role, State};
 
 /// Prints lines of a name and one of its addresses. DNS may be part of the outage.
 const LOOKUP: Script = Script {
@@ -24,8 +24,8 @@ pub trait Hinting: System {
     /// The name of its join list, for people.
     const JOIN_LIST: &'static str;
 
-    /// The probe `settings`, with the list `joins` and maybe the key `size`.
-    fn sources(vars: &Self::Vars) -> Json;
+    /// The places of its settings, with the list `joins` and maybe the key `size`.
+    fn sources(vars: &Self::Vars) -> Sources;
 
     /// The var `PRODUCT_expected_servers`.
     fn given(vars: &Self::Vars) -> Option<usize>;
@@ -43,13 +43,15 @@ struct Values {
     size: String,
 }
 
+impl Keys for Values {}
+
 /// Reads the hints in the settings. They are asked apart from the others, since a start script often works a join list out.
 pub(super) async fn read<S: Hinting>(host: &Host<'_>, vars: &S::Vars) -> (Settings, Hints) {
-    let found: Settings = host.fact(json!({ "settings": S::sources(vars) })).await;
-    let values: Values = typed(json!(found.values)).unwrap_or_default();
+    let (found, values) = host.settings::<Values>(&S::sources(vars)).await;
     let mut own: Vec<String> = found.addresses.iter().map(|it| it.ip.clone()).collect();
     own.push(found.hostname.clone().unwrap_or(host.name.into()));
-    let (size, joins) = (values.size.parse().unwrap_or(0), joins(&values.joins));
+    let size = values.size.parse().unwrap_or(0);
+    let joins = joins(&values.joins);
     (found, Hints { given: S::given(vars), size, joins, own, ..Hints::default() })
 }
 
@@ -65,24 +67,34 @@ pub(super) async fn resolve(host: &Host<'_>, hints: &mut Hints, known: &[Member]
     }
 }
 
-fn sentence<S: Hinting>(host: &str, hints: &Hints, known: &[Member], count: usize) -> String {
-    let ((expected, source), var) = (hints.expected(known, count), format!("{}_expected_servers", S::NAME));
-    let setting = format!("correct that on each server, or set `{var}: {count}` in the inventory");
-    let (by, way) = match source {
-        Source::Inventory => (format!("`{var}`"), "lower that var".to_owned()),
-        Source::Size => (format!("`bootstrap_expect` on {host}"), setting),
-        Source::JoinList => (format!("`{}` on {host}", S::JOIN_LIST), setting),
-        Source::Gossip => {
-            ("gossip".to_owned(), format!("use `force-leave -prune`, or set `{var}: {count}` in the inventory"))
-        }
-    };
-    let suspects: Vec<String> =
-        hints.suspects(known, usize::MAX).into_iter().map(|it| it.name.unwrap_or(it.address)).collect();
-    let look = if suspects.is_empty() { String::new() } else { format!(" Look for {}.", suspects.join(", ")) };
-    format!(
-        "By {by} there should be {expected} servers, and refloat knows {count}.{look} Name all servers, also those that \
-         are down, and diagnose again. If the cluster is meant to be smaller, {way}."
-    )
+/// The evidence that there should be more servers.
+#[derive(Clone, Debug)]
+pub struct Shortfall {
+    pub system: &'static str,
+    pub join_list: &'static str,
+    /// The server with that hint.
+    pub host: String,
+    pub source: Source,
+    pub expected: usize,
+    pub count: usize,
+    pub suspects: HostSet,
+}
+
+/// The servers that an inspection has not seen.
+#[derive(Clone, Debug, Default)]
+pub struct Gaps {
+    pub missing: Option<Shortfall>,
+    /// The voters that the inventory has, and `servers` lacks.
+    pub left_out: HostSet,
+    /// Whether no advice can be given without those.
+    pub halts: bool,
+}
+
+impl Gaps {
+    /// The reason against a new quorum without the servers that were left out.
+    pub fn refusal(&self) -> Option<Incomplete> {
+        (!self.left_out.is_empty()).then(|| Incomplete::LeftOut { voters: self.left_out.clone() })
+    }
 }
 
 fn own<'a>(readings: &'a [&'a Reading]) -> impl Iterator<Item = &'a Reading> + Clone {
@@ -94,7 +106,7 @@ async fn missing<S: Hinting>(
     request: &Request<'_, S>,
     clients: &[Host<'_>],
     readings: &[&Reading],
-) -> Option<(String, String)> {
+) -> Option<Shortfall> {
     let of_host = |it: &Reading| Member {
         id: it.id.clone(),
         name: Some(it.name.clone()),
@@ -106,7 +118,8 @@ async fn missing<S: Hinting>(
         .chain(own(readings).flat_map(|it| &it.log.servers).map(of_raft))
         .collect::<Vec<_>>();
     let count = own(readings).map(|it| it.log.servers.len()).fold(own(readings).count(), usize::max);
-    let (mut asked, mut teller) = (Vec::new(), None);
+    let mut asked = Vec::new();
+    let mut teller = None;
     for (((host, vars), client), it) in request.hosts.iter().zip(clients).zip(readings) {
         if it.role == Role::Outsider || !host.is_up() {
             continue;
@@ -124,11 +137,21 @@ async fn missing<S: Hinting>(
     let all =
         all.into_iter().map(|(host, hints)| (host, Hints { gossip: gossip.clone().unwrap_or_default(), ..hints }));
     let (host, hints) = all.rev().max_by_key(|(_, hints)| hints.expected(known, count))?;
-    (hints.expected(known, count).0 > count).then(|| (host.to_owned(), sentence::<S>(host, &hints, known, count)))
+    let (expected, source) = hints.expected(known, count);
+    let suspects = hints.suspects(known, usize::MAX).into_iter().map(|it| it.name.unwrap_or(it.address)).collect();
+    (expected > count).then(|| Shortfall {
+        system: S::NAME,
+        join_list: S::JOIN_LIST,
+        host: host.to_owned(),
+        source,
+        expected,
+        count,
+        suspects,
+    })
 }
 
 /// The hosts of the inventory that vote in Raft, and are not among the servers.
-fn left_out(context: &Context, readings: &[&Reading]) -> Vec<String> {
+fn left_out(context: &Context, readings: &[&Reading]) -> HostSet {
     let is_here = |member: &quorum::Member| {
         readings.iter().any(|it| it.id.as_ref() == Some(&member.id) || it.address.as_ref() == Some(&member.address))
     };
@@ -140,27 +163,8 @@ fn left_out(context: &Context, readings: &[&Reading]) -> Vec<String> {
 
 /// Finds the servers that an inspection has not seen. Only a survey asks the hosts for that.
 pub async fn gaps<S: Hinting>(request: &Request<'_, S>, clients: &[Host<'_>], readings: Vec<&Reading>) -> Gaps {
-    let (is_survey, left_out) = (request.way.is_none(), left_out(&request.context, &readings));
+    let is_survey = request.way.is_none();
+    let left_out = left_out(&request.context, &readings);
     let halts = is_survey && !left_out.is_empty() && own(&readings).all(|it| it.leader.is_none());
     Gaps { missing: ask_if(is_survey, missing(request, clients, &readings)).await.flatten(), left_out, halts }
-}
-
-/// Gives a silent host the Raft address of the member that its saved names or the SSH settings show it to be. `servers` has
-/// the ID and the address of each host.
-pub fn place_silent<'a>(
-    hosts: impl IntoIterator<Item = &'a Host<'a>>,
-    mut servers: Vec<(Option<&String>, &mut String)>,
-    members: &[quorum::Member],
-) {
-    for (n, host) in hosts.into_iter().enumerate() {
-        if host.is_up() || members.iter().any(|member| member.address == *servers[n].1) {
-            continue;
-        }
-        let is_free = |it: &&quorum::Member| servers.iter().all(|(id, at)| *id != Some(&it.id) && **at != it.address);
-        let called =
-            |name: &String| members.iter().filter(is_free).find(|it| it.id == *name || bare(&it.address) == name);
-        if let Some(member) = union(&[&host.destination, &host.known_as]).iter().find_map(called) {
-            servers[n].1.clone_from(&member.address);
-        }
-    }
 }

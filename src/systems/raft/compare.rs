@@ -1,15 +1,20 @@
 //! Compares the servers with each other: their IDs, addresses, gossip keys, certificates and last entries.
 
 use futures_util::future::join_all;
-use serde_json::{Value as Json, json};
 use sha2::{Digest as _, Sha256};
 
 use super::{entries, fenced};
+use crate::address::{ip, split_place};
+use crate::cause::Cause;
+use crate::examine;
+use crate::fact::{EtcdLogAt, RaftLogAt};
 use crate::host::{Host, Printed, Script, ask_if};
+use crate::refusal::Refusals;
 use crate::tls::{Name, Tls};
 use crate::trouble::Trouble;
-use crate::words::{ip, split_place, uncompared};
-use refloat_facts::certificate::Certificate;
+use crate::words::refusals::raft::CannotEnter;
+use crate::words::uncompared;
+use refloat_facts::raft::RaftLog;
 use refloat_quorum::{Kind, Reading, Role, Serves, State};
 
 /// Prints the start of the SHA-256 of each key in a keyring, and nothing without that file.
@@ -17,8 +22,6 @@ const KEYS: Script = Script {
     name: "keys.sh",
     text: r#"[ -e "$1" ] || exit 0; keys=$(tr -c A-Za-z0-9+/= ' ' <"$1"); for key in $keys; do sum=$(printf %s "$key" | sha256sum); printf '%.8s\n' "$sum"; done"#,
 };
-/// The start of `why` for a copy that counts as damaged only by the server's error.
-pub(super) const CANNOT_START: &str = "it does not start on its data";
 
 /// The settings and errors of a server that its reading lacks.
 #[derive(Clone, Debug, Default)]
@@ -32,12 +35,22 @@ pub struct Profile {
     pub ca: Option<String>,
     pub name: Name,
     pub trouble: Trouble,
-    /// The keys of the probe `raft_log`; null if its log has checksums of its own.
-    pub raft_log: Json,
-    /// Those of `etcd_log`, for etcd.
-    pub etcd_log: Json,
+    pub log: Option<LogAt>,
     /// The start of the names of its backups.
     pub copies_at: String,
+}
+
+#[derive(Clone, Debug)]
+pub enum LogAt {
+    Raft(RaftLogAt),
+    Etcd(EtcdLogAt),
+}
+
+impl Profile {
+    /// Its log, unless that has checksums of its own.
+    pub(super) fn raft_log(&self) -> Option<&RaftLogAt> {
+        if let Some(LogAt::Raft(at)) = &self.log { Some(at) } else { None }
+    }
 }
 
 /// The values by which its peers know and accept a server.
@@ -62,8 +75,7 @@ async fn read(host: &Host<'_>, reading: &Reading, profile: &Profile) -> Credenti
         let listed = host.script(KEYS, &[file]).await.and_then(Printed::text);
         Some(listed.map(|listed| if listed.is_empty() { setting } else { &listed }.lines().map(Into::into).collect()))
     };
-    let [own, ca] = [&profile.cert, &profile.ca]
-        .map(|file| ask_if(file.is_some(), host.fact::<Certificate>(json!({ "certificate": file }))));
+    let [own, ca] = [&profile.cert, &profile.ca].map(|file| examine::certificate(host, file.as_deref()));
     let (keys, own, ca) = tokio::join!(keys, own, ca);
     let of_keys = keys.iter().find_map(|it| Some(uncompared("gossip keys", it.as_ref().err()?)));
     let of_files = own.iter().chain(&ca).find_map(|it| Some(uncompared("certificate", it.error.as_ref()?)));
@@ -97,11 +109,10 @@ pub async fn check(hosts: &[Host<'_>], servers: Vec<(&mut Reading, Profile)>, is
     let is_copy = |it: &Reading| is_peer(it) && it.log.state == Some(Kind::Read);
     let may_elect = readings.iter().all(|it| !is_peer(it) || it.leader.is_none())
         && readings.iter().filter(|it| is_copy(it)).count() > 1;
-    let logs = hosts.iter().zip(&readings).zip(&profiles).map(|((host, it), Profile { raft_log, .. })| async move {
-        let is_wanted = may_elect && is_copy(it) && !raft_log.is_null();
+    let logs = hosts.iter().zip(&readings).zip(&profiles).map(|((host, it), profile)| async move {
+        let Some(at) = profile.raft_log().filter(|_| may_elect && is_copy(it)) else { return RaftLog::default() };
         // a disk may hang, and a recovery reads the log again
-        let host = host.within(if is_survey { 10 } else { 120 });
-        ask_if(is_wanted, entries::read(&host, raft_log)).await.unwrap_or_default()
+        host.within(if is_survey { 10 } else { 120 }).fact(at.tail()).await.log
     });
     let (found, logs) = tokio::join!(join_all(asked.collect::<Vec<_>>()), join_all(logs.collect::<Vec<_>>()));
     compare(&mut readings, &profiles, &found.into_iter().map(Option::unwrap_or_default).collect::<Vec<_>>());
@@ -167,12 +178,13 @@ fn has_other_key(own: &Credentials, all: &[Credentials]) -> bool {
 
 /// The pure part of [`check`]. All lists have the same order.
 pub fn compare(readings: &mut [Reading], profiles: &[Profile], found: &[Credentials]) {
-    let (all, tls) = (&readings.to_vec(), found.iter().map(|it| it.tls.clone()).collect::<Vec<_>>());
+    let all = &readings.to_vec();
+    let tls = found.iter().map(|it| it.tls.clone()).collect::<Vec<_>>();
     let is_led = all.iter().any(|it| is_peer(it) && it.leader.is_some() && it.serves.is_none_or(|_| serves(it)));
     let mut unusable = Vec::new();
     for ((it, profile), own) in readings.iter_mut().zip(profiles).zip(found).filter(|((it, _), _)| is_peer(it)) {
         it.uncompared.clone_from(&own.uncompared);
-        let has_crashed = it.obstacle.as_deref() == Some("crash");
+        let has_crashed = it.has_obstacle(Cause::Crash);
         if it.obstacle.is_some() && !has_crashed {
             continue;
         }
@@ -180,31 +192,36 @@ pub fn compare(readings: &mut [Reading], profiles: &[Profile], found: &[Credenti
         let twin = own.id.as_ref().filter(|_| found.iter().filter(|other| other.id == own.id).count() > 1);
         let keyring = profile.keyring.as_ref().map_or("its keyring", |(file, _)| file);
         let faults = [
-            ("address", address_fault(it, profile, all)),
+            (Cause::Address, address_fault(it, profile, all)),
             (
-                "settings",
+                Cause::Settings,
                 twin.map(|id| format!("another server has the same ID, {id}; change it on the one that copied it")),
             ),
             (
-                "settings",
+                Cause::Settings,
                 has_other_key(own, found)
                     .then(|| format!("its gossip key differs; copy {keyring} from a sound server")),
             ),
-            ("certificate", own.tls.fault(&tls).filter(|_| !serves(it))),
+            (Cause::Certificate, own.tls.fault(&tls).filter(|_| !serves(it))),
         ];
         if let Some((code, why)) =
             faults.into_iter().find_map(|(code, why)| Some((code, why?))).filter(|_| !has_crashed)
         {
-            unusable.extend(it.address.clone().filter(|_| code == "address"));
-            it.serves = it.serves.or((code == "certificate").then_some(Serves::Refused));
-            (it.obstacle, it.why) = (Some(code.into()), Some(why));
+            unusable.extend(it.address.clone().filter(|_| code == Cause::Address));
+            it.serves = it.serves.or((code == Cause::Certificate).then_some(Serves::Refused));
+            it.obstacle = Some(code.into());
+            it.why = Some(why);
         } else if has_crashed && is_led && profile.trouble.is_of_data && it.log.state == Some(Kind::Read) {
             // nobody can repair that, and the leader has a new copy
-            (it.obstacle, it.log.state, it.log.servers) = (None, Some(Kind::Damaged), Vec::new());
-            it.why = it.why.take().map(|error| format!("{CANNOT_START}: {error}"));
+            it.obstacle = None;
+            it.log.state = Some(Kind::Damaged);
+            it.log.servers = Vec::new();
+            it.fails_on_data = true;
+            it.why = it.why.take().map(|error| format!("it does not start on its data: {error}"));
         } else if profile.trouble.has_gap && it.state == State::Running && !serves(it) && it.leader.is_none() {
             // it wins each election, and steps down at its first entry
-            (it.log.state, it.log.servers) = (Some(Kind::Damaged), Vec::new());
+            it.log.state = Some(Kind::Damaged);
+            it.log.servers = Vec::new();
             it.why = Some("its log has lost entries that it has applied, and takes no more".to_owned());
         }
     }
@@ -216,9 +233,10 @@ pub fn compare(readings: &mut [Reading], profiles: &[Profile], found: &[Credenti
 }
 
 /// The reasons why these servers must not get into Raft.
-pub fn refusals<'a>(readings: impl Iterator<Item = &'a Reading>, among: &[String]) -> Vec<String> {
-    let unfit = readings.filter(|it| among.contains(&it.name) && it.obstacle.as_deref() == Some("address"));
-    unfit
-        .map(|it| format!("{}: {}; correct its settings first", it.name, it.why.as_deref().unwrap_or_default()))
-        .collect()
+pub fn refusals<'a>(readings: impl Iterator<Item = &'a Reading>, among: &[String]) -> Refusals {
+    let mut all = Refusals::default();
+    for it in readings.filter(|it| among.contains(&it.name) && it.has_obstacle(Cause::Address)) {
+        all.of_host(&it.name, Some(CannotEnter::Address { why: it.why.clone().unwrap_or_default() }));
+    }
+    all
 }

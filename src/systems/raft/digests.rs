@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 
 use futures_util::future::{join_all, try_join_all};
 
+use super::RaftServer;
 use super::read::Stats;
 use crate::host::{Answer, Host, NoAnswer, Printed, Script};
 use crate::words::uncompared;
@@ -32,6 +33,12 @@ fn differing(found: Found<'_>) -> Option<Found<'_>> {
 }
 
 impl Digests {
+    pub async fn compare_servers<D>(&self, hosts: &[Host<'_>], servers: &mut [RaftServer<D>]) {
+        let mut readings: Vec<_> = servers.iter().map(|it| it.reading.clone()).collect();
+        self.compare(hosts, &mut readings).await;
+        servers.iter_mut().zip(readings).for_each(|(it, reading)| it.reading = reading);
+    }
+
     /// Gives the servers marks, if their data is shown to differ. `hosts` and `readings` have the same order.
     pub async fn compare(&self, hosts: &[Host<'_>], readings: &mut [Reading]) {
         let serves = |it: &Reading| it.role != Role::Outsider && it.serves == Some(Serves::Ok);

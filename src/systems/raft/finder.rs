@@ -4,15 +4,19 @@ use std::marker::PhantomData;
 
 use futures_util::future::join_all;
 use serde::Serialize;
+use serde_json::json;
 
 use super::census::{self, Hinting};
 use super::hints::{Hints, Standing};
+use crate::address::{ip, place};
 use crate::host::{Host, Printed, Script, ask_if};
 use crate::members::{Entry, Member, bare, machine};
-use crate::system::{AnySystem, Input, Names, Output, Picture, Refusals, Request, System};
-use crate::words::{ip, place, union};
+use crate::refusal::Refusals;
+use crate::system::{AnySystem, Input, Names, Output, Picture, Request, System};
+use crate::text::distinct;
 use refloat_base::BoxFuture;
 use refloat_facts::raft::RaftLog;
+use refloat_quorum::HostSet;
 
 const WAY: &str = "members";
 const NAMES: Script = Script { name: "names.sh", text: include_str!("names.sh") };
@@ -63,8 +67,10 @@ async fn entry<S: Finder>(own: &(Host<'_>, S::Vars), params: &S::Params, mut hin
     let host = &own.0;
     let (told, machine) = tokio::join!(S::tell(own, params), machine(host));
     let Told { id, address, mut members, gossip, snapshot } = told?;
-    (hints.own, hints.gossip) = (union(&[&[address], &hints.own]), gossip);
-    let (count, partial) = (members.len().max(1), members.is_empty());
+    hints.own = distinct([address].iter().chain(&hints.own));
+    hints.gossip = gossip;
+    let count = members.len().max(1);
+    let partial = members.is_empty();
     ask_if(partial || hints.expected(&members, count).0 > count, census::resolve(host, &mut hints, &members)).await;
     // a name may mean something only on the servers
     let by_ip = |it: &Member| match hints.places(it)[..] {
@@ -112,13 +118,15 @@ impl<S: Finder> System for Search<S> {
     type Way = ();
     type Params = S::Params;
     type Vars = S::Vars;
+    type Earlier = serde::de::IgnoredAny;
     type Read = Found;
     type Server = S::Server;
     type Cluster = Found;
     type Targets = S::Targets;
 
     async fn read(Request { hosts, params, .. }: &Request<'_, Self>) -> Found {
-        let (mut asked, mut found) = (Vec::new(), Found::default());
+        let mut asked = Vec::new();
+        let mut found = Found::default();
         for own in hosts {
             asked.push(async move {
                 // with a named user, a host that refuses sudo does not fail the search of all others
@@ -142,7 +150,22 @@ impl<S: Finder> System for Search<S> {
 
     fn judge(request: &Request<'_, Self>, cluster: Found) -> Picture<Self> {
         let servers = request.hosts.iter().map(|_| S::Server::default()).collect();
-        Picture { servers, cluster, targets: S::Targets::default(), refusals: Refusals::default(), needs: Vec::new() }
+        Picture {
+            servers,
+            cluster,
+            targets: S::Targets::default(),
+            refusals: Refusals::default(),
+            needs: HostSet::new(),
+            may_pass: false,
+        }
+    }
+
+    fn reasons((): ()) -> Vec<&'static [&'static str]> {
+        Vec::new()
+    }
+
+    fn examples() -> (Vec<S::Server>, Vec<Found>) {
+        Default::default()
     }
 }
 
@@ -157,8 +180,12 @@ impl<S: Finder> AnySystem for WithMembers<S> {
     fn names(&self) -> Names {
         let mut names = self.0.names();
         names.ways.push(WAY);
-        names.cluster.extend(["servers", "without"].map(Into::into));
+        names.cluster.learn(&json!(Found::default()));
         names
+    }
+
+    fn reasons(&self, way: &str) -> Vec<&'static str> {
+        AnySystem::reasons(&self.0, way)
     }
 
     fn inspect<'a>(&self, input: Input<'a>) -> BoxFuture<'a, Result<Output, serde_json::Error>> {

@@ -6,8 +6,8 @@
 
 use std::collections::BTreeMap;
 
+use crate::address::ip;
 use crate::members::{Member, bare};
-use crate::words::ip;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Standing {
@@ -107,7 +107,8 @@ impl Hints {
 
     /// The machines that fill so many places, the surest first. A kind of hint that names too many is not followed.
     pub fn suspects(&self, known: &[Member], places: usize) -> Vec<Member> {
-        let (left, listed) = (self.in_gossip(Standing::Left, known), self.listed());
+        let left = self.in_gossip(Standing::Left, known);
+        let listed = self.listed();
         let both = left.iter().filter(|it| listed.iter().any(|other| self.is_same(it, other))).cloned().collect();
         // a lone entry is usually a load balancer or a name for all servers
         let listed = if self.joins.len() > 1 { listed } else { Vec::new() };

@@ -1,15 +1,12 @@
 //! Reads the leader's log again if a copy seems newer. Logs grow while they are read, so only the later reading counts.
 
-use serde::Deserialize;
-use serde_json::json;
-
-use super::compare::Profile;
+use super::compare::{LogAt, Profile};
 use crate::host::Host;
 use crate::words::uncompared;
+use refloat_facts::etcd::EtcdLog;
+use refloat_facts::raft::RaftLog;
 use refloat_quorum::{Kind, Reading};
 
-#[derive(Default, Deserialize)]
-#[serde(default)]
 struct Last {
     term: Option<u64>,
     index: Option<u64>,
@@ -18,13 +15,24 @@ struct Last {
 
 pub(super) async fn reread(hosts: &[Host<'_>], readings: &mut [Reading], profiles: &[Profile]) {
     let Some(n) = readings.iter().position(|it| it.leader.is_some() && it.leader == it.address) else { return };
-    let (term, index) = (readings[n].log.term, readings[n].log.index);
+    let term = readings[n].log.term;
+    let index = readings[n].log.index;
     let seems_newer = |it: &Reading| it.leader.is_none() && it.log.term == term && it.log.index > index;
     if index.is_none() || !readings.iter().any(seems_newer) {
         return;
     }
-    let Profile { raft_log, etcd_log, .. } = &profiles[n];
-    let now: Last = hosts[n].within(30).fact(json!({ "raft_log": raft_log, "etcd_log": etcd_log })).await;
+    let host = hosts[n].within(30);
+    let now = match profiles[n].log.clone() {
+        Some(LogAt::Raft(at)) => {
+            let RaftLog { term, index, error, .. } = host.fact(at).await.log;
+            Last { term, index, error }
+        }
+        Some(LogAt::Etcd(at)) => {
+            let EtcdLog { term, index, error, .. } = host.fact(at).await;
+            Last { term, index, error }
+        }
+        None => Last { term: None, index: None, error: None },
+    };
     if now.term == term && now.index.is_some() {
         readings[n].log.index = now.index.max(index);
         return;

@@ -2,10 +2,10 @@
 
 use serde::Deserialize;
 
-use crate::host::{Answer, Host, NoAnswer, Script, typed};
+use crate::host::{Answer, Host, NoAnswer, Script};
 use refloat_facts::LogState;
 use refloat_facts::raft::RaftLog;
-use refloat_quorum::{Kind, Log, Member, Note, Ports, Position, Reading, Serves};
+use refloat_quorum::{self as quorum, Kind, Log, Member, Note, Ports, Position};
 
 const REACH: Script = Script { name: "reach.sh", text: include_str!("reach.sh") };
 const AGENTS: Script = Script { name: "agents.sh", text: include_str!("agents.sh") };
@@ -61,7 +61,21 @@ impl Stats {
 
 /// The log of a reading. A running server's figures count more than its files, which alone tell the earlier terms.
 pub fn log(state: LogState, stats: Option<&Stats>, disk: &RaftLog) -> Log {
-    let on_disk: Log = typed(serde_json::json!(disk)).unwrap_or_default();
+    let floor = disk.floor.as_ref().map(|it| quorum::Floor {
+        term: it.term,
+        index: it.index,
+        servers: members(&it.servers),
+        since: it.since,
+    });
+    let on_disk = Log {
+        term: disk.term,
+        index: disk.index,
+        applied: disk.applied,
+        terms: terms(&disk.terms),
+        servers: members(disk.servers.iter().flatten()),
+        floor,
+        ..Log::default()
+    };
     let log = match stats.cloned() {
         Some(Stats { term, index, applied, servers, .. }) => {
             Log { term: Some(term), index: Some(index), applied, servers, ..on_disk }
@@ -70,6 +84,18 @@ pub fn log(state: LogState, stats: Option<&Stats>, disk: &RaftLog) -> Log {
     };
     let servers = if state == LogState::Read { log.servers } else { Vec::new() };
     Log { state: Some(kind(state)), servers, floor: log.floor.filter(|_| state == LogState::Damaged), ..log }
+}
+
+pub fn members<'a>(servers: impl IntoIterator<Item = &'a refloat_facts::raft::Server>) -> Vec<Member> {
+    servers.into_iter().map(|it| Member { id: it.id.clone(), address: it.address.clone(), voter: it.voter }).collect()
+}
+
+pub fn terms(starts: &[refloat_facts::etcd::Point]) -> Vec<Position> {
+    starts.iter().map(|it| Position { term: it.term, index: it.index }).collect()
+}
+
+pub fn checksums(log: &RaftLog) -> Vec<quorum::Checksums> {
+    log.checksums.iter().map(|it| quorum::Checksums { term: it.term, index: it.index, crc: it.crc.clone() }).collect()
 }
 
 /// Whether an error is a panic on a page of raft.db.
@@ -126,19 +152,4 @@ pub fn joined(one: Ports, other: Ports) -> Ports {
 /// The processes of a program and subcommand. With `holds`, only those that have a file open in that folder.
 pub async fn processes(host: &Host<'_>, program: &str, holds: Option<&str>) -> Answer<Vec<u32>> {
     host.with_env(&[("RAFT_PROCESS", Some(program)), ("RAFT_HOLDS", holds)]).script(AGENTS, &[]).await?.json()
-}
-
-/// Marks requests as hung where no write ends, since the disks of the leader or of too many voters hang. Reads come
-/// from memory, so they do not show that.
-pub fn spread_hangs(readings: &mut [Reading], stuck: &[String]) {
-    let led = readings.iter().filter(|it| it.leader.is_some());
-    let (stuck, sound): (Vec<Reading>, Vec<Reading>) = led.cloned().partition(|it| stuck.contains(&it.name));
-    for reading in readings.iter_mut().filter(|it| it.serves.is_some() && !stuck.is_empty()) {
-        let voters = reading.log.servers.iter().filter(|member| member.voter);
-        let storing = voters.clone().filter(|voter| sound.iter().any(|it| it.address.as_ref() == Some(&voter.address)));
-        let is_held = stuck.iter().any(|it| it.name == reading.name || it.address == reading.leader);
-        if is_held || storing.count() <= voters.count() / 2 {
-            reading.serves = Some(Serves::Hung);
-        }
-    }
 }

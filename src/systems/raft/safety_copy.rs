@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value as Json, json};
 
-use super::node::{Node, Product};
-use crate::host::{Answer, Host, NoAnswer, Printed, Script, typed};
-use crate::system::Refusals;
+use super::{Product, RaftServer};
+use crate::host::{Answer, Host, NoAnswer, Printed, Script};
+use crate::refusal::Refusals;
+use crate::words::refusals::raft::NoRoom;
 
 const SIZES: Script = Script { name: "du -sk", text: include_str!("sizes.sh") };
 /// The room for peers.json and the first new entries.
@@ -71,7 +71,7 @@ enum Place {
 }
 
 /// A disk without the room that it needs, in KiB.
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Lack {
     needed: u64,
     free: u64,
@@ -80,16 +80,6 @@ pub struct Lack {
 impl std::fmt::Display for Lack {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "it needs {} MiB, and {} MiB are free", self.needed.div_ceil(1024), self.free >> 10)
-    }
-}
-
-impl Lack {
-    /// The refusal for a backup in this folder, with the ways on.
-    pub fn of_backup(&self, folder: &str) -> String {
-        format!(
-            "not enough disk space for the backup in {folder}: {self}. Name a folder on another disk with \
-             `-p copy_to=FOLDER`, or do without a backup with `-p safety_copy=false`"
-        )
     }
 }
 
@@ -124,17 +114,17 @@ impl Sizes {
 
 impl Params {
     /// The start of the names of a server's copies. Servers may share the folder `copy_to`.
-    fn prefix(&self, node: &Node) -> String {
+    fn prefix<D>(&self, server: &RaftServer<D>) -> String {
         match &self.copy_to {
             // a copy leaves out what begins with this name
-            Some(folder) if folder.trim_end_matches('/') == node.data_dir => format!("{}/refloat", node.data_dir),
-            Some(folder) => format!("{}/{}", folder.trim_end_matches('/'), node.name),
-            None => node.pod.copies_at(&node.data_dir),
+            Some(folder) if folder.trim_end_matches('/') == server.data_dir => format!("{}/refloat", server.data_dir),
+            Some(folder) => format!("{}/{}", folder.trim_end_matches('/'), server.name),
+            None => server.copies_at(),
         }
     }
 
-    fn folder(&self, node: &Node) -> String {
-        self.prefix(node)
+    fn folder<D>(&self, server: &RaftServer<D>) -> String {
+        self.prefix(server)
             .rsplit_once('/')
             .map(|(folder, _)| folder)
             .filter(|it| !it.is_empty())
@@ -144,11 +134,11 @@ impl Params {
 }
 
 async fn free(host: &Host<'_>, folder: &str) -> Answer<u64> {
-    Ok(typed::<u64>(host.probe::<Json>(json!({ "disk": folder })).await?["free_bytes"].take())? >> 10)
+    Ok(host.free_bytes(folder).await? >> 10)
 }
 
-async fn sizes(host: &Host<'_>, node: &Node, params: &Params) -> Answer<Sizes> {
-    let folders = [node.data_dir.as_str(), &params.folder(node)];
+async fn sizes<D>(host: &Host<'_>, server: &RaftServer<D>, params: &Params) -> Answer<Sizes> {
+    let folders = [server.data_dir.as_str(), &params.folder(server)];
     let (said, own, beside) =
         tokio::join!(host.script(SIZES, &folders), free(host, folders[0]), free(host, folders[1]));
     let said = said.and_then(Printed::text)?;
@@ -168,22 +158,22 @@ async fn sizes(host: &Host<'_>, node: &Node, params: &Params) -> Answer<Sizes> {
 
 /// The sizes of the servers that can be reached.
 #[derive(Clone, Debug, Default)]
-pub struct Read(Vec<(Node, Answer<Sizes>)>);
+pub struct Read(BTreeMap<String, Answer<Sizes>>);
 
-/// `hosts` and `nodes` have the same order. `writes_peers`: the way needs room even in a runbook without the params.
-pub async fn read(hosts: &[Host<'_>], nodes: &[Node], params: &Params, writes_peers: bool) -> Read {
+/// `hosts` and `servers` have the same order. `writes_peers`: the way needs room even in a runbook without the params.
+pub async fn read<D>(hosts: &[Host<'_>], servers: &[RaftServer<D>], params: &Params, writes_peers: bool) -> Read {
     let mut all = Vec::new();
-    for (host, node) in hosts.iter().zip(nodes) {
+    for (host, server) in hosts.iter().zip(servers) {
         if host.is_up() && (writes_peers || params.safety_copy.is_some()) {
-            all.push(async move { (node.clone(), sizes(host, node, params).await) });
+            all.push(async move { (server.name.clone(), sizes(host, server, params).await) });
         }
     }
-    Read(join_all(all).await)
+    Read(join_all(all).await.into_iter().collect())
 }
 
 /// The work of a recovery that takes room.
 pub struct Work<'a> {
-    pub product: &'a Product,
+    pub product: &'static Product,
     pub params: &'a Params,
     /// The servers that take in a peers.json.
     pub restarted: &'a [String],
@@ -194,76 +184,82 @@ pub struct Work<'a> {
 impl Read {
     /// The KiB of a server's data; 0 if that is unknown.
     pub fn kib(&self, name: Option<&String>) -> u64 {
-        self.0.iter().filter(|(node, _)| Some(&node.name) == name).flat_map(|(_, sizes)| sizes).map(|it| it.data).sum()
+        name.and_then(|name| self.0.get(name)?.as_ref().ok()).map_or(0, |it| it.data)
     }
 
     /// Plans the copies of these servers, and refuses where a disk lacks room.
-    pub fn plan(&self, work: &Work<'_>, to_back_up: &[String], refusals: &mut Refusals) -> SafetyCopies {
+    pub fn plan<D>(
+        &self,
+        servers: &[RaftServer<D>],
+        work: &Work<'_>,
+        to_back_up: &[String],
+        refusals: &mut Refusals,
+    ) -> SafetyCopies {
         let mut copies = SafetyCopies::new();
-        for (node, sizes) in &self.0 {
-            let is_copied = work.params.safety_copy == Some(true) && to_back_up.contains(&node.name);
-            if !is_copied && !work.restarted.contains(&node.name) {
+        for (server, sizes) in servers.iter().filter_map(|it| Some((it, self.0.get(&it.name)?))) {
+            let is_copied = work.params.safety_copy == Some(true) && to_back_up.contains(&server.name);
+            if !is_copied && !work.restarted.contains(&server.name) {
                 continue;
             }
             let refusal = match sizes {
-                Err(why) => Some(format!("cannot tell whether the backup has room: {why}")),
-                Ok(sizes) if work.params.safety_copy.is_none() => work.against_archive(node, sizes),
-                Ok(sizes) => work.against(node, sizes, is_copied),
+                Err(why) => Some(NoRoom::Unknown { why: why.clone() }),
+                Ok(sizes) if work.params.safety_copy.is_none() => work.against_archive(server, sizes),
+                Ok(sizes) => work.against(server, sizes, is_copied),
             };
-            refusals.0.extend(refusal.map(|why| format!("{}: {why}", node.name)));
-            copies.extend(is_copied.then(|| (node.name.clone(), work.copy(node, &sizes.clone().unwrap_or_default()))));
+            refusals.of_host(&server.name, refusal);
+            copies.extend(
+                is_copied.then(|| (server.name.clone(), work.copy(server, &sizes.clone().unwrap_or_default()))),
+            );
         }
         copies
     }
 }
 
 impl Work<'_> {
-    fn reserved(&self, node: &Node, sizes: &Sizes) -> u64 {
+    fn reserved<D>(&self, server: &RaftServer<D>, sizes: &Sizes) -> u64 {
         // Vault keeps its state in a file of its own, and writes no snapshot
-        let writes = self.restarted.contains(&node.name) && node.raft_log["state_file"].is_null();
+        let writes = self.restarted.contains(&server.name) && server.state_file.is_none();
         if writes { sizes.new_snapshot() } else { 0 }
     }
 
-    fn place(&self, node: &Node, sizes: &Sizes) -> Result<Place, Lack> {
-        sizes.place(self.reserved(node, sizes), self.params.prefix(node) == node.data_dir)
+    fn place<D>(&self, server: &RaftServer<D>, sizes: &Sizes) -> Result<Place, Lack> {
+        sizes.place(self.reserved(server, sizes), self.params.prefix(server) == server.data_dir)
     }
 
-    fn against(&self, node: &Node, sizes: &Sizes, is_copied: bool) -> Option<String> {
-        if let Err(lack) = fits(self.reserved(node, sizes) + SPARE_KIB, sizes.free) {
-            return Some(format!(
-                "not enough disk space in {} for {} to recover: {lack}",
-                node.data_dir, self.product.name
-            ));
+    fn against<D>(&self, server: &RaftServer<D>, sizes: &Sizes, is_copied: bool) -> Option<NoRoom> {
+        if let Err(lack) = fits(self.reserved(server, sizes) + SPARE_KIB, sizes.free) {
+            return Some(NoRoom::ToRecover { product: self.product, folder: server.data_dir.clone(), lack });
         }
-        let lack = self.place(node, sizes).err().filter(|_| is_copied)?;
-        let folder = self.params.folder(node);
+        let lack = self.place(server, sizes).err().filter(|_| is_copied)?;
+        let folder = self.params.folder(server);
         Some(match &sizes.unfit {
-            Some(why) => format!("{folder} {why}, so it cannot take the backup. Name another with `-p copy_to=FOLDER`"),
-            None => lack.of_backup(&folder),
+            Some(why) => NoRoom::UnfitFolder { folder, why: why.clone() },
+            None => NoRoom::ForBackup { folder, lack: Some(lack) },
         })
     }
 
     /// The refusal for a runbook with `raft/backup`. Its tests match these words.
-    fn against_archive(&self, node: &Node, sizes: &Sizes) -> Option<String> {
-        let disks = [(node.data_dir.clone(), sizes.free), (self.params.folder(node), sizes.free_beside)];
+    fn against_archive<D>(&self, server: &RaftServer<D>, sizes: &Sizes) -> Option<NoRoom> {
+        let disks = [(server.data_dir.clone(), sizes.free), (self.params.folder(server), sizes.free_beside)];
         let (folder, _) = disks.into_iter().find(|(_, free)| *free <= sizes.data)?;
-        Some(format!("not enough disk space for the backup in {folder}"))
+        Some(NoRoom::ForBackup { folder, lack: None })
     }
 
-    fn copy(&self, node: &Node, sizes: &Sizes) -> SafetyCopy {
-        let (run, is_inside) = (self.run, self.place(node, sizes) == Ok(Place::Inside));
-        let beside = format!("{}.before-{run}", self.params.prefix(node));
+    fn copy<D>(&self, server: &RaftServer<D>, sizes: &Sizes) -> SafetyCopy {
+        let run = self.run;
+        let is_inside = self.place(server, sizes) == Ok(Place::Inside);
+        let beside = format!("{}.before-{run}", self.params.prefix(server));
         SafetyCopy {
             archive: (is_inside || sizes.data < PACK_KIB).then(|| format!("{beside}.tar.gz")),
-            folder: if is_inside { format!("{}/refloat.before-{run}", node.data_dir) } else { beside },
+            folder: if is_inside { format!("{}/refloat.before-{run}", server.data_dir) } else { beside },
             holds: Contents {
                 system: self.product.name.to_lowercase(),
-                host: node.name.clone(),
+                host: server.name.clone(),
                 run: run.to_owned(),
-                data_dir: node.data_dir.clone(),
-                node_id: node.id.clone(),
-                term: node.log.term,
-                index: node.log.index,
+                data_dir: server.data_dir.clone(),
+                node_id: server.id.clone(),
+                term: server.log.term,
+                index: server.log.index,
             },
         }
     }
@@ -277,7 +273,8 @@ mod tests {
 
     /// Two snapshots of 300 MiB and a log of 100 MiB, with so many MiB free on its volume and beside it.
     fn server(free: u64, beside: Option<u64>) -> Sizes {
-        let (data, snapshots) = (700 * MIB, vec![300 * MIB; 2]);
+        let data = 700 * MIB;
+        let snapshots = vec![300 * MIB; 2];
         let free_beside = beside.unwrap_or(free) * MIB;
         Sizes { data, raft: data, snapshots, free: free * MIB, free_beside, is_apart: beside.is_some(), unfit: None }
     }

@@ -8,12 +8,14 @@ use sha2::{Digest as _, Sha256};
 
 use super::census::{self, Hinting};
 use super::read;
+use crate::address::{ip, place, split_place};
 use crate::host::Host;
 use crate::members::bare;
-use crate::system::{Context, Refusals};
-use crate::words::{ip, minus, place, split_place, union};
-
-const FENCE: &str = "stop and disable its service and move its data aside";
+use crate::refusal::Refusals;
+use crate::system::Context;
+use crate::words::questions;
+use crate::words::refusals::raft::Stranger;
+use refloat_quorum::HostSet;
 
 /// The arguments of seed.sh, and a line for the question.
 #[derive(Default, Serialize)]
@@ -35,10 +37,9 @@ impl Seed {
     ) -> Self {
         let node_id = id.filter(|id| is_node_id(id)).map_or_else(|| new_id(&format!("{run} {address}")), str::to_owned);
         let voter = json!({ "Suffrage": 0, "ID": if protocol == 2 { address } else { &node_id }, "Address": address });
-        let warn =
-            |name| format!("{name} is left out. If it is of this cluster, {FENCE} first, or its old data may win.\n");
+
         Self {
-            left_out: others.keys().map(warn).chain(joins.unread.clone()).collect(),
+            left_out: questions::strangers(&others.keys().collect(), joins.unread.as_ref()),
             configuration: json!({ "Servers": [voter] }).to_string(),
             node_id,
         }
@@ -60,8 +61,8 @@ pub struct Joins {
     pub addresses: Vec<String>,
     /// The reasons against a restore.
     pub refusals: Refusals,
-    /// A warning for the first list that was not read. It is no refusal, since a start script often works the list out.
-    unread: Option<String>,
+    /// The first host whose list was not read, and why. It is no refusal, since a start script often works the list out.
+    unread: Option<(String, String)>,
 }
 
 /// Tries the Raft port of each other machine in a join list. `servers` has the Raft address of each host.
@@ -71,27 +72,19 @@ pub async fn joins<S: Hinting>(servers: Vec<(&(Host<'_>, S::Vars), &String)>) ->
         census::resolve(host, &mut hints, &[]).await;
         (settings.error, hints)
     });
-    let (mut own, mut found) = (Vec::new(), Joins::default());
+    let mut own = Vec::new();
+    let mut found = Joins::default();
     for (((host, _), address), (error, hints)) in servers.iter().zip(join_all(hints.collect::<Vec<_>>()).await) {
-        let warn = |why| {
-            format!("The join list of {} was not read: {why}. If it names another server, {FENCE} first.\n", host.name)
-        };
-        found.unread = found.unread.or(error.map(warn));
+        found.unread = found.unread.or(error.map(|why| (host.name.to_owned(), why)));
         own.extend([host.name, host.address, bare(address)].map(str::to_owned).into_iter().chain(hints.own));
         for name in hints.joins.iter().map(|it| bare(&it.address)) {
             found.addresses.extend(hints.resolved.get(name).cloned().unwrap_or(vec![name.to_owned()]));
         }
     }
     let Some(((host, _), address)) = servers.first() else { return found };
-    let others = minus(&union(&[&found.addresses]), &own);
+    let others = HostSet::of(&found.addresses).without(&own);
     let others = others.iter().filter(|it| !ip(it).is_some_and(|ip| ip.is_loopback()));
     let places: Vec<String> = others.map(|it| place(it, split_place(address).1)).collect();
-    found.refusals.on(
-        read::ports(host, "2", &places).await.not_down,
-        format!(
-            "a join list names it, and it is not shown to be down. Add it to the servers and see `refloat diagnose`, \
-             or {FENCE}. If it is no server, take it out of that list"
-        ),
-    );
+    found.refusals.on(read::ports(host, "2", &places).await.not_down, Stranger::InJoinList);
     found
 }

@@ -106,9 +106,9 @@ fn fence(recording: Recording, host: &str, since: u64, joined: &str) -> Json {
         .add("consul-1", r#"{"raft_log":{"path":"/var/lib/consul/raft"}}"#, &json!({ "state": "read", "since": since }))
         .add(host, r#"{"read":"/var/lib/consul/refloat-joined"}"#, &json!({ "value": joined }));
     let forced = json!({ "entries": { "consul-1": { "term": 1, "index": 5 } } });
-    let before = json!({ "targets": { "newest": "consul-1" }, "forced": forced, "lost": ["consul-2", "consul-3"],
-        "each": recording.context.before["each"] });
-    recording.context = Context { run: "run-2".into(), subject: Some(host.into()), before, ..Context::default() };
+    recording.before = json!({ "targets": { "newest": "consul-1" }, "forced": forced, "lost": ["consul-2", "consul-3"],
+        "each": recording.before["each"] });
+    recording.context = Context { run: "run-2".into(), subject: Some(host.into()), ..Context::default() };
     recording.inspect(Some("fence"), json!({ "lost": [host] }))
 }
 
@@ -126,7 +126,8 @@ fn fence_spares_a_pod_with_a_new_id() {
     let due = |(pod_state, old_id): (&str, &Json)| {
         let mut now = recorded("healthy").set("consul-2", "vars", json!({ "pod_state": pod_state }));
         let old = json!([{ "id": old_id, "address": "10.66.0.12:8300", "voter": true }]);
-        now.context.before["each"]["consul-1"]["reading"]["log"]["servers"] = old;
+        now.before["each"]["consul-1"]["reading"] =
+            json!({ "name": "consul-1", "state": "running", "log": { "servers": old } });
         fence(now, "consul-2", 9, "run-1")["late"]["due"].take()
     };
     let (same, other) = (&recorded("healthy").survey()["each"]["consul-2"]["node_id"], &json!("other"));
@@ -142,7 +143,8 @@ fn fence_spares_a_new_second_voter() {
         now = now.change(host, "raft.sh", |it| it["stdout"] = demote(it["stdout"].as_str().unwrap()).into());
     }
     let old = json!([{ "id": "other", "address": "10.66.0.12:8300", "voter": true }]);
-    now.context.before["each"]["consul-1"]["reading"]["log"]["servers"] = old;
+    now.before["each"]["consul-1"]["reading"] =
+        json!({ "name": "consul-1", "state": "running", "log": { "servers": old } });
     let found = fence(now, "consul-2", 9, "run-1");
     assert_eq!([&found["leads"], &found["late"]["due"]], [false, false]);
 }
@@ -150,7 +152,7 @@ fn fence_spares_a_new_second_voter() {
 #[test]
 fn fence_names_the_whole_old_side() {
     let mut now = recorded("crash-loop");
-    now.context.before["each"]["consul-2"]["rpc_address"] = "10.66.0.12:8300".into();
+    now.before["each"]["consul-2"]["rpc_address"] = "10.66.0.12:8300".into();
     assert_eq!(fence(now, "consul-3", 9, "run-1")["late"]["loses"], json!(["consul-3", "consul-2"]));
 }
 

@@ -41,10 +41,10 @@ fn newer_snapshot_is_forced_alone() {
 fn snapshot_needs_consent_and_a_second_look() {
     let force = |it: Recording| it.inspect(Some("force"), json!({ "lost": ["nomad-1", "nomad-3"] }));
     let (asked, store) = (r#"{"raft_log":{"path":"/var/lib/nomad/server/raft"}}"#, "/var/lib/nomad/server/raft/wal");
-    let found = force(with_snapshot(52).add("nomad-2", asked, &json!({ "store": "wal", "floor": { "index": 52 } })));
+    let found = force(with_snapshot(52).change("nomad-2", asked, |it| it["store"] = "wal".into()));
     assert_says(&found["refusal"], "give up all later writes, add `-p discard_data=true`");
     assert_eq!([&found["forced"]["moves"][0]["from"], &found["forced"]["moves"][1]["to"]], [store; 2]);
-    assert_says(&force(with_snapshot(52))["refusal"], "could not be read a second time");
+    assert_says(&force(with_snapshot(52).once("nomad-2", asked))["refusal"], "could not be read a second time");
 }
 
 #[test]
@@ -180,8 +180,8 @@ fn spoilt_entry_holds_the_start() {
     let may_start = |crc: u32| {
         let mut all = with(json!({ "term": 2, "index": 16, "crc": [crc] }));
         let params = json!({ "named": ["nomad-1", "nomad-2", "nomad-3"] });
-        all.context.before = all.inspect(Some("ask"), params.clone());
-        all.context.before["safe"] == true && all.inspect(Some("start"), params)["safe"] == true
+        all.before = all.inspect(Some("ask"), params.clone());
+        all.before["safe"] == true && all.inspect(Some("start"), params)["safe"] == true
     };
     assert_eq!([6, 9].map(may_start), [true, false]);
     assert_eq!(survey(json!({ "term": 2, "index": 16, "crc": [6, 7] }))["next"], "start");

@@ -44,7 +44,7 @@ fn fence(change: impl Fn(&mut Json)) -> Json {
         let asked = "reach.sh 3 10.66.0.11:2380 10.66.0.12:2380 10.66.0.13:2380 10.66.0.11:2379";
         now = now.add(host, asked, &json!({ "exit": 0, "stdout": "{}", "stderr": "" }));
     }
-    (now.context.before, now.context.subject) = (before, Some("etcd-3".into()));
+    (now.before, now.context.subject) = (before, Some("etcd-3".into()));
     now.inspect(Some("fence"), json!({}))
 }
 

@@ -3,13 +3,14 @@
 use refloat_facts::LogState;
 use refloat_facts::last_exit::LastExit;
 use refloat_quorum::State::{self, Hung, Running, Silent, Stopped};
-use refloat_systems::examine::{Api, Condition, Ending, Findings, Signs, Subject, examine};
+use refloat_systems::cause::Cause;
+use refloat_systems::examine::{Api, Condition, Ending, Observed, Signs, Subject, examine};
 use refloat_systems::host::NoAnswer;
 
 struct Case {
     subject: Subject,
     signs: Signs,
-    findings: Findings,
+    findings: Observed,
 }
 
 /// Examines a stopped server with its data, whose last start has failed with `error` a minute ago.
@@ -19,7 +20,7 @@ fn after(error: Option<&str>, change: fn(&mut Case)) -> Condition {
     let mut case = Case {
         subject: Subject { data_dir: "/d".into(), store: "/d/raft".into(), installed: true, ..Subject::default() },
         signs: Signs { reachable: true, exit: Some(exit), denied: Some(Ok(None)), ..Signs::default() },
-        findings: Findings { copy: LogState::Read, ..Findings::default() },
+        findings: Observed { copy: LogState::Read, ..Observed::default() },
     };
     change(&mut case);
     examine(&case.subject, &case.signs, &case.findings)
@@ -70,13 +71,13 @@ fn crash_counts_until_shown_mended() {
 #[test]
 fn first_cause_wins() {
     let cause = |change| after(Some("bad key"), change).cause.unwrap();
-    assert_eq!(cause(|_| {}), "crash");
-    assert_eq!(cause(|it| it.findings.interrupted = true), "interrupted");
-    assert_eq!(cause(|it| (it.findings.interrupted, it.subject.volume.full) = (true, Some(true))), "disk_full");
-    assert_eq!(cause(|it| (it.findings.ending, it.subject.volume.full) = (Ending::Damage, Some(true))), "damaged");
+    assert_eq!(cause(|_| {}), Cause::Crash);
+    assert_eq!(cause(|it| it.findings.interrupted = true), Cause::Interrupted);
+    assert_eq!(cause(|it| (it.findings.interrupted, it.subject.volume.full) = (true, Some(true))), Cause::DiskFull);
+    assert_eq!(cause(|it| (it.findings.ending, it.subject.volume.full) = (Ending::Damage, Some(true))), Cause::Damaged);
     assert_eq!(
         cause(|it| (it.findings.ending, it.subject.volume.writable) = (Ending::Damage, Some(false))),
-        "file_access"
+        Cause::FileAccess
     );
 }
 
@@ -84,7 +85,7 @@ fn first_cause_wins() {
 fn unmounted_copy_is_unknown() {
     let found =
         after(None, |it| (it.findings.copy, it.subject.volume.unmounted) = (LogState::Empty, Some("/d".into())));
-    assert_eq!((found.copy, found.obstacle()), (LogState::Unknown, Some("not_mounted")));
+    assert_eq!((found.copy, found.obstacle()), (LogState::Unknown, Some(Cause::NotMounted)));
 }
 
 #[test]
@@ -100,7 +101,7 @@ fn loop_shows_between_two_crashes() {
         (it.signs.api, it.signs.exit) = (Api::Answers, Some(exit));
     }
     let found = after(None, |it| restarted(it, &[15, 35]));
-    assert_eq!((found.state, found.cause), (Running, Some("crash")));
+    assert_eq!((found.state, found.cause), (Running, Some(Cause::Crash)));
     assert!(found.why.unwrap().ends_with("its memory limit is 1 GiB"));
     assert_eq!(after(None, |it| restarted(it, &[15])).cause, None);
     assert_eq!(after(None, |it| restarted(it, &[50, 70])).cause, None);

@@ -113,7 +113,7 @@ fn gossip_names_members_and_the_dropped_server() {
     let found = Recording::of("consul", "healthy")
         .add("consul-1", r#"settings "consul agent": size, …"#, &json!({ "launch": { "found": true } }))
         .add("consul-2", r#"settings "consul agent": size, …"#, &json!({ "launch": { "found": false } }))
-        .add("consul-1", r#"{"raft_log":"/var/lib/consul/raft"}"#, &json!({ "servers": [voter(1), voter(2)] }))
+        .add("consul-1", r#"{"raft_log":{"path":"/var/lib/consul/raft"}}"#, &json!({ "servers": [voter(1), voter(2)] }))
         .add("consul-1", "http /v1/agent/members", &json!({ "status": 200, "body": gossip }))
         .inspect(Some("members"), json!({}));
     let server = &found["servers"][0];

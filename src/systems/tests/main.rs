@@ -15,3 +15,5 @@ mod timelines;
 mod vault;
 
 const ANSWERS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/answers");
+mod outputs;
+mod verdicts;

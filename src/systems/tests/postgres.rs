@@ -112,7 +112,7 @@ fn synchronous_names_are_parsed() {
 #[test]
 fn late_fence_needs_a_promoted_copy() {
     let fence = |mut now: Recording| {
-        now.context.before = recorded("stopped").inspect(Some("failover"), json!({ "primary": [FIRST] }));
+        now.before = recorded("stopped").inspect(Some("failover"), json!({ "primary": [FIRST] }));
         now.context.subject = Some(FIRST.to_owned());
         now.inspect(Some("fence"), json!({}))
     };

@@ -6,7 +6,7 @@ use std::sync::Mutex;
 use futures_util::FutureExt as _;
 use refloat_base::BoxFuture;
 use refloat_systems::host::{Answer, Asker, Host, Manner, NoAnswer, Question};
-use refloat_systems::system::{Context, Input};
+use refloat_systems::system::{Context, Input, Output};
 use serde_json::{Value as Json, json};
 
 /// The lines of one host: the first has its name and address, and each other a question. Without any, it is down.
@@ -20,7 +20,8 @@ impl Asker for Playing<'_> {
     fn ask<'a>(&'a self, question: &'a Question<'a>, _: &'a Manner) -> BoxFuture<'a, Answer<Json>> {
         let is_first = self.1.lock().unwrap().insert(question.to_string());
         let fits = |line: &&Json| line["asked"] == question.to_string() && (is_first || line["once"] != true);
-        let answer = match self.0.iter().find(fits) {
+        let is_like = |line: &&Json| line["like"].as_str().is_some_and(|words| question.to_string().contains(words));
+        let answer = match self.0.iter().find(fits).or_else(|| self.0.iter().find(is_like)) {
             Some(line) if line["answer"].is_null() => Err(serde_json::from_value(line["no_answer"].clone()).unwrap()),
             Some(line) => Ok(line["answer"].clone()),
             // a recording has no digests, so all servers agree unless a test adds some
@@ -37,6 +38,8 @@ pub struct Recording {
     system: String,
     hosts: Vec<Recorded>,
     pub context: Context,
+    /// The outputs of an earlier inspection.
+    pub before: Json,
 }
 
 impl Recording {
@@ -46,7 +49,21 @@ impl Recording {
         let text = std::fs::read_to_string(file).unwrap();
         let lines: Vec<Json> = text.lines().map(|line| serde_json::from_str(line).unwrap()).collect();
         let hosts = lines.chunk_by(|_, next| next["host"].is_null()).map(|lines| Recorded(lines.to_vec())).collect();
-        Self { system: system.to_owned(), hosts, context: Context::default() }
+        Self { system: system.to_owned(), hosts, context: Context::default(), before: Json::Null }
+    }
+
+    /// The system and the name of each recording.
+    pub fn all() -> Vec<(String, String)> {
+        let files =
+            std::fs::read_dir(super::ANSWERS).unwrap().map(|file| file.unwrap().file_name().into_string().unwrap());
+        let parts = |file: String| {
+            file.trim_end_matches(".jsonl").split_once('-').map(|(system, name)| (system.into(), name.into()))
+        };
+        files.filter_map(parts).collect()
+    }
+
+    pub fn hosts(&self) -> Vec<String> {
+        self.hosts.iter().map(|it| it.0[0]["host"].as_str().unwrap().to_owned()).collect()
     }
 
     fn lines(&mut self, host: &str) -> &mut Vec<Json> {
@@ -68,6 +85,12 @@ impl Recording {
     /// Adds the answer to a question that the survey has not asked.
     pub fn add(mut self, host: &str, asked: &str, answer: &Json) -> Self {
         self.lines(host).insert(1, json!({ "asked": asked, "answer": answer }));
+        self
+    }
+
+    /// Lets a host answer a question only the first time.
+    pub fn once(mut self, host: &str, asked: &str) -> Self {
+        self.lines(host).iter_mut().filter(|line| line["asked"] == asked).for_each(|line| line["once"] = true.into());
         self
     }
 
@@ -98,6 +121,28 @@ impl Recording {
         self
     }
 
+    /// Adds what sound hosts answer to the questions that only a run asks.
+    pub fn ready_for_run(mut self) -> Self {
+        let printed = |text: &str| json!({ "exit": 0, "stdout": text, "stderr": "" });
+        let room = json!({ "free_bytes": 1_u64 << 40 });
+        let answers = [
+            ("agents.sh", printed("[]")),
+            ("du -sk", printed("80")),
+            (r#"{"disk""#, room.clone()),
+            ("/var/tmp", room),
+            ("peers.info", json!({ "exists": true })),
+            ("consul validate", printed("")),
+            ("snapshot restore --help", printed("--data-dir")),
+            ("names.sh", printed("")),
+            ("login.sh", printed("")),
+            ("reach.sh", printed("{}")),
+        ];
+        for Recorded(lines) in self.hosts.iter_mut().filter(|it| it.0.len() > 1) {
+            lines.extend(answers.iter().map(|(words, answer)| json!({ "like": words, "answer": answer })));
+        }
+        self
+    }
+
     /// The recording once for each answer, with a timeout in its place, and the name of that question.
     pub fn with_each_timeout(&self) -> Vec<(String, Self)> {
         let lines = self.hosts.iter().flat_map(|it| it.0[1..].iter().map(|line| [&it.0[0]["host"], &line["asked"]]));
@@ -113,6 +158,10 @@ impl Recording {
 
     /// The outputs of the step `inspect`.
     pub fn inspect(&self, way: Option<&str>, params: Json) -> Json {
+        self.output(way, params).outputs
+    }
+
+    pub fn output(&self, way: Option<&str>, params: Json) -> Output {
         let playing: Vec<_> = self.hosts.iter().map(|it| Playing(&it.0, Mutex::default())).collect();
         let hosts = playing.iter().map(|it| {
             let [name, address] = ["host", "address"].map(|key| it.0[0][key].as_str().unwrap());
@@ -120,7 +169,8 @@ impl Recording {
             (Host::new(name, address, (it.0.len() > 1).then_some(it as &dyn Asker)), vars)
         });
         let system = refloat_systems::all().iter().find(|system| system.name() == self.system).unwrap();
-        let input = Input { hosts: hosts.collect(), way, params, context: self.context.clone() };
-        system.inspect(input).now_or_never().expect("a recording never waits").unwrap().outputs
+        let input =
+            Input { hosts: hosts.collect(), way, params, before: self.before.clone(), context: self.context.clone() };
+        system.inspect(input).now_or_never().expect("a recording never waits").unwrap()
     }
 }

@@ -5,10 +5,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use refloat_quorum::Health;
+use refloat_systems::outputs::postgres::Cluster;
 use refloat_systems::postgres::advice::advise;
 use refloat_systems::postgres::advice::set::Set;
 use refloat_systems::postgres::advice::view::{View, sample};
-use refloat_systems::postgres::model::{Cluster, Fork, Params, Role, Server, Targets};
+use refloat_systems::postgres::model::{Fork, Params, Role, Server, Targets};
 use refloat_systems::postgres::ways;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -218,13 +220,16 @@ impl World<'_> {
         let losers = |to: &Disk| self.those(|it, _| it.part != Part::Fenced && !to.has_writes_of(it));
         let names =
             |text: &str, n| text.lines().any(|line| line.starts_with(&format!("{n} ")) && !line.contains("fenced"));
-        rule("an outage is all but one writer", (advice.state == "outage") == (writers.len() != 1) || !view.up.some());
+        rule(
+            "an outage is all but one writer",
+            (advice.state == Health::Outage) == (writers.len() != 1) || !view.up.some(),
+        );
         if let [head] = view.head.0[..] {
             let fits = |it: &Server| disk(head).can_feed(disk(it));
             let follows = |it: &Server| it.name == head.name || it.streaming && fits(it);
             rule(
                 "healthy means that all follow",
-                (advice.state == "healthy") == (head.running && servers.iter().all(follows)),
+                (advice.state == Health::Healthy) == (head.running && servers.iter().all(follows)),
             );
             for it in advice.to_start.and(&[&advice.to_point]).0 {
                 rule("a server that keeps its data can follow", fits(it));

@@ -81,7 +81,7 @@ fn returned(members: usize, since: u64) -> Recording {
         log["servers"].as_array_mut().unwrap().truncate(members);
         log["since"] = since.into();
     });
-    now.context.before = vault("lost").inspect(Some("force"), lost());
+    now.before = vault("lost").inspect(Some("force"), lost());
     now.context.subject = Some("vault-3".into());
     now.add("vault-3", r#"{"read":"/var/lib/vault/refloat-joined"}"#, &json!({ "value": "" }))
 }

@@ -2,8 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::address::{place, split_place};
 use crate::settings;
-use crate::words::{mentions, place, split_place};
+use crate::text::mentions;
 
 settings! {
     pub struct Config {
@@ -16,7 +17,7 @@ settings! {
         data_dir: Option<String> = paths ["$BAO_RAFT_PATH", "$VAULT_RAFT_PATH", "storage.raft.path", "backend.raft.path"],
         join_cert: Option<String> = paths "storage.raft.retry_join.leader_client_cert_file",
         join_ca: Option<String> = paths "storage.raft.retry_join.leader_ca_cert_file",
-        initializers: Vec<serde_json::Value> = blocks { "at": "initialize.*" },
+        initializers: Vec<serde::de::IgnoredAny> = blocks { "at": "initialize.*" },
         join_key: Option<String> = paths "storage.raft.retry_join.leader_client_key_file",
         storages: Vec<Storage> = blocks { "at": ["storage.*", "backend.*"], "keys": ["address", "scheme"],
             "paths": ["tls_cert_file", "tls_key_file"] },

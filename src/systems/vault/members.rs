@@ -1,7 +1,5 @@
 //! The hints of Vault about its servers.
 
-use serde_json::{Value as Json, json};
-
 use super::model::Params;
 use super::server::Vars;
 use super::{Vault, settings};
@@ -9,14 +7,13 @@ use crate::host::Host;
 use crate::members::Member;
 use crate::raft::census::Hinting;
 use crate::raft::finder::{Finder, Told, configuration};
+use crate::settings::{SettingKind, Sources};
 
 impl Hinting for Vault {
     const JOIN_LIST: &'static str = "retry_join";
 
-    fn sources(vars: &Vars) -> Json {
-        let mut probe = settings::sources(vars);
-        probe["lists"] = json!({ "joins": ["storage.raft.retry_join.leader_api_addr"] });
-        probe
+    fn sources(vars: &Vars) -> Sources {
+        settings::sources(vars).with(SettingKind::Lists, "joins", &["storage.raft.retry_join.leader_api_addr"])
     }
 
     fn given(vars: &Vars) -> Option<usize> {
@@ -26,7 +23,7 @@ impl Hinting for Vault {
 
 impl Finder for Vault {
     async fn tell(own: &(Host<'_>, Vars), _: &Params) -> Option<Told> {
-        let it = settings::read(std::slice::from_ref(own)).await.pop()?;
+        let it = settings::read(std::slice::from_ref(own)).await.all.pop()?;
         // an ID is often the name of the host
         let members = it.raft().into_iter().flat_map(configuration).map(|it| Member { name: it.id.clone(), ..it });
         Some(Told { members: members.collect(), id: it.node_id, address: it.rpc_address, ..Told::default() })

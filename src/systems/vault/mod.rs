@@ -4,8 +4,9 @@
 mod config;
 mod members;
 mod model;
+mod plan;
 mod seal;
-mod server;
+pub mod server;
 mod settings;
 mod state;
 mod survey;
@@ -13,27 +14,16 @@ mod ways;
 
 pub use state::ending;
 
+use super::cause::Cause;
 use super::host::Host;
-use super::raft::{census, fence, force, safety_copy};
-use super::system::{Picture, Refusals, Request, System};
-use super::words::table;
-use model::{Cluster, PRODUCT, Params, Targets, Way};
-use refloat_quorum::{self as quorum, Advice};
-use server::{Server, cluster, nodes, those};
+use super::outputs::vault::{self as outputs, Cluster, Each};
+use super::raft::earlier::Earlier;
+use super::raft::{fence, force, safety_copy, sequence};
+use super::system::{Picture, Request, System};
+use model::{Params, Targets, Way};
+use server::Servers;
 
 pub struct Vault;
-
-fn overview(servers: &[Server]) -> String {
-    let row = |it: &Server| {
-        let [version, id] = [&it.seen.status.version, &it.node_id].map(|it| it.clone().unwrap_or("?".into()));
-        let (name, own) = (&it.reading.name, &it.seen.subject);
-        [name, &version, &it.seal, &own.service, &own.data_dir, &it.http_addr, &it.rpc_address, &id].map(String::clone)
-    };
-    let unread =
-        servers.iter().filter_map(|it| Some(format!("{} not read: {}\n", it.reading.name, it.unread.as_ref()?)));
-    let head = ["server", "Vault", "seal", "service", "data", "API", "Raft", "node ID"];
-    table(head, servers.iter().map(row)) + &unread.collect::<String>()
-}
 
 impl System for Vault {
     const NAME: &'static str = "vault";
@@ -51,65 +41,54 @@ impl System for Vault {
     type Way = Way;
     type Params = Params;
     type Vars = server::Vars;
-    type Read = (Vec<Server>, Advice, force::Read, fence::Read, safety_copy::Read);
-    type Server = Server;
+    type Earlier = Earlier;
+    type Read = (Servers, plan::Answers);
+    type Server = Each;
     type Cluster = Cluster;
     type Targets = Targets;
 
-    async fn read(request @ Request { hosts, way, params, context }: &Request<'_, Self>) -> Self::Read {
+    async fn read(request @ Request { hosts, way, params, context, earlier }: &Request<'_, Self>) -> Self::Read {
         let mut servers = settings::read(hosts).await;
+        let mut answers = plan::Answers::default();
         let hosts: Vec<Host<'_>> = hosts.iter().map(|(host, _)| host.clone()).collect();
-        let (mut advice, mut force, mut fence, mut sizes) = Default::default();
         if *way != Some(Way::Settings) {
-            state::read(&hosts, &mut servers, way.is_none()).await;
-            let gaps = census::gaps(request, &hosts, servers.iter().map(|it| &it.reading).collect()).await;
-            for it in &mut servers {
-                it.seen.gaps = gaps.clone();
-            }
-            let only = Some(params.only.clone()).filter(|only| !only.is_empty());
-            let lost = (*way == Some(Way::Force)).then(|| params.force.lost.clone());
-            advice = quorum::advise(&quorum::Cluster { only, lost, ..cluster(&servers) });
+            sequence::read(request, &hosts, &mut servers).await;
         }
         match way {
-            Some(Way::Force) => force = force::read(&hosts, &nodes(&servers), &advice, &params.force).await,
-            Some(Way::Fence) => fence = fence::read(&hosts, &nodes(&servers), context).await.joining_only_empty(),
+            Some(Way::Force) => {
+                answers.force =
+                    force::read(&hosts, &servers, &plan::advise(&servers, *way, params), &params.force).await;
+            }
+            Some(Way::Fence) => {
+                let newest = earlier.as_ref().and_then(Earlier::newest);
+                answers.fence =
+                    fence::read(&hosts, &servers, context.subject.as_ref(), newest).await.joining_only_empty();
+            }
             _ => {}
         }
         if matches!(way, Some(Way::Start | Way::Readdress | Way::Force)) {
-            sizes = safety_copy::read(&hosts, &nodes(&servers), &params.force.copy, *way != Some(Way::Start)).await;
+            answers.sizes = safety_copy::read(&hosts, &servers, &params.force.copy, *way != Some(Way::Start)).await;
         }
-        (servers, advice, force, fence, sizes)
+        (servers, answers)
     }
 
-    fn judge(Request { way, params, context, .. }: &Request<'_, Self>, read: Self::Read) -> Picture<Self> {
-        let (servers, advice, force, fence, sizes) = read;
-        let threshold = servers.iter().find_map(|it| it.seen.status.t.filter(|keys| *keys > 0));
-        let found = Cluster { advice: advice.clone(), overview: overview(&servers), threshold, ..Cluster::default() };
-        let (targets, refusals) =
-            (Targets { up: those(&servers, |it| it.seen.is_up), ..Targets::default() }, Refusals::default());
-        let mut plan = ways::Plan { servers: &servers, params, advice: &advice, found, targets, refusals };
-        match way {
-            Some(Way::Settings) if params.will_change => plan.supported(params.needs_raft),
-            None | Some(Way::Settings | Way::Fence) => {}
-            Some(way) => plan.supported(*way != Way::Start),
+    fn judge(
+        Request { way, params, context, earlier, .. }: &Request<'_, Self>,
+        (servers, answers): Self::Read,
+    ) -> Picture<Self> {
+        let mut picture =
+            plan::plan(&servers, &answers, *way, params, context, earlier.as_ref().unwrap_or(&Earlier::default()));
+        if way.is_none() {
+            picture.may_pass = survey::judge(&servers, context, &mut picture.cluster).has(Cause::Election);
         }
-        match way {
-            None => survey::judge(&servers, &mut plan.found),
-            Some(Way::Start) if plan.refusals.0.is_empty() => plan.start(),
-            Some(Way::Readdress) if plan.refusals.0.is_empty() => plan.readdress(),
-            Some(Way::Rejoin) if plan.refusals.0.is_empty() => plan.rejoin(),
-            Some(Way::Remove) if plan.refusals.0.is_empty() => plan.remove(),
-            Some(Way::Force) => plan.force(force, &context.run),
-            Some(Way::Restore) => plan.restore(),
-            Some(Way::Fence) => plan.fence(&fence, context),
-            Some(_) => {}
-        }
-        let ways::Plan { mut found, targets, mut refusals, .. } = plan;
-        let restarted = if *way == Some(Way::Start) { &[] } else { &targets.waking[..] };
-        let work = safety_copy::Work { product: &PRODUCT, params: &params.force.copy, restarted, run: &context.run };
-        found.safety_copies = sizes.plan(&work, &targets.force.to_back_up, &mut refusals);
-        found.forced.kib = sizes.kib(targets.force.newest.as_ref());
-        let needs = if *way == Some(Way::Force) { targets.waking.clone() } else { Vec::new() };
-        Picture { servers, cluster: found, targets, refusals, needs }
+        Picture { servers: servers.all.into_iter().map(Each).collect(), ..picture }
+    }
+
+    fn reasons(way: Way) -> Vec<&'static [&'static str]> {
+        plan::reasons(way)
+    }
+
+    fn examples() -> (Vec<Each>, Vec<Cluster>) {
+        outputs::examples()
     }
 }

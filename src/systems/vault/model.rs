@@ -1,14 +1,12 @@
-//! The names that Vault has in the language: its ways, params, outputs and targets.
+//! The names that Vault has in the language: its ways, params and targets.
 
 use serde::{Deserialize, Serialize};
-use serde_json::Value as Json;
 
-use crate::raft::safety_copy::SafetyCopies;
-use crate::raft::{Product, fence, force};
-use crate::words::Messages;
-use refloat_quorum::Advice;
+use crate::raft::snapshot::SnapshotMeta;
+use crate::raft::{Product, force};
+use refloat_quorum::HostSet;
 
-pub const PRODUCT: Product = Product {
+pub static PRODUCT: Product = Product {
     name: "Vault",
     start: ("vault/unseal", "only"),
     rejoin: "vault/rejoin",
@@ -42,54 +40,33 @@ pub enum Way {
 pub struct Params {
     pub will_change: bool,
     pub needs_raft: bool,
-    pub only: Vec<String>,
-    pub joining: Vec<String>,
+    pub only: HostSet,
+    pub joining: HostSet,
     pub ids: Vec<String>,
     /// The meta.json of a snapshot that was restored, for the fence.
-    pub restored: Json,
+    pub restored: SnapshotMeta,
     #[serde(flatten)]
     pub force: force::Params,
 }
 
 #[derive(Default, Serialize)]
-pub struct Cluster {
-    #[serde(flatten)]
-    pub advice: Advice,
-    pub messages: Messages,
-    pub survey: Json,
-    pub overview: String,
-    /// Why the way does not fit the outage; otherwise empty.
-    pub needless: String,
-    /// The servers whose writes a join gives up.
-    pub loses: Vec<String>,
-    /// The number of keys that unseal Vault.
-    pub threshold: Option<u32>,
-    /// Whether Vault answers on a host that SSH does not reach.
-    pub may_be_led: bool,
-    pub forced: force::Forced,
-    /// The `folder`, `archive` and contents (`holds`) of each safety copy, by host.
-    pub safety_copies: SafetyCopies,
-    pub late: fence::Late,
-}
-
-#[derive(Default, Serialize)]
 pub struct Targets {
     /// The reachable servers.
-    pub up: Vec<String>,
+    pub up: HostSet,
     /// The servers to unseal; for `remove`, the active server.
-    pub waking: Vec<String>,
+    pub waking: HostSet,
     /// Those of them that wait for an active server.
-    pub later: Vec<String>,
+    pub later: HostSet,
     /// The servers that stay sealed.
-    pub left: Vec<String>,
+    pub left: HostSet,
     /// The members whose copy is unknown.
-    pub unread: Vec<String>,
+    pub unread: HostSet,
     /// The servers to stop before a start.
-    pub to_stop: Vec<String>,
+    pub to_stop: HostSet,
     /// The servers of which one will be active.
-    pub may_lead: Vec<String>,
+    pub may_lead: HostSet,
     /// The servers that do not get the snapshot in a restore.
-    pub others: Vec<String>,
+    pub others: HostSet,
     /// The server to join.
     pub contact: Option<String>,
     #[serde(flatten)]

@@ -1,11 +1,11 @@
 //! Asks the service of a transit seal whether this server could unseal itself.
 
-use serde_json::Value as Json;
 use url::Url;
 
 use crate::host::{Host, Http, Printed, Script, ask_if};
 use crate::raft::read::ports;
 use crate::settings;
+use crate::settings::Sources;
 use refloat_facts::launch::Launch;
 
 const GIVEN: Script = Script { name: "given.sh", text: include_str!("given.sh") };
@@ -38,10 +38,10 @@ async fn given(host: &Host<'_>, launch: &Launch, setting: &str) -> Option<String
 }
 
 /// Returns whether the seal is shown to work, and its trouble. With `None`, a person has to say.
-pub async fn check(host: &Host<'_>, sources: &Json, launch: &Launch) -> Option<(bool, Option<String>)> {
+pub async fn check(host: &Host<'_>, sources: &Sources, launch: &Launch) -> Option<(bool, Option<String>)> {
     let quiet = host.secretly();
     let ((read, seal), (secrets, login)) =
-        tokio::join!(host.settings::<Transit>(sources.clone()), quiet.settings::<Login>(sources.clone()));
+        tokio::join!(host.settings::<Transit>(sources), quiet.settings::<Login>(sources));
     let mut address = read.error.is_none().then(|| seal.address.unwrap_or("https://127.0.0.1:8200".into()))?;
     if address.starts_with("env://") || address.starts_with("file://") {
         address = given(host, launch, &address).await?;

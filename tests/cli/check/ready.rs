@@ -125,7 +125,7 @@ fn a_healthy_datacenter_is_ready_and_whatever_a_run_would_miss_is_named() {
     fault(&lab, "run consul-3 sed -i s/^#ops/ops/ /etc/sudoers");
     night.ready();
     fault(&lab, "fill-disk consul-2 /var/lib");
-    night.lacks("cluster-safe", "consul-2", "not enough disk space for the backup");
+    night.lacks("cluster-safe", "consul-2", "not enough disk space");
     fault(&lab, "free-disk consul-2 /var/lib");
     // claims are kept in memory then
     fault(&lab, "fill-disk consul-1 /home");

@@ -6,13 +6,14 @@ pub mod set;
 pub mod view;
 
 use super::model::{Failure, Role, Server};
+use refloat_quorum::Health;
 use set::Set;
 use view::{View, lacks};
 
 #[derive(Default)]
 #[expect(clippy::struct_excessive_bools, reason = "independent findings")]
 pub struct Advice<'a> {
-    pub state: &'static str,
+    pub state: Health,
     pub jammed: bool, // commits wait for a standby
     pub wraps: bool,
     pub unarchived: bool,
@@ -48,8 +49,11 @@ fn ails(it: &Server) -> bool {
 
 pub fn advise<'a>(view: &View<'a>) -> Advice<'a> {
     let View { installed, standbys, writers, ahead, silent, unknown, damaged, fed, newest, rivals, .. } = view;
-    let (head, mut advice) = (view.head.one(), Advice::default());
-    let (live, rests, released) = (head.answers, view.stopped.has(head), head.answers && head.released);
+    let head = view.head.one();
+    let mut advice = Advice::default();
+    let live = head.answers;
+    let rests = view.stopped.has(head);
+    let released = head.answers && head.released;
     let stuck = live && (head.stalled || head.ids_left <= head.reserved_ids());
     advice.jammed = live && (head.commits_wait || view.short && !head.released && !head.local_commits);
     advice.wraps = live && head.ids_left < 100_000_000;
@@ -60,13 +64,13 @@ pub fn advise<'a>(view: &View<'a>) -> Advice<'a> {
     let lacks_server = !view.missing.is_empty() || advice.alone && (head.lets_replicate || head.slots_in_use);
     let blind = view.unread.some() || view.copies.any(|it| it.denied);
     advice.state = match writers.0.len() {
-        _ if blind || !installed.some() || view.managed.but(&[installed]).some() => "unknown",
-        0 if fed.some() => "unknown",
+        _ if blind || !installed.some() || view.managed.but(&[installed]).some() => Health::Unknown,
+        0 if fed.some() => Health::Unknown,
         count if count > 1 || !live || head.crowded || head.shut || head.read_only || stuck || advice.jammed => {
-            "outage"
+            Health::Outage
         }
-        _ if whole && !(installed.any(ails) || advice.unarchived || advice.wraps || lacks_server) => "healthy",
-        _ => "degraded",
+        _ if whole && !(installed.any(ails) || advice.unarchived || advice.wraps || lacks_server) => Health::Healthy,
+        _ => Health::Degraded,
     };
     let mut unclaimed = head.idle_slots.clone();
     unclaimed.retain(|slot| !standbys.any(|it| it.slot == *slot));
@@ -96,9 +100,11 @@ pub fn advise<'a>(view: &View<'a>) -> Advice<'a> {
     advice.start_loses = rivals.and(&[&view.unproven]).that(|_| rests);
     let must_rest = rests && (head.disk_read_only || fed.some() || rivals.any(|it| it.role == Role::Primary));
     if may_act && view.head.some() && writers.0.len() < 2 && !(ahead.some() || head.disk_full || must_rest || stuck) {
-        (advice.to_start, advice.to_rebuild) = (view.stopped.clone(), to_rebuild);
+        advice.to_start = view.stopped.clone();
+        advice.to_rebuild = to_rebuild;
         advice.to_point = keeping.that(|it| it.answers || !it.running);
-        (advice.release_commits, advice.require_standbys) = (advice.jammed && view.short, released && !view.short);
+        advice.release_commits = advice.jammed && view.short;
+        advice.require_standbys = released && !view.short;
     }
 
     let against = writers.and(&[fed, &view.newer, &view.split, &view.overwritten, unknown]);

@@ -1,8 +1,8 @@
 //! Checks the servers off against the hints of each other. PostgreSQL keeps no list of its members.
 
 use super::set::Set;
+use crate::address::ip;
 use crate::postgres::model::{Hint, Role, Server, Source};
-use crate::words::ip;
 
 /// A name as a slot would have it.
 fn plain(name: &str) -> String {
@@ -53,23 +53,4 @@ pub fn missing<'a>(all: &Set<'_>, copies: &Set<'a>) -> Vec<&'a Hint> {
         }
     }
     open
-}
-
-/// Lists hints with their places.
-pub fn listed(hints: &[&Hint]) -> String {
-    let place = |source| match source {
-        Source::Stream | Source::Sender => "a connection for replication",
-        Source::Patroni => "Patroni's members",
-        Source::Synchronous => "synchronous_standby_names",
-        Source::Slot => "the slots",
-        Source::Conninfo => "primary_conninfo",
-        Source::Hba => "pg_hba.conf",
-        Source::Store => "the hosts of Patroni's store",
-        Source::Hosts => "/etc/hosts",
-    };
-    let group = |same: &[&Hint]| {
-        let names: Vec<&str> = same.iter().map(|hint| &*hint.name).collect();
-        format!("{} (in {})", names.join(", "), place(same[0].source))
-    };
-    hints.chunk_by(|one, next| one.source == next.source).map(group).collect::<Vec<_>>().join(" and ")
 }

@@ -1,17 +1,10 @@
-//! Sets of servers, and tables of sentences about them.
+//! Sets of servers.
 
 use std::fmt;
 use std::sync::LazyLock;
 
 use crate::postgres::model::Server;
-
-/// Lists the sentences whose conditions hold.
-macro_rules! sentences {
-    ($($holds:expr => $text:literal $(, $value:expr)*;)*) => {
-        [$($holds.then(|| format!($text $(, $value)*))),*].into_iter().flatten().collect::<Vec<String>>()
-    };
-}
-pub(crate) use sentences;
+use refloat_quorum::HostSet;
 
 #[derive(Clone, Default)]
 pub struct Set<'a>(pub Vec<&'a Server>);
@@ -56,8 +49,12 @@ impl<'a> Set<'a> {
         self.0.iter().map(|it| of(it)).collect()
     }
 
-    pub fn names(&self) -> Vec<String> {
-        self.each(|it| it.name.clone())
+    pub fn names(&self) -> HostSet {
+        self.0.iter().map(|it| &it.name).collect()
+    }
+
+    pub fn first_name(&self) -> Option<String> {
+        self.0.first().map(|it| it.name.clone())
     }
 }
 

@@ -3,9 +3,10 @@
 use std::cmp::Reverse;
 
 use super::roll;
-use super::set::{Set, sentences};
+use super::set::Set;
 use crate::postgres::model::Role::{Absent, Blank, Damaged, Fenced, Primary, Standby, Unknown};
 use crate::postgres::model::{Failure, Fork, Hint, Server, Source};
+use crate::words::refusals::postgres::CannotLead;
 
 /// The first fork of a server that the other lacks.
 fn own_fork(it: &Server, other: &Server) -> Option<Fork> {
@@ -20,7 +21,8 @@ pub fn apart(it: &Server, other: &Server) -> bool {
 /// Whether the other has commits past the point where the two timelines part.
 pub fn lacks(it: &Server, other: &Server) -> bool {
     let end = |a: &Server, b| own_fork(a, b).unwrap_or(Fork { timeline: a.timeline, at: a.last_record + 1 });
-    let (mine, theirs) = (end(it, other), end(other, it));
+    let mine = end(it, other);
+    let theirs = end(other, it);
     let shared = other.forks.iter().rfind(|fork| it.forks.contains(fork)).map_or(0, |fork| fork.at);
     apart(it, other)
         && other.last_commit >= if mine.timeline == theirs.timeline { mine.at.min(theirs.at) } else { shared }
@@ -118,7 +120,8 @@ impl<'a> View<'a> {
     }
 
     fn sort(&mut self) {
-        (self.up, self.silent) = (self.all.that(|it| it.reachable), self.all.that(|it| !it.reachable));
+        self.up = self.all.that(|it| it.reachable);
+        self.silent = self.all.that(|it| !it.reachable);
         self.managed = self.up.that(|it| !it.manager.is_empty());
         self.unread = self.up.that(|it| !it.problem.is_empty() && !it.hidden);
         self.installed = self.up.that(|it| it.role != Absent && it.problem.is_empty() && !it.hidden);
@@ -153,10 +156,12 @@ impl<'a> View<'a> {
             // a reset gives a high position, and no data
             let is_reset = self.standbys.any(|other| skips(it, other) && other.timeline == it.timeline);
             let data = (!self.stray.has(it) && !self.overwritten.has(it), it.timeline, !is_reset, end);
-            let (fit, busy) = (self.obstacle(it).is_none() && !it.crashed, it.blocked || it.paused || it.crowded);
+            let fit = self.obstacle(it).is_none() && !it.crashed;
+            let busy = it.blocked || it.paused || it.crowded;
             (data, fit, it.role == Standby, !busy, Reverse(it.apply_delay), it.answers, it.replayed)
         });
-        let (new, others) = (self.newest.one(), self.copies.that(|it| self.newest.some() && !self.newest.has(it)));
+        let new = self.newest.one();
+        let others = self.copies.that(|it| self.newest.some() && !self.newest.has(it));
         let is_newer =
             |it: &Server| self.outranks(it, new, true) || !apart(new, it) && it.last_commit > new.last_record;
         self.newer = others.that(|it| it.role == Primary && !it.running && is_newer(it) && !skips(it, new));
@@ -176,7 +181,8 @@ impl<'a> View<'a> {
 
     fn compare(&mut self, head: &Server) {
         let others = self.copies.but(&[&self.head]);
-        let (same, fork) = (|it: &Server| !apart(head, it), |it: &Server| left_at(head, it).unwrap_or(0));
+        let same = |it: &Server| !apart(head, it);
+        let fork = |it: &Server| left_at(head, it).unwrap_or(0);
         self.rivals = others.that(|it| lacks(head, it) && it.role != Fenced);
         let spanned = others.that(|it| (head.oldest..=head.last_record).contains(&sample(head, it).0));
         let earlier = spanned.that(|it| if same(it) { it.role == Standby } else { it.last_record < fork(it) });
@@ -224,18 +230,17 @@ impl<'a> View<'a> {
     }
 
     /// The first reason why a standby could not lead.
-    pub fn obstacle(&self, it: &Server) -> Option<String> {
-        let all = sentences! {
-            it.disk_full => "its disk is full. Free some space there";
-            it.disk_read_only => "its disk is read-only. Check it, and mount it for writing";
-            it.hung || it.stalled => "it hangs. Stop it";
-            it.needs_wal > 0 => "its WAL is damaged. Start the primary";
-            self.overwritten.has(it) => "its WAL was overwritten. Save its data with pg_dump, and stop it";
-            !it.too_low.is_empty() => "it needs the primary's {}. Set that, and restart it", it.too_low.join(", ");
-            it.read_only => "it has default_transaction_read_only on. Turn that off";
-            it.local_only && it.given.pg_address.is_none() =>
-                "it listens only on localhost. Set listen_addresses and restart it, or set pg_address if that is meant";
-        };
-        all.into_iter().next()
+    pub fn obstacle(&self, it: &Server) -> Option<CannotLead> {
+        let all = [
+            (it.disk_full, CannotLead::DiskFull),
+            (it.disk_read_only, CannotLead::DiskReadOnly),
+            (it.hung || it.stalled, CannotLead::Hangs),
+            (it.needs_wal > 0, CannotLead::WalDamaged),
+            (self.overwritten.has(it), CannotLead::WalOverwritten),
+            (!it.too_low.is_empty(), CannotLead::TooLow { settings: it.too_low.clone() }),
+            (it.read_only, CannotLead::ReadOnly),
+            (it.local_only && it.given.pg_address.is_none(), CannotLead::LocalOnly),
+        ];
+        all.into_iter().find_map(|(holds, reason)| holds.then_some(reason))
     }
 }

@@ -1,10 +1,11 @@
 //! Collects the signs of other servers.
 
 use super::ask::{Lines, NAMES, ask};
+use crate::address::ip;
 use crate::host::Host;
 use crate::postgres::advice::roll;
 use crate::postgres::model::{Hint, Role, Server, Source};
-use crate::words::{ip, mentions, union};
+use crate::text::{distinct, mentions};
 
 /// More hosts with one stem in /etc/hosts are a fleet, and no cluster.
 const MOST_SIBLINGS: usize = 7;
@@ -29,16 +30,16 @@ fn single(range: &str) -> Option<&str> {
 }
 
 pub fn collect(it: &mut Server, machine: &Lines, files: &Lines, live: &Lines, login: &Lines) {
-    let (mut all, ranges, siblings) = (Vec::new(), files.all("hba"), machine.all("sibling"));
+    let mut all = Vec::new();
+    let ranges = files.all("hba");
+    let siblings = machine.all("sibling");
     it.lets_replicate = ranges.iter().any(|range| !is_local(range));
     // a name stands before its addresses
     let upstream = if it.has_host_list { Vec::new() } else { it.upstream.clone() };
-    all.extend(
-        it.upstream.first().map(|name| Hint {
-            addresses: union(&[std::slice::from_ref(name), &upstream]),
-            ..at(Source::Stream, name)
-        }),
-    );
+    all.extend(it.upstream.first().map(|name| Hint {
+        addresses: distinct([std::slice::from_ref(name), &upstream].concat()),
+        ..at(Source::Stream, name)
+    }));
     all.extend(it.downstream.iter().map(|address| at(Source::Stream, address)));
     all.extend(live.all("sender").iter().map(|address| at(Source::Sender, address)));
     all.extend(login.text("hosts").split(',').map(|name| at(Source::Conninfo, name)));
@@ -63,9 +64,10 @@ pub async fn resolved(host: &Host<'_>, it: &Server, all: &[Server], weakest: Sou
     let forms = |hint: &Hint| {
         let is_name = hint.name.starts_with(char::is_alphabetic) && hint.addresses.iter().all(|at| ip(at).is_none());
         let is_open = is_name && hint.source <= weakest && !all.iter().any(|other| roll::means(hint, other));
-        if is_open { union(&[&[hint.name.replace('_', "-"), hint.name.clone()]]) } else { Vec::new() }
+        if is_open { distinct([hint.name.replace('_', "-"), hint.name.clone()]) } else { Vec::new() }
     };
-    let (mut names, mut hints) = (union(&[&it.hints.iter().flat_map(forms).collect::<Vec<_>>()]), it.hints.clone());
+    let mut names = distinct(it.hints.iter().flat_map(forms).collect::<Vec<_>>());
+    let mut hints = it.hints.clone();
     names.retain(|name| name.chars().all(|c| c.is_ascii_alphanumeric() || "-_.".contains(c)));
     if names.is_empty() {
         return hints;
@@ -73,7 +75,7 @@ pub async fn resolved(host: &Host<'_>, it: &Server, all: &[Server], weakest: Sou
     let found = ask(host, it, NAMES, &names.iter().map(String::as_str).collect::<Vec<_>>()).await.unwrap_or_default();
     for hint in &mut hints {
         if let Some(name) = forms(hint).into_iter().find(|name| !found.all(name).is_empty()) {
-            hint.addresses = union(&[std::slice::from_ref(&name), &found.all(&name)]);
+            hint.addresses = distinct([std::slice::from_ref(&name), &found.all(&name)].concat());
         }
     }
     hints

@@ -1,14 +1,16 @@
 //! Finds the cluster of a host, and the program that is in charge of it.
 
-use serde_json::{Value as Json, json};
+use serde::Deserialize;
 
 use super::ask::Lines;
 use super::hints;
+use crate::address::{place, split_place};
+use crate::fact::LastExitOf;
 use crate::host::{Host, Http, ask_if};
-use crate::postgres::advice::set::sentences;
-use crate::postgres::model::{Hint, Server, Source};
-use crate::words::{mentions, place, split_place};
-use refloat_facts::last_exit::LastExit;
+use crate::postgres::model::{Hint, Manager, Server, Source};
+use crate::settings::Sources;
+use crate::text::mentions;
+use crate::words::postgres::sentences;
 use refloat_facts::settings::Settings;
 
 crate::settings! {
@@ -35,13 +37,25 @@ crate::settings! {
     }
 }
 
+#[derive(Deserialize)]
+struct PatroniCluster {
+    members: Vec<PatroniMember>,
+}
+
+#[derive(Deserialize)]
+struct PatroniMember {
+    name: Option<String>,
+    host: Option<String>,
+}
+
 pub fn folder(path: Option<&String>) -> Option<String> {
     Some(path?.rsplit_once('/')?.0.to_owned())
 }
 
 /// Takes a cluster of Debian, or else that of the unit. Returns the unit's arguments if they count.
 pub fn cluster(it: &mut Server, host: &Lines, (settings, mut unit): (Settings, Unit), name: &str) -> Option<Unit> {
-    let (launch, named) = (settings.launch, it.given.pg_service.clone().unwrap_or_default());
+    let launch = settings.launch;
+    let named = it.given.pg_service.clone().unwrap_or_default();
     let (named, several) = (named.trim_end_matches(".service"), named.is_empty() && !launch.others.is_empty());
     let unclear = settings.error.or(several.then(|| "several units start PostgreSQL: set pg_service".into()));
     let passed = unit.options.split(' ').rfind(|word| mentions(word, &["config_file=/", "config-file=/"]));
@@ -58,7 +72,9 @@ pub fn cluster(it: &mut Server, host: &Lines, (settings, mut unit): (Settings, U
         return None;
     }
     if !(program.is_empty() || home.is_empty() && file.is_empty()) && (named.is_empty() || named == service) {
-        (it.unit, it.user, it.bin) = (service, user, folder(Some(&program)));
+        it.unit = service;
+        it.user = user;
+        it.bin = folder(Some(&program));
         it.home = unit.folder.take().or(folder(Some(&file)));
         it.conf = unit.file.take().or(Some(format!("{home}/postgresql.conf")));
         return Some(unit);
@@ -77,7 +93,8 @@ pub fn cluster(it: &mut Server, host: &Lines, (settings, mut unit): (Settings, U
 
 /// Chooses among Debian's clusters. One that lets other hosts replicate counts more than the package's `main`.
 fn debian(it: &mut Server, host: &Lines, named: &str, name: &str) -> Option<()> {
-    let (unit, port) = (|id: &String| format!("postgresql@{}", id.replace('/', "-")), it.port);
+    let unit = |id: &String| format!("postgresql@{}", id.replace('/', "-"));
+    let port = it.port;
     let modes = |id: &str| host.all(&format!("{id} start"));
     let is_called = |id: &str, name: &str| id.ends_with(&format!("/{name}"));
     let rank = |id: &String| {
@@ -100,7 +117,8 @@ fn debian(it: &mut Server, host: &Lines, named: &str, name: &str) -> Option<()> 
     it.problem.extend(problems.into_iter().next());
     it.other_units = others.iter().filter(|id| host.has("replicated", id)).map(unit).collect();
     it.disabled = modes(&id).iter().any(|mode| mode.trim().starts_with("disabled"));
-    (it.unit, it.bin) = (unit(&id), Some(format!("/usr/lib/postgresql/{}/bin", folder(Some(&id))?)));
+    it.unit = unit(&id);
+    it.bin = Some(format!("/usr/lib/postgresql/{}/bin", folder(Some(&id))?));
     let path = |file| Some(format!("/etc/postgresql/{id}{file}"));
     [it.home, it.conf, it.start_conf] = ["", "/postgresql.conf", "/start.conf"].map(path);
     Some(())
@@ -113,23 +131,24 @@ async fn patroni_members(host: &Host<'_>, keys: &Patroni) -> Option<Vec<Hint>> {
     let url =
         format!("http{}://{}/cluster", if keys.api_certificate.is_some() { "s" } else { "" }, place(address, port));
     let request = Http { path: &url, unverified: true, keep: &["members"], ..Http::default() };
-    let cluster: Json = host.within(1).http(request).await.ok()?.json().ok()?;
-    let hint = |it: &Json| {
-        Some(Hint { name: it["name"].as_str()?.into(), ..hints::at(Source::Patroni, it["host"].as_str()?) })
-    };
-    Some(cluster["members"].as_array()?.iter().filter_map(hint).collect())
+    let PatroniCluster { members } = host.within(1).http(request).await.ok()?.json().ok()?;
+    let hint = |it: PatroniMember| Some(Hint { name: it.name?, ..hints::at(Source::Patroni, &it.host?) });
+    Some(members.into_iter().filter_map(hint).collect())
 }
 
 /// Takes the cluster that Patroni's settings name, if there is one.
 pub async fn patroni(host: &Host<'_>, it: &mut Server, machine: &Lines) -> Option<()> {
     let file: String = machine.get("patroni")?;
-    let (found, keys) = host.settings::<Patroni>(json!({ "program": "patroni", "default_files": [file] })).await;
+    let (found, keys) = host
+        .settings::<Patroni>(&Sources { program: &["patroni"], default_files: vec![file], ..Sources::default() })
+        .await;
     let unit = found.launch.service.unwrap_or("patroni".into());
-    let log = host.fact::<LastExit>(json!({ "last_exit": { "service": unit, "log": keys.log } }));
+    let log = host.fact(LastExitOf { service: &unit, log: keys.log.as_deref() });
     let runs = found.launch.running == Some(true) || machine.has("program", "patroni");
     let (log, members) = tokio::join!(ask_if(runs, log), ask_if(runs, patroni_members(host, &keys)));
     let lines = log.unwrap_or_default().lines;
-    (it.manager_stopped, it.hints) = (!runs && found.launch.running.is_some(), members.flatten().unwrap_or_default());
+    it.manager_stopped = !runs && found.launch.running.is_some();
+    it.hints = members.flatten().unwrap_or_default();
     // a store that runs on this server is likely to run on the others
     let store = keys.etcd.iter().flat_map(|list| list.split(',')).map(|place| split_place(place.trim()).0);
     if store.clone().any(|address| it.own.iter().any(|own| own == address)) {
@@ -140,29 +159,34 @@ pub async fn patroni(host: &Host<'_>, it: &mut Server, machine: &Lines) -> Optio
     let waits = since.any(|line| mentions(line, &["DCS", "Etcd", "etcd", "Consul", "consul", "list of machines"]));
     it.waits_for =
         waits.then(|| if keys.etcd.is_empty() { keys.consul.map_or("", |_| "consul") } else { "etcd" }.into());
-    let (data, program) = (keys.data?, keys.bin.as_ref().map(|bin| format!("{bin}/postgres")).unwrap_or_default());
+    let data = keys.data?;
+    let program = keys.bin.as_ref().map(|bin| format!("{bin}/postgres")).unwrap_or_default();
     let conf = format!("{}/postgresql.conf", keys.settings.as_ref().unwrap_or(&data));
     it.launch = format!("patroni:{unit}|{program}|{data}|{conf}");
-    (it.unit, it.bin, it.home, it.conf) = (unit, keys.bin, Some(data), Some(conf));
+    it.unit = unit;
+    it.bin = keys.bin;
+    it.home = Some(data);
+    it.conf = Some(conf);
     Some(())
 }
 
 /// The program that is in charge of PostgreSQL, if that is not its own unit.
-pub fn manager(it: &Server, host: &Lines, files: &Lines) -> String {
-    let (process, has) = (if it.conf.is_some() { files } else { host }, |file| files.has("has", file));
+pub fn manager(it: &Server, host: &Lines, files: &Lines) -> Option<Manager> {
+    let process = if it.conf.is_some() { files } else { host };
+    let has = |file| files.has("has", file);
     let group = process.text("cgroup");
     let unit = group.rsplit('/').next().and_then(|last| last.strip_suffix(".service"));
-    let all = sentences! {
-        !host.all("patroni").is_empty() => "Patroni";
-        has("patroni.dynamic.json") => "Patroni (it wrote {}/patroni.dynamic.json)", files.text("data");
-        host.has("program", "repmgrd") => "repmgrd";
-        host.has("program", "pg_autoctl") || has("postgresql-auto-failover.conf") => "pg_autoctl";
-        has("recovery.signal") && !has("standby.signal") => "a restore (recovery.signal)";
-        unit == Some("pacemaker") => "Pacemaker";
-        unit.is_some_and(|unit| unit != it.unit && unit != "cron" && !unit.starts_with("ssh")) =>
-            "the unit {}.service (see pg_service)", unit.unwrap_or_default();
-        unit.is_none() && mentions(&group, &["docker", "libpod", "kubepods"]) && process.has("namespace", "other") =>
-            "a container";
-    };
-    all.into_iter().next().unwrap_or_default()
+    let is_other_unit = unit.is_some_and(|unit| unit != it.unit && unit != "cron" && !unit.starts_with("ssh"));
+    let in_container = mentions(&group, &["docker", "libpod", "kubepods"]) && process.has("namespace", "other");
+    let all = [
+        (!host.all("patroni").is_empty(), Manager::Patroni),
+        (has("patroni.dynamic.json"), Manager::PatroniFile(files.text("data"))),
+        (host.has("program", "repmgrd"), Manager::Repmgr),
+        (host.has("program", "pg_autoctl") || has("postgresql-auto-failover.conf"), Manager::AutoFailover),
+        (has("recovery.signal") && !has("standby.signal"), Manager::Restore),
+        (unit == Some("pacemaker"), Manager::Pacemaker),
+        (is_other_unit, Manager::Unit(unit.unwrap_or_default().into())),
+        (unit.is_none() && in_container, Manager::Container),
+    ];
+    all.into_iter().find_map(|(holds, manager)| holds.then_some(manager))
 }

@@ -1,7 +1,7 @@
 //! The meaning of a server's messages, in each language of `lc_messages`.
 
 use crate::postgres::model::Failure;
-use crate::words::mentions;
+use crate::text::mentions;
 
 /// The words that decide something, each with its translations in PostgreSQL 15.
 const LEVELS: [(&str, &str); 3] = [

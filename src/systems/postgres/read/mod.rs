@@ -15,9 +15,10 @@ use super::advice::advise;
 use super::advice::view::{View, sample};
 use super::model::{Params, Route, Server, Source, Vars, Way};
 use super::ways;
+use crate::address::ip;
 use crate::host::{Answer, Host, NoAnswer, ask_if};
 use crate::members::machine;
-use crate::words::{ip, union};
+use crate::text::distinct;
 use ask::{KNOCK, LOGIN, NAMES, ask};
 
 fn unasked(it: &Server, why: &NoAnswer) -> Server {
@@ -38,12 +39,14 @@ fn hurried<'a>(host: &Host<'a>, way: Option<Way>) -> Host<'a> {
 pub async fn all(hosts: &[(Host<'_>, Vars)], params: &Params, way: Option<Way>) -> Vec<Server> {
     let hosts: &Vec<_> = &hosts.iter().map(|(host, vars)| (hurried(host, way), vars.clone())).collect();
     let read = hosts.iter().map(|(host, vars)| async move {
-        let names = [vars.pg_address.as_deref().unwrap_or(host.address), host.address, host.name].map(Into::into);
+        let names = [vars.pg_address.as_deref().unwrap_or(host.address), host.address, host.name];
         let mut it =
-            Server { name: host.name.into(), given: vars.clone(), addresses: union(&[&names]), ..Server::default() };
-        (it.reachable, it.port, it.ids_left) = (host.is_up(), vars.pg_port.unwrap_or(0), i32::MAX.into());
+            Server { name: host.name.into(), given: vars.clone(), addresses: distinct(names), ..Server::default() };
+        it.reachable = host.is_up();
+        it.port = vars.pg_port.unwrap_or(0);
+        it.ids_left = i32::MAX.into();
         if !it.reachable {
-            it.addresses = union(&[&it.addresses, &host.destination, &host.known_as]);
+            it.addresses = distinct([&it.addresses[..], &host.destination, &host.known_as].concat());
         }
         let read = ask_if(it.reachable, server::read(host, &mut it, params, way == Some(Way::Members))).await;
         it.machine = ask_if(it.present && way == Some(Way::Members), machine(host)).await.flatten();
@@ -100,7 +103,9 @@ impl Peers<'_> {
     }
 
     async fn links(&self, it: &Server, way: Option<Way>) -> Answer<Server> {
-        let (view, head, mut new) = (&self.view, self.view.head.one(), it.clone());
+        let view = &self.view;
+        let head = self.view.head.one();
+        let mut new = it.clone();
         // a standby that follows has asked the primary already
         let serves = view.following.has(it) || view.head.has(it) && !view.following.some();
         match way {
@@ -109,7 +114,7 @@ impl Peers<'_> {
             }
             None if advise(view).out.has(it) => {
                 // a login would wait for one name after the other
-                let names = union(&[&head.addresses, &it.upstream]);
+                let names = distinct([&head.addresses[..], &it.upstream].concat());
                 new.route.cut = !it.upstream_answers && self.knock(it, head, &names).await == Ok(Some(2));
                 if !new.route.cut {
                     new.route = self.route(it, head, None).await?;
@@ -136,7 +141,8 @@ impl Peers<'_> {
     /// Finds the names of a primary that this server can use, with those first that are most like the one that it has.
     async fn route(&self, it: &Server, to: &Server, donor: Option<&Server>) -> Answer<Route> {
         let known = to.given.pg_address.as_ref().map_or(&to.addresses[..], std::slice::from_ref);
-        let (mut names, old) = (union(&[&it.upstream, known]), it.upstream.first().map_or("", String::as_str));
+        let mut names = distinct([&it.upstream[..], known].concat());
+        let old = it.upstream.first().map_or("", String::as_str);
         let resolved = ask(self.host(it), it, NAMES, &names.iter().map(String::as_str).collect::<Vec<_>>()).await?;
         let is_own =
             |at: &String| it.port == to.port && (it.own.contains(at) || ip(at).is_some_and(|ip| ip.is_loopback()));
@@ -145,7 +151,8 @@ impl Peers<'_> {
         });
         let shared = |name: &str| name.bytes().zip(old.bytes()).take_while(|(new, old)| new == old).count();
         names.sort_by_key(|name| Reverse((ip(name).is_some() == (old.is_empty() || ip(old).is_some()), shared(name))));
-        let (answers, user) = (to.answers, it.given.repl_user.as_ref().unwrap_or(&to.repl_user).clone());
+        let answers = to.answers;
+        let user = it.given.repl_user.as_ref().unwrap_or(&to.repl_user).clone();
         let to = format!("{} {} {}", to.port, names.first().unwrap_or(&known[0]), names.join(" "));
         let mut host = self.host(it).with_env(&[("PRIMARY", Some(&to)), ("REPL_USER", Some(&user))]);
         if let Some(donor) = donor {

@@ -7,11 +7,13 @@ use serde_json::{Map, Value as Json, json};
 
 use super::ask::{BLOCKED, CRASHES, FILES, HOST, LIVE, LOGIN, Lines, ask};
 use super::{hints, locate, log, wal};
-use crate::examine::{self, Api, Findings, Signs, Subject};
+use crate::cause::Cause;
+use crate::examine::{self, Api, Observed, Signs, Subject};
 use crate::host::{Answer, Host, ask_if, typed};
-use crate::postgres::model::{Params, Role, Server};
+use crate::postgres::model::{Manager, Params, Role, Server};
+use crate::settings::Sources;
+use crate::text::{distinct, mentions};
 use crate::trouble::with_limits;
-use crate::words::{mentions, union};
 use refloat_facts::LogState;
 use refloat_facts::last_exit::LastExit;
 use refloat_quorum::State;
@@ -26,11 +28,17 @@ const LIMITS: &str =
 
 /// With `only_names`, it reads neither the WAL nor the condition.
 pub async fn read(host: &Host<'_>, it: &mut Server, params: &Params, only_names: bool) -> Answer<()> {
-    let unit =
-        json!({ "service": it.given.pg_service, "program": ["postgres", "postmaster", "pg_ctl"], "next_start": true });
-    let (machine, unit) = tokio::join!(ask(host, it, HOST, &[]), host.settings(unit));
-    let (machine, name) = (machine?, params.cluster.as_deref().unwrap_or("main"));
-    (it.addresses, it.own) = (union(&[&it.addresses, &machine.all("address")]), machine.all("address"));
+    let unit = Sources {
+        service: it.given.pg_service.clone(),
+        program: &["postgres", "postmaster", "pg_ctl"],
+        next_start: true,
+        ..Sources::default()
+    };
+    let (machine, unit) = tokio::join!(ask(host, it, HOST, &[]), host.settings(&unit));
+    let machine = machine?;
+    let name = params.cluster.as_deref().unwrap_or("main");
+    it.addresses = distinct([&it.addresses[..], &machine.all("address")].concat());
+    it.own = machine.all("address");
     let by_patroni = locate::patroni(host, it, &machine).await.is_some();
     let unit = if by_patroni { None } else { locate::cluster(it, &machine, unit, name) }.unwrap_or_default();
     it.present |= it.conf.is_some() || ["pid", "patroni"].iter().any(|key| !machine.all(key).is_empty());
@@ -38,8 +46,11 @@ pub async fn read(host: &Host<'_>, it: &mut Server, params: &Params, only_names:
     let names = format!("{NAMING} {}", if only_names { "" } else { SETTINGS });
     let env = [("FORCED", unit.port.as_deref()), ("PGPORT", unit.pgport.as_deref()), ("SETTINGS", Some(&names))];
     let mut files = ask_if(is_found, ask(&host.with_env(&env), it, FILES, &[])).await.transpose()?.unwrap_or_default();
-    it.manager = locate::manager(it, &machine, &files);
-    it.hidden = !by_patroni && !matches!(&*it.manager, "" | "repmgrd");
+    if let Some(manager) = locate::manager(it, &machine, &files) {
+        it.manager = manager.to_string();
+        it.manages_for_good = !matches!(manager, Manager::Restore | Manager::Unit(_) | Manager::PatroniFile(_));
+        it.hidden = !by_patroni && manager != Manager::Repmgr;
+    }
     if let needs @ [.., last] = &files.all("needs")[..] {
         let hint = if last == "pg_waldump" { ". Red Hat has pg_waldump in postgresql-contrib" } else { "" };
         it.problem = format!("{} lacks {}: install that{hint}", files.text("bin"), needs.join(" "));
@@ -51,12 +62,15 @@ pub async fn read(host: &Host<'_>, it: &mut Server, params: &Params, only_names:
     let runs = files.get::<u32>("pid").is_some();
     // a primary that stops waits a minute for a standby that is cut off
     it.running = runs && !files.has("ActiveState", "deactivating");
-    (it.user, it.data, it.bin, it.lacks) =
-        (files.text("user"), files.text("data"), files.get("bin"), files.all("lacks"));
+    it.user = files.text("user");
+    it.data = files.text("data");
+    it.bin = files.get("bin");
+    it.lacks = files.all("lacks");
     it.port = files.get("open_port").filter(|_| runs).or(files.get("port")).or(it.given.pg_port).unwrap_or(5432);
     let sockets = files.get::<String>("open_socket").filter(|_| runs).or(files.get("unix_socket_directories"));
     it.socket = sockets.as_deref().unwrap_or("localhost").split(',').next().map(Into::into);
-    (it.version, it.manager_paused) = (files.get("version").unwrap_or(0), by_patroni && files.has("patroni", "paused"));
+    it.version = files.get("version").unwrap_or(0);
+    it.manager_paused = by_patroni && files.has("patroni", "paused");
     // each of these may wait, so they do it together
     let host = &host.with_env(&[("ONLY_NAMES", only_names.then_some("yes"))]);
     let (live, upstream, volume) = tokio::join!(
@@ -66,7 +80,8 @@ pub async fn read(host: &Host<'_>, it: &mut Server, params: &Params, only_names:
     );
     let (live, blocked) = live.transpose()?.unwrap_or_default();
     if only_names {
-        (it.role, it.system) = (role(it, &files, &live, runs), files.text("Database system identifier"));
+        it.role = role(it, &files, &live, runs);
+        it.system = files.text("Database system identifier");
     } else {
         copy(host, it, &files, &live, runs).await?;
     }
@@ -106,7 +121,8 @@ async fn live(host: &Host<'_>, it: &Server, pid: Option<String>) -> Answer<(Line
 fn control_flaw(files: &Lines) -> wal::Flaw {
     let silent =
         files.all("Database system identifier").is_empty().then(|| "pg_controldata names no cluster".to_owned());
-    let (error, bin) = (files.get("control_error").or(silent)?, files.text("bin"));
+    let error = files.get("control_error").or(silent)?;
+    let bin = files.text("bin");
     let corrupt = ["CRC", "byte order", "segment size", "\": read ", "pg_control\" for reading: No such file"];
     Some(match files.get::<String>("made_by").filter(|version| !files.has("version", version)) {
         _ if !mentions(&error, &corrupt) => (Role::Unknown, error),
@@ -130,9 +146,12 @@ fn role(it: &Server, files: &Lines, live: &Lines, runs: bool) -> Role {
 /// Sets the role, and reads the WAL.
 async fn copy(host: &Host<'_>, it: &mut Server, files: &Lines, live: &Lines, runs: bool) -> Answer<()> {
     let has = |file| files.has("has", file);
-    let (signal, label, is_blank) = (has("standby.signal"), has("backup_label"), !has("base") && !has("global"));
+    let signal = has("standby.signal");
+    let label = has("backup_label");
+    let is_blank = !has("base") && !has("global");
     let unsound = files.all("unsound").pop().map(|place| format!("PostgreSQL cannot read its settings: {place}"));
-    let (asked, mut flaw) = (live.get::<char>("recovery"), control_flaw(files));
+    let asked = live.get::<char>("recovery");
+    let mut flaw = control_flaw(files);
     if asked.is_none() && is_blank {
         // the settings may name another folder
         let may_be_elsewhere = has("settings") && locate::folder(it.conf.as_ref()).as_ref() == Some(&it.data);
@@ -147,7 +166,9 @@ async fn copy(host: &Host<'_>, it: &mut Server, files: &Lines, live: &Lines, run
         Some((_, why)) if runs && (reads || asked.is_some()) => it.problem = why,
         Some((Role::Damaged, why)) => (it.role, it.why) = (Role::Damaged, why),
         Some((role, why)) => {
-            (it.role, it.problem, it.unread) = (role, if runs { why.clone() } else { String::new() }, why);
+            it.role = role;
+            it.problem = if runs { why.clone() } else { String::new() };
+            it.unread = why;
         }
         None => it.problem.extend(unsound.filter(|_| reads)),
     }
@@ -178,11 +199,12 @@ fn answers(it: &mut Server, files: &Lines, live: &Lines) -> Answer<()> {
 fn settings(it: &mut Server, files: &Lines, live: &Lines, login: &Lines) {
     let in_force = |name| live.all(name).pop().unwrap_or(files.text(name));
     let is_local = |at: &str| matches!(at, "" | "localhost" | "::1") || at.starts_with("127.");
-    (it.local_only, it.slot) =
-        (in_force("listen_addresses").split([',', ' ']).all(is_local), files.text("primary_slot_name"));
+    it.local_only = in_force("listen_addresses").split([',', ' ']).all(is_local);
+    it.slot = files.text("primary_slot_name");
     let name = login.get::<String>("name").or(files.get("cluster_name")).unwrap_or("walreceiver".into());
     it.standby_name.extend(login.all("name").pop().map(|_| name.to_lowercase()));
-    (it.upstream, it.upstream_answers) = (union(&[&login.all("upstream")]), login.has("answers", "yes"));
+    it.upstream = distinct(login.all("upstream"));
+    it.upstream_answers = login.has("answers", "yes");
     it.has_host_list = it.role != Role::Primary && login.text("hosts").contains(',');
     if it.role != Role::Primary {
         it.apply_delay = files.get("recovery_min_apply_delay").unwrap_or(0);
@@ -197,8 +219,8 @@ fn settings(it: &mut Server, files: &Lines, live: &Lines, login: &Lines) {
     if let Some(all) = names.clone().or(files.get("refloat.synchronous_standby_names")) {
         let counted = all.trim().strip_suffix(')').and_then(|all| all.split_once('('));
         let (count, list) = counted.unwrap_or(("", &all));
-        (it.released, it.needed) =
-            (names.is_none(), count.trim_matches(|c: char| !c.is_numeric()).parse().unwrap_or(1));
+        it.released = names.is_none();
+        it.needed = count.trim_matches(|c: char| !c.is_numeric()).parse().unwrap_or(1);
         it.sync_names = list.split(',').map(|name| name.trim().trim_matches('"').to_lowercase()).collect();
     }
 }
@@ -220,8 +242,8 @@ async fn condition(host: &Host<'_>, it: &mut Server, files: &Lines, mut subject:
     let debian = it.start_conf.as_ref().map(|_| format!("/var/log/postgresql/{}.log", it.unit.replacen('@', "-", 1)));
     [subject.service, subject.user, subject.data_dir, subject.store] =
         [&it.unit, &it.user, &it.data, &it.data].map(Into::into);
-    (subject.log, subject.settings) =
-        (it.given.pg_log.clone().or(debian), Vec::from_iter(locate::folder(it.conf.as_ref())));
+    subject.log = it.given.pg_log.clone().or(debian);
+    subject.settings = Vec::from_iter(locate::folder(it.conf.as_ref()));
     subject.running = it.running;
     subject.age_seconds = files.get::<u64>("now").and_then(|now| now.checked_sub(files.get("started")?));
     let (mut found, mut log) = signs(host, it, &subject).await;
@@ -236,10 +258,13 @@ async fn condition(host: &Host<'_>, it: &mut Server, files: &Lines, mut subject:
         let said = ask(host, it, CRASHES, &[&place]).await.unwrap_or_default();
         if let Some(count @ 3..) = said.get::<u32>("crashes") {
             let why = format!("{count} crashes; the last: {}", said.text("last"));
-            (it.looping, it.why) = (true, with_limits(&why, found.exit.as_ref()));
+            it.looping = true;
+            it.why = with_limits(&why, found.exit.as_ref());
         }
     }
-    let (log, volume, is_read) = (log.unwrap_or_default(), &subject.volume, !it.system.is_empty());
+    let log = log.unwrap_or_default();
+    let volume = &subject.volume;
+    let is_read = !it.system.is_empty();
     let link =
         volume.broken_link.as_ref().filter(|to| !is_read || to.ends_with("/pg_wal") || to.contains("/pg_tblspc/"));
     let doubt = (volume.unmounted.as_ref().map(|path| format!("{path} is not mounted")))
@@ -258,19 +283,22 @@ async fn condition(host: &Host<'_>, it: &mut Server, files: &Lines, mut subject:
     let expired = examine::expired(host, &[certificate.as_deref()]).await;
     it.expired.extend(expired.as_ref().and(certificate));
     let result =
-        examine::examine(&subject, &found, &Findings { copy, copy_why: doubt.clone(), expired, ..Findings::default() });
+        examine::examine(&subject, &found, &Observed { copy, copy_why: doubt.clone(), expired, ..Observed::default() });
     match result.copy {
         LogState::Unknown if !it.running => it.role = Role::Unknown,
         LogState::Damaged if !it.running => it.role = Role::Damaged,
         _ => {}
     }
-    (it.answers, it.crashed) = (result.state == State::Running, failed && result.cause.is_some());
-    (it.disk_full, it.disk_read_only, it.unknowns) = (result.full, volume.writable == Some(false), result.unknowns);
+    it.answers = result.state == State::Running;
+    it.crashed = failed && result.cause.is_some();
+    it.disk_full = result.full;
+    it.disk_read_only = volume.writable == Some(false);
+    it.unknowns = result.unknowns;
     [it.unread, it.unmounted, it.closed] =
         [&doubt, &volume.unmounted, &volume.denied].map(|it| it.clone().unwrap_or_default());
     it.looping |= !failed && result.crash.is_some();
     it.logged = log.errors.iter().find(|error| !log::is_routine(error)).cloned();
-    let crash = found.failure().filter(|_| result.cause == Some("crash") && it.too_low.is_empty());
+    let crash = found.failure().filter(|_| result.cause == Some(Cause::Crash) && it.too_low.is_empty());
     it.failure = crash.map(|reason| log::failure(reason, &log.lines));
     let quoted = log::last_error(&log.lines).filter(|_| it.running || failed && log::is_translated(&log.lines));
     let quoted = quoted.filter(|_| failed || !it.looping);

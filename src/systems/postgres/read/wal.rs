@@ -3,7 +3,7 @@
 use super::ask::{LIVE, Lines, WAL, ask};
 use crate::host::{Answer, Host};
 use crate::postgres::model::{Fork, Role, Server};
-use crate::words::mentions;
+use crate::text::mentions;
 
 /// The reason why a copy is damaged or unknown.
 pub type Flaw = Option<(Role, String)>;
@@ -43,7 +43,8 @@ async fn dump(host: &Host<'_>, it: &Server, from: u64, to: Option<u64>) -> Answe
 }
 
 pub async fn read(host: &Host<'_>, it: &mut Server, control: &Lines, live: &Lines) -> Answer<Flaw> {
-    let (all, size) = (ask(host, it, WAL, &[]).await?, control.get("Bytes per WAL segment").unwrap_or(16 << 20));
+    let all = ask(host, it, WAL, &[]).await?;
+    let size = control.get("Bytes per WAL segment").unwrap_or(16 << 20);
     let start = |segment: &str| Some((hex(segment.get(8..16))? << 32) + hex(segment.get(16..24))? * size);
     // an empty folder behind a link may be the mount point of a missing disk
     let without = if all.has("emptied", "yes") { Role::Damaged } else { Role::Unknown };
@@ -65,7 +66,8 @@ pub async fn read(host: &Host<'_>, it: &mut Server, control: &Lines, live: &Line
     }
     let fork = |(parent, at): (&str, &str)| Some(Fork { timeline: parent.parse().ok()?, at: position(at)? });
     it.forks = all.all("fork").iter().filter_map(|line| fork(line.split_once(char::is_whitespace)?)).collect();
-    (it.oldest, it.system) = (start(&all.text("oldest")).unwrap_or(0), control.text("Database system identifier"));
+    it.oldest = start(&all.text("oldest")).unwrap_or(0);
+    it.system = control.text("Database system identifier");
     // Only initdb, in the first segment, and pg_resetwal write a record without a predecessor.
     let first =
         record(&all, "first").filter(|first| first.0 >= 2 * size && all.text("first").contains("prev 0/00000000,"));
@@ -91,7 +93,9 @@ pub async fn read(host: &Host<'_>, it: &mut Server, control: &Lines, live: &Line
     if reached == 0 && !error.is_empty() {
         it.needs_wal = needed;
     } else if error.contains("error in WAL record") {
-        (it.last_record, it.last_commit, it.mark) = (reached - 1, reached - 1, format!("unread: {error}"));
+        it.last_record = reached - 1;
+        it.last_commit = reached - 1;
+        it.mark = format!("unread: {error}");
         (it.committed, it.commit_mark) = Default::default();
     }
     it.lsn = Some(lsn(it.last_record));

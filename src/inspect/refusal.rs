@@ -1,0 +1,128 @@
+//! The reasons against a way, and the verdict that follows from them.
+
+use std::fmt;
+use std::sync::Arc;
+
+use serde::{Serialize, Serializer};
+
+use refloat_quorum::HostSet;
+
+/// A product's reason with its evidence. It is displayed with the way on.
+pub trait Reason: fmt::Display + fmt::Debug + Send + Sync + 'static {
+    /// The reason without its evidence, as `refloat show` lists it.
+    fn summary(&self) -> &'static str;
+
+    /// Whether it is about a token or password. A diagnosis may lack one that the run will have.
+    fn lacks_login(&self) -> bool {
+        false
+    }
+
+    /// Whether the way is not made for such a server, so that no repair helps.
+    fn rules_out(&self) -> bool {
+        false
+    }
+}
+
+#[derive(Clone, Debug)]
+pub struct Refusal {
+    /// Empty if it is about the whole cluster.
+    pub hosts: HostSet,
+    pub reason: Arc<dyn Reason>,
+}
+
+/// Whether a way can be taken. A diagnosis, a check and a run all go by it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Verdict {
+    Fits,
+    NeedsRepair,
+    NeverApplies,
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct Refusals(Vec<Refusal>);
+
+impl Refusals {
+    pub fn add(&mut self, reason: impl Reason) {
+        self.0.push(Refusal { hosts: HostSet::new(), reason: Arc::new(reason) });
+    }
+
+    pub fn when(&mut self, holds: bool, reason: impl Reason) {
+        if holds {
+            self.add(reason);
+        }
+    }
+
+    /// Refuses if there are any such hosts.
+    pub fn on(&mut self, hosts: impl AsRef<[String]>, reason: impl Reason) {
+        if !hosts.as_ref().is_empty() {
+            self.0.push(Refusal { hosts: HostSet::of(hosts.as_ref()), reason: Arc::new(reason) });
+        }
+    }
+
+    /// Refuses if this host has a reason.
+    pub fn of_host(&mut self, host: &str, reason: Option<impl Reason>) {
+        if let Some(reason) = reason {
+            self.on([host.to_owned()], reason);
+        }
+    }
+
+    pub fn append(&mut self, others: &Self) {
+        self.0.extend_from_slice(&others.0);
+    }
+
+    pub fn that(&self, holds: impl Fn(&dyn Reason) -> bool) -> Self {
+        Self(self.iter().filter(|it| holds(&*it.reason)).cloned().collect())
+    }
+
+    pub fn hosts(&self) -> HostSet {
+        self.iter().flat_map(|it| &it.hosts).collect()
+    }
+
+    /// A way never applies only if that holds for all reachable servers. A single odd one needs a repair.
+    pub fn verdict(&self, reachable: &HostSet) -> Verdict {
+        let for_good = self.that(Reason::rules_out);
+        let is_of_all =
+            for_good.iter().any(|it| it.hosts.is_empty()) || reachable.without(&for_good.hosts()).is_empty();
+        if self.is_empty() {
+            Verdict::Fits
+        } else if !for_good.is_empty() && is_of_all {
+            Verdict::NeverApplies
+        } else {
+            Verdict::NeedsRepair
+        }
+    }
+}
+
+impl std::ops::Deref for Refusals {
+    type Target = [Refusal];
+
+    fn deref(&self) -> &[Refusal] {
+        &self.0
+    }
+}
+
+impl<R: Reason> Extend<R> for Refusals {
+    fn extend<I: IntoIterator<Item = R>>(&mut self, reasons: I) {
+        reasons.into_iter().for_each(|reason| self.add(reason));
+    }
+}
+
+impl fmt::Display for Refusal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.hosts.is_empty() { write!(f, "{}", self.reason) } else { write!(f, "{}: {}", self.hosts, self.reason) }
+    }
+}
+
+/// A line for each.
+impl fmt::Display for Refusals {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.iter().map(Refusal::to_string).collect::<Vec<_>>().join("\n"))
+    }
+}
+
+impl Serialize for Refusals {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        to.collect_str(self)
+    }
+}

@@ -1,0 +1,126 @@
+//! The verdict and the targets of a way. A run and a survey both call [`plan`].
+
+use super::model::{Details, PRODUCT, Params, Servers, Targets, Way, cluster};
+use super::{Consul, guards, ways};
+use crate::outputs::consul::{self as outputs, Cluster};
+use crate::raft::earlier::Earlier;
+use crate::raft::force::Force;
+use crate::raft::{fence, force, safety_copy, seed};
+use crate::refusal::Refusals;
+use crate::system::{Context, Picture};
+use crate::words::refusals::consul::{
+    CannotAdd, CannotChange, CannotRejoin, CannotRemove, CannotRestart, CannotRestore, CannotStart, Mute, NoDatacenter,
+    NoLogin, NoMembers, NotRead, WouldLead, WrongCluster,
+};
+use crate::words::refusals::raft::{CannotEnter, CannotFence, NeedsItsVote, NoRoom, Stranger};
+use refloat_quorum::HostSet;
+
+/// The answers that only the run of a way asks for.
+#[derive(Default)]
+pub struct Answers {
+    pub force: force::Read,
+    pub sizes: safety_copy::Read,
+    pub fence: fence::Read,
+    pub joins: seed::Joins,
+    pub unhealthy: Option<NeedsItsVote>,
+    /// The reasons that only a question of the way itself shows.
+    pub refusals: Refusals,
+}
+
+pub(super) fn reasons(way: Way) -> Vec<&'static [&'static str]> {
+    let own = match way {
+        Way::Answer => return vec![NotRead::ALL],
+        Way::Start => return vec![CannotStart::ALL, NoDatacenter::ALL, NoRoom::ALL, NotRead::ALL],
+        Way::Fence => return vec![NeedsItsVote::ALL, CannotFence::ALL],
+        Way::Settings | Way::Ask => vec![CannotChange::ALL],
+        Way::Change => vec![CannotChange::ALL, NoRoom::ALL],
+        Way::Add => vec![CannotAdd::ALL, WouldLead::ALL, CannotChange::ALL, NoDatacenter::ALL],
+        Way::Remove => vec![CannotRemove::ALL, NoMembers::ALL, NoDatacenter::ALL],
+        Way::Restore => {
+            vec![CannotRestore::ALL, Stranger::ALL, WouldLead::ALL, Mute::ALL, CannotChange::ALL, NoDatacenter::ALL]
+        }
+        Way::Rejoin => vec![
+            CannotRejoin::ALL,
+            WouldLead::ALL,
+            CannotEnter::ALL,
+            CannotChange::ALL,
+            NoRoom::ALL,
+            NoMembers::ALL,
+            NoDatacenter::ALL,
+        ],
+        Way::Force => [&force::REASONS[..], &[CannotRestart::ALL, Mute::ALL, NoDatacenter::ALL]].concat(),
+    };
+    [own, vec![WrongCluster::ALL, NoLogin::ALL]].concat()
+}
+
+/// The picture, without the outputs of each server.
+pub(super) fn plan(
+    servers: &Servers,
+    answers: &Answers,
+    way: Option<Way>,
+    params: &Params,
+    context: &Context,
+    earlier: &Earlier<Details>,
+) -> Picture<Consul> {
+    let mut found = Cluster::of(servers, params);
+    let mut targets = Targets::of(servers, params);
+    let mut refusals = Refusals::default();
+    let mut needs = params.changed.with(&params.new).with(&params.left);
+    let mut restarted = HostSet::new();
+    guards::settings(servers, params, way, &mut refusals);
+    match way {
+        None | Some(Way::Settings) => {}
+        Some(Way::Change) => {
+            restarted = servers.names();
+            targets.force.to_back_up = servers.names();
+        }
+        Some(Way::Add) => guards::add(servers, params, &targets, &mut refusals),
+        Some(Way::Remove) => guards::remove(servers, params, &targets, &mut found, &mut refusals),
+        Some(Way::Restore) => {
+            guards::restore(servers, params, &mut refusals);
+            refusals.append(&answers.joins.refusals);
+            found.seed = ways::restore(servers, &answers.joins, context, &mut targets);
+        }
+        Some(Way::Ask) => ways::ask(servers, params, &mut found, &mut targets),
+        Some(Way::Answer) => found.answer = servers.named(context.subject.as_ref()).map(|it| it.reading.clone()),
+        Some(Way::Start) => ways::start(servers, params, &earlier.targets, &mut found, &mut targets, &mut refusals),
+        Some(Way::Rejoin) => {
+            needs.clone_from(&params.failed);
+            ways::rejoin(servers, params, &mut found, &mut targets, &mut refusals);
+        }
+        Some(Way::Force) => {
+            needs = servers.names().without(&params.force.lost);
+            restarted.clone_from(&needs);
+            found.advice = ways::advise_force(servers, params);
+            let protocol = guards::reads_peers(servers, params, &found.advice, &mut refusals);
+            let asked = Force {
+                product: &PRODUCT,
+                servers,
+                advice: &found.advice,
+                params: &params.force,
+                cluster: found.datacenter.as_deref(),
+                run: &context.run,
+            };
+            (found.forced, targets.force) = asked.judge(&answers.force, &mut refusals);
+            if protocol == 2 {
+                found.forced.peers = found.forced.addresses.iter().cloned().map(force::Peer::Address).collect();
+            }
+        }
+        Some(Way::Fence) => {
+            (found.advice, found.late) =
+                fence::judge(&PRODUCT, cluster(servers), &answers.fence, context, earlier, &mut refusals);
+            if let Some((survivor, back)) = servers.named(earlier.newest()).zip(servers.named(context.subject.as_ref()))
+            {
+                found.late.name.clone_from(&back.own.node_name);
+                found.late.commands = outputs::commands(survivor, &found.late);
+            }
+            refusals.extend(answers.unhealthy.clone().filter(|_| found.late.due && refusals.is_empty()));
+        }
+    }
+    refusals.append(&answers.refusals);
+    let work =
+        safety_copy::Work { product: &PRODUCT, params: &params.force.copy, restarted: &restarted, run: &context.run };
+    found.safety_copies = answers.sizes.plan(servers, &work, &targets.force.to_back_up, &mut refusals);
+    found.forced.kib = answers.sizes.kib(targets.force.newest.as_ref());
+    Picture { servers: Vec::new(), cluster: found, targets, refusals, needs, may_pass: false }
+}

@@ -1,0 +1,59 @@
+//! The findings of a survey. They only add up.
+
+use std::fmt::Debug;
+
+use super::cause::Cause;
+use refloat_quorum::HostSet;
+
+/// The evidence for a cause. The enums in `words/causes` implement it.
+pub trait Evidence: Debug {
+    fn cause(&self) -> Cause;
+
+    fn sentence(&self, hosts: &HostSet) -> String;
+}
+
+#[derive(Debug)]
+pub struct Finding {
+    pub hosts: HostSet,
+    pub evidence: Box<dyn Evidence>,
+}
+
+#[derive(Debug, Default)]
+pub struct Findings {
+    found: Vec<Finding>,
+    remarks: Vec<Box<dyn Evidence>>,
+}
+
+impl Findings {
+    /// Adds a finding, if there are any such hosts.
+    pub fn add(&mut self, hosts: impl AsRef<[String]>, evidence: impl Evidence + 'static) {
+        if !hosts.as_ref().is_empty() {
+            self.found.push(Finding { hosts: HostSet::of(hosts.as_ref()), evidence: Box::new(evidence) });
+        }
+    }
+
+    /// Adds details or a way on. They are shown only if their cause is found.
+    pub fn remark(&mut self, remark: impl Evidence + 'static) {
+        self.remarks.push(Box::new(remark));
+    }
+
+    pub fn all(&self) -> &[Finding] {
+        &self.found
+    }
+
+    pub fn of(&self, cause: Cause) -> impl Iterator<Item = &Finding> {
+        self.found.iter().filter(move |it| it.evidence.cause() == cause)
+    }
+
+    pub fn remarks(&self, cause: Cause) -> impl Iterator<Item = &dyn Evidence> {
+        self.remarks.iter().map(|it| &**it).filter(move |it| it.cause() == cause)
+    }
+
+    pub fn has(&self, cause: Cause) -> bool {
+        self.of(cause).next().is_some()
+    }
+
+    pub fn hosts(&self, cause: Cause) -> HostSet {
+        self.of(cause).flat_map(|it| &it.hosts).collect()
+    }
+}

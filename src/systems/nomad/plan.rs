@@ -1,0 +1,158 @@
+//! The verdict and the targets of a way. A run and a survey both call [`plan`].
+
+use super::model::{PRODUCT, Params, Server, Servers, Targets, Way};
+use super::ways::Plan;
+use super::{Nomad, Read, snapshot, survey};
+use crate::outputs::nomad::{self as outputs, Cluster, More};
+use crate::raft::earlier::Earlier;
+use crate::raft::force::Force;
+use crate::raft::{compare, fence, force, safety_copy, seed};
+use crate::refusal::Refusals;
+use crate::system::{Context, Picture};
+use crate::words::refusals::nomad::{
+    CannotAdd, CannotChange, CannotJoin, CannotLeave, CannotRejoin, CannotRemove, CannotRestart, CannotRestore,
+    CannotRun, CannotStart, NoLeader, NoLogin, Partition, Unplaced, Unsupported, WrongCluster,
+};
+use crate::words::refusals::raft::{CannotEnter, CannotFence, NeedsItsVote, NoRoom, Stranger};
+use refloat_quorum::{self as quorum, Advice};
+
+/// The answers that only the run of a way asks for.
+#[derive(Default)]
+pub struct Answers {
+    pub force: force::Read,
+    pub sizes: safety_copy::Read,
+    pub fence: fence::Read,
+    pub joins: seed::Joins,
+    pub unhealthy: Option<NeedsItsVote>,
+    pub left: Option<Vec<snapshot::Left>>,
+}
+
+pub(super) fn reasons(way: Way) -> Vec<&'static [&'static str]> {
+    let joining = [CannotRun::ALL, CannotJoin::ALL, Partition::ALL, NoLogin::ALL];
+    let own = match way {
+        Way::Settings => return vec![WrongCluster::ALL],
+        Way::Proof => vec![NoLeader::ALL, NoLogin::ALL],
+        Way::Ask => joining.into(),
+        Way::Start => vec![CannotStart::ALL, NoRoom::ALL],
+        Way::Add => [&[NoLeader::ALL, CannotAdd::ALL, CannotEnter::ALL], &joining[..]].concat(),
+        Way::Rejoin => [[NoLeader::ALL, CannotRejoin::ALL, CannotEnter::ALL, NoRoom::ALL], joining].concat(),
+        Way::Remove => vec![NoLeader::ALL, CannotRemove::ALL, NoLogin::ALL],
+        Way::Readdress => vec![CannotRun::ALL, CannotRestart::ALL, Unplaced::ALL, NoRoom::ALL, NoLogin::ALL],
+        Way::Force => [&force::REASONS[..], &[CannotRun::ALL, CannotRestart::ALL, NoLogin::ALL]].concat(),
+        Way::Fence => vec![NeedsItsVote::ALL, CannotFence::ALL, CannotLeave::ALL],
+        Way::Restore => {
+            vec![CannotRestore::ALL, Stranger::ALL, CannotRun::ALL, Unplaced::ALL, Partition::ALL, CannotEnter::ALL]
+        }
+    };
+    [own, vec![CannotChange::ALL, Unsupported::ALL]].concat()
+}
+
+pub(super) fn advise_force(servers: &Servers, params: &Params) -> Advice {
+    quorum::advise(&quorum::Cluster { lost: Some(params.force.lost.clone()), ..servers.cluster(&PRODUCT) })
+}
+
+/// The picture, without the outputs of each server.
+pub(super) fn plan(
+    Read { servers: all, region, answers }: &Read,
+    way: Option<Way>,
+    params: &Params,
+    context: &Context,
+    earlier: &Earlier,
+) -> Picture<Nomad> {
+    let mut found = Cluster { region: region.clone(), ..Cluster::default() };
+    let mut refuse = Refusals::default();
+    let paused = &earlier.targets.paused;
+    let cluster = survey::cluster(all);
+    match way {
+        Some(Way::Settings) => {}
+        Some(Way::Force) => found.advice = advise_force(all, params),
+        Some(Way::Fence) => {
+            (found.advice, found.late) = fence::judge(&PRODUCT, cluster, &answers.fence, context, earlier, &mut refuse);
+        }
+        Some(Way::Start) => {
+            found.advice =
+                quorum::advise(&quorum::Cluster { only: Some(params.named.with(paused)), can_ask: false, ..cluster });
+        }
+        _ => found.advice = quorum::advise(&cluster),
+    }
+    let advice = &found.advice;
+    let own = all.names().without(&advice.are.outsiders);
+    let voters = all.iter().filter(|it| it.is_in(&own) && !it.is_in(&advice.are.silent) && !it.own.config.observer);
+    let founder = voters.min_by_key(|it| !it.own.bootstraps).map(|it| &it.name);
+    let guide = if matches!(way, None | Some(Way::Restore)) { founder } else { advice.newest.as_ref() };
+    let targets = Targets {
+        guide: guide.cloned(),
+        awaited: params.named.clone(),
+        following: advice.are.led.clone(),
+        ..Targets::default()
+    };
+
+    let mut plan = Plan { all, params, advice, targets, refuse };
+    if !matches!(way, None | Some(Way::Settings | Way::Fence)) {
+        plan.can_change(&own, way != Some(Way::Restore));
+    }
+    let entering = match way {
+        Some(Way::Add | Way::Rejoin) => &params.named[..],
+        Some(Way::Restore) => &own,
+        _ => &[],
+    };
+    plan.refuse.append(&compare::refusals(all.iter().map(|it| &it.reading), entering));
+    match way {
+        Some(Way::Settings) => {
+            plan.refuse.when(!params.mixed && all.iter().any(|it| it.own.other_region.is_some()), WrongCluster::Mixed);
+        }
+        Some(Way::Force) => {
+            plan.reads_peers(own.without(&params.force.lost), &own);
+            let asked = Force {
+                product: &PRODUCT,
+                servers: all,
+                advice,
+                params: &params.force,
+                cluster: region.as_deref(),
+                run: &context.run,
+            };
+            (found.forced, plan.targets.force) = asked.judge(&answers.force, &mut plan.refuse);
+            plan.targets.guide.clone_from(&plan.targets.force.newest);
+        }
+        Some(Way::Fence) if found.late.due => {
+            plan.refuse.extend(answers.unhealthy.clone().filter(|_| plan.refuse.is_empty()));
+            if let Some(back) = all.named(context.subject.as_ref()) {
+                can_leave(&mut plan, back);
+                found.late.name.clone_from(&back.own.node_name);
+            }
+            found.late.commands = outputs::commands(all.named(earlier.newest()), &found.late);
+        }
+        None | Some(Way::Fence) => {}
+        Some(Way::Restore) => {
+            let with_data = plan.restore();
+            found.more = answers
+                .left
+                .as_ref()
+                .map(|left| More::Restore(snapshot::judge(&mut plan, &with_data, left, &answers.joins, context)));
+            plan.refuse.append(&answers.joins.refusals);
+        }
+        Some(way) => found.more = plan.mild(way, paused),
+    }
+
+    let Plan { targets, refuse: mut refusals, .. } = plan;
+    let restarted = targets.awaited.only_if(matches!(way, Some(Way::Readdress | Way::Force)));
+    let work =
+        safety_copy::Work { product: &PRODUCT, params: &params.force.copy, restarted: &restarted, run: &context.run };
+    found.safety_copies = answers.sizes.plan(all, &work, &targets.force.to_back_up, &mut refusals);
+    found.forced.kib = answers.sizes.kib(targets.force.newest.as_ref());
+    found.client = outputs::client(all.named(targets.guide.as_ref()));
+    let needs = targets.awaited.only_if(way == Some(Way::Force));
+    Picture { servers: Vec::new(), cluster: found, targets, refusals, needs, may_pass: false }
+}
+
+/// Refuses unless a returned server can be stopped, and taken out of Raft.
+fn can_leave(plan: &mut Plan<'_>, back: &Server) {
+    plan.refuse.when(plan.advice.members.is_empty(), CannotLeave::MembersUnread);
+    plan.can_change(std::slice::from_ref(&back.name), false);
+    let unread = back.settings_error.clone().filter(|_| !back.own.is_server);
+    plan.refuse.extend(unread.map(|why| CannotLeave::SettingsUnread { host: back.name.clone(), why }));
+    plan.refuse.of_host(
+        &back.name,
+        back.own.id_error.clone().filter(|_| !back.running).map(|why| CannotChange::IdUnknown { why }),
+    );
+}

@@ -1,0 +1,119 @@
+//! The outputs of Consul.
+
+use serde::{Serialize, Serializer};
+use serde_json::json;
+
+use super::{Commands, Messages, merged};
+use crate::cause::Cause;
+use crate::consul::model::{Holds, Params, Server};
+use crate::findings::Findings;
+use crate::proposal::Ways;
+use crate::raft::safety_copy::SafetyCopies;
+use crate::raft::seed::Seed;
+use crate::raft::{fence, force};
+use crate::refusal::Refusals;
+use crate::words::tables;
+use refloat_quorum::{Advice, HostSet, Reading};
+
+/// The causes beside those of Raft, in the order in which they are shown.
+const CAUSES: &[Cause] = &[Cause::NoForwarding, Cause::LogStore, Cause::OtherCluster];
+
+pub fn messages(found: &Findings) -> Messages {
+    Messages::of(found, &[super::RAFT_CAUSES, CAUSES])
+}
+
+/// The outputs of a server.
+#[derive(Default)]
+pub struct Each(pub Server);
+
+impl Serialize for Each {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        let Self(it) = self;
+        merged(it, json!({ "raft_files": it.log_at().files(), "unread": it.settings_error })).serialize(to)
+    }
+}
+
+/// The outputs of the cluster.
+#[derive(Default, Serialize)]
+pub struct Cluster {
+    #[serde(flatten)]
+    pub advice: Advice,
+    pub messages: Messages,
+    /// The other outputs of `consul/survey`.
+    pub survey: Option<Survey>,
+    pub ways: Ways,
+    pub datacenter: Option<String>,
+    pub seed: Seed,
+    /// The settings of the servers, for people.
+    pub overview: String,
+    /// Whether a server is shown to have the canary key.
+    pub has_canary: bool,
+    /// The number of servers that are certain to be meant to vote.
+    pub expected_voters: usize,
+    pub forced: force::Forced,
+    /// The `folder`, `archive` and contents (`holds`) of each safety copy, by host.
+    pub safety_copies: SafetyCopies,
+    pub late: fence::Late,
+    pub answer: Option<Reading>,
+    /// Why a start must be refused; otherwise empty.
+    pub hopeless: Refusals,
+    /// The number of servers in Raft after a removal.
+    pub remaining: usize,
+    /// The failed servers that gossip still calls alive.
+    pub still_alive: HostSet,
+}
+
+impl Cluster {
+    pub fn of(servers: &[Server], params: &Params) -> Self {
+        Self {
+            datacenter: servers.iter().filter(|it| it.own.outsider.is_none()).find_map(|it| it.own.datacenter.clone()),
+            has_canary: servers.iter().any(|it| !it.is_in(&params.force.lost) && it.own.canary == Some(Holds::Yes)),
+            expected_voters: servers.iter().filter(|it| !it.own.observer && !it.own.shares_zone).count(),
+            overview: tables::consul(servers),
+            ..Self::default()
+        }
+    }
+}
+
+/// The params and losses of the proposed runbooks.
+#[derive(Default, Serialize)]
+#[expect(clippy::struct_excessive_bools, reason = "they are outputs")]
+pub struct Survey {
+    pub servers: Option<HostSet>,
+    pub best: HostSet,
+    pub raft_protocol: Option<String>,
+    pub gone: HostSet,
+    pub start_loses: String,
+    pub doubted: HostSet,
+    pub returning: HostSet,
+    pub one_by_one: HostSet,
+    pub join_loses: String,
+    pub replace_loses: String,
+    pub joining: HostSet,
+    pub removable: HostSet,
+    pub misplaced: bool,
+    pub to_start: HostSet,
+    pub stopped: bool,
+    pub in_pods: bool,
+    pub discard: bool,
+    pub forced: Option<HostSet>,
+    pub unknown_copies: HostSet,
+    pub needs_token: bool,
+    pub outsider: bool,
+}
+
+pub fn commands(survivor: &Server, late: &fence::Late) -> Commands {
+    let env = survivor.env().into_iter().chain(survivor.own.path.as_deref().map(|path| ("PATH", Some(path))));
+    Commands {
+        client: env.map(|(name, value)| format!("{name}={}", value.unwrap_or(""))).chain(["consul".into()]).collect(),
+        remove: ["operator", "raft", "remove-peer", "-id", &late.id].map(Into::into).into(),
+        forget: vec!["force-leave".into(), late.name.clone()],
+    }
+}
+
+pub fn examples() -> (Vec<Each>, Vec<Cluster>) {
+    (
+        vec![Each(super::full_server())],
+        vec![Cluster { advice: super::full_advice(), survey: Some(Survey::default()), ..Cluster::default() }],
+    )
+}

@@ -1,0 +1,120 @@
+//! The outputs of etcd.
+
+use serde::{Deserialize, Serialize, Serializer};
+use serde_json::{Value as Json, json};
+
+use super::Messages;
+use crate::cause::Cause;
+use crate::etcd::model::Server;
+use crate::findings::Findings;
+use crate::proposal::Ways;
+use crate::refusal::Refusals;
+use crate::words::refusals::etcd::Problem;
+use refloat_quorum::{self as quorum, Advice, HostSet};
+
+/// The causes beside those of Raft, in the order in which they are shown.
+const CAUSES: &[Cause] = &[Cause::NotManaged, Cause::Login, Cause::Corrupt];
+
+pub fn messages(found: &Findings) -> Messages {
+    Messages::of(found, &[super::RAFT_CAUSES, CAUSES])
+}
+
+#[derive(Default, Serialize)]
+pub struct Cluster {
+    #[serde(flatten)]
+    pub advice: Advice,
+    pub messages: Messages,
+    /// The reason why the way does not fit the outage; otherwise empty.
+    pub needless: Refusals,
+    /// The values that only this way or the survey has.
+    pub plan: Option<Plan>,
+    pub ways: Ways,
+}
+
+#[derive(Serialize)]
+#[serde(untagged)]
+pub enum Plan {
+    Survey(Box<Proposed>),
+    Settings { table: String },
+    Replace { removed: Vec<refloat_facts::etcd::Member>, members: String },
+    NewCluster(NewCluster),
+    Fence { due: bool },
+}
+
+/// The params and losses of the proposed runbooks.
+#[derive(Default, Serialize)]
+#[expect(clippy::struct_excessive_bools, reason = "they are outputs")]
+pub struct Proposed {
+    pub replace_loses: String,
+    pub replace_risks: HostSet,
+    pub hosts: Vec<Json>,
+    pub over_quota: bool,
+    pub start_loses: String,
+    pub returning: HostSet,
+    pub learners: HostSet,
+    pub best: HostSet,
+    pub replace: HostSet,
+    pub gone: Vec<String>,
+    pub force: bool,
+    pub split: bool,
+    pub no_data: bool,
+    pub able: HostSet,
+    pub doubtful: HostSet,
+    pub lost: Option<HostSet>,
+}
+
+/// A new cluster. `kept`, the folder `work` and the `spent` copies are those of a forced quorum.
+#[derive(Default, Serialize)]
+pub struct NewCluster {
+    pub members: String,
+    pub bumps: bool,
+    pub next: Option<&'static str>,
+    pub kept: Option<Kept>,
+    pub work: Option<String>,
+    pub spent: HostSet,
+}
+
+/// The end of the newest copy, and the mark of its start.
+#[derive(Default, Serialize, Deserialize)]
+pub struct Kept {
+    pub term: Option<u64>,
+    pub index: Option<u64>,
+    pub mark: Option<String>,
+}
+
+impl Serialize for Problem {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        to.collect_str(self)
+    }
+}
+
+/// A line of the survey's table.
+pub fn row(it: &Server, row: &quorum::Row, advice: &Advice, copies: &quorum::Copies) -> Json {
+    let why = match &row.why {
+        _ if it.is_in(&copies.foreign) && !it.condition.full => "another history",
+        _ if it.is_in(advice.cause(Cause::NoAnswer)) => "it does not answer",
+        _ if it.is_in(&copies.broken) && it.is_copy() => "removed from the cluster",
+        why => why,
+    };
+    let is_asked = row.reachable && it.own.problem.is_none() || it.subject.running;
+    json!({
+        "member": row.server,
+        "reachable": row.reachable,
+        "running": is_asked.then_some(it.subject.running),
+        "voter": row.voter,
+        "leader": row.leader.filter(|_| is_asked && !it.live.closed),
+        "index": it.own.disk.index.filter(|index| *index > 0),
+        "why": why,
+    })
+}
+
+pub fn examples() -> Vec<Cluster> {
+    let all = [
+        Plan::Survey(Box::default()),
+        Plan::Settings { table: String::new() },
+        Plan::Replace { removed: Vec::new(), members: String::new() },
+        Plan::NewCluster(NewCluster::default()),
+        Plan::Fence { due: false },
+    ];
+    all.map(|plan| Cluster { advice: super::full_advice(), plan: Some(plan), ..Cluster::default() }).into()
+}

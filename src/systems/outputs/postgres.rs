@@ -1,0 +1,198 @@
+//! The outputs of PostgreSQL.
+
+use serde::{Serialize, Serializer};
+use serde_json::{Value as Json, json};
+
+use super::Messages;
+use crate::cause::Cause;
+use crate::findings::Findings;
+use crate::postgres::advice::Advice;
+use crate::postgres::advice::view::View;
+use crate::postgres::model::{Server, WayBack};
+use crate::postgres::survey;
+use crate::proposal::Ways;
+use crate::refusal::Refusals;
+use crate::words::postgres as words;
+use refloat_quorum::{Health, HostSet};
+
+/// The causes in the order in which they are shown.
+const CAUSES: &[Cause] = &[
+    Cause::WaitsFor,
+    Cause::Damaged,
+    Cause::Managed,
+    Cause::Unread,
+    Cause::NotAsked,
+    Cause::TwoPrimaries,
+    Cause::NewerData,
+    Cause::TwoHistories,
+    Cause::NotCompared,
+    Cause::Silent,
+    Cause::Unlisted,
+    Cause::Partition,
+    Cause::Login,
+    Cause::DiskFull,
+    Cause::Unmounted,
+    Cause::FileAccess,
+    Cause::NoAnswer,
+    Cause::RequestsHang,
+    Cause::RequestsFail,
+    Cause::ConnectionsFull,
+    Cause::CertificateExpired,
+    Cause::Wraparound,
+    Cause::ArchiveFails,
+    Cause::Crash,
+    Cause::CannotLead,
+    Cause::NotInstalled,
+    Cause::OtherCluster,
+    Cause::MoreClusters,
+    Cause::NoData,
+    Cause::CommitsWait,
+    Cause::Released,
+    Cause::Delayed,
+    Cause::ReadOnly,
+    Cause::Paused,
+    Cause::ReplayBlocked,
+    Cause::IdleSlot,
+    Cause::Missing,
+    Cause::ManagerStopped,
+    Cause::ManagerPaused,
+    Cause::Asynchronous,
+];
+
+#[derive(Default, Serialize)]
+pub struct Cluster {
+    pub summary: String,
+    pub survey: Option<Survey>,
+    pub ways: Ways,
+    pub members: Option<Members>,
+    pub in_charge: bool,    // no other program is, and the servers can be read
+    pub needless: Refusals, // why the way does not fit the outage
+    pub question: String,   // empty if nobody has to agree
+    pub primary: Server,    // the server that leads afterwards
+    pub plan: Option<Plan>,
+}
+
+#[derive(Serialize)]
+#[serde(untagged)]
+pub enum Plan {
+    Rejoin(Rejoin),
+    Failover(Failover),
+    Promoted { served: HostSet, release: bool },
+    Fence { due: bool, has_written: bool, loses: bool },
+}
+
+/// The way back of a server, with its name and slot as a standby.
+#[derive(Default, Serialize)]
+pub struct Rejoin {
+    pub by: WayBack,
+    pub sets_aside: bool,
+    pub stops: bool,
+    pub name: String,
+    pub slot: String,
+}
+
+/// The servers that must be shown to be down, the slots to make, and the other standbys.
+#[derive(Default, Serialize)]
+pub struct Failover {
+    pub cut_off: HostSet,
+    pub slots: String,
+    pub standbys: HostSet,
+}
+
+/// The outputs of `postgres/members`.
+#[derive(Default, Serialize)]
+pub struct Members {
+    pub servers: Vec<crate::members::Entry>,
+    pub without: HostSet,
+    pub caveat: Option<String>,
+}
+
+/// The outputs of `postgres/survey`.
+#[derive(Default, Serialize)]
+#[expect(clippy::struct_excessive_bools, reason = "they are outputs")]
+pub struct Survey {
+    pub state: Health,
+    pub summary: String,
+    pub hosts: Vec<Json>,
+    pub causes: Messages,
+    pub primary: Option<String>,
+    pub waits_for: Vec<String>,
+    pub to_start: HostSet,
+    pub start_loses: HostSet,
+    pub to_point: Option<String>,
+    pub to_rebuild: Option<String>,
+    pub own_writes: bool,
+    pub release_commits: bool,
+    pub require_standbys: bool,
+    pub promote: Option<String>,
+    pub failed: Option<String>,
+    pub failover_loses: HostSet,
+    pub discard: bool,
+    pub new_copy: bool,
+    pub uncompared: bool,
+}
+
+impl Serialize for WayBack {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        to.collect_str(self)
+    }
+}
+
+/// A line of the survey's table.
+fn row(view: &View<'_>, it: &Server) -> Json {
+    let known = view.installed.has(it);
+    let intact = view.copies.has(it) || view.foreign.has(it);
+    json!({
+        "server": it.name,
+        "reachable": it.reachable,
+        "running": known.then_some(it.running),
+        "role": known.then_some(it.role),
+        "follows": (view.standbys.has(it) && !view.fed.has(it)).then(|| view.following.has(it)),
+        "timeline": intact.then_some(it.timeline),
+        "position": intact.then_some(it.last_record),
+        "position_text": intact.then_some(&it.lsn),
+        "why": if view.following.has(it) { "" } else { &it.why },
+    })
+}
+
+impl Survey {
+    pub fn of(view: &View<'_>, advice: &Advice<'_>, found: &Findings) -> Self {
+        Self {
+            state: advice.state,
+            summary: words::summary(view, advice),
+            hosts: view.up.and(&[&view.silent]).each(|it| row(view, it)),
+            causes: Messages::of(found, &[CAUSES]),
+            primary: view.head.first_name(),
+            waits_for: survey::waiting(view).1.iter().map(|store| format!("{store}/survey")).collect(),
+            to_start: advice.to_start.names(),
+            start_loses: advice.start_loses.names(),
+            failover_loses: advice.failover_loses.names(),
+            to_point: advice.to_point.first_name(),
+            to_rebuild: advice.to_rebuild.first_name(),
+            promote: advice.promote.first_name(),
+            failed: advice.failed.first_name(),
+            own_writes: advice.own_writes,
+            release_commits: advice.release_commits,
+            require_standbys: advice.require_standbys,
+            new_copy: advice.new_copy,
+            discard: view.damaged.some(),
+            uncompared: view.uncompared.has(advice.to_rebuild.one()),
+        }
+    }
+}
+
+pub fn examples() -> Vec<Cluster> {
+    let all = [
+        Plan::Rejoin(Rejoin::default()),
+        Plan::Failover(Failover::default()),
+        Plan::Promoted { served: HostSet::new(), release: false },
+        Plan::Fence { due: false, has_written: false, loses: false },
+    ];
+    all.map(|plan| Cluster {
+        survey: Some(Survey::default()),
+        members: Some(Members::default()),
+        plan: Some(plan),
+        ..Cluster::default()
+    })
+    .into()
+}

@@ -1,0 +1,131 @@
+//! The outputs of Vault.
+
+use serde::{Serialize, Serializer};
+use serde_json::{Value as Json, json};
+
+use super::{Messages, merged};
+use crate::cause::Cause;
+use crate::findings::Findings;
+use crate::proposal::Ways;
+use crate::raft::safety_copy::SafetyCopies;
+use crate::raft::{fence, force};
+use crate::refusal::Refusals;
+use crate::vault::server::{Details, Server};
+use refloat_quorum::{self as quorum, Advice, HostSet};
+
+/// The causes beside those of Raft, in the order in which they are shown.
+const CAUSES: &[Cause] =
+    &[Cause::Unsupported, Cause::WaitsFor, Cause::Stale, Cause::Seal, Cause::ApiRefuses, Cause::Moved];
+
+pub fn messages(found: &Findings) -> Messages {
+    Messages::of(found, &[super::RAFT_CAUSES, CAUSES])
+}
+
+/// The outputs of a server.
+#[derive(Default)]
+pub struct Each(pub Server);
+
+impl Serialize for Each {
+    fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
+        let Self(it) = self;
+        let Server { own: own @ Details { vars, near, copy, settings, .. }, disk, .. } = it;
+        let (ids, peers): (Vec<_>, Vec<_>) = copy.servers.iter().map(|it| (&it.id, &it.address)).unzip();
+        let raft = json!({
+            "from": "disk",
+            "term": disk.term,
+            "index": disk.index,
+            "since": disk.since.unwrap_or(0),
+            "servers": disk.servers.clone().unwrap_or_default(),
+            "leader": if own.active { &it.rpc_address } else { "" },
+        });
+        let more = json!({
+            "age": it.age_seconds.unwrap_or(0),
+            "running": settings.launch.running.unwrap_or(own.raw_status.is_some()),
+            "has_service": it.running || own.manager.is_some() || settings.launch.found != Some(false),
+            "data_dir_given": vars.vault_data_dir.is_some(),
+            "settings_files": it.settings_paths,
+            "raft_files": it.log_at().files(),
+            "raft": it.raft().map(|_| raft),
+            "copy": merged(copy, json!({ "error": own.copy_error, "terms": (!ids.is_empty()).then_some(&copy.terms) })),
+            "damage": it.has_data.and(disk.damage.as_ref()),
+            "pending": it.is_pending(),
+            "ids": ids,
+            "peers": peers,
+            "unmounted": it.volume.unmounted,
+            "disk_full": it.volume.full == Some(true),
+            "observer": own.config.observer,
+            "unsupported": it.unsupported(),
+            "committed": own.committed,
+            "client_place": it.client_place(),
+            "join_addr": it.join_addr(),
+            "forwarded_for": near.forwarded_for(),
+            "redacted": near.redact_addresses == Some(true),
+            "known_as": [Some(&it.rpc_address), it.own_rpc_address.as_ref().or(it.node_id.as_ref())],
+            "is_openbao": it.is_openbao(),
+            "ca": vars.vault_ca,
+            "tls_server_name": vars.vault_tls_server_name,
+        });
+        merged(it, more).serialize(to)
+    }
+}
+
+#[derive(Default, Serialize)]
+pub struct Cluster {
+    #[serde(flatten)]
+    pub advice: Advice,
+    pub messages: Messages,
+    pub survey: Option<Survey>,
+    pub ways: Ways,
+    pub overview: String,
+    /// Why the way does not fit the outage; otherwise empty.
+    pub needless: Refusals,
+    /// The servers whose writes a join gives up.
+    pub loses: HostSet,
+    /// The number of keys that unseal Vault.
+    pub threshold: Option<u32>,
+    /// Whether Vault answers on a host that SSH does not reach.
+    pub may_be_led: bool,
+    pub forced: force::Forced,
+    /// The `folder`, `archive` and contents (`holds`) of each safety copy, by host.
+    pub safety_copies: SafetyCopies,
+    pub late: fence::Late,
+}
+
+/// The state in Vault's words, and the params and losses of the proposed runbooks.
+#[derive(Default, Serialize)]
+pub struct Survey {
+    pub summary: String,
+    pub hosts: Vec<Json>,
+    pub waits_for: Vec<&'static str>,
+    pub leads: bool,
+    pub to_unseal: HostSet,
+    pub to_rejoin: HostSet,
+    pub rejoin_loses: String,
+    pub outsiders: HostSet,
+    pub voting: Option<HostSet>,
+    pub missing: HostSet,
+    pub outsider: bool,
+}
+
+/// A line of the survey's table.
+pub fn row(it: &Server, row: &quorum::Row) -> Json {
+    json!({
+        "server": row.server,
+        "reachable": row.reachable,
+        "running": row.running.map(|_| it.running),
+        "sealed": it.own.seal_status.sealed,
+        "voter": row.voter,
+        "active": row.reachable.then_some(it.own.active),
+        "index": it.raft().map(|log| log.index),
+        "why": row.why,
+    })
+}
+
+pub fn examples() -> (Vec<Each>, Vec<Cluster>) {
+    let mut server: Server = super::full_server();
+    server.own.copy = server.log.clone();
+    (
+        vec![Each(server)],
+        vec![Cluster { advice: super::full_advice(), survey: Some(Survey::default()), ..Cluster::default() }],
+    )
+}

@@ -1,0 +1,99 @@
+//! The recoveries that a survey proposes. The guards of its own run judge each, so none is recommended that they refuse.
+
+use indexmap::IndexMap;
+use serde::Serialize;
+
+use super::findings::Findings;
+use super::refusal::{Reason, Refusals, Verdict};
+use super::words::causes::common::Common;
+use refloat_quorum::{Health, HostSet};
+
+/// A way with the params that its runbook would get.
+pub struct Proposal<W, P> {
+    /// Its key in the output `ways`.
+    name: &'static str,
+    runbook: &'static str,
+    pub way: W,
+    pub params: P,
+    /// The servers of the run, unless these are all.
+    pub servers: Option<HostSet>,
+    is_needed: bool,
+    is_last_resort: bool,
+}
+
+impl<W, P> Proposal<W, P> {
+    pub fn new(name: &'static str, runbook: &'static str, way: W, params: P) -> Self {
+        Self { name, runbook, way, params, servers: None, is_needed: false, is_last_resort: false }
+    }
+
+    pub fn when(self, is_needed: bool) -> Self {
+        Self { is_needed, ..self }
+    }
+
+    pub fn among(self, servers: Option<HostSet>) -> Self {
+        Self { servers, ..self }
+    }
+
+    /// Marks a way that gives data up. It is not recommended in place of a milder one that needs a repair.
+    pub fn last_resort(self) -> Self {
+        Self { is_last_resort: true, ..self }
+    }
+}
+
+/// The output `ways`, by the name of each proposal.
+pub type Ways = IndexMap<&'static str, Judged>;
+
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct Judged {
+    pub recommended: bool,
+    /// `None` if the cluster does not need this way now.
+    pub verdict: Option<Verdict>,
+    pub refusal: Refusals,
+    /// The reason why it never applies here.
+    pub left_out: Refusals,
+}
+
+/// Judges proposals, which are in the order of their harm. If the first one needs a repair, that is a finding.
+pub fn judge<W, P>(
+    proposals: &[Proposal<W, P>],
+    health: Health,
+    reachable: &HostSet,
+    found: &mut Findings,
+    guards: impl Fn(&Proposal<W, P>) -> Refusals,
+) -> Ways {
+    let mut ways = Ways::new();
+    for proposal in proposals {
+        let refusal = guards(proposal).that(|reason| !reason.lacks_login());
+        let is_needed = proposal.is_needed && matches!(health, Health::Degraded | Health::Outage);
+        let has_advice = ways.values().any(|it| it.recommended);
+        let awaits_repair = ways.values().any(|it| it.verdict == Some(Verdict::NeedsRepair));
+        let judged = match refusal.verdict(reachable) {
+            verdict @ Verdict::NeverApplies => Judged {
+                recommended: false,
+                verdict: Some(verdict),
+                left_out: refusal.that(Reason::rules_out),
+                refusal,
+            },
+            _ if !is_needed => Judged::default(),
+            verdict => {
+                let recommended = verdict == Verdict::Fits && !(proposal.is_last_resort && awaits_repair);
+                Judged { recommended, verdict: Some(verdict), refusal, left_out: Refusals::default() }
+            }
+        };
+        // a milder way may be the repair
+        if is_needed && !has_advice && !judged.refusal.is_empty() {
+            let hosts = Some(judged.refusal.hosts()).filter(|hosts| !hosts.is_empty());
+            found.add(
+                hosts.as_ref().unwrap_or(reachable),
+                Common::Refused { runbook: proposal.runbook, refusals: judged.refusal.clone() },
+            );
+        }
+        ways.insert(proposal.name, judged);
+    }
+    ways
+}
+
+/// The output `needless` of a way that is refused before its outage can be judged. A healthy cluster has none.
+pub fn unjudged(health: Health, refusals: &Refusals) -> Refusals {
+    refusals.that(|_| health == Health::Healthy)
+}

@@ -1,0 +1,128 @@
+//! The verdict of each way, and the findings that follow from it.
+
+use refloat_quorum::{Health, HostSet};
+use refloat_systems::findings::Findings;
+use refloat_systems::proposal::{Proposal, judge};
+use refloat_systems::refusal::{Refusals, Verdict};
+use refloat_systems::words::refusals::nomad::{NoLogin, Partition, Unsupported};
+use serde_json::{Value as Json, json};
+
+use super::recording::Recording;
+
+fn has(text: &Json, words: &str) -> bool {
+    text.as_str().unwrap().contains(words)
+}
+
+/// Params that name this host for any way.
+fn naming(host: &str) -> Json {
+    ["lost", "named", "joining", "member", "server", "primary"].into_iter().map(|name| (name, json!([host]))).collect()
+}
+
+#[test]
+fn each_refusal_is_listed() {
+    let mut count = 0;
+    for (name, case) in Recording::all() {
+        let system = refloat_systems::all().iter().find(|it| it.name() == name).unwrap();
+        let recording = Recording::of(&name, &case);
+        for way in system.names().ways {
+            for refusal in recording.output(Some(way), naming(&recording.hosts()[1])).refusals.iter() {
+                assert!(system.reasons(way).contains(&refusal.reason.summary()), "{name}, {way}: {refusal}");
+                count += 1;
+            }
+        }
+    }
+    assert!(count > 100);
+}
+
+fn under_repmgr(hosts: usize) -> Recording {
+    let healthy = Recording::of("postgres", "healthy");
+    let add = |it: &mut Json| it["stdout"] = format!("{}\nprogram=repmgrd\n", it["stdout"].as_str().unwrap()).into();
+    healthy.hosts().iter().take(hosts).fold(healthy, |all, host| all.change(host, "host.sh", add))
+}
+
+#[test]
+fn healthy_cluster_has_no_symptom() {
+    for system in ["consul", "etcd", "nomad", "postgres", "vault"] {
+        let found = Recording::of(system, "healthy").survey();
+        assert!(found["ways"].as_object().unwrap().values().all(|way| way["verdict"].is_null()), "{system}");
+    }
+    let healthy = |system| Recording::of(system, "healthy").ready_for_run();
+    let all: [(Recording, &[&str]); 6] = [
+        (healthy("consul"), &["force"]),
+        (healthy("nomad"), &["force"]),
+        (healthy("vault"), &["force", "start", "readdress", "rejoin", "remove"]),
+        (healthy("etcd"), &["start", "replace", "compact", "restore"]),
+        (healthy("postgres"), &["start", "rejoin", "synchronous"]),
+        (under_repmgr(3).ready_for_run(), &["start", "rejoin", "synchronous", "failover"]),
+    ];
+    for (recording, ways) in all {
+        let host = &recording.hosts()[1];
+        for way in ways {
+            let found = recording.inspect(Some(way), naming(host));
+            let why = if *way == "force" { &found["forced"]["needless"] } else { &found["needless"] };
+            assert_ne!(why.as_str().unwrap(), "", "{host}, {way}");
+        }
+    }
+}
+
+#[test]
+fn only_a_wholly_managed_cluster_is_left_out() {
+    assert!(has(&under_repmgr(3).survey()["ways"]["failover"]["left_out"], "repmgrd is in charge"));
+    assert_eq!(
+        [0, 1, 3].map(|hosts| under_repmgr(hosts).inspect(Some("start"), json!({}))["verdict"].take()),
+        ["fits", "needs_repair", "never_applies"]
+    );
+}
+
+#[test]
+fn one_odd_server_needs_repair() {
+    let mut refusals = Refusals::default();
+    refusals.of_host("a", Some(Unsupported::Container));
+    assert_eq!(refusals.verdict(&HostSet::of(["a"])), Verdict::NeverApplies);
+    assert_eq!(refusals.verdict(&HostSet::of(["a", "b"])), Verdict::NeedsRepair);
+}
+
+#[test]
+fn refused_way_becomes_a_cause() {
+    let lone = Recording::of("consul", "lost-quorum");
+    assert_eq!(lone.survey()["ways"]["force"]["recommended"], true);
+    let found = lone.change("consul-1", "node-id", |it| it["value"] = "no uuid".into()).survey();
+    assert_eq!(found["ways"]["force"]["recommended"], false);
+    assert!(has(&found["messages"]["refused"], "consul-1: a survivor has no valid node-id"));
+}
+
+#[test]
+fn last_resort_waits_for_a_repair() {
+    let recommended = |refuse: fn(&mut Refusals)| {
+        let ways = [
+            Proposal::new("mild", "", refuse, ()).when(true),
+            Proposal::new("harsh", "", (|_| ()) as fn(&mut Refusals), ()).when(true).last_resort(),
+        ];
+        let judged = judge(&ways, Health::Outage, &HostSet::of(["a"]), &mut Findings::default(), |it| {
+            let mut refusals = Refusals::default();
+            (it.way)(&mut refusals);
+            refusals
+        });
+        judged.values().map(|it| it.recommended).collect::<Vec<_>>()
+    };
+    assert_eq!(recommended(|it| it.add(Partition::Cut)), [false, false]);
+    assert_eq!(recommended(|it| it.add(NoLogin::Missing)), [true, true]);
+}
+
+#[test]
+fn findings_of_one_cause_add_up() {
+    let found = Recording::of("etcd", "healthy")
+        .change("etcd-1", "tools.sh", |it| *it = Json::Null)
+        .change("etcd-2", "state.sh", |it| *it = Json::Null)
+        .survey();
+    let said = &found["messages"]["not_managed"];
+    assert!(has(said, "etcd-1: its programs are unknown") && has(said, "etcd-2: its state cannot be read"), "{said}");
+}
+
+#[test]
+fn snapshots_without_a_log_are_damage() {
+    for (system, name, host) in [("consul", "mended", "consul-3"), ("nomad", "stopped", "nomad-3")] {
+        let found = Recording::of(system, name).change(host, "raft_log", |it| it["store"] = Json::Null).survey();
+        assert_eq!(found["are"]["damaged"], json!([host]));
+    }
+}

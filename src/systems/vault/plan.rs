@@ -1,0 +1,88 @@
+//! The verdict and the targets of a way. A run and a survey both call [`plan`].
+
+use super::model::{PRODUCT, Params, Targets, Way};
+use super::server::{Servers, cluster};
+use super::{Vault, ways};
+use crate::outputs::vault::Cluster;
+use crate::proposal;
+use crate::raft::earlier::Earlier;
+use crate::raft::{fence, force, safety_copy};
+use crate::refusal::Refusals;
+use crate::system::{Context, Picture};
+use crate::words::refusals::raft::{CannotEnter, CannotFence, NeedsItsVote, NoRoom};
+use crate::words::refusals::vault::{
+    CannotGiveUp, CannotRejoin, CannotRemove, CannotRestart, CannotRestore, CannotStart, Migrating, NeedsNoJoin,
+    NeedsNoMove, NoCopy, OutOfReach, Unsupported, WouldLead,
+};
+use crate::words::tables;
+use refloat_quorum::{self as quorum, Advice};
+
+/// The answers that only the run of a way asks for.
+#[derive(Default)]
+pub struct Answers {
+    pub force: force::Read,
+    pub sizes: safety_copy::Read,
+    pub fence: fence::Read,
+}
+
+pub(super) fn reasons(way: Way) -> Vec<&'static [&'static str]> {
+    let own = match way {
+        Way::Fence => return vec![NeedsItsVote::ALL, CannotFence::ALL, OutOfReach::ALL],
+        Way::Settings => Vec::new(),
+        Way::Start => vec![CannotStart::ALL, NoRoom::ALL],
+        Way::Readdress => vec![NeedsNoMove::ALL, CannotRestart::ALL, NoRoom::ALL],
+        Way::Rejoin => vec![NeedsNoJoin::ALL, CannotRejoin::ALL, CannotRestart::ALL, CannotEnter::ALL, WouldLead::ALL],
+        Way::Remove => vec![CannotRemove::ALL],
+        Way::Force => [&force::REASONS[..], &[CannotGiveUp::ALL, CannotRestart::ALL, NoCopy::ALL]].concat(),
+        Way::Restore => {
+            vec![CannotRestore::ALL, CannotGiveUp::ALL, CannotRestart::ALL, CannotEnter::ALL, WouldLead::ALL]
+        }
+    };
+    [own, vec![Unsupported::ALL, Migrating::ALL]].concat()
+}
+
+pub(super) fn advise(servers: &Servers, way: Option<Way>, params: &Params) -> Advice {
+    let only = Some(params.only.clone()).filter(|only| !only.is_empty());
+    let lost = (way == Some(Way::Force)).then(|| params.force.lost.clone());
+    quorum::advise(&quorum::Cluster { only, lost, ..cluster(servers) })
+}
+
+/// The picture, without the outputs of each server.
+pub(super) fn plan(
+    servers: &Servers,
+    answers: &Answers,
+    way: Option<Way>,
+    params: &Params,
+    context: &Context,
+    earlier: &Earlier,
+) -> Picture<Vault> {
+    let advice = if way == Some(Way::Settings) { Advice::default() } else { advise(servers, way, params) };
+    let threshold = servers.iter().find_map(|it| it.own.seal_status.t.filter(|keys| *keys > 0));
+    let found = Cluster { advice: advice.clone(), overview: tables::vault(servers), threshold, ..Cluster::default() };
+    let targets = Targets { up: servers.reachable(), ..Targets::default() };
+    let mut plan = ways::Plan { servers, params, advice: &advice, found, targets, refusals: Refusals::default() };
+    match way {
+        Some(Way::Settings) if params.will_change => plan.supported(params.needs_raft),
+        None | Some(Way::Settings | Way::Fence) => {}
+        Some(way) => plan.supported(way != Way::Start),
+    }
+    match way {
+        None | Some(Way::Settings) => {}
+        Some(Way::Force) => plan.force(&answers.force, &context.run),
+        Some(Way::Restore) => plan.restore(),
+        Some(Way::Fence) => plan.fence(&answers.fence, context, earlier),
+        Some(_) if !plan.refusals.is_empty() => plan.found.needless = proposal::unjudged(advice.state, &plan.refusals),
+        Some(Way::Start) => plan.start(),
+        Some(Way::Readdress) => plan.readdress(),
+        Some(Way::Rejoin) => plan.rejoin(),
+        Some(Way::Remove) => plan.remove(),
+    }
+    let ways::Plan { mut found, targets, mut refusals, .. } = plan;
+    let restarted = targets.waking.only_if(way != Some(Way::Start));
+    let work =
+        safety_copy::Work { product: &PRODUCT, params: &params.force.copy, restarted: &restarted, run: &context.run };
+    found.safety_copies = answers.sizes.plan(servers, &work, &targets.force.to_back_up, &mut refusals);
+    found.forced.kib = answers.sizes.kib(targets.force.newest.as_ref());
+    let needs = targets.waking.only_if(way == Some(Way::Force));
+    Picture { servers: Vec::new(), cluster: found, targets, refusals, needs, may_pass: false }
+}

@@ -1,0 +1,40 @@
+//! The evidence for each cause, and its sentence.
+
+/// Declares an enum of evidence. Each variant has its cause and its sentence, which can name the hosts of the finding.
+macro_rules! evidence {
+    (
+        $(#[$about:meta])*
+        pub enum $name:ident($hosts:ident) {
+            $($variant:ident $({ $($field:ident: $type:ty),* })? as $cause:expr => $text:literal $(, $value:expr)*;)*
+        }
+    ) => {
+        $(#[$about])*
+        #[derive(Debug)]
+        pub enum $name {
+            $($variant $({ $($field: $type),* })?,)*
+        }
+
+        #[allow(unused_variables, reason = "a cause needs few of the fields, and not each sentence names its hosts")]
+        impl $crate::findings::Evidence for $name {
+            fn cause(&self) -> Cause {
+                match self {
+                    $(Self::$variant $({ $($field),* })? => $cause,)*
+                }
+            }
+
+            fn sentence(&self, $hosts: &refloat_quorum::HostSet) -> String {
+                match self {
+                    $(Self::$variant $({ $($field),* })? => format!($text $(, $value)*),)*
+                }
+            }
+        }
+    };
+}
+
+pub mod common;
+pub mod consul;
+pub mod etcd;
+pub mod nomad;
+pub mod postgres;
+pub mod raft;
+pub mod vault;

@@ -1,0 +1,42 @@
+//! The evidence that only Nomad has.
+
+use crate::cause::Cause;
+
+evidence! {
+    /// A finding or a remark.
+    pub enum Found(hosts) {
+        Partition { rpc: String, gossip: String } as Cause::Partition =>
+            "{hosts} and the other servers do not reach each other. Repair the network or the firewall: Nomad needs \
+             the ports {rpc} for RPC and {gossip} for gossip, with TCP and UDP.";
+        FileError { host: String, why: String } as Cause::FileAccess => "On {host}, {why}.";
+        SettingsUnread { why: String } as Cause::Settings => "The settings of {hosts} cannot all be read: {why}.";
+        CorrectSettings as Cause::Settings => "If that is a mistake, correct it before Nomad starts again.";
+        NotInstalled as Cause::NotInstalled =>
+            "No service runs a Nomad server on {hosts}. Install and configure one, or set `nomad_service` in the \
+             inventory.";
+        InCharge { other: String } as Cause::InCharge => "Nomad runs under {other} on {hosts}.";
+        NeedsService as Cause::InCharge => "The recoveries need a service of systemd or runit.";
+        TokenRefused as Cause::Token =>
+            "Nomad refuses NOMAD_TOKEN. Export a management token. If all servers have lost their data, the tokens \
+             are gone too: restore a snapshot with nomad/snapshot-restore.";
+        NoToken as Cause::Token => "Nomad has ACLs on. Export a management token as NOMAD_TOKEN.";
+        Bootstraps as Cause::Bootstraps =>
+            "{hosts} has no data that can be read and `bootstrap_expect = 1`, so Nomad would start a cluster of its \
+             own. Change that setting.";
+        LeaderMoved as Cause::Address =>
+            "Raft has the leader at an old address. Nomad corrects that once it has three servers.";
+        AddressUnread as Cause::Address =>
+            "Nomad's settings do not give the address of {hosts}. Set the var `nomad_address`.";
+        WaitsForVault as Cause::WaitsFor =>
+            "Nomad cannot decrypt its keyring, which Vault wraps. Unseal or recover Vault first.";
+        ApiClosed as Cause::RequestsFail =>
+            "No other server reaches the API at {hosts}, so clients may not either. Repair the firewall; if it is \
+             meant so, set `nomad_addr` in the inventory.";
+        NoKeyring as Cause::RequestsFail =>
+            "Nomad cannot decrypt its keyring, so variables and workload identities fail. Repair the service that \
+             its `keyring` block names, or put the files of server/keystore back.";
+        OtherRegion as Cause::OtherCluster =>
+            "{hosts} knows no leader, and is of another region. To look at that one, name its servers with `-p \
+             servers=`.";
+    }
+}

@@ -1,0 +1,241 @@
+//! The evidence that only PostgreSQL has.
+
+use std::fmt;
+
+use crate::cause::Cause;
+use crate::postgres::model::{Hint, Server};
+use crate::words::postgres as words;
+use crate::words::refusals::postgres::CannotLead;
+use refloat_quorum::HostSet;
+
+evidence! {
+    /// A finding or a remark.
+    pub enum Found(hosts) {
+        WaitsForStore { store: Option<String> } as Cause::WaitsFor =>
+            "Patroni on {hosts} gets no answer from {}, and lets no server lead without it. Recover that first.",
+            store.as_deref().unwrap_or("its store");
+        IfYouCannot { cause: Cause, way: Without } as *cause => "If you cannot, {}.", way;
+        Salvage { reset: HostSet } as Cause::NoData =>
+            "Without one, remove standby.signal on {}, start it, and save what pg_resetwal has left with pg_dump.",
+            reset;
+        Damaged as Cause::Damaged =>
+            "The data of {hosts} is damaged. If its files were only moved, put them back. Do not run pg_resetwal: \
+             that drops commits which the other servers may have.";
+        Managed { manager: String } as Cause::Managed =>
+            "{} is in charge of PostgreSQL on {hosts}, so refloat only reads. Make any change with that program.",
+            manager;
+        ServerUnread { why: String } as Cause::Unread => "{hosts}: {why}.";
+        DataUnread { why: String } as Cause::Unread =>
+            "The data of {hosts} cannot be read, and may be the newest: {why}.";
+        RepairIt as Cause::Unread => "Repair that.";
+        WalUnread { why: String, head: HostSet } as Cause::Unread =>
+            "{hosts} may have commits that {head} lacks: their WAL cannot be compared ({}). Repair that, or run \
+             postgres/rejoin with discard_data=true.",
+            why;
+        Denied as Cause::NotAsked =>
+            "PostgreSQL refuses its own user on {hosts}. Let that user in by the local socket, in pg_hba.conf or \
+             its .pgpass.";
+        TwoPrimaries { newest: Option<String> } as Cause::TwoPrimaries =>
+            "{hosts} all run as primaries, and {}. Finish the open duty if a failover has left one, or run \
+             postgres/rejoin with discard_data=true for each that must give way.",
+            newest.as_ref().map_or("no side has all commits".to_owned(), |it| it.clone() + " is the newest");
+        Ahead { head: HostSet } as Cause::NewerData =>
+            "{hosts} may have newer data than the primary. To keep it, stop {head} and diagnose again. To give it \
+             up, run postgres/rejoin with discard_data=true.";
+        Overwritten as Cause::TwoHistories =>
+            "{hosts} has replayed commits that the primary lost, as after a disk went back in time, and has them \
+             only while it runs. Save them with pg_dump, and run postgres/rejoin with discard_data=true.";
+        Reset { primary: Box<Server>, way: Without, head: HostSet } as Cause::TwoHistories =>
+            "pg_resetwal has run on {head}, so it may lack commits of {hosts}, and its data may be inconsistent. It \
+             has {}. To keep the data of {hosts}, {}. To keep that of {head}, {}run postgres/rejoin with \
+             discard_data=true for each other server.",
+            since_reset(primary),
+            way,
+            if primary.running { "" } else { "start it by hand, and " };
+        Forked { sides: Vec<Server>, head: HostSet } as Cause::TwoHistories =>
+            "The history has forked, and each side has commits of its own: {}. Decide which side stays. Let only \
+             its primary run (postgres/start starts {head}), and run postgres/rejoin with discard_data=true for the \
+             other side: that sets its data aside.",
+            sides.iter().map(side).collect::<Vec<_>>().join("; ");
+        Forgotten { head: HostSet } as Cause::TwoHistories =>
+            "{hosts} has WAL that {head} has written anew, as after a disk went back in time. To keep it, stop \
+             {head} and run postgres/failover; to give it up, run postgres/rejoin. Both need discard_data=true.";
+        Split { newest: HostSet } as Cause::TwoHistories =>
+            "{hosts} has commits that {newest} lacks, as after a reset or a restore. To give them up, run \
+             postgres/failover with discard_data=true.";
+        NotCompared { way: Option<Without>, head: HostSet } as Cause::NotCompared =>
+            "{hosts} cannot be compared with {head}: the WAL of that time is gone. If {head} was neither reset nor \
+             restored since, a new copy by postgres/rejoin is right. Otherwise, to keep the data of {hosts}, save \
+             it with pg_dump{}.",
+            way.as_ref().map(|way| ", or ".to_owned() + &way.to_string()).unwrap_or_default();
+        SilentButConnected { connected: HostSet, head: HostSet } as Cause::Silent =>
+            "{hosts} cannot be reached, but {head} still lists {} as connected. If it does so for over a minute, \
+             only SSH fails there.",
+            connected;
+        Silent { has_primary: bool } as Cause::Silent =>
+            "{hosts} cannot be reached. If you can, bring {} back: that loses nothing{}.",
+            if hosts.len() == 1 { "it" } else { "them" },
+            if *has_primary { ", unless a failover has left an open duty there" } else { "" };
+        FedByStranger as Cause::Unlisted =>
+            "The server that {hosts} streams from answers, but refloat cannot ask it. Repair SSH there, or add it \
+             to the group postgres.";
+        Cut { head: HostSet } as Cause::Partition =>
+            "{hosts} cannot connect to {head}. Repair the network, the firewall or listen_addresses.";
+        LockedOut { are_in_line: bool, error: String } as Cause::Login =>
+            "The primary does not let {hosts} replicate. If the password has changed, export \
+             POSTGRES_REPLICATION_PASSWORD and run postgres/rejoin for each{}. Otherwise repair pg_hba.conf or TLS. \
+             The error: {}",
+            if *are_in_line { ": that loses nothing" } else { "" },
+            error;
+        DiskFull as Cause::DiskFull =>
+            "The disk for the data is full on {hosts}. Free or add space, but delete nothing in pg_wal.";
+        NotMounted { path: String } as Cause::Unmounted => "{path} is not mounted on {hosts}.";
+        MountIt as Cause::Unmounted => "Mount it: that loses nothing.";
+        FileDenied { user: String, file: String } as Cause::FileAccess => "{user} cannot read {file} on {hosts}.";
+        DiskReadOnly as Cause::FileAccess => "The disk for the data is read-only on {hosts}.";
+        RepairAccess as Cause::FileAccess => "Repair the owner, the mode or the volume: that loses nothing.";
+        Hangs as Cause::NoAnswer =>
+            "PostgreSQL hangs on {hosts}: a query gets no answer. Check its disk. If this lasts, stop or kill its \
+             processes, and diagnose again.";
+        Mute as Cause::NoAnswer =>
+            "PostgreSQL runs on {hosts}, and does not answer its own user. It may still be starting; otherwise read \
+             its log.";
+        CommitsStall as Cause::RequestsHang =>
+            "Commits on {hosts} wait for its disk. Check that; if it stays so, stop PostgreSQL there.";
+        WalStalls as Cause::RequestsHang => "{hosts} waits for its disk, and receives no more WAL. Check that disk.";
+        PortClosed as Cause::RequestsFail =>
+            "PostgreSQL runs on {hosts}, and does not answer at its address. Repair the firewall or \
+             listen_addresses, or set pg_address.";
+        ConnectionsFull as Cause::ConnectionsFull =>
+            "All connections for clients are taken on {hosts}, so new ones are refused. End idle sessions, or raise \
+             max_connections, on the standbys first.";
+        Expired { file: String } as Cause::CertificateExpired =>
+            "The certificate {}, or one of its chain, has expired on {hosts}, so clients that verify it fail. Renew \
+             it, and reload PostgreSQL.",
+            file;
+        Wraparound { left: i64, reserved: i64, holders: Vec<String> } as Cause::Wraparound =>
+            "{hosts} has {} transaction IDs left, and takes no writes below {} million. {}Run VACUUM in each \
+             database. A failover does not help.",
+            left,
+            reserved / 1_000_000,
+            holders.iter().flat_map(|it| ["End or drop ", it, ". "]).collect::<String>();
+        ArchiveFails { file: String } as Cause::ArchiveFails =>
+            "{hosts} has not archived its WAL from {} on, and keeps it until the disk is full. Repair \
+             archive_command: its log has the error.",
+            file;
+        StartFailed as Cause::Crash => "The last start failed on {hosts}. Correct what its log names.";
+        StartFailedBesidePrimary as Cause::Crash =>
+            "The last start failed on {hosts}. Correct what its log names, or give its data up: a standby's by \
+             postgres/rejoin with new_copy=true, the primary's by postgres/failover with discard_data=true.";
+        CrashLoop { way: Without } as Cause::Crash =>
+            "PostgreSQL keeps crashing on {hosts}, and ends all sessions each time. Correct what its log names. If \
+             you cannot, {}.",
+            way;
+        CannotLead { obstacle: CannotLead } as Cause::CannotLead =>
+            "{hosts} is the standby to promote, but {obstacle}.";
+        NotInstalled as Cause::NotInstalled =>
+            "{hosts} has no cluster in /etc/postgresql, and no unit that starts PostgreSQL. Make one, or set \
+             pg_service.";
+        OtherCluster { copies: HostSet } as Cause::OtherCluster =>
+            "{hosts} has another cluster than {copies}. Name the right one with -p cluster. If it was installed \
+             anew, stop it, and run postgres/rejoin with discard_data=true.";
+        MoreClusters { unit: String, others: Vec<String> } as Cause::MoreClusters =>
+            "This is only about {}. For {}, add -p cluster.",
+            unit,
+            others.join(", ");
+        NoData as Cause::NoData =>
+            "No reachable server has usable data. Is its disk mounted? An earlier recovery keeps copies beside the \
+             data, as *.before-RUN. If the data is gone, restore a backup.";
+        CommitsWait as Cause::CommitsWait =>
+            "Commits wait, although enough standbys stream. The primary turns to the next after wal_sender_timeout.";
+        Released { needed: usize, names: Vec<String> } as Cause::Released =>
+            "Commits do not wait for a standby until {} of {} stream again.",
+            needed,
+            names.join(", ");
+        Delayed as Cause::Delayed =>
+            "{hosts} receives no WAL until it has applied what it holds back. That takes at most its \
+             recovery_min_apply_delay.";
+        ReadOnly as Cause::ReadOnly => "default_transaction_read_only is on at {hosts}.";
+        PausedForSettings { settings: Vec<String> } as Cause::Paused =>
+            "Replay is paused on {hosts}. It needs the primary's {}: set that, and restart it. \
+             pg_wal_replay_resume() would shut it down.",
+            settings.join(", ");
+        Paused as Cause::Paused => "Replay is paused on {hosts}. Run pg_wal_replay_resume() to let it go on.";
+        ReplayBlocked as Cause::ReplayBlocked =>
+            "A query holds up the replay on {hosts}, so clients read old data there. End it, or lower \
+             max_standby_streaming_delay.";
+        IdleSlots { slots: Vec<String> } as Cause::IdleSlot =>
+            "Nothing reads the slot {} on {hosts}. Such a slot keeps WAL until the disk is full: drop it if no \
+             standby or subscriber needs it.",
+            slots.join(", ");
+        Missing { hints: Vec<Hint>, needs_primary: bool } as Cause::Missing =>
+            "{} is none of these servers{}. Add it, also if it is down. If it is gone for good, {}.",
+            words::listed(&hints.iter().collect::<Vec<_>>()),
+            if *needs_primary { ", and may have the newest commits" } else { ", and does not stream" },
+            if *needs_primary { "run postgres/failover with discard_data=true" } else { "remove it there" };
+        Alone as Cause::Missing => "No standby streams from {hosts}. If it should have any, name them too.";
+        ManagerStopped as Cause::ManagerStopped =>
+            "Patroni does not run on {hosts}, so it neither promotes nor demotes PostgreSQL there. Start it; if \
+             that fails, its log says why.";
+        ManagerPaused as Cause::ManagerPaused =>
+            "Patroni is paused, so it neither fails over nor starts PostgreSQL. End that with `patronictl resume`.";
+        PrimaryIsAsynchronous { head: HostSet } as Cause::Asynchronous =>
+            "Commits on {head} wait for no standby, although {hosts} has synchronous_standby_names. If they should \
+             wait, set that on {head} too.";
+        StandbyIsAsynchronous as Cause::Asynchronous =>
+            "{hosts} has no synchronous_standby_names, so commits would wait for no standby after a failover. Set \
+             it there too.";
+    }
+}
+
+/// The way on without a server that cannot be repaired.
+#[derive(Debug)]
+pub enum Without {
+    LeaveOut(String),
+    ByHand,
+    NewDisk(String),
+    Replace(String),
+    MoveData(String),
+    FailOver(String),
+    Overrule { name: String, runs: bool },
+    CutPower(String),
+}
+
+impl fmt::Display for Without {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::LeaveOut(name) => write!(f, "leave {name} out with -p servers"),
+            Self::ByHand => write!(f, "go on by hand: refloat changes no cluster that it cannot read"),
+            Self::NewDisk(name) => {
+                write!(f, "give {name} a sound disk, and run postgres/rejoin with discard_data=true")
+            }
+            Self::Replace(name) => write!(f, "replace {name}, and run postgres/rejoin"),
+            Self::MoveData(name) => write!(f, "move the data of {name} to a sound host, or restore a backup"),
+            Self::FailOver(name) => {
+                write!(f, "keep PostgreSQL stopped on {name}, and run postgres/failover with primary={name}")
+            }
+            Self::CutPower(name) => {
+                write!(f, "cut the power of {name}, and diagnose again: postgres/failover then goes on without it")
+            }
+            Self::Overrule { name, runs } => {
+                if *runs {
+                    write!(f, "stop PostgreSQL on {name} and ")?;
+                }
+                write!(f, "run postgres/failover with primary={name} and discard_data=true")
+            }
+        }
+    }
+}
+
+fn side(Server { name, timeline, committed, .. }: &Server) -> String {
+    let last = if committed.is_empty() { String::new() } else { format!(", last at {committed} UTC") };
+    format!("{name} on timeline {timeline}{last}")
+}
+
+fn since_reset(it: &Server) -> String {
+    match &*it.committed {
+        "" if it.last_commit < it.reset_at => "taken no commit since".to_owned(),
+        "" => "written more since".to_owned(),
+        time => format!("taken commits since, the last at {time} UTC"),
+    }
+}

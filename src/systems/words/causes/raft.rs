@@ -1,0 +1,224 @@
+//! The evidence that the products with Raft share.
+
+use std::fmt;
+
+use crate::cause::Cause;
+use crate::raft::census::Shortfall;
+use crate::raft::entries::Difference;
+use crate::raft::{Product, hints};
+use crate::words::refusals::raft::Incomplete;
+use refloat_quorum::HostSet;
+
+evidence! {
+    /// A cause of the advice about which no more is known.
+    pub enum General(hosts) {
+        TwoLeaders { product: &'static Product } as Cause::TwoLeaders =>
+            "Both {} lead and take writes. Decide which side keeps its data, and stop {product} on the other.",
+            hosts.join(" and ");
+        Silent as Cause::Silent =>
+            "{hosts} cannot be reached. If you can, bring {} back: that loses nothing.",
+            if hosts.len() == 1 { "it" } else { "them" };
+        Partition as Cause::Partition =>
+            "{hosts} and the other servers do not reach each other on the Raft port. Repair the network or the \
+             firewall.";
+        NotMounted { product: &'static Product } as Cause::NotMounted =>
+            "The data volume is not mounted on {hosts}, and may have the newest data. Stop {product} there if it \
+             runs, and mount it.";
+        FileAccess { product: &'static Product } as Cause::FileAccess =>
+            "{product} cannot use its files on {hosts}. Repair their owner, mode or volume: that loses nothing.";
+        DiskFull { product: &'static Product } as Cause::DiskFull =>
+            "The disk for {product}'s data is full on {hosts}. Free some space, but delete nothing in its folder.";
+        CertificateExpired { product: &'static Product } as Cause::CertificateExpired =>
+            "A certificate has expired on {hosts}. Renew it, and restart {product} there.";
+        Certificate { product: &'static Product } as Cause::Certificate =>
+            "TLS between {hosts} and the other servers fails. Correct the certificate or the CA file, and restart \
+             {product} there.";
+        Address { product: &'static Product } as Cause::Address =>
+            "The other servers cannot use the address of {hosts}. Correct it in the settings, and restart {product} \
+             there.";
+        Settings { product: &'static Product } as Cause::Settings =>
+            "The settings of {hosts} do not fit those of the other servers. Correct them, and restart {product} \
+             there.";
+        Crash { product: &'static Product } as Cause::Crash =>
+            "{product} ends with an error on {hosts}. Correct what its log names, and start it.";
+        NotInstalled { product: &'static Product } as Cause::NotInstalled =>
+            "{product} is not installed on {hosts}. Install and configure it, and do not start it.";
+        Interrupted as Cause::Interrupted =>
+            "A raft/peers.json waits on {hosts}, and counts at the next start. If a run left it, resume or undo \
+             that: `refloat runs`. Otherwise remove it.";
+        NoAnswer { product: &'static Product } as Cause::NoAnswer =>
+            "{product} runs on {hosts} and does not answer. Check the address of its API, or restart it.";
+        RequestsHang { product: &'static Product } as Cause::RequestsHang =>
+            "Requests to {hosts} get no answer. If all do so, the leader's disk may hang: check it, and stop \
+             {product} there so that another server leads.";
+        RequestsFail as Cause::RequestsFail => "Requests to {hosts} fail. Read the log there.";
+        NotAsked as Cause::NotAsked =>
+            "refloat could not send a client's request to {hosts}, so it cannot tell whether clients are served.";
+        Diverged { product: &'static Product } as Cause::Diverged =>
+            "The data of {hosts} differs from that of the others, so answers depend on the server. Decide which is \
+             right, and replace the other with {} and discard_data=true.",
+            product.rejoin;
+        NewerData { product: &'static Product } as Cause::NewerData =>
+            "{hosts} may have writes that the cluster lacks, and must not start with them. To give them up, run {} \
+             with discard_data=true.",
+            product.rejoin;
+        TwoHistories { product: &'static Product, newest: String } as Cause::TwoHistories =>
+            "{hosts} and {newest} have different histories, as after a recovery without a fence. Decide whose data \
+             stays, and name the others as `lost` of {}.",
+            product.force;
+        Damaged { product: &'static Product, has_other_copy: bool } as Cause::Damaged =>
+            "The data of {hosts} is damaged, and is the newest. Repair it: a snapshot beside a damaged log may be \
+             sound. Or give it up: run {}.",
+            if *has_other_copy { format!("{} with discard_data=true", product.force) } else { product.restore.into() };
+        RolledBack as Cause::RolledBack =>
+            "{hosts} has lost writes since a recovery read its data. That run may have kept them beside the data, \
+             there as *.before-RUN or elsewhere as *.fenced-RUN: put the newest copy back. To give them up, delete \
+             *.last-entry.json beside the data folder.";
+        UnreadNote as Cause::UnreadNote =>
+            "The file *.last-entry.json beside the data folder of {hosts} cannot be read, so a disk that has gone \
+             back in time would not show. Repair that file. If you cannot, check that no copy in *.before-RUN or \
+             *.fenced-RUN is newer than the data in use. Then delete only *.last-entry.json.";
+        Unlisted as Cause::Unlisted =>
+            "{hosts} is in Raft and may still run, but the inventory lacks it. Add it to the group of servers.";
+        Unread { why: String } as Cause::Unread =>
+            "The Raft log of {hosts} cannot be read, and may be the newest: {why}. Repair that if you can.";
+        NoData { product: &'static Product } as Cause::NoData =>
+            "No reachable server has usable data. Is its disk mounted? An earlier recovery keeps copies beside the \
+             data, as *.fenced-RUN or *.before-RUN. If the data is gone, restore a backup with {}.",
+            product.restore;
+        CatchingUp as Cause::CatchingUp =>
+            "The leader has not yet given a vote to {hosts} at the current address. If this lasts, read the logs.";
+        Election as Cause::Election =>
+            "Enough servers run to elect a leader, so an election may be under way. If this lasts, read their logs.";
+    }
+}
+
+evidence! {
+    /// A finding with evidence of its own.
+    pub enum Raft(hosts) {
+        SilentButAnswers { product: &'static Product, answering: HostSet, in_pods: bool } as Cause::Silent =>
+            "{hosts} cannot be reached, but {product} answers on {answering}: repair {} there.",
+            if *in_pods { "`kubectl exec`" } else { "SSH" };
+        SilentAndUntried as Cause::Silent => "{hosts} cannot be reached.";
+        SilentFormerMember as Cause::Silent =>
+            "{hosts} cannot be reached. With data from before a recovery, a server may lead a second cluster: if a \
+             recovery has left a duty for it, finish that as soon as it is back.";
+        PortUntried { product: &'static Product, untried: HostSet, why: String } as Cause::Silent =>
+            "{product} may still run on {untried}, whose port could not be tried: {why}.";
+        NoNode { host: String, why: String } as Cause::Silent => "{host} has no node: {why}.";
+        PodStopped as Cause::PodStopped =>
+            "The container of {hosts} does not run, and its volume cannot be read. That volume is not lost, so its \
+             data may be the newest. Mend it: `kubectl describe pod` and `kubectl logs` say why it does not start.";
+        ScaledDown { command: String } as Cause::ScaledDown =>
+            "The StatefulSet was scaled down, and Raft still counts the other servers. Their claims are there, so \
+             scaling up loses nothing: `{command}`";
+        Unasked as Cause::Unasked =>
+            "Raft also has {hosts}, which the inventory lacks, so refloat has not asked there and cannot fence. If \
+             these servers still exist, add them and diagnose again: they may work without the others, or have \
+             newer data.";
+        LeftOut { reason: Incomplete } as Cause::Unasked => "{reason}.";
+        Missing { shortfall: Shortfall } as Cause::Missing => "{shortfall}";
+        FailsOnData { product: &'static Product } as Cause::Crash =>
+            "{product} ends at each start on {hosts}. A new copy may mend that.";
+        OutOfMemory { product: &'static Product } as Cause::Crash =>
+            "{product} was killed on {hosts} for lack of memory. Raise its memory limit, or give it a larger host.";
+        DataDiffers { snapshot: &'static str } as Cause::Diverged =>
+            "The data of {hosts} differs from that of the others at the same index, so answers depend on the \
+             server. Before any restart, run `{snapshot} save -stale FILE` on each server. Decide which is right, \
+             and give its file to all with `{snapshot} restore FILE`: writes that only the others have are lost.";
+        EntriesDiffer { difference: Difference } as Cause::TwoHistories => "{difference}";
+        SoundSnapshot { product: &'static Product, server: String, index: u64 } as Cause::Damaged =>
+            "The data of {hosts} is damaged, but {server} has a sound snapshot up to index {index}, and no copy \
+             that was read is newer. {} can start from it, and later writes are lost. If you have a later backup, \
+             use {}.",
+            product.force,
+            product.restore;
+        SearchFailed { host: String, why: String } as Cause::NoData => "{host}: {why}.";
+        FencedCopy { product: &'static Product, index: u64, files: Vec<String>, ending: String } as Cause::RolledBack =>
+            "No data in use is sound, but {hosts} has a sound copy up to index {index} from an earlier recovery. To \
+             go on with it, stop {product} there, put {}, likewise any node-id{ending}, enable its service, and \
+             diagnose again. If your own backup is newer, restore that with {}.",
+            files.iter().map(|file| format!("{file}{ending} in place of {file}")).collect::<Vec<_>>().join(" and "),
+            product.restore;
+        KeptBackup { product: &'static Product, file: String, data_dir: String } as Cause::RolledBack =>
+            "No data in use is sound, but {hosts} has a backup of its data from an earlier recovery. To go on with \
+             it, stop {product} there, put the files of {file} in place of those in {data_dir}, enable its service, \
+             and diagnose again. If your own backup is newer, restore that with {}.",
+            product.restore;
+    }
+}
+
+evidence! {
+    /// A remark on another way on.
+    pub enum WayOn(hosts) {
+        EmptyVolume { cause: Cause } as *cause => "If the volume is lost, mount an empty one and diagnose again.";
+        LargerVolume as Cause::DiskFull => "If you cannot, move that folder to a larger volume.";
+        OneSide as Cause::Partition => "If you cannot, shut down the hosts of one side and diagnose again.";
+        NoMajority as Cause::Diverged => "No majority agrees, so the leader's data may be the wrong one.";
+        Rejoin { cause: Cause, product: &'static Product } as *cause =>
+            "If its data is beyond repair, copy the leader's data: run {} with discard_data=true.",
+            product.rejoin;
+        Force { cause: Cause, product: &'static Product } as *cause =>
+            "If its data is beyond repair, name the host as `lost` of {}, with discard_data=true.",
+            product.force;
+        Restore { cause: Cause, product: &'static Product } as *cause =>
+            "If its data is beyond repair, restore a backup with {}.",
+            product.restore;
+        NewHost { cause: Cause } as *cause =>
+            "No other sound copy was read. If the host is beyond repair, move its data to a new one.";
+        KeepOverruled { cause: Cause, product: &'static Product, led: HostSet } as *cause =>
+            "To keep them instead, and give up the writes that only the working cluster has, close any open duty, \
+             stop {product} on {led}, move the Raft data aside there, and diagnose again.";
+        KeepHistory { server: String, index: u64, lost: HostSet, has_left: bool } as Cause::TwoHistories =>
+            "To keep {server}, at index {index}: `-p lost={} -p discard_data=true`{}.",
+            lost.join(","),
+            if *has_left { " and `-p allow_outsider=true`" } else { "" };
+        FromSnapshot { product: &'static Product, server: String, index: u64, lost: HostSet } as Cause::Damaged =>
+            "To start from the sound snapshot of {server} at index {index}, run {} with `-p lost={} -p \
+             discard_data=true`.",
+            product.force,
+            lost.join(",");
+    }
+}
+
+impl fmt::Display for Shortfall {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { system, join_list, host, source, expected, count, suspects } = self;
+        let var = format!("{system}_expected_servers");
+        let setting = format!("correct that on each server, or set `{var}: {count}` in the inventory");
+        let (by, way) = match source {
+            hints::Source::Inventory => (format!("`{var}`"), "lower that var".to_owned()),
+            hints::Source::Size => (format!("`bootstrap_expect` on {host}"), setting),
+            hints::Source::JoinList => (format!("`{join_list}` on {host}"), setting),
+            hints::Source::Gossip => {
+                ("gossip".to_owned(), format!("use `force-leave -prune`, or set `{var}: {count}` in the inventory"))
+            }
+        };
+        let look = if suspects.is_empty() { String::new() } else { format!(" Look for {suspects}.") };
+        write!(
+            f,
+            "By {by} there should be {expected} servers, and refloat knows {count}.{look} Name all servers, also \
+             those that are down, and diagnose again. If the cluster is meant to be smaller, {way}."
+        )
+    }
+}
+
+impl fmt::Display for Difference {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { entry, sides, files } = self;
+        let usual = &sides[0];
+        let odd: HostSet = sides[1..].iter().flatten().collect();
+        let files = files.join(" and ");
+        let choice = if usual.len() > sides[1].len() {
+            format!("Unless the disks of {usual} were restored, the wrong copy is that of {odd}.")
+        } else {
+            "Bring another server back to tell which is right, or decide yourself.".to_owned()
+        };
+        write!(
+            f,
+            "On {odd}, {entry} differs from that on {usual}: a disk has spoilt it, or has gone back in time. \
+             {choice} Stop the server with the wrong copy, move {files} aside there, and diagnose again. Writes \
+             that only it has are lost."
+        )
+    }
+}

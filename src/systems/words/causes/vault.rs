@@ -1,0 +1,62 @@
+//! The evidence that only Vault has.
+
+use crate::cause::Cause;
+use refloat_quorum::HostSet;
+
+evidence! {
+    /// A finding or a remark.
+    pub enum Found(hosts) {
+        Unsupported { setups: Vec<String> } as Cause::Unsupported =>
+            "On {hosts}, {}. refloat does not recover that.",
+            setups.join("; ");
+        UnsealByHand { sealed: HostSet } as Cause::Unsupported =>
+            "Run `vault operator unseal` on {}, once for each key.",
+            sealed;
+        WaitsForConsul as Cause::WaitsFor =>
+            "Vault keeps its data in Consul, which shows {hosts} no leader. Recover Consul first. Do not restart \
+             Vault: that seals it.";
+        StorageIsEmpty { storage: &'static str } as Cause::NoData =>
+            "{hosts} finds no data in {storage}. Check the `path` in its settings, or restore a backup of \
+             {storage}. Do not initialize a Vault that has had data.";
+        MayBeNew as Cause::NoData => "Only if this Vault is new, run `vault operator init`.";
+        NameTheFolder as Cause::Unread =>
+            "`refloat run vault/server` shows what is found, and `vault_data_dir` can name the folder.";
+        Restoring as Cause::Interrupted =>
+            "A restore has not ended on {hosts}, so Vault there may be empty, with keys that nobody has. Resume or \
+             undo that run: `refloat runs`. Or run vault/snapshot-restore again, with discard_data=true.";
+        TwoClusters { active: HostSet } as Cause::TwoLeaders =>
+            "There are two clusters, and {active} can take writes. Finish the open duties at once, or decide whose \
+             data stays and stop Vault on the other side.";
+        OldClusterServes { active: HostSet, new: HostSet, old: HostSet } as Cause::TwoLeaders =>
+            "There are two clusters. The old one serves from {active}, and may have overwritten writes of the \
+             recovered one. To keep the old one, close the open duties, stop Vault on {new}, and move vault.db and \
+             raft aside there. To keep the recovered one, stop Vault on {old}.";
+        Stale as Cause::Stale => "The cluster has gone on without {hosts}. Do not unseal Vault there.";
+        NotComparable as Cause::Stale =>
+            "That copy cannot be compared, since a restore counts anew, and may have writes that the cluster lacks. \
+             vault/rejoin gives them up.";
+        Seal { errors: Vec<String> } as Cause::Seal =>
+            "For {hosts}, {}. Repair that, and do not restart Vault until then.",
+            errors.join("; ");
+        ApiRefuses { errors: Vec<String> } as Cause::ApiRefuses =>
+            "Vault on {hosts} refuses requests from its own host: {}. Allow them, or name another listener in \
+             `vault_http_addr`.",
+            errors.join("; ");
+        NoAnswer as Cause::NoAnswer =>
+            "Vault runs on {hosts}, and refloat gets no answer. Check the address of its API, and `vault status` \
+             there. Restart it only if that hangs too: a restart seals it.";
+        Expired as Cause::CertificateExpired =>
+            "The certificate has expired on {hosts}. Renew it, and reload Vault there.";
+        Certificate as Cause::Certificate =>
+            "Clients or joining servers refuse the certificate of {hosts}. Replace it, and reload Vault there.";
+        RequestsFail as Cause::RequestsFail =>
+            "Requests to {hosts} fail. The log says why: often an audit device cannot write.";
+        ApiClosed as Cause::RequestsFail =>
+            "No other server reaches the API at {hosts}, so clients may not either. Repair the firewall.";
+        SetupFails { error: String } as Cause::RequestsFail => "{hosts} cannot become active: {error}";
+        CatchingUp as Cause::CatchingUp =>
+            "{hosts} does not follow the active server or vote yet. If this lasts, read its log.";
+        ActiveMoved as Cause::Moved =>
+            "Raft has the active server at an old address. It can join again once the others are a majority.";
+    }
+}

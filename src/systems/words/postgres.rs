@@ -1,0 +1,199 @@
+//! The summaries and questions of PostgreSQL.
+
+use std::fmt;
+
+use crate::outputs::postgres::Rejoin;
+use crate::postgres::advice::set::Set;
+use crate::postgres::advice::view::{View, apart, lacks, mark_error};
+use crate::postgres::advice::{Advice, roll};
+use crate::postgres::model::{Hint, Manager, Params, Role, Server, Source, WayBack};
+use crate::postgres::survey::connected;
+use crate::system::Context;
+use refloat_quorum::Health;
+
+/// Lists the sentences whose conditions hold.
+macro_rules! sentences {
+    ($($holds:expr => $text:literal $(, $value:expr)*;)*) => {
+        [$($holds.then(|| format!($text $(, $value)*))),*].into_iter().flatten().collect::<Vec<String>>()
+    };
+}
+pub(crate) use sentences;
+
+pub fn summary(view: &View<'_>, advice: &Advice<'_>) -> String {
+    let View { head, writers, installed, following, managed, .. } = view;
+    let summary = sentences! {
+        !view.up.some() => "No server can be reached.";
+        managed.but(&[installed]).some() => "refloat cannot read the PostgreSQL of {}.", managed.one().manager;
+        advice.state == Health::Unknown => "refloat cannot ask all that it must know.";
+        writers.0.len() > 1 => "There is more than one primary.";
+        !head.and(&[&view.silent, &view.unknown]).some() => "No server is a primary.";
+        !head.some() => "No server that can be reached and read is a primary.";
+        advice.state != Health::Outage && view.all.0.len() == 1 =>
+            "{head} is the primary, and the only server that was asked.";
+        advice.state != Health::Outage && connected(view).some() => "{head} is the primary. Standbys that follow it: {} of \
+            {}, and maybe {}.", following.0.len(), view.all.0.len() - 1, connected(view);
+        advice.state != Health::Outage =>
+            "{head} is the primary. Standbys that follow it: {} of {}.", following.0.len(), view.all.0.len() - 1;
+        !writers.some() => "The primary {head} is stopped.";
+        head.one().crowded => "The primary {head} refuses new clients.";
+        !head.one().answers => "The primary {head} does not answer.";
+        advice.jammed => "The primary {head} makes commits wait for a synchronous standby.";
+        true => "The primary {head} takes no writes.";
+    };
+    summary[0].clone()
+}
+
+/// Lists hints with their places.
+pub fn listed(hints: &[&Hint]) -> String {
+    let place = |source| match source {
+        Source::Stream | Source::Sender => "a connection for replication",
+        Source::Patroni => "Patroni's members",
+        Source::Synchronous => "synchronous_standby_names",
+        Source::Slot => "the slots",
+        Source::Conninfo => "primary_conninfo",
+        Source::Hba => "pg_hba.conf",
+        Source::Store => "the hosts of Patroni's store",
+        Source::Hosts => "/etc/hosts",
+    };
+    let group = |same: &[&Hint]| {
+        let names: Vec<&str> = same.iter().map(|hint| &*hint.name).collect();
+        format!("{} (in {})", names.join(", "), place(same[0].source))
+    };
+    hints.chunk_by(|one, next| one.source == next.source).map(group).collect::<Vec<_>>().join(" and ")
+}
+
+/// Says why a search may have missed servers. With `would_tell`, the primary names each standby.
+pub fn caveat(open: &[&Hint], guessed: &[&Hint], would_tell: bool) -> Option<String> {
+    let caveat = sentences! {
+        !open.is_empty() => "{} may be of this cluster too.", listed(open);
+        !guessed.is_empty() => "{} is taken for a server, and cannot be asked.", listed(guessed);
+        open.is_empty() && !would_tell => "PostgreSQL names only the standbys that are connected.";
+    };
+    (!caveat.is_empty()).then(|| caveat.join(" "))
+}
+
+/// The question before the start of a primary; empty if nothing is in doubt.
+pub fn start(view: &View<'_>) -> String {
+    let head = &view.head;
+    let doubts = |it @ Server { name, unread, timeline, .. }: &Server| {
+        sentences! {
+            !it.reachable => "{name} cannot be reached.";
+            view.unknown.has(it) => "{name} cannot be read: {unread}.";
+        view.damaged.has(it) => "{name} has damaged data, which cannot be compared.";
+            view.rivals.has(it) =>
+                "{name} has commits that {head} lacks, on timeline {timeline}: they stay only on its disk.";
+            view.unproven.has(it) => "{name} may have commits that {head} lacks, and loses them if it streams: their WAL \
+                cannot be compared ({}).", mark_error(it);
+        }
+    };
+    view.all.each(doubts).concat().join("\n")
+}
+
+/// The warnings of a failover about synchronous commits.
+fn of_synchronous(View { all, copies, newest, .. }: &View<'_>) -> Vec<String> {
+    let strict = copies.that(|it| it.needed > 0);
+    let mut others = roll::unmatched(all, copies);
+    others.retain(|hint| hint.source == Source::Synchronous);
+    sentences! {
+        !others.is_empty() => "If {} is a further server, commits that only it has are lost.", listed(&others);
+        strict.some() && !strict.has(newest.one()) =>
+            "Commits will wait for no standby: {newest} lacks the synchronous_standby_names of {strict}.";
+    }
+}
+
+/// The warning about hosts that the inventory has, and `servers` leaves out. They may belong to another cluster.
+pub fn of_left_out(context: &Context) -> Vec<String> {
+    let names: Vec<&str> = context.others.keys().map(String::as_str).collect();
+    sentences! {
+        !names.is_empty() => "\n`servers` leaves out {}. A server of this cluster that is left out is neither compared \
+            nor fenced: commits that only it has are lost.", names.join(", ");
+    }
+}
+
+/// The question before a failover. It fences the `old` primaries, and cannot compare those that were `reset`.
+pub fn failover(view: &View<'_>, old: &Set<'_>, reset: &Set<'_>, followers: &Set<'_>) -> String {
+    let View { newest, newer, split, overwritten, damaged, unknown, foreign, copies, head, .. } = view;
+    let new = newest.one();
+    let is_whole = |it: &Server| head.has(it) && !view.ahead.some() && !view.rivals.some();
+    let losses = |it @ Server { name, unread, timeline, .. }: &Server| {
+        sentences! {
+            newest.has(it) => "Promote {name} ({}): no standby in reach has more WAL.", it.unit;
+        newest.has(it) && (it.apply_delay > 0 || it.paused) => "It holds changes back, and will apply them all.";
+        newest.has(it) && (it.blocked || it.crowded) => "Its clients are in the way, so it is restarted first.";
+        newest.has(it) && it.needed > 0 => "If too few synchronous standbys follow it, commits go on without them.";
+        !it.reachable =>
+                "{name} cannot be reached: commits that only it has are lost. If it can be brought back, do that instead.";
+            newer.has(it) => "{name} has commits that no standby has: they are lost.";
+            reset.has(it) => "{name} cannot be compared after pg_resetwal: commits that only it has are lost.";
+            !newer.has(it) && copies.has(it) && lacks(new, it) =>
+                "{name} has commits of its own, on timeline {timeline}: they stay only on its disk.";
+            !newer.has(it) && !reset.has(it) && (split.has(it) || overwritten.has(it)) =>
+                "{name} has commits of another history: they are lost, and it needs postgres/rejoin afterwards.";
+            foreign.has(it) => "{name} has another cluster, and stays as it is. Keep clients away from it.";
+            view.blank.has(it) || damaged.has(it) => "{name} has no usable data: commits that only it had are lost.";
+            unknown.has(it) => "{name} cannot be read: {unread}. Commits that only it has are lost.";
+            is_whole(it) && (it.disk_full || it.disk_read_only || it.crashed) =>
+                "{name} has its data. If you can repair it, do that instead: postgres/start then loses nothing.";
+            is_whole(it) && !(it.disk_full || it.disk_read_only || it.crashed) =>
+                "{name} has its data: postgres/start can start it instead, and loses nothing.";
+            old.has(it) => "{name} is fenced: it does not start again until postgres/rejoin makes it a standby.";
+            it.route.refusal.is_some() =>
+                "{name} will not follow until this is repaired: {}", it.route.refusal.as_deref().unwrap_or_default();
+            followers.has(it) && (it.disabled || it.disk_full || apart(new, it) || it.last_record < new.oldest) =>
+                "{name} is disabled, has a full disk or is far behind: it may need postgres/rejoin afterwards.";
+            followers.has(it) && (it.paused || it.blocked || !it.too_low.is_empty()) =>
+                "{name} replays nothing until you have repaired it: see `refloat diagnose`.";
+        }
+    };
+    [newest.and(&[&view.all]).each(losses).concat(), of_synchronous(view)].concat().join("\n")
+}
+
+pub fn rejoin(view: &View<'_>, it: &Server, plan: &Rejoin, params: &Params, run: &str, has_donor: bool) -> String {
+    let Rejoin { by, sets_aside, .. } = *plan;
+    let name = &it.name;
+    let head = &view.head;
+    let kept = params.copy_to.clone().unwrap_or_else(|| format!("{}.before-{run}", it.data));
+    let deletes = params.safety_copy == Some(false);
+    let lines = sentences! {
+        true => "{name} ({}) becomes a standby of {head}, by {by}.\n", it.unit;
+        it.role == Role::Blank => "It has no data. If its disk is only not mounted, mount that instead.";
+        by == WayBack::Following => "It keeps its data.";
+        by == WayBack::Rewind && !sets_aside => "It has no commits of its own. If the rewind fails, it gets a new copy.";
+        sets_aside && !deletes => "Commits that only it has leave the cluster. Its old data is kept in {kept}.";
+        by != WayBack::Following && deletes => "\nNo copy of its old data is kept: commits that only it has are lost for good.";
+        it.standby_name.is_empty() && !has_donor && params.conninfo.is_none() =>
+            "\nNo server has a primary_conninfo to copy, so it will not verify the primary's certificate. To set that \
+            or other options, add conninfo='sslmode=verify-full sslrootcert=FILE'.";
+        view.skipped.has(it) => "\nAfter pg_resetwal on {head}, it may have the better copy.";
+        view.uncompared.has(it) => "\nIt cannot be compared with {head}. If that was reset or restored, stop here.";
+        view.overwritten.has(it) =>
+            "\nIts WAL was overwritten, so that folder may lack them: save them with pg_dump while it runs.";
+    };
+    lines.concat()
+}
+
+/// Runbooks compare these words, as the output `plan.by`.
+impl fmt::Display for WayBack {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Following => "following",
+            Self::Rewind => "a rewind",
+            Self::NewCopy => "a new copy",
+        })
+    }
+}
+
+impl fmt::Display for Manager {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Patroni => f.write_str("Patroni"),
+            Self::PatroniFile(data) => write!(f, "Patroni (it wrote {data}/patroni.dynamic.json)"),
+            Self::Repmgr => f.write_str("repmgrd"),
+            Self::AutoFailover => f.write_str("pg_autoctl"),
+            Self::Restore => f.write_str("a restore (recovery.signal)"),
+            Self::Pacemaker => f.write_str("Pacemaker"),
+            Self::Unit(unit) => write!(f, "the unit {unit}.service (see pg_service)"),
+            Self::Container => f.write_str("a container"),
+        }
+    }
+}

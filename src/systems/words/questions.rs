@@ -1,0 +1,132 @@
+//! The questions before a recovery of a product with Raft.
+
+use crate::raft::entries::Difference;
+use crate::raft::force::Force;
+use crate::raft::{RaftServer, entries};
+use refloat_quorum::{self as quorum, Advice, HostSet};
+
+/// A line for each server on what a forced quorum does to it.
+pub fn force<D>(asked: &Force<'_, D>, newest: &str) -> String {
+    let Advice { are, force, .. } = asked.advice;
+    let index = asked.servers.iter().find(|it| it.name == newest).and_then(|it| it.log.index);
+    let index = force.from_snapshot.as_ref().map(|start| start.index).or(index);
+    let mut lines = vec![
+        format!(
+            "{} will be all of {}.",
+            asked.survivors_that(|_| true).join(", "),
+            asked.cluster.unwrap_or("the cluster")
+        ),
+        format!("Newest data: {newest}, up to index {}.", index.map_or("?".to_owned(), |index| index.to_string())),
+    ];
+    for it in asked.survivors() {
+        let name = &it.name;
+        if !are.members.contains(name) {
+            lines.push(format!("{name} had left the cluster: all writes since then are lost."));
+        } else if are.moved.contains(name) {
+            lines.push(format!("{name} moves to {}.", it.address.as_deref().unwrap_or("?")));
+        }
+        let overruled = if force.from_snapshot.is_some() {
+            "starts from its snapshot: all later writes are lost. Its damaged log is moved aside."
+        } else if asked.params.copy.safety_copy == Some(false) {
+            "may have writes that the newest data lacks: they are lost."
+        } else {
+            "may have writes that the newest data lacks: they are lost. Its data is backed up first."
+        };
+        lines.extend(force.loses.contains(name).then(|| format!("{name} {overruled}")));
+    }
+    let fates = [
+        (
+            &are.silent,
+            "cannot be reached: writes that only it has are lost. If it can be brought back, do that instead.",
+        ),
+        (&are.empty, "is fenced now. It has no data: writes that only it had are lost."),
+        (&force.loses, "is fenced now. Its data may be newer: writes that only it has are lost."),
+        (&asked.params.lost, "is fenced now. It has no newer data."),
+    ];
+    for name in &asked.params.lost {
+        lines.extend(fates.iter().find(|(hosts, _)| hosts.contains(name)).map(|(_, fate)| format!("{name} {fate}")));
+    }
+    lines.extend(doubts(asked.servers));
+    let floors = asked.servers.iter().filter_map(|it| Some((&it.name, it.log.floor.as_ref()?.index)));
+    for (name, floor) in floors.filter(|(_, floor)| Some(*floor) > index) {
+        lines.push(format!(
+            "{name} has a sound snapshot up to index {floor}. As the only survivor, it would keep more."
+        ));
+    }
+    for address in &asked.params.unlisted {
+        lines
+            .push(format!("{address} is not in the inventory, so it is not fenced: writes that only it has are lost."));
+    }
+    let warning = "If the silent servers still run, fence them before they reach the survivors: they can overrule \
+            all new writes.";
+    lines.extend((!are.silent.is_empty()).then(|| warning.to_owned()));
+    let rejoin = asked.product.rejoin;
+    lines.push(format!("The lost servers must never rejoin with their old data. {rejoin} adds them again, empty."));
+    lines.join("\n")
+}
+
+/// The lines on entries that differ, or that were not compared.
+fn doubts<D>(servers: &[RaftServer<D>]) -> Vec<String> {
+    let differing = entries::difference(servers).map(|Difference { entry, sides, .. }| {
+        let sides: Vec<String> = sides.iter().map(HostSet::to_string).collect();
+        format!("The logs differ in {entry}: {}. The new leader's counts.", sides.join(" against "))
+    });
+    let unread = servers.iter().filter_map(|it| Some(format!("{}: {}.", it.name, it.uncompared.as_ref()?)));
+    differing.into_iter().chain(unread).collect()
+}
+
+/// The writes that a late fence loses; empty if none.
+pub fn fence(name: &str, fence: &quorum::Fence) -> String {
+    let mut lines = Vec::new();
+    if !fence.loses.is_empty() {
+        lines.push(format!("{name} has, or may have, writes that the recovered cluster lacks."));
+    }
+    if !fence.differ.is_empty() {
+        lines.push("An entry in its log differs from the one that the recovery kept.".to_owned());
+        lines.push("A disk has spoilt one of the two.".to_owned());
+    }
+    lines.join(" ")
+}
+
+pub(super) const FENCE: &str = "stop and disable its service and move its data aside";
+
+/// Warns of the servers that a restore cannot rule out. `unread` is a host whose join list was not read, and why.
+pub fn strangers(left_out: &HostSet, unread: Option<&(String, String)>) -> String {
+    let of_host =
+        |name| format!("{name} is left out. If it is of this cluster, {FENCE} first, or its old data may win.\n");
+    let of_list = unread.map(|(host, why)| {
+        format!("The join list of {host} was not read: {why}. If it names another server, {FENCE} first.\n")
+    });
+    left_out.iter().map(of_host).chain(of_list).collect()
+}
+
+/// A warning before a restore of Nomad.
+pub enum NomadRestore<'a> {
+    HasData(&'a str),
+    HasCopy(&'a str, &'a str),
+    NewCluster,
+    OtherServers(HostSet),
+    NoKeys,
+    WrappedKeys(&'a [String]),
+}
+
+impl NomadRestore<'_> {
+    pub fn line(&self) -> String {
+        match self {
+            Self::HasData(name) => format!("{name} has data that may be newer. It is moved aside."),
+            Self::HasCopy(name, file) => format!("{name} has {file} from an earlier recovery, which may be newer."),
+            Self::NewCluster => {
+                "Nomad has a leader now, of another cluster than the snapshot's. That cluster is stopped.".into()
+            }
+            Self::OtherServers(all) => {
+                format!("It was taken on other servers: {all}. Check that it is of this region.")
+            }
+            Self::NoKeys => {
+                "The root keys are gone: no old variable can be read, and workloads need new identities.".into()
+            }
+            Self::WrappedKeys(by) => {
+                format!("Its root keys need {}, with the `keyring` block of that time.", by.join(", "))
+            }
+        }
+    }
+}

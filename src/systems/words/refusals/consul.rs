@@ -1,0 +1,214 @@
+//! The reasons against Consul's ways.
+
+use crate::host::NoAnswer;
+use crate::raft::entries::Difference;
+use refloat_quorum::HostSet;
+
+reasons! {
+    /// The servers are not those that a person means.
+    pub enum WrongCluster {
+        /// The servers are of several datacenters.
+        Mixed { sites: Vec<String> } =>
+            "these are servers of datacenter {}; name those of one of them: `-p servers=GROUP`",
+            sites.join(" and ");
+        /// A server is in another datacenter than the inventory says.
+        NotAsInInventory =>
+            "the server is in another datacenter than `consul_datacenter` in the inventory says: correct or remove \
+             that var";
+        /// The servers are not in `datacenter`.
+        NotAsNamed { named: String, sites: Vec<String> } =>
+            "these servers are not in datacenter {named}, but in {}: use another inventory, or leave out `-p \
+             datacenter`",
+            sites.join(" and ");
+        /// No server has `canary_key`.
+        NoCanary { key: String } => "no reachable server has the key {key}: correct `canary_key`, or leave it out";
+    }
+}
+
+reasons! {
+    /// The token would not do.
+    pub enum NoLogin: lacks_login {
+        /// ACLs are on, and there is no token.
+        Missing => "ACLs are on: export a management token as CONSUL_HTTP_TOKEN";
+        /// The token is the agent's recovery token.
+        CannotWrite =>
+            "`token` is the agent's recovery token, which cannot write: export it as CONSUL_RECOVERY_TOKEN, and a \
+             management token as CONSUL_HTTP_TOKEN";
+        /// No server knows the token.
+        Unknown =>
+            "no reachable server knows `token`: export a management token of this cluster as CONSUL_HTTP_TOKEN. If \
+             their data is gone, so are their tokens: see consul/snapshot-restore, or configure it as \
+             acl.tokens.initial_management";
+    }
+}
+
+reasons! {
+    /// A server may be of any cluster.
+    pub enum NoDatacenter: lacks_login {
+        /// A server does not tell its datacenter.
+        NotTold =>
+            "it does not report its datacenter: with ACLs, check `token`; or set `consul_datacenter` in the \
+             inventory";
+    }
+}
+
+reasons! {
+    /// Gossip cannot be read.
+    pub enum NoMembers: lacks_login {
+        /// Consul lists no members.
+        NotListed => "Consul lists no members, not even itself: `token` may not read nodes";
+        /// Consul lists no members.
+        NotCompared { guide: String } =>
+            "its address cannot be compared, since {} lists no members: check `token`",
+            guide;
+    }
+}
+
+reasons! {
+    /// The step lacks its input.
+    pub enum NotRead {
+        /// No earlier inspection has read a server.
+        Earlier => "no earlier inspection has read it";
+    }
+}
+
+reasons! {
+    /// A server may still serve.
+    pub enum Mute {
+        /// Consul runs, and does not say whether it has a leader.
+        NoAnswer => "Consul runs but does not say whether it has a leader: check `http_addr`, or stop it there";
+    }
+}
+
+reasons! {
+    /// A host must stay as it is.
+    pub enum CannotChange {
+        /// A host is a client, or of another datacenter.
+        Outsider { what: String } => "it is {what}, and no server here: leave it out";
+        /// A data volume is not mounted.
+        NotMounted =>
+            "the volume for its data is not mounted: mount it first, or take it out of /etc/fstab if it is gone";
+    }
+}
+
+reasons! {
+    /// A server must not start empty.
+    pub enum WouldLead {
+        /// An empty server would elect itself.
+        Bootstraps =>
+            "without data it would elect itself and start a second cluster: remove `bootstrap` or `bootstrap_expect \
+             = 1` from its configuration";
+    }
+}
+
+reasons! {
+    /// New servers cannot join.
+    pub enum CannotAdd {
+        /// The other servers have no leader.
+        NoLeader => "new servers could form a cluster of their own, since {NO_LEADER}";
+        /// A new server has no Consul, or an older one.
+        OldVersion =>
+            "a new server has no Consul, or an older version of Consul than the cluster, whose data it may not read";
+    }
+}
+
+reasons! {
+    /// A server cannot be taken out of Raft.
+    pub enum CannotRemove {
+        /// The other servers have no leader.
+        NoLeader => "only a leader can remove a server, and {NO_LEADER}";
+        /// Raft may have the server at another address.
+        OtherAddress { strangers: HostSet } =>
+            "Raft has no server at this address, but has {strangers}, which the inventory lacks: if that is the \
+             failed one, set its `rpc_address` in the inventory, or name it in `unlisted`";
+    }
+}
+
+reasons! {
+    /// A restore would fail, or lose more than it must.
+    pub enum CannotRestore {
+        /// A server may have newer data (overrule: data_is_useless).
+        HasData =>
+            "a server still has data, or its folder is not known; that data may be newer than the snapshot: start \
+             the servers with consul/rejoin-after-leave, or first try consul/quorum-loss. If the data is certain to \
+             be unusable, add `-p data_is_useless=true`";
+        /// The data of a running server is not found.
+        NoFolder => "Consul runs, but its data was not found: set `data_dir: …` in the inventory";
+        /// Consul is not installed.
+        NotInstalled => "`consul version` fails: install Consul there";
+        /// The settings expect more servers than are named.
+        ExpectsMore =>
+            "its settings expect more servers, whose data the snapshot would replace: name all servers in \
+             `servers`, correct `bootstrap_expect`, or see consul/failed-server-rejoin";
+    }
+}
+
+reasons! {
+    /// A server would not stop, or not start with peers.json.
+    pub enum CannotRestart {
+        /// A Consul runs outside its service.
+        Unmanaged => "a Consul runs outside the service manager, so `stop` would not stop it";
+        /// A survivor lacks peers.info, and would ignore peers.json.
+        NoPeersInfo => "peers.info is missing, so Consul would delete peers.json without reading it";
+        /// The settings of a survivor would fail its start.
+        InvalidSettings =>
+            "its settings have changed, and it would not start again; correct what `consul validate` says";
+        /// Its processes, its peers.info or its settings cannot be checked.
+        Unknown { what: &'static str, why: NoAnswer } => "cannot tell whether {what}: {why}";
+        /// A survivor has no Raft log.
+        NoStore => "a survivor has neither raft.db nor raft/wal";
+        /// The survivors use different Raft protocols.
+        OtherProtocol { protocol: u8 } =>
+            "a survivor does not use Raft protocol {protocol}, which decides the format of peers.json";
+        /// A Raft address has the gossip port.
+        GossipPort => "peers.json needs the port of server RPC, found the gossip port 8301";
+        /// A survivor has no valid node-id.
+        NoId => "a survivor has no valid node-id, so Raft would not know it; name it in `lost`";
+        /// A survivor has another address than the inventory says.
+        OtherAddress =>
+            "Consul has another address than the inventory says; remove `rpc_address` and `consul_address` there";
+        /// Consul cannot start with the data of a survivor.
+        Damaged => "Consul cannot start with the data of a survivor; name it in `lost`, and add `-p discard_data=true`";
+    }
+}
+
+reasons! {
+    /// A start would give no leader, or the wrong one.
+    pub enum CannotStart {
+        /// The logs differ in an entry.
+        EntriesDiffer { difference: Difference } => "{difference}";
+        /// A server has no data.
+        NoData => "a server has no data: see consul/add-servers if it is new, else consul/failed-server-rejoin";
+        /// A server needs a repair, or may have writes that the cluster lacks.
+        NeedsRepair =>
+            "a server needs a repair, may have writes that the cluster lacks, or could lead a second one: see \
+             `refloat diagnose`";
+        /// The other servers no longer count these.
+        NoMembers =>
+            "the remaining servers have no leader and no longer count these, whose data may be from before a \
+             recovery: start the servers that they count, or see consul/quorum-loss";
+        /// Another stopped server has data, and is not named.
+        AnotherIsStopped => "there is no leader, and another server with data is stopped: name it in `left` too";
+        /// Too few servers would run to elect a leader.
+        TooFew =>
+            "even with these, too few servers run to elect a leader: bring more of them back, or see \
+             consul/quorum-loss";
+    }
+}
+
+reasons! {
+    /// A server cannot come back.
+    pub enum CannotRejoin {
+        /// The other servers have no leader.
+        NoLeader => "{NO_LEADER}";
+        /// The others know the server at another address.
+        OtherAddress =>
+            "the other servers know this server under another address: give it that address back, or first remove \
+             it with consul/failed-server-remove";
+        /// It may have writes that the cluster lacks (overrule: discard_data).
+        NewerData => "a server may have writes that the cluster lacks: to give them up, add `-p discard_data=true`";
+    }
+}
+
+const NO_LEADER: &str = "the other servers have no leader: start those that are stopped and have their data with \
+    consul/rejoin-after-leave; if most are lost for good, see consul/quorum-loss";

@@ -1,0 +1,207 @@
+//! The reasons against Nomad's ways.
+
+use crate::host::NoAnswer;
+
+reasons! {
+    /// The token would not do.
+    pub enum NoLogin: lacks_login {
+        /// ACLs are on, and there is no token.
+        Missing => "ACLs are on: export a management token as NOMAD_TOKEN";
+        /// No server knows the token.
+        Unknown => "no reachable server knows NOMAD_TOKEN; export a management token of this cluster, or unset it";
+        /// The token is no management token.
+        NoManagement => "NOMAD_TOKEN is no management token there";
+    }
+}
+
+reasons! {
+    /// A server would start another cluster.
+    pub enum CannotJoin {
+        /// An empty server would elect itself.
+        Bootstraps =>
+            "with `bootstrap_expect = 1`, an empty server starts a cluster of its own; change that setting first";
+        /// A peers.json may wait to be read.
+        PeersFile =>
+            "a recovery may have left raft/peers.json, which Nomad would read; resume or undo that run, or remove \
+             the file";
+    }
+}
+
+reasons! {
+    /// A server would not stop, or not start with peers.json.
+    pub enum CannotRestart {
+        /// Nomad runs, and does not say whether it has a leader.
+        NoAnswer => "Nomad runs and does not say whether it has a leader; check `nomad_addr`, or stop it there";
+        /// The settings of a survivor cannot be read.
+        SettingsUnread => "its settings cannot be read, so it may not start again";
+        /// A survivor has no usable data or no node-id.
+        NoData => "a survivor has no usable data or no node-id; name it in `lost`";
+        /// A survivor lacks peers.info, and would ignore peers.json.
+        NoPeersInfo => "raft/peers.info was not found, so Nomad would delete peers.json unread; start Nomad there once";
+    }
+}
+
+reasons! {
+    /// The way needs a working cluster.
+    pub enum NoLeader {
+        /// There is no leader, or several.
+        NotOne => "Nomad has no leader, or several; `refloat diagnose` says what to do first";
+    }
+}
+
+reasons! {
+    /// A server is not new.
+    pub enum CannotAdd {
+        /// A new server has data, or Raft still counts it.
+        IsKnown => "it has data, or Raft still counts it; use nomad/rejoin";
+    }
+}
+
+reasons! {
+    /// A start would give no leader, or the wrong one.
+    pub enum CannotStart {
+        /// A server has no usable data.
+        NoData => "it has no usable data; nomad/rejoin adds it when there is a leader";
+        /// A server may have writes that the others lack.
+        NewerData => "it may have writes that the others lack, and these would be overwritten; see `refloat diagnose`";
+        /// Too few voters have their data and their address.
+        TooFew => "too few voters have their data and their address; bring more back, or use nomad/quorum-loss";
+        /// Several servers outside Raft could elect their own leader.
+        Strays => "several of them are not in Raft, and could elect a leader of their own; use nomad/rejoin";
+        /// Raft does not have a server at its address.
+        NoMember => "it is not in Raft at its address; leave it out, and see `refloat diagnose` afterwards";
+    }
+}
+
+reasons! {
+    /// A server cannot come back as it is.
+    pub enum CannotRejoin {
+        /// Its data is damaged, or may be newer (overrule: discard_data).
+        UselessData =>
+            "its data is damaged, or may have writes that the cluster lacks. To move it aside, add `-p \
+             discard_data=true`";
+    }
+}
+
+reasons! {
+    /// The servers to remove are not clear.
+    pub enum CannotRemove {
+        /// No server is named.
+        Unnamed => "name the servers in `failed`, or their addresses in `unlisted`";
+        /// An address in `unlisted` is that of a known server.
+        IsListed => "an address in `unlisted` belongs to this server of the inventory; name it in `failed`";
+    }
+}
+
+reasons! {
+    /// A restore would fail, or lose more than it must.
+    pub enum CannotRestore {
+        /// A server cannot be reached.
+        Silent => "it cannot be reached, and may have newer data. Bring it back, or put an empty server in its place";
+        /// A member that the inventory lacks may still run.
+        Unlisted => "it is in Raft and may still run; add it to the inventory";
+        /// The servers have a leader (overrule: discard_data).
+        HasLeader =>
+            "these are another cluster than the snapshot's, and it has a leader. If they have formed it after they \
+             lost their data, add `-p discard_data=true`";
+        /// A server may have newer data (overrule: discard_data).
+        HasData =>
+            "it may have newer data than any snapshot, which nomad/start or nomad/quorum-loss may keep: see \
+             `refloat diagnose`. To give it up, add `-p discard_data=true`";
+        /// `bootstrap_expect` would give no leader, or several.
+        NoElection =>
+            "give all voters the same `bootstrap_expect`, at most their number, and 1 only to a lone server. \
+             Otherwise they elect no leader, or several";
+        /// A certificate has expired, or a disk takes no writes.
+        NeedsRepair => "it needs a repair first; see `refloat diagnose`";
+        /// Keys and earlier copies cannot be listed.
+        FilesUnknown { why: NoAnswer } => "cannot look for keys and copies: {why}";
+        /// The snapshot is missing or damaged.
+        NoSnapshot { snapshot: String } =>
+            "{snapshot} is missing, damaged or no snapshot: check `snapshot` and `snapshot_host`";
+        /// The snapshot has no root keys (overrule: without_keys).
+        NoKeys =>
+            "the snapshot has no root keys, so no variable can be read. Take one that was saved without `-redact`; \
+             for one from before Nomad 1.9, put the files of server/keystore back. To do without, add `-p \
+             without_keys=true`";
+        /// The snapshot lacks the management token.
+        TokenNotInIt =>
+            "ACLs are on: export a management token that is in the snapshot as NOMAD_TOKEN. If you have none and \
+             the snapshot has its keys, unset it";
+    }
+}
+
+reasons! {
+    /// A server could not run.
+    pub enum CannotRun {
+        /// A server that must run cannot be reached.
+        Silent => "it cannot be reached, and may have newer data; bring it back first";
+        /// A server is of another region.
+        OtherRegion => "it is of another region";
+        /// The settings of a server cannot be read.
+        SettingsUnread => "its settings cannot be read; see `refloat diagnose`";
+        /// No service runs a Nomad server.
+        NoService => "no service runs a Nomad server; configure one, or set `nomad_service`";
+        /// A data volume is not mounted.
+        NotMounted => "the volume for Nomad's data is not mounted; mount it first";
+        /// A data disk is full.
+        DiskFull => "the disk for Nomad's data is full; free some space first";
+        /// Nomad cannot use its files.
+        FileAccess => "Nomad cannot use its files; correct their owner, or the mount";
+    }
+}
+
+reasons! {
+    /// A server cannot be written into Raft.
+    pub enum Unplaced {
+        /// The settings of a server do not give its address.
+        NoAddress => "its settings do not give its address; set `nomad_address` in the inventory";
+    }
+}
+
+reasons! {
+    /// The network is cut.
+    pub enum Partition {
+        /// The servers do not reach each other.
+        Cut => "these and the other servers do not reach each other; repair the network first";
+    }
+}
+
+reasons! {
+    /// The servers are not one cluster.
+    pub enum WrongCluster {
+        /// The servers are of several regions.
+        Mixed => "these servers are in several regions; name those of one: `-p servers=GROUP`";
+    }
+}
+
+reasons! {
+    /// refloat cannot stop and start this Nomad.
+    pub enum Unsupported: rules_out {
+        /// Nomad runs in a container.
+        Container => "Nomad runs under a container, {NEEDS_SERVICE}";
+    }
+}
+
+reasons! {
+    /// A server must stay as it is.
+    pub enum CannotChange {
+        /// Nomad runs outside systemd and runit.
+        NoService { other: String } => "Nomad runs under {other}, {NEEDS_SERVICE}";
+        /// A node-id cannot be read.
+        IdUnknown { why: String } => "its node-id is unknown: {why}";
+    }
+}
+
+reasons! {
+    /// A returned server cannot be taken out of Raft.
+    pub enum CannotLeave {
+        /// The members of the recovered cluster cannot be read.
+        MembersUnread => "the members of the recovered cluster cannot be read; try again";
+        /// The settings of the returned server cannot be read.
+        SettingsUnread { host: String, why: String } =>
+            "The settings of {host} cannot all be read: {why}. Correct that, or fence it by hand and close the duty";
+    }
+}
+
+const NEEDS_SERVICE: &str = "and refloat needs a service of systemd or runit. Run it as one, or do this by hand";

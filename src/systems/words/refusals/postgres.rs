@@ -1,0 +1,248 @@
+//! The reasons against PostgreSQL's ways.
+
+use crate::postgres::model::Hint;
+use crate::refusal::Refusals;
+use crate::words::postgres as words;
+use refloat_quorum::HostSet;
+
+reasons! {
+    /// The runbooks are not made for this setup.
+    pub enum Unsupported: rules_out {
+        /// Another program, such as Patroni, is in charge.
+        Managed { manager: String, managed: HostSet } =>
+            "{} is in charge of PostgreSQL on {managed}, and would work against this run. Recover with it instead",
+            manager;
+    }
+}
+
+reasons! {
+    /// A question has failed.
+    pub enum Unread {
+        /// A server cannot be read.
+        Server { why: String } => "{why}";
+    }
+}
+
+reasons! {
+    /// No recovery can begin.
+    pub enum CannotChange {
+        /// Another program, such as Patroni, is in charge.
+        PartlyManaged { manager: String, managed: HostSet } =>
+            "{}",
+            Unsupported::Managed { manager: manager.clone(), managed: managed.clone() };
+        /// PostgreSQL refuses its own user.
+        Denied { denied: HostSet } =>
+            "PostgreSQL refuses its own user on {denied}. Let that user in by the local socket, in pg_hba.conf or \
+             its .pgpass";
+        /// No copy can be read.
+        NoCopyRead { problems: Refusals } => "no copy can be read. {}", in_one_line(problems);
+        /// No reachable server has usable data.
+        NoData =>
+            "no server that can be reached has usable data of a cluster. Bring one back, restore a backup, or set \
+             pg_service if PostgreSQL has another unit";
+    }
+}
+
+reasons! {
+    /// A start would fail, or overrule newer data.
+    pub enum CannotStart {
+        /// No server needs only a start.
+        AllRun => "nothing is stopped that a start would bring back";
+        /// No primary with its data can be reached.
+        NoPrimary =>
+            "no primary with its data can be reached, or it is fenced. Bring it back, or run postgres/failover";
+        /// Another server may have newer data.
+        NewerData { ahead: HostSet, head: HostSet } =>
+            "{ahead} may have newer data than {head}: see `refloat diagnose`";
+        /// The disk of the primary is full.
+        DiskFull { head: HostSet } => "the disk of {head} is full. Free some space, but delete nothing in pg_wal";
+        /// The disk of the primary is read-only.
+        DiskReadOnly { head: HostSet } => "the disk of {head} is read-only. Check it, and mount it for writing";
+        /// A standby streams from an unknown server.
+        OtherPrimary { fed: HostSet } =>
+            "{fed} streams from a server that refloat cannot ask, and that may be the primary";
+    }
+}
+
+reasons! {
+    /// Commits must go on as they do.
+    pub enum CannotSwitch {
+        /// Commits wait for no lost standby.
+        NoneIsLost => "commits wait for no lost standby";
+        /// The commits were not released.
+        NotReleased { head: HostSet } => "this runbook has not released the commits of {head}";
+        /// No primary answers.
+        NoPrimary => "{NO_PRIMARY}";
+        /// Another server may have taken over.
+        OtherPrimary { head: HostSet } => "another server may have taken the place of {head}: see `refloat diagnose`";
+        /// Too few synchronous standbys stream.
+        TooFew => "too few synchronous standbys stream, so commits would wait. Bring them back first";
+        /// A synchronous standby is only stopped (overrule: force).
+        OnlyStopped { stopped: HostSet } => "{stopped} is only stopped. Run postgres/start, or add force=true";
+    }
+}
+
+reasons! {
+    /// A failover would fail, or lose more than it must.
+    pub enum CannotFailOver {
+        /// The primary still answers a standby.
+        PrimaryAnswers { fed: HostSet } => "the server that {fed} streams from still answers";
+        /// No standby with data can be reached.
+        NoStandby => "no standby with data can be reached. Bring one back, or start the primary with postgres/start";
+        /// `primary` names a standby.
+        NamedStandby { named: HostSet } => "{named} is a standby. `refloat diagnose` says which server was the primary";
+        /// The servers are two clusters.
+        TwoClusters { foreign: HostSet, copies: HostSet } =>
+            "{foreign} and {copies} are two clusters. Give each an inventory of its own";
+        /// A synchronous standby is not named (overrule: discard_data).
+        MissingStandby { hints: Vec<Hint>, newest: HostSet } =>
+            "{} may have confirmed commits that {newest} lacks. Add it to the servers, also if it is down, or go on \
+             without it with discard_data=true",
+            words::listed(&hints.iter().collect::<Vec<_>>());
+        /// The stopped primary has more commits (overrule: discard_data).
+        PrimaryIsNewer { newer: HostSet } =>
+            "{newer} has commits that no standby has. Start it with postgres/start, or give them up with \
+             discard_data=true";
+        /// pg_resetwal has run on a server (overrule: discard_data).
+        Reset { reset: HostSet, newest: HostSet } =>
+            "{reset} and {newest} cannot be compared after pg_resetwal. To give up what only {reset} has, add \
+             discard_data=true";
+        /// A server has commits of another history (overrule: discard_data).
+        OtherHistory { split: HostSet, newest: HostSet } =>
+            "{split} has commits that {newest} lacks, as after a disk went back in time. Give them up with \
+             discard_data=true";
+        /// A standby has commits only in its memory (overrule: discard_data).
+        Overwritten { overwritten: HostSet } =>
+            "{overwritten} has replayed commits that its WAL no longer has. Save them with pg_dump while it runs, \
+             and add discard_data=true";
+        /// A damaged copy may be the newest (overrule: discard_data).
+        Damaged { damaged: HostSet } =>
+            "the data of {damaged} is damaged, and may be the newest. Repair it, or give it up with \
+             discard_data=true";
+        /// An unreadable copy may be the newest (overrule: discard_data).
+        Unread { errors: Vec<String>, unknown: HostSet } =>
+            "the data of {unknown} cannot be read, and may be the newest: {}. Repair that, or give it up with \
+             discard_data=true",
+            errors.join("; ");
+        /// The newest standby cannot lead, for a reason below.
+        Obstacle { obstacle: CannotLead, newest: HostSet } => "{newest} has the newest data, but {}", obstacle;
+    }
+}
+
+reasons! {
+    /// A standby cannot be promoted as it is.
+    pub enum CannotLead {
+        /// Its disk is full.
+        DiskFull => "its disk is full. Free some space there";
+        /// Its disk is read-only.
+        DiskReadOnly => "its disk is read-only. Check it, and mount it for writing";
+        /// It hangs.
+        Hangs => "it hangs. Stop it";
+        /// Its WAL is damaged.
+        WalDamaged => "its WAL is damaged. Start the primary";
+        /// Its WAL was overwritten.
+        WalOverwritten => "its WAL was overwritten. Save its data with pg_dump, and stop it";
+        /// Its limits are lower than the primary's.
+        TooLow { settings: Vec<String> } => "it needs the primary's {}. Set that, and restart it", settings.join(", ");
+        /// It has default_transaction_read_only on.
+        ReadOnly => "it has default_transaction_read_only on. Turn that off";
+        /// It listens only on localhost.
+        LocalOnly =>
+            "it listens only on localhost. Set listen_addresses and restart it, or set pg_address if that is meant";
+    }
+}
+
+reasons! {
+    /// The choice of the standby no longer holds.
+    pub enum CannotPromote {
+        /// The standbys cannot be compared again.
+        Unread { problems: Refusals } => "the standbys cannot be compared again. {}", in_one_line(problems);
+        /// Another standby has received more by now.
+        AnotherIsNewer => "another standby has received more by now. Run postgres/failover again";
+        /// The old primary answers again.
+        PrimaryIsBack => "the old primary answers again";
+    }
+}
+
+reasons! {
+    /// The step lacks its input.
+    pub enum NoFailover {
+        /// No earlier inspection has chosen a standby.
+        Earlier => "`again` must name an inspection that has required `failover`";
+    }
+}
+
+reasons! {
+    /// A fence could hit the wrong server.
+    pub enum CannotRetire {
+        /// The returned server cannot be read.
+        Unread { why: String } => "it cannot be read now: {}", why;
+        /// Another program is in charge of it.
+        NotManaged => "it cannot be read, or another program is in charge of it. Stop it by hand, and close the duty";
+        /// It has another cluster.
+        OtherCluster =>
+            "refloat finds another cluster there. If it also has the old one, stop that by hand. Close the duty";
+        /// It was promoted after this failover.
+        PromotedLater => "it was promoted after this failover. Close the duty";
+        /// No promoted copy can be reached.
+        MayBeBest => "no promoted copy can be reached, so this server may have the best one. See `refloat diagnose`";
+        /// It was promoted too, and may be the only primary.
+        PromotedToo => "it was promoted too, and may be the only primary. See `refloat diagnose`";
+        /// It has taken writes, and no other primary runs.
+        OnlyPrimary => "it has taken writes, and is the only primary that runs. See `refloat diagnose`";
+    }
+}
+
+reasons! {
+    /// A server cannot become a standby.
+    pub enum CannotRejoin {
+        /// The server is the only primary.
+        OnlyPrimary { name: String } => "{name} is the only primary";
+        /// It already follows the primary (overrule: new_copy).
+        Follows { name: String } => "{name} follows the primary";
+        /// It cannot be reached, or has no cluster.
+        NoCluster { name: String } => "{name} cannot be reached, or has no cluster: make one with pg_createcluster";
+        /// Its volume is not mounted.
+        NotMounted { unmounted: String } => "{unmounted} is not mounted. Mount it, or take it out of /etc/fstab";
+        /// Its data cannot be read (overrule: discard_data).
+        Unread { name: String, unread: String } =>
+            "the data of {name} cannot be read: {unread}. Repair that, or set it aside with discard_data=true";
+        /// Its WAL cannot be compared (overrule: discard_data).
+        NotCompared { why: String, name: String, head: HostSet } =>
+            "{name} may have commits that {head} lacks: their WAL cannot be compared ({}). Repair that, or set its \
+             data aside with discard_data=true",
+            why;
+        /// No primary answers.
+        NoPrimary => "{NO_PRIMARY}";
+        /// It is a primary, newer, or of another cluster (overrule: discard_data).
+        HasOwnData { name: String, head: HostSet } =>
+            "{name} runs as a primary, has newer data than {head}, or has another cluster. To set its data aside, \
+             add discard_data=true";
+        /// Another server may have newer data (overrule: discard_data).
+        NewerData { ahead: HostSet, head: HostSet } =>
+            "{ahead} may have newer data than {head}: see `refloat diagnose`";
+        /// Its disk or that of the primary is full.
+        DiskFull { name: String, head: HostSet } => "the disk of {name} or of {head} is full. Free some space first";
+        /// Its disk is read-only.
+        DiskReadOnly { name: String } => "the disk of {name} is read-only. Check it, and mount it for writing";
+        /// It lacks pg_basebackup.
+        NoProgram { name: String } => "{name} lacks pg_basebackup. Install it beside its program postgres";
+    }
+}
+
+reasons! {
+    /// The login for replication would not do.
+    pub enum NoLogin: lacks_login {
+        /// The primary does not let it replicate.
+        Refused { error: String, name: String, head: HostSet } =>
+            "{name} cannot replicate from {head}: {}. Repair the network or pg_hba.conf, set pg_address, or export \
+             POSTGRES_REPLICATION_PASSWORD",
+            error;
+    }
+}
+
+const NO_PRIMARY: &str = "no primary answers. Run postgres/start or postgres/failover first";
+
+fn in_one_line(all: &Refusals) -> String {
+    all.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ")
+}

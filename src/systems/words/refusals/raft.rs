@@ -1,0 +1,203 @@
+//! The reasons that the products with Raft share.
+
+use crate::host::NoAnswer;
+use crate::raft::Product;
+use crate::raft::safety_copy::Lack;
+use crate::words::questions::FENCE;
+use refloat_quorum::HostSet;
+
+reasons! {
+    /// A milder way would do.
+    pub enum NeedsNoForce {
+        /// A server still knows a leader.
+        HasLeader => "there is still a leader";
+        /// The survivors are a majority, and need no forced quorum.
+        Majority { product: &'static Product } =>
+            "the survivors are a majority of the voters, so they need no peers.json: start those that are stopped \
+             with {}, or find out why they do not reach each other",
+            product.start.0;
+    }
+}
+
+reasons! {
+    /// A forced quorum would fail, or lose more than it must.
+    pub enum CannotForce {
+        /// A lost server in reach may have newer data (overrule: discard_data).
+        LostIsNewer { product: &'static Product, newer: HostSet } =>
+            "{newer} can be reached, and may have newer data than the survivors. To keep it, take them out of \
+             `lost`, or start them if they are stopped: `refloat run {} -p {}={}`.{} To give up that data, add `-p \
+             discard_data=true`",
+            product.start.0,
+            product.start.1,
+            newer.join(":"),
+            product.to_compare;
+        /// Survivors with older data could win the election.
+        OlderMayWin { newest: String } =>
+            "survivors with older data could elect one of their own, and the newest writes would be lost; {newest} \
+             has those, so name the older ones in `lost`";
+        /// The survivors have different histories.
+        TwoHistories { others: HostSet, newest: String } =>
+            "{others} and {newest} have different histories; decide whose data stays, and name the others in `lost`";
+        /// The log of a survivor cannot be read.
+        Unread { product: &'static Product } =>
+            "the Raft log of a survivor cannot be read, so it cannot be compared: start {product} there, or see \
+             `refloat diagnose`.{}",
+            product.to_compare;
+        /// The log of a survivor is empty or damaged.
+        NoLog => "a survivor's Raft log is empty or damaged, so there is nothing to recover from; name it in `lost`";
+        /// The survivor has only a snapshot to start from (overrule: discard_data).
+        DamagedLog { index: u64 } =>
+            "its Raft log is damaged. To start from its snapshot at index {index} and give up all later writes, add \
+             `-p discard_data=true`";
+        /// That snapshot cannot be read again.
+        SnapshotUnread => "its snapshot could not be read a second time; run this again";
+        /// A server needs a repair, or may still run.
+        NeedsRepair => "a server must be repaired first, or may still run and cannot be asked; see `refloat diagnose`";
+        /// A lost server answers, and cannot be fenced.
+        LostAnswers => "a lost server still answers, and cannot be fenced";
+        /// A server in `unlisted` answers.
+        UnlistedAnswers =>
+            "a server in `unlisted` still answers, and cannot be fenced; add it to the inventory, or stop it";
+        /// Raft has a voter that the inventory lacks (overrule: unlisted).
+        UnknownVoter { gone: HostSet } =>
+            "the Raft configuration has a server that is not in the inventory: {}. If it is gone, name that address \
+             in `unlisted`. Otherwise add it to `servers`; if it is there under another address, that host lacks \
+             this `rpc_address`",
+            gone;
+        /// A lost pod is only stopped (overrule: discard_data).
+        PodStopped =>
+            "a pod in `lost` is only stopped: its node works, and its volume cannot be read. Mend it; `refloat \
+             diagnose` says what is wrong. To give up its data, add `-p discard_data=true`";
+        /// The StatefulSet is only scaled down (overrule: discard_data).
+        ScaledDown { command: String } =>
+            "the StatefulSet was scaled down, and the claims of its other servers are still there. Scale it up, \
+             which loses nothing: `{command}`. To give up their data, add `-p discard_data=true`";
+        /// All servers are named as lost.
+        NoSurvivor => "no server survives: take one out of `lost`";
+        /// One of the servers is not meant to vote.
+        NotVoting { voting: HostSet } =>
+            "not meant to vote in this cluster, so name only the others: `-p servers={}`",
+            voting.join(":");
+        /// Two survivors have the same ID.
+        SameId => "two survivors have the same node-id";
+        /// No survivor shows its Raft configuration.
+        NoConfiguration { product: &'static Product } =>
+            "no survivor could show its Raft configuration; start {} on one of them and run this again, but first \
+             remove raft/peers.json there if an interrupted run left one",
+            product;
+        /// The survivors have different Raft configurations.
+        OtherConfiguration { newest: String } =>
+            "the survivors have different Raft configurations; {newest} has the newest data, so name those that \
+             differ from it in `lost`";
+        /// Raft lacks a survivor's ID or address (overrule: allow_outsider).
+        NoMember =>
+            "a survivor is not in the Raft configuration with this node-id and this rpc_address; give it its old \
+             ones back, or name it in `lost`. If it had left and is the only one with data, add `-p \
+             allow_outsider=true`";
+    }
+}
+
+reasons! {
+    /// The run would not see all servers.
+    pub enum Incomplete {
+        /// `servers` leaves out a voter that the inventory has.
+        LeftOut { voters: HostSet } =>
+            "Raft also has {voters}, which the inventory has and `servers` leaves out. The newest data may be \
+             there: name all servers, also those that are down";
+    }
+}
+
+reasons! {
+    /// A server must not get into Raft.
+    pub enum CannotEnter {
+        /// A server advertises an address that its peers cannot use.
+        Address { why: String } => "{why}; correct its settings first";
+    }
+}
+
+reasons! {
+    /// Another server could overrun a restored one.
+    pub enum Stranger {
+        /// A join list names another machine that may run.
+        InJoinList =>
+            "a join list names it, and it is not shown to be down. Add it to the servers and see `refloat \
+             diagnose`, or {FENCE}. If it is no server, take it out of that list";
+    }
+}
+
+reasons! {
+    /// A disk is too full.
+    pub enum NoRoom {
+        /// A data disk lacks room for the recovery.
+        ToRecover { product: &'static Product, folder: String, lack: Lack } =>
+            "not enough disk space in {folder} for {product} to recover: {lack}";
+        /// A disk lacks room for the backup (see copy_to, safety_copy).
+        ForBackup { folder: String, lack: Option<Lack> } =>
+            "not enough disk space for the backup in {folder}{}",
+            lack.map(other_places).unwrap_or_default();
+        /// The folder for the backup cannot be used.
+        UnfitFolder { folder: String, why: String } =>
+            "{folder} {why}, so it cannot take the backup. Name another with `-p copy_to=FOLDER`";
+        /// The room on a disk cannot be read.
+        Unknown { why: NoAnswer } => "cannot tell whether the backup has room: {why}";
+    }
+}
+
+reasons! {
+    /// The cluster cannot do without a returned server.
+    pub enum NeedsItsVote {
+        /// The survivors have no leader, so the returned server may have the best copy.
+        NoLeader =>
+            "the survivors have no leader, so this server may have the best copy of the data; recover the cluster \
+             first";
+        /// The returned server leads the survivors.
+        Leads =>
+            "it leads the survivors, so the old servers have taken over; see `refloat diagnose`, and close this \
+             duty";
+        /// The cluster needs the returned server for its quorum.
+        Quorum =>
+            "without it the cluster would lose its quorum; repair or remove the unhealthy servers first. If the old \
+             servers have taken over, see `refloat diagnose`, and close this duty";
+        /// Too few of the other voters are healthy.
+        Unhealthy => "without it the cluster would lose its quorum; repair or remove the unhealthy servers first";
+        /// The health of the other voters cannot be read.
+        HealthUnknown { why: NoAnswer } => "cannot tell whether the other voters are healthy: {why}";
+    }
+}
+
+reasons! {
+    /// A fence could hit the wrong server or the wrong data.
+    pub enum CannotFence {
+        /// The step is not on a lost server.
+        NoSubject => "`require: fence` belongs in a step on the lost servers";
+        /// It is unknown whether the returned server has joined anew.
+        JoinUnknown { why: String } => "cannot tell whether it has joined anew: {why}";
+        /// The returned host is no voter of this cluster.
+        Outsider =>
+            "it is a client, a read replica or a server of another cluster, and needs no fence; close this duty";
+        /// The volume with its old data is not mounted.
+        NotMounted { product: &'static Product } =>
+            "the volume with its old data is not mounted; stop {product} there, mount it, and try this duty again";
+        /// The log of the survivor cannot be read.
+        SurvivorUnread =>
+            "the survivor has no Raft data that can be read, so this server may have the best copy; run `refloat \
+             diagnose`";
+        /// The survivor still has the old Raft configuration.
+        OldConfiguration =>
+            "the survivor still has the old Raft configuration, which counts this server; run `refloat diagnose`, \
+             and close this duty if the old cluster is to stay. If that has taken over a survivor which had \
+             recovered, the survivor's data may mix both histories: let it rejoin with discard_data=true";
+        /// The cluster counts the returned server as it did before the recovery.
+        StillCounted =>
+            "the cluster counts this server, and the survivor's log does not show that it has joined anew. If that \
+             log cannot be read, try again. Otherwise the recovery did not take place or was overrun: see `refloat \
+             diagnose`, and close this duty";
+    }
+}
+
+fn other_places(lack: Lack) -> String {
+    format!(
+        ": {lack}. Name a folder on another disk with `-p copy_to=FOLDER`, or do without a backup with `-p \
+         safety_copy=false`"
+    )
+}

@@ -1,0 +1,75 @@
+//! Gives each recommendation to the inspection of its own runbook.
+
+use refloat::runbook::Runbook;
+use refloat::view::Recommendation;
+use serde_json::{Value as Json, json};
+
+use super::manual::{Names, recommendations, surveyed};
+use super::recording::Recording;
+
+/// The outputs of a runbook's first inspection.
+fn inspected(book: &Runbook, advice: &Recommendation, recording: &Recording) -> Json {
+    let value = |text: &str| {
+        text.parse::<bool>().map_or_else(|_| text.split([',', ':']).filter(|it| !it.is_empty()).collect(), Json::from)
+    };
+    let mut params: Json = advice.params.iter().map(|(name, text)| (name.clone(), value(text))).collect();
+    let inspect = book.steps.iter().find_map(|step| step.inspection()).unwrap();
+    let scope = Names(json!({ "targets": params }));
+    for (name, data) in &inspect.params {
+        params[name] = data.value(&scope).unwrap().to_json();
+    }
+    recording.inspect(inspect.way.as_deref(), params)
+}
+
+#[test]
+fn runbooks_accept_their_recommendation() {
+    let mut tried = std::collections::BTreeSet::new();
+    for (system, name) in Recording::all() {
+        let whole = Recording::of(&system, &name).ready_for_run();
+        let with_silent_host = whole.hosts().into_iter().map(|host| whole.clone().silent(&host));
+        for recording in with_silent_host.chain([whole.clone()]) {
+            let (survey, found) = surveyed(&system, &recording);
+            if found.to_json()["state"] == "healthy" {
+                assert!(recommendations(&survey, &found).is_empty(), "{system}-{name}");
+            }
+            for advice in recommendations(&survey, &found) {
+                let (recovery, _) =
+                    survey.proposals.iter().find(|(it, _)| it.book.name.value == advice.runbook).unwrap();
+                let run = inspected(&recovery.book, &advice, &recording);
+                let against = [&run["refusal"], &run["needless"], &run["forced"]["needless"]]
+                    .map(|it| it.as_str().unwrap_or_default());
+                assert_eq!(against.concat(), "", "{system}-{name}: {} {:?}", advice.runbook, advice.params);
+                tried.insert(advice.runbook);
+            }
+        }
+    }
+    assert!(tried.len() >= 8, "{tried:?}");
+}
+
+#[test]
+fn validate_names_unknown_output() {
+    let folder = tempfile::tempdir().unwrap();
+    let said = |output: &str| {
+        let file = folder.path().join("one.yaml");
+        let steps = json!([{ "id": "cluster", "inspect": { "system": "consul" } }, { "id": "say", "hosts": "servers", "note": format!("{{{{outputs.{output}}}}}") }]);
+        let book = json!({ "runbook": "one", "risk": "read-only", "targets": { "servers": "all" }, "steps": steps });
+        std::fs::write(&file, book.to_string()).unwrap();
+        let ended =
+            std::process::Command::new(env!("CARGO_BIN_EXE_refloat")).arg("validate").arg(&file).output().unwrap();
+        (ended.status.success(), String::from_utf8([ended.stdout, ended.stderr].concat()).unwrap())
+    };
+    for known in [
+        "cluster.forced.peers",
+        "cluster.force.from_snapshot.index",
+        "cluster.survey.best",
+        "cluster.messages.crash",
+        "server.reading.log.floor",
+    ] {
+        let (is_valid, text) = said(known);
+        assert!(is_valid, "{text}");
+    }
+    for unknown in ["cluster.forced.nope", "cluster.survey.nope", "cluster.targets.nope", "server.reading.log.nope"] {
+        let (is_valid, text) = said(unknown);
+        assert!(!is_valid && text.contains("`nope`"), "{text}");
+    }
+}
