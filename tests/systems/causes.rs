@@ -20,7 +20,7 @@ const RELEASED: [(&str, &[&str]); 5] = [
     ("vault", &[RAFT, "api_refuses moved seal stale unsupported waits_for"]),
 ];
 
-fn runbook(file: &str) -> Json {
+pub fn runbook(file: &str) -> Json {
     let text = std::fs::read_to_string(format!("{}/runbooks/{file}", env!("CARGO_MANIFEST_DIR"))).unwrap();
     serde_yaml::from_str(&text).unwrap()
 }

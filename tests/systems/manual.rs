@@ -27,7 +27,7 @@ fn path(page: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join(page)
 }
 
-pub struct Names(pub Json);
+struct Names(Json);
 
 impl Scope for Names {
     fn read(&self, _: Base<'_>, path: &[&str]) -> Result<Read, ReadError> {

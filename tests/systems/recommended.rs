@@ -1,24 +1,24 @@
 //! Gives each recommendation to the inspection of its own runbook.
 
-use refloat::runbook::Runbook;
 use refloat::view::Recommendation;
 use serde_json::{Value as Json, json};
 
-use super::manual::{Names, recommendations, surveyed};
+use super::manual::{recommendations, surveyed};
 use super::recording::Recording;
 
 /// The outputs of a runbook's first inspection.
-fn inspected(book: &Runbook, advice: &Recommendation, recording: &Recording) -> Json {
+fn inspected(advice: &Recommendation, recording: &Recording) -> Json {
     let value = |text: &str| {
         text.parse::<bool>().map_or_else(|_| text.split([',', ':']).filter(|it| !it.is_empty()).collect(), Json::from)
     };
     let mut params: Json = advice.params.iter().map(|(name, text)| (name.clone(), value(text))).collect();
-    let inspect = book.steps.iter().find_map(|step| step.inspection()).unwrap();
-    let scope = Names(json!({ "targets": params }));
-    for (name, data) in &inspect.params {
-        params[name] = data.value(&scope).unwrap().to_json();
+    let book = super::causes::runbook(&format!("{}.yaml", advice.runbook));
+    let inspect = book["steps"].as_array().unwrap().iter().find_map(|step| step.get("inspect")).unwrap();
+    for (name, text) in inspect["params"].as_object().into_iter().flatten() {
+        let target = text.as_str().and_then(|text| text.strip_prefix("{{targets.")?.strip_suffix("}}"));
+        params[name] = target.map_or(Json::Null, |target| params[target].clone());
     }
-    recording.inspect(inspect.way.as_deref(), params)
+    recording.inspect(inspect["require"].as_str(), params)
 }
 
 #[test]
@@ -33,9 +33,7 @@ fn runbooks_accept_their_recommendation() {
                 assert!(recommendations(&survey, &found).is_empty(), "{system}-{name}");
             }
             for advice in recommendations(&survey, &found) {
-                let (recovery, _) =
-                    survey.proposals.iter().find(|(it, _)| it.book.name.value == advice.runbook).unwrap();
-                let run = inspected(&recovery.book, &advice, &recording);
+                let run = inspected(&advice, &recording);
                 let against = [&run["refusal"], &run["needless"], &run["forced"]["needless"]]
                     .map(|it| it.as_str().unwrap_or_default());
                 assert_eq!(against.concat(), "", "{system}-{name}: {} {:?}", advice.runbook, advice.params);

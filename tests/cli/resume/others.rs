@@ -65,3 +65,15 @@ fn own_change_may_end_symptom() {
     env.write("go", "");
     env.ends(0, "resume");
 }
+
+#[test]
+fn resume_stops_at_unknown_symptom() {
+    let symptom = "{ id: down, symptom: { read: HERE/leaders, parse: int, that: result.value == 0 } }";
+    let env = env(&format!("{symptom}, {{ id: all, on_failure: undo, steps: [ {WRITE}, {HALTS} ] }}"));
+    env.write("leaders", "0");
+    env.ends(1, RUN);
+    env.write("go", "");
+    env.write("leaders", "timeout");
+    env.ends(1, "resume --retry-failed").is(1, "may have ended");
+    assert_eq!(env.read("cert"), "old");
+}

@@ -99,7 +99,7 @@ fn drilled(system: &str, runbook: &str) {
 
 macro_rules! systems {
     ($($system:ident: $runbook:literal,)*) => {
-        const SYSTEMS: &[&str] = &[$(stringify!($system)),*];
+        const SYSTEMS: &[&str] = &["examples", $(stringify!($system)),*];
 
         $(#[test] #[ignore = "needs a lab"] fn $system() { drilled(stringify!($system), $runbook); })*
     };
@@ -110,6 +110,12 @@ systems! {
     nomad: "nomad/quorum-loss",
     postgres: "postgres/failover",
     vault: "vault/quorum-loss",
+}
+
+#[test]
+#[ignore = "needs a lab"]
+fn founding_example_recovers() {
+    drilled("consul", "examples/peers-json");
 }
 
 /// Two lost servers come back: nomad-3 starts by itself, twice, and nomad-2 by `nomad/rejoin`.
