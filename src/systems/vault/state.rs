@@ -32,12 +32,12 @@ fn cut_off() -> Response {
 }
 
 /// Asks as a client. With a blocked audit device Vault fails this, and still calls itself healthy.
-async fn request(host: &Host<'_>, it: &Server) -> Answer<Response> {
+async fn try_request(host: &Host<'_>, it: &Server, seconds: u64) -> Answer<Response> {
     if !it.is_openbao() || it.own.active {
-        return it.get(host, 10, "internal/ui/mounts").await;
+        return it.get(host, seconds, "internal/ui/mounts").await;
     }
     // since 2.5, OpenBao's standby answers reads itself. It passes an unknown token on, and redirects if it cannot
-    it.get(host, 10, "mounts").await.map(|answer| match answer.status {
+    it.get(host, seconds, "mounts").await.map(|answer| match answer.status {
         403 => Response { status: 200, ..answer },
         307 => cut_off(),
         _ => answer,
@@ -55,11 +55,13 @@ async fn ask(host: &Host<'_>, it: &mut Server, all: &[Server]) {
     let file = [it.own.certificate.as_deref()];
     let hasty = host.within(5);
     let ca = it.own.config.join_ca.as_deref().filter(|_| file[0].is_some());
-    let (ports, file, ca, request) = tokio::join!(
+    // a standby passes requests on to a dead leader, and they hang. The ports tell sooner whether that is so
+    let may_hang = !leads && all.iter().any(|old| !old.is_up && it.own.follows.as_ref() == Some(&old.rpc_address));
+    let (ports, file, ca, mut request) = tokio::join!(
         read::ports(host, "3", &places),
         examine::expired(host, &file),
         examine::certificate(&hasty, ca),
-        ask_if(it.own.unsealed, request(host, it)),
+        ask_if(it.own.unsealed, try_request(host, it, if may_hang { 3 } else { 10 })),
     );
     let own = std::mem::take(&mut it.own.tls.own);
     it.own.expiries = [file, tls::expiry(&own).map(|expiry| format!("it serves a certificate that {expiry}"))];
@@ -70,6 +72,9 @@ async fn ask(host: &Host<'_>, it: &mut Server, all: &[Server]) {
     let mut hidden = all.iter().filter(|it| !it.is_up).flat_map(|it| &it.own.api_places);
     let is_down = |at: &String| ports.silent.contains(at) || ports.refused.contains(at);
     let is_gone = !leads && it.own.follows.as_ref().is_some_and(is_down) && !hidden.any(|at| ports.open.contains(at));
+    if may_hang && !is_gone && matches!(request, Some(Err(_))) {
+        request = Some(try_request(host, it, 10).await);
+    }
     let request = request.map(|answer| match answer {
         Ok(Response { status: 300..400, .. }) if is_gone => Ok(cut_off()),
         other => other,
