@@ -80,18 +80,19 @@ impl System for Etcd {
         }
         let mut found = survey.findings();
         if way.is_none() {
-            let sorted = survey.sort();
+            let guards = |way, params: &model::Params| {
+                let (outcome, refusals) = survey::Survey::of(&all, &gaps, params).plan(way, context, earlier);
+                if refusals.is_empty() { outcome.needless } else { refusals }
+            };
+            let mut sorted = survey.sort();
+            survey.pass_over_unfit(&mut sorted, guards);
             let reachable = model::those(&all, |it| it.signs.reachable);
             cluster.ways = proposal::judge(
                 &survey::proposals(&sorted, params),
                 survey.advice.state,
                 &reachable,
                 &mut found,
-                |it| {
-                    let (outcome, refusals) =
-                        survey::Survey::of(&all, &gaps, &it.params).plan(it.way, context, earlier);
-                    if refusals.is_empty() { outcome.needless } else { refusals }
-                },
+                |it| guards(it.way, &it.params),
             );
             cluster.plan = Some(Plan::Survey(Box::new(sorted)));
         }

@@ -9,6 +9,7 @@ use crate::proposal::Proposal;
 use crate::raft::causes::Causes;
 use crate::raft::census::Gaps;
 use crate::raft::{Product, RaftServer, RaftServers};
+use crate::refusal::Refusals;
 use crate::words::causes::etcd::Found;
 use crate::words::summaries;
 use refloat_quorum::{self as quorum, Advice, Copies, Health, HostSet, MovedVotes, Rebuild, Refusal, Role, State};
@@ -192,6 +193,20 @@ impl<'a> Survey<'a> {
         causes.finish()
     }
 
+    /// Keeps a member that has no data and needs a repair from holding up the others.
+    pub fn pass_over_unfit(&self, found: &mut Proposed, guards: impl Fn(Way, &Params) -> Refusals) {
+        let can_join = |name: &&String| guards(Way::Replace, &replacing(Some(name), found, self.params)).is_empty();
+        found.replace = HostSet::of(found.replace.iter().find(can_join)).with(&found.replace);
+
+        let anew = starting_anew(found, self.params);
+        let unfit = guards(Way::Force, &anew).hosts().among(&self.copies.broken);
+        let lost = anew.lost.with(&unfit);
+        if found.force && !unfit.is_empty() && guards(Way::Force, &Params { lost: lost.clone(), ..anew }).is_empty() {
+            found.able = found.able.without(&lost);
+            found.lost = Some(lost);
+        }
+    }
+
     /// Sorts the members by the runbook that they need.
     pub fn sort(&self) -> Proposed {
         let Self { all, advice, copies: Copies { broken, rivals, doubtful, .. }, targets, led, able, .. } = self;
@@ -228,15 +243,18 @@ impl<'a> Survey<'a> {
     }
 }
 
+fn replacing(member: Option<&String>, found: &Proposed, given: &Params) -> Params {
+    Params { member: HostSet::of(member), remove: HostSet::of(&found.gone), ..given.clone() }
+}
+
+fn starting_anew(found: &Proposed, given: &Params) -> Params {
+    Params { lost: found.lost.clone().unwrap_or_default(), discard_data: !found.doubtful.is_empty(), ..given.clone() }
+}
+
 /// `given` has the login of the survey.
 pub(super) fn proposals(found: &Proposed, given: &Params) -> Vec<Proposal<Way, Params>> {
-    let replace =
-        Params { member: HostSet::of(found.replace.first()), remove: HostSet::of(&found.gone), ..given.clone() };
-    let anew = Params {
-        lost: found.lost.clone().unwrap_or_default(),
-        discard_data: !found.doubtful.is_empty(),
-        ..given.clone()
-    };
+    let replace = replacing(found.replace.first(), found, given);
+    let anew = starting_anew(found, given);
     vec![
         Proposal::new("compact", "etcd/nospace", Way::Compact, given.clone()).when(found.over_quota),
         Proposal::new("start", PRODUCT.start.0, Way::Start, given.clone()).when(!found.returning.is_empty()),

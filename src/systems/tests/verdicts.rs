@@ -126,3 +126,42 @@ fn snapshots_without_a_log_are_damage() {
         assert_eq!(found["are"]["damaged"], json!([host]));
     }
 }
+
+/// Members of etcd without data, beside a database of 1 GB. etcd-2 has too little room for that.
+fn with_small_disk() -> Recording {
+    let mut all = Recording::of("etcd", "healthy");
+    for host in ["etcd-2", "etcd-3"] {
+        all = all.change(host, "etcd_log", |it| *it = json!({ "state": "empty", "db": false })).change(
+            host,
+            "state.sh",
+            |it| it["stdout"] = "{}".into(),
+        );
+    }
+    for (host, free) in [("etcd-1", 1_u64 << 40), ("etcd-2", 1 << 30), ("etcd-3", 1 << 40)] {
+        all = all.change(host, "volume", |it| it["free_bytes"] = free.into());
+    }
+    all.change("etcd-1", "etcd_log", |it| it["db_size"] = (1 << 30).into())
+}
+
+#[test]
+fn new_cluster_leaves_small_disk_out() {
+    let lost = with_small_disk().change("etcd-1", "state.sh", |it| it["stdout"] = r#"{"answers":true}"#.into());
+    let found = lost.ready_for_run().survey();
+    assert_eq!(json!([found["ways"]["force"]["recommended"], found["plan"]["lost"]]), json!([true, ["etcd-2"]]));
+}
+
+#[test]
+fn member_with_room_joins_first() {
+    let alone = |it: &mut Json| {
+        let mut live: Json = serde_json::from_str(it["stdout"].as_str().unwrap()).unwrap();
+        live["members"].as_array_mut().unwrap().retain(|member| member["name"] == "etcd-1");
+        live["leader"] = live["members"][0]["id"].clone();
+        live["db_size"] = (1 << 30).into();
+        it["stdout"] = live.to_string().into();
+    };
+    let found = with_small_disk().change("etcd-1", "state.sh", alone).ready_for_run().survey();
+    assert_eq!(
+        json!([found["ways"]["replace"]["recommended"], found["plan"]["replace"]]),
+        json!([true, ["etcd-3", "etcd-2"]])
+    );
+}

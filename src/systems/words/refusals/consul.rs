@@ -163,7 +163,9 @@ reasons! {
         /// A Raft address has the gossip port.
         GossipPort => "peers.json needs the port of server RPC, found the gossip port 8301";
         /// A survivor has no valid node-id.
-        NoId => "a survivor has no valid node-id, so Raft would not know it; name it in `lost`";
+        NoId =>
+            "a survivor has no valid node-id, so Raft would not know it; write the ID that Raft has for it into that \
+             file, or name it in `lost`";
         /// A survivor has another address than the inventory says.
         OtherAddress =>
             "Consul has another address than the inventory says; remove `rpc_address` and `consul_address` there";

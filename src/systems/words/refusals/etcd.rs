@@ -69,7 +69,7 @@ reasons! {
              data is lost, stop etcd there and move its folder `member` aside";
         /// A certificate does not work.
         Certificate { host: String, why: String } => "a certificate fails on {host}: {why}. {RENEW}";
-        /// refloat must leave a member alone, for a reason below.
+        /// refloat must leave a member alone, for its setup or its files.
         NotManaged { host: String, why: Problem } => "refloat leaves etcd alone on {host}: {why}";
     }
 }

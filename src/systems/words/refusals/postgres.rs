@@ -124,7 +124,7 @@ reasons! {
             "the data of {unknown} cannot be read, and may be the newest: {}. Repair that, or give it up with \
              discard_data=true",
             errors.join("; ");
-        /// The newest standby cannot lead, for a reason below.
+        /// The newest standby needs a repair before it can lead.
         Obstacle { obstacle: CannotLead, newest: HostSet } => "{newest} has the newest data, but {}", obstacle;
     }
 }
