@@ -193,7 +193,7 @@ fn every_shipped_runbook_can_be_shown_and_each_of_its_steps_is_in_it() {
             let is_plain = short == text || ["(?P<", "{{", "outputs."].iter().all(|inner| !short.contains(inner));
             assert!(is_plain, "{file}: {short}");
             if file.ends_with("consul/quorum-loss.yaml") {
-                for shown in [&short, &text] {
+                for shown in [&short, &text].map(|it| it.split_whitespace().collect::<Vec<_>>().join(" ")) {
                     assert!(
                         shown.contains("consul operator raft remove-peer -id")
                             && shown.contains("Two survivors have the same ID."),

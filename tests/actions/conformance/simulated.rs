@@ -363,6 +363,8 @@ fn sent_by_the_sources() -> BTreeSet<String> {
                 let text = text.split("#[cfg(test)]").next().unwrap_or_default();
                 // `LAUNCH` is the list of that fact's fields, and no script; every fact is sent as `fact`
                 let text = text.replace(r#"("launch", LAUNCH"#, "");
+                // `PRODUCT` has the names of runbooks
+                let text = text.replace(", PRODUCT.", "");
                 let name =
                     |found: regex::Captures<'_>| found.iter().flatten().last().map(|name| name.as_str().to_owned());
                 names.extend(sends.captures_iter(&text).filter_map(name));

@@ -14,17 +14,23 @@ macro_rules! evidence {
             $($variant $({ $($field: $type),* })?,)*
         }
 
-        #[allow(unused_variables, reason = "a cause needs few of the fields, and not each sentence names its hosts")]
         impl $crate::findings::Evidence for $name {
             fn cause(&self) -> Cause {
                 match self {
-                    $(Self::$variant $({ $($field),* })? => $cause,)*
+                    $(Self::$variant $({ $($field),* })? => {
+                        $($(let _ = $field;)*)?
+                        $cause
+                    })*
                 }
             }
 
             fn sentence(&self, $hosts: &refloat_quorum::HostSet) -> String {
+                let _ = $hosts; // not each sentence names them
                 match self {
-                    $(Self::$variant $({ $($field),* })? => format!($text $(, $value)*),)*
+                    $(Self::$variant $({ $($field),* })? => {
+                        $($(let _ = $field;)*)?
+                        format!($text $(, $value)*)
+                    })*
                 }
             }
         }

@@ -10,9 +10,8 @@ macro_rules! reasons {
     ) => {
         $(#[$about])*
         #[derive(Clone, Debug)]
-        #[allow(clippy::doc_markdown, reason = "the summaries are shown in a terminal")]
         pub enum $name {
-            $(#[doc = $summary] $variant $({ $($field: $type),* })?,)*
+            $($variant $({ $($field: $type),* })?,)*
         }
 
         impl $name {
