@@ -23,6 +23,7 @@ fn inspected(advice: &Recommendation, recording: &Recording) -> Json {
 
 #[test]
 fn runbooks_accept_their_recommendation() {
+    let mut refused = Vec::new();
     let mut tried = std::collections::BTreeSet::new();
     for (system, name) in Recording::all() {
         let whole = Recording::of(&system, &name).ready_for_run();
@@ -36,11 +37,14 @@ fn runbooks_accept_their_recommendation() {
                 let run = inspected(&advice, &recording);
                 let against = [&run["refusal"], &run["needless"], &run["forced"]["needless"]]
                     .map(|it| it.as_str().unwrap_or_default());
-                assert_eq!(against.concat(), "", "{system}-{name}: {} {:?}", advice.runbook, advice.params);
+                if !against.concat().is_empty() {
+                    refused.push(format!("{system}-{name}: {} {:?}: {against:?}", advice.runbook, advice.params));
+                }
                 tried.insert(advice.runbook);
             }
         }
     }
+    assert!(refused.is_empty(), "{refused:#?}");
     assert!(tried.len() >= 8, "{tried:?}");
 }
 
@@ -49,11 +53,12 @@ fn validate_names_unknown_output() {
     let folder = tempfile::tempdir().unwrap();
     let said = |output: &str| {
         let file = folder.path().join("one.yaml");
-        let steps = json!([{ "id": "cluster", "inspect": { "system": "consul" } }, { "id": "say", "hosts": "servers", "note": format!("{{{{outputs.{output}}}}}") }]);
+        let read = json!({ "id": "cluster", "inspect": { "system": "consul" } });
+        let steps = [read, json!({ "id": "say", "hosts": "servers", "note": format!("{{{{outputs.{output}}}}}") })];
         let book = json!({ "runbook": "one", "risk": "read-only", "targets": { "servers": "all" }, "steps": steps });
         std::fs::write(&file, book.to_string()).unwrap();
         let ended =
-            std::process::Command::new(env!("CARGO_BIN_EXE_refloat")).arg("validate").arg(&file).output().unwrap();
+            std::process::Command::new(crate::support::TestEnv::bin()).arg("validate").arg(&file).output().unwrap();
         (ended.status.success(), String::from_utf8([ended.stdout, ended.stderr].concat()).unwrap())
     };
     for known in [

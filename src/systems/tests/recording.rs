@@ -17,11 +17,15 @@ struct Recorded(Vec<Json>);
 struct Playing<'a>(&'a [Json], Mutex<HashSet<String>>);
 
 impl Asker for Playing<'_> {
-    fn ask<'a>(&'a self, question: &'a Question<'a>, _: &'a Manner) -> BoxFuture<'a, Answer<Json>> {
+    fn ask<'a>(&'a self, question: &'a Question<'a>, manner: &'a Manner) -> BoxFuture<'a, Answer<Json>> {
         let is_first = self.1.lock().unwrap().insert(question.to_string());
         let fits = |line: &&Json| line["asked"] == question.to_string() && (is_first || line["once"] != true);
         let is_like = |line: &&Json| line["like"].as_str().is_some_and(|words| question.to_string().contains(words));
-        let answer = match self.0.iter().find(fits).or_else(|| self.0.iter().find(is_like)) {
+        // the survey had only the server's own login
+        let has_other_login =
+            manner.env.iter().any(|(name, _)| name == "DONOR") && self.0.iter().any(|it| is_like(&it));
+        let answer = match self.0.iter().find(fits).filter(|_| !has_other_login).or_else(|| self.0.iter().find(is_like))
+        {
             Some(line) if line["answer"].is_null() => Err(serde_json::from_value(line["no_answer"].clone()).unwrap()),
             Some(line) => Ok(line["answer"].clone()),
             // a recording has no digests, so all servers agree unless a test adds some
@@ -136,6 +140,8 @@ impl Recording {
             ("names.sh", printed("")),
             ("login.sh", printed("")),
             ("reach.sh", printed("{}")),
+            ("/v1/agent/members", json!({ "status": 200, "body": r#"[{"Name":"any"}]"# })),
+            ("/v1/status/peers", json!({ "status": 200, "body": "[]" })),
         ];
         for Recorded(lines) in self.hosts.iter_mut().filter(|it| it.0.len() > 1) {
             lines.extend(answers.iter().map(|(words, answer)| json!({ "like": words, "answer": answer })));

@@ -8,7 +8,7 @@ evidence! {
     /// A refused recovery, and a server's own words.
     pub enum Common(hosts) {
         Refused { runbook: &'static str, refusals: Refusals } as Cause::Refused =>
-            "{runbook} is needed, and would be refused: {}.",
+            "{runbook} is needed, and would be refused: {}. After a repair, diagnose again.",
             refusals.iter().map(ToString::to_string).collect::<Vec<_>>().join(". Also, ");
         NotServing as Cause::NotServing => "{hosts} runs and does not serve.";
         RequestSays { cause: Cause, host: String, line: String } as *cause =>
