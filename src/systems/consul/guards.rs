@@ -43,6 +43,8 @@ pub(super) fn settings(servers: &[Server], params: &Params, way: Option<Way>, re
         .when(with_acls.iter().any(|it| it.own.acls_deny && it.own.token == Some(TokenKind::None)), NoLogin::Missing);
     refusals.when(with_acls.iter().any(|it| it.own.token == Some(TokenKind::Recovery)), NoLogin::CannotWrite);
     refusals.when(!with_acls.is_empty() && with_acls.iter().all(|it| it.own.lacks_token), NoLogin::Unknown);
+    let denied = with_acls.iter().find(|it| !it.own.denied.is_empty());
+    refusals.extend(denied.map(|it| NoLogin::Denied { rights: it.own.denied.clone() }));
 
     let changed =
         params.changed.with(&params.new).with(&params.left).with(&params.failed.only_if(way == Some(Way::Rejoin)));

@@ -10,6 +10,7 @@ mod plan;
 mod settings;
 mod state;
 mod survey;
+mod token;
 mod ways;
 
 pub use config::Config;

@@ -227,6 +227,9 @@ pub struct Details {
     pub told_leader: Option<String>,
     #[serde(skip)]
     pub lacks_token: bool,
+    /// The rights that a recovery needs, and the token lacks.
+    #[serde(skip)]
+    pub denied: Vec<&'static str>,
     #[serde(skip)]
     pub protocol: u8,
     #[serde(skip)]

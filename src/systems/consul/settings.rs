@@ -5,6 +5,7 @@ use serde::Deserialize;
 
 use super::config::{Config, sources};
 use super::model::{Details, Holds, Member, Params, Server, Store, TokenKind, Vars, Way};
+use super::token;
 use crate::address::{place, split_place};
 use crate::host::{Host, Http, NoAnswer, Printed, Response, Script, ServiceState, ask_if, typed};
 use crate::settings::{Keys, SettingKind};
@@ -289,6 +290,13 @@ impl Own<'_> {
         }
         if params.will_write(way) && server.own.token == Some(TokenKind::Other) && server.own.secondary != Some(true) {
             server.own.lacks_token = holds(&client, &[&server.raft_dir, "token"]).await == Some(Holds::No);
+        }
+        // without a leader, a server may go by policies of long ago
+        if params.will_write(way)
+            && server.own.token == Some(TokenKind::Other)
+            && server.own.told_leader.as_ref().is_some_and(|it| !it.is_empty())
+        {
+            server.own.denied = token::denied(&client).await;
         }
         let can_tell = self.settings.launch.running == Some(true) && !server.own.mute;
         let is_wanted = all.iter().any(|it| it.config.ip().is_none());

@@ -34,6 +34,10 @@ reasons! {
         CannotWrite =>
             "`token` is the agent's recovery token, which cannot write: export it as CONSUL_RECOVERY_TOKEN, and a \
              management token as CONSUL_HTTP_TOKEN";
+        /// The token may not write.
+        Denied { rights: Vec<&'static str> } =>
+            "`token` lacks {}: export a management token as CONSUL_HTTP_TOKEN",
+            rights.join(" and ");
         /// No server knows the token.
         Unknown =>
             "no reachable server knows `token`: export a management token of this cluster as CONSUL_HTTP_TOKEN. If \
