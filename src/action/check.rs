@@ -1,7 +1,12 @@
 //! Dry-run predictions for one action on one host, and the effect of earlier actions on later predictions.
 
+use std::sync::Arc;
+
+use super::Action;
 use refloat_base::reason::{Code, Reason};
 use refloat_base::words::last_segment;
+
+pub use super::supply::Supply;
 
 /// The verdict of a dry run for one unit.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -35,6 +40,8 @@ pub struct Makes {
     pub below: bool,
     /// The resources it may create, if `reach` does not imply them.
     pub brings: MayCreate,
+    /// Its likely effects, if those above say little, as for a command.
+    pub supplies: Option<Vec<Supply>>,
     /// A path that is gone afterwards, with all below it.
     pub removes: Option<String>,
     /// A path that must exist before.
@@ -83,6 +90,8 @@ pub enum Missing<'a> {
     /// A user or group, or the permission to become that user.
     User,
     Room,
+    /// A file system that is not mounted read-only.
+    WritableMount,
     /// The file that the action reads, which may be on another host.
     Source,
     /// A change to another file, which overrules the action's own.
@@ -133,7 +142,13 @@ impl Makes {
     /// An action that manages a service. A started service may create any file, but no users.
     pub fn service(name: &str, starts: bool) -> Self {
         let brings = if starts { MayCreate::Files(Vec::new()) } else { MayCreate::Nothing };
-        Self { thing: Some(format!("service {name}")), brings, ..Self::default() }
+        let supplies = Some([Supply::Processes].into_iter().chain(starts.then_some(Supply::SomePath)).collect());
+        Self { thing: Some(format!("service {name}")), brings, supplies, ..Self::default() }
+    }
+
+    /// An action that asks a program to do something, such as a request.
+    pub fn order() -> Self {
+        Self { supplies: Some(vec![Supply::Processes]), ..Self::default() }
     }
 
     /// The name of the service that it manages.
@@ -183,13 +198,54 @@ impl Makes {
             },
             // users, groups and sudo rules are in /etc
             (Affects::Paths(paths), Missing::User) => paths.iter().any(|path| overlap(path, "/etc")),
-            (Affects::AnyPath, _) | (_, Missing::Other | Missing::Elsewhere | Missing::Room) => true,
+            (Affects::AnyPath, _)
+            | (_, Missing::Other | Missing::WritableMount | Missing::Elsewhere | Missing::Room) => true,
             (Affects::Paths(paths), Missing::Service) => self.below || paths.iter().any(|path| may_be_service(path)),
             (Affects::Paths(paths), Missing::Program(name)) => {
                 self.below || paths.iter().any(|path| path.rsplit('/').next() == Some(name))
             }
             (Affects::Paths(paths), Missing::Path(wanted)) => paths.iter().any(|path| overlap(path, wanted)),
         }
+    }
+
+    /// Whether it shows a sign of supplying what an action that makes `own` lacks, given that it may.
+    pub fn is_likely_to_provide(&self, missing: Missing<'_>, own: &Self) -> bool {
+        match (&self.supplies, missing) {
+            (_, Missing::Start) if self.unmasks => true,
+            (Some(all), _) => all.iter().any(|one| one.covers(missing, own)),
+            (None, _) if self.reach == Affects::Anything => true,
+            (None, Missing::Room) => self.removes.is_some(),
+            (None, _) => missing != Missing::WritableMount,
+        }
+    }
+
+    /// Whether it shows a sign of changing a path, or the free space.
+    pub fn is_likely_to_change(&self, subject: Missing<'_>) -> bool {
+        (self.supplies.is_some() || self.may_provide(subject)) && self.is_likely_to_provide(subject, &Self::default())
+    }
+
+    /// Whether it shows a sign of starting, stopping or changing a process.
+    pub fn is_likely_to_order(&self) -> bool {
+        self.supplies
+            .as_ref()
+            .is_none_or(|all| all.iter().any(|one| matches!(one, Supply::Processes | Supply::Anything)))
+    }
+
+    /// Whether it is a command with a program of which nothing is known.
+    pub fn is_opaque(&self) -> bool {
+        self.thing.is_none() && self.supplies.as_ref().is_some_and(|all| all.contains(&Supply::Processes))
+    }
+
+    /// The likely effects of an action whose values are not known.
+    pub fn of_unrendered(action: &dyn Action, files: impl FnOnce(&str) -> Option<Arc<[u8]>>) -> Self {
+        let supplies = match (action.invoked(), action.key()) {
+            (Some(invoked), _) => Some(invoked.supplies(files)),
+            (None, "http") => Some(vec![Supply::Processes]),
+            (None, "service") => Some(vec![Supply::Processes, Supply::SomePath]),
+            (None, "reboot") => None,
+            (None, _) => Some(vec![Supply::SomePath, Supply::Path(String::new()), Supply::Room]),
+        };
+        Self { supplies, ..Self::default() }
     }
 
     /// Whether it names one of these paths, an ancestor or a descendant.
@@ -208,12 +264,13 @@ impl Makes {
             (MayCreate::Paths(_), Affects::Paths(others)) => self.names(others),
             _ => self.may_decide(other),
         };
-        self.may_provide(missing) && (missing != Missing::Other || there())
+        self.may_provide(missing) && (!matches!(missing, Missing::Other | Missing::WritableMount) || there())
     }
 
     /// Whether this action may change the result of a guard or probe.
     pub fn may_show(&self, observes: Observes) -> bool {
         match observes {
+            _ if self.supplies.as_ref().is_some_and(Vec::is_empty) => false,
             Observes::Nothing => false,
             Observes::Running => self.reach == Affects::Anything,
             Observes::Anything => true,
@@ -232,20 +289,20 @@ pub enum Observes {
 }
 
 /// Whether a command that names a path may put this program there.
-fn may_be_program(path: &str, name: &str) -> bool {
+pub(super) fn may_be_program(path: &str, name: &str) -> bool {
     // a path that the shell expands may be any
     path.is_empty() || matches!(last_segment(path.trim_end_matches('/')), last if [name, "bin", "sbin"].contains(&last))
 }
 
 /// Whether a change at a path may tell a service manager, a container engine or the kubelet of a service.
-fn may_be_service(path: &str) -> bool {
+pub(super) fn may_be_service(path: &str) -> bool {
     const FOLDERS: [&str; 9] =
         ["systemd", "sv", "service", "services", "runit", "runsvdir", "init.d", "containers", "manifests"];
     path.is_empty() || path.ends_with(".service") || path.split('/').any(|folder| FOLDERS.contains(&folder))
 }
 
 /// Whether a path may be that of a service, its program or its settings.
-fn may_affect_start(path: &str) -> bool {
+pub(super) fn may_affect_start(path: &str) -> bool {
     may_be_service(path)
         || path.split('/').any(|name| ["etc", "usr", "bin", "sbin"].contains(&name) || name.contains("conf"))
 }
@@ -277,7 +334,7 @@ pub fn normal(path: &str) -> String {
 }
 
 /// Whether one path equals or contains the other. Follows no links but [`ALIASES`].
-fn overlap(a: &str, b: &str) -> bool {
+pub(super) fn overlap(a: &str, b: &str) -> bool {
     let (a, b) = (&normal(a), &normal(b));
     let inside = |inner: &str, outer: &str| {
         inner.strip_prefix(outer.trim_end_matches('/')).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))

@@ -16,6 +16,8 @@ pub struct Invoked<'a> {
     pub stdin: Option<&'a Text<Plain>>,
     /// The exit codes that count as success.
     pub ok_codes: &'a [i32],
+    /// The paths, programs, services and users that its author says it supplies.
+    pub provides: &'a [Text<Plain>],
 }
 
 #[derive(Clone, Copy, Debug)]

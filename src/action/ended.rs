@@ -151,6 +151,7 @@ pub(super) fn blocked(answer: &Answer) -> Result<Prediction, ActionError> {
 pub(super) fn missing(exit: i32) -> Missing<'static> {
     match exit {
         permissions::NO_ROOM => Missing::Room,
+        permissions::READ_ONLY => Missing::WritableMount,
         permissions::NOBODY => Missing::User,
         _ => Missing::Other,
     }

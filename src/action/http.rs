@@ -22,7 +22,7 @@ use refloat_text::{self as text, OneOrMany, Sp, Tree};
 use refloat_transport::{Answer, Command, HostReader, HostWriter, LinkError, Work};
 
 use super::Output;
-use super::check::Prediction;
+use super::check::{Makes, Prediction};
 use super::leaf::{Decode, Entry};
 use super::simulated::bad;
 use super::{Action, ActionError, Applied, Cx, Description, Effect, Login, Logs, Printed, Ready, Script};
@@ -272,6 +272,10 @@ impl Request {
 }
 
 impl Ready for Request {
+    fn makes(&self) -> Makes {
+        Makes::order()
+    }
+
     fn summary(&self) -> String {
         let Sending { method, to, body, .. } = &self.sending;
         let size = body.as_ref().map(|body| format!(" ({} bytes)", body.len())).unwrap_or_default();

@@ -28,6 +28,7 @@ pub mod schema;
 mod script_file;
 pub mod simulated;
 mod staging;
+mod supply;
 pub mod transfer;
 mod trees;
 mod undo_script;

@@ -11,7 +11,7 @@ writable() {
   on=$(df -P -- "$1" 2>/dev/null | sed -n '$s/.*% //p')
   while read -r _ m _ o _; do [ "$m" != "$on" ] || last=$o; done </proc/self/mounts
   case ,${last-},$(id -u) in
-  *,ro,*) why="$why: the file system is mounted read-only";;
+  *,ro,*) echo "$why: the file system is mounted read-only" >&2; exit 20;;
   *,0) ;;
   *) why="$why; add sudo: true";;
   esac
@@ -35,6 +35,9 @@ pub const ATTRIBUTES: &str = include_str!("attributes.sh");
 
 /// The exit code of a script that runs out of disk space.
 pub const NO_ROOM: i32 = 11;
+
+/// The exit code of a script that would write to a read-only file system.
+pub const READ_ONLY: i32 = 20;
 
 /// The exit code of a script if a user or group does not exist, or cannot be made the owner.
 pub const NOBODY: i32 = 12;

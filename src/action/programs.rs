@@ -10,12 +10,15 @@ use refloat_template::{Call, Need, Plain, Shell, ShellScript, Text};
 use super::check::MayCreate;
 use super::command::{Invoked, Program};
 use super::script_file::Shebang;
+use super::supply::{self, Supply};
 
 /// The programs that a command starts.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Programs {
     /// It fails without these.
     pub certain: Vec<String>,
+    /// It starts these if all goes well, or they are tools that a script takes for granted.
+    pub usual: Vec<String>,
     /// It starts these in some cases, without testing for them.
     pub possible: Vec<String>,
     /// Whether it may need others too, or a script, a service or a user.
@@ -49,22 +52,26 @@ impl Programs {
             if changes_lookup {
                 break;
             }
+            let gzip = is_gzipped(call).then(|| "gzip".to_owned());
+            all.usual.extend(gzip.filter(|name| call.need > Need::None && !is_tested(name) && !placed.may_have(name)));
             for name in &call.programs {
                 match call.need {
                     // after `cd`, a relative path starts from another folder
                     _ if has_moved && name.find('/').is_some_and(|at| at > 0) => all.has_more = true,
                     _ if placed.may_have(name) => all.has_more = true,
                     Need::Certain if !all.certain.contains(name) => all.certain.push(name.clone()),
-                    Need::Possible if !all.possible.contains(name) && !is_tested(name) => {
-                        all.possible.push(name.clone());
-                    }
-                    _ => {}
+                    Need::Certain | Need::None => {}
+                    _ if is_tested(name) => {}
+                    Need::Possible if !among(STANDARD, name) => all.possible.push(name.clone()),
+                    Need::Possible | Need::Usual => all.usual.push(name.clone()),
                 }
                 has_moved |= name == "cd";
             }
             placed.add(call);
         }
-        all.possible.retain(|name| !all.certain.contains(name));
+        let mut seen: HashSet<String> = all.certain.iter().cloned().collect();
+        all.usual.retain(|name| seen.insert(name.clone()));
+        all.possible.retain(|name| seen.insert(name.clone()));
         all
     }
 
@@ -97,6 +104,13 @@ impl<'a> Placed<'a> {
     }
 }
 
+/// Whether a call of tar starts gzip.
+fn is_gzipped(Call { programs, words, .. }: &Call) -> bool {
+    let has_z =
+        |word: &String| word.contains('z') && word.trim_start_matches('-').chars().all(|c| "cfptvxz".contains(c));
+    programs.iter().any(|name| name == "tar") && words.iter().any(has_z)
+}
+
 fn is_of_version(c: char) -> bool {
     c.is_ascii_digit() || c == '.'
 }
@@ -122,20 +136,45 @@ impl Invoked<'_> {
         };
         let Some(shell) = self.shell.map(written).or(own_shell) else { return all };
         // the host is asked with `sh`, which lacks the commands that are built into other shells
-        for names in [&mut all.certain, &mut all.possible] {
+        for names in [&mut all.certain, &mut all.usual, &mut all.possible] {
             names.retain(|name| !among(OF_BASH, name));
         }
         all.certain.splice(..0, Programs::first(Some(&shell)).certain);
         all
     }
 
+    /// Its likely effects with any values.
+    pub fn supplies(&self, files: impl FnOnce(&str) -> Option<Arc<[u8]>>) -> Vec<Supply> {
+        let mut all = match self.program {
+            Program::Inline(text) => supply::of_script(&masked(text), &[], ""),
+            Program::Argv(words) => {
+                let word = |text: &'_ Text<Plain>| match &text.source().value {
+                    source if source.contains("{{") => "$VALUE".to_owned(),
+                    source => shlex::try_quote(source).unwrap_or_default().into_owned(),
+                };
+                supply::of_script(&words.iter().map(word).collect::<Vec<_>>().join(" "), &[], "")
+            }
+            Program::Script(source) => match source.load(files) {
+                Ok(script) if script.interpreter.is_none() => supply::of_script(&script.text, &[], ""),
+                Ok(script) => supply::of_foreign(source.label(), &script.text, &[]),
+                Err(_) => vec![Supply::Processes],
+            },
+        };
+        let written = self.provides.iter().map(|name| name.source().value.clone());
+        all.extend(written.map(|name| if name.contains("{{") { Supply::SomePath } else { supply::declared(name) }));
+        all
+    }
+
     /// The resources that it may create with any values.
     pub fn brings(&self) -> MayCreate {
-        if let Program::Inline(text) = self.program { brings(&masked(text), "") } else { MayCreate::Everything }
+        match self.program {
+            Program::Inline(text) if self.provides.is_empty() => brings(&masked(text), ""),
+            _ => MayCreate::Everything,
+        }
     }
 }
 
-fn among(list: &str, name: &str) -> bool {
+pub(super) fn among(list: &str, name: &str) -> bool {
     list.split_ascii_whitespace().any(|known| known == name)
 }
 
@@ -144,10 +183,14 @@ const OF_BASH: &str = "builtin caller compgen coproc declare disown enable let m
     shopt typeset";
 
 /// Programs that change only the files named in their arguments.
-const FILES: &str = "base64 basename break cat chgrp chmod chown cmp continue cp cut date dd df diff dirname du echo env exit \
+pub(super) const FILES: &str = "base64 basename break cat chgrp chmod chown cmp continue cp cut date dd df diff dirname du echo env exit \
     export expr false grep gunzip gzip head id install jq ln local ls mkdir mktemp mv nice nohup printf ps pwd read readlink \
     realpath return rm rmdir sed seq setsid sha256sum shift sleep sort stat sync tail tar tee test timeout touch tr true \
     truncate umask uniq unset uptime wait wc xxd zcat";
+
+/// Tools of every Linux host. A branch that needs one is not meant for other hosts.
+const STANDARD: &str = "awk base64 basename cat chmod chown cp cut date dd df dirname du find grep gunzip gzip head ln ls mkdir \
+    mktemp mv readlink rm sed sort stat sync tail tar tee timeout touch tr wc xargs";
 
 /// Those of [`FILES`] that may free disk space, or create paths that they do not name.
 const LOOSE: &str = "chmod cp gunzip gzip install ln mv rm rmdir truncate";
@@ -156,7 +199,7 @@ const LOOSE: &str = "chmod cp gunzip gzip install ln mv rm rmdir truncate";
 const PLACING: &str = "cp curl gunzip install ln mv tee wget";
 
 /// Programs that may install a program that they do not name by its path.
-const INSTALLING: &str = "apk apt apt-get dnf dpkg gem make npm pacman pip pip3 rpm snap unzip yum zypper";
+pub(super) const INSTALLING: &str = "apk apt apt-get dnf dpkg gem make npm pacman pip pip3 rpm snap unzip yum zypper";
 
 /// Programs that may write the path that they name.
 const WRITING: &str = "cat chmod cp curl echo gunzip install ln mv printf tar tee wget";
@@ -205,7 +248,7 @@ fn path(word: &str, cwd: &str) -> Option<String> {
 }
 
 /// Whether an argument of tar creates an archive: `-czf`, `czf`, `--create`.
-fn packs(word: &str) -> bool {
+pub(super) fn packs(word: &str) -> bool {
     let letters = word.strip_prefix('-').unwrap_or(word);
     word == "--create" || (letters.starts_with('c') && letters.chars().all(|c| c.is_ascii_lowercase()))
 }
@@ -259,9 +302,11 @@ mod tests {
     #[test]
     fn programs_of_branches_are_possible() {
         for (text, wanted, has_more) in [
-            ("if a; then b; else c; fi", "a b c", false),
-            ("f() { a; }; f; b && c", "a c", false),
-            ("if command -v a; then a; fi", "command", false),
+            ("if a; then b; else c; fi", "b c", false),
+            ("f() { a; }; f; b && c", "a", false),
+            ("[ -e x ] && a; b || c; case $1 in x) d;; esac", "a c d", false),
+            ("a status && { b; }; [ -e x ] || exit 0; c", "b exit c", false),
+            ("if command -v a; then a; fi", "", false),
             ("for x in 1 2; do \"$TOOL\" $x; done", "", true),
             (". /etc/web.env; a", "", true),
             ("sudo -u web a", "", true),
@@ -270,6 +315,20 @@ mod tests {
         ] {
             let found = Programs::of(text);
             assert_eq!((found.possible.join(" ").as_str(), found.has_more), (wanted, has_more), "{text}");
+        }
+    }
+
+    #[test]
+    fn programs_on_the_main_path_are_usual() {
+        for (text, wanted) in [
+            ("cd /srv && a && b", "a b"),
+            ("for x in 1 2; do a; done; if b; then c; fi", "a b"),
+            ("echo $(a)", "a"),
+            ("f() { tar -czf x y; }; if a; then f; fi", "gzip tar a"),
+            ("if command -v tar; then tar -cf x y; fi", "command"),
+            ("cd /srv && { tar -cf x y || true; }", ""),
+        ] {
+            assert_eq!(Programs::of(text).usual.join(" "), wanted, "{text}");
         }
     }
 

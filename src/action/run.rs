@@ -7,20 +7,20 @@ use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::Deserialize;
 use tokio::sync::oneshot;
 
-use crate::script_file::{ScriptFile, Shebang, Source, is_launch};
+use crate::script_file::{self, ScriptFile, Shebang, Source, is_launch};
 use crate::words::{clip, exit_words, shell_name};
 use refloat_base::BoxFuture;
 use refloat_base::diag::Diagnostics;
 use refloat_base::reason::Code;
 use refloat_template::{AnyText, EvalError, Plain, Shell, Text, UnknownReason, Value, without_newline};
-use refloat_text::{self as text, Node, Sp, Tree, schema};
+use refloat_text::{self as text, Node, OneOrMany, Sp, Tree, schema};
 use refloat_transport::{Done, HostReader, HostWriter, LinkError, Started, Work};
 
-use super::check::{Makes, Prediction};
+use super::check::{Makes, MayCreate, Prediction};
 use super::command::inline_script;
 use super::leaf::{Decode, Entry};
 use super::{
-    Action, ActionError, Applied, Cx, Description, Effect, Invoked, Logs, Output, Program, Programs, Ready, errexit,
+    Action, ActionError, Applied, Cx, Description, Effect, Invoked, Logs, Output, Program, Programs, Ready, errexit, programs, supply,
 };
 
 /// A command: shell text, or a program and its arguments.
@@ -32,6 +32,7 @@ pub struct RunCommand {
     ok_codes: Vec<i32>,
     idempotent: bool,
     ends_connection: bool,
+    provides: Vec<Text<Plain>>,
 }
 
 #[derive(Debug)]
@@ -68,6 +69,10 @@ struct Fields {
     /// end could not be recorded there; `done_when` can check more. A lost connection alone does not need this.
     #[serde(default)]
     ends_connection: bool,
+    /// The paths that it creates or changes, and the programs, services and users that it adds. A check then does not miss
+    /// them in later steps.
+    #[serde(default)]
+    provides: OneOrMany<Text<Plain>>,
 }
 
 pub(super) const ENTRY: Entry = Entry {
@@ -101,6 +106,7 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
         ok_codes: vec![0],
         idempotent: false,
         ends_connection: false,
+        provides: Vec::new(),
     };
     let run = match &tree.value {
         Node::List(_) => bare(What::Argv(super::command::argv(text::decode(tree, diags)?, tree.span, diags))),
@@ -114,7 +120,7 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
 }
 
 fn fields(tree: &Tree, diags: &Diagnostics) -> Option<RunCommand> {
-    let Fields { command, argv: words, script, args, stdin, shell, ok_codes, idempotent, ends_connection } =
+    let Fields { command, argv: words, script, args, stdin, shell, ok_codes, idempotent, ends_connection, provides } =
         text::decode(tree, diags)?;
     let inline = command.as_ref().and_then(|text| inline_script(text, args.is_some()));
     super::command::args_of_script(tree, script.is_some() || inline.is_some(), diags);
@@ -140,7 +146,7 @@ fn fields(tree: &Tree, diags: &Diagnostics) -> Option<RunCommand> {
     super::command::posix(shell.as_ref(), diags);
     super::command::check_codes(ok_codes.as_ref(), diags);
     let ok_codes = ok_codes.map_or_else(|| vec![0], |codes| codes.value.into_iter().map(|code| code.value).collect());
-    Some(RunCommand { what, shell, stdin, ok_codes, idempotent, ends_connection })
+    Some(RunCommand { what, shell, stdin, ok_codes, idempotent, ends_connection, provides: provides.0 })
 }
 
 impl RunCommand {
@@ -162,7 +168,7 @@ impl Action for RunCommand {
             What::Argv(words) => Program::Argv(words),
             What::Script(source, _) => Program::Script(source),
         };
-        Some(Invoked { program, shell: self.shell.as_ref(), stdin: self.stdin.as_ref(), ok_codes: &self.ok_codes })
+        Some(Invoked { program, shell: self.shell.as_ref(), stdin: self.stdin.as_ref(), ok_codes: &self.ok_codes, provides: &self.provides })
     }
 
     fn effect(&self) -> Effect {
@@ -179,7 +185,7 @@ impl Action for RunCommand {
             What::Argv(list) | What::Script(_, list) => list.iter().for_each(|text| visit(text)),
         }
         self.shell.iter().for_each(|text| visit(text));
-        self.stdin.iter().for_each(|text| visit(text));
+        self.stdin.iter().chain(&self.provides).for_each(|text| visit(text));
     }
 
     fn argv(&self) -> &[Text<Plain>] {
@@ -232,7 +238,8 @@ impl Action for RunCommand {
         let (ok_codes, ends_connection) = (self.ok_codes.clone(), self.ends_connection);
         let shebang = self.shebang().map(str::to_owned);
         let folder = cx.login.folder.clone();
-        Ok(Box::new(Invocation { work, name, inline, shebang, folder, ok_codes, ends_connection }))
+        let provides = self.provides.iter().map(|name| cx.render(name)).collect::<Result<_, _>>()?;
+        Ok(Box::new(Invocation { work, name, inline, shebang, folder, ok_codes, ends_connection, provides }))
     }
 }
 
@@ -250,6 +257,7 @@ struct Invocation {
     folder: Option<String>,
     ok_codes: Vec<i32>,
     ends_connection: bool,
+    provides: Vec<String>,
 }
 
 impl Invocation {
@@ -291,13 +299,20 @@ impl Ready for Invocation {
     }
 
     fn makes(&self) -> Makes {
-        let text = match (&self.work.argv, self.work.script.as_str()) {
-            (Some(words), "") => shlex::try_join(words.iter().map(String::as_str)).unwrap_or_default(),
-            (_, script) if is_launch(script) => return Makes::default(),
-            (_, script) => script.to_owned(),
+        let cwd = self.work.cwd.as_ref().or(self.folder.as_ref()).map_or("", String::as_str);
+        let of_shell = |text: &str, args| (programs::brings(text, cwd), supply::of_script(text, args, cwd));
+        let args = self.work.argv.as_deref().unwrap_or_default();
+        let (brings, mut supplies) = match self.work.script.as_str() {
+            "" => of_shell(&shlex::try_join(args.iter().map(String::as_str)).unwrap_or_default(), &[]),
+            script if is_launch(script) => {
+                let (name, text) = (self.name.as_deref().unwrap_or_default(), script_file::held(script));
+                (MayCreate::Everything, supply::of_foreign(name, &text, args))
+            }
+            script => of_shell(script, args),
         };
-        let cwd = self.work.cwd.as_ref().or(self.folder.as_ref());
-        Makes { brings: super::programs::brings(&text, cwd.map_or("", String::as_str)), ..Makes::default() }
+        supplies.extend(self.provides.iter().cloned().map(supply::declared));
+        let brings = if self.provides.is_empty() { brings } else { MayCreate::Everything };
+        Makes { brings, supplies: Some(supplies), ..Makes::default() }
     }
 
     fn check<'a>(&'a self, _look: &'a dyn HostReader) -> BoxFuture<'a, Result<Prediction, ActionError>> {

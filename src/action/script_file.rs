@@ -81,6 +81,11 @@ done
 /// The prefix of a first line that names the script's file.
 pub(super) const NAMED: &str = "# refloat: ";
 
+/// The text of the script in another language that a wrapper holds.
+pub(super) fn held(wrapper: &str) -> String {
+    wrapper.split_once(HELD).and_then(|(_, rest)| shlex::Shlex::new(rest).next()).unwrap_or_default()
+}
+
 /// A command as a user would type it: its text or script name, then its arguments. Simulated hosts match commands by this.
 pub fn typed<'a>(script: &str, words: impl IntoIterator<Item = &'a str>) -> String {
     let first = script.lines().next().and_then(|line| line.strip_prefix(NAMED));

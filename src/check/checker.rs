@@ -8,7 +8,7 @@ use refloat_base::clock::SystemClock;
 use refloat_base::ids::RunId;
 use refloat_base::reason::{Code, Reason};
 use refloat_event::{Closed, RunState};
-use refloat_exec::{Dry, Engine, EngineError, NewRun, Session};
+use refloat_exec::{Dry, Engine, EngineError, NewRun, Roles, Session};
 use refloat_journal::{Journal, JournalError};
 
 /// The journal and the earlier checks, which all runbooks of one call share.
@@ -43,13 +43,17 @@ impl<'a> Checker<'a> {
     pub async fn start(&self, planned: Planned, dry: Dry) -> Result<Started, EngineError> {
         let untrusted = planned.check_owners().err();
         let refused = Vec::from_iter(untrusted.map(|why| Reason::new(Code::UntrustedFile, why.to_string())));
-        let Planned { plan, origin, diagnosis, rehearsed, .. } = planned;
+        let Planned { plan, origin, diagnosis, rehearsed, other_roles, .. } = planned;
         if let Some(state) = self.finished.iter().find(|state| state.header().plan == plan.digest) {
             return Ok(Started::Finished(Box::new(state.clone())));
         }
         let engine = Engine::new(self.journal.clone(), Arc::new(SystemClock::default()));
         let new = NewRun { reason: self.job, origin: Some(origin), ..NewRun::default() };
-        Ok(Started::New(Box::new(engine.check(plan, new, Dry { refused, diagnosis, rehearsed, ..dry }).await?)))
+        Ok(Started::New(Box::new(
+            engine
+                .check(plan, new, Dry { refused, diagnosis, rehearsed, roles: Roles::First(other_roles), ..dry })
+                .await?,
+        )))
     }
 
     /// The changes since the last check of the same runbook.

@@ -3,14 +3,15 @@
 use std::path::{Path, PathBuf};
 
 use refloat_base::diag::Diagnostics;
+use refloat_base::health;
+use refloat_inventory::Inventory;
 use refloat_project::{self as project, FileKind, Listed};
 use refloat_text as text;
 
-/// The files to check. Without an argument and without a folder `runbooks`, they are the built-in ones.
+/// The files to check. Without an argument, they are those of the folder `runbooks`, or else the built-in ones.
 pub fn runbooks(named: &[PathBuf], params: &[(String, String)], diags: &Diagnostics) -> Vec<PathBuf> {
     if named.is_empty() {
-        let has_own = Path::new("runbooks").exists();
-        return if has_own {
+        return if has_own() {
             project::files_of(FileKind::Runbook, &[], diags)
         } else {
             usable(project::catalog(), params)
@@ -21,6 +22,22 @@ pub fn runbooks(named: &[PathBuf], params: &[(String, String)], diags: &Diagnost
         None => project::files_of(FileKind::Runbook, std::slice::from_ref(one), diags),
     });
     files.collect()
+}
+
+/// Whether the project has runbooks of its own.
+pub fn has_own() -> bool {
+    Path::new("runbooks").exists()
+}
+
+/// The built-in runbooks of the systems whose group an inventory has.
+pub(super) fn of_systems(inventory: &Inventory, params: &[(String, String)]) -> Vec<PathBuf> {
+    let surveys = project::searching_surveys().into_iter().filter(|survey| survey.unmet(inventory, &[]).is_none());
+    surveys.flat_map(|survey| built_in_of(health::area(&survey.name), params)).collect()
+}
+
+/// The built-in runbooks of an area that the project has not replaced.
+pub(super) fn built_in_of(area: &str, params: &[(String, String)]) -> Vec<PathBuf> {
+    usable(project::area(area).into_iter().filter(Listed::is_built_in).collect(), params)
 }
 
 /// Whether an argument names one runbook.

@@ -1,6 +1,6 @@
 //! Checks of several runbooks, and diagnoses. Both return data and print nothing.
 //!
-//! A check goes [`select`] → [`apply_surveys`] → [`Checker`], once for each runbook → [`Table`] → [`round`], for alerts.
+//! A check goes [`Selector`] → [`Ungrouped`] → [`apply_surveys`] → [`Checker`], once for each runbook → [`Table`] → [`round`], for alerts.
 //! A diagnosis goes [`applicable`] → [`Diagnoser::search`], without groups → [`Diagnoser::diagnose`].
 
 mod alerts;
@@ -9,6 +9,7 @@ mod by_hand;
 mod checked;
 mod checker;
 mod clusters;
+mod coverage;
 mod diagnosis;
 mod duties;
 mod failed;
@@ -20,26 +21,30 @@ mod next;
 mod past;
 mod planned;
 mod readings;
+mod roles;
 mod select;
 mod since_last;
 mod surveys;
 mod table;
+mod ungrouped;
 
 pub use alerts::{early_round, is_busy, round, urgent};
 pub use by_hand::ByHand;
 pub use checked::{Checked, document, exit, unique_names, worst};
 pub use checker::{Checker, Started};
+pub use coverage::Coverage;
 pub use diagnosis::{Chosen, Diagnoser, Diagnosis, Fit, NoSurvey, applicable};
 pub use duties::{duties, has_inventory, name_open_fences};
 pub use failed::failed_run;
-pub use files::{is_one, runbooks};
+pub use files::{has_own, is_one, runbooks};
 pub use hooks::Hook;
 pub use invalid::InvalidRunbooks;
 pub use members::{Found, SearchError, System};
 pub use next::{Offer, gist, offers};
 pub use past::Past;
 pub use planned::{Attempt, Planned, Scope, origin};
-pub use select::{Occasion, Plans, Selection, select};
+pub use select::{Occasion, Plans, Selection, Selector};
 pub use since_last::SinceLast;
 pub use surveys::apply_surveys;
-pub use table::Table;
+pub use table::{Dropped, Table};
+pub use ungrouped::{Servers, Ungrouped};

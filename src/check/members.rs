@@ -57,18 +57,27 @@ pub struct Found {
 }
 
 #[derive(Debug, thiserror::Error)]
+#[error("{}", self.words("diagnose"))]
 pub enum SearchError {
-    #[error(
-        "refloat searches at most {MOST} hosts for servers, and this inventory has {0}\n\
-         Name the servers, such as: refloat diagnose consul -i INVENTORY -p servers=GROUP"
-    )]
     TooMany(usize),
-    #[error("these hosts have {} clusters of {area}; diagnose one of them:{}", .params.len(), lines(.area, .params))]
     Several { area: String, params: Vec<String> },
 }
 
-fn lines(area: &str, params: &[String]) -> String {
-    params.iter().flat_map(|param| ["\n  refloat diagnose ", area, " -i INVENTORY -p ", param]).collect()
+impl SearchError {
+    /// The error, with the way on by this verb.
+    pub(super) fn words(&self, verb: &str) -> String {
+        match self {
+            Self::TooMany(hosts) => format!(
+                "refloat searches at most {MOST} hosts for servers, and this inventory has {hosts}\n\
+                 Name the servers, such as: refloat {verb} consul -i INVENTORY -p servers=GROUP"
+            ),
+            Self::Several { area, params } => {
+                let commands = params.iter().map(|param| format!("  refloat {verb} {area} -i INVENTORY -p {param}"));
+                let first = format!("these hosts have {} clusters of {area}; {verb} one of them:", params.len());
+                [first].into_iter().chain(commands).collect::<Vec<_>>().join("\n")
+            }
+        }
+    }
 }
 
 /// The outputs of a runbook `AREA/members`.

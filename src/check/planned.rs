@@ -1,8 +1,11 @@
 //! A plan to check or run, with its source files.
 
+use std::cell::RefCell;
+use std::collections::hash_map::{Entry, HashMap};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use super::roles;
 use refloat_base::diag::{Diagnostic, Diagnostics, Severity};
 use refloat_base::health::Diagnosed;
 use refloat_base::reason::Reason;
@@ -11,11 +14,12 @@ use refloat_base::span::Sources;
 use refloat_controller::{self as controller, secrets, trust};
 use refloat_discovery as discovery;
 use refloat_event::Origin;
+use refloat_exec::Rehearsal;
 use refloat_inventory::{Inventory, Reader};
 use refloat_notify::Config;
 use refloat_plan::Plan;
 use refloat_project::{self as project, Inputs, Made, Params};
-use refloat_runbook::{Risk, as_typed};
+use refloat_runbook::{Risk, SecretFrom, as_typed};
 use refloat_template::Value;
 use refloat_text::built_in;
 
@@ -26,6 +30,8 @@ pub struct Planned {
     pub files: Vec<PathBuf>,
     /// The params that `rehearse` set.
     pub rehearsed: Vec<String>,
+    /// The same outage on other hosts.
+    pub other_roles: Vec<Rehearsal>,
     /// The findings of its survey, for a check.
     pub diagnosis: Option<Diagnosed>,
     pub origin: Origin,
@@ -73,11 +79,27 @@ impl Attempt {
         };
         Self { planned, findings: params.locate(findings, &mut sources), sources }
     }
+
+    /// Makes the plans of a check: one with the params of `rehearse`, and those in which other hosts have their roles.
+    pub(super) fn in_all_roles(inputs: Inputs<'_>, params: &Params) -> Self {
+        // a secret's command may ask a person
+        let read = RefCell::new(HashMap::new());
+        let secrets = |from: &SecretFrom| match read.borrow_mut().entry(format!("{from:?}")) {
+            Entry::Occupied(known) => Ok(Clone::clone(known.get())),
+            Entry::Vacant(new) => (inputs.secrets)(from).map(|secret| new.insert(secret).clone()),
+        };
+        let inputs = Inputs { secrets: &secrets, ..inputs };
+        let mut attempt = Self::new(inputs, params);
+        if let (Ok(planned), None) = (&mut attempt.planned, inputs.limit) {
+            planned.other_roles = roles::rehearsals(&planned.plan, &planned.rehearsed, inputs, &mut attempt.sources);
+        }
+        attempt
+    }
 }
 
 impl Planned {
     pub(super) fn new(Made { plan, files, rehearsed }: Made, inputs: Inputs<'_>) -> Self {
-        Self { origin: origin(inputs, &plan), plan, files, rehearsed, diagnosis: None }
+        Self { origin: origin(inputs, &plan), plan, files, rehearsed, other_roles: Vec::new(), diagnosis: None }
     }
 
     /// Refuses a destructive plan if others can write its files.

@@ -1,16 +1,18 @@
 //! Chooses the runbooks of a check, and plans them.
 
-use std::cell::LazyCell;
+use std::cell::OnceCell;
 use std::collections::HashSet;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use super::files;
-use super::planned::{Attempt, Planned, Scope};
+use super::planned::{Attempt, Planned, Scope, origin};
 use super::table::Table;
+use super::ungrouped::{Servers, Ungrouped};
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::exit::Exit;
 use refloat_base::span::Sources;
-use refloat_project::{self as project, Inputs};
+use refloat_inventory::Inventory;
+use refloat_project::{self as project, Inputs, Listed};
 use refloat_runbook::Runbook;
 use refloat_view::Readiness;
 
@@ -35,57 +37,132 @@ impl Occasion {
 /// The runbooks that apply.
 pub struct Selection {
     pub attempts: Vec<(PathBuf, Attempt)>,
+    /// Those that wait until their servers are found.
+    pub ungrouped: Ungrouped,
     /// A param that none of several runbooks has.
     pub unknown_param: Option<String>,
 }
 
-/// Plans the runbooks that apply. Those that do not, and the invalid ones, are added to the table.
-pub fn select(
-    named: &[PathBuf],
-    scope: Scope<'_>,
+/// The command line of a check.
+pub struct Selector<'a> {
+    named: &'a [PathBuf],
+    scope: Scope<'a>,
     occasion: Occasion,
-    table: &mut Table,
-) -> Result<Selection, Vec<Diagnostic>> {
-    let diags = Diagnostics::new();
-    let mut files = files::runbooks(named, scope.params, &diags);
-    if diags.has_errors() {
-        return Err(diags.into_sorted());
-    }
-    table.take_revisions(&files);
-    let shared = files.len() > 1;
-    let inventory = LazyCell::new(|| {
-        project::inventory(scope.inventory, scope.read, &mut Sources::default(), &diags).filter(|_| !diags.has_errors())
-    });
-    let areas = named.iter().map(|one| project::runbook_name(&project::find(one, ".yaml")));
-    let areas: HashSet<_> = areas.map(|name| name.split('/').next().map(str::to_owned)).collect();
-    let is_asked_for = !named.is_empty() && (occasion == Occasion::Typed || areas.len() == 1);
-    let mut left_out = Vec::new();
-    files.retain(|file| {
-        let in_folder = Some(file).filter(|file| occasion.may_leave_out(file, named));
-        let why = |file: &PathBuf| project::left_out(file, scope.params, is_asked_for, || inventory.as_ref());
-        let Some((book, why)) = in_folder.and_then(why) else {
-            return true;
-        };
-        table.add_unchecked(file, &book.name.value, Readiness::LeftOut, &why);
-        left_out.push(book);
-        false
-    });
-    let plan = |file: PathBuf| {
-        let attempt = Attempt::new(Inputs { dry: true, shared, ..scope.inputs(&file) }, scope.params);
-        if let Err(Some(error)) = &attempt.planned {
-            let row = table.add_unchecked(&file, &project::runbook_name(&file), Readiness::Invalid, &error.text);
-            row.subject.clone_from(&error.subject);
-        }
-        (file, attempt)
-    };
-    let attempts: Vec<_> = files.into_iter().map(plan).collect();
-    let unknown_param = unknown_param(scope.params, &attempts, &left_out).filter(|_| shared);
-    Ok(Selection { attempts, unknown_param })
+    /// Whether the params are for several runbooks.
+    is_shared: bool,
+    /// `None` if it is invalid, which the plans report.
+    inventory: OnceCell<Option<Inventory>>,
 }
 
-fn unknown_param(given: &[(String, String)], attempts: &[(PathBuf, Attempt)], left_out: &[Runbook]) -> Option<String> {
+impl<'a> Selector<'a> {
+    pub fn new(named: &'a [PathBuf], scope: Scope<'a>, occasion: Occasion) -> Self {
+        Self { named, scope, occasion, is_shared: true, inventory: OnceCell::new() }
+    }
+
+    fn inventory(&self) -> Option<&Inventory> {
+        let read = || {
+            let (Scope { inventory, read, .. }, diags) = (self.scope, Diagnostics::new());
+            project::inventory(inventory, read, &mut Sources::default(), &diags).filter(|_| !diags.has_errors())
+        };
+        self.inventory.get_or_init(read).as_ref()
+    }
+
+    /// Whether the inventory is valid, or there is none.
+    pub fn knows_hosts(&self) -> bool {
+        self.scope.inventory.is_empty() || self.inventory().is_some()
+    }
+
+    /// Whether the user has named the area or folder of the runbooks.
+    fn is_asked_for(&self) -> bool {
+        let names = self.named.iter().map(|one| project::runbook_name(&project::find(one, ".yaml")));
+        let areas: HashSet<_> = names.map(|name| name.split('/').next().map(str::to_owned)).collect();
+        !self.named.is_empty() && (self.occasion == Occasion::Typed || areas.len() == 1)
+    }
+
+    /// Plans the runbooks that apply. Those that do not, and the invalid ones, are added to the table.
+    pub fn select(&mut self, table: &mut Table) -> Result<Selection, Vec<Diagnostic>> {
+        let diags = Diagnostics::new();
+        let mut files = files::runbooks(self.named, self.scope.params, &diags);
+        if diags.has_errors() {
+            return Err(diags.into_sorted());
+        }
+        self.is_shared = files.len() > 1;
+        // a limit and `servers` say which hosts are meant
+        let names_hosts = self.scope.limit.is_some() || self.scope.params.iter().any(|(name, _)| name == "servers");
+        let inventory = if self.occasion == Occasion::Typed && !names_hosts { self.inventory() } else { None };
+        let mut ungrouped = Ungrouped::default();
+        if let Some(inventory) = inventory {
+            let is_beside_own = self.named.is_empty() && files::has_own();
+            if is_beside_own {
+                files.extend(files::of_systems(inventory, self.scope.params));
+            }
+            ungrouped = Ungrouped::take(&mut files, inventory, self.is_asked_for(), is_beside_own);
+            self.is_shared |= files.len() + ungrouped.len() > 1;
+        }
+        let (attempts, left_out) = self.plan(files, &Servers::default(), table);
+        let others = left_out.iter().chain(ungrouped.books());
+        let unknown_param = unknown_param(self.scope.params, &attempts, others).filter(|_| self.is_shared);
+        Ok(Selection { attempts, ungrouped, unknown_param })
+    }
+
+    /// Plans the runbooks that have waited for the search.
+    pub fn select_found(
+        &mut self,
+        ungrouped: Ungrouped,
+        found: &Servers,
+        table: &mut Table,
+    ) -> Vec<(PathBuf, Attempt)> {
+        let files = ungrouped.into_files(found, self.scope.params);
+        self.is_shared |= files.len() > 1;
+        self.plan(files, found, table).0
+    }
+
+    /// Also returns the runbooks that do not apply.
+    fn plan(&self, files: Vec<PathBuf>, found: &Servers, table: &mut Table) -> (Vec<(PathBuf, Attempt)>, Vec<Runbook>) {
+        table.take_revisions(&files);
+        let (mut attempts, mut left_out, is_asked_for) = (Vec::new(), Vec::new(), self.is_asked_for());
+        for file in files {
+            let book = (!found.is_empty()).then(|| Listed::read(project::find(&file, ".yaml")).book).flatten();
+            let own = book.map(|book| found.params(&book)).unwrap_or_default();
+            let params = [self.scope.params, &own[..]].concat();
+            let why_not = || project::left_out(&file, &params, is_asked_for || !own.is_empty(), || self.inventory());
+            match self.occasion.may_leave_out(&file, self.named).then(why_not).flatten() {
+                Some((book, why)) => {
+                    table.add_unchecked(&file, &book.name.value, Readiness::LeftOut, &why);
+                    left_out.push(book);
+                }
+                None => {
+                    let attempt = self.attempt(&file, &params, table);
+                    attempts.push((file, attempt));
+                }
+            }
+        }
+        (attempts, left_out)
+    }
+
+    fn attempt(&self, file: &Path, params: &[(String, String)], table: &mut Table) -> Attempt {
+        let typed = Inputs { dry: true, shared: self.is_shared, ..self.scope.inputs(file) };
+        let mut attempt = Attempt::in_all_roles(Inputs { params, ..typed }, self.scope.params);
+        match &mut attempt.planned {
+            // the origin keeps no found params, so that this check is compared with the earlier ones
+            Ok(planned) => planned.origin = origin(typed, &planned.plan),
+            Err(Some(error)) => {
+                let row = table.add_unchecked(file, &project::runbook_name(file), Readiness::Invalid, &error.text);
+                row.subject.clone_from(&error.subject);
+            }
+            Err(None) => {}
+        }
+        attempt
+    }
+}
+
+fn unknown_param<'a>(
+    given: &[(String, String)],
+    attempts: &'a [(PathBuf, Attempt)],
+    others: impl Iterator<Item = &'a Runbook>,
+) -> Option<String> {
     let made: Option<Vec<&Planned>> = attempts.iter().map(|(_, attempt)| attempt.planned.as_ref().ok()).collect();
-    let books: Vec<&Runbook> = made?.into_iter().map(|planned| &planned.plan.runbook).chain(left_out).collect();
+    let books: Vec<&Runbook> = made?.into_iter().map(|planned| &planned.plan.runbook).chain(others).collect();
     let known = |name: &str| books.iter().any(|book| book.params.contains_key(project::param_for(book, name)));
     given.iter().map(|(name, _)| name).find(|name| !known(name)).cloned()
 }

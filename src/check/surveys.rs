@@ -8,6 +8,7 @@ use super::planned::{Planned, Scope};
 use super::readings::{diagnosed, runbooks};
 use super::select::{Occasion, Plans};
 use super::table::Table;
+use super::ungrouped::Servers;
 use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::diag::Diagnostics;
 use refloat_base::exit::Exit;
@@ -25,7 +26,7 @@ use refloat_transport::shared::Shared;
 pub async fn apply_surveys(
     (plans, table): (&mut Plans, &mut Table),
     (named, occasion): (&[PathBuf], Occasion),
-    scope: Scope<'_>,
+    (scope, found): (Scope<'_>, &Servers),
     journal: Option<&Journal>,
     transport: &Arc<Shared>,
     cancel: &Cancel,
@@ -46,16 +47,20 @@ pub async fn apply_surveys(
     let is_read = |survey: &Survey, file: &Path| survey.proposals.iter().any(|(recovery, _)| recovery.file == file);
     let (mut surveys, left_out) =
         project::surveys(runbooks(recoveries.iter().map(|(file, _)| file), project::catalog()));
+    for survey in &mut surveys {
+        survey.found = survey.listed.book.as_ref().map(|book| found.params(book)).unwrap_or_default();
+    }
     surveys.retain(|survey| {
         let has = |name: &String| survey.listed.book.as_ref().is_some_and(|book| book.params.contains_key(name));
         recoveries.iter().any(|(file, _)| is_read(survey, file))
             && scope.params.iter().all(|(name, _)| has(name))
-            && survey.unmet(&inventory, scope.params).is_none()
+            && survey.unmet(&inventory, &survey.params(scope.params)).is_none()
     });
     let mut diagnoser = Diagnoser { inventory, sources, scope };
     let at = SystemClock::default().now();
     let mut diagnosis = diagnoser.diagnose(&surveys, transport.clone(), cancel).await;
-    if let Some(journal) = journal
+    // a server follows only the clusters that have their group
+    if let Some(journal) = journal.filter(|_| found.is_empty())
         && let Err(why) = diagnoser.store((&diagnosis, at), journal, transport, cancel).await
     {
         diagnosis.warnings.push(format!("cannot store the state of the clusters: {why}"));

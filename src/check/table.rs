@@ -1,11 +1,14 @@
 //! The table at the end of `check`. The journal keeps its rows for `readiness`.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::path::{Path, PathBuf};
 
 use super::by_hand::ByHand;
 use super::checked::Checked;
+use super::coverage::{Coverage, Last};
+use super::planned::Planned;
 use super::select::Plans;
+use super::ungrouped::Servers;
 use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::exit::Exit;
 use refloat_base::reason::Code;
@@ -24,6 +27,14 @@ pub struct Table {
     rows: Vec<(PathBuf, ReadinessRow)>,
     /// By the file of each runbook.
     revisions: HashMap<PathBuf, Revision>,
+}
+
+/// The runbooks that were checked the last time and not now, each with the reason.
+#[derive(Default)]
+pub struct Dropped {
+    pub missing: Vec<(String, String)>,
+    /// Those that are still there, and say why they do not apply.
+    pub left_out: Vec<(String, String)>,
 }
 
 impl Table {
@@ -94,11 +105,14 @@ impl Table {
         &mut self,
         journal: &Journal,
         plans: &mut Plans,
+        found: &Servers,
     ) -> Result<Vec<(String, String)>, JournalError> {
         let made = plans.iter().filter_map(|(_, planned)| Some(&*planned.as_ref().ok()?.plan));
         let meets = |plan: &&Plan| {
             let needs = &plan.runbook.applies_to;
-            !needs.is_empty() && needs.iter().all(|needed| needed.unmet(&plan.inventory, None).is_none())
+            let has_groups =
+                !needs.is_empty() && needs.iter().all(|needed| needed.unmet(&plan.inventory, None).is_none());
+            has_groups || !found.params(&plan.runbook).is_empty()
         };
         let met: Vec<&str> = made.filter(meets).map(|plan| plan.runbook.name.value.as_str()).collect();
         let applied = readiness::applied(journal, &self.inventory, &met).await?;
@@ -113,6 +127,40 @@ impl Table {
             }
         }
         Ok(lapsed)
+    }
+
+    /// Compares the runbooks of this call with those of the last one, and updates `coverage`. Those that are missing become
+    /// invalid, and are added to `plans`.
+    pub fn no_longer_checked(&mut self, coverage: &mut Coverage, plans: &mut Plans) -> Dropped {
+        let (mut dropped, at) = (Dropped::default(), SystemClock::default().now().into());
+        let today = |(file, planned): &(PathBuf, Result<Planned, Exit>)| {
+            let name =
+                planned.as_ref().map_or_else(|_| project::runbook_name(file), |it| it.plan.runbook.name.value.clone());
+            (name, Last { file: project::find(file, ".yaml"), at })
+        };
+        let today: BTreeMap<String, Last> = plans.iter().map(today).collect();
+        for (name, last) in std::mem::replace(&mut coverage.runbooks, today.clone()) {
+            if today.contains_key(&name) || today.values().any(|own| own.file == last.file) {
+                continue;
+            }
+            if let Some((_, row)) = self.rows.iter().find(|(_, row)| row.runbook == name) {
+                dropped.left_out.push((name, row.reason.clone().unwrap_or_default()));
+                continue;
+            }
+            let why =
+                if text::is_file(&last.file) { "the inventory has no servers for it" } else { "its file is gone" };
+            let why = format!("is no longer checked: {why}");
+            self.add_unchecked(&last.file, &name, Readiness::Invalid, &why).subject = Some("applies_to".to_owned());
+            plans.push((last.file.clone(), Err(Exit::Text)));
+            coverage.runbooks.insert(name.clone(), last);
+            dropped.missing.push((name, why));
+        }
+        dropped
+    }
+
+    /// Removes the built-in runbooks that do not apply, since a team with its own has not asked for them.
+    pub fn hide_built_in(&mut self) {
+        self.rows.retain(|(file, row)| row.state != Readiness::LeftOut || !text::built_in::is_below(file));
     }
 
     pub fn into_view(self) -> ReadinessView {

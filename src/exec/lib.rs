@@ -35,6 +35,7 @@ pub use after::duty::Served;
 pub use after::kept::kept;
 pub use after::options::{FailedStep, Options, Resumes, UnknownStep};
 pub use cancel::{Cancel, CancelLevel, Canceller};
+pub use check::roles::{Rehearsal, Roles};
 pub use check::survey::{SurveyError, Surveyed, find_silences, survey};
 pub use engine::{
     Claimed, Engine, EngineError, Mark, NewRun, Resumable, ResumeRequest, Resumption, Session, StoredRun, Wiring,

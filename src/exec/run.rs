@@ -65,6 +65,7 @@ pub struct Dry {
     pub diagnosis: Option<Diagnosed>,
     /// The params that `rehearse` set.
     pub rehearsed: Vec<String>,
+    pub roles: crate::Roles,
     /// Receives the outputs at the end. Unlike the journal, it distinguishes unknown values from strings.
     pub outputs: Arc<OnceLock<Value>>,
 }

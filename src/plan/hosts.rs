@@ -22,6 +22,18 @@ pub fn touched(plan: &Plan) -> Vec<HostName> {
     in_order(&plan.inventory, &found(&plan.runbook, &plan.inventory, &plan.targets, &plan.limit).touched)
 }
 
+/// The same with other targets too, of which the `open` ones hold all their candidates.
+pub(super) fn touched_with(
+    plan: &Plan,
+    targets: IndexMap<String, Vec<HostName>>,
+    open: HashSet<String>,
+) -> Vec<HostName> {
+    let mut walk = Walk { open, ..Walk::new(&plan.inventory, targets, Some(&plan.limit)) };
+    walk.found.touched.extend(touched(plan));
+    plan.runbook.steps.iter().for_each(|step| walk.step(step));
+    in_order(&plan.inventory, &walk.found().touched)
+}
+
 /// The hosts for a `--limit` that leaves out these; `None` if the runbook would refuse it.
 pub fn limit_without(plan: &Plan, left_out: &[String]) -> Option<Vec<String>> {
     let mut hosts = touched(plan);

@@ -45,7 +45,7 @@ pub use items::NoItems;
 pub use limit::Limit;
 pub use model::{Given, Plan, Secrets};
 pub use needs::{Choice, Need, Needed, PlacedStep, Role, as_other_users, coming, needs, needs_now};
-pub use outage::in_outage;
+pub use outage::{in_outage, touched_in_outage};
 pub use outline::outline;
 pub use params::{listed, named_hosts};
 pub use part::PartError;

@@ -87,8 +87,12 @@ pub struct PlacedStep<'a> {
     /// The steps whose `done_when` can skip it.
     pub unless: Vec<&'a Step>,
     pub needs: Vec<Needed>,
+    /// The programs that its command starts if all goes well.
+    pub usually_needs: Vec<Needed>,
     /// The programs that its command starts in some cases, and whether it may start others that are not known.
     pub may_need: (Vec<Needed>, bool),
+    /// The effects of its action, if that cannot be rendered.
+    pub(super) sketch: Makes,
     /// The rendered action, if all its values are known.
     pub action: Option<Box<dyn Ready>>,
     pub reads: bool,
@@ -100,6 +104,8 @@ pub enum Role {
     Step,
     /// The guards that are judged after it.
     Guards,
+    /// The parts of its command that run if all goes well.
+    MainPath,
     /// The branches of its command.
     Branch,
     Undo,
@@ -121,7 +127,9 @@ impl<'a> PlacedStep<'a> {
             unsendable: None,
             unless: Vec::new(),
             needs: Vec::new(),
+            usually_needs: Vec::new(),
             may_need: (Vec::new(), false),
+            sketch: Makes::default(),
             action: None,
             reads: true,
         }
@@ -137,13 +145,13 @@ impl<'a> PlacedStep<'a> {
 
     /// The possible changes of an action whose values depend on the outage.
     pub fn unrendered(&self) -> Makes {
-        let (Body::Action(action), true) = (&self.step.body, self.varies) else { return Makes::default() };
+        let (Body::Action(action), true) = (&self.step.body, self.varies) else { return self.sketch.clone() };
         let brings = match action.invoked() {
             Some(invoked) => invoked.brings(),
             None if ["copy", "file", "link"].contains(&action.key()) => MayCreate::Files(vec![String::new()]),
             None => MayCreate::Files(Vec::new()),
         };
-        Makes { brings, ..Makes::default() }
+        Makes { brings, ..self.sketch.clone() }
     }
 }
 
@@ -416,9 +424,13 @@ pub(super) fn placed<'a>(step: &'a Step, placement: Placement, scope: &RunScope,
         None => (None, None),
     };
     let written = action.and_then(Action::invoked).map(|invoked| invoked.programs(|name| scope.file(name)));
-    let Programs { certain, possible, has_more } =
+    let Programs { certain, usual, possible, has_more } =
         ready.as_ref().and_then(|ready| ready.programs()).or(written).unwrap_or_default();
-    let is_lost = certain.iter().chain(&possible).any(|name| need(&one, name.clone(), scope).is_none());
+    let is_lost = certain.iter().chain(&usual).chain(&possible).any(|name| need(&one, name.clone(), scope).is_none());
+    one.usually_needs = found(&one, usual.into_iter(), scope);
+    if let (Some(action), None) = (action, &ready) {
+        one.sketch = Makes::of_unrendered(action, |name| scope.file(name));
+    }
     one.may_need = (found(&one, possible.into_iter(), scope), has_more || is_lost);
     let programs = action.map(Action::programs).unwrap_or_default().into_iter().chain(certain);
     let gathered = if let Body::Gather(probes) = &step.body { probes.values().collect() } else { Vec::new() };

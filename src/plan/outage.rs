@@ -22,28 +22,30 @@ use super::needs::{ITEMS, PlacedStep, Role, placed, placed_after, watched};
 use super::params::Static;
 use super::part::default_hosts;
 use super::render::prepare;
-use super::{Items, RunScope, View};
+use super::{Items, Plan, RunScope, View, hosts};
 
 /// Places the steps. `today` is the scope at the end of a dry run, and `rehearsed` are the params that `rehearse` set.
 pub fn in_outage<'a>(steps: &'a [Step], today: &RunScope, rehearsed: &[String]) -> Vec<PlacedStep<'a>> {
     let plan = Arc::clone(today.plan());
-    let proposed = plan.runbook.diagnose.iter().flat_map(|proposal| proposal.params.keys()).map(|name| &name.value);
-    let varying: HashSet<&String> = rehearsed.iter().chain(proposed).collect();
-    let mut names = Candidates { inventory: &plan.inventory, targets: plan.targets.clone(), open: IndexMap::new() };
-    for (name, param) in &plan.runbook.params {
-        if param.limits.kind.value.is_target() && varying.contains(name) {
-            let now = plan.targets.get(name).cloned().unwrap_or_default();
-            names.choose(name, param.of.as_ref().map_or(now, |of| names.resolve(of)), Vec::new());
-        }
-    }
-    names.add_targets(&plan.runbook.targets, |name, names| {
-        plan.runbook.targets.get(name).is_some_and(|target| names.is_open(&target.selector))
-    });
+    let varying = varying(&plan, rehearsed);
+    let names = Candidates::of(&plan, &varying);
     let steady =
         RunScope::offline(Arc::clone(&plan)).without(|name| varying.contains(name) || names.open.contains_key(name));
     let mut walk = Walk { today: today.ahead(), steady, names, all: Vec::new() };
     walk.steps(steps, &Around::default());
     walk.all
+}
+
+/// The hosts that a plan may touch today or in an outage, in the order of [`touched`](super::touched).
+pub fn touched_in_outage(plan: &Plan, rehearsed: &[String]) -> Vec<HostName> {
+    let Candidates { targets, open, .. } = Candidates::of(plan, &varying(plan, rehearsed));
+    hosts::touched_with(plan, targets, open.into_keys().collect())
+}
+
+/// The params that `rehearse` or a diagnosis sets.
+fn varying<'a>(plan: &'a Plan, rehearsed: &'a [String]) -> HashSet<&'a String> {
+    let proposed = plan.runbook.diagnose.iter().flat_map(|proposal| proposal.params.keys()).map(|name| &name.value);
+    rehearsed.iter().chain(proposed).collect()
 }
 
 /// The names of a runbook or part, each with all the hosts that it may come to mean.
@@ -54,7 +56,21 @@ struct Candidates<'i> {
     open: IndexMap<String, Vec<Expr>>,
 }
 
-impl Candidates<'_> {
+impl<'i> Candidates<'i> {
+    fn of(plan: &'i Plan, varying: &HashSet<&String>) -> Self {
+        let mut names = Self { inventory: &plan.inventory, targets: plan.targets.clone(), open: IndexMap::new() };
+        for (name, param) in &plan.runbook.params {
+            if param.limits.kind.value.is_target() && varying.contains(name) {
+                let now = plan.targets.get(name).cloned().unwrap_or_default();
+                names.choose(name, param.of.as_ref().map_or(now, |of| names.resolve(of)), Vec::new());
+            }
+        }
+        names.add_targets(&plan.runbook.targets, |name, names| {
+            plan.runbook.targets.get(name).is_some_and(|target| names.is_open(&target.selector))
+        });
+        names
+    }
+
     fn resolve(&self, selector: &Selector) -> Vec<HostName> {
         let names = Static { inventory: self.inventory, targets: &self.targets };
         selector.candidates(&names, &|name| self.open.contains_key(name)).unwrap_or_default()
@@ -282,8 +298,12 @@ impl<'a> Walk<'a, '_> {
                 let placement = Placement { subject: host.clone(), executor: on.clone() };
                 if step.members().is_empty() {
                     let one = self.one(step, &placement, around);
-                    let branches = PlacedStep::new(step, placement.clone(), &self.today);
-                    all.extend([PlacedStep { role: Role::Branch, needs: one.may_need.0.clone(), ..branches }, one]);
+                    let part = |role, needs: &Vec<_>| PlacedStep {
+                        role,
+                        needs: needs.clone(),
+                        ..PlacedStep::new(step, placement.clone(), &self.today)
+                    };
+                    all.extend([part(Role::MainPath, &one.usually_needs), part(Role::Branch, &one.may_need.0), one]);
                 }
                 all.extend(placed_after(step, &placement, &self.today));
                 all.extend(self.services(step, &placement));

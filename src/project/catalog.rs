@@ -82,7 +82,7 @@ pub fn catalog_for(applies: impl Fn(&Runbook) -> bool) -> Vec<Listed> {
 }
 
 /// The runbooks with such names, but no built-in ones of the `idle` areas. No other file is parsed.
-fn catalog_of(such: impl Fn(&str) -> bool, idle: &[&str]) -> Vec<Listed> {
+pub(super) fn catalog_of(such: impl Fn(&str) -> bool, idle: &[&str]) -> Vec<Listed> {
     let files = files_of(FileKind::Runbook, &[], &Diagnostics::new());
     let mut all: Vec<Listed> = files.into_iter().filter(|file| such(&runbook_name(file))).map(Listed::read).collect();
     let taken: Vec<String> = all.iter().map(Listed::name).collect();

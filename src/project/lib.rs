@@ -26,4 +26,4 @@ pub use params::{Params, Place};
 pub use plan::{Inputs, Made, inventory, needs_inventory, plan, plan_for};
 pub use revision::{inventory_revision, revision, used_files};
 pub use runbook::{Loaded, complete, own_files, parse, read, runbook};
-pub use surveys::{Applicable, Recovery, Survey, SurveyCheck, is_inner, surveys};
+pub use surveys::{Applicable, Recovery, Survey, SurveyCheck, is_inner, searching_surveys, surveys};

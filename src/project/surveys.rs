@@ -8,7 +8,7 @@ use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
 
-use super::catalog::Listed;
+use super::catalog::{Listed, catalog_of};
 use super::files::{find, find_runbook};
 use refloat_base::diag::Diagnostics;
 use refloat_base::health::Health;
@@ -164,6 +164,16 @@ pub fn surveys(runbooks: Vec<Listed>) -> (Vec<Survey>, Vec<String>) {
         }
     }
     (all.into_values().collect(), warnings)
+}
+
+/// The surveys of the catalog that can find their servers, without their proposals.
+pub fn searching_surveys() -> Vec<Survey> {
+    let survey = |listed: Listed| Survey { name: listed.name(), listed, proposals: Vec::new(), found: Vec::new() };
+    catalog_of(|name| name.ends_with("/survey"), &[])
+        .into_iter()
+        .map(survey)
+        .filter(|it| it.finder().is_some())
+        .collect()
 }
 
 /// Whether a runbook is this survey, or one of the inner ones that go with it.

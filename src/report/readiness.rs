@@ -52,7 +52,7 @@ struct Skipped {
 pub async fn load(journal: &Journal, now: Timestamp, max_age: Duration) -> Result<ReadinessView, JournalError> {
     let checks = journal.list(&Filter { mode: Some(Mode::Check), last_answers: true, ..Filter::default() }).await?;
     let mut rows = merge(&checks, documents::<Skipped>(journal, SKIPPED).await?.into_values());
-    let forgotten = documents::<Timestamp>(journal, FORGOTTEN).await?;
+    let forgotten = forgotten(journal).await?;
     rows.retain(|row| forgotten.get(&row.runbook).is_none_or(|at| row.checked > *at));
     let drills = last_drills(&journal.drills().await?);
     for row in &mut rows {
@@ -104,6 +104,11 @@ pub async fn record_revision(journal: &Journal, row: &ReadinessRow, revision: Re
 pub async fn forget(journal: &Journal, runbook: &str, now: Timestamp) -> Result<(), JournalError> {
     journal.remove(APPLIED, runbook).await?;
     journal.put(FORGOTTEN, runbook, &json!(now)).await
+}
+
+/// The time at which each runbook was last forgotten.
+pub async fn forgotten(journal: &Journal) -> Result<BTreeMap<String, Timestamp>, JournalError> {
+    documents(journal, FORGOTTEN).await
 }
 
 /// Records the runbooks whose `applies_to` an inventory meets. Returns all whose it has ever met, unless they were forgotten.

@@ -8,6 +8,7 @@ use super::diagnosis::diagnosed_lines;
 use super::escape::escape;
 use super::fold::LIST;
 use super::style::{BOLD, DIM, Look, cut, took};
+use refloat_base::health::area;
 use refloat_view::{LastDrill, Mark, Readiness, ReadinessRow, ReadinessView, diagnoses, host_list};
 
 /// One table for each inventory.
@@ -47,14 +48,30 @@ fn inventory(all: &[ReadinessRow], now: Timestamp, look: Look) -> Vec<String> {
         let more = if same.iter().any(|(row, _)| row.more_reasons > 0) { " (and more)" } else { "" };
         lines.push(format!("    {these}{}{more}", cut(&escape(reason), look.width.saturating_mul(2))));
     }
+    lines.extend(left_out_lines(&left_out, all).iter().map(|line| look.marked(Mark::Skip, &escape(line))));
+    lines.push(summary(all));
+    lines
+}
+
+/// A line for each reason. The systems of which nothing applies share one.
+fn left_out_lines(left_out: &[&ReadinessRow], all: &[ReadinessRow]) -> Vec<String> {
     let mut by_reason: IndexMap<&str, Vec<&str>> = IndexMap::new();
     for row in left_out {
         by_reason.entry(row.reason.as_deref().unwrap_or_default()).or_default().push(&row.runbook);
     }
-    let left_out = by_reason.iter().map(|(reason, names)| format!("left out ({reason}): {}", listed(names)));
-    lines.extend(left_out.map(|line| look.marked(Mark::Skip, &escape(&line))));
-    lines.push(summary(all));
-    lines
+    let is_whole = |names: &[&str]| {
+        let system = area(names[0]);
+        let own = all.iter().filter(|row| area(&row.runbook) == system);
+        names.contains(&format!("{system}/survey").as_str()) && own.count() == names.len()
+    };
+    let mut systems: Vec<&str> =
+        by_reason.values().filter(|names| is_whole(names)).map(|names| area(names[0])).collect();
+    if systems.len() < 2 {
+        systems.clear();
+    }
+    let others = by_reason.iter().filter(|(_, names)| !systems.contains(&area(names[0])));
+    let lines = others.map(|(reason, names)| format!("left out ({reason}): {}", listed(names)));
+    lines.chain((!systems.is_empty()).then(|| format!("left out (no servers): {}", systems.join(", ")))).collect()
 }
 
 /// The names of runbooks, or the number of many from one area.

@@ -7,6 +7,7 @@ use futures_util::future::join_all;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until};
 
+use super::memory::Memory;
 use super::{HostAddr, Link, LinkError, Transport};
 use refloat_base::sync::Mutex;
 use refloat_base::{BoxFuture, task};
@@ -81,5 +82,9 @@ impl Transport for Hasty {
             }
             Ok(link)
         })
+    }
+
+    fn memory(&self) -> Option<Arc<Memory>> {
+        self.inner.memory()
     }
 }

@@ -35,6 +35,7 @@ pub mod local;
 mod lock;
 pub mod log;
 mod master;
+pub mod memory;
 mod mux;
 mod outage;
 mod password_prompt;
@@ -140,6 +141,11 @@ pub trait Transport: Send + Sync {
 
     /// The silent ports that go to a run together with the links, if any run may get them.
     fn silences(&self) -> Option<Arc<silences::Silences>> {
+        None
+    }
+
+    /// The answers that all its runs share, if these only read and may go by a reading of a minute ago.
+    fn memory(&self) -> Option<Arc<memory::Memory>> {
         None
     }
 }

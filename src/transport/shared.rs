@@ -10,6 +10,7 @@ use futures_util::future::{join, join_all};
 use tokio::sync::OnceCell;
 use tokio::time::{Instant, sleep_until};
 
+use super::memory::Memory;
 use super::recording_link::{Recorder, recording};
 use super::route::Routes;
 use super::silences::Silences;
@@ -38,6 +39,7 @@ pub struct Shared {
     links: Mutex<HashMap<String, Tried>>,
     recorder: Option<Recorder>,
     silences: Option<Arc<Silences>>,
+    memory: Option<Arc<Memory>>,
 }
 
 fn key(host: &HostAddr) -> String {
@@ -47,12 +49,17 @@ fn key(host: &HostAddr) -> String {
 impl Shared {
     /// `recorder` receives every request.
     pub fn new(options: Options, recorder: Option<Recorder>) -> Self {
-        Self { routes: Routes::new(options), links: Mutex::default(), recorder, silences: None }
+        Self { routes: Routes::new(options), links: Mutex::default(), recorder, silences: None, memory: None }
     }
 
     /// Says whether a [`Handover`] may follow, so that it is worth finding silent ports for its run.
     pub fn expecting_run(self, is_expected: bool) -> Self {
         Self { silences: is_expected.then(Arc::default), ..self }
+    }
+
+    /// Lets its runs share the answers of their inspections.
+    pub fn with_memory(self) -> Self {
+        Self { memory: Some(Arc::default()), ..self }
     }
 
     async fn attempt(&self, host: &HostAddr) -> Attempt {
@@ -119,6 +126,10 @@ impl Transport for Shared {
 
     fn silences(&self) -> Option<Arc<Silences>> {
         self.silences.clone()
+    }
+
+    fn memory(&self) -> Option<Arc<Memory>> {
+        self.memory.clone()
     }
 }
 

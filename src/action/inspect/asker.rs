@@ -13,11 +13,13 @@ use crate::script_file::NAMED;
 use crate::words::seconds;
 use refloat_base::BoxFuture;
 use refloat_base::diag::Diagnostics;
+use refloat_base::digest::Digest;
 use refloat_base::patience::stretch;
 use refloat_base::span::Span;
 use refloat_inspect::host::{Answer, Asker, Http, Manner, NoAnswer, Question};
 use refloat_template::{Base, Read, ReadError, Scope, Value};
 use refloat_text as text;
+use refloat_transport::memory::{Memory, Reader};
 use refloat_transport::{Command, Link, LinkError};
 
 pub struct LinkAsker {
@@ -26,6 +28,8 @@ pub struct LinkAsker {
     span: Span,
     heard: Mutex<Heard>,
     setup: Answers,
+    /// Shares the answers with the other inspections of a check.
+    reader: Option<Reader>,
 }
 
 #[derive(Default)]
@@ -75,8 +79,34 @@ impl Scope for Texts {
 }
 
 impl LinkAsker {
-    pub fn new(link: Arc<dyn Link>, login: Login, span: Span) -> Self {
-        Self { link, login, span, heard: Mutex::default(), setup: Answers::default() }
+    pub fn new(link: Arc<dyn Link>, login: Login, span: Span, memory: Option<Arc<Memory>>) -> Self {
+        Self { link, login, span, heard: Mutex::default(), setup: Answers::default(), reader: memory.map(Reader::new) }
+    }
+
+    /// Identifies a question with all that decides its answer.
+    fn key(&self, question: &Question<'_>, manner: &Manner) -> Digest {
+        let asked = match question {
+            Question::Probe(probe) => probe.clone(),
+            Question::Script(script, args) => json!([script.text, args]),
+            Question::Program(words) => json!([words]),
+            Question::Http(Http { api, path, headers, body, ca, cert, key, unverified, keep }) => {
+                json!([api, path, headers, body, ca, cert, key, unverified, keep])
+            }
+        };
+        let Login { user, env, cwd, service_manager, .. } = &self.login;
+        let env: Vec<_> = env.iter().map(|(name, value)| (name, value.expose_secret())).collect();
+        let user = manner.user.as_ref().or(user.as_ref());
+        Digest::of(json!([self.link.host(), user, env, manner.env, cwd, service_manager, asked]).to_string())
+    }
+
+    /// The answer without its secrets, and with them.
+    async fn recall(&self, question: &Question<'_>, manner: &Manner) -> Result<Json, ProbeError> {
+        let ask =
+            async { self.answer(question, manner).await.map(|value| json!([plain(&value, false), revealed(&value)])) };
+        match &self.reader {
+            Some(reader) => reader.recall(self.key(question, manner), ask).await,
+            None => ask.await,
+        }
     }
 
     fn heard(&self) -> MutexGuard<'_, Heard> {
@@ -157,7 +187,7 @@ impl Asker for LinkAsker {
             if let Some(error) = &self.heard().lost {
                 return Err(NoAnswer::Unknown(error.to_string()));
             }
-            let answer = self.answer(question, manner).await;
+            let answer = self.recall(question, manner).await;
             self.heard().lacks_password |= matches!(answer, Err(ProbeError::Link(LinkError::Password { .. })));
             let answer = answer.map_err(|error| match error {
                 // a user that the product has found may not exist, or be out of reach
@@ -169,10 +199,10 @@ impl Asker for LinkAsker {
             });
             let asked = question.to_string();
             self.heard().answers.extend((!manner.secret).then(|| match &answer {
-                Ok(value) => json!({ "asked": asked, "answer": plain(value, false) }),
+                Ok(both) => json!({ "asked": asked, "answer": both[0] }),
                 Err(why) => json!({ "asked": asked, "no_answer": why }),
             }));
-            answer.map(|value| revealed(&value))
+            answer.map(|mut both| both[1].take())
         })
     }
 }

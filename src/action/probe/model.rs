@@ -374,7 +374,7 @@ impl Probe {
             Command::Argv { argv, stdin } => (Program::Argv(argv), None, stdin),
             Command::Script { source, stdin, shell, .. } => (Program::Script(source), shell.as_ref(), stdin),
         };
-        Some(Invoked { program, shell, stdin: stdin.as_ref(), ok_codes: self.ok.exit_codes() })
+        Some(Invoked { program, shell, stdin: stdin.as_ref(), ok_codes: self.ok.exit_codes(), provides: &[] })
     }
 
     /// The script file that it runs, if any.

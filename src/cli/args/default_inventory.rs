@@ -32,6 +32,12 @@ pub fn of_settings() -> Vec<PathBuf> {
     named(&mut Sources::default(), &Diagnostics::new())
 }
 
+/// The same, or else the saved inventory if there is one.
+pub fn of_project() -> Vec<PathBuf> {
+    let named = of_settings();
+    if named.is_empty() && Path::new(SAVED).is_file() { vec![SAVED.into()] } else { named }
+}
+
 fn named(sources: &mut Sources, diags: &Diagnostics) -> Vec<PathBuf> {
     let config =
         project::config().and_then(|file| Config::parse(project::read(&file, sources, diags)?, sources, diags));

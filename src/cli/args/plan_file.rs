@@ -91,7 +91,7 @@ pub fn take(file: &Path, params: &[(String, String)], common: &Common) -> Result
     }
     let mut files = vec![file.to_owned()];
     files.extend(plan.inventory.hosts().filter_map(|host| host.connect.ssh_config.clone()));
-    Ok(Planned { plan, files, rehearsed: Vec::new(), diagnosis: None, origin: saved.origin })
+    Ok(Planned { plan, files, rehearsed: Vec::new(), other_roles: Vec::new(), diagnosis: None, origin: saved.origin })
 }
 
 /// Refuses a plan if its files would now do something else.

@@ -134,7 +134,12 @@ impl Verb {
             }
             Self::Check(args) if args.inventory.is_empty() && args.plan.is_none() => {
                 let runbooks = args.files();
-                default_inventory::require_for(&mut args.inventory, &runbooks, Use::Reads, common)
+                default_inventory::require_for(&mut args.inventory, &runbooks, Use::Reads, common)?;
+                if args.inventory.is_empty() && args.runbooks.is_empty() {
+                    // the built-in runbooks may apply to it
+                    args.inventory = default_inventory::of_project();
+                }
+                Ok(())
             }
             // these work without one, so `ansible.cfg` alone does not make them fail
             Self::Show(show::ShowArgs { inventory, .. }) | Self::Validate(validate::ValidateArgs { inventory, .. })

@@ -34,7 +34,7 @@ impl Check<'_> {
     pub(super) async fn check_action(&self, action: &dyn Action, step: &Step, hosts: &[String]) -> Result<(), Halt> {
         let (done, open) = self.run.guards().partition_done(self.at, step, hosts.to_vec()).await?;
         for host in &done {
-            self.check_done(step, host, action.effect()).await?;
+            self.check_done(step, host, action).await?;
         }
         self.check_log(step, &open)?;
         let placements = self.at.placements(step, &open)?;
@@ -58,7 +58,7 @@ impl Check<'_> {
         let acting: Vec<String> = placements.iter().map(|placement| placement.executor.clone()).collect();
         let mut held = Vec::new();
         for ((placement, rendered), verdict) in placements.iter().zip(rendered).zip(verdicts) {
-            if self.check_spot(step, placement, rendered, verdict, action.effect()).await? {
+            if self.check_spot(step, placement, rendered, verdict, action).await? {
                 held.push(placement.subject.clone());
             }
         }
@@ -70,7 +70,7 @@ impl Check<'_> {
     }
 
     /// Records the forecast for a host on which `done_when` holds.
-    async fn check_done(&self, step: &Step, host: &str, effect: Effect) -> Result<(), Halt> {
+    async fn check_done(&self, step: &Step, host: &str, action: &dyn Action) -> Result<(), Halt> {
         let placement = Placement::at(host);
         let observes = step.done_when.iter().map(refloat_action::guard::Guard::observes).max();
         let until = self.decided_by([host], observes.unwrap_or(Observes::Nothing));
@@ -81,15 +81,19 @@ impl Check<'_> {
             }
             Some(until) => {
                 let root = self.by_root(step, &placement);
-                let (step, makes) = (step.id.value.clone(), Makes::default());
+                let (step, makes) = (step.id.value.clone(), self.unrendered(action));
                 let change =
                     Change { step, makes, body: None, blocked: false, perhaps: true, root, only_if: Vec::new() };
-                self.would_act(&placement, &change, effect);
+                self.would_act(&placement, &change, action.effect());
                 let reason = self.run.redactor().redact("`done_when` holds now");
                 Forecast::UnknownUntil { step: until, reason }
             }
         };
         Ok(self.foresee(step, Some(&placement), forecast).await?)
+    }
+
+    fn unrendered(&self, action: &dyn Action) -> Makes {
+        Makes::of_unrendered(action, |name| self.at.scope.file(name))
     }
 
     fn rendered(&self, action: &dyn Action, step: &Step, placement: &Placement) -> Rendered {
@@ -114,7 +118,7 @@ impl Check<'_> {
         placement: &Placement,
         rendered: Rendered,
         verdict: Option<Result<Prediction, ActionError>>,
-        effect: Effect,
+        action: &dyn Action,
     ) -> Result<bool, Halt> {
         let redact = |text: String| self.run.redactor().redact(text);
         let explain = self.dry.explain;
@@ -133,7 +137,7 @@ impl Check<'_> {
             }
             (Rendered::Shown(until, what), _) => {
                 let forecast = Forecast::UnknownUntil { step: until, reason: redact(format!("would do: {what}")) };
-                (forecast, Some(Makes::default()), None)
+                (forecast, None, None)
             }
             (Rendered::Ready(ready, hole), Some(Ok(verdict))) => {
                 let (makes, body) = (ready.makes(), Digest::of(ready.body()));
@@ -164,12 +168,12 @@ impl Check<'_> {
             (Forecast::Holds, _) => self.held(step, &placement.subject),
             (_, makes) => {
                 let blocked = matches!(forecast, Forecast::Blocked { .. });
-                let makes = makes.unwrap_or_default();
+                let makes = makes.unwrap_or_else(|| self.unrendered(action));
                 let perhaps = self.is_perhaps(step, &placement.subject);
                 let root = self.by_root(step, placement);
                 let change =
                     Change { step: step.id.value.clone(), makes, body, blocked, perhaps, root, only_if: Vec::new() };
-                self.would_act(placement, &change, effect);
+                self.would_act(placement, &change, action.effect());
             }
         }
         self.foresee_sent(step, Some(placement), forecast, sends.filter(|_| !holds)).await?;
@@ -213,7 +217,9 @@ impl Check<'_> {
             (Prediction::WouldRun(command), ..) => Forecast::WouldRun { command: redact(command) },
             (Prediction::Blocked(why, missing), ..) => match changes.mending(on, missing, &makes).next() {
                 Some(before) => unknown(&before.step, "not possible now: ", why),
-                None => self.blocked(&makes.blocked(missing, why)),
+                None => {
+                    self.blocked(&self.with_provides_hint(makes.blocked(missing, why), changes.opaque(on, missing)))
+                }
             },
             (Prediction::WouldChange(text) | Prediction::Holds(text), Some(step), _) => unknown(&step, "", text),
             (_, None, Some(same)) if alike && !same.perhaps => Forecast::Holds,

@@ -110,7 +110,10 @@ impl Check<'_> {
             let until = seen.until.as_ref().map(ToString::to_string);
             // a change on another host may fix this: a server started there can become the leader here
             let afar = || self.decided_afar().filter(|_| judgement.others);
-            let changed = || self.decided_by(hosts, judgement.observes).or_else(afar);
+            let changed = || match asked {
+                Asked::Judge(Judge::Require) => self.likely_decided_by(guard, &hosts).or_else(afar),
+                _ => self.decided_by(hosts.iter().copied(), judgement.observes).or_else(afar),
+            };
             let why = match &judgement.message {
                 // the author's message describes a finding, not a missing answer
                 Some(message) if !seen.unheard && until.is_none() => {
@@ -142,20 +145,17 @@ impl Check<'_> {
                 (None, Asked::Afterwards) => Forecast::Blocked {
                     reason: reason(Code::VerifyFailed, format!("no change needed, but `verify` fails: {why}")),
                 },
+                (None, Asked::Judge(_)) if self.holds_only_in_outage(guard) => Forecast::UnknownUntil {
+                    step: step.id.value.clone(),
+                    reason: redact(format!("can hold only in an outage: {why}")),
+                },
                 (None, Asked::Judge(_)) => {
-                    Forecast::Blocked { reason: reason(Code::GuardFailed, why + self.symptom_hint(guard)) }
+                    Forecast::Blocked { reason: reason(Code::GuardFailed, why + self.symptom_hint(guard, step)) }
                 }
             };
             (seen.host.clone(), forecast)
         };
         against.map(one).collect()
-    }
-
-    /// Suggests `symptom` for a guard that describes the outage: with `require`, a healthy system is never ready.
-    fn symptom_hint(&self, guard: &Guard) -> &'static str {
-        let is_outage = matches!(guard.kind, GuardKind::Down(_) | GuardKind::NoQuorum(..));
-        let has_symptom = || self.run.plan.runbook.all_steps().iter().any(|step| step.body.key() == "symptom");
-        if is_outage && !has_symptom() { "; if this guard describes the outage, make it a `symptom`" } else { "" }
     }
 
     /// The unreachable hosts whose answers a guard lacks.

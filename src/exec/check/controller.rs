@@ -28,7 +28,7 @@ impl Check<'_> {
                     let reason = text(format!("`{name}` is picked by what it finds"));
                     Forecast::UnknownUntil { step: until, reason }
                 }
-                (None, Err(stop)) => self.blocked(&stop.reason),
+                (None, Err(stop)) => self.blocked(&self.with_pick_hint(pick, *stop.reason)),
                 (None, Ok((hosts, why))) => {
                     let picked = EventKind::TargetPicked {
                         name: self.at.scope.qualified(name),

@@ -76,7 +76,10 @@ impl Check<'_> {
             Some(change) if blocked.is_empty() => {
                 Forecast::UnknownUntil { step: change.step.clone(), reason: reason(&open).text }
             }
-            _ => Forecast::Blocked { reason: reason(&blocked) },
+            _ => {
+                let opaque = lacks.keys().find_map(|need| known.changes.opaque(on, missing(need)?));
+                self.blocked(&self.with_provides_hint(reason(&blocked).draft(), opaque))
+            }
         })
     }
 

@@ -8,8 +8,10 @@
 mod acting;
 mod asking;
 mod controller;
+mod excuses;
 mod lacking;
 mod outage;
+pub(super) mod roles;
 pub(super) mod survey;
 mod symptom;
 
@@ -31,7 +33,8 @@ use refloat_runbook::{Body, Reach, Step};
 use refloat_template::{UnknownReason, Value};
 use refloat_transport::Claims;
 
-use super::preflight::changes::{Change, Changes};
+use self::roles::Roles;
+use super::preflight::changes::{Change, Changes, Excuses};
 use super::preflight::requirements::Lacks;
 use super::resume::outputs;
 use super::run::{Dry, Run};
@@ -45,7 +48,7 @@ const OF_ONE_STEP: [Code; 5] =
     [Code::BadExpression, Code::Unsendable, Code::NotIdentical, Code::ActionBlocked, Code::ActionFailed];
 
 /// The predictions so far that affect the forecasts of later steps.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(super) struct Foresight {
     changes: Changes,
     /// Maps a step and host (`""`: no host) with an unknown `when` to the step that decides it.
@@ -81,18 +84,27 @@ pub(super) struct DryRun {
     whole_values: bool,
     /// The params that `rehearse` set.
     rehearsed: Vec<String>,
+    roles: Roles,
     outputs: Arc<OnceLock<Value>>,
     foresight: Mutex<Foresight>,
 }
 
 impl DryRun {
     pub(super) fn new(dry: Dry) -> Self {
-        let foresight = Foresight { refused: dry.refused, ..Foresight::default() };
+        let foresight = Foresight {
+            changes: Changes::new(Excuses::Likely),
+            perhaps: HashMap::new(),
+            asked: HashSet::new(),
+            lacks: Lacks::new(),
+            passed: HashSet::new(),
+            refused: dry.refused,
+        };
         Self {
             now: dry.now,
             explain: dry.explain,
             whole_values: dry.whole_values,
             rehearsed: dry.rehearsed,
+            roles: dry.roles,
             outputs: dry.outputs,
             foresight: Mutex::new(foresight),
         }
@@ -243,7 +255,9 @@ impl Driver for DryRun {
                 let blocked = check.foresee(step, None, check.blocked(&stop.reason)).await;
                 blocked.map_err(|error| (step.path.clone(), error.into()))?;
             }
-            check.look_at_outage().await.map_err(|halt| (String::new(), halt))
+            let Roles::First(other_roles) = &self.roles else { return Ok(()) };
+            check.look_at_outage().await.map_err(|halt| (String::new(), halt))?;
+            check.look_at_other_roles(other_roles).await.map_err(|halt| (String::new(), halt))
         })
     }
 

@@ -6,6 +6,7 @@ use std::collections::{HashMap, HashSet};
 
 use indexmap::{IndexMap, IndexSet};
 
+use crate::preflight::changes::Excuses;
 use crate::preflight::lack::{Answers, Lack, Unless, lacks};
 use crate::walk::halt::Halt;
 use refloat_action::Ready;
@@ -75,7 +76,8 @@ impl Check<'_> {
         let mut told = HashSet::new();
         for lack in found.into_iter().filter(|lack| today(lack.of) != Some(Today::Blocked)) {
             let (of, why) = (lack.of, self.in_words(&lack));
-            let is_spared = is_real && (of.role == Role::Undo || today(of) == Some(Today::MayRun));
+            let is_spared =
+                is_real && (matches!(of.role, Role::Undo | Role::MainPath) || today(of) == Some(Today::MayRun));
             match self.doubt(&lack).or_else(|| is_spared.then(|| "a run can start without it".to_owned())) {
                 _ if matches!(lack.unless, Unless::Expected) => {}
                 Some(doubt) => {
@@ -84,6 +86,7 @@ impl Check<'_> {
                 }
                 None if told.insert((&of.step.path, &of.placement, why.text.clone())) => {
                     let why = if today(of).is_some() { why } else { why.prefixed("in an outage") };
+                    let why = self.with_provides_hint(why, lack.opaque.as_deref());
                     let event = self.foreseen_for_sure(of.step, &of.placement, &why);
                     self.run.record([event]).await?;
                 }
@@ -127,7 +130,8 @@ impl Check<'_> {
         let counts = |(n, verdict): &(usize, Prediction)| matches!(verdict, Prediction::Blocked(_, missing) if all[*n].role != Role::Guards || *missing == Missing::Service);
         let verdicts = verdicts.filter(counts).collect();
         let is_root = |one: &PlacedStep<'_>| preflight.is_root(one.user.as_deref(), &one.placement.executor);
-        let found = lacks(all, Answers { unmet: &self.dry.known().lacks, verdicts, is_root: &is_root });
+        let found =
+            lacks(all, Answers { unmet: &self.dry.known().lacks, verdicts, is_root: &is_root }, Excuses::Likely);
         Ok(found.into_iter().map(|(_, lack)| lack).collect())
     }
 
@@ -137,7 +141,7 @@ impl Check<'_> {
             why = why.prefixed(format!("on {}", lack.of.placement.executor));
         }
         match lack.of.role {
-            Role::Step | Role::Branch => why,
+            Role::Step | Role::MainPath | Role::Branch => why,
             Role::Guards => why.prefixed("for its guards"),
             Role::Undo => why.prefixed("for its undo"),
         }
@@ -158,7 +162,8 @@ impl Check<'_> {
                 let is_probed = makes.needs.iter().chain(&makes.thing).any(|path| self.is_probed(of, path, false));
                 of.is_own() && !of.varies && makes.removes.is_none() && !is_probed
             }
-            Some(Missing::Program(_) | Missing::User | Missing::Host | Missing::Start) | None => true,
+            Some(Missing::Program(_) | Missing::User | Missing::Host | Missing::Start | Missing::WritableMount)
+            | None => true,
         };
         match unless {
             _ if of.role == Role::Branch => Some("the command may not get there".to_owned()),

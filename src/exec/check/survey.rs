@@ -17,7 +17,7 @@ use refloat_base::clock::{Clock, SystemClock};
 use refloat_base::reason::Reason;
 use refloat_base::secret::Redactor;
 use refloat_base::{BoxFuture, task};
-use refloat_event::{Forecast, Foreseen, Phase, RunState, Verdict};
+use refloat_event::{Closed, Forecast, Foreseen, Phase, RunState, Verdict};
 use refloat_inventory::HostName;
 use refloat_journal::Journal;
 use refloat_plan::{self as plan, Plan};
@@ -80,17 +80,28 @@ pub async fn find_silences(
     }
 }
 
-pub async fn survey(plan: Arc<Plan>, transport: Arc<dyn Transport>, cancel: Cancel) -> Result<Surveyed, SurveyError> {
+/// Makes a dry run that no journal keeps.
+pub(super) async fn in_memory(
+    plan: Arc<Plan>,
+    dry: Dry,
+    transport: Arc<dyn Transport>,
+    cancel: Cancel,
+) -> Result<(Closed, RunState), SurveyError> {
     let (engine, _folder) = engine()?;
-    let dry = Dry { whole_values: true, ..Dry::default() };
-    let outputs = Arc::clone(&dry.outputs);
     let session = engine.check(plan, NewRun::default(), dry).await?;
     let log = session.run.log.clone();
     let closed = session.execute(Wiring::new(transport, Arc::new(Nobody), cancel)).await?;
+    Ok((closed, log.state()))
+}
+
+pub async fn survey(plan: Arc<Plan>, transport: Arc<dyn Transport>, cancel: Cancel) -> Result<Surveyed, SurveyError> {
+    let dry = Dry { whole_values: true, ..Dry::default() };
+    let outputs = Arc::clone(&dry.outputs);
+    let (closed, state) = in_memory(plan, dry, transport, cancel).await?;
     Ok(Surveyed {
         outputs: outputs.get().cloned().unwrap_or(Value::Null),
         failure: (closed.verdict != Verdict::Ready).then(|| closed.reason.draft()),
-        readings: log.with_state(readings),
+        readings: readings(&state),
     })
 }
 

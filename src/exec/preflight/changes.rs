@@ -1,6 +1,7 @@
 //! The changes that earlier steps would make on each host.
 //!
-//! A dry run and the preflight of a run both ask this record whether something that is missing now may be there in time.
+//! A dry run and the preflight of a run both ask this record whether something that is missing now may be there in time. They differ
+//! in doubt: a run goes on, and a check warns while there is time.
 
 use indexmap::IndexMap;
 
@@ -28,14 +29,30 @@ pub struct Change {
 }
 
 /// The changes in the order of their steps, each with the host that executes it. Every query gives the newest first.
-#[derive(Debug, Default)]
-pub struct Changes(IndexMap<String, Vec<(String, Change)>>);
+#[derive(Debug)]
+pub struct Changes {
+    by_host: IndexMap<String, Vec<(String, Change)>>,
+    excuses: Excuses,
+}
+
+/// The changes that excuse something that is missing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Excuses {
+    /// All that could supply it.
+    Possible,
+    /// Those that show a sign of supplying it.
+    Likely,
+}
 
 impl Changes {
+    pub fn new(excuses: Excuses) -> Self {
+        Self { by_host: IndexMap::new(), excuses }
+    }
+
     pub fn add(&mut self, placement: &Placement, change: &Change) {
         let entry = (placement.executor.clone(), change.clone());
         for host in [&placement.subject, &placement.executor] {
-            let changes = self.0.entry(host.clone()).or_default();
+            let changes = self.by_host.entry(host.clone()).or_default();
             if changes.last() != Some(&entry) {
                 changes.push(entry.clone());
             }
@@ -43,28 +60,48 @@ impl Changes {
     }
 
     pub fn all(&self) -> impl Iterator<Item = &Change> {
-        self.0.values().flatten().rev().map(|(_, change)| change)
+        self.by_host.values().flatten().rev().map(|(_, change)| change)
     }
 
     /// Returns the changes that run on a host, or on another one on its behalf.
     pub fn about(&self, host: &str) -> impl Iterator<Item = &Change> {
-        self.0.get(host).into_iter().flatten().rev().map(|(_, change)| change)
+        self.by_host.get(host).into_iter().flatten().rev().map(|(_, change)| change)
     }
 
     /// Returns the changes that run on a host.
     pub fn on(&self, host: &str) -> impl Iterator<Item = &Change> {
-        self.0.get(host).into_iter().flatten().rev().filter(move |(on, _)| on == host).map(|(_, change)| change)
+        self.by_host.get(host).into_iter().flatten().rev().filter(move |(on, _)| on == host).map(|(_, change)| change)
     }
 
     /// Returns the changes that may provide something that a host lacks.
     pub fn providing(&self, host: &str, missing: Missing<'_>) -> impl Iterator<Item = &Change> {
+        self.able(host, missing).filter(move |change| self.counts(change, missing, &Makes::default()))
+    }
+
+    fn able(&self, host: &str, missing: Missing<'_>) -> impl Iterator<Item = &Change> {
         let is_able = move |change: &Change| !change.blocked && (change.root || missing != Missing::User);
         self.on(host).filter(move |change| is_able(change) && change.makes.may_provide(missing))
     }
 
+    fn counts(&self, change: &Change, missing: Missing<'_>, own: &Makes) -> bool {
+        self.excuses == Excuses::Possible || change.makes.is_likely_to_provide(missing, own)
+    }
+
+    /// Returns the last command whose unknown program could provide something.
+    pub fn opaque(&self, host: &str, missing: Missing<'_>) -> Option<&str> {
+        let can_be_named = matches!(
+            missing,
+            Missing::Program(_) | Missing::Path(_) | Missing::Service | Missing::User | Missing::Other
+        );
+        self.able(host, missing)
+            .find(|change| can_be_named && change.makes.is_opaque())
+            .map(|change| change.step.as_str())
+    }
+
     /// Returns the changes that may unblock an action that makes `own`.
     pub fn mending(&self, host: &str, missing: Missing<'_>, own: &Makes) -> impl Iterator<Item = &Change> {
-        self.providing(host, missing).filter(move |change| change.makes.may_mend(missing, own))
+        self.able(host, missing)
+            .filter(move |change| change.makes.may_mend(missing, own) && self.counts(change, missing, own))
     }
 
     /// The obstacle, if an earlier step removes the path or stops the service that an action needs, and none after it may

@@ -6,7 +6,7 @@ use refloat_action::check::{Affects, Missing, Prediction};
 use refloat_base::reason::Reason;
 use refloat_plan::{Needed, PlacedStep};
 
-use super::changes::{Change, Changes};
+use super::changes::{Change, Changes, Excuses};
 use super::requirements::{Lacks, missing};
 
 /// An obstacle to a step on a host.
@@ -16,6 +16,8 @@ pub(crate) struct Lack<'a> {
     /// The missing resource, if a step could provide it.
     pub(crate) missing: Option<Missing<'a>>,
     pub(crate) unless: Unless,
+    /// An earlier command that could provide it without a sign.
+    pub(crate) opaque: Option<String>,
 }
 
 /// Whether an earlier step may remove an obstacle.
@@ -47,12 +49,20 @@ pub(crate) struct Answers<'a> {
 }
 
 /// The obstacles of these steps, each with the index of its step.
-pub(crate) fn lacks<'a>(coming: &'a [PlacedStep<'a>], mut answers: Answers<'_>) -> Vec<(usize, Lack<'a>)> {
-    let (mut before, mut all) = (Changes::default(), Vec::new());
+pub(crate) fn lacks<'a>(
+    coming: &'a [PlacedStep<'a>],
+    mut answers: Answers<'_>,
+    excuses: Excuses,
+) -> Vec<(usize, Lack<'a>)> {
+    let (mut before, mut all) = (Changes::new(excuses), Vec::new());
     for (n, of) in coming.iter().enumerate() {
         let (path, on) = (of.step.path.as_str(), of.placement.executor.as_str());
         let own = of.action.as_ref().map(|action| action.makes()).unwrap_or_default();
-        let mut found = |why, missing, unless| all.push((n, Lack { of, why, missing, unless }));
+        let mut found = |why, missing: Option<Missing<'a>>, unless| {
+            let opaque =
+                missing.and_then(|missing| before.opaque(on, missing)).filter(|step| *step != path).map(str::to_owned);
+            all.push((n, Lack { of, why, missing, unless, opaque }));
+        };
         let unmet = answers.unmet.get(&(path.to_owned(), on.to_owned()));
         let unmet = |need: &'a Needed| Some((missing(need), unmet?.get(need)?.clone()));
         for (missing, why) in of.needs.iter().filter_map(unmet) {

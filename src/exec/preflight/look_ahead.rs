@@ -20,6 +20,7 @@ use refloat_runbook::{OnFailure, Step};
 use refloat_transport::{LinkError, Ticket};
 
 use super::Preflight;
+use super::changes::Excuses;
 use super::lack::{Answers, Lack, Unless, lacks};
 use super::requirements::Said;
 
@@ -91,7 +92,9 @@ impl Preflight<'_> {
         let is_root = |one: &PlacedStep<'_>| self.is_root(one.user.as_deref(), &one.placement.executor);
         let verdicts = self.predict(asked()).await?;
         let is_new = |(n, lack): &(usize, Lack<'_>)| new[*n] && self.hosts.link(&lack.of.placement.executor).is_some();
-        let found = lacks(coming, Answers { unmet: &unmet, verdicts, is_root: &is_root }).into_iter().filter(is_new);
+        let found = lacks(coming, Answers { unmet: &unmet, verdicts, is_root: &is_root }, Excuses::Possible)
+            .into_iter()
+            .filter(is_new);
         let found: Vec<Lack<'_>> = self.collisions(coming).chain(found.map(|(_, lack)| lack)).collect();
         let (mut against, mut perhaps) = (IndexMap::new(), notes);
         let mut done: IndexMap<(&str, &str, Option<u32>), bool> = IndexMap::new();
@@ -152,7 +155,7 @@ impl Preflight<'_> {
             }
             let certain = all.iter().filter(|one| one.certain);
             let ready: Vec<_> = certain.filter_map(|one| Some((&one.placement, one.action.as_deref()?))).collect();
-            Some(Lack { of, why: collision(&ready)?, missing: None, unless: Unless::No })
+            Some(Lack { of, why: collision(&ready)?, missing: None, unless: Unless::No, opaque: None })
         })
     }
 

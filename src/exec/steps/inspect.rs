@@ -112,7 +112,10 @@ impl Run {
         for (name, vars) in given.hosts {
             let login =
                 fleet.login(&Placement::at(&name)).map_err(|why| Stop::bad_expression(format!("{name}: {why}")))?;
-            let asker = fleet.link(&name).ok().map(|link| LinkAsker::new(link, login, step.id.span));
+            let asker = fleet
+                .link(&name)
+                .ok()
+                .map(|link| LinkAsker::new(link, login, step.id.span, self.hosts.transport.memory()));
             all.push((fleet.address(&name).0, name, asker, vars));
         }
         let neighbour = all.iter().find_map(|(_, name, ..)| fleet.link(name).ok());

@@ -37,8 +37,8 @@ pub async fn execute(setup: Setup) -> Result<Closed, Broken> {
     let plan = Arc::clone(&setup.plan);
     let is_dry = setup.log.with_state(|state| state.header().mode == Mode::Check);
     let driver: Box<dyn Driver> = if is_dry { Box::new(DryRun::new(setup.dry.clone())) } else { Box::new(Live) };
+    let hosts = if is_dry { plan::touched_in_outage(&plan, &setup.dry.rehearsed) } else { plan::touched(&plan) };
     let (mut run, at) = Run::new(setup, driver);
-    let hosts = plan::touched(&plan);
     let connected =
         if is_dry { run.connect(&at, &hosts).await } else { run.connect_with_head_start(&at, &hosts).await };
     connected.map_err(|error| Broken { error, changed: false })?;

@@ -11,7 +11,7 @@ mod resolve;
 
 pub use resolve::{Name, Names};
 
-use self::parse::Union;
+use self::parse::{Term, Union};
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::Span;
 use refloat_text::Sp;
@@ -80,6 +80,15 @@ impl Selector {
     pub fn single_name(&self) -> Option<&str> {
         match self.unions.as_slice() {
             [union] => union.single_name(),
+            _ => None,
+        }
+    }
+
+    /// The name of which it takes some positions, if it does only that: `web` of `web[1:]`.
+    pub fn positions_in(&self) -> Option<&str> {
+        let [union] = self.unions.as_slice() else { return None };
+        match union.terms.as_slice() {
+            [(_, Term::Bracket { base, .. } | Term::Slice { base, .. })] => Some(base),
             _ => None,
         }
     }

@@ -25,6 +25,8 @@ pub struct Call {
     pub is_obscure: bool,
     /// All its words, and the files that it redirects.
     pub words: Vec<String>,
+    /// Those files alone.
+    pub redirects: Vec<String>,
     pub need: Need,
 }
 
@@ -33,8 +35,10 @@ pub struct Call {
 pub enum Need {
     /// It has a fallback behind `||`.
     None,
-    /// It is in a branch, a loop or a function, or behind an `exit 0`.
+    /// It is in a branch or a function, or behind an `exit 0`.
     Possible,
+    /// It starts if all goes well: in a loop, a condition or an argument, or behind `&&`.
+    Usual,
     Certain,
 }
 
@@ -43,6 +47,9 @@ const WRAPPERS: [(&str, usize); 5] = [("env", 0), ("nice", 0), ("nohup", 0), ("s
 
 /// Words that stand in the place of a program, and are none.
 const SYNTAX: &str = ": [ [[ ]] } case done esac fi for function select";
+
+/// Programs that only ask something, so that an `&&` behind them is a branch.
+const TESTS: &str = "[ [[ cmp command diff getent grep hash id pgrep pidof test type which";
 
 /// The programs of a command, and whether another one comes from a variable.
 fn programs(words: &[Word]) -> (Vec<String>, bool) {
@@ -71,13 +78,17 @@ fn programs(words: &[Word]) -> (Vec<String>, bool) {
 struct Walk {
     calls: Vec<Call>,
     functions: Vec<String>,
-    /// The open branches, loops, braces and parentheses.
-    open: usize,
+    /// The open branches, loops, braces and parentheses, each with whether the script may skip it.
+    open: Vec<bool>,
+    /// Whether the next block is the body of a function.
+    is_defining: bool,
     /// The first call of the current pipeline, and of the current command with what is nested in it.
     pipeline: usize,
     command: usize,
     /// Whether the pipeline follows `&&` or `||`.
     is_chained: bool,
+    /// Whether it follows `||`, or a test and `&&`.
+    is_decided: bool,
     /// Whether the script may have ended well before.
     may_be_over: bool,
     /// Whether the next words are a pattern of `case`, or the items of an array.
@@ -101,11 +112,19 @@ impl Walk {
         let defines = name == "function" || read.next.starts_with('(') && !name.is_empty() && !is_array;
         self.functions
             .extend(words.get(usize::from(name == "function")).filter(|_| defines).map(|word| word.text.clone()));
-        self.open += reserved.iter().filter(|word| is_among("if while until {", &word.text)).count()
-            + usize::from(
-                is_among("case for select", name) || name == "function" && words.iter().any(|word| word.text == "{"),
-            );
+        self.is_defining |= defines;
+        for word in reserved {
+            match (word.text.as_str(), self.open.last_mut()) {
+                ("if" | "while" | "until" | "{", _) => self.enter(false),
+                ("then", Some(may_skip)) => *may_skip = true,
+                _ => {}
+            }
+        }
+        if is_among("case for select", name) || name == "function" && words.iter().any(|word| word.text == "{") {
+            self.enter(name != "for");
+        }
         if !defines && (!words.is_empty() || !read.targets.is_empty()) {
+            self.is_defining = false;
             self.call(read, words, name);
         }
         self.is_data = is_array || read.next == ";;" || name == "case" && !read.next.starts_with(')');
@@ -113,9 +132,19 @@ impl Walk {
             name == "exit" && words.get(1).is_none_or(|code| code.text == "0" || code.text.contains('$'));
         let closes = read.next.starts_with(')') && !read.is_nested && name != "case";
         let opens = read.next.starts_with('(') && !is_array && !read.is_nested;
-        self.open = (self.open + usize::from(opens))
-            .saturating_sub(usize::from(is_among("fi done esac }", name)) + usize::from(closes));
+        if opens {
+            self.enter(false);
+        }
+        let closed = usize::from(is_among("fi done esac }", name)) + usize::from(closes);
+        self.open.truncate(self.open.len().saturating_sub(closed));
+        let is_test =
+            is_among(TESTS, name) || words.iter().any(|word| word.text == "status" || word.text.starts_with("is-"));
+        self.is_decided |= read.next == "||" || read.next == "&&" && is_test;
         self.end(read, words.is_empty());
+    }
+
+    fn enter(&mut self, is_branch: bool) {
+        self.open.push(is_branch || self.is_defining || self.is_decided);
     }
 
     fn call(&mut self, read: &Read, words: &[Word], name: &str) {
@@ -123,14 +152,17 @@ impl Walk {
         let sets_path = words.iter().any(|word| word.text.starts_with("PATH="));
         let is_obscure = is_hidden || sets_path || is_among(". alias eval source", name);
         let is_quiet = read.is_nested && read.targets.iter().any(|target| target == "/dev/null");
-        let is_certain = self.open == 0 && !self.is_chained && !self.may_be_over && !is_quiet;
-        let need = if is_certain { Need::Certain } else { Need::Possible };
+        let need = match self.open[..] {
+            _ if self.open.contains(&true) || self.is_decided || self.may_be_over || is_quiet => Need::Possible,
+            [] if !self.is_chained => Need::Certain,
+            _ => Need::Usual,
+        };
         if !read.is_nested {
             // the shell ignores a failure inside of an argument
-            self.lower(self.command, if name.is_empty() { need } else { Need::Possible });
+            self.lower(self.command, if name.is_empty() { need } else { Need::Usual });
         }
         let words = words.iter().map(|word| word.text.clone()).chain(read.targets.iter().cloned()).collect();
-        self.calls.push(Call { programs, is_obscure, words, need });
+        self.calls.push(Call { programs, is_obscure, words, redirects: read.targets.clone(), need });
     }
 
     /// Follows the operator behind a command. The lexer reports `&&` and `||` twice, the second time without words.
@@ -145,6 +177,7 @@ impl Walk {
             self.command = self.calls.len();
             if is_chain || !read.next.starts_with('|') {
                 (self.pipeline, self.is_chained) = (self.calls.len(), is_chain);
+                self.is_decided &= is_chain;
             }
         }
     }

@@ -158,7 +158,7 @@ fn what_stands_in_the_way_is_named_with_its_step_and_host() {
   - { id: safe, require: { that: 'false', message: it is not safe } }
   - { id: gone, hosts: a, run: no-such-program --now | sort, undo: none, why: counted }
   - { id: other, hosts: a, move: { from: OUT/none, to: OUT/there } }
-  - { id: install, hosts: a, run: '$SHELL -c true', undo: none, why: counted }
+  - { id: install, hosts: a, run: { command: '$SHELL -c true', provides: no-such-program }, undo: none, why: counted }
   - { id: behind, hosts: a, run: no-such-program --now, undo: none, why: counted }
   - { id: clean, hosts: a, wait: { until: { command: test -e OUT/flag }, within: 5s } }
 ",
@@ -520,7 +520,7 @@ fn what_is_foreseen_is_what_a_run_does() {
 fn a_check_does_not_wait_for_what_an_earlier_step_brings_about() {
     let guard =
         "{ id: up, hosts: a, require: { command: 'echo >>OUT/asked; test $(wc -l <OUT/asked) = 3', within: 1m } }";
-    for (before, asked) in [("{ id: start, hosts: a, run: 'true' }, ", 1), ("", 3)] {
+    for (before, asked) in [("{ id: start, hosts: a, run: kill -0 1 }, ", 1), ("", 3)] {
         let env = crate::support::local_run::LocalRun::with(&format!(" [ {before}{guard} ]"));
         env.refloat(&["check", "book.yaml", "-i", "inventory.yaml"]).is(0, "");
         assert_eq!(env.read("out/asked").lines().count(), asked, "{before}");

@@ -1,5 +1,6 @@
 //! `refloat check`: a dry run that reads from the real hosts and changes nothing. Several runbooks share connections.
 
+mod choice;
 mod explain;
 mod exports;
 mod notify;
@@ -12,10 +13,11 @@ use std::sync::atomic::AtomicU32;
 use clap::Args;
 use serde_json::Value;
 
+use choice::Choice;
 use exports::Exports;
 use notify::Notify;
 
-use crate::args::{Common, Output, Params, plan_file, planned, scope};
+use crate::args::{Common, Output, Params, plan_file, scope};
 use crate::env;
 use crate::runtime::{self, OrExit as _, Stop};
 use crate::ui::execute::{self, Answers};
@@ -26,7 +28,6 @@ use crate::ui::{help_text, print, space};
 use refloat_base::diag::Diagnostics;
 use refloat_base::exit::Exit;
 use refloat_base::ids::RunId;
-use refloat_base::span::Sources;
 use refloat_check::{
     self as check, ByHand, Checked, Checker, InvalidRunbooks, Planned, Plans, Scope, SinceLast, Started, Table,
 };
@@ -43,7 +44,7 @@ use refloat_view::{Readiness, ReadinessView, diagnoses};
 #[derive(Args, Debug)]
 #[command(after_help = help_text::CHECK)]
 pub struct CheckArgs {
-    /// Runbook files, names, areas or folders [default: runbooks, else the built-in ones].
+    /// Runbook files, names, areas or folders [default: runbooks, and the built-in ones that apply].
     #[arg(value_name = "RUNBOOK")]
     pub runbooks: Vec<PathBuf>,
     /// Inventory file, folder, program or list of hosts; repeatable.
@@ -121,34 +122,26 @@ pub fn run(args: &CheckArgs, common: &Common) -> Result<Exit, Exit> {
     }
     args.notify.can_sign()?;
     let mut table = Table::new(&args.inventory);
+    let mut choice = Choice::new(args, common);
     let plans = match &args.plan {
         Some(file) => vec![(file.clone(), plan_file::take(file, &args.param, &common.for_people()))],
-        None => plans(args, common, &mut table)?,
+        None => choice.plans(&mut table)?,
     };
-    runtime::block_on_hosts(check_all(args, common, table, plans))?
+    runtime::block_on_hosts(check_all(args, common, table, (choice, plans)))?
 }
 
-/// Plans the runbooks, and prints their findings.
-fn plans(args: &CheckArgs, common: &Common, table: &mut Table) -> Result<Plans, Exit> {
-    let selection = check::select(&args.runbooks, args.scope(), common.caller.occasion(), table)
-        .map_err(|findings| print::findings(&Sources::default(), &findings, common))?;
-    let for_people = common.for_people();
-    let show = if args.shows_steps(selection.attempts.len(), common) { planned::show } else { planned::take };
-    let plans = selection.attempts.into_iter().map(|(file, attempt)| (file, show(attempt, &for_people)));
-    let plans = plans.collect();
-    match selection.unknown_param {
-        None => Ok(plans),
-        Some(name) => Err(format!("none of these runbooks has a param `{name}`")).or_exit(Exit::Usage),
-    }
-}
-
-async fn check_all(args: &CheckArgs, common: &Common, mut table: Table, mut plans: Plans) -> Result<Exit, Exit> {
+async fn check_all(
+    args: &CheckArgs,
+    common: &Common,
+    mut table: Table,
+    (choice, mut plans): (Choice<'_>, Plans),
+) -> Result<Exit, Exit> {
     let handle = CancelHandle::new();
     let passwords = args.password.read(&handle).await?;
     let commands = Arc::default();
     let observer = explain::observe(&commands, args.shown.explain && common.output == Output::Text);
     let options = Options { passwords, ..env::ssh_options(RunId::generate()) };
-    let transport = Arc::new(Shared::new(options, Some(observer)));
+    let transport = Arc::new(Shared::new(options, Some(observer)).with_memory());
     let journal = journal(common);
     let invalid = InvalidRunbooks::read(env::state(common).ok().filter(|_| args.compares()));
     let mut checker = None;
@@ -156,22 +149,9 @@ async fn check_all(args: &CheckArgs, common: &Common, mut table: Table, mut plan
         let new = Checker::new(journal.clone(), common.caller.job(), common.caller.finished());
         checker = Some(new.await.or_exit(Exit::Unreachable)?);
         space::warn(journal).await;
-        let lapsed = table.no_longer_applying(journal, &mut plans).await;
-        for (name, why) in lapsed.inspect_err(|error| print::failure(error)).unwrap_or_default() {
-            print::error(format!("{name} {why}; if that is intended: refloat readiness --forget {name}"));
-        }
     }
     if args.plan.is_none() {
-        let named = (&args.runbooks[..], common.caller.occasion());
-        let surveyed = check::apply_surveys(
-            (&mut plans, &mut table),
-            named,
-            args.scope(),
-            journal.as_ref(),
-            &transport,
-            &handle.cancel,
-        );
-        print::warnings(&surveyed.await);
+        choice.complete((&mut plans, &mut table), journal.as_ref(), &transport, &handle).await;
     }
     let shows_steps = args.shows_steps(plans.len(), common);
     let mut terminal = Terminal { args, common, shows_steps, handle: &handle, transport, commands, checker, invalid };

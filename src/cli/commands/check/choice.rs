@@ -1,0 +1,113 @@
+//! Chooses the runbooks of a check, and prints what is wrong with them or has changed about the choice.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use super::CheckArgs;
+use crate::args::{Common, Output, planned};
+use crate::runtime::OrExit as _;
+use crate::ui::print;
+use crate::ui::progress::Progress;
+use crate::ui::signals::CancelHandle;
+use refloat_base::exit::Exit;
+use refloat_base::span::Sources;
+use refloat_check::{self as check, Attempt, Coverage, Occasion, Plans, Selector, Servers, Table, Ungrouped};
+use refloat_journal::Journal;
+use refloat_transport::shared::Shared;
+
+pub(super) struct Choice<'a> {
+    args: &'a CheckArgs,
+    common: &'a Common,
+    selector: Selector<'a>,
+    ungrouped: Ungrouped,
+}
+
+impl<'a> Choice<'a> {
+    pub(super) fn new(args: &'a CheckArgs, common: &'a Common) -> Self {
+        let selector = Selector::new(&args.runbooks, args.scope(), common.caller.occasion());
+        Self { args, common, selector, ungrouped: Ungrouped::default() }
+    }
+
+    /// Plans the runbooks for which no host must be asked.
+    pub(super) fn plans(&mut self, table: &mut Table) -> Result<Plans, Exit> {
+        let selection = self
+            .selector
+            .select(table)
+            .map_err(|findings| print::findings(&Sources::default(), &findings, self.common))?;
+        self.ungrouped = selection.ungrouped;
+        let plans = self.shown(selection.attempts, self.ungrouped.len());
+        match selection.unknown_param {
+            None => Ok(plans),
+            Some(name) => Err(format!("none of these runbooks has a param `{name}`")).or_exit(Exit::Usage),
+        }
+    }
+
+    /// Prints the findings of plans that come beside so many `others`.
+    fn shown(&self, attempts: Vec<(PathBuf, Attempt)>, others: usize) -> Plans {
+        let for_people = self.common.for_people();
+        let show =
+            if self.args.shows_steps(attempts.len() + others, self.common) { planned::show } else { planned::take };
+        attempts.into_iter().map(|(file, attempt)| (file, show(attempt, &for_people))).collect()
+    }
+
+    /// Adds the runbooks whose servers it finds, runs the surveys, and compares the choice with that of the last time.
+    pub(super) async fn complete(
+        mut self,
+        (plans, table): (&mut Plans, &mut Table),
+        journal: Option<&Journal>,
+        transport: &Arc<Shared>,
+        handle: &CancelHandle,
+    ) {
+        let (args, occasion) = (self.args, self.common.caller.occasion());
+        let mut coverage = self.coverage(journal, table).await;
+        let found = self.search(coverage.as_ref(), transport, handle).await;
+        let attempts = self.selector.select_found(std::mem::take(&mut self.ungrouped), &found, table);
+        plans.extend(self.shown(attempts, plans.len()));
+        // a search that was cancelled has found too little
+        let journal_of_choice = journal.filter(|_| !handle.is_cancelled());
+        if let Some(journal) = journal_of_choice {
+            let lapsed = table.no_longer_applying(journal, plans, &found).await;
+            tell_of_missing(&lapsed.inspect_err(|error| print::failure(error)).unwrap_or_default());
+        }
+        let (named, scope) = ((&args.runbooks[..], occasion), (args.scope(), &found));
+        print::warnings(&check::apply_surveys((plans, table), named, scope, journal, transport, &handle.cancel).await);
+        if let Some((journal, coverage)) = journal_of_choice.zip(coverage.as_mut()) {
+            let dropped = table.no_longer_checked(coverage, plans);
+            tell_of_missing(&dropped.missing);
+            let left_out = dropped.left_out.iter().map(|(name, why)| format!("{name} is no longer checked: {why}"));
+            print::warnings(&left_out.collect::<Vec<_>>());
+            if let Err(error) = coverage.write(journal).await {
+                print::failure(&error);
+            }
+        }
+        if args.runbooks.is_empty() && check::has_own() {
+            table.hide_built_in();
+        }
+    }
+
+    /// The runbooks that the same command has checked before, if it chooses them by itself.
+    async fn coverage(&self, journal: Option<&Journal>, table: &Table) -> Option<Coverage> {
+        let chooses =
+            self.common.caller.occasion() == Occasion::Typed && self.args.limit.is_none() && !self.args.is_of_one();
+        let journal = journal.filter(|_| chooses && self.selector.knows_hosts())?;
+        let coverage = Coverage::read(journal, &self.args.runbooks, table.inventory(), self.args.scope().params).await;
+        coverage.inspect_err(|error| print::failure(error)).ok()
+    }
+
+    async fn search(&mut self, coverage: Option<&Coverage>, transport: &Arc<Shared>, handle: &CancelHandle) -> Servers {
+        let is_shown = !self.ungrouped.is_empty() && self.common.output == Output::Text;
+        let progress = is_shown.then(|| Progress::show("Looking for servers"));
+        let earlier = coverage.map(Coverage::names).unwrap_or_default();
+        let (found, warnings) =
+            self.ungrouped.search(self.args.scope(), &earlier, transport.clone(), &handle.cancel).await;
+        progress.into_iter().for_each(Progress::erase);
+        print::warnings(&warnings);
+        found
+    }
+}
+
+fn tell_of_missing(runbooks: &[(String, String)]) {
+    for (name, why) in runbooks {
+        print::error(format!("{name} {why}; if that is intended: refloat readiness --forget {name}"));
+    }
+}
