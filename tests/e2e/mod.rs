@@ -2,6 +2,7 @@
 
 mod controllers;
 mod crash;
+mod drifts;
 mod drill;
 mod lab;
 mod machines;

@@ -23,6 +23,11 @@ recoveries          tests recoveries
 sittings            tests sittings
 load                tests load
 mutants             tests mutants
+drifts-consul       tests drifts-consul
+drifts-etcd         tests drifts-etcd
+drifts-nomad        tests drifts-nomad
+drifts-postgres     tests drifts-postgres
+drifts-vault        tests drifts-vault
 needs-consul        tests needs-consul
 needs-etcd          tests needs-etcd
 needs-nomad         tests needs-nomad

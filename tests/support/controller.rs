@@ -113,9 +113,14 @@ impl<'a> Controller<'a> {
         self.refloat_with(&[], args)
     }
 
-    /// The same, with more variables in its environment.
+    /// The command of refloat in the lab, with more variables in its environment.
+    pub fn typed(&self, vars: &[(&str, &str)], args: &[&str]) -> Command {
+        self.command(vars, &self.words(args))
+    }
+
+    /// The same as [`Self::refloat`], with more variables in its environment.
     pub fn refloat_with(&self, vars: &[(&str, &str)], args: &[&str]) -> CommandOutput {
-        self.command(vars, &self.words(args)).capture()
+        self.typed(vars, args).capture()
     }
 
     /// The program at a terminal of its own: when it asks, something happens `meanwhile`, and then `typed` is typed.

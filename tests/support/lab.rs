@@ -62,6 +62,16 @@ pub struct TestLab {
 }
 
 impl TestLab {
+    /// The unseal keys or the management token, without end.
+    pub fn secrets(&self) -> impl Iterator<Item = String> + use<> {
+        let values = std::fs::read_to_string(self.inventory_path().with_file_name("values.json")).unwrap_or_default();
+        let values: serde_json::Value = serde_json::from_str(&values).unwrap_or_default();
+        let keys = values["values"]["init"]["map"]["keys"]["list"].as_array().into_iter().flatten();
+        let tokens =
+            self.env().unwrap().into_iter().filter(|(name, _)| name == "CONSUL_HTTP_TOKEN").map(|(_, token)| token);
+        keys.map(|key| key["secret"].as_str().unwrap().to_owned()).chain(tokens).collect::<Vec<_>>().into_iter().cycle()
+    }
+
     /// Makes a lab.
     pub fn up(spec: Spec) -> Self {
         not_quick("a lab");

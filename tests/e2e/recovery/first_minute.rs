@@ -151,15 +151,6 @@ fn aliases_behind_a_jump_host_recover() {
     user.types("diagnose -i inventory.yaml").capture().is(1, "If that is down, kv-b, kv-c may still run");
 }
 
-/// The unseal keys or the management token of a lab, without end.
-fn secrets(lab: &TestLab) -> impl Iterator<Item = String> {
-    let values = fs::read_to_string(lab.inventory_path().with_file_name("values.json")).unwrap_or_default();
-    let values: Value = serde_json::from_str(&values).unwrap_or_default();
-    let keys = values["values"]["init"]["map"]["keys"]["list"].as_array().into_iter().flatten();
-    let tokens = lab.env().unwrap().into_iter().filter(|(name, _)| name == "CONSUL_HTTP_TOKEN").map(|(_, token)| token);
-    keys.map(|key| key["secret"].as_str().unwrap().to_owned()).chain(tokens).collect::<Vec<_>>().into_iter().cycle()
-}
-
 /// The `lost` hosts have no power until refloat offers to wait for them. The person agrees to all that it asks.
 fn one_sitting(kit: &str, from: &str, lost: &[&str]) -> Option<String> {
     let (missing, system) = (Kit::built_in(kit).missing(&machine()), kit.split('-').next().unwrap());
@@ -167,7 +158,7 @@ fn one_sitting(kit: &str, from: &str, lost: &[&str]) -> Option<String> {
         return None;
     }
     let lab = TestLab::up(Spec::built_in(kit, 3));
-    let (user, mut secrets) = (Newcomer { lab: &lab, env: TestEnv::new() }, secrets(&lab));
+    let (user, mut secrets) = (Newcomer { lab: &lab, env: TestEnv::new() }, lab.secrets());
     let look = || user.diagnoses(&format!("{system} -i {system}-1,{system}-2,{system}-3 -p servers=all --state probe"));
     until("a healthy cluster", || look()["state"] == "healthy");
     let power = |how: &str| lost.iter().for_each(|host| fault(&lab, &format!("power-{how} {host}")));
