@@ -243,7 +243,9 @@ impl Makes {
             (None, "http") => Some(vec![Supply::Processes]),
             (None, "service") => Some(vec![Supply::Processes, Supply::SomePath]),
             (None, "reboot") => None,
-            (None, _) => Some(vec![Supply::SomePath, Supply::Path(String::new()), Supply::Room]),
+            // an empty path may also be that of a program or a unit
+            (None, "copy") => Some(vec![Supply::Path(String::new())]),
+            (None, _) => Some(vec![Supply::SomePath, Supply::Room]),
         };
         Self { supplies, ..Self::default() }
     }
