@@ -48,6 +48,9 @@ impl Check<'_> {
         hosts: &[String],
         asked: Asked,
     ) -> Result<(), Halt> {
+        if self.adds_nothing(asked) {
+            return Ok(());
+        }
         let mut found: Vec<(Option<String>, Forecast)> = Vec::new();
         let mut findings = Findings::default();
         for guard in guards {

@@ -94,7 +94,7 @@ impl DryRun {
         let foresight = Foresight {
             changes: Changes::new(Excuses::Likely),
             perhaps: HashMap::new(),
-            asked: HashSet::new(),
+            asked: if let Roles::Other(met) = &dry.roles { met.clone() } else { HashSet::new() },
             lacks: Lacks::new(),
             passed: HashSet::new(),
             refused: dry.refused,

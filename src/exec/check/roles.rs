@@ -1,5 +1,6 @@
 //! Rehearses a runbook again with other hosts in the roles of its outage, since any server may be the survivor.
 
+use std::collections::HashSet;
 use std::sync::Arc;
 
 use futures_util::future::join_all;
@@ -9,8 +10,10 @@ use crate::walk::halt::Halt;
 use refloat_action::fleet::Placement;
 use refloat_base::reason::{Code, Reason};
 use refloat_event::{EventKind, Obstacle, RunState, Unit};
-use refloat_plan::Plan;
+use refloat_plan::{Need, Plan};
+use refloat_runbook::Judge;
 
+use super::asking::Asked;
 use super::{Check, survey};
 
 /// The outage of `rehearse`, on other hosts.
@@ -26,7 +29,8 @@ pub struct Rehearsal {
 pub enum Roles {
     /// It speaks for the check, so it also looks at the steps of an outage, and at these other rehearsals.
     First(Vec<Rehearsal>),
-    Other,
+    /// One of those. It has the requirements that the first has found to be met.
+    Other(HashSet<Need>),
 }
 
 impl Default for Roles {
@@ -81,13 +85,23 @@ impl Check<'_> {
         Ok(())
     }
 
+    /// Whether guards can show no obstacle that the first rehearsal has missed: a symptom, or the proof of an earlier change.
+    pub(super) fn adds_nothing(&self, asked: Asked) -> bool {
+        matches!(self.dry.roles, Roles::Other(_))
+            && match asked {
+                Asked::Judge(judge) => judge == Judge::Symptom,
+                Asked::Wait(_) | Asked::Afterwards | Asked::Until => self.dry.known().changes.all().next().is_some(),
+            }
+    }
+
     async fn rehearse(&self, rehearsal: &Rehearsal) -> Vec<Found> {
         let failed = |why| vec![Found { step: String::new(), host: None, why }];
         let plan = match &rehearsal.plan {
             Ok(plan) => Arc::clone(plan),
             Err(why) => return failed(why.clone()),
         };
-        let dry = Dry { rehearsed: self.dry.rehearsed.clone(), roles: Roles::Other, ..Dry::default() };
+        let met = self.dry.known().asked.iter().filter(|need| need.step.is_empty()).cloned().collect();
+        let dry = Dry { rehearsed: self.dry.rehearsed.clone(), roles: Roles::Other(met), ..Dry::default() };
         match survey::in_memory(plan, dry, Arc::clone(&self.run.hosts.transport), self.run.cancel.clone()).await {
             Ok((closed, state)) => match Found::all(&state) {
                 all if all.is_empty() && state.ready() != Some(true) => failed(closed.reason.draft()),
