@@ -9,7 +9,7 @@ use serde_json::Value;
 use crate::support::controller::{Controller, fault};
 use crate::support::lab::{TestLab, machine, systemd};
 use crate::support::terminal::Terminal;
-use crate::support::{CommandOutput, tier, until};
+use crate::support::{CommandOutput, seed, tier, until};
 
 /// A product as its kit installs it.
 struct System {
@@ -35,11 +35,11 @@ const CONSUL: System = System {
 
 const ETCD: System = System {
     name: "etcd",
-    kit: "etcd",
+    kit: "etcd-debian",
     recovery: "etcd/quorum-loss-restore",
     service: "etcd",
     data: "/var/lib/etcd",
-    settings: "/etc/etcd/start-etcd",
+    settings: "/etc/default/etcd",
     has_noticed: "! etcd-admin --command-timeout 2s get ready",
 };
 
@@ -160,6 +160,7 @@ impl Scene<'_> {
             terminal.types(&match prompt.strip_prefix("Type ") {
                 Some(rest) if rest.contains(", or no to stop") => rest.split(' ').next().expect("a word").to_owned(),
                 _ if prompt.ends_with("] ") => "y".to_owned(),
+                _ if prompt.starts_with("sudo password") => "unknown".to_owned(),
                 _ => secrets.next().unwrap_or_else(|| panic!("an unexpected question: {prompt}")),
             });
         }
@@ -173,7 +174,7 @@ fn play(system: &System, name: &str, drift: &Drift, effect: Effect) {
         return;
     }
     let mut dice = DefaultHasher::new();
-    (std::env::var("REFLOAT_SEED").ok(), system.name, name).hash(&mut dice);
+    (seed(), system.name, name).hash(&mut dice);
     // the first host of PostgreSQL is the primary, which the outage takes
     let number = if system.name == "postgres" { 2 + dice.finish() % 2 } else { 1 + dice.finish() % 3 };
     let lab = TestLab::up(Spec { class: Class::Systemd, ..Spec::built_in(system.kit, 3) });
@@ -204,9 +205,11 @@ const DISK_FULL: Drift = Drift::Disk("fill-disk");
 const READ_ONLY: Drift = Drift::Script("mount --bind $DATA $DATA && mount -o remount,bind,ro $DATA");
 const MASKED: Drift = Drift::Script("rm -f /etc/systemd/system/$SERVICE.service; systemctl mask $SERVICE");
 const ROOT_ONLY: Drift = Drift::Script("chown root:root $SETTINGS && chmod 700 $SETTINGS");
-const TYPO: Drift = Drift::Script("echo 'log_levle = \"info\" }' >>$SETTINGS");
+const TYPO: Drift = Drift::Script("echo 'log_levle = \"info\"' >>$SETTINGS");
+const BAD_SYNTAX: Drift = Drift::Script("echo '}' >>$SETTINGS");
 const PROGRAM_GONE: Drift = Drift::Script(
-    r"sed -i 's,^ExecStart=[^ ]*,ExecStart=/opt/old/server,' /etc/systemd/system/$SERVICE.service; systemctl daemon-reload",
+    r"cd /etc/systemd/system; mkdir -p $SERVICE.service.d
+      printf '[Service]\nExecStart=\nExecStart=/opt/old/server\n' >$SERVICE.service.d/old.conf; systemctl daemon-reload",
 );
 const NO_TAR: Drift = Drift::Script("mount --bind /dev/null /usr/bin/tar");
 const NO_PERL: Drift = Drift::Script("mount --bind /dev/null /usr/bin/perl");
@@ -235,6 +238,7 @@ drifts! {
         read_only_mount: READ_ONLY => Breaks,
         unit_masked: MASKED => Breaks,
         settings_only_for_root: ROOT_ONLY => Breaks,
+        syntax_of_settings: BAD_SYNTAX => Breaks,
         typo_in_settings: TYPO => Breaks,
         program_of_unit_gone: PROGRAM_GONE => Breaks,
         peers_info_gone: Drift::Script("rm $DATA/raft/peers.info") => Breaks,
@@ -269,7 +273,7 @@ drifts! {
     nomad: NOMAD {
         read_only_mount: READ_ONLY => Breaks,
         unit_masked: MASKED => Breaks,
-        typo_in_settings: TYPO => Breaks,
+        syntax_of_settings: BAD_SYNTAX => Breaks,
         settings_only_for_root: ROOT_ONLY => Breaks,
         stray_files: STRAY_FILES => None,
     }
@@ -283,8 +287,8 @@ drifts! {
     vault: VAULT {
         read_only_mount: READ_ONLY => Breaks,
         unit_masked: MASKED => Breaks,
-        typo_in_settings: TYPO => Breaks,
-        settings_only_for_root: ROOT_ONLY => Breaks,
+        syntax_of_settings: BAD_SYNTAX => Breaks,
+        sudo_rule_lost: NO_SUDO => Breaks,
         stray_files: STRAY_FILES => None,
     }
 }

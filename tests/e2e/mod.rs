@@ -4,6 +4,7 @@ mod controllers;
 mod crash;
 mod drifts;
 mod drill;
+mod first_check;
 mod lab;
 mod machines;
 mod mutants;

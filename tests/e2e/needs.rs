@@ -1,6 +1,6 @@
 //! The check of a healthy cluster goes red if a changing step of a built-in recovery lacks its service, a program or its user.
 //!
-//! Hosts would lack these for all steps at once, so each step in turn is changed to name one that no host has. The files in
+//! Each step is changed to name one of its own that no host has, so one check shows which steps are looked at. The files in
 //! `fixtures/unknowable` list the steps for which the check stays green; `REFLOAT_WRITE=1` writes them anew.
 
 use std::fmt::Write as _;
@@ -39,38 +39,34 @@ enum Need {
     User,
 }
 
-/// Renames the need of each changing step with this ID. Returns whether there is one that has such a need.
-fn remove(tree: &mut Value, id: &str, need: Need) -> bool {
+/// Renames the need of each changing step, and adds the IDs of those that have such a need.
+fn remove(tree: &mut Value, need: Need, ids: &mut Vec<String>) {
     let only_reads = tree.get("http").is_some_and(|request| request["method"].as_str().is_none_or(|it| it == "GET"));
-    let is_it = tree["id"] == id && CHANGING.iter().any(|key| tree.get(key).is_some()) && !only_reads;
-    let text = match need {
-        _ if !is_it => {
-            let inside: Vec<&mut Value> = match tree {
-                Value::Array(all) => all.iter_mut().collect(),
-                Value::Object(all) => all.values_mut().collect(),
-                _ => Vec::new(),
-            };
-            return inside.into_iter().fold(false, |found, one| remove(one, id, need) | found);
-        }
-        Need::Service if tree.get("service").is_some() => {
-            tree["service"]["name"] = "removed".into();
-            return true;
-        }
-        Need::Program => ["/run", "/run/command", "/run/0", "/run/argv/0"]
-            .into_iter()
-            .find(|place| tree.pointer(place).is_some_and(Value::is_string))
-            .and_then(|place| tree.pointer_mut(place)),
-        Need::User => {
-            tree["sudo"] = "removed".into();
-            return true;
-        }
-        Need::Service => None,
+    let id = tree["id"].as_str().filter(|_| CHANGING.iter().any(|key| tree.get(key).is_some()) && !only_reads);
+    let Some(id) = id.map(str::to_owned) else {
+        let inside: Vec<&mut Value> = match tree {
+            Value::Array(all) => all.iter_mut().collect(),
+            Value::Object(all) => all.values_mut().collect(),
+            _ => Vec::new(),
+        };
+        return inside.into_iter().for_each(|one| remove(one, need, ids));
     };
-    let Some(Value::String(text)) = text else { return false };
-    let renamed =
-        Regex::new(PROGRAMS).expect("a pattern").replace_all(&format!("{text} "), "${1}removed-$2$3").into_owned();
-    renamed.strip_suffix(' ').unwrap_or(&renamed).clone_into(text);
-    text.contains("removed-")
+    let (name, before) = (format!("removed-{}", ids.len()), tree.clone());
+    match need {
+        Need::Service if tree.get("service").is_some() => tree["service"]["name"] = name.into(),
+        Need::Service => {}
+        Need::User => tree["sudo"] = name.into(),
+        Need::Program => {
+            let places = ["/run", "/run/command", "/run/0", "/run/argv/0"];
+            let place = places.into_iter().find(|place| tree.pointer(place).is_some_and(Value::is_string));
+            if let Some(Value::String(text)) = place.and_then(|place| tree.pointer_mut(place)) {
+                let programs = Regex::new(PROGRAMS).expect("a pattern");
+                let renamed = programs.replace_all(&format!("{text} "), format!("${{1}}{name}-$2$3")).into_owned();
+                renamed.strip_suffix(' ').unwrap_or(&renamed).clone_into(text);
+            }
+        }
+    }
+    ids.extend((*tree != before).then_some(id));
 }
 
 /// A copy of the built-in runbooks beside a healthy lab.
@@ -107,19 +103,19 @@ impl<'a> Bench<'a> {
         check
     }
 
-    /// The check without a need of one step; `None` if the step has no such need.
-    fn check_without(&self, runbook: &str, id: &str, need: Need) -> Option<Value> {
+    /// The check without one kind of need, and the IDs of the steps that have it.
+    fn check_without(&self, runbook: &str, need: Need) -> (Value, Vec<String>) {
         let write = |name: &str, book: &Value| drop(self.env.write(&format!("here/{name}"), &book.to_string()));
-        let mut changed = self.books.clone();
-        changed.retain_mut(|(_, book)| remove(book, id, need));
-        for (name, book) in &changed {
+        let mut ids = Vec::new();
+        for (name, mut book) in self.books.clone() {
+            remove(&mut book, need, &mut ids);
+            write(&name, &book);
+        }
+        let check = self.check(runbook);
+        for (name, book) in &self.books {
             write(name, book);
         }
-        let check = (!changed.is_empty()).then(|| self.check(runbook));
-        for (name, book) in self.books.iter().filter(|(name, _)| changed.iter().any(|(other, _)| other == name)) {
-            write(name, book);
-        }
-        check
+        (check, ids)
     }
 
     /// Tries each changing step of a runbook. Returns a line of totals, and one for each step whose need is not missed.
@@ -128,24 +124,25 @@ impl<'a> Bench<'a> {
         let outline = report["events"][0]["outline"].as_array().unwrap_or_else(|| panic!("{report:#}"));
         let changing = outline.iter().filter(|step| CHANGING.iter().any(|key| step["action"] == *key));
         let (mut missed, mut lines) = (Vec::new(), String::new());
+        let checks = [Need::Service, Need::Program, Need::User].map(|need| (need, self.check_without(runbook, need)));
         for path in changing.filter_map(|step| step["step"].as_str()) {
             let id = path.rsplit('/').next().expect("an ID");
             let of_step = |check: &Value, key: &str| {
                 let all = check[key].as_array().expect("a list").iter();
                 all.filter(|one| one["step"] == path).cloned().collect::<Vec<_>>()
             };
-            if !self.books.clone().iter_mut().any(|(_, book)| remove(book, id, Need::User)) {
+            let own: Vec<_> = checks.iter().filter(|(_, (_, ids))| ids.iter().any(|other| other == id)).collect();
+            if own.is_empty() {
                 continue;
             }
             let mut why = None;
-            let red = [Need::Service, Need::Program, Need::User].into_iter().find(|&need| {
-                let Some(check) = self.check_without(runbook, id, need) else { return false };
-                let is_red = of_step(&check, "reasons").iter().any(|one| one["reason"].to_string().contains("removed"));
+            let red = own.into_iter().find_map(|(need, (check, _))| {
+                let is_red = of_step(check, "reasons").iter().any(|one| one["reason"].to_string().contains("removed"));
                 assert!(!is_red || check["ready"] == false, "{check:#}");
                 let said =
-                    of_step(&check, "unchecked").iter().filter_map(|one| one["code"].as_str().map(str::to_owned)).min();
+                    of_step(check, "unchecked").iter().filter_map(|one| one["code"].as_str().map(str::to_owned)).min();
                 why = why.take().or(said.filter(|_| !is_red).map(|code| format!("{need:?} {code}").to_lowercase()));
-                is_red
+                is_red.then_some(*need)
             });
             // a step that stays green must be reported as unchecked
             assert!(red.is_some() || why.is_some(), "{runbook}: `{path}` is neither red nor unchecked");

@@ -24,15 +24,9 @@ sittings            tests sittings
 load                tests load
 mutants             tests mutants
 drifts-consul       tests drifts-consul
-drifts-etcd         tests drifts-etcd
-drifts-nomad        tests drifts-nomad
-drifts-postgres     tests drifts-postgres
-drifts-vault        tests drifts-vault
-needs-consul        tests needs-consul
-needs-etcd          tests needs-etcd
-needs-nomad         tests needs-nomad
-needs-postgres      tests needs-postgres
-needs-vault         tests needs-vault
+drifts-others       tests drifts-others
+first-check         tests first-check
+needs               tests needs
 drills-consul-1     drills consul 1 4
 drills-consul-2     drills consul 2 4
 drills-consul-3     drills consul 3 4
@@ -88,7 +82,8 @@ programs() { # PIECE
     case $1 in
         hosts) set -- openssh uutils sudo-rs-0.2.8 sudo-rs-0.2.15 ;;
         pods-*) set -- kubernetes etcd-3.5 vault-2.0 ;;
-        sittings) set -- etcd-3.5 nomad vault-2.0 ;;
+        first-check) set -- etcd-3.5 nomad vault-2.0 postgresql-18 ;;
+        sittings | needs | drifts-others) set -- etcd-3.5 nomad vault-2.0 ;;
         *-etcd | outages-red-*) set -- etcd-3.5 ;;
         *-nomad | labs) set -- nomad ;;
         *-postgres) set -- postgresql-18 ;;
