@@ -308,7 +308,7 @@ Examples:
   refloat check --notify 'printenv REFLOAT_CHANGE | mail -s refloat ops@example.com'
 
 A check tells whether a run could start, with all reasons why not, and whether the outage is present. Params that you do \
-not set take the value under `rehearse` in the runbook. Without `-p`, a runbook that `refloat diagnose` would recommend \
+not set take the value under `rehearse` in the runbook, and hosts take turns in its roles. Without `-p`, a runbook that `refloat diagnose` would recommend \
 gets the params that it would recommend.
 
 The channels in refloat.yaml get one message for each cause that is new or gone: see `refloat notify --help`.
