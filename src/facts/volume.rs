@@ -36,6 +36,10 @@ pub struct Volume {
     pub free_bytes: Option<u64>,
     /// The free inodes; `None` without a limit.
     pub free_inodes: Option<u64>,
+    /// The free share of the space, as `df` counts it.
+    pub free_percent: Option<u64>,
+    /// The free share of the inodes; `None` without a limit.
+    pub free_inodes_percent: Option<u64>,
     /// Whether less than 1 MiB or 10 inodes are left.
     pub full: Option<bool>,
     /// A file or folder there that `user` cannot read.
@@ -88,6 +92,8 @@ struct Place {
     broken_link: Option<String>,
     free_bytes: Option<u64>,
     free_inodes: Option<u64>,
+    free_percent: Option<u64>,
+    free_inodes_percent: Option<u64>,
 }
 
 #[derive(Debug)]
@@ -110,11 +116,18 @@ impl Survey {
                     broken_link: (!broken.is_empty()).then(|| (*broken).to_owned()),
                     ..Place::default()
                 }),
-                ("room", [blocks, size, inodes, free], _) if let Some(place) = survey.places.last_mut() => {
+                ("room", [blocks, size, inodes, free, all, unused], _)
+                    if let Some(place) = survey.places.last_mut() =>
+                {
                     let number = |text: &str| text.parse::<u64>().ok();
                     place.free_bytes =
                         number(blocks).zip(number(size)).map(|(blocks, size)| blocks.saturating_mul(size));
                     place.free_inodes = number(free).filter(|_| *inodes != "0");
+                    // the blocks that are reserved for root count as neither used nor free
+                    let used = number(all).zip(number(unused)).map(|(all, unused)| all.saturating_sub(unused));
+                    let usable = used.zip(number(blocks)).map(|(used, free)| used.saturating_add(free));
+                    place.free_percent = percent(number(blocks), usable);
+                    place.free_inodes_percent = percent(place.free_inodes, number(inodes));
                 }
                 ("owner", ..) => survey.owner = Some(rest.to_owned()),
                 ("denied", ..) => survey.closed = Some(rest.to_owned()),
@@ -171,10 +184,16 @@ impl Survey {
             path,
             free_bytes,
             free_inodes,
+            free_percent: self.places.iter().filter_map(|place| place.free_percent).min(),
+            free_inodes_percent: self.places.iter().filter_map(|place| place.free_inodes_percent).min(),
             owner: self.owner,
             denied: self.foreign,
         }
     }
+}
+
+fn percent(part: Option<u64>, whole: Option<u64>) -> Option<u64> {
+    (u128::from(part?) * 100).checked_div(whole?.into())?.try_into().ok()
 }
 
 /// Decodes the escapes of fstab and the kernel's mount tables.
@@ -231,6 +250,14 @@ mod tests {
         ] {
             assert_eq!(volume(path, tables).unmounted.as_deref(), unmounted, "{path} {tables}");
         }
+    }
+
+    #[test]
+    fn fullest_disk_gives_the_shares() {
+        let said =
+            "place\t/a\t/a\t\nroom\t50\t4096\t0\t0\t1000\t100\nplace\t/b\t/b\t\nroom\t80\t4096\t200\t6\t100\t80\n";
+        let volume = Survey::parse(said.as_bytes()).volume();
+        assert_eq!((volume.free_percent, volume.free_inodes_percent), (Some(5), Some(3)));
     }
 
     #[test]

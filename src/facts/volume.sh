@@ -22,7 +22,7 @@ place() {
   real=${at%/}$rest
   printf 'place\t%s\t%s\t%s\n' "$1" "${real:-/}" "$broken"
 }
-room() { stat -f -c 'room	%a	%S	%c	%d' -- "$at"; }
+room() { stat -f -c 'room	%a	%S	%c	%d	%b	%f' -- "$at"; }
 
 for path; do
   place "$path"

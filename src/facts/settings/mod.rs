@@ -31,6 +31,8 @@ const MAX_SHOWN: usize = 3;
 pub struct Settings {
     /// The reason why some source could not be read.
     pub error: Option<String>,
+    /// The part of the error that is about the first file with wrong syntax.
+    pub malformed: Option<String>,
     /// The fact `launch` of this server.
     pub launch: Launch,
     /// Every name of the query; null if it is not set, or, with an error, not known.
@@ -93,20 +95,24 @@ async fn read_one(host: &dyn Host, launch: &Launch, query: &Query) -> (Settings,
     let places: Vec<String> = places.iter().filter_map(|place| launch.stopped_path(place).ok()).collect();
     let mut fetched = fetch::fetch(host, launch.root.as_deref(), &places, defaults).await;
     problems.append(&mut fetched.problems);
-    let mut files = Vec::new();
+    let (mut files, mut malformed) = (Vec::new(), None);
     for (path, bytes) in fetched.files {
         match format::parse(&path, &bytes) {
             Ok(tree) => {
                 sources.trees.push(tree);
                 files.push(path);
             }
-            Err(Unread(why)) => problems.push(why),
+            Err(Unread(why)) => {
+                malformed.get_or_insert_with(|| why.clone());
+                problems.push(why);
+            }
         }
     }
     sources.add_inline(query, &mut problems);
     let values = values::all(&sources, query, &mut problems);
     let fetch::Fetched { folders, hostname, addresses, .. } = fetched;
-    (Settings { error: None, launch: launch.clone(), values, files, folders, defaults, hostname, addresses }, problems)
+    let launch = launch.clone();
+    (Settings { error: None, malformed, launch, values, files, folders, defaults, hostname, addresses }, problems)
 }
 
 /// Turns all paths into those of the host. If that fails they are dropped, since they may lead to other files there.

@@ -47,6 +47,7 @@ pub(super) fn complete(fact: &Fact, subject: &str, described: Option<Json>, free
         Fact::Launch(_) => json!({ "found": true }),
         Fact::Volume(_) => json!({
             "exists": true, "path": subject, "mount": "/", "writable": true, "free_bytes": free,
+            "free_percent": free_percent,
             "full": given["free_bytes"].as_u64().unwrap_or(free) < refloat_facts::volume::LEAST_BYTES,
         }),
         Fact::Certificate(_) => json!({ "valid": given["expired"] != true, "for_clients": true }),

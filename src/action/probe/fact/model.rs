@@ -34,7 +34,7 @@ pub(super) const LAUNCH: &[&str] = &[
 /// Each fact's key, with the fields of its result.
 pub const FACTS: &[(&str, &[&str])] = &[
     ("launch", LAUNCH),
-    ("settings", &["error", "launch", "values", "files", "folders", "defaults", "hostname", "addresses"]),
+    ("settings", &["error", "malformed", "launch", "values", "files", "folders", "defaults", "hostname", "addresses"]),
     (
         "volume",
         &[
@@ -48,6 +48,8 @@ pub const FACTS: &[(&str, &[&str])] = &[
             "writable",
             "free_bytes",
             "free_inodes",
+            "free_percent",
+            "free_inodes_percent",
             "full",
             "denied",
         ],
