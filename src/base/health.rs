@@ -4,6 +4,8 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::risk::Risks;
+
 /// The state of a system. The worst is the greatest: an unknown state may hide an outage.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
@@ -56,6 +58,9 @@ pub struct Diagnosed<T = String> {
     /// The recoveries that fit, the mildest first.
     #[serde(default = "Vec::<Advised<T>>::new", skip_serializing_if = "Vec::is_empty")]
     pub recoveries: Vec<Advised<T>>,
+    // boxed, since the futures of a run hold many copies of its header
+    #[serde(flatten, skip_serializing_if = "Risks::is_empty")]
+    pub risks: Box<Risks<T>>,
 }
 
 /// A recovery that fits.
@@ -93,6 +98,7 @@ impl<T> Diagnosed<T> {
             hosts: self.hosts.iter().map(|row| row.iter().map(&text).collect()).collect(),
             causes: self.causes.iter().map(&text).collect(),
             recoveries: self.recoveries.iter().map(advised).collect(),
+            risks: Box::new(self.risks.map(&text)),
         }
     }
 }

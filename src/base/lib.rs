@@ -17,6 +17,7 @@ pub mod permit;
 pub mod privilege;
 pub mod process;
 pub mod reason;
+pub mod risk;
 pub mod sealed;
 pub mod secret;
 pub mod span;

@@ -97,6 +97,9 @@ pub fn document(checked: &[Checked], table: &ReadinessView, exit: Exit) -> serde
             "state": found.state,
             "summary": found.summary,
             "command": found.command,
+            "risks": found.risks.found,
+            "unchecked_risks": found.risks.unchecked,
+            "risk_errors": found.risks.errors,
         })
     });
     serde_json::json!({

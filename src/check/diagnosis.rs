@@ -186,7 +186,8 @@ impl Diagnoser<'_> {
     fn conclude(&mut self, surveys: &[Survey], params: &[Vec<(String, String)>], read: &[Surveyed]) -> Diagnosis {
         let (mut findings, mut proposals, mut misfits) = (Vec::new(), Vec::new(), Vec::new());
         for (index, (survey, surveyed)) in surveys.iter().zip(read).enumerate() {
-            let found = survey.findings(&surveyed.outputs, failure(surveyed).as_deref());
+            let mut found = survey.findings(&surveyed.outputs, failure(surveyed).as_deref());
+            found.risks = super::risks::read(survey, &found, &surveyed.outputs, &self.inventory);
             misfits.extend(survey.proposals.iter().filter_map(|(recovery, position)| {
                 Some((recovery.file.clone(), recovery.book.diagnose[*position].why_left_out(&surveyed.outputs)?))
             }));

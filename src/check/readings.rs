@@ -100,6 +100,7 @@ pub(super) fn diagnosed(found: &Findings, fits: &[&Fit], proposed: bool, invento
         hosts: report::diagnosis_cells(&found.hosts),
         causes: found.causes.iter().map(|cause| cause.message.clone()).collect(),
         recoveries: fits.iter().map(advised).collect(),
+        risks: Box::new(found.risks.clone()),
     }
 }
 

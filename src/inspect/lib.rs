@@ -1,5 +1,6 @@
 //! The interface between the engine and a product: its trait, the questions that it asks hosts, and the registry.
 
+pub mod backups;
 pub mod fact;
 pub mod host;
 pub mod refusal;

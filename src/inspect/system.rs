@@ -5,7 +5,8 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Value as Json, json};
 
-use super::host::{Host, typed};
+use super::backups::Backups;
+use super::host::{Asker, Host, typed};
 use super::refusal::{Refusals, Verdict};
 use super::shape::Shape;
 use refloat_base::BoxFuture;
@@ -28,7 +29,7 @@ pub trait System: Sized + Sync + 'static {
     /// The outputs that it reads of the inspection which `again` names.
     type Earlier: DeserializeOwned + Send + Sync;
     /// All answers of the hosts.
-    type Read: Send;
+    type Read: Send + Sync;
     /// The outputs for each server.
     type Server: Default + Serialize;
     /// The outputs for the cluster.
@@ -42,6 +43,11 @@ pub trait System: Sized + Sync + 'static {
     /// Decides what the answers mean.
     fn judge(request: &Request<'_, Self>, read: Self::Read) -> Picture<Self>;
 
+    /// Asks the further questions about risks, and gives the output `risks`. Only a step with `risks: true` calls it.
+    fn risks(_request: &Request<'_, Self>, _read: &Self::Read) -> impl Future<Output = Json> + Send {
+        std::future::ready(Json::Null)
+    }
+
     /// The summaries of all reasons for which a way may be refused, in groups.
     fn reasons(way: Self::Way) -> Vec<&'static [&'static str]>;
 
@@ -52,6 +58,9 @@ pub trait System: Sized + Sync + 'static {
 /// The input of an inspection.
 pub struct Request<'a, S: System> {
     pub hosts: Vec<(Host<'a>, S::Vars)>,
+    /// The places of backups, for each host.
+    pub backups: Vec<Backups>,
+    pub controller: Host<'a>,
     /// `None` for a survey.
     pub way: Option<S::Way>,
     pub params: S::Params,
@@ -66,7 +75,8 @@ pub struct Context {
     pub run: String,
     /// The host of the step, as in a duty. It is among the hosts.
     pub subject: Option<String>,
-
+    /// Whether the step asks for risks.
+    pub risks: bool,
     /// The hosts of the servers' group that are not among the servers, each with all its names and addresses.
     pub others: IndexMap<String, Vec<String>>,
 }
@@ -100,6 +110,8 @@ pub struct Names {
 /// A [`Request`] in JSON.
 pub struct Input<'a> {
     pub hosts: Vec<(Host<'a>, Json)>,
+    /// Answers the questions to the controller.
+    pub controller: Option<&'a dyn Asker>,
     pub way: Option<&'a str>,
     pub params: Json,
     /// The outputs of the inspection that `again` names; otherwise null.
@@ -166,6 +178,8 @@ struct Common<S, T> {
     fit: IndexMap<String, bool>,
     /// False if there are refusals, and none is about a server.
     fit_as_whole: bool,
+    /// Null unless the step asks for them.
+    risks: Json,
 }
 
 impl<S, T> Common<S, T> {
@@ -180,12 +194,13 @@ impl<S, T> Common<S, T> {
             refusal: refusals.to_string(),
             fit: hosts.iter().map(|host| (host.clone(), !unfit.contains(host))).collect(),
             fit_as_whole: verdict == Verdict::Fits || !unfit.is_empty(),
+            risks: Json::Null,
         }
     }
 }
 
-/// Judges a reading. Also returns [`Picture::may_pass`].
-fn output<S: System>(request: &Request<'_, S>, read: S::Read) -> (Output, bool) {
+/// Reads and judges. Also returns [`Picture::may_pass`].
+async fn output<S: System>(request: &Request<'_, S>) -> (Output, bool) {
     #[derive(Serialize)]
     struct Outputs<A, B> {
         #[serde(flatten)]
@@ -194,11 +209,13 @@ fn output<S: System>(request: &Request<'_, S>, read: S::Read) -> (Output, bool) 
         common: B,
     }
 
+    let read = S::read(request).await;
+    let risks = if request.context.risks { S::risks(request, &read).await } else { Json::Null };
     let Picture { servers, cluster, targets, refusals, needs, may_pass } = S::judge(request, read);
     let hosts = || request.hosts.iter().map(|(host, _)| host);
     let reachable = hosts().filter(|host| host.is_up()).map(|host| host.name).collect();
     let common = Common::new(&hosts().map(|host| host.name).collect(), &reachable, servers, targets, &refusals);
-    (Output { outputs: json!(Outputs { own: cluster, common }), refusals, needs }, may_pass)
+    (Output { outputs: json!(Outputs { own: cluster, common: Common { risks, ..common } }), refusals, needs }, may_pass)
 }
 
 impl<S: System> AnySystem for S {
@@ -224,7 +241,7 @@ impl<S: System> AnySystem for S {
         Names {
             ways: S::WAYS.iter().map(|(name, _)| *name).collect(),
             params: keys::<S::Params>(),
-            vars: [keys::<S::Vars>(), vec![KNOWN_AS.to_owned()]].concat(),
+            vars: [keys::<S::Vars>(), vec![KNOWN_AS.to_owned()], Backups::vars(S::NAME).into()].concat(),
             server: shape(servers),
             cluster,
             targets: fields::<S::Targets>().map(|(name, hosts)| (name, hosts.is_null())).collect(),
@@ -233,6 +250,7 @@ impl<S: System> AnySystem for S {
 
     fn inspect<'a>(&self, input: Input<'a>) -> BoxFuture<'a, Result<Output, serde_json::Error>> {
         Box::pin(async move {
+            let backups = input.hosts.iter().map(|(_, vars)| Backups::of(S::NAME, vars)).collect::<Result<_, _>>()?;
             let hosts = input.hosts.into_iter().map(|(mut host, vars)| {
                 let names = vars[KNOWN_AS].as_array().into_iter().flatten();
                 host.known_as = names.map(|it| it.as_str().map_or_else(|| it.to_string(), Into::into)).collect();
@@ -240,13 +258,15 @@ impl<S: System> AnySystem for S {
             });
             let request = Request::<S> {
                 hosts: hosts.collect::<Result<_, _>>()?,
+                backups,
+                controller: Host::new("the controller", "", input.controller),
                 way: input.way.and_then(way_named::<S>),
                 earlier: typed(input.before)?,
                 params: given(input.params)?,
                 context: input.context,
             };
-            let (first, may_pass) = output(&request, S::read(&request).await);
-            Ok(if may_pass { output(&request, S::read(&request).await).0 } else { first })
+            let (first, may_pass) = output(&request).await;
+            Ok(if may_pass { output(&request).await.0 } else { first })
         })
     }
 }

@@ -40,6 +40,7 @@ impl Reading {
             hosts: Vec::new(),
             causes: Vec::new(),
             recoveries: Vec::new(),
+            risks: Box::default(),
         };
         Self::new(inventory, found, at)
     }

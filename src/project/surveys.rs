@@ -12,6 +12,7 @@ use super::catalog::{Listed, catalog_of};
 use super::files::{find, find_runbook};
 use refloat_base::diag::Diagnostics;
 use refloat_base::health::Health;
+use refloat_base::risk::Risks;
 use refloat_base::span::{SourceId, Sources};
 use refloat_inventory::Inventory;
 use refloat_runbook::{self as runbook, Param, Proposal, Runbook, ValueType};
@@ -110,6 +111,7 @@ impl Survey {
             summary,
             hosts: hosts.filter(|row| !row.is_empty()).collect(),
             causes: causes.collect(),
+            risks: Risks::default(),
             waits_for: output("waits_for").map(names).unwrap_or_default(),
         }
     }

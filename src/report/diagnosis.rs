@@ -4,6 +4,7 @@ use indexmap::{IndexMap, IndexSet};
 use serde_json::{Map, Value};
 
 use super::escape::escape;
+use super::risks;
 use super::style::{BOLD, DIM, Look, columns, cut, pad, wrap};
 use refloat_base::health::{Diagnosed, Health};
 use refloat_base::words::clip;
@@ -49,6 +50,8 @@ pub fn diagnosis_text(view: &DiagnosisView, look: Look) -> String {
 pub(super) fn diagnosed_lines(found: &Diagnosed, look: Look) -> Vec<String> {
     let mut lines = headline(Some(&found.survey), found.state, &found.summary, look);
     lines.extend(found.command.iter().map(|command| format!("  recommended: {}", escape(command))));
+    let is_healthy = found.state == Health::Healthy;
+    lines.extend(if is_healthy { risks::for_check(&found.risks, look) } else { risks::in_brief(&found.risks, look) });
     lines
 }
 
@@ -59,11 +62,17 @@ pub fn diagnosed_text(found: &Diagnosed, look: Look) -> String {
 
 fn screen(view: &DiagnosisView, layout: Layout, look: Look) -> Vec<String> {
     let mut sections = Vec::new();
-    for Findings { survey, state, summary, hosts, causes, waits_for: _ } in &view.surveys {
+    for found @ Findings { survey, state, summary, hosts, causes, .. } in &view.surveys {
         sections.push(headline((view.surveys.len() > 1).then_some(survey), *state, summary, look));
         sections.push(table(hosts, layout, look));
         let lead = format!("{} ", look.symbol(Mark::Doubt));
         sections.push(causes.iter().flat_map(|cause| paragraph(&lead, 2, &cause.message, look)).collect());
+        sections.push(match view.state {
+            Health::Healthy => risks::in_full(found.service(), &found.risks, look),
+            // the most compact layouts have no room for them
+            _ if layout.why_lines == 0 => Vec::new(),
+            _ => risks::in_brief(&found.risks, look),
+        });
     }
     if view.surveys.iter().all(|one| one.state != view.state) {
         sections.push(headline(None, view.state, &view.summary, look));
@@ -138,7 +147,7 @@ fn labelled(label: &str, painted: &str, text: &str, look: Look) -> Vec<String> {
 }
 
 /// A wrapped text whose first line starts with `lead`, and whose other lines are indented.
-fn paragraph(lead: &str, indent: usize, text: &str, look: Look) -> Vec<String> {
+pub(super) fn paragraph(lead: &str, indent: usize, text: &str, look: Look) -> Vec<String> {
     let lines = wrap(&escape(text), look.width.saturating_sub(indent)).into_iter().enumerate();
     lines.map(|(n, line)| if n == 0 { format!("{lead}{line}") } else { format!("{:indent$}{line}", "") }).collect()
 }
@@ -289,7 +298,7 @@ fn text(value: &Value) -> String {
 }
 
 /// Up to three names, else the first and a count.
-fn names<T: AsRef<str>>(all: &[T]) -> String {
+pub(super) fn names<T: AsRef<str>>(all: &[T]) -> String {
     match all {
         [first, rest @ ..] if rest.len() > 2 => format!("{} and {} more", first.as_ref(), rest.len()),
         _ => all.iter().map(AsRef::as_ref).collect::<Vec<&str>>().join(", "),

@@ -37,6 +37,7 @@ pub mod readiness;
 mod readiness_text;
 pub mod recovery_times;
 mod reporter;
+mod risks;
 mod routine;
 mod run;
 pub mod run_list;

@@ -6,6 +6,7 @@ use indexmap::IndexMap;
 
 use super::check_files::CheckedBook;
 use super::escape::inert;
+use refloat_base::clock::Timestamp;
 use refloat_base::health::{Diagnosed, Health};
 use refloat_base::unmet::lasting;
 use refloat_event::{RunState, Symptom, Unchecked};
@@ -29,6 +30,10 @@ const DRILLED: Gauge = ("refloat_drill_last_run_timestamp_seconds", "When the la
 const RECOVERY: Gauge = ("refloat_drill_recovery_seconds", "How long the last recovery in a drill took.");
 const TROUBLE: Gauge =
     ("refloat_survey_trouble", "Set while a survey finds an outage, or a degraded or unknown state.");
+const RISK: Gauge = ("refloat_risk", "Set for each host that has a risk.");
+const RISK_DATE: Gauge = ("refloat_risk_timestamp_seconds", "The date of a risk, such as the end of a certificate.");
+const RISK_FIGURE: Gauge = ("refloat_risk_figure", "The figure of a risk, such as the used share of a disk.");
+const RISK_UNCHECKED: Gauge = ("refloat_risk_unchecked", "Set for each host on which a risk could not be checked.");
 const FAILED: Gauge = ("refloat_run_failed", "Whether a run has failed, and was neither repaired nor dismissed.");
 const RUN_STATE: Gauge = ("refloat_run_state", "How the last run ended.");
 const RUN_ENDED: Gauge = ("refloat_run_last_end_timestamp_seconds", "When the last run ended.");
@@ -88,6 +93,31 @@ impl Gauges {
                 &[("survey", &found.survey), ("inventory", inventory), ("state", found.state.word())],
                 &1,
             );
+        }
+    }
+
+    /// Adds the risks of a survey. Of several with the same labels, the earliest date counts.
+    pub fn risks(&mut self, inventory: &str, found: &Diagnosed) {
+        let labels =
+            |code, hosts| each_host([("survey", &found.survey), ("inventory", inventory), ("code", code)], hosts);
+        let mut risks: Vec<_> =
+            found.risks.found.iter().map(|it| (it.date.as_deref().and_then(Timestamp::parse), it)).collect();
+        risks.sort_by_key(|(date, _)| std::cmp::Reverse(date.map(Timestamp::seconds)));
+        for (date, risk) in risks {
+            for mut labels in labels(&risk.code, &risk.hosts) {
+                labels.push(("accepted", if risk.accepted.is_some() { "true" } else { "false" }));
+                self.set(RISK, &labels, &1);
+                if let Some(date) = date {
+                    self.set(RISK_DATE, &labels, &date.seconds());
+                }
+                if let Some(figure) = &risk.figure {
+                    labels.push(("unit", risk.unit.as_deref().unwrap_or_default()));
+                    self.set(RISK_FIGURE, &labels, figure);
+                }
+            }
+        }
+        for labels in found.risks.unchecked.iter().flat_map(|one| labels(&one.code, &one.hosts)) {
+            self.set(RISK_UNCHECKED, &labels, &1);
         }
     }
 
@@ -163,6 +193,9 @@ pub fn prometheus(
         }
     }
     gauges.health(diagnoses(rows).into_iter().map(|(_, found)| (inventory.as_str(), found)));
+    for (_, found) in diagnoses(rows) {
+        gauges.risks(&inventory, found);
+    }
     if let Some((runs, settlements)) = runs {
         for ReadinessRow { runbook, .. } in rows.iter().filter(|row| row.state != Readiness::LeftOut) {
             let own = runs.iter().filter(|run| run.runbook == *runbook && run.inventory == sources);
@@ -170,6 +203,12 @@ pub fn prometheus(
         }
     }
     gauges.text()
+}
+
+/// The labels with each host, or with an empty one if there is none.
+fn each_host<'a>(labels: [(&'a str, &'a str); 3], hosts: &'a [String]) -> Vec<Vec<(&'a str, &'a str)>> {
+    let hosts = hosts.iter().map(String::as_str).chain(hosts.is_empty().then_some(""));
+    hosts.map(|host| [&labels[..], &[("host", host)]].concat()).collect()
 }
 
 fn seconds(millis: u64) -> String {

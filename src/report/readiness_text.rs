@@ -36,6 +36,9 @@ fn inventory(all: &[ReadinessRow], now: Timestamp, look: Look) -> Vec<String> {
                 let hosts = host_list(row.symptom_hosts.iter().map(String::as_str), LIST);
                 lines.push(format!("    present on {}", escape(&hosts)));
             }
+            if let Some(risk) = row.spoiled_by() {
+                lines.push(cut(&escape(&format!("    It could start, but: {}", risk.message)), look.width));
+            }
             let own = ago(row.checked, now);
             if row.outdated {
                 lines.push(format!("    {}", look.mark(Mark::Doubt, &format!("outdated: checked {own}"))));
@@ -90,7 +93,7 @@ fn table(rows: &[&ReadinessRow], now: Timestamp, width: usize) -> (String, Vec<S
         let drill = row.drill.as_ref().map_or_else(|| "never".to_owned(), |last| drill(last, now));
         [
             escape(&row.runbook),
-            row.state.words().to_owned(),
+            row.words().to_owned(),
             row.symptom.unwrap_or("-").to_owned(),
             ago(row.since, now),
             drill,
@@ -120,13 +123,14 @@ fn summary(rows: &[ReadinessRow]) -> String {
         let count = rows.iter().filter(|row| is(row)).count();
         (count > 0).then(|| format!("{count} {words}"))
     };
-    let states = Readiness::ALL.map(|state| count(&|row| row.state == state, state.words()));
+    let states = Readiness::ALL.map(|state| count(&|row| row.words() == state.words(), state.words()));
+    let spoiled = count(&|row| row.spoiled_by().is_some(), "at risk");
     let present = count(&|row| row.symptom == Some("present"), "with the symptom present");
     let outdated = count(&|row| row.outdated && row.state != Readiness::LeftOut, "outdated");
     let unchecked: usize = rows.iter().map(|row| row.unchecked_steps).sum();
     let unchecked =
         (unchecked > 0).then(|| format!("{} unchecked", refloat_base::words::count(unchecked, "changing step")));
-    states.into_iter().chain([present, outdated, unchecked]).flatten().collect::<Vec<_>>().join(", ")
+    states.into_iter().chain([spoiled, present, outdated, unchecked]).flatten().collect::<Vec<_>>().join(", ")
 }
 
 pub fn ago(then: Timestamp, now: Timestamp) -> String {

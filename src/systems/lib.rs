@@ -13,6 +13,7 @@ pub mod outputs;
 pub mod postgres;
 pub mod proposal;
 pub mod raft;
+pub mod risks;
 pub mod text;
 pub mod tls;
 pub mod trouble;

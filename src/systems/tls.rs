@@ -29,7 +29,7 @@ fn has_issued(issuer: &Link, link: &Link) -> bool {
 }
 
 /// The first certificate of a chain, and its issuers up to a trusted one. Of several, a valid one counts.
-fn path<'a>(chain: &'a [Link], trusted: &'a [Link]) -> Vec<&'a Link> {
+pub fn path<'a>(chain: &'a [Link], trusted: &'a [Link]) -> Vec<&'a Link> {
     let mut path = Vec::from_iter(chain.first());
     while let Some(last) = path.last().filter(|last| !trusted.contains(last)) {
         let issuers = trusted.iter().chain(chain).filter(|it| has_issued(it, last) && !path.contains(it));

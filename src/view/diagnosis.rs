@@ -6,6 +6,7 @@ use serde_json::{Map, Value};
 
 use super::mark::Mark;
 use refloat_base::health::{Health, service};
+use refloat_base::risk::Risks;
 
 /// The findings of all surveys, with recommendations.
 #[derive(Debug, Serialize)]
@@ -16,6 +17,9 @@ pub struct DiagnosisView {
     pub summary: String,
     pub hosts: Vec<Map<String, Value>>,
     pub causes: Vec<Cause>,
+    /// The risks of all surveys.
+    #[serde(flatten)]
+    pub risks: Risks,
     pub duties: Vec<DutyView>,
     /// By survey, and of each the mildest recovery first.
     pub recommended: Vec<Recommendation>,
@@ -35,6 +39,7 @@ impl DiagnosisView {
             summary: worst.collect::<Vec<_>>().join(" "),
             hosts: surveys.iter().flat_map(|one| one.hosts.clone()).collect(),
             causes: surveys.iter().flat_map(|one| one.causes.clone()).collect(),
+            risks: surveys.iter().map(|one| &one.risks).collect(),
             duties,
             recommended,
             needs_input: Vec::new(),
@@ -58,6 +63,8 @@ pub struct Findings {
     /// One row for each host; the keys are the columns.
     pub hosts: Vec<Map<String, Value>>,
     pub causes: Vec<Cause>,
+    #[serde(flatten)]
+    pub risks: Risks,
     /// The surveys of the services that must work before this one can.
     pub waits_for: Vec<String>,
 }

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::mark::Mark;
 use refloat_base::health::Diagnosed;
 use refloat_base::reason::Code;
+use refloat_base::risk::Risk;
 
 /// The last known state of all runbooks.
 #[derive(Clone, Debug, PartialEq, Serialize, JsonSchema)]
@@ -81,8 +82,19 @@ pub struct ReadinessRow {
 }
 
 impl ReadinessRow {
+    /// The open risk that would spoil a run which could start, as a missing backup does a restore.
+    pub fn spoiled_by(&self) -> Option<&Risk> {
+        self.diagnosis.as_ref().filter(|_| self.state == Readiness::Ready)?.risks.spoiling(&self.runbook)
+    }
+
+    /// Its state, for people.
+    pub fn words(&self) -> &'static str {
+        if self.spoiled_by().is_some() { "at risk" } else { self.state.words() }
+    }
+
     pub fn mark(&self) -> Mark {
         match self.state {
+            Readiness::Ready if self.spoiled_by().is_some() => Mark::Doubt,
             Readiness::Ready if !self.outdated && self.symptom != Some("present") => Mark::Good,
             Readiness::Ready | Readiness::NotChecked => Mark::Doubt,
             Readiness::NotReady | Readiness::Invalid => Mark::Bad,

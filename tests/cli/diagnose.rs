@@ -85,7 +85,7 @@ fn mildest_recovery_comes_first() {
     });
     let wanted = json!({
         "state": "outage", "summary": "No leader.", "hosts": hosts, "causes": [{ "code": "silent", "message": "Look." }],
-        "duties": [], "recommended": [start, force],
+        "risks": [], "duties": [], "recommended": [start, force],
     });
     assert_eq!(all, wanted);
     assert!(!env.path("started").exists() && !env.path("forced").exists());

@@ -25,6 +25,7 @@ mod raft_parts;
 mod readiness;
 mod report;
 mod resume;
+mod risks;
 mod run;
 mod runs;
 mod screen;

@@ -369,3 +369,32 @@ fn symptom_that_was_kept_back_pages_later() {
     set(&team, "production", "degraded");
     pager.message("the symptom of app/other");
 }
+
+#[test]
+fn risks_show_and_notify_nobody() {
+    let (team, mut bot, _pager) = site(QUICKLY);
+    let step =
+        "{ id: my, set: { risks: { old: { message: '<b>Old</b>', remedy: Renew it, spoils: app/mend }, few: Few } } }";
+    let survey = SURVEY
+        .replace("steps: [", &format!("steps: [{step}, "))
+        .replace("outputs: {", "outputs: { risks: outputs.my.risks,");
+    team.write("runbooks/app/survey.yaml", &survey);
+    let inventory = fs::read_to_string(team.path("production.yaml")).expect("written");
+    team.write(
+        "production.yaml",
+        &format!("{inventory}vars: {{ app_accepted_risks: {{ few: On purpose, odd: x }} }}\n"),
+    );
+    let server = team.serve(&[]);
+    check(&server, "production", "app/mend");
+    assert_eq!(becomes(&server, "healthy")["found"]["risks"][0]["code"], "old");
+    assert_has(&page(&server, "chris", "/"), ">1 risk<");
+    let cluster = page(&server, "chris", CLUSTER);
+    for part in ["&lt;b&gt;Old", "Renew it", "Accepted: On purpose", "at risk", "there is no risk `odd`"] {
+        assert_has(&cluster, part);
+    }
+    let series = r#"refloat_risk{survey="app/survey",inventory="production",code="few",host="",accepted="true"} 1"#;
+    assert_has(&metrics(&server, "chris"), series);
+    set(&team, "production", "degraded");
+    check(&server, "production", "app/mend");
+    bot.message("Degraded on production (app)");
+}

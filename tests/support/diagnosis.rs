@@ -20,6 +20,7 @@ outputs:
   summary: outputs.see.all.summary
   hosts: outputs.see.all.hosts
   causes: outputs.see.all.causes
+  risks: outputs.see.all.risks
   stopped: outputs.see.all.stopped
   lost: outputs.see.all.lost
 ";
@@ -75,8 +76,7 @@ pub fn write_runbooks(env: &TestEnv) {
 
 /// Sets what the survey finds; other outputs are those of a healthy system.
 pub fn found(env: &TestEnv, outputs: &Value) {
-    let mut all =
-        json!({ "state": "healthy", "summary": "All is well.", "hosts": [], "causes": {}, "stopped": [], "lost": [] });
+    let mut all = json!({ "state": "healthy", "summary": "All is well.", "hosts": [], "causes": {}, "risks": {}, "stopped": [], "lost": [] });
     for (name, value) in outputs.as_object().expect("a map") {
         all[name] = value.clone();
     }

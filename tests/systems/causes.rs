@@ -29,7 +29,14 @@ pub fn runbook(file: &str) -> Json {
 fn causes(name: &str) -> Option<Json> {
     let system = refloat::systems::all().iter().find(|system| system.name() == name)?;
     let hosts = vec![(Host::new("one", "10.0.0.1", None), json!({}))];
-    let input = Input { hosts, way: None, params: json!({}), before: Json::Null, context: Context::default() };
+    let input = Input {
+        hosts,
+        controller: None,
+        way: None,
+        params: json!({}),
+        before: Json::Null,
+        context: Context::default(),
+    };
     let outputs = system.inspect(input).now_or_never()?.ok()?.outputs;
     let survey = runbook(&format!("{name}/survey.yaml"));
     survey["outputs"]["causes"].as_str()?.split('.').skip(2).try_fold(&outputs, Json::get).cloned()

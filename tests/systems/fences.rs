@@ -11,7 +11,15 @@ fn voter_with_open_fence_is_not_healthy() {
     let state = |step: &str, voter: bool| {
         let hosts = vec![typed(json!({ "server": "a", "voter": voter })).unwrap()];
         let (survey, summary, causes, waits_for) = Default::default();
-        let mut found = Findings { survey, state: Health::Healthy, summary, hosts, causes, waits_for };
+        let mut found = Findings {
+            survey,
+            state: Health::Healthy,
+            summary,
+            hosts,
+            causes,
+            risks: refloat::base::risk::Risks::default(),
+            waits_for,
+        };
         let duty = DutyView {
             run: "1".into(),
             host: "10.0.0.1".into(),

@@ -8,6 +8,7 @@ mod recommended;
 #[path = "../../src/systems/tests/recording.rs"]
 #[expect(dead_code, reason = "only the crate's own tests change a recording")]
 mod recording;
+mod risks;
 mod safety_copy;
 mod sizes;
 

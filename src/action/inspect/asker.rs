@@ -140,7 +140,7 @@ impl LinkAsker {
                 let (probe, texts) = self.decode(written.clone())?;
                 let probe = Probe { timeout: stretch(manner.timeout), ..probe };
                 let once = Once { host: self.link.look(), answers: &self.setup };
-                let is_setup = ["settings", "launch"].iter().any(|key| written.get(key).is_some());
+                let is_setup = ["settings", "launch", "certificate"].iter().any(|key| written.get(key).is_some());
                 let host = if is_setup && manner.user.is_none() && manner.env.is_empty() { &once } else { once.host };
                 return Ok(probe.ask(host, &login, &texts, &[]).await?.result);
             }

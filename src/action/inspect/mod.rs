@@ -36,6 +36,9 @@ pub struct Fields {
     servers: Option<Tree>,
     /// The way that the runbook takes. The run is refused unless it is safe.
     require: Option<Sp<String>>,
+    /// Whether to look for risks too, for the output `risks` of a survey.
+    #[serde(default)]
+    risks: bool,
     /// The targets to pick.
     #[serde(default)]
     pick: OneOrMany<Sp<String>>,
@@ -53,6 +56,7 @@ pub struct Inspect {
     pub again: Option<String>,
     pub servers: Selector,
     pub way: Option<String>,
+    pub risks: bool,
     pub params: IndexMap<String, Data>,
     pub pick: Vec<Sp<String>>,
     pub each: Option<Sp<String>>,
@@ -114,7 +118,18 @@ impl Inspect {
         };
         let each = fields.r#as.or_else(|| before.is_none().then(|| Sp::new("server".to_owned(), tree.span)));
         let again = fields.again.map(|step| step.value);
-        Some(Self { id: id.to_owned(), system, names, again, servers, way, params, pick: fields.pick.0, each })
+        Some(Self {
+            id: id.to_owned(),
+            system,
+            names,
+            again,
+            servers,
+            way,
+            risks: fields.risks,
+            params,
+            pick: fields.pick.0,
+            each,
+        })
     }
 }
 

@@ -1,4 +1,5 @@
-//! Runs each command only once. A product reads its settings in several parts, all from the same processes and files.
+//! Runs each command only once. A product reads its settings in several parts, all from the same processes and files,
+//! and its certificates for several purposes.
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};

@@ -7,6 +7,7 @@ pub mod load;
 pub mod params;
 pub mod plan_file;
 pub mod planned;
+pub mod risks;
 pub mod stored;
 
 use std::path::PathBuf;

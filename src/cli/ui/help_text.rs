@@ -295,7 +295,7 @@ last run, but never 0 in an outage.
 
 Exit codes:
   · 0    healthy
-  · 1    degraded, outage or unknown
+  · 1    degraded, outage or unknown; with --fail-on-risk also a risk
   · 2    invalid command line
   · 3    invalid inventory, or no server was found
   · 130  cancelled";
@@ -319,7 +319,7 @@ fails, the next check sends it again; the exit code stays the same.
 
 Exit codes:
   · 0    ready
-  · 1    not ready
+  · 1    not ready; with --fail-on-risk also a risk
   · 2    invalid command line
   · 3    invalid file or param
   · 4    with --now: no outage; with --plan: the plan is out of date

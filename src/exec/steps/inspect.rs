@@ -4,6 +4,7 @@ use futures_util::future::join_all;
 use indexmap::IndexMap;
 use serde_json::{Map, Value as Json};
 
+use super::own_machine::OwnMachine;
 use crate::run::Run;
 use crate::walk::halt::{Stop, StopKind};
 use crate::walk::place::Place;
@@ -74,8 +75,12 @@ impl Given {
         let before = inspect.again.as_ref().map_or(Value::Null, |step| at.scope.outputs(step));
         // a resumed run lacks only the parts that held a secret
         let before = if matches!(before, Value::Map(_)) { revealed(&before) } else { known(&before)? };
-        let context =
-            Context { run: at.scope.run().id.clone(), subject: subject.map(Into::into), ..Context::default() };
+        let context = Context {
+            run: at.scope.run().id.clone(),
+            subject: subject.map(Into::into),
+            risks: inspect.risks,
+            ..Context::default()
+        };
         Ok(Self { hosts, params: params.into(), before, context })
     }
 }
@@ -131,8 +136,10 @@ impl Run {
                 (host, vars.clone())
             });
         }
+        let controller = OwnMachine { run: self, span: step.id.span };
         let input = Input {
             hosts: join_all(hosts).await,
+            controller: Some(&controller),
             way: inspect.way.as_deref(),
             params: given.params,
             before: given.before,

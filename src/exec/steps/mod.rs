@@ -6,6 +6,7 @@ pub(super) mod controller;
 pub(super) mod gather;
 pub(crate) mod inspect;
 pub(super) mod live;
+mod own_machine;
 pub(super) mod pick;
 pub(super) mod show;
 pub(super) mod watching;

@@ -170,7 +170,7 @@ impl RunningDrill<'_> {
     /// Makes a dry run.
     async fn dry_run(&mut self, plan: &Arc<Plan>, dry: Dry) -> Result<DryRun, String> {
         let nobody = Arc::new(Answers::new(IndexMap::new(), "the drill"));
-        let ran = self.execute(Part::Recover, Some(dry), Arc::clone(plan), nobody, Arc::new(Idle)).await?;
+        let ran = Box::pin(self.execute(Part::Recover, Some(dry), Arc::clone(plan), nobody, Arc::new(Idle))).await?;
         Ok(DryRun::new(&ran.closed, &ran.state))
     }
 

@@ -96,6 +96,9 @@ fn add_clusters(gauges: &mut Gauges, board: &Board) {
             &[survey, inventory],
             &u8::from(one.mute.is_some()),
         );
+        if let Some(found) = &one.found {
+            gauges.risks(&one.inventory, found);
+        }
         if let Some(read) = one.read {
             let gauge = ("refloat_cluster_last_read_timestamp_seconds", "When the last survey began.");
             gauges.set(gauge, &[survey, inventory], &read.as_second());

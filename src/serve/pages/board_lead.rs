@@ -11,7 +11,7 @@ use super::parts::{self, age, prose, run_link};
 use crate::app::App;
 use crate::caller::{Caller, Role, Scope};
 use crate::jobs::FiringAlerts;
-use crate::team::{Alarm, AlarmKind, Awaited, Board, BoardRow, BoardRun, Cluster, Finding};
+use crate::team::{Alarm, AlarmKind, Awaited, Board, BoardRow, BoardRun, Finding};
 use refloat_base::health::{Advised, Diagnosed, Health, area, service};
 use refloat_base::words::count;
 use refloat_journal::Listed;
@@ -46,7 +46,7 @@ impl Lead<'_> {
         let (unchecked, alarms): (Vec<_>, Vec<_>) = alarms.iter().partition(|one| one.kind == AlarmKind::Unchecked);
         html! {
             @if !alarms.is_empty() { p.error #alarmed { a href="#alarms" { (prose(&alarms[0].subject)) @if alarms.len() > 1 { ", and " (alarms.len() - 1) " more" } } } }
-            @if is_quiet && clusters.iter().all(Cluster::is_fine) && self.is_all_checked() {
+            @if is_quiet && clusters.iter().all(|one| one.is_fine() && super::risks::are_clear(one)) && self.is_all_checked() {
                 section.card #all-clear {
                     div.banner.good {
                         h2 { (badge(Mark::Good, "All clear")) }

@@ -10,7 +10,7 @@ use super::form::{Fields, Visit, address, hidden};
 use super::layout::{Page, post};
 use super::live::{self, Section};
 use super::parts::{self, age, moment, table};
-use super::{grid, readiness};
+use super::{grid, readiness, risks};
 use crate::caller::Role;
 use crate::problem::Problem;
 use crate::team::{Board, Cluster, NewMute};
@@ -102,6 +102,7 @@ async fn content(Visit { app, caller, .. }: &Visit, board: &Board, one: &Cluster
         (state(&lead, one))
         @for alerts in alerts { (lead.alert(alerts, one.is_in_trouble())) }
         (lead.open_runs(|run| run.inventory.as_ref().is_some_and(|inventory| one.is_hit_by(&run.run.runbook, inventory))))
+        (risks::list(one))
         (section("runbooks", "Runbooks", &readiness::rows(&grid::runbooks(one, board), board)))
         section #history {
             h2 { "History" }

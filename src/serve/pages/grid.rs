@@ -51,6 +51,7 @@ fn cell(one: &Cluster, board: &Board) -> Markup {
                 span.meta {
                     @if one.alert { span.pill.bad { "alert" } " " }
                     @if one.duties > 0 { span.pill.doubt { (one.duties) @if one.duties == 1 { " duty" } @else { " duties" } } " " }
+                    (super::risks::pill(one))
                     (readiness(one, board))
                 }
                 (mute(one))
@@ -96,7 +97,10 @@ fn readiness(one: &Cluster, board: &Board) -> Markup {
     let best = one.found.iter().flat_map(|found| &found.recoveries).next();
     let rows: Vec<&BoardRow> = runbooks(one, board).into_iter().filter(|row| !row.read_only).collect();
     let checks: Vec<_> = rows.iter().filter_map(|row| row.last.as_ref()).collect();
-    let ready = checks.iter().filter(|last| last.state == Readiness::Ready && !last.outdated).count();
+    let ready = checks
+        .iter()
+        .filter(|last| last.state == Readiness::Ready && !last.outdated && last.spoiled_by().is_none())
+        .count();
     html! {
         @if let Some(best) = best {
             "next: " (text(best.runbook.rsplit('/').next().unwrap_or_default()))

@@ -17,6 +17,7 @@ mod live;
 mod parts;
 mod plan;
 mod readiness;
+mod risks;
 mod run;
 mod run_controls;
 mod run_next;

@@ -54,13 +54,14 @@ fn readiness(last: &ReadinessRow, row: &BoardRow, board: &Board) -> Markup {
             (Mark::Fact, "can start")
         }
         // the symptom has a column of its own
-        Readiness::Ready if !last.outdated => (Mark::Good, last.state.words()),
-        state => (last.mark(), state.words()),
+        Readiness::Ready if !last.outdated && last.spoiled_by().is_none() => (Mark::Good, last.words()),
+        _ => (last.mark(), last.words()),
     };
     html! {
         (run_link(last.run.as_deref(), &badge(mark, words)))
         span.meta { " · " (relative(last.checked, &ago(last.checked, now))) }
         @if last.outdated { " " span.pill.doubt { @if changed { "files changed since" } @else { "outdated" } } }
+        @if let Some(risk) = last.spoiled_by() { p { (text(&risk.message)) } }
         @if let Some(reason) = &last.reason {
             p.meta[last.state == Readiness::LeftOut] {
                 (text(reason)) @if last.more_reasons > 0 { span.meta { " (and " (last.more_reasons) " more)" } }

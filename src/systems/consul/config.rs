@@ -53,6 +53,7 @@ crate::settings! {
         cert: Option<String> = paths ["tls.https.cert_file", "tls.defaults.cert_file", "cert_file"],
         key: Option<String> = paths ["tls.https.key_file", "tls.defaults.key_file", "key_file"],
         rpc_cert: Option<String> = paths ["tls.internal_rpc.cert_file", "tls.defaults.cert_file", "cert_file"],
+        rpc_key: Option<String> = paths ["tls.internal_rpc.key_file", "tls.defaults.key_file", "key_file"],
         rpc_ca: Option<String> = paths ["tls.internal_rpc.ca_file", "tls.defaults.ca_file", "ca_file"],
         encrypt: Option<String> = secrets ["-encrypt", "encrypt"],
         // tokens; the names before Consul 1.11 count too

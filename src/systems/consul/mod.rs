@@ -7,6 +7,7 @@ mod guards;
 mod members;
 pub mod model;
 mod plan;
+mod risks;
 mod settings;
 mod state;
 mod survey;
@@ -53,7 +54,7 @@ impl System for Consul {
     type Cluster = Cluster;
     type Targets = Targets;
 
-    async fn read(request @ Request { hosts, way, params, context, earlier }: &Request<'_, Self>) -> Self::Read {
+    async fn read(request @ Request { hosts, way, params, context, earlier, .. }: &Request<'_, Self>) -> Self::Read {
         let mut answers = plan::Answers::default();
         let mut servers = Servers::default();
         let none = Earlier::default();
@@ -108,6 +109,10 @@ impl System for Consul {
             picture.may_pass = survey::judge(&servers, params, context, &mut picture.cluster).has(Cause::Election);
         }
         Picture { servers: servers.all.into_iter().map(Each).collect(), ..picture }
+    }
+
+    async fn risks(request: &Request<'_, Self>, (servers, _): &Self::Read) -> serde_json::Value {
+        super::outputs::risks::output(&risks::read(request, servers).await)
     }
 
     fn reasons(way: Way) -> Vec<&'static [&'static str]> {

@@ -2,8 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::config::Config;
 use crate::host::Host;
 use crate::raft::{Pod, Product, RaftServer, RaftServers, force, those};
+use refloat_facts::settings::Settings;
 use refloat_quorum::{self as quorum, HostSet, MovedVotes, Reading};
 
 pub static PRODUCT: Product = Product {
@@ -209,6 +211,13 @@ pub struct Details {
     pub bootstraps: bool,
     pub stop_leaves: bool,
 
+    #[serde(skip)]
+    pub settings: Settings,
+    #[serde(skip)]
+    pub config: Config,
+    /// The version that its API tells; `version` is that of its program.
+    #[serde(skip)]
+    pub running_version: Option<String>,
     /// Whether neither its process nor its service could be read.
     #[serde(skip)]
     pub may_run: bool,

@@ -41,6 +41,7 @@ struct Agent {
 #[serde(rename_all = "PascalCase")]
 struct Running {
     datacenter: Option<String>,
+    version: Option<String>,
 }
 
 #[derive(Default, Deserialize)]
@@ -155,6 +156,8 @@ impl Own<'_> {
             stop_leaves: config.stop_leaves(launch, self.is_server()),
             datacenter,
             in_pod,
+            settings: settings.clone(),
+            config: config.clone(),
             ..Details::default()
         };
         Server {
@@ -266,6 +269,7 @@ impl Own<'_> {
             .await
             .and_then(|it| it.and_then(Response::json).ok());
         let Agent { config: told, member } = agent.unwrap_or_default();
+        server.own.running_version = told.version;
         let told = told.datacenter;
         server.own.told_datacenter = first([&config.datacenter.as_deref().map(str::to_lowercase), &told]);
         server.own.datacenter = first([&self.vars.consul_datacenter, &server.own.datacenter, &told]);

@@ -12,7 +12,7 @@ pub(super) const NO_MEMBERS: [&str; 3] = ["grpc-proxy", "gateway start", "unix:/
 
 macro_rules! config {
     ($($name:ident: $type:ty = $kind:ident,)*) => {
-        #[derive(Default, Deserialize)]
+        #[derive(Clone, Default, Deserialize)]
         pub(super) struct Config {
             $(pub $name: Option<$type>,)*
         }
@@ -98,9 +98,18 @@ pub(super) async fn will_force(host: &Host<'_>, service: Option<&str>) -> Option
 }
 
 impl Config {
-    /// Settings that were read only in part count as unknown.
     pub async fn read(host: &Host<'_>, service: Option<&str>) -> (Settings, Self) {
-        let members = Sources { except: &NO_MEMBERS, ..sources(service) };
+        Self::read_from(host, sources(service)).await
+    }
+
+    /// The settings that its service would start with now.
+    pub async fn read_next(host: &Host<'_>, service: Option<&str>) -> (Settings, Self) {
+        Self::read_from(host, Sources { next_start: true, ..sources(service) }).await
+    }
+
+    /// Settings that were read only in part count as unknown.
+    async fn read_from(host: &Host<'_>, sources: Sources) -> (Settings, Self) {
+        let members = Sources { except: &NO_MEMBERS, ..sources };
         let all =
             Self::default().all().into_iter().fold(members, |all, (kind, name, _)| all.with(kind, name, &places(name)));
         let (found, mut it) = host.settings::<Self>(&all).await;

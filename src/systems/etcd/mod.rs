@@ -4,6 +4,7 @@ mod config;
 mod earlier;
 mod members;
 pub mod model;
+mod risks;
 mod settings;
 mod state;
 mod survey;
@@ -107,6 +108,10 @@ impl System for Etcd {
             needs: HostSet::new(),
             may_pass: way.is_none() && found.has(Cause::Election),
         }
+    }
+
+    async fn risks(request: &Request<'_, Self>, (all, _): &Self::Read) -> serde_json::Value {
+        super::outputs::risks::output(&risks::read(request, all).await)
     }
 
     fn reasons(way: Way) -> Vec<&'static [&'static str]> {

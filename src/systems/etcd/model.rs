@@ -3,11 +3,13 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
+use super::config::Config;
 use crate::examine::{Condition, Signs, Subject};
 use crate::fact::EtcdLogAt;
 use crate::raft::compare::Profile;
 use crate::words::refusals::etcd::Problem;
 use refloat_facts::etcd::{EtcdLog, Member};
+use refloat_facts::settings::Settings;
 use refloat_facts::volume::Volume;
 use refloat_quorum::{HostSet, Reading, Serves};
 
@@ -62,6 +64,7 @@ pub struct Vars {
     pub etcd_ca: Option<String>,
     pub etcd_cert: Option<String>,
     pub etcd_key: Option<String>,
+    pub etcd_backup: Option<String>,
 }
 
 /// The outputs of a server.
@@ -162,6 +165,8 @@ pub struct Live {
 #[derive(Default)]
 pub struct Server {
     pub own: Setup,
+    pub found: Settings,
+    pub(super) config: Config,
     pub subject: Subject,
     pub profile: Profile,
     pub live: Live,

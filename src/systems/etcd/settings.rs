@@ -25,6 +25,8 @@ async fn volume(host: &Host<'_>, member: &str, wal: &str, user: &str) -> Volume 
         all.broken_link = all.broken_link.or(wal.broken_link);
         all.full = all.full.max(wal.full);
         all.free_bytes = all.free_bytes.min(wal.free_bytes);
+        all.free_percent = all.free_percent.min(wal.free_percent);
+        all.free_inodes_percent = all.free_inodes_percent.into_iter().chain(wal.free_inodes_percent).min();
         all.writable = all.writable.min(wal.writable);
     }
     all
@@ -175,5 +177,14 @@ pub(super) async fn read(host: &Host<'_>, vars: &Vars, before: Option<&OldMember
     subject.installed = true;
     let profile =
         Profile { cert: config.peer_cert_file.clone(), ca: config.peer_trusted_ca_file.clone(), ..Profile::default() };
-    Server { own, subject, profile, reading: Condition::default().reading(host.name), ..Server::default() }
+    let (found, config) = (found.clone(), config.clone());
+    Server {
+        own,
+        found,
+        config,
+        subject,
+        profile,
+        reading: Condition::default().reading(host.name),
+        ..Server::default()
+    }
 }

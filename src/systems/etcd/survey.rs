@@ -14,7 +14,7 @@ use crate::words::causes::etcd::Found;
 use crate::words::summaries;
 use refloat_quorum::{self as quorum, Advice, Copies, Health, HostSet, MovedVotes, Rebuild, Refusal, Role, State};
 
-static PRODUCT: Product = Product {
+pub(super) static PRODUCT: Product = Product {
     name: "etcd",
     start: ("etcd/start-members", "servers"),
     rejoin: "etcd/replace-member",

@@ -5,6 +5,7 @@ mod data;
 mod members;
 pub mod model;
 mod plan;
+mod risks;
 mod settings;
 mod snapshot;
 mod state;
@@ -58,7 +59,7 @@ impl System for Nomad {
     type Cluster = Cluster;
     type Targets = Targets;
 
-    async fn read(request @ Request { hosts, way, params, context, earlier }: &Request<'_, Self>) -> Read {
+    async fn read(request @ Request { hosts, way, params, context, earlier, .. }: &Request<'_, Self>) -> Read {
         let mut answers = plan::Answers::default();
         let none = Earlier::default();
         let earlier = earlier.as_ref().unwrap_or(&none);
@@ -114,6 +115,10 @@ impl System for Nomad {
             it.has_service = false;
         }
         Picture { servers: read.servers.all.into_iter().map(Each).collect(), ..picture }
+    }
+
+    async fn risks(request: &Request<'_, Self>, read: &Self::Read) -> serde_json::Value {
+        super::outputs::risks::output(&risks::read(request, &read.servers).await)
     }
 
     fn reasons(way: Way) -> Vec<&'static [&'static str]> {

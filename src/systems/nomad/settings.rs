@@ -21,7 +21,7 @@ const GOSSIP: Script =
     Script { name: "gossip.sh", text: r#"tac "$1/serf/snapshot" | awk '/^alive: / && !seen[$2]++ { print $2, $3 }'"# };
 
 /// Nomad ignores a later `false`, so any `true` counts.
-fn is_on(values: &[String]) -> bool {
+pub(super) fn is_on(values: &[String]) -> bool {
     values.iter().any(|it| it == "true" || it == "1")
 }
 

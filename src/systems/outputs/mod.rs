@@ -4,6 +4,7 @@ pub mod consul;
 pub mod etcd;
 pub mod nomad;
 pub mod postgres;
+pub mod risks;
 pub mod vault;
 
 use indexmap::IndexMap;

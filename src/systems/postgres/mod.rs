@@ -5,6 +5,7 @@ pub mod advice;
 mod members;
 pub mod model;
 mod read;
+mod risks;
 pub mod survey;
 pub mod ways;
 
@@ -65,6 +66,10 @@ impl System for Postgres {
             picture.cluster.survey = Some(Survey::of(&view, &advice, &found));
         }
         Picture { servers, ..picture }
+    }
+
+    async fn risks(request: &Request<'_, Self>, servers: &Self::Read) -> serde_json::Value {
+        super::outputs::risks::output(&risks::read(request, servers).await)
     }
 
     fn reasons(way: Way) -> Vec<&'static [&'static str]> {

@@ -3,6 +3,7 @@
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 
+use refloat_facts::volume::Volume;
 use refloat_quorum::HostSet;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -270,6 +271,14 @@ pub struct Server {
     pub idle_slots: Vec<String>,
     pub idle_logical: Vec<String>,
     pub repl_user: String,
+
+    // only its risks need these
+    #[serde(skip)]
+    pub certificate: Option<String>,
+    #[serde(skip)]
+    pub malformed: Option<String>, // the place of a mistake in its settings
+    #[serde(skip)]
+    pub volume: Volume,
 }
 
 impl Server {

@@ -10,6 +10,7 @@ mod nomad;
 mod pods;
 mod postgres;
 mod recording;
+mod risks;
 mod stale;
 mod timelines;
 mod vault;

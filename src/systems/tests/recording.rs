@@ -92,6 +92,18 @@ impl Recording {
         self
     }
 
+    /// Adds the answer to the questions that contain `words`, and that the survey has not asked.
+    pub fn like(mut self, host: &str, words: &str, answer: &Json) -> Self {
+        self.lines(host).insert(1, json!({ "like": words, "answer": answer }));
+        self
+    }
+
+    /// The answer of a host to the first question that contains `words`.
+    pub fn answer(&self, host: &str, words: &str) -> Json {
+        let lines = &self.hosts.iter().find(|it| it.0[0]["host"] == host).expect("a recorded host").0;
+        lines.iter().find(|line| line["asked"].as_str().is_some_and(|it| it.contains(words))).unwrap()["answer"].clone()
+    }
+
     /// Lets a host answer a question only the first time.
     pub fn once(mut self, host: &str, asked: &str) -> Self {
         self.lines(host).iter_mut().filter(|line| line["asked"] == asked).for_each(|line| line["once"] = true.into());
@@ -155,7 +167,7 @@ impl Recording {
         let late = |[host, asked]: [&str; 2]| {
             (format!("{host}: {asked}"), self.clone().change(host, asked, |it| *it = Json::Null))
         };
-        lines.map(|names| late(names.map(|name| name.as_str().unwrap()))).collect()
+        lines.filter_map(|[host, asked]| Some(late([host.as_str()?, asked.as_str()?]))).collect()
     }
 
     pub fn survey(&self) -> Json {
@@ -175,8 +187,14 @@ impl Recording {
             (Host::new(name, address, (it.0.len() > 1).then_some(it as &dyn Asker)), vars)
         });
         let system = refloat_systems::all().iter().find(|system| system.name() == self.system).unwrap();
-        let input =
-            Input { hosts: hosts.collect(), way, params, before: self.before.clone(), context: self.context.clone() };
+        let input = Input {
+            hosts: hosts.collect(),
+            controller: None,
+            way,
+            params,
+            before: self.before.clone(),
+            context: self.context.clone(),
+        };
         system.inspect(input).now_or_never().expect("a recording never waits").unwrap()
     }
 }

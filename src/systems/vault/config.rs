@@ -99,6 +99,11 @@ impl Listener {
 }
 
 impl Config {
+    pub fn seal_type(&self) -> String {
+        let block = self.seals.iter().rfind(|seal| seal.disabled != Some(true));
+        self.seal.clone().or(block.map(|seal| seal.label.clone())).unwrap_or("shamir".into())
+    }
+
     /// The listener that asks least of a client, and the one for other hosts.
     pub fn listeners(&self) -> [Listener; 2] {
         let all = || self.listeners.iter();

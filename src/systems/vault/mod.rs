@@ -5,6 +5,7 @@ mod config;
 mod members;
 mod model;
 mod plan;
+mod risks;
 mod seal;
 pub mod server;
 mod settings;
@@ -47,7 +48,7 @@ impl System for Vault {
     type Cluster = Cluster;
     type Targets = Targets;
 
-    async fn read(request @ Request { hosts, way, params, context, earlier }: &Request<'_, Self>) -> Self::Read {
+    async fn read(request @ Request { hosts, way, params, context, earlier, .. }: &Request<'_, Self>) -> Self::Read {
         let mut servers = settings::read(hosts).await;
         let mut answers = plan::Answers::default();
         let hosts: Vec<Host<'_>> = hosts.iter().map(|(host, _)| host.clone()).collect();
@@ -82,6 +83,10 @@ impl System for Vault {
             picture.may_pass = survey::judge(&servers, context, &mut picture.cluster).has(Cause::Election);
         }
         Picture { servers: servers.all.into_iter().map(Each).collect(), ..picture }
+    }
+
+    async fn risks(request: &Request<'_, Self>, (servers, _): &Self::Read) -> serde_json::Value {
+        super::outputs::risks::output(&risks::read(request, servers).await)
     }
 
     fn reasons(way: Way) -> Vec<&'static [&'static str]> {

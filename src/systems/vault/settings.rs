@@ -60,8 +60,7 @@ async fn read_config(host: &Host<'_>, vars: &Vars) -> Server {
         it.own.key = it.own.key.or(config.join_key.clone()).or(mutual.tls_key_file.clone());
     }
     it.own_rpc_address = it.own.told.raft_place().filter(|at| is_literal(at));
-    let block = config.seals.iter().rfind(|seal| seal.disabled != Some(true));
-    it.own.seal = config.seal.clone().or(block.map(|seal| seal.label.clone())).unwrap_or("shamir".into());
+    it.own.seal = config.seal_type();
     let storage =
         config.storages.iter().rfind(|it| it.label == "raft" || settings.error.is_none() && !settings.defaults);
     it.own.storage = storage.map(|it| it.label.clone());

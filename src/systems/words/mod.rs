@@ -4,6 +4,7 @@ pub mod causes;
 pub mod postgres;
 pub mod questions;
 pub mod refusals;
+pub mod risks;
 pub mod summaries;
 pub mod tables;
 

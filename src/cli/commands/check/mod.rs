@@ -17,6 +17,7 @@ use choice::Choice;
 use exports::Exports;
 use notify::Notify;
 
+use crate::args::risks::RiskArgs;
 use crate::args::{Common, Output, Params, plan_file, scope};
 use crate::env;
 use crate::runtime::{self, OrExit as _, Stop};
@@ -66,6 +67,8 @@ pub struct CheckArgs {
     /// Show what changed since the last check.
     #[arg(long)]
     pub since_last: bool,
+    #[command(flatten)]
+    pub risks: RiskArgs,
     #[command(flatten)]
     pub password: PasswordArgs,
     #[command(flatten)]
@@ -168,6 +171,7 @@ async fn check_all(
     }
     let table = table.into_view();
     let exit = check::worst(&checked, Some(settings));
+    let exit = args.risks.of_check(exit, &table, common);
     summary(args, common, &checked, &table, exit);
     let names = check::unique_names(&checked);
     let states = checked.iter().map(|one| one.state.as_ref().map_err(|why| *why));

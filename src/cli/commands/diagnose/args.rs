@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 
+use crate::args::risks::RiskArgs;
 use crate::args::{Common, Params, Patience, default_inventory};
 use crate::runtime::OrExit as _;
 use crate::ui::help_text;
@@ -44,6 +45,8 @@ pub struct DiagnoseArgs {
     /// Save the diagnosis and what was read, without secrets, as JSON.
     #[arg(long, value_name = "FILE")]
     pub(super) save: Option<PathBuf>,
+    #[command(flatten)]
+    pub(super) risks: RiskArgs,
     #[command(flatten)]
     pub(super) patience: Patience,
     #[command(flatten)]

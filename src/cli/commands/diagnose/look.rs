@@ -146,6 +146,11 @@ impl<'a> Looker<'a> {
         }
     }
 
+    /// The exit code, with what the risks of the last look call for.
+    pub fn exit(&self, look: &Look, exit: Exit) -> Exit {
+        self.args.risks.judge(exit, look.view.surveys.iter().map(|one| (one.state, &one.risks)))
+    }
+
     /// Keeps the verdicts for the report of the incident.
     pub async fn note(&self, look: &Look) {
         let inventories = [&self.search.inventory()[..], self.saved.as_slice()];

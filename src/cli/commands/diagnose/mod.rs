@@ -44,8 +44,7 @@ pub fn run(args: &DiagnoseArgs, common: &Common) -> Result<Exit, Exit> {
         let (run, links) = looker.connections();
         let exit = match first_look(&mut looker, diagnoser, chosen, (run, &links)).await {
             Ok(look) if terminal::is_attended(common) => Box::pin(sitting::stay(looker, look)).await,
-            Ok(look) if look.view.state == Health::Healthy => Exit::Ok,
-            Ok(_) => Exit::Failed,
+            Ok(look) => looker.exit(&look, if look.view.state == Health::Healthy { Exit::Ok } else { Exit::Failed }),
             Err(exit) => exit,
         };
         links.close().await;

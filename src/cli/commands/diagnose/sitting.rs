@@ -61,7 +61,8 @@ pub(super) async fn stay(looker: Looker<'_>, mut look: Look) -> Exit {
         errln!("To go on: {}", sitting.looker.again());
     }
     let last = sitting.last.filter(|exit| *exit != Exit::Ok || look.view.state != Health::Outage);
-    ended.err().unwrap_or(if is_whole { Exit::Ok } else { last.unwrap_or(Exit::Failed) })
+    let exit = ended.err().unwrap_or(if is_whole { Exit::Ok } else { last.unwrap_or(Exit::Failed) });
+    sitting.looker.exit(&look, exit)
 }
 
 impl Sitting<'_> {

@@ -1,10 +1,10 @@
 //! Reads each server, and then asks the servers about each other.
 
-mod ask;
+pub(super) mod ask;
 mod hints;
 mod locate;
 mod log;
-mod server;
+pub(super) mod server;
 mod wal;
 
 use std::cmp::Reverse;

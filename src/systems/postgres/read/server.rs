@@ -23,7 +23,7 @@ const NAMING: &str = "cluster_name primary_slot_name synchronous_standby_names r
 const SETTINGS: &str = "port unix_socket_directories listen_addresses ssl ssl_cert_file logging_collector log_directory \
     recovery_min_apply_delay default_transaction_read_only";
 /// A standby pauses if it has one of these lower than its primary.
-const LIMITS: &str =
+pub const LIMITS: &str =
     "max_connections max_worker_processes max_wal_senders max_prepared_transactions max_locks_per_transaction";
 
 /// With `only_names`, it reads neither the WAL nor the condition.
@@ -281,7 +281,8 @@ async fn condition(host: &Host<'_>, it: &mut Server, files: &Lines, mut subject:
         _ => LogState::Read,
     };
     let expired = examine::expired(host, &[certificate.as_deref()]).await;
-    it.expired.extend(expired.as_ref().and(certificate));
+    it.expired.extend(expired.as_ref().and(certificate.clone()));
+    (it.certificate, it.malformed, it.volume) = (certificate, files.get("unsound"), volume.clone());
     let result =
         examine::examine(&subject, &found, &Observed { copy, copy_why: doubt.clone(), expired, ..Observed::default() });
     match result.copy {

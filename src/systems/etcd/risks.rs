@@ -1,0 +1,120 @@
+//! The risks of etcd.
+
+use futures_util::future::join_all;
+
+use super::Etcd;
+use super::config::Config;
+use super::model::Server;
+use super::survey::PRODUCT;
+use crate::host::{Host, ask_if};
+use crate::risks::backups::Places;
+use crate::risks::certificates::TlsFiles;
+use crate::risks::cluster::{self, Compared, VERSION};
+use crate::risks::server::SECONDS;
+use crate::risks::{self, Code, Risks};
+use crate::system::Request;
+use crate::words::risks::{Found, Unchecked, percent};
+use refloat_facts::settings::Settings;
+use refloat_inspect::backups::Backups;
+use refloat_quorum::Role;
+
+/// A database that fills this share of its quota is nearly full.
+const HIGH_PERCENT: u64 = 80;
+
+/// The numbers that all members must share, each with its default.
+fn numbers(config: &Config) -> [(&'static str, &str); 4] {
+    let quota = config.quota_backend_bytes.as_deref().filter(|bytes| *bytes != "0");
+    [
+        ("heartbeat-interval", config.heartbeat_interval.as_deref().unwrap_or("100")),
+        ("election-timeout", config.election_timeout.as_deref().unwrap_or("1000")),
+        ("quota-backend-bytes", quota.unwrap_or("2147483648")),
+        ("max-request-bytes", config.max_request_bytes.as_deref().unwrap_or("1572864")),
+    ]
+}
+
+/// The settings of its next start. Flags and variables of a process may be older than its service's files.
+async fn next_start(host: &Host<'_>, it: &Server) -> Option<(Settings, Config)> {
+    let launch = &it.found.launch;
+    let is_service = launch.running == Some(true) && launch.service.is_some() && launch.container.is_none();
+    ask_if(is_service, Config::read_next(&host.within(SECONDS), launch.service.as_deref())).await
+}
+
+fn describe<'a>(host: &Host<'a>, it: &Server, next: Option<&(Settings, Config)>) -> risks::Server<'a> {
+    let config = &it.config;
+    let version = it.own.settings.version.iter().map(|version| Compared::next(VERSION, version));
+    let now = numbers(config).map(|(name, value)| Compared::now(name, value));
+    let later = next.filter(|(found, _)| found.error.is_none()).into_iter().flat_map(|(_, next)| numbers(next));
+    let mut server = risks::Server {
+        data: Some((it.own.data_dir.clone(), it.own.settings.volume.clone())),
+        tls: vec![
+            TlsFiles::of([&config.cert_file, &config.key_file, &config.trusted_ca_file]),
+            TlsFiles::of([&config.peer_cert_file, &config.peer_key_file, &config.peer_trusted_ca_file]),
+            TlsFiles::of([&config.peer_client_cert_file, &config.peer_client_key_file, &None]),
+        ],
+        compared: version.chain(now).chain(later.map(|(name, value)| Compared::next(name, value))).collect(),
+        ..risks::Server::new(host, &it.found)
+    };
+    server.malformed = server.malformed.or(next.and_then(|(found, _)| found.malformed.clone()));
+    server
+}
+
+/// The reason why etcd would refuse its next settings, or not find its data with them.
+fn obstacle(it: &Server, next: &Config) -> Option<Found> {
+    let all = numbers(next);
+    let is_number = |value: &str| value.parse::<f64>().is_ok() || value.starts_with("0x");
+    if let Some((name, value)) = all.into_iter().find(|(_, value)| !is_number(value)) {
+        return Some(Found::NoNumber { name, value: value.to_owned() });
+    }
+    if let (Ok(heartbeat), Ok(election)) = (all[0].1.parse::<u64>(), all[1].1.parse::<u64>())
+        && heartbeat.saturating_mul(5) > election
+    {
+        return Some(Found::ShortElection { heartbeat, election });
+    }
+    let [now, next] = [&it.config, next].map(|config| match &config.data_dir {
+        Some(folder) => folder.trim_end_matches('/').to_owned(),
+        None => format!("{}.etcd", config.name.as_deref().unwrap_or("default")),
+    });
+    (it.found.error.is_none() && now != next).then_some(Found::OtherFolder { now, next })
+}
+
+fn quota(it: &Server, server: &risks::Server<'_>, risks: &mut Risks) {
+    let (name, size) = ([server.host.name], it.live.db_size);
+    if let Some(why) = server.doubt().or((size == 0).then_some(Unchecked::Untold("the size of its database"))) {
+        risks.doubt(&[Code::QuotaNearlyFull], name, &why);
+    } else if let Ok(quota) = u64::try_from(it.own.quota)
+        && percent(size, quota) >= HIGH_PERCENT
+    {
+        risks.add(name, Found::Quota { size, quota });
+    }
+}
+
+/// `etcd_backup` names the file for a restore, on the controller. It counts unless `etcd_backups` is set.
+fn backups<'a>(request: &Request<'a, Etcd>) -> Places<'a> {
+    let vars = request.hosts.iter().zip(&request.backups).map(|((_, vars), own)| match &own.path {
+        Some(_) => own.clone(),
+        None => Backups { path: vars.etcd_backup.clone(), on_controller: true, max_age: own.max_age },
+    });
+    Places::at(request, &vars.collect::<Vec<_>>(), Some(PRODUCT.restore))
+}
+
+pub(super) async fn read(request: &Request<'_, Etcd>, all: &[Server]) -> Risks {
+    let own = request.hosts.iter().map(|(host, _)| host).zip(all);
+    let own: Vec<_> = own.filter(|(_, it)| it.reading.role != Role::Outsider).collect();
+    let next = join_all(own.iter().map(|(host, it)| next_start(host, it)).collect::<Vec<_>>()).await;
+    let servers: Vec<_> = own.iter().zip(&next).map(|((host, it), next)| describe(host, it, next.as_ref())).collect();
+    let mut risks = risks::read(&servers, &backups(request)).await;
+    for (((host, it), server), next) in own.iter().zip(&servers).zip(&next) {
+        quota(it, server, &mut risks);
+        match next {
+            Some((Settings { error: None, .. }, next)) if let Some(found) = obstacle(it, next) => {
+                risks.add([host.name], found);
+            }
+            Some((Settings { error: Some(why), malformed: None, .. }, _)) => {
+                risks.doubt(&[Code::StartWouldFail], [host.name], &Unchecked::Failed(why.clone()));
+            }
+            _ => {}
+        }
+    }
+    cluster::voters(&own.iter().map(|(_, it)| &it.reading).collect::<Vec<_>>(), &mut risks);
+    risks
+}

@@ -1,0 +1,76 @@
+//! Maps risks to the output `risks`, in the form that any survey can give.
+
+use indexmap::IndexMap;
+use jiff::Timestamp;
+use serde::Serialize;
+use serde_json::{Value as Json, json};
+
+use crate::risks::{Code, Risks};
+use crate::words::risks::{Found, percent};
+use refloat_quorum::HostSet;
+
+#[derive(Default, Serialize)]
+struct Entry {
+    hosts: HostSet,
+    message: String,
+    remedy: String,
+    date: Option<String>,
+    figure: Option<u64>,
+    unit: Option<&'static str>,
+    spoils: Vec<&'static str>,
+}
+
+fn date(found: &Found) -> Option<Timestamp> {
+    match found {
+        Found::Certificate { ends, .. } | Found::Served { ends } | Found::Authority { ends, .. } => Some(ends.at),
+        Found::OldBackup { at, .. } => Some(*at),
+        _ => None,
+    }
+}
+
+fn figure(found: &Found) -> Option<(u64, &'static str)> {
+    Some(match found {
+        Found::FewBytes { used, .. } => (*used, "percent"),
+        Found::FewInodes { used, .. } => (*used, "percent_of_inodes"),
+        Found::Quota { size, quota } => (percent(*size, *quota), "percent"),
+        Found::Slot { held, .. } => (*held, "bytes"),
+        Found::NoBackup { .. } => (0, "backups"),
+        Found::OldBackup { age, .. } => (age.as_secs(), "seconds"),
+        Found::FewVoters { voters } | Found::EvenVoters { voters } => (u64::try_from(*voters).ok()?, "voters"),
+        _ => return None,
+    })
+}
+
+/// Hosts with the same sentence share an entry, with the earliest date and the highest figure.
+fn entries(risks: &Risks, code: Code) -> impl Iterator<Item = Entry> {
+    let mut alike: IndexMap<String, Vec<&(HostSet, Found)>> = IndexMap::new();
+    for one in risks.found.iter().filter(|(_, found)| found.code() == code) {
+        alike.entry(one.1.message()).or_default().push(one);
+    }
+    alike.into_iter().map(|(message, all)| {
+        let hosts: HostSet = all.iter().flat_map(|(hosts, _)| hosts).collect();
+        let date = all.iter().filter_map(|(_, found)| date(found)).min().map(|at| at.to_string());
+        let servers = u64::try_from(hosts.len()).ok().filter(|_| date.is_none()).map(|count| (count, "servers"));
+        let (figure, unit) = all.iter().filter_map(|(_, found)| figure(found)).max().or(servers).unzip();
+        let first = &all[0].1;
+        let spoils = match first {
+            Found::NoBackup { restore, .. } | Found::OldBackup { restore, .. } => Vec::from_iter(*restore),
+            _ => Vec::new(),
+        };
+        Entry { hosts, message, remedy: first.remedy(), date, figure, unit, spoils }
+    })
+}
+
+/// The entries of every code, also of those that are ruled out or that the product cannot have.
+pub fn output(risks: &Risks) -> Json {
+    let of = |code: Code| {
+        let mut unchecked: IndexMap<String, HostSet> = IndexMap::new();
+        for (_, hosts, why) in risks.unchecked.iter().filter(|it| it.0 == code) {
+            let all = unchecked.entry(why.to_string()).or_default();
+            *all = all.with(hosts);
+        }
+        let unchecked = unchecked.into_iter().map(|(why, hosts)| json!({ "hosts": hosts, "unchecked": why }));
+        (code, entries(risks, code).map(|entry| json!(entry)).chain(unchecked).collect::<Vec<_>>())
+    };
+    json!(IndexMap::from(Code::ALL.map(of)))
+}

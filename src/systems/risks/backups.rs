@@ -1,0 +1,100 @@
+//! Looks for the newest backup where the inventory says that backups lie. One recent backup is enough for a cluster.
+
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use jiff::Timestamp;
+
+use super::server::SECONDS;
+use super::{Code, Risks};
+use crate::host::{Answer, Host, NoAnswer, Printed, Script};
+use crate::system::{Request, System};
+use crate::text::distinct;
+use crate::words::risks::{Found, Unchecked};
+use refloat_inspect::backups::Backups;
+use refloat_quorum::HostSet;
+
+const NEWEST: Script = Script { name: "backups.sh", text: include_str!("backups.sh") };
+
+struct Place<'a> {
+    host: Host<'a>,
+    path: String,
+    max_age: Duration,
+}
+
+/// The places of a cluster's backups.
+pub struct Places<'a> {
+    all: Vec<Place<'a>>,
+    /// The runbook that needs a backup.
+    restore: Option<&'static str>,
+}
+
+/// The newest file of a place.
+pub(super) struct Newest {
+    file: String,
+    at: Timestamp,
+    age: Duration,
+}
+
+impl<'a> Places<'a> {
+    pub fn of<S: System>(request: &Request<'a, S>, restore: Option<&'static str>) -> Self {
+        Self::at(request, &request.backups, restore)
+    }
+
+    /// `vars` has an entry for each host.
+    pub fn at<S: System>(request: &Request<'a, S>, vars: &[Backups], restore: Option<&'static str>) -> Self {
+        let mut all: Vec<Place<'a>> = Vec::new();
+        for ((own, _), Backups { path, on_controller, max_age }) in request.hosts.iter().zip(vars) {
+            let host = if *on_controller { &request.controller } else { own };
+            let is_new = |path: &&String| !all.iter().any(|it| it.host.name == host.name && it.path == **path);
+            if let Some(path) = path.as_ref().filter(is_new) {
+                all.push(Place { host: host.within(SECONDS), path: path.clone(), max_age: *max_age });
+            }
+        }
+        Self { all, restore }
+    }
+
+    pub(super) async fn read(&self) -> Vec<Answer<Option<Newest>>> {
+        join_all(self.all.iter().map(Place::read).collect::<Vec<_>>()).await
+    }
+
+    pub(super) fn judge(&self, answers: &[Answer<Option<Newest>>], servers: &HostSet, risks: &mut Risks) {
+        let each = || self.all.iter().zip(answers);
+        let found = || each().filter_map(|(place, answer)| Some((place, answer.as_ref().ok()?.as_ref()?)));
+        if self.all.is_empty() || found().any(|(place, newest)| newest.age <= place.max_age) {
+            return;
+        }
+        let restore = self.restore;
+        // a place that was not read may have a recent one
+        if let Some((place, why)) = each().find_map(|(place, answer)| Some((place, answer.as_ref().err()?))) {
+            let why = Unchecked::Backups { host: place.host.name.to_owned(), why: why.to_string() };
+            risks.doubt(&[Code::BackupMissing, Code::BackupOld], servers, &why);
+        } else if let Some((place, Newest { file, at, age })) = found().min_by_key(|(_, newest)| newest.age) {
+            let (file, host) = (file.clone(), place.host.name.to_owned());
+            risks.add(servers, Found::OldBackup { file, host, at: *at, age: *age, max_age: place.max_age, restore });
+        } else {
+            let paths = distinct(self.all.iter().map(|it| &it.path));
+            let hosts = self.all.iter().map(|it| it.host.name).collect();
+            risks.add(servers, Found::NoBackup { paths, hosts, restore });
+        }
+    }
+}
+
+impl Place<'_> {
+    async fn read(&self) -> Answer<Option<Newest>> {
+        let text = self.host.script(NEWEST, &[&self.path]).await.and_then(Printed::text)?;
+        let odd = || NoAnswer::Unknown("the answer has another format".to_owned());
+        let mut lines = text.lines();
+        let now = lines.next().and_then(|line| line.parse().ok()).ok_or_else(odd)?;
+        lines.next().map(|line| Newest::parse(line, now).ok_or_else(odd)).transpose()
+    }
+}
+
+impl Newest {
+    fn parse(line: &str, now: i64) -> Option<Self> {
+        let (changed, file) = line.split_once(' ')?;
+        let at = Timestamp::from_second(changed.parse().ok()?).ok()?;
+        let age = Duration::from_secs(now.saturating_sub(at.as_second()).try_into().unwrap_or(0));
+        Some(Self { file: file.to_owned(), at, age })
+    }
+}

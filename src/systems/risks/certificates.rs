@@ -1,0 +1,79 @@
+//! Finds the certificates that end soon, by the clock of their host.
+
+use std::cmp::Reverse;
+
+use jiff::Timestamp;
+
+use super::{Code, Risks, Server};
+use crate::tls;
+use crate::words::risks::{Ending, Found, Unchecked};
+use refloat_facts::certificate::{Certificate, Link};
+
+/// Most programs that renew a certificate of 90 days do so 30 days before its end.
+const SOON_SECONDS: i64 = 28 * 86_400;
+
+/// The files of one listener, or of its links to its peers.
+#[derive(Clone, Default)]
+pub struct TlsFiles {
+    pub cert: Option<String>,
+    pub key: Option<String>,
+    pub ca: Option<String>,
+}
+
+impl TlsFiles {
+    pub fn of([cert, key, ca]: [&Option<String>; 3]) -> Self {
+        Self { cert: cert.clone(), key: key.clone(), ca: ca.clone() }
+    }
+}
+
+/// The end of a certificate, if that is near. `read` gives the time of the host.
+fn soon(not_after: &str, read: &Certificate) -> Option<Ending> {
+    let now = read.not_after.as_ref()?.parse::<Timestamp>().ok()?.as_second() - read.seconds_left?;
+    let at: Timestamp = not_after.parse().ok()?;
+    Some(Ending { at, seconds_left: at.as_second() - now }).filter(|it| it.seconds_left <= SOON_SECONDS)
+}
+
+/// The authorities on which a certificate depends. A bundle may have many others, and the old one beside its successor.
+fn authorities(own: Option<&Certificate>, bundle: Option<&Certificate>) -> Vec<Link> {
+    let mut trusted = bundle.map(|it| it.chain.clone()).unwrap_or_default();
+    trusted.sort_by_key(|link| Reverse(link.not_after.clone()));
+    let path = tls::path(own.map_or(&[], |it| &it.chain), &trusted);
+    // a bundle that has not issued it is for clients, and is good while one of its authorities is
+    let last = trusted.first().filter(|_| !path.iter().any(|link| trusted.contains(link)));
+    path.into_iter().skip(1).chain(last).cloned().collect()
+}
+
+pub(super) fn judge(it: &Server<'_>, read: &[(String, Certificate)], risks: &mut Risks) {
+    let name = [it.host.name];
+    if let Some(why) = it.doubt().filter(|_| read.is_empty()) {
+        return risks.doubt(&[Code::CertificateEnds, Code::CaEnds], name, &why);
+    }
+    for TlsFiles { cert, ca, .. } in &it.tls {
+        let [own, bundle] = [(cert, Code::CertificateEnds), (ca, Code::CaEnds)].map(|(file, code)| {
+            let (file, found) = read.iter().find(|(own, _)| Some(own) == file.as_ref())?;
+            if found.seconds_left.is_none() {
+                let why = found.error.clone().map_or(Unchecked::Untold("the end of a certificate"), Unchecked::Failed);
+                risks.doubt(&[code], name, &why);
+            }
+            found.seconds_left.map(|_| (file, found))
+        });
+        if let Some((file, own)) = own
+            && let Some(ends) = own.not_after.as_ref().and_then(|end| soon(end, own))
+        {
+            risks.add(name, Found::Certificate { file: file.clone(), ends });
+        }
+        for link in authorities(own.map(|it| it.1), bundle.map(|it| it.1)) {
+            if let Some((file, holder)) = bundle.into_iter().chain(own).find(|(_, it)| it.chain.contains(&link))
+                && let Some(ends) = soon(&link.not_after, holder)
+            {
+                risks.add(name, Found::Authority { file: file.clone(), subject: link.subject, ends });
+            }
+        }
+    }
+    let is_replaced = |served: &&Certificate| read.iter().all(|(_, file)| file.not_after != served.not_after);
+    if let Some(served) = it.served.as_ref().filter(is_replaced)
+        && let Some(ends) = served.not_after.as_ref().and_then(|end| soon(end, served))
+    {
+        risks.add(name, Found::Served { ends });
+    }
+}

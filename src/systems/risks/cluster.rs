@@ -1,0 +1,86 @@
+//! The risks that only the servers together show: values that differ, and the number of voters.
+
+use indexmap::{IndexMap, IndexSet};
+
+use super::{Code, Risks, Server};
+use crate::words::risks::{Found, Unchecked};
+use refloat_quorum::{HostSet, Reading};
+
+/// The name under which versions are compared.
+pub const VERSION: &str = "version";
+
+/// A value that all servers must share.
+#[derive(Clone, Debug)]
+pub struct Compared {
+    pub name: &'static str,
+    /// Whether it is the value on the disk, which counts from the next start on.
+    pub is_next: bool,
+    pub value: String,
+}
+
+impl Compared {
+    pub fn now(name: &'static str, value: impl Into<String>) -> Self {
+        Self { name, is_next: false, value: value.into() }
+    }
+
+    pub fn next(name: &'static str, value: impl Into<String>) -> Self {
+        Self { name, is_next: true, value: value.into() }
+    }
+}
+
+/// Names the servers whose value is not that of most. Each name is reported once.
+pub(super) fn differences(servers: &[Server<'_>], risks: &mut Risks) {
+    let mut all: IndexMap<(&str, bool), IndexMap<&str, Vec<&str>>> = IndexMap::new();
+    for it in servers.iter().filter(|_| servers.len() > 1) {
+        let doubt = it.doubt();
+        // a setting that was not read looks like its default
+        let known = it.compared.iter().filter(|one| one.name == VERSION || doubt.is_none());
+        for Compared { name, is_next, value } in known {
+            all.entry((name, *is_next)).or_default().entry(value).or_default().push(it.host.name);
+        }
+        if it.compared.iter().all(|one| one.name != VERSION) {
+            let why = doubt.clone().unwrap_or(Unchecked::Untold("its version"));
+            risks.doubt(&[Code::VersionsDiffer], [it.host.name], &why);
+        }
+        if let Some(why) = doubt {
+            risks.doubt(&[Code::SettingsDiffer], [it.host.name], &why);
+        }
+    }
+    let mut reported = IndexSet::new();
+    for ((name, is_next), mut sides) in all {
+        sides.sort_by(|_, one, _, other| other.len().cmp(&one.len()));
+        if sides.len() < 2 || !reported.insert(name) {
+            continue;
+        }
+        let Some((usual, others)) = sides.shift_remove_index(0) else { continue };
+        for (own, hosts) in sides {
+            let (name, own, usual, others) = (name.to_owned(), own.into(), usual.into(), HostSet::of(others.clone()));
+            risks.add(hosts, Found::Differs { name, is_next, own, usual, others });
+        }
+    }
+}
+
+/// Counts the voters in the configuration of the newest log.
+pub fn voters(readings: &[&Reading], risks: &mut Risks) {
+    let hosts = readings.iter().map(|it| &it.name);
+    let listing = readings.iter().filter(|it| !it.log.servers.is_empty());
+    let Some(newest) = listing.max_by_key(|it| (it.leader.is_some(), it.log.term, it.log.index)) else {
+        return risks.doubt(&[Code::FewVoters, Code::EvenVoters], hosts, &Unchecked::Untold("the voters"));
+    };
+    match newest.log.servers.iter().filter(|member| member.voter).count() {
+        voters @ ..3 => risks.add(hosts, Found::FewVoters { voters }),
+        voters if voters % 2 == 0 => risks.add(hosts, Found::EvenVoters { voters }),
+        _ => {}
+    }
+}
+
+/// Names the servers that would found a cluster of their own. `bootstraps` has an entry for each server.
+pub fn bootstrap(servers: &[Server<'_>], bootstraps: &[bool], risks: &mut Risks) {
+    for (it, bootstraps) in servers.iter().zip(bootstraps).filter(|_| servers.len() > 1) {
+        if *bootstraps {
+            risks.add([it.host.name], Found::Bootstraps { servers: servers.len() });
+        } else if let Some(why) = it.doubt() {
+            risks.doubt(&[Code::BootstrapOn], [it.host.name], &why);
+        }
+    }
+}

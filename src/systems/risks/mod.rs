@@ -1,0 +1,91 @@
+//! The risks of a cluster: what will cause its next outage, or spoil the recovery.
+//!
+//! A product describes each of its servers as a [`Server`]. [`read`] asks the few questions that a survey has not asked, and
+//! the judges are pure. A risk is found, ruled out, or unchecked: a failed reading never rules one out.
+
+pub mod backups;
+pub mod certificates;
+pub mod cluster;
+pub mod server;
+
+use futures_util::future::join_all;
+use serde::Serialize;
+
+use crate::words::risks::{Found, Unchecked};
+use refloat_quorum::HostSet;
+pub use server::Server;
+
+/// The promised codes, the most urgent first. `docs/risks.md` explains each.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Code {
+    CertificateEnds,
+    CaEnds,
+    DiskNearlyFull,
+    QuotaNearlyFull,
+    SlotHoldsWal,
+    StartWouldFail,
+    BackupMissing,
+    BackupOld,
+    ArchiveDiscards,
+    NotEnabled,
+    BootstrapOn,
+    FewVoters,
+    EvenVoters,
+    VersionsDiffer,
+    SettingsDiffer,
+    NoRewind,
+}
+
+impl Code {
+    pub const ALL: [Self; 16] = [
+        Self::CertificateEnds,
+        Self::CaEnds,
+        Self::DiskNearlyFull,
+        Self::QuotaNearlyFull,
+        Self::SlotHoldsWal,
+        Self::StartWouldFail,
+        Self::BackupMissing,
+        Self::BackupOld,
+        Self::ArchiveDiscards,
+        Self::NotEnabled,
+        Self::BootstrapOn,
+        Self::FewVoters,
+        Self::EvenVoters,
+        Self::VersionsDiffer,
+        Self::SettingsDiffer,
+        Self::NoRewind,
+    ];
+}
+
+/// The risks of a survey. They only add up.
+#[derive(Debug, Default)]
+pub struct Risks {
+    pub found: Vec<(HostSet, Found)>,
+    pub unchecked: Vec<(Code, HostSet, Unchecked)>,
+}
+
+impl Risks {
+    pub fn add(&mut self, hosts: impl IntoIterator<Item = impl Into<String>>, found: Found) {
+        self.found.push((HostSet::of(hosts), found));
+    }
+
+    /// Notes that these risks are neither found nor ruled out on some hosts.
+    pub fn doubt(&mut self, codes: &[Code], hosts: impl IntoIterator<Item = impl Into<String>>, why: &Unchecked) {
+        let hosts = HostSet::of(hosts);
+        self.unchecked.extend(codes.iter().map(|code| (*code, hosts.clone(), why.clone())));
+    }
+}
+
+/// Reads and judges the risks that every product has. All questions go out at once.
+pub async fn read(servers: &[Server<'_>], backups: &backups::Places<'_>) -> Risks {
+    let answers = join_all(servers.iter().map(server::read).collect::<Vec<_>>());
+    let (answers, newest) = tokio::join!(answers, backups.read());
+    let mut risks = Risks::default();
+    for (it, answers) in servers.iter().zip(&answers) {
+        server::judge(it, answers, &mut risks);
+    }
+    cluster::differences(servers, &mut risks);
+    backups.judge(&newest, &servers.iter().map(|it| it.host.name).collect(), &mut risks);
+    risks
+}

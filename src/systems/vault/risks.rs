@@ -1,0 +1,41 @@
+//! The risks of Vault.
+
+use super::Vault;
+use super::model::PRODUCT;
+use super::server::{Details, Server, Servers};
+use crate::host::Host;
+use crate::risks::backups::Places;
+use crate::risks::certificates::TlsFiles;
+use crate::risks::cluster::{self, Compared, VERSION};
+use crate::risks::{self, Risks};
+use crate::system::Request;
+
+/// Vault has no check of its settings that leaves its storage alone.
+fn describe<'a>(host: &Host<'a>, it: &Server) -> risks::Server<'a> {
+    let Details { settings, config, seal_status, storage, tls, .. } = &it.own;
+    let listeners = config.listeners.iter().filter(|it| !it.tls_disable);
+    let listeners = listeners.map(|it| TlsFiles::of([&it.tls_cert_file, &it.tls_key_file, &config.join_ca]));
+    let join = TlsFiles::of([&config.join_cert, &config.join_key, &config.join_ca]);
+    let compared = [
+        seal_status.version.as_ref().map(|version| Compared::now(VERSION, version)),
+        Some(Compared::next("seal", config.seal_type())),
+        storage.as_ref().map(|storage| Compared::now("storage", storage)),
+    ];
+    risks::Server {
+        data: (!it.stores_elsewhere()).then(|| (it.data_dir.clone(), it.volume.clone())),
+        tls: listeners.chain(config.join_cert.as_ref().map(|_| join)).collect(),
+        served: Some(tls.own.clone()),
+        compared: compared.into_iter().flatten().collect(),
+        ..risks::Server::new(host, settings)
+    }
+}
+
+pub(super) async fn read(request: &Request<'_, Vault>, all: &Servers) -> Risks {
+    let own: Vec<_> = request.hosts.iter().zip(all.iter()).filter(|(_, it)| !it.own.client).collect();
+    let servers: Vec<_> = own.iter().map(|((host, _), it)| describe(host, it)).collect();
+    let mut risks = risks::read(&servers, &Places::of(request, Some(PRODUCT.restore))).await;
+    if !all.iter().any(Server::stores_elsewhere) {
+        cluster::voters(&own.iter().map(|(_, it)| &it.reading).collect::<Vec<_>>(), &mut risks);
+    }
+    risks
+}
