@@ -204,7 +204,7 @@ impl Diagnoser<'_> {
         for (recovery, position, survey) in proposals {
             let book = &recovery.book;
             let mut warn = |why: String| warnings.push(format!("cannot recommend {}: {why}", book.name.value));
-            match book.diagnose[position].evaluate(&read[survey].outputs, &book.params, &params[survey]) {
+            match book.diagnose[position].evaluate(&read[survey].outputs, book, &params[survey]) {
                 Ok(None) => {}
                 Ok(Some(proposed)) if !proposed.lacks.is_empty() => {
                     needs_input.push((survey, Rc::clone(recovery), proposed));

@@ -4,12 +4,16 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use super::model::{Risk, Runbook};
 use super::params::{Param, ValueType, as_typed};
 use refloat_template::{Base, Data, EvalError, Expr, Plain, Read, ReadError, Scope, Text, Value};
 use refloat_text::{OneOrMany, Sp, Tree};
 
 /// The name under which a proposal reads the outputs of its survey.
 pub(super) const FOUND: &str = "found";
+
+/// The loss of a destructive recovery whose proposal has no `loses`.
+const NOT_STATED: &str = "unknown; the runbook is destructive, and its loss is not stated";
 
 /// A case in which `refloat diagnose` recommends this runbook.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -27,7 +31,7 @@ pub struct Proposal {
     pub params: IndexMap<Sp<String>, Tree>,
     /// What the recovery does, in one sentence.
     pub does: Text<Plain>,
-    /// What it may lose.
+    /// What it may lose; empty if nothing. Without it, the loss of a destructive runbook is shown as not stated.
     pub loses: Option<Text<Plain>>,
     /// An expression for the hosts whose writes it may lose.
     pub loses_hosts: Option<Expr>,
@@ -76,15 +80,15 @@ pub enum ProposalError {
 }
 
 impl Proposal {
-    /// Judges the proposal by the outputs of its survey. `declared` are the params of its runbook, and `given` sets those
-    /// for which it finds no value.
+    /// Judges the proposal by the outputs of its survey. `given` sets the params of its runbook for
+    /// which it finds no value.
     pub fn evaluate(
         &self,
         found: &Value,
-        declared: &IndexMap<String, Param>,
+        book: &Runbook,
         given: &[(String, String)],
     ) -> Result<Option<Proposed>, ProposalError> {
-        let scope = Found(found);
+        let (scope, declared) = (Found(found), &book.params);
         if !self.holds(&scope)? {
             return Ok(None);
         }
@@ -107,6 +111,7 @@ impl Proposal {
         let loses_hosts = self.loses_hosts.as_ref().map_or(Ok(Vec::new()), |hosts| hosts.host_names(&scope))?;
         let loses = match &self.loses {
             None if !loses_hosts.is_empty() => Some(format!("writes that only {} may have", loses_hosts.join(", "))),
+            None if book.risk.value == Risk::Destructive => Some(NOT_STATED.to_owned()),
             written => scope.sentence(written.as_ref())?,
         };
         let is_needed = |it: &Param| {

@@ -50,7 +50,7 @@ pub fn recommendations(survey: &Survey, found: &Value) -> Vec<Recommendation> {
     let mut proposals: Vec<_> = survey.proposals.iter().map(|(it, at)| (&it.book, &it.book.diagnose[*at])).collect();
     proposals.sort_by_key(|(book, proposal)| (proposal.rank, &book.name.value));
     let fitting = proposals.into_iter().filter_map(|(book, proposal)| {
-        let proposed = proposal.evaluate(found, &book.params, &[]).unwrap()?;
+        let proposed = proposal.evaluate(found, book, &[]).unwrap()?;
         let run = CommandLine::default().with(&["refloat", "run", &book.name.value]).with(&["-i", "inventory.yaml"]);
         Some(Recommendation {
             survey: survey.name.clone(),
