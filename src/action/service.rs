@@ -135,6 +135,15 @@ impl Service {
         self.check_stopped
     }
 
+    /// Whether the service runs after it; `None` if it neither starts nor stops it.
+    pub fn runs(&self) -> Option<bool> {
+        match self.state? {
+            Wanted::Started | Wanted::Restarted => Some(true),
+            Wanted::Stopped => Some(false),
+            Wanted::Reloaded => None,
+        }
+    }
+
     /// Whether it starts the service of another step.
     pub fn starts(&self, other: &Self) -> bool {
         self.name.source().value == other.name.source().value

@@ -9,6 +9,7 @@ pub mod diff;
 pub mod digest;
 pub mod exit;
 pub mod health;
+pub mod hooks;
 pub mod ids;
 pub mod memo;
 pub mod nearest;

@@ -26,7 +26,7 @@ pub fn runbooks(named: &[PathBuf], params: &[(String, String)], diags: &Diagnost
 
 /// Whether the project has runbooks of its own.
 pub fn has_own() -> bool {
-    Path::new("runbooks").exists()
+    project::runbooks_folder().exists()
 }
 
 /// The built-in runbooks of the systems whose group an inventory has.

@@ -3,6 +3,7 @@
 use indexmap::IndexSet;
 
 use refloat_base::health::Health;
+use refloat_base::hooks::is_pause;
 use refloat_view::{DiagnosisView, Findings};
 
 /// A change that a person can start.
@@ -17,7 +18,7 @@ pub enum Offer {
 /// Duties come first, since a host without its fence can do harm. Then each service's recoveries, the mildest first,
 /// unless it waits for a service that is down. `away` are the hosts without a connection.
 pub fn offers(view: &DiagnosisView, away: &[String]) -> Vec<Offer> {
-    let due: Vec<_> = view.duties.iter().filter(|duty| !away.contains(&duty.server)).collect();
+    let due: Vec<_> = view.duties.iter().filter(|duty| !away.contains(&duty.server) && !is_pause(&duty.step)).collect();
     let duties = due.chunk_by(|one, next| one.run == next.run).map(|duties| Offer::Duty {
         run: duties[0].run.clone(),
         hosts: duties.iter().map(|duty| duty.host.clone()).collect(),

@@ -108,6 +108,10 @@ impl Planned {
         if !destructive {
             return Ok(());
         }
+        // without the user's own project, the run would lack its hooks
+        if let Some(error @ trust::Untrusted::Writable { .. }) = project::untrusted() {
+            return Err(error);
+        }
         let sources: Vec<PathBuf> = self.origin.inventory.iter().map(|path| path.as_str().into()).collect();
         let included = discovery::ssh_configs(&sources).into_values().flat_map(|config| config.included);
         let settings = project::config().filter(|file| names_inventory(file));

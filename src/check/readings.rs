@@ -67,7 +67,9 @@ impl Diagnoser<'_> {
             let servers = found.hosts.iter().filter_map(|row| Some(row.values().next()?.as_str()?.to_owned()));
             let (unreachable, mut back): (Vec<_>, Vec<_>) =
                 servers.partition(|name| failures.iter().any(|(host, _)| host.name == *name));
-            back.retain(|name| duties.iter().any(|duty| duty.server == *name));
+            back.retain(|name| {
+                duties.iter().any(|duty| duty.server == *name && !refloat_base::hooks::is_pause(&duty.step))
+            });
             let fits: Vec<&Fit> = diagnosis.fits.iter().filter(|fit| fit.survey == index).collect();
             let found = diagnosed(&found, &fits, !fits.is_empty(), &located);
             let found = found.map(|text| Redactor::of_process().redact(text).to_string());

@@ -81,6 +81,7 @@ pub fn main(version: &'static str, manual: &Dir<'_>) -> ExitCode {
         print::tell(&welcome::text());
         return ExitCode::from(Exit::Usage.code());
     };
+    print::warnings(&Vec::from_iter(refloat_project::untrusted().map(|why| why.to_string())));
     let server = remote::server(&matches, &cli.common);
     let (Ok(exit) | Err(exit)) = server.and_then(|server| match server {
         Some(url) => remote::run(url, verb, &cli.common),

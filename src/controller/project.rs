@@ -23,3 +23,8 @@ pub fn here(folder: PathBuf) -> Option<String> {
     let folder = if folder.is_dir() { folder } else { std::env::current_dir().ok()? };
     folder.into_os_string().into_string().ok()
 }
+
+/// The folders above the working folder, the nearest first.
+pub fn folders_above() -> Vec<PathBuf> {
+    std::env::current_dir().unwrap_or_default().ancestors().skip(1).map(Path::to_owned).collect()
+}

@@ -21,7 +21,7 @@ impl RunState {
             Verdict::Recovered => good_end(
                 header.risk == "destructive" || header.outline.iter().any(|step| step.action == "symptom"),
                 header.risk != "read-only" && self.units().any(|unit| applied(&unit)),
-                self.units().filter(applied).any(UnitState::may_have_had_an_effect),
+                self.units().filter(applied).any(UnitState::is_change),
             ),
             Verdict::Cancelled if self.was_undone() => "undone",
             other => other.words(),

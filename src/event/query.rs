@@ -108,6 +108,11 @@ impl RunState {
         &self.duties
     }
 
+    /// The same without the pauses and lifts of hooks.
+    pub fn own_duties(&self) -> impl Iterator<Item = &Duty> {
+        self.duties.iter().filter(|duty| !refloat_base::hooks::is_hook(&duty.step))
+    }
+
     pub fn open_duties(&self) -> impl Iterator<Item = &Duty> {
         self.duties.iter().filter(|duty| duty.end.is_none())
     }

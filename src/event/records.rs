@@ -90,6 +90,11 @@ impl Duty {
         format!("{}/{}", self.host, self.step)
     }
 
+    /// Whether it is a pause that stays until the host is back in service, or until a person names it.
+    pub fn is_pause(&self) -> bool {
+        refloat_base::hooks::is_pause(&self.step)
+    }
+
     /// The later run that has replaced it.
     pub fn replaced_by(&self) -> Option<&RunId> {
         self.end.as_ref()?.replaced_by.as_ref()

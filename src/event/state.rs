@@ -38,6 +38,7 @@ use super::run::{Closed, Mode, Opened, Resumed, Verdict};
 use super::step::{Opening, Output, Stage, StepState, UnitEnd, UnitState};
 use super::unit::{Phase, Unit, UnitStart};
 use refloat_base::clock::Timestamp;
+use refloat_base::hooks::is_hook;
 use refloat_base::ids::UnitKey;
 use refloat_base::secret::{Redacted, RedactedJson};
 
@@ -216,6 +217,9 @@ impl RunState {
                     ..Opening::default()
                 };
                 self.open_step(opened, opening)?;
+                if is_hook(step) {
+                    return Ok(());
+                }
                 let by_a_person = self.sessions.last().is_some_and(|(_, session)| session.verb == Resumed::UNDO);
                 self.undone = *phase == Phase::Undo && (self.undone || by_a_person);
                 self.recovery.take_if(|_| self.undone);
@@ -344,7 +348,7 @@ impl RunState {
                 let duty = duty.ok_or_else(|| Illegal::NoDuty { step: step.clone(), host: host.clone() })?;
                 let (by, reason, replaced_by) = (by.clone(), reason.clone(), replaced_by.clone());
                 duty.end = Some(DutyEnd { done: *done, by, reason, replaced_by });
-                if *done {
+                if *done && !is_hook(step) {
                     self.needs_proof();
                 }
             }
@@ -486,7 +490,8 @@ impl RunState {
                 step.now().into_iter().for_each(|opening| opening.units.push(start.key));
             }
             let step = self.step(&start.unit.step, start.unit.phase);
-            if start.unit.on.is_some() && step.is_some_and(|step| step.action != "gather") {
+            if start.unit.on.is_some() && !is_hook(&start.unit.step) && step.is_some_and(|step| step.action != "gather")
+            {
                 self.needs_proof();
             }
             let host = start.unit.on.as_deref().unwrap_or_else(|| start.unit.host());

@@ -187,6 +187,16 @@ impl UnitState {
         self.end.as_ref().is_none_or(|end| !end.untouched && end.outcome.may_have_had_an_effect())
     }
 
+    /// Whether the unit belongs to a hook of the project, and so is no work of the recovery.
+    pub fn is_of_hook(&self) -> bool {
+        refloat_base::hooks::is_hook(&self.start.unit.step)
+    }
+
+    /// Whether the recovery itself may have changed the host.
+    pub fn is_change(&self) -> bool {
+        self.may_have_had_an_effect() && !self.is_of_hook()
+    }
+
     /// Whether the unit has not ended, or ended `unknown`.
     pub fn is_unresolved(&self) -> bool {
         self.end.as_ref().is_none_or(|end| matches!(end.outcome, Outcome::Unknown { .. }))

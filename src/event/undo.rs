@@ -70,13 +70,13 @@ impl RunState {
         !self.undone && self.sessions.last().is_some_and(|(_, resumed)| resumed.verb == Resumed::UNDO)
     }
 
-    /// The units that changed a host and were not undone, in order. Only the last attempt counts.
+    /// The units that changed a host and were not undone, in order. Only the last attempt counts, and no hook does.
     pub fn standing(&self) -> impl Iterator<Item = &UnitState> {
         let again = |unit: &Unit| self.units.contains_key(&Unit { attempt: unit.attempt + 1, ..unit.clone() }.key());
         self.units().filter(move |unit| {
             let of = &unit.start.unit;
             let changed = unit.end.as_ref().is_some_and(|end| end.outcome == Outcome::Changed);
-            of.phase == Phase::Apply && changed && !again(of) && !self.is_undone(of)
+            of.phase == Phase::Apply && changed && !unit.is_of_hook() && !again(of) && !self.is_undone(of)
         })
     }
 }

@@ -22,6 +22,7 @@ mod hook;
 mod hosts;
 mod locks;
 mod operator;
+mod pauses;
 mod preflight;
 mod recorder;
 mod resume;

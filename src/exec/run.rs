@@ -17,6 +17,7 @@ use refloat_template::Value;
 use refloat_transport::Transport;
 
 use super::cancel::Cancel;
+use super::engine::neighbours::Neighbours;
 use super::hook::Hook;
 use super::hosts::{self, Hosts, Links};
 use super::operator::{Asking, Operator};
@@ -48,6 +49,7 @@ pub struct Setup {
     pub takeover: Option<RunId>,
     pub dry: Dry,
     pub asking: Asking,
+    pub neighbours: Neighbours,
 }
 
 /// Options of a dry run.
@@ -85,12 +87,27 @@ pub(super) struct Run {
     pub(super) memory: Option<Memory>,
     pub(super) skips: Skips,
     pub(super) progress: Progress,
+    pub(super) neighbours: Neighbours,
 }
 
 impl Run {
     /// Creates an unconnected run, and the place of its first step.
     pub(super) fn new(setup: Setup, driver: Box<dyn Driver>) -> (Self, Place) {
-        let Setup { plan, log, transport, operator, clock, cancel, facts, hook, again, takeover, asking, .. } = setup;
+        let Setup {
+            plan,
+            log,
+            transport,
+            operator,
+            clock,
+            cancel,
+            facts,
+            hook,
+            again,
+            takeover,
+            asking,
+            neighbours,
+            ..
+        } = setup;
         let at = Place::start(RunScope::new(Arc::clone(&plan), facts));
         let ticket = log.with_state(|state| hosts::ticket(state, takeover.as_ref()));
         let hosts = Hosts {
@@ -109,7 +126,24 @@ impl Run {
         let progress = Progress::default();
         progress.no_return.lock().extend(no_return);
         let skips = log.with_state(|state| Skips::new(&plan, state.header().from.as_deref(), memory.as_ref()));
-        (Self { plan, log, hosts, operator, asking, clock, cancel, hook, driver, memory, skips, progress }, at)
+        (
+            Self {
+                plan,
+                log,
+                hosts,
+                operator,
+                asking,
+                clock,
+                cancel,
+                hook,
+                driver,
+                memory,
+                skips,
+                progress,
+                neighbours,
+            },
+            at,
+        )
     }
 
     pub(super) async fn connect(&mut self, at: &Place, hosts: &[HostName]) -> Result<(), JournalError> {

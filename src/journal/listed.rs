@@ -217,7 +217,7 @@ impl Listed {
             failure: closed.filter(|closed| !closed.verdict.is_good()).map(|closed| first_line(closed.reason.as_str())),
             code: closed.and_then(|closed| closed.reason.code),
             undone: state.was_undone(),
-            untouched: !state.units().any(UnitState::may_have_had_an_effect),
+            untouched: !state.units().any(UnitState::is_change),
             duties: duties.collect(),
             check: CheckResult::of(state),
         }

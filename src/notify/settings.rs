@@ -1,4 +1,4 @@
-//! `refloat.yaml`: the inventory, the channels, and the topics of each channel.
+//! `refloat.yaml`: the inventory, the hooks, the channels, and the topics of each channel.
 
 use std::fmt;
 
@@ -27,6 +27,9 @@ pub struct Config {
     pub inventory: OneOrMany<String>,
     /// The channels to notify when the result of a check changes, or a run ends.
     pub notify: Option<Settings>,
+    /// Runbooks of the project that run around recoveries, by names of your choice.
+    #[schemars(with = "Option<IndexMap<String, refloat_runbook::Hook>>")]
+    pub hooks: Option<Tree>,
 }
 
 impl Config {

@@ -55,6 +55,8 @@ pub fn restore(
     };
     runbook::link(&mut runbook, &mut find, &mut parts, sources, diags);
     let at = Span::new(source, 0..0);
+    let hooks = stored.hooks.iter().map(|step| tree(step, at)).collect();
+    runbook.add_hooks(hooks, (&mut find, &mut parts), sources, diags);
     let shared: Vec<Arc<Tree>> = stored.shared.iter().map(|kept| Arc::new(tree(kept, at))).collect();
     let hosts = stored.hosts.iter().map(|(name, host)| Host {
         name: HostName::from(name.as_str()),

@@ -50,7 +50,7 @@ pub fn from(plan: &Arc<Plan>, wanted: &str) -> Result<IndexSet<String>, StartSte
 
 /// The groups that enclose a step, followed by the step itself.
 fn chain<'a>(steps: &'a [Step], wanted: &str) -> Option<Vec<&'a Step>> {
-    for step in steps {
+    for step in steps.iter().filter(|step| step.hook().is_none()) {
         if step.path == wanted || step.id.value == wanted {
             return Some(vec![step]);
         }
@@ -66,7 +66,8 @@ fn chain<'a>(steps: &'a [Step], wanted: &str) -> Option<Vec<&'a Step>> {
 
 /// The error for a step that is inside a part or an `always`, or does not exist.
 fn elsewhere(plan: &Plan, wanted: &str) -> StartStepError {
-    let all = plan.runbook.all_steps();
+    let mut all = plan.runbook.all_steps();
+    all.retain(|step| !refloat_base::hooks::is_hook(&step.path));
     let Some(step) = all.iter().find(|step| step.path == wanted || step.id.value == wanted) else {
         let names = all.iter().flat_map(|step| [step.path.as_str(), step.id.value.as_str()]);
         let near = nearest(wanted, names).map(str::to_owned);
@@ -93,7 +94,8 @@ struct Walk<'a> {
 
 impl<'a> Walk<'a> {
     fn steps(&mut self, steps: &'a [Step], around: &[&'a Step]) {
-        for step in steps {
+        // hooks run wherever a run starts
+        for step in steps.iter().filter(|step| step.hook().is_none()) {
             self.before &= !std::ptr::eq(step, self.target);
             if self.before && !around.iter().any(|one| std::ptr::eq(*one, step)) && !asks(step) {
                 self.left_out.push(step);

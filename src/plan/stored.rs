@@ -20,8 +20,9 @@ use super::limit::Limit;
 use super::params::Resolved;
 use super::stored_hosts::{StoredHost, Values};
 
-/// The supported format versions. A plan uses the later one only if it has `shared`, which older releases would ignore.
-pub(super) const VERSIONS: [u32; 2] = [2, 3];
+/// The supported format versions. A plan uses a later one only if it has what older releases would ignore: 3 has
+/// `shared`, and 4 has `hooks`.
+pub(super) const VERSIONS: [u32; 3] = [2, 3, 4];
 
 /// The serialized form of a plan. Secrets appear only as references.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -34,6 +35,9 @@ pub struct Stored {
     /// The texts of the runbooks that it uses, by name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub parts: BTreeMap<String, String>,
+    /// The steps that the project's hooks have added. Their runbooks are among the `parts`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub hooks: Vec<serde_json::Value>,
     /// Included texts, by the name of the including runbook and of the part.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub included: BTreeMap<String, BTreeMap<String, String>>,
@@ -127,7 +131,8 @@ impl Stored {
             of_environment.entry(book.clone()).or_default().insert(name.clone(), value.to_json());
         }
         Self {
-            version: VERSIONS[usize::from(!shared.is_empty())],
+            version: VERSIONS[if runbook.hooks.is_empty() { usize::from(!shared.is_empty()) } else { 2 }],
+            hooks: runbook.hooks.iter().map(|step| Value::as_written(step).to_json()).collect(),
             vars: of_environment,
             runbook: runbook.name.value.clone(),
             text: text.to_owned(),

@@ -27,6 +27,9 @@ pub fn left_out<'a>(
     } else {
         runbook(file, None, &mut Sources::default(), &diags)?.runbook
     };
+    if !is_built_in && !diags.has_errors() && super::hooks::is_hook(&book.name.value) {
+        return Some((book, "it is a hook, and is checked with its recoveries".to_owned()));
+    }
     if book.applies_to.is_empty() || diags.has_errors() {
         return None;
     }

@@ -4,12 +4,13 @@ use std::path::{Path, PathBuf};
 
 use indexmap::IndexMap;
 
+use super::root::{root, runbooks_folder};
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_inventory::Inventory;
 use refloat_text::{self as text, Sp, built_in};
 
 /// The usual name of the settings.
-const CONFIG: &str = "refloat.yaml";
+pub(super) const CONFIG: &str = "refloat.yaml";
 /// And of those of the server.
 const SERVER: &str = "serve.yaml";
 /// File suffix of a part.
@@ -104,11 +105,6 @@ impl FileKind {
     }
 }
 
-/// The settings in the working folder. A runbook or an inventory may have their name.
-pub fn config() -> Option<PathBuf> {
-    Some(PathBuf::from(CONFIG)).filter(|file| file.exists() && FileKind::of(file) == FileKind::Config)
-}
-
 /// The settings of the server in the working folder.
 pub fn server_settings() -> Option<PathBuf> {
     Some(PathBuf::from(SERVER)).filter(|file| file.exists())
@@ -116,7 +112,7 @@ pub fn server_settings() -> Option<PathBuf> {
 
 /// The given files, and every `*.yaml` in the given folders. The default is the folder `runbooks`.
 pub fn files(named: &[PathBuf], diags: &Diagnostics) -> Vec<PathBuf> {
-    let default = [PathBuf::from("runbooks")];
+    let default = [runbooks_folder()];
     let mut files = Vec::new();
     for path in if named.is_empty() { &default } else { named } {
         if path.is_dir() {
@@ -125,7 +121,7 @@ pub fn files(named: &[PathBuf], diags: &Diagnostics) -> Vec<PathBuf> {
             if files.len() == before {
                 diags.push(Diagnostic::placeless("no-runbook", format!("no runbook (*.yaml) in {}", path.display())));
             }
-        } else if path == Path::new("runbooks") && !path.exists() {
+        } else if (named.is_empty() || path == Path::new("runbooks")) && !path.exists() {
             let message = "no folder `runbooks` here";
             let help = "list the built-in runbooks with `refloat runbooks`, or create one with `refloat new`";
             diags.push(Diagnostic::placeless("no-runbook", message).help(help));
@@ -209,10 +205,11 @@ pub fn find(path: &Path, ending: &str) -> PathBuf {
         PathBuf::from(named)
     };
     let built_in = Path::new(built_in::ROOT);
-    let mut named =
-        [path.to_owned(), whole(Path::new("")), whole(built_in), built_in.join(path)].into_iter().flat_map(places);
-    let there = path.exists() || text::is_file(path);
-    if there { None } else { named.find(|file| text::is_file(file)) }.unwrap_or_else(|| path.to_owned())
+    if path.exists() || text::is_file(path) {
+        return path.to_owned();
+    }
+    let named = [path.to_owned(), whole(Path::new("")), whole(&root()), whole(built_in), built_in.join(path)];
+    named.into_iter().flat_map(places).find(|file| text::is_file(file)).unwrap_or_else(|| path.to_owned())
 }
 
 /// The file of a built-in runbook, there or not.
@@ -310,11 +307,12 @@ fn kit_folders(folder: &Path) -> [PathBuf; 2] {
 }
 
 /// The first file that exists in the folders above another file, else the built-in one. From a built-in file, the
-/// search starts in the working folder.
+/// search is in the working folder and in that of the project.
 pub(super) fn nearest(from: &Path, files_in: impl Fn(&Path) -> Vec<PathBuf>) -> Option<PathBuf> {
     let start =
         if built_in::is_below(from) { PathBuf::new() } else { std::path::absolute(from).ok()?.parent()?.to_owned() };
-    let folders = start.ancestors().chain([Path::new(built_in::ROOT)]);
+    let project = built_in::is_below(from).then(root);
+    let folders = start.ancestors().chain(project.as_deref()).chain([Path::new(built_in::ROOT)]);
     let found = folders.flat_map(files_in).find(|file| text::is_file(file))?;
     // below the working folder, people read a relative path
     let here = std::path::absolute(".").unwrap_or_default();

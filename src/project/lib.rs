@@ -6,9 +6,11 @@
 mod applicable;
 mod catalog;
 mod files;
+mod hooks;
 mod params;
 mod plan;
 mod revision;
+mod root;
 mod runbook;
 mod surveys;
 mod typed_paths;
@@ -19,11 +21,13 @@ pub use catalog::{
     secret_vars, warn_of_old_copy,
 };
 pub use files::{
-    FileKind, built_in_kit, built_in_runbook, companion, config, files, files_of, find, find_kit, find_runbook, flat,
-    kits, new_companion, runbook_name, server_settings,
+    FileKind, built_in_kit, built_in_runbook, companion, files, files_of, find, find_kit, find_runbook, flat, kits,
+    new_companion, runbook_name, server_settings,
 };
+pub use hooks::{check_hooks, hooks_alone};
 pub use params::{Params, Place};
 pub use plan::{Inputs, Made, inventory, needs_inventory, plan, plan_for};
 pub use revision::{inventory_revision, revision, used_files};
-pub use runbook::{Loaded, complete, own_files, parse, read, runbook};
+pub use root::{config, root, runbooks_folder, untrusted};
+pub use runbook::{Loaded, complete, complete_with_hooks, own_files, parse, read, runbook};
 pub use surveys::{Applicable, Recovery, Survey, SurveyCheck, is_inner, searching_surveys, surveys};

@@ -12,7 +12,7 @@ use refloat_text::built_in;
 /// Of a larger file, such as the program of an inventory, only the size counts.
 const LARGEST: u64 = 4 << 20;
 
-/// The files of a runbook and of all that it uses. A built-in runbook does not change, so it stands alone.
+/// The files of a runbook and of all that it uses, and those of its hooks. The parts of a built-in runbook do not change.
 pub fn used_files(runbook: &Path) -> Vec<PathBuf> {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
     let mut files = vec![runbook.to_owned()];
@@ -20,6 +20,7 @@ pub fn used_files(runbook: &Path) -> Vec<PathBuf> {
     if let Some(mut book) = source.and_then(|source| parse(source, &mut sources, &diags)) {
         complete(runbook, &mut book, &mut files, &mut sources, &diags);
     }
+    files.extend(super::hooks::files_around(runbook));
     files
 }
 

@@ -7,12 +7,13 @@ use std::sync::Arc;
 use indexmap::IndexMap;
 
 use super::files::{find, find_part, find_runbook, find_sent, nearest};
+use super::hooks::Hooks;
 use refloat_action::Action;
 use refloat_action::probe::Probe;
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::span::{SourceId, Sources};
 use refloat_inventory::Inventory;
-use refloat_runbook::{self as runbook, Body, Runbook, Step, Templates};
+use refloat_runbook::{self as runbook, Body, Risk, Runbook, Step, Templates};
 use refloat_text::{self as text, Sp, built_in};
 use refloat_transport::MAX_STDIN;
 
@@ -36,7 +37,7 @@ pub fn runbook(
     let source = read(&path, sources, diags)?;
     let mut runbook = parse(source, sources, diags)?;
     let mut files = vec![path.clone()];
-    let templates = complete(&path, &mut runbook, &mut files, sources, diags);
+    let templates = complete_with_hooks(&path, &mut runbook, &mut files, sources, diags);
     runbook::validate(&runbook, sources, &templates, inventory, diags);
     let runbook = runbook.with_params(&IndexMap::new(), &IndexMap::new(), sources, diags);
     Some(Loaded { runbook, templates, files })
@@ -74,8 +75,35 @@ pub fn complete(
     sources: &mut Sources,
     diags: &Diagnostics,
 ) -> Templates {
+    runbook::link(book, &mut finder(from, files), &mut part, sources, diags);
+    templates(from, book, files, sources, diags)
+}
+
+/// The same, and adds the project's hooks.
+pub fn complete_with_hooks(
+    from: &Path,
+    book: &mut Runbook,
+    files: &mut Vec<PathBuf>,
+    sources: &mut Sources,
+    diags: &Diagnostics,
+) -> Templates {
+    runbook::link(book, &mut finder(from, files), &mut part, sources, diags);
+    let changes = book.risk.value != Risk::ReadOnly;
+    if let Some(hooks) = changes.then(|| Hooks::of_project(sources, diags)).flatten() {
+        let steps = hooks.steps(book, diags);
+        files.extend((!steps.is_empty()).then(|| hooks.file.clone()));
+        book.add_hooks(steps, (&mut finder(&hooks.file, files), &mut part), sources, diags);
+    }
+    templates(from, book, files, sources, diags)
+}
+
+/// Reads each runbook that a file names once, and adds it to `files`.
+fn finder(
+    from: &Path,
+    files: &mut Vec<PathBuf>,
+) -> impl FnMut(&Sp<String>, &mut Sources, &Diagnostics) -> Option<SourceId> {
     let mut known: IndexMap<PathBuf, SourceId> = IndexMap::new();
-    let mut find = |name: &Sp<String>, sources: &mut Sources, diags: &Diagnostics| {
+    move |name, sources, diags| {
         let path = find_runbook(from, name, "the runbook", diags)?;
         if let Some(source) = known.get(&path) {
             return Some(*source);
@@ -84,9 +112,7 @@ pub fn complete(
         files.push(path.clone());
         known.insert(path, source);
         Some(source)
-    };
-    runbook::link(book, &mut find, &mut part, sources, diags);
-    templates(from, book, files, sources, diags)
+    }
 }
 
 /// The files of a runbook: itself, what it includes and its templates, without the runbooks that it uses.

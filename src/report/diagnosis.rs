@@ -7,6 +7,7 @@ use super::escape::escape;
 use super::risks;
 use super::style::{BOLD, DIM, Look, columns, cut, pad, wrap};
 use refloat_base::health::{Diagnosed, Health};
+use refloat_base::hooks::is_pause;
 use refloat_base::words::clip;
 use refloat_view::{CommandLine, DiagnosisView, DutyView, FailedRun, Findings, Mark, Recommendation};
 
@@ -154,6 +155,22 @@ pub(super) fn paragraph(lead: &str, indent: usize, text: &str, look: Look) -> Ve
 
 /// The open duties of one run.
 fn duty(duties: &[DutyView], look: Look) -> Vec<String> {
+    let (pauses, work): (Vec<&DutyView>, Vec<&DutyView>) = duties.iter().partition(|duty| is_pause(&duty.step));
+    [owed(&work, look), paused(&pauses, look)].concat()
+}
+
+fn paused(pauses: &[&DutyView], look: Look) -> Vec<String> {
+    let Some(first) = pauses.first() else { return Vec::new() };
+    let hosts: IndexSet<&str> = pauses.iter().map(|duty| duty.host.as_str()).collect();
+    let text = format!("{}, until back in service. To lift a pause now:", names(&Vec::from_iter(hosts)));
+    let lift = first.command.clone().with(&[&format!("{}/{}", first.host, first.step)]);
+    [labelled("Paused:", &look.paint(BOLD, "Paused:"), &text, look), command(&lift, look)].concat()
+}
+
+fn owed(duties: &[&DutyView], look: Look) -> Vec<String> {
+    if duties.is_empty() {
+        return Vec::new();
+    }
     let hosts: IndexSet<&str> = duties.iter().map(|duty| duty.host.as_str()).collect();
     let steps: IndexSet<&str> = duties.iter().map(|duty| duty.step.as_str()).collect();
     let text =

@@ -52,7 +52,9 @@ pub(super) fn path(row: &HostView) -> &str {
 /// The rows that have neither a unit nor a forecast: duties, guards, gates, and steps that never started.
 pub(super) fn without_units(state: &RunState) -> Vec<HostView> {
     let (groups, index) = (groups(state), Index::of(state));
-    let mut rows: Vec<HostView> = state.duties().iter().map(of_duty).collect();
+    // every paused host has a duty for a while
+    let counts = |duty: &&Duty| !(duty.is_pause() && duty.state() == "done");
+    let mut rows: Vec<HostView> = state.duties().iter().filter(counts).map(of_duty).collect();
     for step in state.steps().filter(|step| !groups.contains(step.step.as_str())) {
         of_step(step, state, &index, &mut rows);
     }

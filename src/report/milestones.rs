@@ -6,6 +6,7 @@ use indexmap::{IndexMap, IndexSet};
 
 use super::fold::LIST;
 use super::leftovers::past_views;
+use refloat_base::hooks::is_pause;
 use refloat_event::{Event, EventKind, GuardVerdict, Mode, RunState, StepOutcome};
 use refloat_view::{EventView, Mark, host_list};
 
@@ -21,6 +22,9 @@ fn weight(kind: &EventKind, mode: Mode) -> Weight {
     match kind {
         // it has a section of its own
         EventKind::Noted { .. } if kind.shown().is_some() => Weight::Routine,
+        EventKind::DutyOpened { step, .. } | EventKind::DutyClosed { step, done: true, .. } if is_pause(step) => {
+            Weight::Routine
+        }
         EventKind::RunOpened(_)
         | EventKind::RunResumed(_)
         | EventKind::UnitMarked { .. }

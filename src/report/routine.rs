@@ -1,5 +1,6 @@
 //! Classifies routine events, and folds steps into their stage, and those of a part into its `use` step.
 
+use refloat_base::hooks::is_pause;
 use refloat_event::{EventKind, GuardVerdict, Note, Phase, RunState, SkipReason, StepOutcome};
 
 /// The level of detail while a run executes.
@@ -20,6 +21,7 @@ pub(super) fn is_routine(kind: &EventKind) -> bool {
         | EventKind::CursorTaken { .. }
         | EventKind::LogNoted { .. }
         | EventKind::TargetPicked { .. } => true,
+        EventKind::DutyOpened { step, .. } | EventKind::DutyClosed { step, done: true, .. } if is_pause(step) => true,
         EventKind::Noted { note: Some(Note::Shown(shown)), .. } => shown.diff,
         EventKind::UnitOutput { omitted, .. } => *omitted == 0,
         EventKind::UnitEnded { outcome, .. } => outcome.is_good(),

@@ -10,9 +10,12 @@ use super::hosts::hosts;
 use super::leftovers::end_reason;
 use super::style::{between, time_of_day};
 use refloat_base::health::Health;
+use refloat_base::hooks::is_hook;
 use refloat_base::ids::RunId;
 use refloat_base::reason::Code;
-use refloat_event::{Closed, Forecast, Foreseen, HostStatus, Mode, Opened, RunState, Symptom, Unchecked, Verdict};
+use refloat_event::{
+    Closed, Duty, Forecast, Foreseen, HostStatus, Mode, Opened, RunState, Symptom, Unchecked, Verdict,
+};
 use refloat_journal::RunStatus;
 use refloat_view::{Answer, HostView, Mark, Named, RunKind, RunView, TextKind, host_list};
 
@@ -60,6 +63,7 @@ pub(super) fn run_view(state: &RunState, status: RunStatus, evidence: &Evidence)
         view.kept = kept(state);
     }
     view.next.extend(duty_words(state));
+    view.next.extend(pause_words(state).into_iter().filter(|_| status != RunStatus::Alive));
     view
 }
 
@@ -256,9 +260,24 @@ pub(super) fn kept_on(state: &RunState, list: impl Fn(&[String]) -> String) -> V
     lines.into_iter().map(line).collect()
 }
 
-/// The command for the open duties.
+/// How the pauses of hooks end.
+fn pause_words(state: &RunState) -> Vec<String> {
+    let (stay, due): (Vec<&Duty>, Vec<&Duty>) =
+        state.owed_duties().filter(|duty| is_hook(&duty.step)).partition(|duty| duty.is_pause());
+    let hosts = |duties: &[&Duty]| Vec::from_iter(duties.iter().map(|it| it.host.clone()).collect::<IndexSet<_>>());
+    let run = &state.header().run;
+    let stay = stay.first().map(|first| {
+        let (hosts, name) = (hosts(&stay).join(", "), first.name());
+        format!("paused until back in service: {hosts}; to lift a pause now: refloat duty {run} {name}")
+    });
+    let due = due.first().map(|_| format!("to lift the pause on {}: refloat duty {run}", hosts(&due).join(", ")));
+    due.into_iter().chain(stay).collect()
+}
+
+/// The command for the other open duties.
 fn duty_words(state: &RunState) -> Option<String> {
-    let hosts: IndexSet<&str> = state.owed_duties().map(|duty| duty.host.as_str()).collect();
+    let owed = state.owed_duties().filter(|duty| !is_hook(&duty.step));
+    let hosts: IndexSet<&str> = owed.map(|duty| duty.host.as_str()).collect();
     let run = &state.header().run;
     let is_back = |host: &&str| matches!(state.hosts().get(*host), Some(HostStatus::Reached(_)));
     match hosts.len() {

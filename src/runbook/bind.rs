@@ -75,6 +75,7 @@ impl Runbook {
             return Some(self.clone());
         }
         let mut book = parse::decode(Arc::clone(&self.tree), self.included.clone(), path, params, sources, diags)?;
+        book.copy_hooks(self);
         link::put_in(&mut book.steps, diags, &mut |_, path| {
             let (_, uses, part) = self.parts().find(|(step, ..)| step.path == path)?;
             let value = |name: &str| {

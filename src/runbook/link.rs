@@ -23,9 +23,19 @@ pub fn link(
     sources: &mut Sources,
     diags: &Diagnostics,
 ) {
-    let mut chain = vec![book.name.value.clone()];
-    let mut linker = Linker { find, parts, sources, diags };
-    linker.steps(&mut book.steps, &mut chain);
+    link_steps(&book.name.value, &mut book.steps, find, parts, sources, diags);
+}
+
+/// The same for some steps of the runbook with this name.
+pub(super) fn link_steps(
+    name: &str,
+    steps: &mut [Step],
+    find: &mut Find<'_>,
+    parts: &mut FindPart<'_>,
+    sources: &mut Sources,
+    diags: &Diagnostics,
+) {
+    Linker { find, parts, sources, diags }.steps(steps, &mut vec![name.to_owned()]);
 }
 
 /// A runbook used twice is read twice, since its steps have two paths. `Diagnostics` drops the duplicates.

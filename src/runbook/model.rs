@@ -57,6 +57,8 @@ pub struct Runbook {
     pub tree: Arc<Tree>,
     /// The files of those parts, by name.
     pub included: IndexMap<String, SourceId>,
+    /// The steps that the project's hooks have added, as they are written.
+    pub hooks: Vec<Tree>,
 }
 
 impl Runbook {

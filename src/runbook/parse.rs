@@ -235,6 +235,7 @@ pub(super) fn decode(
         of_drill: false,
         tree,
         included,
+        hooks: Vec::new(),
     })
 }
 
@@ -298,6 +299,7 @@ impl Runbook {
             of_drill: true,
             tree: Arc::clone(&self.tree),
             included: self.included.clone(),
+            hooks: Vec::new(),
         }
     }
 }

@@ -75,6 +75,8 @@ impl Step {
 /// Gives each step the last stage that has begun. A used runbook has stages of its own only where none has begun.
 fn assign_stages<'a>(steps: &'a [Step], stage: &mut Option<&'a str>, all: &mut HashMap<&'a str, &'a str>) {
     for step in steps {
+        // the stage of a hook ends with it
+        let stage = if step.hook().is_some() { &mut None } else { &mut *stage };
         *stage = step.stage.as_deref().or(*stage);
         match (&step.body, *stage) {
             (Body::Use(_), Some(stage)) => all.extend(step.and_inside().iter().map(|one| (one.path.as_str(), stage))),

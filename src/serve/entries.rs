@@ -133,8 +133,10 @@ impl Loaded {
     fn read(file: &Path) -> Self {
         // the times of files may be rounded to seconds
         let settled = SystemClock::default().now().0 / 1_000 - 1;
-        let (files, error) = (project::used_files(file), first_error(file));
+        let (mut files, error) = (project::used_files(file), first_error(file));
         let entry = Entry { revision: Some(project::revision(&files)), error, ..Entry::of(file) };
+        // it may get a hook
+        files.push(project::root().join("refloat.yaml"));
         let stamps = stamps(&files);
         let holds = entry.error.is_none() && stamps.iter().flatten().all(|stamp| stamp.changed.0 < settled);
         Self { entry, files, stamps: holds.then_some(stamps), at: Instant::now() }

@@ -11,6 +11,7 @@ mod diagnose_hosts;
 pub mod duty;
 mod give_up;
 pub mod help;
+mod hooks;
 mod hosts;
 mod incident;
 mod include;

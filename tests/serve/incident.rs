@@ -252,6 +252,35 @@ fn record_has_whole_commands_and_no_colours() {
 }
 
 #[test]
+fn pause_stays_unless_it_is_named() {
+    let team = Team::new("");
+    for (name, run) in [("pause", "touch ~/paused"), ("lift", "rm -f ~/paused")] {
+        runbook(
+            &team,
+            &format!("agent/{name}"),
+            &format!("{{ id: it, hosts: hosts, run: {run}, undo: none, why: a test }}"),
+        );
+        let file = format!("runbooks/agent/{name}.yaml");
+        team.write(&file, &(team.read(&file) + "params: { hosts: { type: hosts } }\n"));
+    }
+    team.write(
+        "refloat.yaml",
+        "hooks: { agent: { around: web/out, hosts: web, pause: agent/pause, lift: agent/lift } }\n",
+    );
+    runbook(&team, "web/out", "{ id: fence, hosts: web-2, run: test -e ~/paused, undo: none, why: a test }");
+    let server = team.serve(&[]);
+    let run = server.start_run("ruth", "web/out");
+    let paused = || ["web-1/paused", "web-2/paused"].map(|file| team.path(file).exists());
+    assert_eq!(idle(&server)["duties"][0]["run"]["run"], run);
+    assert!(page(&server, "ruth", &format!("/runs/{run}")).contains("Lift the pause now"));
+    server.post("ruth", &format!("/runs/{run}/duties"), &json!({})).json();
+    idle(&server);
+    assert_eq!(paused(), [false, true]);
+    server.post("ruth", &format!("/runs/{run}/duties"), &json!({ "duties": ["web-2/agent.pause"] })).json();
+    assert_eq!((&idle(&server)["duties"], paused()), (&json!([]), [false, false]));
+}
+
+#[test]
 fn restore_in_another_folder_keeps_duties() {
     let team = Team::new(
         "  - { users: [dora], may: [run], inventories: [production] }\ninventories: { production: inventory.yaml }\n",

@@ -41,7 +41,19 @@ pub fn of_project() -> Vec<PathBuf> {
 fn named(sources: &mut Sources, diags: &Diagnostics) -> Vec<PathBuf> {
     let config =
         project::config().and_then(|file| Config::parse(project::read(&file, sources, diags)?, sources, diags));
-    config.into_iter().flat_map(|config| config.inventory.0).map(PathBuf::from).collect()
+    let Some(root) = root() else { return Vec::new() };
+    let from_root = |source: String| {
+        let (source, is_here) = (PathBuf::from(source), |path: &Path| path.symlink_metadata().is_ok());
+        // a list of hosts and the name of a built-in source are no paths
+        if is_here(&root.join(&source)) || is_here(&source) { root.join(source) } else { source }
+    };
+    config.into_iter().flat_map(|config| config.inventory.0).map(from_root).collect()
+}
+
+/// The project's folder, unless the working folder is below it and has an inventory of its own.
+fn root() -> Option<PathBuf> {
+    let has_own = || ["ansible.cfg", SAVED].iter().any(|name| Path::new(name).is_file());
+    Some(project::root()).filter(|root| root.as_os_str().is_empty() || !has_own())
 }
 
 /// Prints any errors. An invalid `refloat.yaml` does not fall back to `ansible.cfg`: its key may only be misspelt.
@@ -87,8 +99,9 @@ pub fn require_for(
 fn fill(given: &mut Vec<PathBuf>, usage: Use, missing: &str, common: &Common) -> Result<(), Exit> {
     if given.is_empty() {
         *given = find(common)?;
-        if given.is_empty() && usage == Use::Reads && Path::new(SAVED).is_file() {
-            given.push(SAVED.into());
+        let saved = root().unwrap_or_default().join(SAVED);
+        if given.is_empty() && usage == Use::Reads && saved.is_file() {
+            given.push(saved);
         }
         if !given.is_empty() && common.output != Output::Json {
             let names: Vec<String> = given.iter().map(|path| escape(&path.to_string_lossy())).collect();

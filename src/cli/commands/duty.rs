@@ -91,6 +91,13 @@ async fn finish_duties(
         run.duties(&args.duties)?
     };
     let (id, reason) = (run.id.clone(), args.reason.as_deref());
+    // a pause stays unless it is named
+    let stays: Vec<Duty> =
+        duties.extract_if(.., |duty| duty.is_pause() && !args.close && !args.duties.contains(&duty.name())).collect();
+    for duty in stays.iter().filter(|_| duties.is_empty() && common.output == Output::Text) {
+        let name = escape(&duty.name());
+        outln!("{name}: stays until the host is back in service. To lift it now: refloat duty {id} {name}");
+    }
     if duties.is_empty() && run.state.unproved().is_none() {
         print_replaced(&run, &args.duties, common);
         if run.state.open_duties().next().is_none() {

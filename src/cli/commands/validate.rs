@@ -57,7 +57,11 @@ pub fn run(args: &ValidateArgs, common: &Common) -> Exit {
             }
             FileKind::Drill => drill(file, &mut sources, &diags),
             FileKind::Kit => drop(Kit::load(file, &mut sources, &diags)),
-            FileKind::Config | FileKind::Server => drop(notify::read(file, &mut sources, &diags)),
+            FileKind::Config => {
+                notify::read(file, &mut sources, &diags);
+                project::check_hooks(file, &mut sources, &diags);
+            }
+            FileKind::Server => drop(notify::read(file, &mut sources, &diags)),
             FileKind::Inventory => {
                 load::inventory(std::slice::from_ref(file), Refresh::Never, &mut sources, &diags);
             }

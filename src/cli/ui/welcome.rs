@@ -46,7 +46,7 @@ fn first() -> Vec<Command> {
 
 /// In a folder with runbooks, with `file` as the example.
 fn with(file: &Path) -> Vec<Command> {
-    let name = file.strip_prefix("runbooks").unwrap_or(file).with_extension("");
+    let name = file.strip_prefix(project::runbooks_folder()).unwrap_or(file).with_extension("");
     let has = |ending: &str| project::find(&name, ending).exists();
     let inventory = ["inventory.yaml", "inventory"].into_iter().find(|file| Path::new(file).exists());
     let inventory = inventory.unwrap_or("INVENTORY");

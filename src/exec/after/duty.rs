@@ -18,6 +18,7 @@ use crate::walk::execute::{Broken, what_is_done};
 use crate::walk::halt::{Failed, Halt, StopKind};
 use crate::walk::place::Place;
 use crate::walk::progress::changes;
+use refloat_base::hooks::is_hook;
 use refloat_base::ids::UnitKey;
 use refloat_base::reason::Code;
 use refloat_base::words::needs_terminal;
@@ -69,18 +70,28 @@ pub struct Service {
 /// Returns the result of each duty, and whether the run's proof is in doubt afterwards.
 pub async fn serve_duties(setup: Setup, service: Service) -> Result<(Vec<(Duty, Served)>, bool), Broken> {
     let plan = Arc::clone(&setup.plan);
-    let (log, by, duties) = (setup.log.clone(), setup.facts.operator.clone(), &service.duties);
+    let (log, by, duties) = (setup.log.clone(), setup.facts.operator.clone(), &service.duties.clone());
+    let (lifts, own): (Vec<Duty>, Vec<Duty>) = service.duties.into_iter().partition(|duty| is_hook(&duty.step));
+    let service = Service { duties: own, ..service };
     let (mut run, at) = Run::new(setup, Box::new(Live));
     run.replay(&at, &log.state(), &plan.runbook.steps);
     let proof = log.with_state(|state| Proof::of(&plan.runbook, state));
-    let hosts = run.hosts_for(&at, duties, &proof);
+    let proof = if service.duties.is_empty() && log.state().unproved().is_none() { Proof::default() } else { proof };
+    let mut hosts = run.hosts_for(&at, &service.duties, &proof);
+    hosts.extend(lifts.iter().map(|duty| duty.host.as_str().into()).chain(run.hosts_for_hooks(&at)));
+    let hosts = Vec::from_iter(hosts);
     run.connect(&at, &hosts).await.map_err(|error| Broken { error, changed: false })?;
     let cancel = run.cancel.clone();
+    let work = async {
+        let (closed, mut served) = Box::pin(run.serve(&at, &service, &proof, &by)).await?;
+        served.extend(run.lift_pauses(&at, false, &lifts).await?);
+        Ok((end(&log, closed, &[]), served))
+    };
     let result = tokio::select! {
         // detach takes priority: it must not stop work on the hosts
         biased;
         () = cancel.reached(CancelLevel::Leave) => None,
-        result = run.serve(&at, &service, &proof, &by) => Some(result),
+        result = work => Some(result),
     };
     let ended = result.unwrap_or_else(|| {
         run.hosts.links.clear();
@@ -135,7 +146,7 @@ impl Run {
     }
 
     /// The hosts of the duties, of their guards, and of the proof.
-    fn hosts_for(&self, at: &Place, duties: &[Duty], proof: &Proof<'_>) -> Vec<HostName> {
+    fn hosts_for(&self, at: &Place, duties: &[Duty], proof: &Proof<'_>) -> IndexSet<HostName> {
         let mut hosts: IndexSet<HostName> = duties.iter().map(|duty| duty.host.as_str().into()).collect();
         let mut add = |at: &Place, step: &Step| {
             let scope = at.scope.around(&step.path);
@@ -151,10 +162,10 @@ impl Run {
             let earlier = self.earlier_guards(&at, late).into_iter().map(|earlier| earlier.step);
             late.and_inside().into_iter().chain(earlier).for_each(|step| add(&at, step));
         }
-        let at = at.without(self.log.state().duties().iter().map(|duty| duty.host.clone()));
+        let at = at.without(self.log.state().own_duties().map(|duty| duty.host.clone()));
         let last = proof.last.iter().flat_map(|step| step.and_inside());
         last.chain(proof.earlier.iter().copied()).for_each(|step| add(&at, step));
-        hosts.into_iter().collect()
+        hosts
     }
 
     async fn serve(

@@ -68,6 +68,7 @@ impl Options {
     /// Without its plan, a run has nothing to skip or undo.
     pub fn of(plan: Option<&Plan>, state: &RunState) -> Self {
         let duties = !state.was_undone() && (state.owed_duties().next().is_some() || state.unproved().is_some());
+        let duties = duties || state.owed_duties().any(|duty| refloat_base::hooks::is_hook(&duty.step));
         let mut options = Self { duties, ..Self::default() };
         let unknown = unknown(state);
         let is_done = state.recovery().is_some() && unknown.is_empty();
@@ -132,7 +133,7 @@ fn cleanup(state: &RunState) -> Option<Claims> {
 fn last_changes(state: &RunState) -> IndexMap<String, Timestamp> {
     let acts =
         |unit: &UnitState| state.step(&unit.start.unit.step, Phase::Apply).is_some_and(|it| it.action != "gather");
-    let units = state.units().filter(|unit| acts(unit) && unit.may_have_had_an_effect());
+    let units = state.units().filter(|unit| acts(unit) && unit.is_change());
     units.map(|unit| (unit.start.unit.host().to_owned(), unit.started)).collect()
 }
 

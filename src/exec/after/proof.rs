@@ -13,6 +13,7 @@ use crate::run::Run;
 use crate::walk::halt::{Failed, Halt, Stop, StopKind};
 use crate::walk::place::{Place, Redo};
 use refloat_action::guard::{Guard, Truth};
+use refloat_base::hooks::is_hook;
 use refloat_base::reason::Code;
 use refloat_event::{Closed, Phase, RunState, SkipReason, Stage, Verdict};
 use refloat_journal::{JournalError, RunLog};
@@ -39,7 +40,7 @@ impl<'a> Proof<'a> {
         let ran =
             |step: &Step| stage(step).is_some_and(|stage| stage.skipped().is_none()) || failed == Some(&step.path);
         let in_loop = |step: &Step| book.around(step).iter().any(|group| group.flow.has_items());
-        let all = book.all_steps();
+        let all: Vec<&Step> = book.all_steps().into_iter().filter(|step| !is_hook(&step.path)).collect();
         let is_change =
             |step: &&Step| (step.changes_hosts() || step.body.key() == "manual") && (ran(step) || step.is_late());
         let Some((first, last)) = all.iter().position(is_change).zip(all.iter().rposition(is_change)) else {
@@ -147,7 +148,7 @@ impl Run {
     /// Returns the hosts that the proof ignores: those with duties or tolerated failures.
     fn set_aside(&self) -> Vec<String> {
         self.log.with_state(|state| {
-            let owed = state.duties().iter().map(|duty| duty.host.clone());
+            let owed = state.own_duties().map(|duty| duty.host.clone());
             owed.chain(state.left().iter().map(|left| left.host.clone())).collect()
         })
     }

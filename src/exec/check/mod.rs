@@ -9,6 +9,7 @@ mod acting;
 mod asking;
 mod controller;
 mod excuses;
+mod hooks;
 mod lacking;
 mod outage;
 pub(super) mod roles;
@@ -51,6 +52,8 @@ const OF_ONE_STEP: [Code; 5] =
 #[derive(Debug)]
 pub(super) struct Foresight {
     changes: Changes,
+    /// The changes of pauses, while the recovery is judged without them.
+    paused: Changes,
     /// Maps a step and host (`""`: no host) with an unknown `when` to the step that decides it.
     perhaps: HashMap<(String, String), String>,
     /// The requirements checked so far; `lacks` has the unmet ones.
@@ -93,6 +96,7 @@ impl DryRun {
     pub(super) fn new(dry: Dry) -> Self {
         let foresight = Foresight {
             changes: Changes::new(Excuses::Likely),
+            paused: Changes::new(Excuses::Likely),
             perhaps: HashMap::new(),
             asked: if let Roles::Other(met) = &dry.roles { met.clone() } else { HashSet::new() },
             lacks: Lacks::new(),
@@ -130,6 +134,11 @@ struct Check<'a> {
 impl Driver for DryRun {
     fn start<'a>(&'a self, run: &'a Run, at: &'a Place) -> BoxFuture<'a, Result<(), Halt>> {
         Box::pin(async move { self.check(run, at).look_around().await })
+    }
+
+    fn begin<'a>(&'a self, _run: &'a Run, _at: &'a Place, step: &'a Step) -> BoxFuture<'a, Result<(), Halt>> {
+        self.known().recall_pauses(step);
+        Box::pin(async { Ok(()) })
     }
 
     fn picked_later(&self, at: &Place, step: &Step) -> Option<String> {
@@ -186,6 +195,7 @@ impl Driver for DryRun {
     fn keep(&self, at: &Place, step: &Step, hosts: &[String], outcome: &StepOutcome) {
         let id = &step.id.value;
         at.scope.outcome(id, "", outcome.name());
+        self.known().set_pause_aside(step);
         if *outcome != StepOutcome::Ok {
             return;
         }

@@ -2,6 +2,7 @@
 //! executes it. The command line, tests and drills all go this way.
 
 mod error;
+pub(crate) mod neighbours;
 mod replacement;
 mod resumable;
 mod resumption;
@@ -37,6 +38,7 @@ use super::run::{Dry, Setup};
 use super::undo::{Undone, discard, undo_run};
 use super::walk::execute::execute;
 
+use neighbours::Neighbours;
 use replacement::Successor;
 
 /// Starts and continues the runs of a journal.
@@ -302,14 +304,19 @@ impl Engine {
         };
         let successor = self.successor(&opened);
         let log = self.journal.with(redactor).begin(opened, &plan.stored).await?;
-        Ok(Claimed { plan, log, before: None, facts, clock, lock, successor })
+        Ok(Claimed { plan, log, before: None, facts, clock, lock, successor, neighbours: self.neighbours() })
     }
 
     fn successor(&self, run: &Opened) -> Option<Successor> {
         let locks = replacement::locks_of_recovery(run)?.clone();
+        let Neighbours { journal, process } = self.neighbours();
+        Some(Successor { journal, run: run.run.clone(), locks, process })
+    }
+
+    fn neighbours(&self) -> Neighbours {
         // the job of a server works for this run, and not for the earlier ones
         let process = Resumed { job: None, ..self.resumed(Resumed::DUTY, None, &Redactor::default()) };
-        Some(Successor { journal: self.journal.clone(), run: run.run.clone(), locks, process })
+        Neighbours { journal: self.journal.clone(), process }
     }
 
     fn resumed(&self, verb: &str, reason: Option<&str>, redactor: &Redactor) -> Resumed {
@@ -344,6 +351,15 @@ impl Engine {
         let resumed = Resumed { retry_failed, ..self.resumed(verb, reason, &redactor) };
         let log = self.journal.with(redactor).resume_from(&state, resumed).await?;
         let successor = self.successor(state.header());
-        Ok(Claimed { plan, log, before: Some(state), facts, clock: Arc::clone(&self.clock), lock, successor })
+        Ok(Claimed {
+            plan,
+            log,
+            before: Some(state),
+            facts,
+            clock: Arc::clone(&self.clock),
+            lock,
+            successor,
+            neighbours: self.neighbours(),
+        })
     }
 }

@@ -70,7 +70,7 @@ pub(super) async fn update(
             _ => None,
         }
     };
-    let events: Vec<EventKind> = state.duties().iter().filter_map(event).collect();
+    let events: Vec<EventKind> = state.own_duties().filter_map(event).collect();
     if events.is_empty() {
         return Ok(false);
     }
@@ -86,6 +86,6 @@ fn replaces(later: &RunState, duty: &Duty) -> bool {
     // a run that ended before its first change owes nothing
     let never_began =
         later.closed().is_some_and(|(_, end)| matches!(end.verdict, Verdict::Refused | Verdict::Unreachable));
-    let owes = || !never_began && !later.was_undone() && later.duties().iter().any(|own| own.host == duty.host);
+    let owes = || !never_began && !later.was_undone() && later.own_duties().any(|own| own.host == duty.host);
     duty.since.is_none_or(|since| later.opened() >= since) && (has_changed() || owes())
 }

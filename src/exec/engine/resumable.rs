@@ -91,7 +91,7 @@ fn changed_since(of: &RunState, others: &[RunSummary]) -> Changed {
 
 /// The hosts that a run may have changed, with the start of its last change.
 fn changed(state: &RunState) -> HashMap<&str, Timestamp> {
-    let units = state.units().filter(|unit| unit.may_have_had_an_effect());
+    let units = state.units().filter(|unit| unit.is_change());
     let hosts = units.flat_map(|unit| {
         let of = &unit.start.unit;
         [of.about.as_deref(), of.on.as_deref()].into_iter().flatten().map(|host| (host, unit.started))

@@ -21,6 +21,7 @@ use refloat_journal::RunLog;
 use refloat_plan::{Plan, RunFacts};
 use refloat_transport::Transport;
 
+use super::neighbours::Neighbours;
 use super::replacement::Successor;
 
 /// Timeout for answering a pending request after the run has ended.
@@ -65,6 +66,7 @@ pub struct Claimed {
     pub(super) facts: RunFacts,
     pub(super) lock: Option<RunbookLock>,
     pub(super) successor: Option<Successor>,
+    pub(super) neighbours: Neighbours,
 }
 
 type Work<T> = BoxFuture<'static, Result<T, Broken>>;
@@ -90,7 +92,7 @@ impl Claimed {
 impl<T> Session<T> {
     /// Does the work, and releases the locks.
     pub async fn execute(self, wiring: Wiring) -> Result<T, Broken> {
-        let Claimed { plan, log, facts, clock, lock: _lock, successor, .. } = self.run;
+        let Claimed { plan, log, facts, clock, lock: _lock, successor, neighbours, .. } = self.run;
         let Wiring { transport, mut operator, cancel, hook, asking, requests, is_served } = wiring;
         let done = CancellationToken::new();
         let mut answering = None;
@@ -102,7 +104,21 @@ impl<T> Session<T> {
         let span = debug_span!("run", id = %log.run());
         let ended_log = log.clone();
         let (again, takeover, dry) = (None, None, Dry::default());
-        let setup = Setup { plan, log, transport, operator, clock, cancel, facts, hook, again, takeover, dry, asking };
+        let setup = Setup {
+            plan,
+            log,
+            transport,
+            operator,
+            clock,
+            cancel,
+            facts,
+            hook,
+            again,
+            takeover,
+            dry,
+            asking,
+            neighbours,
+        };
         let ended = (self.work)(setup).instrument(span).await;
         done.cancel();
         // wait until the task has released the journal

@@ -8,6 +8,7 @@ use crate::walk::place::{Place, is_within};
 use refloat_action::Service;
 use refloat_action::fleet::Placement;
 use refloat_action::guard::Truth;
+use refloat_base::hooks;
 use refloat_base::reason::Code;
 use refloat_event::{Phase, RunState};
 use refloat_runbook::{Body, Step};
@@ -23,6 +24,7 @@ fn restarts(step: &Step, stop: &Step) -> bool {
 /// Whether a stop guards a later step.
 fn guards(stop: &Step, step: &Step) -> bool {
     service(stop).is_some_and(Service::checks_stopped)
+        && hooks::of(&stop.path) == hooks::of(&step.path)
         && stop.path.rsplit_once('/').is_none_or(|(group, _)| is_within(&step.path, group))
         && !restarts(step, stop)
 }

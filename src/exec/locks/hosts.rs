@@ -23,7 +23,7 @@ use refloat_transport::{Claims, Holder, Link, LinkError, Locked, Ticket};
 pub(crate) fn claims(state: &RunState, verdict: Verdict, changed: bool) -> Claims {
     let stands = || {
         let mut applied = state.units().filter(|unit| unit.start.unit.phase == Phase::Apply);
-        applied.any(|unit| unit.may_have_had_an_effect() && !state.is_undone(&unit.start.unit))
+        applied.any(|unit| unit.is_change() && !state.is_undone(&unit.start.unit))
     };
     match verdict {
         // a resume asks the hosts for the missing outcomes

@@ -59,6 +59,13 @@ impl Changes {
         }
     }
 
+    /// Moves the changes of a later record to the end of this one.
+    pub fn append(&mut self, later: &mut Self) {
+        for (host, changes) in later.by_host.drain(..) {
+            self.by_host.entry(host).or_default().extend(changes);
+        }
+    }
+
     pub fn all(&self) -> impl Iterator<Item = &Change> {
         self.by_host.values().flatten().rev().map(|(_, change)| change)
     }

@@ -37,7 +37,9 @@ impl Preflight<'_> {
         let looked_at = self.looked_at.lock().take();
         let Some(mut looked_at) = looked_at else { return Ok(()) };
         let mut scope = at.scope.ahead();
-        let coming = plan::coming(&self.plan.runbook.steps, &mut scope, &|step| self.is_over(at, step));
+        // a proof or a lift that cannot work must not hold up the recovery
+        let is_left_out = |step: &Step| self.is_over(at, step) || refloat_base::hooks::is_at_end(&step.path);
+        let coming = plan::coming(&self.plan.runbook.steps, &mut scope, &is_left_out);
         let new: Vec<bool> = coming.iter().map(|one| looked_at.insert(name(one))).collect();
         let unasked = self.unasked(at, &scope);
         let found = self.find_obstacles(&Place::start(scope), &coming, &new, lock).await;

@@ -30,12 +30,19 @@ impl Driver for Live {
         run.preflight().require_passwords(at, denied)
     }
 
+    fn changes_hosts(&self) -> bool {
+        true
+    }
+
     fn overlaps(&self) -> bool {
         true
     }
 
     fn begin<'a>(&'a self, run: &'a Run, at: &'a Place, step: &'a Step) -> BoxFuture<'a, Result<(), Halt>> {
-        Box::pin(run.mark_logs(at, step))
+        Box::pin(async move {
+            run.note_pause(at, step).await?;
+            run.mark_logs(at, step).await
+        })
     }
 
     fn step<'a>(

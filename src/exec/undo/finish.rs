@@ -41,6 +41,7 @@ impl Run {
         self.replay(&there, &memory.state, &plan.runbook.steps);
         self.progress.went_on.lock().clear();
         self.progress.silent.lock().clear();
+        self.pause(&there, &[]).await.map_err(|(_, halt)| halt)?;
         for back in &backs {
             let path = &back.step.path;
             let hosts: Vec<String> = back.hosts().into_iter().map(str::to_owned).collect();

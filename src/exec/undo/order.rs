@@ -187,7 +187,7 @@ pub(super) struct Point<'a> {
 /// The points of no return that these steps may have passed, for each item.
 pub(super) fn points<'a>(state: &RunState, steps: &[&'a Step]) -> Vec<Point<'a>> {
     let mut found = Vec::new();
-    for &step in steps {
+    for &step in steps.iter().filter(|step| step.hook().is_none()) {
         if !step.no_return.is_empty() {
             let mut items: IndexMap<Option<u32>, IndexSet<String>> = IndexMap::new();
             for part in leaves(&[step]).into_iter().flat_map(|leaf| parts(state, leaf, None, false)) {
@@ -249,7 +249,8 @@ fn parts<'a>(state: &RunState, step: &'a Step, only: Option<&[String]>, undone: 
 /// Returns the action steps, in order.
 fn leaves<'a>(steps: &[&'a Step]) -> Vec<&'a Step> {
     let mut found = Vec::new();
-    for &step in steps {
+    // a pause ends with its lift, and not with an undo
+    for &step in steps.iter().filter(|step| step.hook().is_none()) {
         if let Body::Action(_) = &step.body {
             found.push(step);
         }

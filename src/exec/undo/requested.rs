@@ -23,6 +23,7 @@ use crate::walk::execute::Broken;
 use crate::walk::halt::{Halt, Stop, StopKind};
 use crate::walk::place::Place;
 use refloat_action::fleet::Placement;
+use refloat_base::hooks::is_hook;
 use refloat_base::reason::Code;
 use refloat_base::words::needs_terminal;
 use refloat_event::{Closed, EventKind, Note, QuestionKind, RunState, UnitStart, Verdict};
@@ -74,20 +75,29 @@ pub async fn undo_run(setup: Setup, before: Option<Closed>) -> Result<Undone, Br
     let all = || unwind(&state, &steps, None).into_iter().chain(undone(&state, &steps, None)).collect();
     let backs: Vec<UndoBatch<'_>> = if past(&state, &steps).is_empty() { all() } else { Vec::new() };
     let asking = points(&state, &steps).into_iter().map(|point| point.step);
-    let hosts = needed(&plan, &backs, asking, &at.scope);
+    let mut hosts: IndexSet<HostName> = needed(&plan, &backs, asking, &at.scope).into_iter().collect();
+    if !backs.is_empty() {
+        let paused = state.open_duties().filter(|duty| is_hook(&duty.step)).map(|duty| duty.host.as_str().into());
+        hosts.extend(paused.chain(run.hosts_for_hooks(&at)));
+    }
+    let hosts = Vec::from_iter(hosts);
     run.connect(&at, &hosts).await.map_err(|error| Broken { error, changed: false })?;
     let over = before.as_ref().map(|closed| hosts::claims(&state, closed.verdict, true));
     if over == Some(Claims::Remove) {
         run.progress.bare.lock().extend(state.units().map(|unit| unit.start.unit.host().to_owned()));
     }
     let cancel = run.cancel.clone();
-    let (undoer, gates, preflight, locks) = (run.undoer(), run.gates(), run.preflight(), run.locks());
-    let request = UndoRequest { log: &log, undoer, gates, preflight, locks };
+    let work = async {
+        let (undoer, gates, preflight, locks) = (run.undoer(), run.gates(), run.preflight(), run.locks());
+        let request = UndoRequest { run: &run, log: &log, undoer, gates, preflight, locks };
+        let ended = Box::pin(request.execute(&at, &steps, &state, before.clone())).await?;
+        run.lift_pauses(&at, false, &[]).await.map(|_| ended)
+    };
     let ended = tokio::select! {
         // detach takes priority: it must not stop work on the hosts
         biased;
         () = cancel.reached(CancelLevel::Leave) => None,
-        ended = request.execute(&at, &steps, &state, before.clone()) => Some(ended),
+        ended = work => Some(ended),
     };
     let ended = ended.unwrap_or_else(|| {
         run.hosts.links.clear();
@@ -151,6 +161,7 @@ fn needed<'a>(
 
 /// A run of `refloat undo`.
 struct UndoRequest<'a> {
+    run: &'a Run,
     log: &'a RunLog,
     undoer: Undoer<'a>,
     gates: Gates<'a>,
@@ -253,6 +264,13 @@ impl UndoRequest<'_> {
         self.gates.confirm(at, &question, newest.step).await?;
         self.locks.acquire(at, &newest.step.path).await?;
         self.undoer.settle(at, state, &mut left).await?;
+        self.run.pause(at, &[]).await.map_err(|(_, mut halt)| {
+            // a resume would not go on with the undo
+            if let Halt::Stop(stop) = &mut halt {
+                stop.next = vec![format!("fix the cause, then: refloat undo {}", self.log.run())];
+            }
+            halt
+        })?;
         Ok(left)
     }
 
@@ -314,7 +332,7 @@ impl UndoRequest<'_> {
     /// Closes the open duties, which an undone run no longer needs.
     async fn close_duties(&self, by: &str) -> Result<(), JournalError> {
         let open = self.log.with_state(|state| state.open_duties().cloned().collect::<Vec<_>>());
-        let closed = open.into_iter().map(|duty| EventKind::DutyClosed {
+        let closed = open.into_iter().filter(|duty| !is_hook(&duty.step)).map(|duty| EventKind::DutyClosed {
             step: duty.step,
             host: duty.host,
             by: by.to_owned(),

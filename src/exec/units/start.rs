@@ -229,7 +229,8 @@ impl Units<'_> {
 
     /// Returns the outcome that stands if an earlier process ended the attempt and no retry was requested.
     fn earlier_decision(&self, at: &Place, first: &Unit, attempt: u32) -> Option<ResumeDecision> {
-        let Memory { state, again } = self.memory?;
+        // a hook runs anew each time
+        let Memory { state, again } = self.memory.filter(|_| !refloat_base::hooks::is_hook(&first.step))?;
         let unit = state.unit(&Unit { attempt, ..first.clone() }.key())?;
         let outcome = &unit.end.as_ref()?.outcome;
         match outcome {

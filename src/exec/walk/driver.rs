@@ -61,6 +61,11 @@ pub(crate) trait Driver: Send + Sync {
         false
     }
 
+    /// Whether steps are applied, and not only predicted.
+    fn changes_hosts(&self) -> bool {
+        false
+    }
+
     /// Whether the steps of a group with `parallel_steps` run at the same time. A forecast keeps the written order.
     fn overlaps(&self) -> bool {
         false

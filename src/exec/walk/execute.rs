@@ -10,6 +10,7 @@ use crate::check::DryRun;
 use crate::locks::hosts;
 use crate::run::{Run, Setup};
 use crate::steps::live::Live;
+use refloat_base::hooks::is_hook;
 use refloat_base::reason::Code;
 use refloat_event::{Closed, Duty, EventKind, Mode, Resumed, RunState, SkipReason, Verdict};
 use refloat_journal::JournalError;
@@ -49,7 +50,7 @@ pub async fn execute(setup: Setup) -> Result<Closed, Broken> {
         biased;
         () = cancel.reached(CancelLevel::Leave) => None,
         error = lost => Some(Err(error)),
-        ended = Box::pin(run.everything(&at)) => Some(ended),
+        ended = Box::pin(run.with_hooks(&at)) => Some(ended),
     };
     let ended = ended.unwrap_or_else(|| {
         // drop the links without cleanup, since some hosts may not answer
@@ -75,6 +76,11 @@ pub async fn execute(setup: Setup) -> Result<Closed, Broken> {
 }
 
 impl Run {
+    async fn with_hooks(&mut self, at: &Place) -> Result<Closed, JournalError> {
+        let closed = Box::pin(self.everything(at)).await?;
+        Box::pin(self.end_hooks(at, closed)).await
+    }
+
     /// Runs the initial checks and all steps, and builds the closing event.
     async fn everything(&mut self, at: &Place) -> Result<Closed, JournalError> {
         if let Some((path, stop)) = self.preflight().unreachable_work() {
@@ -204,11 +210,12 @@ pub(crate) fn what_is_done(state: &RunState) -> String {
             skipped.entry(reason.as_str()).or_default().push(&step.step);
         }
     }
-    let owed: Vec<String> = state.open_duties().map(Duty::name).collect();
+    let open = |of_hook| state.open_duties().filter(move |duty| is_hook(&duty.step) == of_hook).map(Duty::name);
+    let (owed, paused): (Vec<String>, Vec<String>) = (open(false).collect(), open(true).collect());
     let left: IndexSet<&str> = state.left().iter().map(|left| left.host.as_str()).collect();
     let left: Vec<&str> = left.into_iter().collect();
     let mut words = match &state.header().from {
-        _ if !skipped.is_empty() || !owed.is_empty() => "every other step is done".to_owned(),
+        _ if !skipped.is_empty() || !owed.is_empty() || !paused.is_empty() => "every other step is done".to_owned(),
         Some(from) => format!("every step from `{from}` on is done"),
         None => "every step is done".to_owned(),
     };
@@ -217,6 +224,7 @@ pub(crate) fn what_is_done(state: &RunState) -> String {
     }
     for (what, which) in [
         ("to be done when the host is back", owed.join(", ")),
+        ("not lifted yet", paused.join(", ")),
         ("failed, as tolerated, and left behind", left.join(", ")),
     ] {
         if !which.is_empty() {

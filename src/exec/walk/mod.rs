@@ -52,6 +52,7 @@ impl Run {
     pub(super) fn steps<'a>(&'a self, at: &'a Place, steps: &'a [Step]) -> BoxFuture<'a, Result<(), Failed>> {
         Box::pin(async move {
             for step in steps {
+                let Some(at) = &self.place_in_walk(at, step) else { continue };
                 let at = &self.admit(at, step).await.map_err(|stop| (step.path.clone(), stop.into()))?;
                 self.hook.before(&step.path).await;
                 if self.cancel.ends().await {
@@ -85,6 +86,7 @@ impl Run {
             None => Items::of(step, &hosts, &at.scope),
         };
         let known = lists.as_ref().ok().and_then(Option::as_ref);
+        Box::pin(self.pause_before(at, step, &hosts, known)).await?;
         let (list, unknown) = known.map(|lists| outputs::kept(&as_value(lists), self.redactor())).unzip();
         let opened = EventKind::StepOpened {
             step: step.path.clone(),

@@ -27,6 +27,7 @@ pub(crate) struct Progress {
     pub(crate) bare: HostSet,
     /// Whether this process has found that the outage of a resumed run goes on.
     pub(crate) saw_outage: Mutex<bool>,
+    pub(crate) paused: crate::pauses::Tried,
     pub(crate) loops: Loops,
     pub(crate) services: Services,
     /// Log positions from the start of each watch's `since` step.
@@ -85,11 +86,11 @@ impl Loops {
     }
 }
 
-/// The units that have changed a host, or may have.
+/// The units of the recovery that have changed a host, or may have.
 pub(crate) fn changes<'a>(plan: &Plan, state: &'a RunState) -> impl Iterator<Item = &'a UnitState> {
     let acts = |step: &&Step| matches!(&step.body, Body::Action(action) if action.effect() != Effect::Reads);
     let acting = plan.runbook.all_steps().into_iter().filter(acts);
     let known: Vec<_> = acting.filter_map(|step| state.step(&step.path, Phase::Apply)).collect();
     let units = known.into_iter().flat_map(|known| &known.units).filter_map(|key| state.unit(key));
-    units.filter(|unit| unit.may_have_had_an_effect())
+    units.filter(|unit| unit.is_change())
 }

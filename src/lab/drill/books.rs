@@ -44,7 +44,10 @@ impl Shelf {
                 let message = format!("the name of this runbook is `{}`", book.name.value);
                 diags.error("name", drill.runbook.span, message).and(book.name.span, "named here");
             }
-            let templates = project::complete(&self.runbook_path, &mut book, files, sources, diags);
+            // the lab of a built-in drill lacks what the project's hooks need
+            let is_built_in = refloat_text::built_in::is_below(&self.drill_path);
+            let complete = if is_built_in { project::complete } else { project::complete_with_hooks };
+            let templates = complete(&self.runbook_path, &mut book, files, sources, diags);
             self.recover = Some(Arc::new((book, templates)));
         }
         let recover = self.recover.clone()?;

@@ -4,6 +4,7 @@
 mod advice;
 mod diagnose;
 mod guards;
+mod hooks;
 mod host_vars;
 mod ids;
 mod kinds;
@@ -67,7 +68,8 @@ pub fn validate(
     diags: &Diagnostics,
 ) {
     let of_hosts = runbook.targets.contains_key(HOSTS) || runbook.params.contains_key(HOSTS);
-    whole(runbook, None, of_hosts, sources, templates, inventory, diags);
+    let bare = (!runbook.hooks.is_empty()).then(|| hooks::check_apart(runbook, sources, templates, inventory, diags));
+    whole(bare.as_ref().unwrap_or(runbook), None, of_hosts, sources, templates, inventory, diags);
 }
 
 /// `of_hosts`: whether its outputs may be those of each host.

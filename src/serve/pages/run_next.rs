@@ -245,6 +245,9 @@ impl Forms<'_> {
             div data-key=(name) {
                 p { b { (text(&duty.host)) } " " code { (text(&duty.step)) } }
                 p.meta { (text(duty.reason.lines().next().unwrap_or_default())) }
+                @if may && refloat_base::hooks::is_pause(&duty.step) {
+                    (self.post("duties", &html! { (hidden("duty", &name)) button { "Lift the pause now" } }))
+                }
                 @if may { (self.fold(&form, "Close…", "close-duty", &fields)) }
             }
         }

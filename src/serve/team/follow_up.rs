@@ -14,6 +14,7 @@ use crate::caller::{Caller, Role};
 use crate::folder::blocking;
 use crate::jobs::{Job, Work};
 use crate::problem::Problem;
+use refloat_base::hooks::is_pause;
 use refloat_base::secret::MASK;
 use refloat_event::{Mode, RunState, Verdict};
 use refloat_exec::{Mark, Options, Resumes};
@@ -173,7 +174,10 @@ impl App {
             return Err(Problem::invalid("to close duties, name them and give a reason"));
         }
         let inventory = self.folder.inventory_name(&run.inventory).unwrap_or_default();
-        let duties = open_duties(run, &new.duties)?;
+        let mut duties = open_duties(run, &new.duties)?;
+        // a pause stays unless it is named
+        let is_pause = |name: &String| run.duties.iter().any(|duty| duty.name() == *name && is_pause(&duty.step));
+        duties.retain(|name| close || !is_pause(name) || new.duties.contains(name));
         Ok(Work::Duty { runbook: run.runbook.clone(), run: run.run.to_string(), inventory, duties, close, reason })
     }
 

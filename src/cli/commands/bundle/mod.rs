@@ -144,6 +144,10 @@ impl Bundle {
             let entry = Entry::read(&file).map_err(|error| failed(&file, &error))?;
             entries.insert(file, entry);
         }
+        // the other settings may hold secrets
+        if let Some(hooks) = refloat_project::hooks_alone() {
+            entries.insert("refloat.yaml".into(), Entry { mode: 0o644, content: hooks.into_bytes() });
+        }
         let mut put = |name: &str, text: String| {
             entries.insert(Path::new(ssh::FOLDER).join(name), Entry { mode: 0o600, content: text.into_bytes() });
         };

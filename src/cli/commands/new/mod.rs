@@ -7,7 +7,7 @@ mod editor;
 mod from_page;
 
 use std::io::{self, BufRead as _, IsTerminal as _};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
 
@@ -101,7 +101,7 @@ pub fn run(args: &NewArgs, common: &Common) -> Result<Exit, Exit> {
         print::error("a pattern needs a group of hosts; `--hosts controller` is for --from");
         return Err(Exit::Usage);
     }
-    let runbook = Path::new("runbooks").join(format!("{}.yaml", args.name));
+    let runbook = refloat_project::runbooks_folder().join(format!("{}.yaml", args.name));
     let [test, drill] = ["test.yaml", "drill.yaml"].map(|ending| refloat_project::new_companion(&runbook, ending));
     let files = [runbook, test, drill];
     if let Some(file) = files.iter().find(|file| file.symlink_metadata().is_ok()) {

@@ -1,0 +1,117 @@
+//! Tells from the journal which hosts must stay paused, and which a run has brought back. Pure.
+
+use std::collections::HashMap;
+
+use indexmap::IndexMap;
+
+use crate::walk::place::is_within;
+use refloat_base::hooks::{self, Moment};
+use refloat_event::{Phase, RunState, UnitState};
+use refloat_runbook::{Body, Risk, Runbook, Step, Undo};
+
+/// Why a host stays paused.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Hold {
+    /// It was silent, and has a duty such as a fence.
+    Owed,
+    /// The run has left its service stopped.
+    Fenced,
+    HalfChanged,
+}
+
+impl Hold {
+    pub(super) fn words(self) -> &'static str {
+        match self {
+            Self::Owed => "work is left for it",
+            Self::Fenced => "the run has fenced or stopped it",
+            Self::HalfChanged => "it is half changed",
+        }
+    }
+}
+
+/// Whether the recovery of a run has come to its end, and was not undone.
+pub(super) fn has_finished(book: &Runbook, state: &RunState) -> bool {
+    let is_proving = book.hooks_at(Moment::Proof).any(|proof| state.step(&proof.path, Phase::Apply).is_some());
+    !state.was_undone() && (state.recovery().is_some() || is_proving)
+}
+
+/// The units of the recovery's changing steps that were not undone, oldest first.
+fn work<'a>(book: &'a Runbook, state: &'a RunState) -> impl Iterator<Item = (&'a Step, &'a UnitState)> {
+    let steps = book.all_steps().into_iter().filter(|step| step.changes_hosts() && !hooks::is_hook(&step.path));
+    let steps: HashMap<&str, &Step> = steps.map(|step| (step.path.as_str(), step)).collect();
+    let units =
+        state.units().filter(|unit| unit.start.unit.phase == Phase::Apply && !state.is_undone(&unit.start.unit));
+    units.filter_map(move |unit| Some((*steps.get(unit.start.unit.step.as_str())?, unit)))
+}
+
+/// Whether a step leaves its host in service; `None` if it does not decide that. A fence has that word in its path.
+fn puts_in_service(step: &Step) -> Option<bool> {
+    let Body::Action(action) = &step.body else { return None };
+    if step.path.split(['/', '-']).any(|word| word == "fence") { Some(false) } else { action.as_service()?.runs() }
+}
+
+/// Whether each host is in service, by the last step that decided it. A stop that found nothing to do counts only in a
+/// finished run, which would have started the host again.
+fn in_service(book: &Runbook, state: &RunState, is_finished: bool) -> IndexMap<String, bool> {
+    let decides = |(step, unit): (&Step, &UnitState)| {
+        let (runs, is_good) = (puts_in_service(step)?, unit.end.as_ref().is_some_and(|end| end.outcome.is_good()));
+        let counts = if runs { is_good } else { unit.may_have_had_an_effect() || is_finished && is_good };
+        counts.then(|| (unit.start.unit.host().to_owned(), runs))
+    };
+    work(book, state).filter_map(decides).collect()
+}
+
+/// Whether a step with `undo: none` leaves nothing half done: a backup, a note in a file, or a step that an undo has passed.
+fn is_harmless(book: &Runbook, state: &RunState, step: &Step, unit: &UnitState) -> bool {
+    let host = unit.start.unit.host();
+    let later = state.units().skip_while(|other| other.start.key != unit.start.key);
+    let mut undos = later.filter(|other| other.start.unit.phase == Phase::Undo && other.start.unit.host() == host);
+    matches!(step.undo, Undo::None)
+        && (book.risk.value == Risk::Reversible
+            || !step.backed_up.is_empty()
+            || step.body.key() == "file"
+            || undos.next().is_some())
+}
+
+/// The hosts that must stay paused.
+pub(super) fn held(book: &Runbook, state: &RunState, is_finished: bool) -> IndexMap<String, Hold> {
+    let is_unfinished = |host: &str| !is_finished || state.left().iter().any(|left| left.host == host);
+    let changed = work(book, state).filter(|(step, unit)| {
+        unit.may_have_had_an_effect() && is_unfinished(unit.start.unit.host()) && !is_harmless(book, state, step, unit)
+    });
+    // these may still run
+    let is_lift = |unit: &UnitState| hooks::is_at_end(&unit.start.unit.step);
+    let open = state.open_units().filter(|unit| !is_lift(unit));
+    let half = changed.map(|(_, unit)| unit).chain(open);
+    let mut held: IndexMap<_, _> = half.map(|unit| (unit.start.unit.host().to_owned(), Hold::HalfChanged)).collect();
+    let stopped = in_service(book, state, is_finished).into_iter().filter(|(_, runs)| !runs);
+    held.extend(stopped.map(|(host, _)| (host, Hold::Fenced)));
+    // a run that ended before its first change owes nothing
+    if is_finished || work(book, state).any(|(_, unit)| unit.may_have_had_an_effect()) {
+        let owed = state.open_duties().filter(|duty| !hooks::is_hook(&duty.step));
+        held.extend(owed.map(|duty| (duty.host.clone(), Hold::Owed)));
+    }
+    held
+}
+
+/// The hosts on which a finished run has started a service, and which it does not hold.
+pub(super) fn brought_back(book: &Runbook, state: &RunState) -> Vec<String> {
+    let held = held(book, state, true);
+    let back = in_service(book, state, true).into_iter().filter(|(host, runs)| *runs && !held.contains_key(host));
+    back.map(|(host, _)| host).collect()
+}
+
+/// Whether a pause may have had an effect for a host. One that found nothing to do is somebody else's to lift.
+pub(super) fn was_paused(state: &RunState, pause: &Step, host: &str) -> bool {
+    let Some(known) = state.step(&pause.path, Phase::Apply) else { return false };
+    let is_its_host = |host: &str| known.hosts.iter().any(|own| own == host);
+    if pause.hosts.is_some() && !is_its_host(host) {
+        return false;
+    }
+    let inside = pause.and_inside();
+    let changes = |unit: &UnitState| inside.iter().any(|it| it.path == unit.start.unit.step && it.changes_hosts());
+    let mut units = state.units().filter(|unit| is_within(&unit.start.unit.step, &pause.path) && changes(unit));
+    let is_for_it = |unit: &UnitState| unit.start.unit.host() == host || !is_its_host(unit.start.unit.host());
+    let by_hand = |step: &&Step| step.body.key() == "manual" && state.has_asked(&step.path);
+    units.any(|unit| unit.may_have_had_an_effect() && is_for_it(unit)) || inside.iter().any(by_hand)
+}
