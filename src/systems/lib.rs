@@ -17,6 +17,7 @@ pub mod risks;
 pub mod text;
 pub mod tls;
 pub mod trouble;
+pub mod validator;
 pub mod vault;
 pub mod words;
 

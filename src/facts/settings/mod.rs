@@ -98,15 +98,13 @@ async fn read_one(host: &dyn Host, launch: &Launch, query: &Query) -> (Settings,
     let (mut files, mut malformed) = (Vec::new(), None);
     for (path, bytes) in fetched.files {
         match format::parse(&path, &bytes) {
-            Ok(tree) => {
-                sources.trees.push(tree);
-                files.push(path);
-            }
+            Ok(tree) => sources.trees.push(tree),
             Err(Unread(why)) => {
                 malformed.get_or_insert_with(|| why.clone());
                 problems.push(why);
             }
         }
+        files.push(path);
     }
     sources.add_inline(query, &mut problems);
     let values = values::all(&sources, query, &mut problems);

@@ -9,7 +9,7 @@ use crate::outputs::consul::Cluster;
 use crate::raft::earlier::Earlier;
 use crate::raft::{fence, read, seed, those};
 use crate::refusal::Refusals;
-use crate::text::{distinct, mentions};
+use crate::text::distinct;
 use crate::words::refusals::consul::{
     CannotAdd, CannotChange, CannotRemove, CannotRestart, CannotRestore, Mute, NoDatacenter, NoLogin, NoMembers,
     WouldLead, WrongCluster,
@@ -156,18 +156,10 @@ pub(super) async fn can_restart(hosts: &[Host<'_>], servers: &[Server], params: 
             Err(why) if survives => refuse(CannotRestart::Unknown { what: "peers.info is there", why }),
             _ => {}
         }
-        if let Some(program) = server
-            .own
-            .program
-            .as_deref()
-            .filter(|_| survives && server.running && !server.own.settings_files.is_empty())
-        {
-            let words: Vec<&str> =
-                [program, "validate"].into_iter().chain(server.own.settings_files.iter().map(String::as_str)).collect();
-            // it may miss the flags of its start, so only what it cannot read counts
-            match host.program(&words).await.map(|printed| printed.stdout + &printed.stderr) {
-                Ok(said) if !mentions(&said, &["invalid config key", "Error parsing", "failed to parse"]) => {}
-                Ok(_) => refuse(CannotRestart::InvalidSettings),
+        if let Some(validator) = server.own.validator().filter(|_| survives && server.running) {
+            match validator.finds_mistake(host).await {
+                Ok(false) => {}
+                Ok(true) => refuse(CannotRestart::InvalidSettings),
                 Err(why) => refuse(CannotRestart::Unknown { what: "it would start again", why }),
             }
         }

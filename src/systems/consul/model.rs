@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::config::Config;
 use crate::host::Host;
 use crate::raft::{Pod, Product, RaftServer, RaftServers, force, those};
+use crate::validator::Validator;
 use refloat_facts::settings::Settings;
 use refloat_quorum::{self as quorum, HostSet, MovedVotes, Reading};
 
@@ -254,6 +255,13 @@ pub struct Details {
     /// `None` unless it knows a leader, and was asked.
     #[serde(skip)]
     pub roster: Option<Roster>,
+}
+
+impl Details {
+    pub fn validator(&self) -> Option<Validator> {
+        let errors = &["invalid config key", "Error parsing", "failed to parse", "has invalid key"];
+        Validator::of(&self.settings, &["validate"], errors)
+    }
 }
 
 impl Server {

@@ -7,11 +7,8 @@ use crate::raft::compare::digest;
 use crate::risks::backups::Places;
 use crate::risks::certificates::TlsFiles;
 use crate::risks::cluster::{self, Compared, VERSION};
-use crate::risks::server::Validator;
 use crate::risks::{self, Risks};
 use crate::system::Request;
-
-const INVALID: &[&str] = &["invalid config key", "Error parsing", "failed to parse", "has invalid key"];
 
 fn describe<'a>(host: &Host<'a>, it: &Server) -> risks::Server<'a> {
     let (own, config) = (&it.own, &it.own.config);
@@ -37,7 +34,7 @@ fn describe<'a>(host: &Host<'a>, it: &Server) -> risks::Server<'a> {
             TlsFiles::of([&config.rpc_cert, &config.rpc_key, &config.rpc_ca]),
             TlsFiles::of([&config.cert, &config.key, &config.ca]),
         ],
-        validator: Validator::of(&own.settings, &["validate"], INVALID),
+        validator: own.validator(),
         compared: compared.into_iter().flatten().filter(|_| it.is_up).collect(),
         ..risks::Server::new(host, &own.settings)
     }

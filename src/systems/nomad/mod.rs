@@ -91,7 +91,10 @@ impl System for Nomad {
                 let leaves = |at: &str| servers.named(context.subject.as_ref()).is_some_and(|it| it.rpc_address == at);
                 answers.unhealthy = fence::unhealthy(&hosts, "nomad", leaves, earlier.newest()).await;
             }
-            Some(_) => drop(join_all(each.map(|(host, it)| prepare(host, it, params)).collect::<Vec<_>>()).await),
+            Some(way) => {
+                let restarts = matches!(way, Way::Readdress | Way::Force);
+                join_all(each.map(|(host, it)| prepare(host, it, params, restarts)).collect::<Vec<_>>()).await;
+            }
         }
         if matches!(way, Some(Way::Start | Way::Rejoin | Way::Readdress | Way::Force)) {
             answers.sizes = safety_copy::read(&hosts, &servers, &params.force.copy, *way == Some(Way::Force)).await;
@@ -136,8 +139,11 @@ fn client<'a>(host: &Host<'a>, it: &Server, params: &Params) -> Host<'a> {
 }
 
 /// Asks what only a change needs. Without a leader, only the files can tell whether the token will work.
-async fn prepare(host: &Host<'_>, it: &mut Server, params: &Params) {
+async fn prepare(host: &Host<'_>, it: &mut Server, params: &Params, restarts: bool) {
     it.own.lacks_peers_info = !host.path(&format!("{}/peers.info", it.raft_dir)).await.is_ok_and(|file| file.exists);
+    if let Some(validator) = it.own.validator().filter(|_| restarts && it.running) {
+        it.own.has_mistake = Some(validator.finds_mistake(host).await);
+    }
     it.own.knows_token = match it.reading.leader {
         _ if params.token.is_none() || !it.own.acls => None,
         Some(_) => host.get("nomad", "/v1/operator/raft/configuration?stale").await.ok().map(|it| it.status != 403),

@@ -2,7 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::host::Answer;
 use crate::raft::{Pod, Product, RaftServer, RaftServers, force};
+use crate::validator::Validator;
 use refloat_facts::launch::Launch;
 use refloat_facts::settings::Settings;
 use refloat_quorum::{HostSet, Log};
@@ -150,11 +152,20 @@ pub struct Details {
     /// Whether a run has looked for peers.info, and not found it.
     #[serde(skip)]
     pub lacks_peers_info: bool,
+    /// Whether `nomad config validate` finds a mistake, if a run has asked it.
+    #[serde(skip)]
+    pub has_mistake: Option<Answer<bool>>,
     #[serde(skip)]
     pub knows_token: Option<bool>,
     /// Its process or service, unless that is shown to be no server.
     #[serde(skip)]
     pub launch: Launch,
+}
+
+impl Details {
+    pub fn validator(&self) -> Option<Validator> {
+        Validator::of(&self.settings, &["config", "validate"], &["Error loading", "Invalid encryption key"])
+    }
 }
 
 #[derive(Default, Serialize)]

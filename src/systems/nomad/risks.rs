@@ -10,11 +10,9 @@ use crate::raft::compare::digest;
 use crate::risks::backups::Places;
 use crate::risks::certificates::TlsFiles;
 use crate::risks::cluster::{self, Compared, VERSION};
-use crate::risks::server::{SECONDS, Validator};
+use crate::risks::server::SECONDS;
 use crate::risks::{self, Risks};
 use crate::system::Request;
-
-const INVALID: &[&str] = &["Error loading", "Invalid encryption key"];
 
 /// The version of its program. Its API tells that of the process only with a token.
 async fn version(host: &Host<'_>, it: &Server) -> Option<String> {
@@ -36,7 +34,7 @@ async fn describe<'a>(host: &Host<'a>, it: &Server) -> risks::Server<'a> {
     risks::Server {
         data: Some((it.data_dir.clone(), it.volume.clone())),
         tls: Vec::from_iter(has_tls.then(|| TlsFiles::of([&config.cert, &config.key, &config.ca]))),
-        validator: Validator::of(settings, &["config", "validate"], INVALID),
+        validator: it.own.validator(),
         compared: compared.into_iter().flatten().collect(),
         ..risks::Server::new(host, settings)
     }

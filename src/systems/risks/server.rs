@@ -1,13 +1,14 @@
 //! The risks of one server: its certificates, its disk, and its next start.
 
-use futures_util::future::join_all;
+use futures_util::future::{OptionFuture, join_all};
 
 use super::certificates::{self, TlsFiles};
 use super::cluster::Compared;
 use super::{Code, Risks};
 use crate::examine;
 use crate::host::{Answer, Host, Printed, Script, Service, ask_if};
-use crate::text::{distinct, mentions};
+use crate::text::distinct;
+use crate::validator::Validator;
 use crate::words::risks::{Found, Unchecked};
 use refloat_facts::certificate::Certificate;
 use refloat_facts::settings::Settings;
@@ -37,25 +38,6 @@ pub struct Server<'a> {
     pub validator: Option<Validator>,
     /// The values that must equal those of the other servers.
     pub compared: Vec<Compared>,
-}
-
-/// The product's own check of its settings.
-pub struct Validator {
-    pub words: Vec<String>,
-    /// Parts of the errors that count. It lacks the flags of a start, so others may be false.
-    pub errors: &'static [&'static str],
-}
-
-impl Validator {
-    /// The subcommand, for the files and folders that the server was started with.
-    pub fn of(settings: &Settings, subcommand: &[&str], errors: &'static [&'static str]) -> Option<Self> {
-        let Settings { launch, files, folders, defaults, .. } = settings;
-        let is_apart = |file: &&String| !folders.iter().any(|folder| std::path::Path::new(file).starts_with(folder));
-        let places: Vec<&String> = folders.iter().chain(files.iter().filter(is_apart)).collect();
-        let program = launch.program.as_deref().filter(|_| !defaults && !places.is_empty())?;
-        let words = [program].into_iter().chain(subcommand.iter().copied()).chain(places.into_iter().map(|it| &**it));
-        Some(Self { words: words.map(Into::into).collect(), errors })
-    }
 }
 
 impl<'a> Server<'a> {
@@ -106,12 +88,11 @@ pub(super) async fn read(it: &Server<'_>) -> Answers {
     let certificates = distinct(it.tls.iter().flat_map(|tls| [&tls.cert, &tls.ca]).flatten());
     let files = distinct(it.tls.iter().flat_map(|tls| [&tls.cert, &tls.key, &tls.ca]).flatten());
     let files: Vec<&str> = files.iter().map(String::as_str).collect();
-    let words: Vec<&str> = it.validator.iter().flat_map(|it| &it.words).map(String::as_str).collect();
     let (certificates, services, absent, validated) = tokio::join!(
         join_all(certificates.into_iter().map(certificate).collect::<Vec<_>>()),
         join_all(it.services.iter().filter(|_| it.runs).map(|name| host.service(name)).collect::<Vec<_>>()),
         ask_if(it.runs && !files.is_empty(), host.script(ABSENT, &files)),
-        ask_if(it.runs && !words.is_empty(), host.program(&words)),
+        OptionFuture::from(it.validator.as_ref().filter(|_| it.runs).map(|validator| validator.ask(host))),
     );
     Answers { certificates, services, absent: absent.map(|it| it.and_then(Printed::text)), validated }
 }
@@ -155,15 +136,11 @@ fn disk(it: &Server<'_>, folder: &str, volume: &Volume, risks: &mut Risks) {
     }
 }
 
-/// The first obstacle to its next start. The product's own verdict on its files counts more than that of our parser.
+/// The first obstacle to its next start.
 fn next_start(it: &Server<'_>, answers: &Answers) -> Result<Option<Found>, Unchecked> {
     let printed = answers.validated.as_ref().and_then(|answer| answer.as_ref().ok());
-    let invalid = match printed.zip(it.validator.as_ref()) {
-        Some((Printed { exit: 0, .. }, _)) => None,
-        Some((Printed { stdout, stderr, .. }, validator)) => {
-            let said = format!("{stderr} {stdout}");
-            mentions(&said, validator.errors).then_some(said).or(it.malformed.clone())
-        }
+    let invalid = match it.validator.as_ref().zip(printed) {
+        Some((validator, printed)) => validator.mistake(printed),
         None => it.malformed.clone(),
     };
     let absent = answers.absent.iter().flatten().flat_map(|files| files.lines()).next();

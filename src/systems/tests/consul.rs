@@ -85,7 +85,7 @@ fn force_is_refused_without_each_answer() {
         (r#"{"disk":"/var/lib/consul"}"#, room.clone()),
         (r#"{"disk":"/var/lib"}"#, room),
         (r#"{"path":"/var/lib/consul/raft/peers.info"}"#, json!({ "exists": true })),
-        ("/opt/lab/bin/consul validate /etc/consul.d/10-server.hcl", printed("Configuration is valid!")),
+        ("/opt/lab/bin/consul validate /etc/consul.d", printed("Configuration is valid!")),
     ];
     let whole = answers.iter().fold(recorded("lost-quorum"), |all, (asked, answer)| all.add("consul-1", asked, answer));
     let force = |it: &Recording| it.inspect(Some("force"), json!({ "lost": ["consul-2", "consul-3"] }));
@@ -254,4 +254,15 @@ fn stopped_server_with_a_template_has_not_moved() {
     assert_eq!(all.survey()["each"]["consul-3"]["serf_address"], "10.66.5.3:8301");
     let alone = all.without("consul-1").without("consul-2");
     assert!(alone.inspect(Some("restore"), json!({}))["seed"].to_string().contains("10.66.5.3:8300"));
+}
+
+#[test]
+fn force_needs_settings_that_parse() {
+    let failed = json!({ "exit": 1, "stdout": "", "stderr": "Config validation failed: At 9:1: expected: IDENT" });
+    let recording = recorded("lost-quorum").like("consul-1", " validate ", &failed).ready_for_run();
+    let force =
+        |it: Recording| it.inspect(Some("force"), json!({ "lost": ["consul-2", "consul-3"] }))["refusal"].take();
+    assert_eq!(force(recording.clone()), "");
+    let malformed = recording.change("consul-1", "settings", |it| it["malformed"] = "line 9: expected a key".into());
+    assert!(has(&force(malformed), "would not start again"));
 }

@@ -55,3 +55,14 @@ fn unknown_id_refuses() {
     let late = nomad("healthy").change("nomad-2", "node-id", |it| *it = Json::Null);
     assert!(refusal(&late, "rejoin", &["nomad-3"]).contains("nomad-2: its node-id is unknown: no answer in time"));
 }
+
+#[test]
+fn force_needs_valid_settings() {
+    let force = |answer: Json| {
+        let recording = nomad("healthy").like("nomad-1", " validate ", &answer).ready_for_run();
+        recording.inspect(Some("force"), json!({ "lost": ["nomad-2", "nomad-3"] }))["refusal"].to_string()
+    };
+    let printed = |exit: u8, text: &str| json!({ "exit": exit, "stdout": "", "stderr": text });
+    assert!(force(printed(1, "Error loading server.hcl: unexpected keys log_levle")).contains("would not start again"));
+    assert!(!force(printed(1, "Must specify either server, client or dev mode")).contains("start again"));
+}

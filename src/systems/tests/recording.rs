@@ -147,7 +147,7 @@ impl Recording {
             (r#"{"disk""#, room.clone()),
             ("/var/tmp", room),
             ("peers.info", json!({ "exists": true })),
-            ("consul validate", printed("")),
+            (" validate ", printed("")),
             ("snapshot restore --help", printed("--data-dir")),
             ("names.sh", printed("")),
             ("login.sh", printed("")),
