@@ -77,6 +77,8 @@ pub struct Context {
     pub subject: Option<String>,
     /// Whether the step asks for risks.
     pub risks: bool,
+    /// Whether a check asks about a way. It cannot know which servers an outage will leave.
+    pub is_check: bool,
     /// The hosts of the servers' group that are not among the servers, each with all its names and addresses.
     pub others: IndexMap<String, Vec<String>>,
 }

@@ -264,6 +264,7 @@ drifts! {
         unused_program_missing: NO_PERL => None,
     }
     etcd: ETCD {
+        login_locked: NO_LOGIN => Breaks,
         sudo_rule_lost: NO_SUDO => Breaks,
         read_only_mount: READ_ONLY => Breaks,
         unit_masked: MASKED => Breaks,
@@ -274,6 +275,7 @@ drifts! {
         read_only_mount: READ_ONLY => Breaks,
         unit_masked: MASKED => Breaks,
         syntax_of_settings: BAD_SYNTAX => Breaks,
+        typo_in_settings: TYPO => Breaks,
         settings_only_for_root: ROOT_ONLY => Breaks,
         stray_files: STRAY_FILES => None,
     }

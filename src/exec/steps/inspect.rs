@@ -113,7 +113,9 @@ impl Run {
         given: Given,
     ) -> Result<Found, Stop> {
         let (fleet, mut all) = (self.guards().surface(at, step), Vec::new());
-        let context = Context { others: self.left_out(at, &given.hosts).await, ..given.context };
+        let others = self.left_out(at, &given.hosts).await;
+        let is_check = inspect.way.is_some() && !self.driver.changes_hosts();
+        let context = Context { others, is_check, ..given.context };
         for (name, vars) in given.hosts {
             let login =
                 fleet.login(&Placement::at(&name)).map_err(|why| Stop::bad_expression(format!("{name}: {why}")))?;

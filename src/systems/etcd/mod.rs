@@ -26,7 +26,6 @@ use super::words::refusals::etcd::{
 use super::words::refusals::raft::{CannotEnter, Incomplete, NeedsItsVote};
 use earlier::Earlier;
 use model::{Server, Setup, Way};
-use refloat_quorum::HostSet;
 
 pub struct Etcd;
 
@@ -98,6 +97,8 @@ impl System for Etcd {
             cluster.plan = Some(Plan::Survey(Box::new(sorted)));
         }
         let survey::Survey { mut advice, targets, .. } = survey;
+        let is_rehearsed = context.is_check && *way == Some(Way::Force) && !advice.are.led.is_empty();
+        let needs = advice.are.silent.only_if(is_rehearsed);
         advice.summary =
             if *way == Some(Way::Settings) { String::new() } else { advice.summary.replace("server", "member") };
         Picture {
@@ -105,7 +106,7 @@ impl System for Etcd {
             cluster: Cluster { advice, messages: outputs::messages(&found), ..cluster },
             targets,
             refusals,
-            needs: HostSet::new(),
+            needs,
             may_pass: way.is_none() && found.has(Cause::Election),
         }
     }

@@ -20,6 +20,7 @@ use super::words::refusals::postgres::{
 };
 use advice::view::View;
 use model::{Earlier, Params, Server, Targets, Vars, Way};
+use refloat_quorum::HostSet;
 
 pub struct Postgres;
 
@@ -111,6 +112,8 @@ fn plan(
     let [up, silent, installed, copies, to_start] = sets.map(advice::set::Set::names);
     let leader = view.head.first_name();
     let mut targets = Targets { up, silent, installed, copies, leader, to_start, ..Targets::default() };
+    // while a primary works, any standby may become the newest
+    let is_rehearsed = context.is_check && (view.writers.some() || view.fed.some());
     let refusals = match way {
         None => Refusals::default(),
         Some(Way::Members) => {
@@ -144,11 +147,16 @@ fn plan(
         Some(Way::Synchronous) => ways::synchronous(&view, params, &mut cluster),
         Some(Way::Rejoin) => ways::rejoin(&view, params, &context.run, &mut cluster, &mut targets),
         Some(Way::Failover) => {
-            let refusals = ways::failover(&view, params, &mut cluster, &mut targets);
+            let mut refusals = ways::failover(&view, params, &mut cluster, &mut targets);
+            refusals.extend(ways::unfit_standbys(&view).filter(|_| is_rehearsed));
             cluster.question.extend(words::of_left_out(context));
             refusals
         }
     };
-    let needs = view.all.that(|_| matches!(way, Some(Way::Promote | Way::Promoted))).names();
+    let needs = match way {
+        Some(Way::Promote | Way::Promoted) => view.all.names(),
+        Some(Way::Failover) if is_rehearsed => view.all.names().without(&params.primary),
+        _ => HostSet::new(),
+    };
     Picture { servers: Vec::new(), cluster, targets, refusals, needs, may_pass: false }
 }

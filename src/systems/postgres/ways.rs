@@ -143,6 +143,12 @@ pub fn failover(view: &View<'_>, params: &Params, found: &mut Cluster, targets: 
     refuse
 }
 
+/// The reasons why the standbys other than the newest could not lead.
+pub fn unfit_standbys(view: &View<'_>) -> impl Iterator<Item = CannotFailOver> {
+    let unfit = |it: &Server| Some(CannotFailOver::Unfit { name: it.name.clone(), obstacle: view.obstacle(it)? });
+    view.standbys.but(&[&view.newest]).0.into_iter().filter_map(unfit)
+}
+
 /// Compares the standbys again, just before the promotion.
 pub fn promote(now: &Set<'_>, before: &View<'_>) -> Refusals {
     let chosen = before.newest.one();

@@ -164,3 +164,14 @@ fn sound_database_is_the_floor() {
     let said = found["messages"]["damaged"].as_str().unwrap();
     assert!(said.contains("-p backup_host=etcd-3 -p backup=/var/lib/etcd/default/member/snap/db"), "{said}");
 }
+
+#[test]
+fn check_needs_every_member_until_the_outage() {
+    let needs = |mut recording: Recording, is_check| {
+        recording.context.is_check = is_check;
+        recording.output(Some("force"), json!({})).needs.to_vec()
+    };
+    assert_eq!(needs(healthy().silent("etcd-2"), true), ["etcd-2"]);
+    assert!(needs(healthy().silent("etcd-2"), false).is_empty());
+    assert!(needs(lost(), true).is_empty());
+}

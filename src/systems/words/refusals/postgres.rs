@@ -126,6 +126,8 @@ reasons! {
             errors.join("; ");
         /// The newest standby needs a repair before it can lead.
         Obstacle { obstacle: CannotLead, newest: HostSet } => "{newest} has the newest data, but {}", obstacle;
+        /// A standby that may become the newest cannot lead.
+        Unfit { obstacle: CannotLead, name: String } => "{name} may become the newest standby, but {}", obstacle;
     }
 }
 
