@@ -40,7 +40,7 @@ pub struct Makes {
     pub below: bool,
     /// The resources it may create, if `reach` does not imply them.
     pub brings: MayCreate,
-    /// Its likely effects, if those above say little, as for a command.
+    /// Its likely effects. `None`: any that it may have, as for a reboot.
     pub supplies: Option<Vec<Supply>>,
     /// A path that is gone afterwards, with all below it.
     pub removes: Option<String>,
@@ -112,8 +112,9 @@ impl Makes {
 
     /// An action that manages `thing` and changes only `paths`.
     pub fn paths<'a>(thing: &str, paths: impl IntoIterator<Item = &'a str>) -> Self {
-        let reach = Affects::Paths(paths.into_iter().map(str::to_owned).collect());
-        Self { thing: Some(normal(thing)), reach, ..Self::default() }
+        let paths: Vec<String> = paths.into_iter().map(str::to_owned).collect();
+        let supplies = Some(paths.iter().cloned().map(Supply::Path).collect());
+        Self { thing: Some(normal(thing)), reach: Affects::Paths(paths), supplies, ..Self::default() }
     }
 
     /// With `follow`, widens the reach to any path, since link targets are unknown here.
@@ -121,7 +122,8 @@ impl Makes {
         if follow { Self { reach: Affects::AnyPath, ..self } } else { self }
     }
 
-    pub fn removing(self, path: &str) -> Self {
+    pub fn removing(mut self, path: &str) -> Self {
+        self.supplies.iter_mut().for_each(|all| all.push(Supply::Room));
         Self { removes: Some(normal(path)), ..self }
     }
 
@@ -210,13 +212,8 @@ impl Makes {
 
     /// Whether it shows a sign of supplying what an action that makes `own` lacks, given that it may.
     pub fn is_likely_to_provide(&self, missing: Missing<'_>, own: &Self) -> bool {
-        match (&self.supplies, missing) {
-            (_, Missing::Start) if self.unmasks => true,
-            (Some(all), _) => all.iter().any(|one| one.covers(missing, own)),
-            (None, _) if self.reach == Affects::Anything => true,
-            (None, Missing::Room) => self.removes.is_some(),
-            (None, _) => missing != Missing::WritableMount,
-        }
+        missing == Missing::Start && self.unmasks
+            || self.supplies.as_ref().is_none_or(|all| all.iter().any(|one| one.covers(missing, own)))
     }
 
     /// Whether it shows a sign of changing a path, or the free space.
@@ -238,15 +235,7 @@ impl Makes {
 
     /// The likely effects of an action whose values are not known.
     pub fn of_unrendered(action: &dyn Action, files: impl FnOnce(&str) -> Option<Arc<[u8]>>) -> Self {
-        let supplies = match (action.invoked(), action.key()) {
-            (Some(invoked), _) => Some(invoked.supplies(files)),
-            (None, "http") => Some(vec![Supply::Processes]),
-            (None, "service") => Some(vec![Supply::Processes, Supply::SomePath]),
-            (None, "reboot") => None,
-            // an empty path may also be that of a program or a unit
-            (None, "copy") => Some(vec![Supply::Path(String::new())]),
-            (None, _) => Some(vec![Supply::SomePath, Supply::Room]),
-        };
+        let supplies = action.invoked().map(|invoked| invoked.supplies(files)).or_else(|| action.likely_supplies());
         Self { supplies, ..Self::default() }
     }
 

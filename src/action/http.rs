@@ -9,6 +9,7 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use crate::supply::Supply;
 use crate::reach::{self, Asked, Opened, Parts, Sending, Unanswered, Why};
 use crate::words::clip;
 use refloat_base::BoxFuture;
@@ -152,6 +153,10 @@ fn unquoted(body: &Text<Plain>, headers: &IndexMap<String, Text<Plain>>, diags: 
 impl Action for Http {
     fn key(&self) -> &'static str {
         "http"
+    }
+
+    fn likely_supplies(&self) -> Option<Vec<Supply>> {
+        Some(vec![Supply::Processes])
     }
 
     fn effect(&self) -> Effect {

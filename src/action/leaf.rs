@@ -7,6 +7,7 @@ use std::time::Duration;
 use schemars::{Schema, SchemaGenerator};
 
 use super::service::Service;
+use crate::supply::Supply;
 use refloat_base::BoxFuture;
 use refloat_base::diag::Diagnostics;
 use refloat_base::digest::Digest;
@@ -142,6 +143,10 @@ pub trait Action: Debug + Send + Sync {
     /// The author's command that it runs, if any.
     fn invoked(&self) -> Option<Invoked<'_>> {
         None
+    }
+    /// The things that it is likely to supply while its values are not known. `None`: any.
+    fn likely_supplies(&self) -> Option<Vec<Supply>> {
+        Some(vec![Supply::SomePath, Supply::Room])
     }
     /// Itself, if it is the action `service`.
     fn as_service(&self) -> Option<&Service> {

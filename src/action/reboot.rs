@@ -10,6 +10,7 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use crate::supply::Supply;
 use crate::words::{clip, seconds};
 use refloat_base::BoxFuture;
 use refloat_base::diag::Diagnostics;
@@ -54,6 +55,10 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
 impl Action for Reboot {
     fn key(&self) -> &'static str {
         "reboot"
+    }
+
+    fn likely_supplies(&self) -> Option<Vec<Supply>> {
+        None
     }
 
     fn effect(&self) -> Effect {

@@ -7,6 +7,7 @@ use std::time::Duration;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use crate::supply::Supply;
 use crate::words::{clip, invalid, seconds};
 use refloat_base::BoxFuture;
 use refloat_base::diag::Diagnostics;
@@ -176,6 +177,10 @@ impl Service {
 impl Action for Service {
     fn key(&self) -> &'static str {
         "service"
+    }
+
+    fn likely_supplies(&self) -> Option<Vec<Supply>> {
+        Some(vec![Supply::Processes, Supply::SomePath])
     }
 
     fn as_service(&self) -> Option<&Service> {

@@ -15,6 +15,7 @@ use refloat_text::schema::forms;
 use refloat_text::{self as text, FileMode, Node, Scalar, Sp, Tree};
 use refloat_transport::Command;
 
+use crate::supply::Supply;
 use super::describe::{also, owned};
 use super::leaf::{Decode, Entry};
 use super::transfer::{Source, SourceHost, SourceUser, Transfer};
@@ -179,6 +180,11 @@ impl CopyFile {
 impl Action for CopyFile {
     fn key(&self) -> &'static str {
         self.key
+    }
+
+    fn likely_supplies(&self) -> Option<Vec<Supply>> {
+        // an empty path may also be that of a program or a unit
+        Some(vec![Supply::Path(String::new())])
     }
 
     fn effect(&self) -> Effect {

@@ -24,7 +24,14 @@ fn check(first: &str, second: &str) -> CommandOutput {
 
 #[test]
 fn unrelated_step_excuses_nothing() {
-    let pauses = ["run: HERE/puppet agent --disable", "run: echo pausing", "run: HERE/tool", "run: touch HERE/paused"];
+    let pauses = [
+        "run: HERE/puppet agent --disable",
+        "run: echo pausing",
+        "run: HERE/tool",
+        "run: touch HERE/paused",
+        "move: { from: HERE/tool, to: HERE/tool.old }",
+        "file: { path: HERE/paused, content: now }",
+    ];
     for first in pauses {
         for (second, why) in [
             (WRITE, "raft"),

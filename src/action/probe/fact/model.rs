@@ -34,7 +34,21 @@ pub(super) const LAUNCH: &[&str] = &[
 /// Each fact's key, with the fields of its result.
 pub const FACTS: &[(&str, &[&str])] = &[
     ("launch", LAUNCH),
-    ("settings", &["error", "malformed", "launch", "values", "files", "folders", "defaults", "hostname", "addresses"]),
+    (
+        "settings",
+        &[
+            "error",
+            "malformed",
+            "malformed_file",
+            "launch",
+            "values",
+            "files",
+            "folders",
+            "defaults",
+            "hostname",
+            "addresses",
+        ],
+    ),
     (
         "volume",
         &[
