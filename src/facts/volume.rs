@@ -288,7 +288,7 @@ mod tests {
     #[test]
     fn full_by_bytes_or_inodes() {
         for (room, full) in [("255\t4096\t100\t50", true), ("999\t4096\t100\t9", true), ("999\t4096\t0\t0", false)] {
-            let volume = Survey::parse(format!("place\t/a\t/a\t\nroom\t{room}\n").as_bytes()).volume();
+            let volume = Survey::parse(format!("place\t/a\t/a\t\nroom\t{room}\t1000\t1000\n").as_bytes()).volume();
             assert_eq!(volume.full, Some(full), "{room}");
         }
     }

@@ -17,9 +17,9 @@ pub struct Validator {
 impl Validator {
     /// The subcommand, for the files and folders that the server was started with.
     pub fn of(settings: &Settings, subcommand: &[&str], errors: &'static [&'static str]) -> Option<Self> {
-        let Settings { launch, files, folders, defaults, malformed, .. } = settings;
+        let Settings { launch, files, folders, defaults, malformed, malformed_file, .. } = settings;
         let is_apart = |file: &&String| !folders.iter().any(|folder| Path::new(file).starts_with(folder));
-        let places: Vec<&String> = folders.iter().chain(files.iter().filter(is_apart)).collect();
+        let places: Vec<&String> = folders.iter().chain(files.iter().chain(malformed_file).filter(is_apart)).collect();
         let program = launch.program.as_deref().filter(|_| !defaults && !places.is_empty())?;
         let words = [program].into_iter().chain(subcommand.iter().copied()).chain(places.into_iter().map(|it| &**it));
         Some(Self { words: words.map(Into::into).collect(), errors, malformed: malformed.clone() })
@@ -32,7 +32,7 @@ impl Validator {
     /// The mistake that would fail the next start. The product's own verdict counts more than that of our parser.
     pub fn mistake(&self, Printed { exit, stdout, stderr }: &Printed) -> Option<String> {
         let said = format!("{stderr} {stdout}");
-        mentions(&said, self.errors).then_some(said).or(self.malformed.clone()).filter(|_| *exit != 0)
+        mentions(&said, self.errors).then_some(said).or(self.malformed.clone().filter(|_| *exit != 0))
     }
 
     pub async fn finds_mistake(&self, host: &Host<'_>) -> Answer<bool> {

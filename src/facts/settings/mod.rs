@@ -33,6 +33,8 @@ pub struct Settings {
     pub error: Option<String>,
     /// The part of the error that is about the first file with wrong syntax.
     pub malformed: Option<String>,
+    /// That file, as the server sees it.
+    pub malformed_file: Option<String>,
     /// The fact `launch` of this server.
     pub launch: Launch,
     /// Every name of the query; null if it is not set, or, with an error, not known.
@@ -98,19 +100,23 @@ async fn read_one(host: &dyn Host, launch: &Launch, query: &Query) -> (Settings,
     let (mut files, mut malformed) = (Vec::new(), None);
     for (path, bytes) in fetched.files {
         match format::parse(&path, &bytes) {
-            Ok(tree) => sources.trees.push(tree),
+            Ok(tree) => {
+                sources.trees.push(tree);
+                files.push(path);
+            }
             Err(Unread(why)) => {
-                malformed.get_or_insert_with(|| why.clone());
+                malformed.get_or_insert_with(|| (why.clone(), path));
                 problems.push(why);
             }
         }
-        files.push(path);
     }
     sources.add_inline(query, &mut problems);
     let values = values::all(&sources, query, &mut problems);
     let fetch::Fetched { folders, hostname, addresses, .. } = fetched;
     let launch = launch.clone();
-    (Settings { error: None, malformed, launch, values, files, folders, defaults, hostname, addresses }, problems)
+    let (malformed, malformed_file) = malformed.unzip();
+    let read = Settings { launch, values, files, folders, defaults, hostname, addresses, ..Settings::default() };
+    (Settings { malformed, malformed_file, ..read }, problems)
 }
 
 /// Turns all paths into those of the host. If that fails they are dropped, since they may lead to other files there.

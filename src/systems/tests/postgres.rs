@@ -358,11 +358,12 @@ fn silent_host_may_still_stream() {
 fn check_needs_every_standby_fit() {
     let failover = |mut recording: Recording, is_check| {
         recording.context.is_check = is_check;
-        recording.output(Some("failover"), json!({ "primary": [FIRST] }))
+        recording.ready_for_run().output(Some("failover"), json!({ "primary": [FIRST] }))
     };
     for standby in [SECOND, THIRD] {
         let frozen = || recorded("healthy").change(standby, "volume", |it| it["writable"] = false.into());
-        assert!(failover(frozen(), true).outputs["refusal"].as_str().unwrap().contains("its disk is read-only"));
+        let refusal = failover(frozen(), true).outputs["refusal"].to_string();
+        assert!(refusal.contains("its disk is read-only"), "{refusal}");
         assert_eq!(failover(frozen(), false).outputs["refusal"], "");
         assert!(failover(recorded("healthy").silent(standby), true).needs.contains(&standby.to_owned()));
         assert!(failover(recorded("healthy").silent(standby), false).needs.is_empty());
