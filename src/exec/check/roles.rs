@@ -8,6 +8,7 @@ use futures_util::future::join_all;
 use crate::run::Dry;
 use crate::walk::halt::Halt;
 use refloat_action::fleet::Placement;
+use refloat_base::health::Health;
 use refloat_base::reason::{Code, Reason};
 use refloat_event::{EventKind, Obstacle, RunState, Unit};
 use refloat_plan::{Need, Plan};
@@ -69,7 +70,7 @@ impl Found {
 impl Check<'_> {
     /// Records the obstacles that only another rehearsal meets.
     pub(super) async fn look_at_other_roles(&self, rehearsals: &[Rehearsal]) -> Result<(), Halt> {
-        if self.run.log.with_state(|state| self.is_real_outage(state)) {
+        if !self.run.log.with_state(|state| self.awaits_any_outage(state)) {
             return Ok(());
         }
         let found = self.run.cancel.unless_stopped(join_all(rehearsals.iter().map(|one| self.rehearse(one)))).await?;
@@ -83,6 +84,12 @@ impl Check<'_> {
             }
         }
         Ok(())
+    }
+
+    /// Whether each host could still survive the next outage. A drift on one may have made the cluster degraded.
+    fn awaits_any_outage(&self, state: &RunState) -> bool {
+        let is_degraded = state.diagnosis().is_some_and(|found| found.state == Health::Degraded);
+        !self.is_real_outage(state) || is_degraded && !self.dry.now && self.run.hosts.unreachable().is_empty()
     }
 
     /// Whether guards can show no obstacle that the first rehearsal has missed: a symptom, or the proof of an earlier change.
