@@ -1,5 +1,6 @@
 //! Finds the servers of each system among hosts that are in none of its groups, by the runbooks `AREA/members`.
 
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 use std::sync::Arc;
 
@@ -54,6 +55,8 @@ pub struct Found {
     pub failures: Vec<String>,
     /// The hosts that are another name of an earlier one.
     pub twins: Vec<String>,
+    /// The hosts that gave no answer, and may have a server.
+    pub silent: BTreeSet<String>,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -172,6 +175,8 @@ impl Diagnoser<'_> {
                 || Some(format!("cannot use the members of {}: {}", surveys[survey].name, outputs.as_ref().err()?));
             found.failures.extend(failure(surveyed).or_else(unusable).filter(|why| !found.failures.contains(why)));
             let Outputs { mut servers, without, caveat } = outputs.unwrap_or_default();
+            let has_answered = |name: &String| without.contains(name) || servers.iter().any(|it| it.host == *name);
+            found.silent.extend(among.iter().map(ToString::to_string).filter(|name| !has_answered(name)));
             found.twins.extend(merge_twins(&mut servers));
             let mut all = clusters(&servers);
             all.retain(|one| !one.hosts.iter().all(|host| added.contains(host)));

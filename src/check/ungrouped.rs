@@ -116,13 +116,17 @@ impl Ungrouped {
         let own = self.surveys.len();
         self.surveys.append(&mut self.beside_own);
         let found = Diagnoser { inventory, sources, scope }.search(&self.surveys, transport, true, &[], cancel).await;
-        let (Found { systems, .. }, mut warnings) = match found {
+        let (Found { systems, mut silent, .. }, mut warnings) = match found {
             Ok(mut found) => {
                 let failures = std::mem::take(&mut found.failures);
                 (found, failures.into_iter().map(|why| format!("cannot look for all servers: {why}")).collect())
             }
             Err(error) => (Found::default(), vec![error.words("check")]),
         };
+        silent.retain(|host| !systems.iter().any(|system| system.hosts.contains(host)));
+        if !silent.is_empty() {
+            warnings.push(format!("cannot look for servers on {}: no answer", Vec::from_iter(silent).join(", ")));
+        }
         let mut servers = Servers::default();
         for system in systems {
             let survey = &self.surveys[system.survey];

@@ -405,7 +405,11 @@ fn check_takes_areas_and_built_in_runbooks() {
     let env = env();
     env.ends(1, "check web -i i.yaml").is(1, "2 ready, 1 not ready");
     fs::remove_dir_all(env.path("runbooks")).expect("removed");
-    env.ends(3, "check -i i.yaml").is(3, "left out (no group consul_servers): 16 runbooks of consul");
+    // a search of this machine would find the servers of other tests
+    env.write("off.yaml", &env.read("i.yaml").replace("env, N=", "'false', N="));
+    let said = env.ends(3, "check -i off.yaml");
+    said.is(3, "left out (no servers)");
+    said.is(3, "cannot look for servers on web-1, web-2, web-3");
     env.write("j.yaml", &env.read("i.yaml").replace("pair: { hosts: [web-1, web-2]", "etcd: { hosts: [web-3]"));
     for line in ["check -i j.yaml", "check etcd -i j.yaml"] {
         env.ends(1, line).is(1, "✗ etcd/quorum-loss-restore ");

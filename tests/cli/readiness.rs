@@ -163,8 +163,10 @@ fn a_scheduled_check_that_lacks_a_param_is_invalid() {
 #[test]
 fn every_shipped_runbook_says_what_it_needs() {
     let env = env();
-    let said = env.refloat(&["check", "-i", "i.yaml", "runbooks", concat!(env!("CARGO_MANIFEST_DIR"), "/runbooks")]);
-    assert_eq!((said.code, said.err.as_str()), (Some(0), ""), "{}", said.out);
+    // a search of this machine would find the servers of other tests
+    env.write("i.yaml", "inventory: dead\nhosts: { a-1: { connect: { via: exec, command: [ \"false\" ] } } }\n");
+    let said = env.refloat(&["check", "-i", "i.yaml", concat!(env!("CARGO_MANIFEST_DIR"), "/runbooks")]);
+    said.is(3, "no runbook applies to this inventory");
     assert_eq!(said.out.matches("no group consul_servers").count(), 1, "{}", said.out);
 }
 

@@ -143,7 +143,7 @@ impl<'a> Search<'a> {
             return Err(Exit::Cancelled);
         }
         progress.erase();
-        let Found { systems, failures, twins } = found.or_exit(Exit::Text)?;
+        let Found { systems, failures, twins, .. } = found.or_exit(Exit::Text)?;
         let mut positions = 0..;
         surveys.retain(|_| positions.next().is_some_and(|at| systems.iter().any(|system| system.survey == at)));
         (self.systems, self.twins) = (systems, twins);
