@@ -17,20 +17,46 @@ pub struct Backups {
     /// Whether the path is on the controller, and not on this host.
     pub on_controller: bool,
     pub max_age: Duration,
+    /// The first mistake in the vars. It leaves the backups unchecked, and never stops a diagnosis.
+    pub mistake: Option<Mistake>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("the var `{var}` must be {wanted}")]
+pub struct Mistake {
+    var: String,
+    wanted: &'static str,
 }
 
 impl Backups {
-    pub(crate) fn vars(system: &str) -> [String; 3] {
+    /// Their names. A survey does not declare them, since a value of the wrong type would fail it.
+    pub fn vars(system: &str) -> [String; 3] {
         ["", "_on", "_max_age"].map(|end| format!("{system}_backups{end}"))
     }
 
-    pub(crate) fn of(system: &str, vars: &Json) -> Result<Self, serde_json::Error> {
-        let [path, on, max_age] = Self::vars(system).map(|name| vars[name].as_str().filter(|text| !text.is_empty()));
-        let max_age = max_age.map(str::parse::<Dur>).transpose().map_err(serde::de::Error::custom)?;
-        Ok(Self {
-            path: path.map(Into::into),
-            on_controller: on == Some("controller"),
-            max_age: max_age.map_or(USUAL_MAX_AGE, Into::into),
-        })
+    pub(crate) fn of(system: &str, vars: &Json) -> Self {
+        let [path, on, max_age] = Self::vars(system);
+        let path = read(vars, path, "one absolute path", |text| text.starts_with('/').then(|| text.to_owned()));
+        let on = read(vars, on, "`servers` or `controller`", |text| match text {
+            "servers" => Some(false),
+            "controller" => Some(true),
+            _ => None,
+        });
+        let max_age = read(vars, max_age, "a duration such as `26h` or `7d`", |text| text.parse::<Dur>().ok());
+        Self {
+            mistake: path.as_ref().err().or(on.as_ref().err()).or(max_age.as_ref().err()).cloned(),
+            path: path.unwrap_or_default(),
+            on_controller: on == Ok(Some(true)),
+            max_age: max_age.unwrap_or_default().map_or(USUAL_MAX_AGE, Into::into),
+        }
+    }
+}
+
+/// The value of a var, if it is set.
+fn read<T>(vars: &Json, var: String, wanted: &'static str, parse: fn(&str) -> Option<T>) -> Result<Option<T>, Mistake> {
+    match &vars[&var] {
+        Json::Null => Ok(None),
+        Json::String(text) if text.is_empty() => Ok(None),
+        value => value.as_str().and_then(parse).map(Some).ok_or(Mistake { var, wanted }),
     }
 }

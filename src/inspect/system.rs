@@ -243,7 +243,7 @@ impl<S: System> AnySystem for S {
         Names {
             ways: S::WAYS.iter().map(|(name, _)| *name).collect(),
             params: keys::<S::Params>(),
-            vars: [keys::<S::Vars>(), vec![KNOWN_AS.to_owned()], Backups::vars(S::NAME).into()].concat(),
+            vars: [keys::<S::Vars>(), vec![KNOWN_AS.to_owned()]].concat(),
             server: shape(servers),
             cluster,
             targets: fields::<S::Targets>().map(|(name, hosts)| (name, hosts.is_null())).collect(),
@@ -252,7 +252,7 @@ impl<S: System> AnySystem for S {
 
     fn inspect<'a>(&self, input: Input<'a>) -> BoxFuture<'a, Result<Output, serde_json::Error>> {
         Box::pin(async move {
-            let backups = input.hosts.iter().map(|(_, vars)| Backups::of(S::NAME, vars)).collect::<Result<_, _>>()?;
+            let backups = input.hosts.iter().map(|(_, vars)| Backups::of(S::NAME, vars)).collect();
             let hosts = input.hosts.into_iter().map(|(mut host, vars)| {
                 let names = vars[KNOWN_AS].as_array().into_iter().flatten();
                 host.known_as = names.map(|it| it.as_str().map_or_else(|| it.to_string(), Into::into)).collect();

@@ -179,3 +179,15 @@ fn backups_may_lie_on_the_controller() {
     env.write("backups/etcd.db", "x");
     assert_eq!([codes(&both[0]), codes(&both[1])], ["", ""]);
 }
+
+#[test]
+fn mistake_in_a_backup_var_stops_no_diagnosis() {
+    let env = TestEnv::with_runbook("");
+    let hosts = "hosts: { a: { connect: { via: exec, command: ['false'] } } }\ngroups: { etcd: { hosts: a } }";
+    for var in ["etcd_backups: [/a, /b]", "etcd_backups: ~/b", "etcd_backups_on: a", "etcd_backups_max_age: 86400"] {
+        env.write("i.yaml", &format!("inventory: shop\n{hosts}\nvars: {{ {var} }}\n"));
+        let unchecked = document(&env, 1, "diagnose")["unchecked_risks"].to_string();
+        let name = var.split(':').next().expect("a name");
+        assert!(unchecked.contains(&format!("the var `{name}` must be")), "{unchecked}");
+    }
+}

@@ -12,6 +12,7 @@ use refloat_action::fleet::{Fleet as _, Placement};
 use refloat_action::inspect::{Inspect, LinkAsker, revealed};
 use refloat_action::{ControllerOutcome, clip, invalid};
 use refloat_base::reason::Reason;
+use refloat_inspect::backups::Backups;
 use refloat_inspect::host::{Asker, Host};
 use refloat_inspect::system::{Context, Input, Output};
 use refloat_inventory::Group;
@@ -69,6 +70,12 @@ impl Given {
                 let value = read(Some(host), ["vars", name]).and_then(|value| known(&value));
                 // a default may be made of what this step finds
                 vars.insert(name.clone(), if var.default.is_some() { value.unwrap_or_default() } else { value? });
+            }
+            for name in Backups::vars(inspect.system.name()).into_iter().filter(|_| inspect.risks) {
+                let written = at.scope.plan().inventory.host(host).and_then(|host| host.vars.value(&name));
+                let value = written.map(|tree| Value::as_written(&tree).to_json()).unwrap_or_default();
+                // a template is not worked out, so it gets a value that counts as a mistake
+                vars.insert(name, if value.to_string().contains("{{") { false.into() } else { value });
             }
             hosts.insert(host.to_owned(), vars.into());
         }

@@ -92,7 +92,7 @@ fn quota(it: &Server, server: &risks::Server<'_>, risks: &mut Risks) {
 fn backups<'a>(request: &Request<'a, Etcd>) -> Places<'a> {
     let vars = request.hosts.iter().zip(&request.backups).map(|((_, vars), own)| match &own.path {
         Some(_) => own.clone(),
-        None => Backups { path: vars.etcd_backup.clone(), on_controller: true, max_age: own.max_age },
+        None => Backups { path: vars.etcd_backup.clone(), on_controller: true, ..own.clone() },
     });
     Places::at(request, &vars.collect::<Vec<_>>(), Some(PRODUCT.restore))
 }

@@ -11,10 +11,12 @@ use crate::host::{Answer, Host, NoAnswer, Printed, Script};
 use crate::system::{Request, System};
 use crate::text::distinct;
 use crate::words::risks::{Found, Unchecked};
-use refloat_inspect::backups::Backups;
+use refloat_inspect::backups::{Backups, Mistake};
 use refloat_quorum::HostSet;
 
 const NEWEST: Script = Script { name: "backups.sh", text: include_str!("backups.sh") };
+/// The seconds by which the clock of a file server may be ahead.
+const MOST_SKEW: i64 = 3600;
 
 struct Place<'a> {
     host: Host<'a>,
@@ -27,6 +29,7 @@ pub struct Places<'a> {
     all: Vec<Place<'a>>,
     /// The runbook that needs a backup.
     restore: Option<&'static str>,
+    mistake: Option<Mistake>,
 }
 
 /// The newest file of a place.
@@ -44,14 +47,14 @@ impl<'a> Places<'a> {
     /// `vars` has an entry for each host.
     pub fn at<S: System>(request: &Request<'a, S>, vars: &[Backups], restore: Option<&'static str>) -> Self {
         let mut all: Vec<Place<'a>> = Vec::new();
-        for ((own, _), Backups { path, on_controller, max_age }) in request.hosts.iter().zip(vars) {
+        for ((own, _), Backups { path, on_controller, max_age, .. }) in request.hosts.iter().zip(vars) {
             let host = if *on_controller { &request.controller } else { own };
             let is_new = |path: &&String| !all.iter().any(|it| it.host.name == host.name && it.path == **path);
             if let Some(path) = path.as_ref().filter(is_new) {
                 all.push(Place { host: host.within(SECONDS), path: path.clone(), max_age: *max_age });
             }
         }
-        Self { all, restore }
+        Self { all, restore, mistake: vars.iter().find_map(|it| it.mistake.clone()) }
     }
 
     pub(super) async fn read(&self) -> Vec<Answer<Option<Newest>>> {
@@ -59,6 +62,10 @@ impl<'a> Places<'a> {
     }
 
     pub(super) fn judge(&self, answers: &[Answer<Option<Newest>>], servers: &HostSet, risks: &mut Risks) {
+        if let Some(mistake) = &self.mistake {
+            let why = Unchecked::Failed(mistake.to_string());
+            return risks.doubt(&[Code::BackupMissing, Code::BackupOld], servers, &why);
+        }
         let each = || self.all.iter().zip(answers);
         let found = || each().filter_map(|(place, answer)| Some((place, answer.as_ref().ok()?.as_ref()?)));
         if self.all.is_empty() || found().any(|(place, newest)| newest.age <= place.max_age) {
@@ -86,7 +93,13 @@ impl Place<'_> {
         let odd = || NoAnswer::Unknown("the answer has another format".to_owned());
         let mut lines = text.lines();
         let now = lines.next().and_then(|line| line.parse().ok()).ok_or_else(odd)?;
-        lines.next().map(|line| Newest::parse(line, now).ok_or_else(odd)).transpose()
+        match lines.next().map(|line| Newest::parse(line, now).ok_or_else(odd)).transpose()? {
+            // it would hide the age of all others
+            Some(Newest { file, at, .. }) if at.as_second() > now.saturating_add(MOST_SKEW) => {
+                Err(NoAnswer::Unknown(format!("{file} has a date in the future")))
+            }
+            newest => Ok(newest),
+        }
     }
 }
 

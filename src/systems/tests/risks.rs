@@ -311,6 +311,7 @@ fn one_recent_backup_is_enough() {
     let old = &of([none, aged(72), aged(99)], "").survey()["risks"]["backup_old"][0];
     assert_eq!(old["message"], "The newest backup is 3 days old, and the limit is 26h: /b/a b on vault-2.");
     assert_eq!(json!([old["date"], old["spoils"]]), json!([time(-3), ["vault/snapshot-restore"]]));
-    let unread = of([Err(()), none, aged(99)], "");
-    assert_eq!((lines(&unread, "message").len(), lines(&unread, "unchecked").len()), (0, 2));
+    for unread in [of([Err(()), none, aged(99)], ""), of([none, none, aged(-48)], ""), of([aged(1); 3], "1w")] {
+        assert_eq!((lines(&unread, "message").len(), lines(&unread, "unchecked").len()), (0, 2));
+    }
 }
