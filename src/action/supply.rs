@@ -41,6 +41,7 @@ const WRAPPERS: &str = "bash chroot command dash doas env exec flock ionice nice
 const OF_USERS: &str = "addgroup adduser gpasswd groupadd useradd usermod visudo";
 const OF_MOUNTS: &str = "mount umount zfs zpool";
 const OF_ROOM: &str = "btrfs gzip logrotate lvextend mv resize2fs rm rmdir truncate xfs_growfs xz";
+const OF_PACKAGES: &str = "apk apt apt-get dnf dpkg pacman rpm snap yum zypper";
 const OF_SERVICES: &str = "rc-service service sv systemctl";
 const AGENTS: &str = "ansible-playbook ansible-pull chef-client cinc-client";
 
@@ -90,6 +91,13 @@ fn absolute<'a>(words: impl Iterator<Item = &'a str>) -> impl Iterator<Item = Su
 
 fn sets_up(program: &str) -> bool {
     SETTING_UP.iter().any(|word| last_segment(program).contains(word))
+}
+
+/// Whether an argument of a package manager installs something, or may do so.
+fn installs(word: &str) -> bool {
+    among("add dup in patch refresh reinstall up update --configure --unpack", word)
+        || ["install", "upgrade", "$"].iter().any(|part| word.contains(part)) && !word.ends_with("installed")
+        || ["-i", "-U", "-S"].iter().any(|flag| word.starts_with(flag))
 }
 
 /// The path that a word names. Of one that the shell expands, the folder before the expansion.
@@ -156,6 +164,7 @@ fn of_program(name: &str, args: &[&str], cwd: &str) -> Vec<Supply> {
         _ if applies_settings || !among(FILES, name) && has("--install install provision setup") => {
             vec![Supply::Anything]
         }
+        _ if among(OF_PACKAGES, name) && !args.iter().any(|arg| installs(arg)) => vec![Supply::Room],
         _ if among(INSTALLING, name) || name != "install" && sets_up(name) => {
             vec![Supply::Anything]
         }

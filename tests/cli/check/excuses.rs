@@ -11,7 +11,9 @@ fn project(first: &str, second: &str) -> TestEnv {
     let text = format!("runbook: site/peers\nrisk: reversible\ndefaults: {{ hosts: h-1 }}\n{steps}");
     env.write("r.yaml", &text.replace("HERE", &env.root().display().to_string()));
     env.write("i.yaml", "{ inventory: one, hosts: { h-1: { connect: { via: local } } } }");
-    for (name, text) in [("puppet", "#!/bin/sh\n"), ("tool", "#!/bin/sh\nmkdir \"${0%/*}/raft\"\n")] {
+    for (name, text) in
+        [("puppet", "#!/bin/sh\n"), ("dpkg", "#!/bin/sh\n"), ("tool", "#!/bin/sh\nmkdir \"${0%/*}/raft\"\n")]
+    {
         env.write(name, text);
         env.chmod(name, 0o755);
     }
@@ -28,6 +30,7 @@ fn unrelated_step_excuses_nothing() {
         "run: HERE/puppet agent --disable",
         "run: echo pausing",
         "run: HERE/tool",
+        "run: HERE/dpkg -l consul",
         "run: touch HERE/paused",
         "move: { from: HERE/tool, to: HERE/tool.old }",
         "file: { path: HERE/paused, content: now }",
@@ -50,6 +53,7 @@ fn step_that_names_the_thing_excuses_it() {
         "run: mkdir HERE/raft",
         "run: HERE/tool HERE/raft",
         "run: HERE/puppet agent --test",
+        "run: HERE/dpkg -i consul.deb",
         "run: { command: HERE/tool, provides: HERE/raft }",
     ] {
         for second in [WRITE, "require: { path: HERE/raft }"] {
