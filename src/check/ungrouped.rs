@@ -94,7 +94,7 @@ impl Ungrouped {
         self.runbooks.iter().map(|(_, book)| book)
     }
 
-    /// Searches the hosts. `earlier` names the runbooks that this command has checked before. Also returns warnings.
+    /// Searches the hosts. `earlier` names the runbooks that were checked on this inventory before. Also returns warnings.
     pub async fn search(
         &mut self,
         scope: Scope<'_>,
@@ -110,7 +110,12 @@ impl Ungrouped {
         // a search becomes root on every host, which a team that has only runbooks of its own does not expect
         let is_expected = |survey: &Survey| {
             let system = area(&survey.name);
-            earlier.iter().any(|name| area(name) == system) || mentions(&inventory, system)
+            let is_hooked = || {
+                files::built_in_of(system, scope.params)
+                    .iter()
+                    .any(|file| project::has_hooks(&project::find(file, ".yaml")))
+            };
+            earlier.iter().any(|name| area(name) == system) || mentions(&inventory, system) || is_hooked()
         };
         self.beside_own.retain(is_expected);
         let own = self.surveys.len();

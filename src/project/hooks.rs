@@ -324,6 +324,12 @@ pub(super) fn files_around(runbook: &Path) -> Vec<PathBuf> {
     files
 }
 
+/// Whether the project has a hook around this runbook.
+pub fn has_hooks(runbook: &Path) -> bool {
+    let name = runbook_name(runbook);
+    Hooks::quietly().is_some_and(|hooks| hooks.all.values().any(|hook| hooks.is_around(hook, &[&name])))
+}
+
 /// A `refloat.yaml` with nothing but the project's hooks.
 pub fn hooks_alone() -> Option<String> {
     Some(format!("{KEY}: {}\n", Value::as_written(&Hooks::quietly()?.written).to_json()))

@@ -24,7 +24,7 @@ pub use files::{
     FileKind, built_in_kit, built_in_runbook, companion, files, files_of, find, find_kit, find_runbook, flat, kits,
     new_companion, runbook_name, server_settings,
 };
-pub use hooks::{check_hooks, hooks_alone};
+pub use hooks::{check_hooks, has_hooks, hooks_alone};
 pub use params::{Params, Place};
 pub use plan::{Inputs, Made, inventory, needs_inventory, plan, plan_for};
 pub use revision::{inventory_revision, revision, used_files};

@@ -26,7 +26,7 @@ fn is_green(kit: &str) {
         .env()
         .expect("the kit's variables")
         .iter()
-        .fold(Controller::at(&lab), |env, (name, value)| env.env(name, value));
+        .fold(Controller::at(&lab).env("REFLOAT_EVENTS", ""), |env, (name, value)| env.env(name, value));
     let usual = std::fs::read_to_string(lab.inventory_path()).expect("an inventory");
     let renamed =
         GROUPS.iter().fold(usual, |text, (old, new)| text.replace(&format!("\n  {old}:\n"), &format!("\n  {new}:\n")));

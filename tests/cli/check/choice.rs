@@ -34,7 +34,7 @@ fn built_in_runbooks_stay_checked_under_any_group() {
         return;
     }
     let lab = TestLab::up(Spec::built_in("consul", 3));
-    let env = Controller::at(&lab);
+    let env = Controller::at(&lab).env("REFLOAT_EVENTS", "");
     let usual = std::fs::read_to_string(lab.inventory_path()).expect("an inventory");
     let inventory = lab.dir().join("renamed.yaml");
     std::fs::write(&inventory, usual.replace("consul_servers", "keepers")).expect("a file");
@@ -54,4 +54,18 @@ fn built_in_runbooks_stay_checked_under_any_group() {
     check(&[]).is(1, "peers.info is missing");
     (1..=3).for_each(|n| fault(&lab, &format!("power-off consul-{n}")));
     check(&[]).is(3, "consul/quorum-loss is no longer checked");
+}
+
+#[test]
+fn hook_makes_the_check_look_for_its_system() {
+    let env = TestEnv::new();
+    env.write("i.yaml", "{ inventory: one, hosts: { h-1: { connect: { via: exec, command: [ 'false' ] } } } }");
+    env.write(
+        "runbooks/site/pause.yaml",
+        "runbook: site/pause\nrisk: read-only\nsteps: [ { id: say, note: paused } ]\n",
+    );
+    let searches = || env.line("check -i i.yaml").capture().all().contains("cannot look for servers on h-1");
+    assert!(!searches());
+    env.write("refloat.yaml", "hooks: { agent: { around: consul/quorum-loss, pause: site/pause } }\n");
+    assert!(searches());
 }

@@ -13,6 +13,7 @@ use refloat_base::exit::Exit;
 use refloat_base::span::Sources;
 use refloat_check::{self as check, Attempt, Coverage, Occasion, Plans, Selector, Servers, Table, Ungrouped};
 use refloat_journal::Journal;
+use refloat_report::readiness;
 use refloat_transport::shared::Shared;
 
 pub(super) struct Choice<'a> {
@@ -60,7 +61,12 @@ impl<'a> Choice<'a> {
     ) {
         let (args, occasion) = (self.args, self.common.caller.occasion());
         let mut coverage = self.coverage(journal, table).await;
-        let found = self.search(coverage.as_ref(), transport, handle).await;
+        let mut earlier = coverage.as_ref().map(Coverage::names).unwrap_or_default();
+        if let Some(journal) = journal {
+            let applied = readiness::applied(journal, table.inventory(), &[]).await;
+            earlier.extend(applied.inspect_err(|error| print::failure(error)).unwrap_or_default());
+        }
+        let found = self.search(&earlier, transport, handle).await;
         let attempts = self.selector.select_found(std::mem::take(&mut self.ungrouped), &found, table);
         plans.extend(self.shown(attempts, plans.len()));
         // a search that was cancelled has found too little
@@ -94,12 +100,11 @@ impl<'a> Choice<'a> {
         coverage.inspect_err(|error| print::failure(error)).ok()
     }
 
-    async fn search(&mut self, coverage: Option<&Coverage>, transport: &Arc<Shared>, handle: &CancelHandle) -> Servers {
+    async fn search(&mut self, earlier: &[String], transport: &Arc<Shared>, handle: &CancelHandle) -> Servers {
         let is_shown = !self.ungrouped.is_empty() && self.common.output == Output::Text;
         let progress = is_shown.then(|| Progress::show("Looking for servers"));
-        let earlier = coverage.map(Coverage::names).unwrap_or_default();
         let (found, warnings) =
-            self.ungrouped.search(self.args.scope(), &earlier, transport.clone(), &handle.cancel).await;
+            self.ungrouped.search(self.args.scope(), earlier, transport.clone(), &handle.cancel).await;
         progress.into_iter().for_each(Progress::erase);
         print::warnings(&warnings);
         found
