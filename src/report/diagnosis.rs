@@ -162,8 +162,12 @@ fn duty(duties: &[DutyView], look: Look) -> Vec<String> {
 fn paused(pauses: &[&DutyView], look: Look) -> Vec<String> {
     let Some(first) = pauses.first() else { return Vec::new() };
     let hosts: IndexSet<&str> = pauses.iter().map(|duty| duty.host.as_str()).collect();
-    let text = format!("{}, until back in service. To lift a pause now:", names(&Vec::from_iter(hosts)));
-    let lift = first.command.clone().with(&[&format!("{}/{}", first.host, first.step)]);
+    let text = format!(
+        "{}, until back in service. A resume or an undo of an unfinished run ends that too. To lift now:",
+        names(&Vec::from_iter(hosts))
+    );
+    let all: Vec<String> = pauses.iter().map(|duty| format!("{}/{}", duty.host, duty.step)).collect();
+    let lift = first.command.clone().with(&all.iter().map(String::as_str).collect::<Vec<_>>());
     [labelled("Paused:", &look.paint(BOLD, "Paused:"), &text, look), command(&lift, look)].concat()
 }
 

@@ -464,6 +464,16 @@ fn subfolder_finds_the_project() {
 }
 
 #[test]
+fn subfolder_finds_the_inventory_of_ansible() {
+    let site = Site::new(&[CHANGE]);
+    site.edit("refloat.yaml", "inventory: inventory.yaml\n", "");
+    site.write("ansible.cfg", "[defaults]\ninventory = hosts.ini\n");
+    site.write("hosts.ini", "[web]\nfrom-ansible\n");
+    let said = site.line("hosts").current_dir(site.mkdir("deep/er")).output().expect("it runs");
+    CommandOutput::of(&said).is(0, "from-ansible");
+}
+
+#[test]
 fn bundle_has_only_the_hooks() {
     let site = Site::new(&[CHANGE]);
     site.settings(&format!("{HOOK}notify: {{ chat: {{ slack: {{ url: 'https://chat.invalid/s3cret' }} }} }}\n"));

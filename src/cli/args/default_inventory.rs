@@ -10,7 +10,7 @@ use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::exit::Exit;
 use refloat_base::span::Sources;
 use refloat_controller as controller;
-use refloat_inventory::Inventory;
+use refloat_inventory::{Environment, Inventory};
 use refloat_notify::Config;
 use refloat_project as project;
 use refloat_report::escape;
@@ -56,6 +56,15 @@ fn root() -> Option<PathBuf> {
     Some(project::root()).filter(|root| root.as_os_str().is_empty() || !has_own())
 }
 
+/// A variable of the environment. In a subfolder, `ANSIBLE_CONFIG` defaults to the project's file.
+fn var(name: &str) -> Option<String> {
+    let of_project = || {
+        let file = root().filter(|root| !root.as_os_str().is_empty())?.join("ansible.cfg");
+        file.is_file().then(|| file.display().to_string())
+    };
+    controller::var(name).or_else(|| (name == "ANSIBLE_CONFIG").then(of_project).flatten())
+}
+
 /// Prints any errors. An invalid `refloat.yaml` does not fall back to `ansible.cfg`: its key may only be misspelt.
 fn find(common: &Common) -> Result<Vec<PathBuf>, Exit> {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
@@ -64,7 +73,8 @@ fn find(common: &Common) -> Result<Vec<PathBuf>, Exit> {
         return Ok(named);
     }
     let of_ansible = Diagnostics::new();
-    let configured = Inventory::configured(&controller::environment(), &mut sources, &of_ansible);
+    let configured =
+        Inventory::configured(&Environment { var, ..controller::environment() }, &mut sources, &of_ansible);
     // the findings of `ansible.cfg` come again when its inventory is read
     let is_new = |finding: &Diagnostic| configured.iter().all(|path| !path.exists()) || finding.span.is_none();
     let findings: Vec<_> =

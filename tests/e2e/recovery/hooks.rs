@@ -7,7 +7,7 @@ use crate::support::lab::{TestLab, consul};
 use crate::support::{TestEnv, manual, until};
 
 /// Stands in for Puppet: it ends the lab's fault `agent`. Hosts cannot write to `/usr`.
-const INSTALL: &str = r#"printf '#!/bin/sh\ncase $2 in --disable) rm -f /run/lab-agent; touch /var/tmp/paused;; *) rm -f /var/tmp/paused;; esac\n' >/etc/puppet && chmod +x /etc/puppet"#;
+const INSTALL: &str = r#"printf '#!/bin/sh\ncase $2 in --disable) rm -f /run/lab-agent; touch /var/tmp/paused;; --configprint) echo /var/tmp/paused;; *) rm -f /var/tmp/paused;; esac\n' >/etc/puppet && chmod +x /etc/puppet"#;
 
 const DRILL: &str = r#"drill: site/puppet
 runbook: consul/quorum-loss
