@@ -9,8 +9,8 @@ use indexmap::IndexMap;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use crate::supply::Supply;
 use crate::reach::{self, Asked, Opened, Parts, Sending, Unanswered, Why};
+use crate::supply::Supply;
 use crate::words::clip;
 use refloat_base::BoxFuture;
 use refloat_base::diag::Diagnostics;

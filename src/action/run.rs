@@ -20,7 +20,8 @@ use super::check::{Makes, MayCreate, Prediction};
 use super::command::inline_script;
 use super::leaf::{Decode, Entry};
 use super::{
-    Action, ActionError, Applied, Cx, Description, Effect, Invoked, Logs, Output, Program, Programs, Ready, errexit, programs, supply,
+    Action, ActionError, Applied, Cx, Description, Effect, Invoked, Logs, Output, Program, Programs, Ready, errexit,
+    programs, supply,
 };
 
 /// A command: shell text, or a program and its arguments.
@@ -168,7 +169,13 @@ impl Action for RunCommand {
             What::Argv(words) => Program::Argv(words),
             What::Script(source, _) => Program::Script(source),
         };
-        Some(Invoked { program, shell: self.shell.as_ref(), stdin: self.stdin.as_ref(), ok_codes: &self.ok_codes, provides: &self.provides })
+        Some(Invoked {
+            program,
+            shell: self.shell.as_ref(),
+            stdin: self.stdin.as_ref(),
+            ok_codes: &self.ok_codes,
+            provides: &self.provides,
+        })
     }
 
     fn effect(&self) -> Effect {

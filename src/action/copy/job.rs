@@ -22,7 +22,9 @@ use refloat_template::Value;
 use refloat_transport::{Command, Done, HostReader, HostWriter, LinkError, Work};
 
 use super::ends::{self, Fault, Found, Kind, Original, Receiver, Sender};
-use super::scripts::{COMMIT, CREATE, DUPLICATE, FILLING, GONE, RECEIVE, RECEIVER, ROOM, SEAL, SEND, STAMP, UNDO, UNSTAGE, WRITTEN_TO};
+use super::scripts::{
+    COMMIT, CREATE, DUPLICATE, FILLING, GONE, RECEIVE, RECEIVER, ROOM, SEAL, SEND, STAMP, UNDO, UNSTAGE, WRITTEN_TO,
+};
 use super::stream::{self, Moved, Relayed};
 
 /// A lost connection removes the staged file, and the next round stages it again. Each round has its own part names,
@@ -394,7 +396,8 @@ impl Ready for Job {
             let size = size.parse().map_or(Value::Null, Value::Int);
             let result = Value::map([("path", Value::str(&*self.receiver.path)), ("size_bytes", size)]);
             let mut applied = Applied::new(verb == "changed", result);
-            let notes = [links_note(&self.receiver.path, &done.stderr), self.sender.holes_note().filter(|_| applied.changed)];
+            let notes =
+                [links_note(&self.receiver.path, &done.stderr), self.sender.holes_note().filter(|_| applied.changed)];
             applied.printed.note = notes.into_iter().flatten().reduce(|a, b| format!("{a}; {b}"));
             Ok(applied)
         })

@@ -15,12 +15,12 @@ use refloat_text::schema::forms;
 use refloat_text::{self as text, FileMode, Node, Scalar, Sp, Tree};
 use refloat_transport::Command;
 
-use crate::supply::Supply;
 use super::describe::{also, owned};
 use super::leaf::{Decode, Entry};
 use super::transfer::{Source, SourceHost, SourceUser, Transfer};
 use super::words::{invalid, owners, whole_path};
 use super::{Action, Cx, Description, Effect, Holes, Ready, written};
+use crate::supply::Supply;
 
 mod ends;
 mod job;

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use tokio::time::{Instant, sleep};
 
-use crate::words::seconds;
 use crate::ActionError;
+use crate::words::seconds;
 use refloat_base::words::bytes;
 use refloat_transport::{Answer, Bulk, LinkError};
 
@@ -86,7 +86,11 @@ pub(super) async fn watch<T>(
         }
         if since.elapsed() >= idle {
             let reason = format!("no progress for {}, at {} of {}", seconds(idle), bytes(now), bytes(size));
-            return Err(ActionError::TimedOut { after: Duration::from_secs(began.elapsed().as_secs()), reason, printed: Box::default() });
+            return Err(ActionError::TimedOut {
+                after: Duration::from_secs(began.elapsed().as_secs()),
+                reason,
+                printed: Box::default(),
+            });
         }
         tell(&progress(now, size, began.elapsed()));
     }
