@@ -9,9 +9,12 @@ use tokio::sync::OnceCell;
 use refloat_base::digest::Digest;
 use refloat_base::sync::Mutex;
 
+/// An answer that the first asker fills in.
+type Answer = Arc<OnceCell<Json>>;
+
 /// The answers by question, and by how often a reader had asked it before.
 #[derive(Default)]
-pub struct Memory(Mutex<HashMap<(Digest, usize), Arc<OnceCell<Json>>>>);
+pub struct Memory(Mutex<HashMap<(Digest, usize), Answer>>);
 
 /// One reading of a host. It asks a question twice to see a change, so each time has its own answer.
 pub struct Reader {

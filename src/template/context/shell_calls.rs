@@ -75,6 +75,7 @@ fn programs(words: &[Word]) -> (Vec<String>, bool) {
 
 /// The state of the walk over a script.
 #[derive(Default)]
+#[expect(clippy::struct_excessive_bools, reason = "each follows another part of the syntax")]
 struct Walk {
     calls: Vec<Call>,
     functions: Vec<String>,

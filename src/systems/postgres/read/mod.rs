@@ -48,7 +48,7 @@ pub async fn all(hosts: &[(Host<'_>, Vars)], params: &Params, way: Option<Way>) 
         if !it.reachable {
             it.addresses = distinct([&it.addresses[..], &host.destination, &host.known_as].concat());
         }
-        let read = ask_if(it.reachable, server::read(host, &mut it, params, way == Some(Way::Members))).await;
+        let read = ask_if(it.reachable, Box::pin(server::read(host, &mut it, params, way == Some(Way::Members)))).await;
         it.machine = ask_if(it.present && way == Some(Way::Members), machine(host)).await.flatten();
         if let Some(Err(why)) = read { unasked(&it, &why) } else { it }
     });
