@@ -119,7 +119,9 @@ impl Makes {
 
     /// With `follow`, widens the reach to any path, since link targets are unknown here.
     pub fn through_links(self, follow: bool) -> Self {
-        if follow { Self { reach: Affects::AnyPath, ..self } } else { self }
+        // an empty path may also be that of a program or a unit
+        let supplies = Some(vec![Supply::SomePath, Supply::Path(String::new())]);
+        if follow { Self { reach: Affects::AnyPath, supplies, ..self } } else { self }
     }
 
     pub fn removing(mut self, path: &str) -> Self {

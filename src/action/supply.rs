@@ -177,7 +177,7 @@ fn of_program(name: &str, args: &[&str], cwd: &str) -> Vec<Supply> {
             let archive = args.iter().skip_while(|arg| !arg.ends_with('f') || arg.contains('/')).nth(1);
             archive.map(|file| place(file, cwd)).into_iter().collect()
         }
-        "cp" | "install" | "ln" if !has("-d -t") => operands().last().into_iter().collect(),
+        "cp" | "install" | "ln" if !has("-d -t") => operands().next_back().into_iter().collect(),
         "sed" if !args.iter().any(|arg| arg.starts_with("-i") || *arg == "--in-place") => Vec::new(),
         "sleep" | "wait" => vec![Supply::Processes],
         _ if among(FILES, name) => operands().collect(),

@@ -116,7 +116,7 @@ pub(super) async fn read(
         readings: Vec::new(),
     };
     let one = async |plan: &Result<Made, Diagnostic>| match plan {
-        Ok(made) => exec::survey(Arc::clone(&made.plan), Arc::clone(transport), cancel.clone())
+        Ok(made) => Box::pin(exec::survey(Arc::clone(&made.plan), Arc::clone(transport), cancel.clone()))
             .await
             .unwrap_or_else(|error| failed(error.to_string())),
         Err(error) => failed(error.message.clone()),

@@ -126,15 +126,12 @@ impl<'a> Selector<'a> {
             let own = book.map(|book| found.params(&book)).unwrap_or_default();
             let params = [self.scope.params, &own[..]].concat();
             let why_not = || project::left_out(&file, &params, is_asked_for || !own.is_empty(), || self.inventory());
-            match self.occasion.may_leave_out(&file, self.named).then(why_not).flatten() {
-                Some((book, why)) => {
-                    table.add_unchecked(&file, &book.name.value, Readiness::LeftOut, &why);
-                    left_out.push(book);
-                }
-                None => {
-                    let attempt = self.attempt(&file, &params, table);
-                    attempts.push((file, attempt));
-                }
+            if let Some((book, why)) = self.occasion.may_leave_out(&file, self.named).then(why_not).flatten() {
+                table.add_unchecked(&file, &book.name.value, Readiness::LeftOut, &why);
+                left_out.push(book);
+            } else {
+                let attempt = self.attempt(&file, &params, table);
+                attempts.push((file, attempt));
             }
         }
         (attempts, left_out)

@@ -140,7 +140,9 @@ impl Scene<'_> {
             );
             lost.truncate(1);
         }
-        lost.iter().for_each(|host| fault(self.lab, &format!("power-off {host}")));
+        for host in &lost {
+            fault(self.lab, &format!("power-off {host}"));
+        }
         self.as_root("wait", &self.host, self.system.has_noticed);
         match self.system.name {
             "etcd" => Vec::new(),

@@ -104,7 +104,7 @@ impl LinkAsker {
         let ask =
             async { self.answer(question, manner).await.map(|value| json!([plain(&value, false), revealed(&value)])) };
         match &self.reader {
-            Some(reader) => reader.recall(self.key(question, manner), ask).await,
+            Some(reader) => Box::pin(reader.recall(self.key(question, manner), ask)).await,
             None => ask.await,
         }
     }
@@ -187,7 +187,7 @@ impl Asker for LinkAsker {
             if let Some(error) = &self.heard().lost {
                 return Err(NoAnswer::Unknown(error.to_string()));
             }
-            let answer = self.recall(question, manner).await;
+            let answer = Box::pin(self.recall(question, manner)).await;
             self.heard().lacks_password |= matches!(answer, Err(ProbeError::Link(LinkError::Password { .. })));
             let answer = answer.map_err(|error| match error {
                 // a user that the product has found may not exist, or be out of reach

@@ -109,7 +109,9 @@ impl Check<'_> {
         };
         let met = self.dry.known().asked.iter().filter(|need| need.step.is_empty()).cloned().collect();
         let dry = Dry { rehearsed: self.dry.rehearsed.clone(), roles: Roles::Other(met), ..Dry::default() };
-        match survey::in_memory(plan, dry, Arc::clone(&self.run.hosts.transport), self.run.cancel.clone()).await {
+        match Box::pin(survey::in_memory(plan, dry, Arc::clone(&self.run.hosts.transport), self.run.cancel.clone()))
+            .await
+        {
             Ok((closed, state)) => match Found::all(&state) {
                 all if all.is_empty() && state.ready() != Some(true) => failed(closed.reason.draft()),
                 all => all,

@@ -97,7 +97,7 @@ pub(super) async fn in_memory(
 pub async fn survey(plan: Arc<Plan>, transport: Arc<dyn Transport>, cancel: Cancel) -> Result<Surveyed, SurveyError> {
     let dry = Dry { whole_values: true, ..Dry::default() };
     let outputs = Arc::clone(&dry.outputs);
-    let (closed, state) = in_memory(plan, dry, transport, cancel).await?;
+    let (closed, state) = Box::pin(in_memory(plan, dry, transport, cancel)).await?;
     Ok(Surveyed {
         outputs: outputs.get().cloned().unwrap_or(Value::Null),
         failure: (closed.verdict != Verdict::Ready).then(|| closed.reason.draft()),

@@ -176,7 +176,9 @@ impl Run {
                 }
                 None => None,
             };
-            why.into_iter().for_each(|why| notes.entry(why).or_default().push(host));
+            if let Some(why) = why {
+                notes.entry(why).or_default().push(host);
+            }
         }
         self.record(events).await?;
         for (why, hosts) in notes {

@@ -89,7 +89,7 @@ impl RunningDrill<'_> {
             apply(lab, copies, &self.cancel).await.map_err(|error| error.to_string())?;
         }
         let taker = Arc::new(Taker::default());
-        if let Some(ran) = self.steps(Part::Setup, Arc::clone(&ready.setup), taker.clone()).await? {
+        if let Some(ran) = Box::pin(self.steps(Part::Setup, Arc::clone(&ready.setup), taker.clone())).await? {
             self.outcome.before = findings(&ran.events);
             well(Part::Setup, &ran.closed)?;
         }
@@ -117,7 +117,7 @@ impl RunningDrill<'_> {
         let ran = Box::pin(self.recover(recover, later, answers)).await?;
         let well_done = ran.closed.verdict == Verdict::Recovered;
         self.judge(&expect, &ran, surprised);
-        let verified = self.steps(Part::Verify, verify, Arc::new(Idle)).await?;
+        let verified = Box::pin(self.steps(Part::Verify, verify, Arc::new(Idle))).await?;
         if let Some(ran) = &verified {
             self.outcome.after = findings(&ran.events);
             well(Part::Verify, &ran.closed)?;
@@ -156,7 +156,8 @@ impl RunningDrill<'_> {
             todo: Mutex::new(PendingFaults { waiting: later, failed: Vec::new() }),
         });
         let operator = Arc::new(answers);
-        let ran = self.execute(Part::Recover, None, plan, operator, Arc::clone(&breaker) as Arc<dyn Hook>).await?;
+        let ran =
+            Box::pin(self.execute(Part::Recover, None, plan, operator, Arc::clone(&breaker) as Arc<dyn Hook>)).await?;
         let todo = breaker.todo.lock().unwrap_or_else(PoisonError::into_inner);
         let missed = todo.waiting.iter().map(|(when, words, _)| match when {
             When::Before(step) => format!("fault not caused: {words}: the run never reached `{}`", step.value),
@@ -208,7 +209,7 @@ impl RunningDrill<'_> {
             return Ok(None);
         }
         let nobody = Arc::new(Answers::new(IndexMap::new(), "the drill"));
-        self.execute(part, None, plan, nobody, hook).await.map(Some)
+        Box::pin(self.execute(part, None, plan, nobody, hook)).await.map(Some)
     }
 
     async fn execute(

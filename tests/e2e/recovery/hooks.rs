@@ -7,7 +7,7 @@ use crate::support::lab::{TestLab, consul};
 use crate::support::{TestEnv, manual, until};
 
 /// Stands in for Puppet: it ends the lab's fault `agent`. Hosts cannot write to `/usr`.
-const INSTALL: &str = r#"printf '#!/bin/sh\ncase $2 in --disable) rm -f /run/lab-agent; touch /var/tmp/paused;; --configprint) echo /var/tmp/paused;; *) rm -f /var/tmp/paused;; esac\n' >/etc/puppet && chmod +x /etc/puppet"#;
+const INSTALL: &str = r"printf '#!/bin/sh\ncase $2 in --disable) rm -f /run/lab-agent; touch /var/tmp/paused;; --configprint) echo /var/tmp/paused;; *) rm -f /var/tmp/paused;; esac\n' >/etc/puppet && chmod +x /etc/puppet";
 
 const DRILL: &str = r#"drill: site/puppet
 runbook: consul/quorum-loss
@@ -51,7 +51,9 @@ fn example_passes_its_drill() {
     let env = TestEnv::new().with_state().with_control().with_var("REFLOAT_CONSUL", program);
     env.write("puppet.drill.yaml", &DRILL.replace("INSTALL", &serde_json::json!(INSTALL).to_string()));
     env.ends(1, "drill puppet.drill.yaml").is(1, "something has started consul");
-    example().iter().for_each(|(name, text)| env.write(name, text));
+    for (name, text) in example() {
+        env.write(name, &text);
+    }
     env.ends(0, "drill puppet.drill.yaml");
 }
 
@@ -64,7 +66,9 @@ fn fenced_server_stays_paused_until_it_rejoins() {
     let lab = TestLab::up(Spec::built_in("consul", 3));
     let env = Controller::at(&lab).patient();
     let (inventory, hosts) = (env.inventory(), ["consul-1", "consul-2", "consul-3"]);
-    example().iter().for_each(|(name, text)| drop(env.write(&format!("here/{name}"), text)));
+    for (name, text) in example() {
+        env.write(&format!("here/{name}"), &text);
+    }
     let check = || env.refloat(&["check", "-i", &inventory]);
     let missing = check();
     assert!(!missing.success() && missing.all().contains("/etc/puppet"), "{missing:?}");
