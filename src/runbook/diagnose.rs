@@ -31,7 +31,7 @@ pub struct Proposal {
     pub params: IndexMap<Sp<String>, Tree>,
     /// What the recovery does, in one sentence.
     pub does: Text<Plain>,
-    /// What it may lose; empty if nothing. Without it, the loss of a destructive runbook is shown as not stated.
+    /// The data that it may lose; empty if none. If this is missing, a destructive proposal says that no loss is stated.
     pub loses: Option<Text<Plain>>,
     /// An expression for the hosts whose writes it may lose.
     pub loses_hosts: Option<Expr>,
