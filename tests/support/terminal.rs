@@ -30,7 +30,9 @@ impl Terminal {
         unlockpt(&keys).expect("open");
         let name = ptsname(&keys, Vec::new()).expect("a name").into_string().expect("a path");
         let end = || Stdio::from(OpenOptions::new().read(true).write(true).open(&name).expect("the other end"));
-        let child = command.env("TERM", "dumb").stdin(end()).stdout(end()).stderr(end()).spawn();
+        // with `CI` set, even a dumb terminal gets colours
+        command.env("TERM", "dumb").env("NO_COLOR", "1");
+        let child = command.stdin(end()).stdout(end()).stderr(end()).spawn();
         // or its end would be held open here
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null());
         let keys = File::from(keys);
