@@ -1,5 +1,6 @@
 //! Sorts the servers that were found on hosts into clusters, and names the members that are missing. Pure.
 
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use serde::Deserialize;
@@ -23,6 +24,9 @@ pub struct Server {
     /// Whether it may know only some of the members.
     #[serde(default)]
     pub partial: bool,
+    /// The addresses of servers that serve its cluster, and are no members.
+    #[serde(default)]
+    pub uses: Vec<String>,
 }
 
 /// A member as a server knows it.
@@ -119,6 +123,20 @@ pub fn merge_twins(servers: &mut Vec<Server>) -> Vec<String> {
         }
     }
     twins
+}
+
+/// Removes each cluster that serves another one, such as the Vault of a transit seal, and returns its hosts.
+pub fn remove_used(servers: &mut Vec<Server>) -> Vec<String> {
+    let uses = |user: &Server, at: usize| {
+        let (other, own) = (&servers[at], named(user, servers));
+        let is_meant = |address: &String| other.is_at(address) || bare(address) == other.host;
+        user.host != other.host && !own.contains(&at) && user.uses.iter().any(is_meant)
+    };
+    let used = (0..servers.len()).filter(|at| servers.iter().any(|user| uses(user, *at)));
+    let with_members = used.flat_map(|at| named(&servers[at], servers).into_iter().chain([at]));
+    let hosts: BTreeSet<String> = with_members.map(|at| servers[at].host.clone()).collect();
+    servers.retain(|server| !hosts.contains(&server.host));
+    hosts.into_iter().collect()
 }
 
 /// The members on none of the hosts, each once and with a bare address.
@@ -280,6 +298,20 @@ mod tests {
         let mut all =
             vec![on("a", Some("m")), on("b", Some("clone")), on("c", Some("m")), on("d", None), on("e", None)];
         assert_eq!(merge_twins(&mut all), ["c"]);
+    }
+
+    #[test]
+    fn used_cluster_is_left_out() {
+        let sealed = |address: &str| Server { uses: vec![address.into()], ..server(1, &[1, 2]) };
+        let removed = |mut all: Vec<Server>| (remove_used(&mut all).join(" "), sorted(&all).join("; "));
+        let alone = vec![sealed("http://h7:8200"), server(2, &[1, 2]), server(7, &[])];
+        assert_eq!(removed(alone), ("h7".into(), "h1 h2 + ".into()));
+        let pair = vec![sealed("https://10.0.0.7:8200"), server(7, &[7, 8]), server(8, &[7, 8])];
+        assert_eq!(removed(pair), ("h7 h8".into(), "h1 + 10.0.0.2".into()));
+        // a seal may run on a member's machine
+        for own in ["http://10.0.0.1:8100", "http://10.0.0.2:8100", "http://127.0.0.1:8100"] {
+            assert_eq!(removed(vec![sealed(own), server(2, &[1, 2])]).0, "");
+        }
     }
 
     #[test]

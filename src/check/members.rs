@@ -8,7 +8,7 @@ use futures_util::future::join_all;
 use serde::Deserialize;
 
 use super::aliases::Aliases;
-use super::clusters::{Cluster, Member, Server, clusters, merge_twins};
+use super::clusters::{Cluster, Member, Server, clusters, merge_twins, remove_used};
 use super::diagnosis::{Diagnoser, failure, read, read_early};
 use refloat_exec::{self as exec, Cancel};
 use refloat_inventory::{self as inventory, Host, HostName};
@@ -174,10 +174,11 @@ impl Diagnoser<'_> {
             let unusable =
                 || Some(format!("cannot use the members of {}: {}", surveys[survey].name, outputs.as_ref().err()?));
             found.failures.extend(failure(surveyed).or_else(unusable).filter(|why| !found.failures.contains(why)));
-            let Outputs { mut servers, without, caveat } = outputs.unwrap_or_default();
+            let Outputs { mut servers, mut without, caveat } = outputs.unwrap_or_default();
             let has_answered = |name: &String| without.contains(name) || servers.iter().any(|it| it.host == *name);
             found.silent.extend(among.iter().map(ToString::to_string).filter(|name| !has_answered(name)));
             found.twins.extend(merge_twins(&mut servers));
+            without.extend(remove_used(&mut servers));
             let mut all = clusters(&servers);
             all.retain(|one| !one.hosts.iter().all(|host| added.contains(host)));
             if all.len() > 1 {

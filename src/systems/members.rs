@@ -38,6 +38,8 @@ pub struct Entry {
     pub expected: usize,
     /// Whether it may know only some of the members.
     pub partial: bool,
+    /// The addresses of servers of the same product that serve its cluster, and are no members.
+    pub uses: Vec<String>,
 }
 
 /// A text that is the same only for two names of one running machine.

@@ -46,6 +46,6 @@ impl Finder for Consul {
         let snapshot = Some((format!("{}/serf/local.snapshot", it.data_dir), String::new()));
         let members = configuration(&log);
         let gossip = gossip.unwrap_or_default();
-        Some(Told { id: it.node_id, address: it.rpc_address, members, gossip, snapshot })
+        Some(Told { id: it.node_id, address: it.rpc_address, members, gossip, snapshot, ..Told::default() })
     }
 }

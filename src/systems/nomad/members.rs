@@ -74,6 +74,6 @@ impl Finder for Nomad {
         let snapshot =
             Some((format!("{}/serf/snapshot", it.data_dir), format!(".{}", region.as_deref().unwrap_or("global"))));
         let members = configuration(&it.disk);
-        Some(Told { id: it.node_id, address: it.rpc_address, members, gossip, snapshot })
+        Some(Told { id: it.node_id, address: it.rpc_address, members, gossip, snapshot, ..Told::default() })
     }
 }

@@ -32,6 +32,8 @@ pub struct Told {
     pub gossip: Vec<(Member, Standing)>,
     /// The path of Serf's snapshot, and the ending of the names of this cluster in it.
     pub snapshot: Option<(String, String)>,
+    /// See [`Entry::uses`].
+    pub uses: Vec<String>,
 }
 
 pub trait Finder: Hinting {
@@ -66,7 +68,7 @@ async fn read_names(host: &Host<'_>, (file, ending): &(String, String), members:
 async fn entry<S: Finder>(own: &(Host<'_>, S::Vars), params: &S::Params, mut hints: Hints) -> Option<Entry> {
     let host = &own.0;
     let (told, machine) = tokio::join!(S::tell(own, params), machine(host));
-    let Told { id, address, mut members, gossip, snapshot } = told?;
+    let Told { id, address, mut members, gossip, snapshot, uses } = told?;
     hints.own = distinct([address].iter().chain(&hints.own));
     hints.gossip = gossip;
     let count = members.len().max(1);
@@ -99,6 +101,7 @@ async fn entry<S: Finder>(own: &(Host<'_>, S::Vars), params: &S::Params, mut hin
         hints: suspects,
         expected,
         partial,
+        uses,
     })
 }
 

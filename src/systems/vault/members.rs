@@ -2,8 +2,8 @@
 
 use super::model::Params;
 use super::server::Vars;
-use super::{Vault, settings};
-use crate::host::Host;
+use super::{Vault, seal, settings};
+use crate::host::{Host, ask_if};
 use crate::members::Member;
 use crate::raft::census::Hinting;
 use crate::raft::finder::{Finder, Told, configuration};
@@ -26,6 +26,9 @@ impl Finder for Vault {
         let it = settings::read(std::slice::from_ref(own)).await.all.pop()?;
         // an ID is often the name of the host
         let members = it.raft().into_iter().flat_map(configuration).map(|it| Member { name: it.id.clone(), ..it });
-        Some(Told { members: members.collect(), id: it.node_id, address: it.rpc_address, ..Told::default() })
+        let (members, sources) = (members.collect(), settings::sources(&own.1));
+        let seal = ask_if(it.own.seal == "transit", seal::address(&own.0, &sources, &it.own.settings.launch)).await;
+        let uses = seal.flatten().into_iter().collect();
+        Some(Told { members, id: it.node_id, address: it.rpc_address, uses, ..Told::default() })
     }
 }

@@ -37,15 +37,27 @@ async fn given(host: &Host<'_>, launch: &Launch, setting: &str) -> Option<String
     value.and_then(Printed::text).ok().filter(|it| !it.is_empty())
 }
 
+impl Transit {
+    /// The URL of the seal's service, which the settings may only refer to.
+    async fn address(&self, host: &Host<'_>, launch: &Launch) -> Option<String> {
+        let address = self.address.as_deref().unwrap_or("https://127.0.0.1:8200");
+        if address.starts_with("env://") || address.starts_with("file://") {
+            return given(host, launch, address).await;
+        }
+        Some(address.to_owned())
+    }
+}
+
+pub async fn address(host: &Host<'_>, sources: &Sources, launch: &Launch) -> Option<String> {
+    host.settings::<Transit>(sources).await.1.address(host, launch).await
+}
+
 /// Returns whether the seal is shown to work, and its trouble. With `None`, a person has to say.
 pub async fn check(host: &Host<'_>, sources: &Sources, launch: &Launch) -> Option<(bool, Option<String>)> {
     let quiet = host.secretly();
     let ((read, seal), (secrets, login)) =
         tokio::join!(host.settings::<Transit>(sources), quiet.settings::<Login>(sources));
-    let mut address = read.error.is_none().then(|| seal.address.unwrap_or("https://127.0.0.1:8200".into()))?;
-    if address.starts_with("env://") || address.starts_with("file://") {
-        address = given(host, launch, &address).await?;
-    }
+    let address = ask_if(read.error.is_none(), seal.address(host, launch)).await??;
     let trouble = |words: &str| Some((false, Some(format!("the seal's service at {address} {words}"))));
     let Ok(mut url) = Url::parse(&address) else { return trouble("has no valid address") };
     let token = given(&quiet, launch, &login.token).await.filter(|_| secrets.error.is_none());
