@@ -20,10 +20,15 @@ pub struct LastExit {
     pub lines: Vec<String>,
     /// The error in one line, if it failed.
     pub reason: Option<String>,
-    /// Up to 10 errors and repeated warnings of the last two minutes, the most repeated error first.
+    /// Up to 10 errors and repeated warnings of the last two minutes, the most repeated error first. A lack of files,
+    /// space or memory counts at any level.
     pub errors: Vec<String>,
     /// The seconds since each restart that its supervisor has made by itself in the last hour, latest first.
     pub restarts: Vec<u64>,
+    /// The seconds since each Raft election that it has won in the last two minutes, latest first.
+    pub elections: Vec<u64>,
+    /// The seconds since each write in the last two minutes for which etcd has waited over a second, latest first.
+    pub slow_writes: Vec<u64>,
     /// Its memory limit, in words.
     pub memory_limit: Option<String>,
     /// The limit after which systemd no longer starts it, if that is reached.

@@ -51,6 +51,8 @@ async fn watch(host: &dyn Host, service: &str, log: &str) -> Result<LastExit, Un
                 reason: fact.reason.as_ref().map(|reason| format!("{reason}{place}")),
                 errors: recent::errors(&look),
                 restarts: recent::restarts(&look, &state),
+                elections: recent::ages(&look, &recent::ELECTED),
+                slow_writes: recent::ages(&look, &recent::SLOW_WRITE),
                 memory_limit: recent::memory_limit(&look),
                 start_limit: recent::start_limit(&look),
                 ..fact

@@ -14,17 +14,38 @@ const ERRORS: Millis = 120_000;
 const RESTARTS: Millis = 3_600_000;
 /// The time after an order in which a start is its result.
 const ORDERED: Millis = 3000;
+/// The words of HashiCorp's Raft library and of etcd's, for a server that has won an election.
+pub(super) const ELECTED: [&str; 2] = ["entering leader state", "became leader at term"];
+/// The words of etcd from 3.5 on, and of 3.4.
+pub(super) const SLOW_WRITE: [&str; 2] = ["slow fdatasync", "wal: sync duration of"];
+/// Errors of the kernel that some programs log as news.
+const EXHAUSTED: [&str; 3] = ["too many open files", "no space left on device", "cannot allocate memory"];
+
+/// The recent records of the last start, latest first.
+fn records(look: &Look) -> impl Iterator<Item = &Record> {
+    let all = look.log.iter().flat_map(|log| &log.records).rev().take_while(|it| !begins(it));
+    all.filter(|it| it.time.is_some_and(|time| look.now - time <= ERRORS))
+}
+
+fn says(record: &Record, words: &[&str]) -> bool {
+    words.iter().any(|it| record.message.contains(it))
+}
+
+/// The seconds since each recent record with one of these words.
+pub(super) fn ages(look: &Look, words: &[&str]) -> Vec<u64> {
+    let times = records(look).filter(|it| says(it, words)).filter_map(|it| it.time);
+    times.map(|at| u64::try_from((look.now - at) / 1000).unwrap_or(0)).collect()
+}
 
 /// The recent errors of the last start and then its warnings, the most repeated first. Numbers make no difference.
 pub(super) fn errors(look: &Look) -> Vec<String> {
-    let records = look.log.iter().flat_map(|log| &log.records).rev().take_while(|it| !begins(it));
-    let is_recent = |it: &&Record| it.time.is_some_and(|time| look.now - time <= ERRORS);
+    let is_error = |it: &Record| it.complains() || says(it, &EXHAUSTED);
     let mut kinds: IndexMap<String, (usize, &Record)> = IndexMap::new();
-    for record in records.filter(is_recent).filter(|it| it.complains() || it.warns) {
+    for record in records(look).filter(|it| is_error(it) || it.warns) {
         kinds.entry(record.message.replace(|it: char| it.is_ascii_digit(), "")).or_insert((0, record)).0 += 1;
     }
     // each start has some warnings
-    kinds.retain(|_, (count, record)| *count > 1 || record.complains());
+    kinds.retain(|_, (count, record)| *count > 1 || is_error(record));
     kinds.sort_by_cached_key(|_, (count, record)| (record.warns, std::cmp::Reverse(*count)));
     kinds.values().take(10).map(|(_, record)| shown(&record.message)).collect()
 }

@@ -223,6 +223,23 @@ fn repeated_error_comes_first() {
 }
 
 #[test]
+fn lack_of_files_counts_at_any_level() {
+    let line = "    2026-12-28T05:59:50.000Z [INFO]  http: accept4: too many open files; retrying in 1s\n";
+    let errors = ask(&[runit(1, b'u', 0, 60, &(running_consul() + line))]).errors;
+    assert_eq!(errors, ["http: accept4: too many open files; retrying in 1s"]);
+}
+
+#[test]
+fn only_recent_elections_count() {
+    let won =
+        |time| format!("    2026-12-28T05:{time}.000Z [INFO]  agent.server.raft: entering leader state: term=3\n");
+    let slow = "{\"level\":\"warn\",\"ts\":\"2026-12-28T05:59:55.000Z\",\"msg\":\"slow fdatasync\"}\n";
+    let log = running_consul() + &["58:55", "59:30", "59:50"].map(won).concat() + slow;
+    let fact = ask(&[runit(1, b'u', 0, 60, &log)]);
+    assert_eq!((fact.elections, fact.slow_writes), (vec![70, 90], vec![65]));
+}
+
+#[test]
 fn ordered_starts_are_no_restarts() {
     let start = |time| format!("==> Starting Consul agent...\n\n    2026-12-28T{time}.100Z [INFO]  agent: Started\n");
     let look = runit(1, b'u', 0, 15, &["05:59:20", "05:59:40", "06:00:00"].map(start).concat());

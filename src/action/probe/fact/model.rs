@@ -97,6 +97,8 @@ pub const FACTS: &[(&str, &[&str])] = &[
             "reason",
             "errors",
             "restarts",
+            "elections",
+            "slow_writes",
             "memory_limit",
             "start_limit",
         ],
