@@ -144,6 +144,7 @@ impl<'a> View<'a> {
 
     pub fn summary(&self, health: Health) -> String {
         let product = self.cluster.product.as_deref().unwrap_or("the cluster");
+        let has = self.cluster.product.as_ref().map_or("There is".to_owned(), |name| format!("{name} has"));
         let majority = self.majority();
         if !self.servers.iter().any(|server| server.is_reachable()) {
             return "No server can be reached.".to_owned();
@@ -171,18 +172,18 @@ impl<'a> View<'a> {
             };
         }
         if self.leaders().len() > 1 {
-            return "There is more than one leader.".to_owned();
+            return format!("{has} more than one leader.");
         }
         if !self.commits() {
             let lack = if self.led.iter().any(|server| server.full) { "have disk space" } else { "follow it" };
-            return format!("There is a leader, but too few voters {lack}: writes fail, or soon will.");
+            return format!("{has} a leader, but too few voters {lack}: writes fail, or soon will.");
         }
         if self.fails_clients() {
             let hang = self.led.iter().any(|server| server.serves == Some(Serves::Hung));
-            return format!("There is a leader, but requests {}.", if hang { "hang" } else { "fail" });
+            return format!("{has} a leader, but requests {}.", if hang { "hang" } else { "fail" });
         }
         if self.best.is_none() {
-            return "There is a leader.".to_owned();
+            return format!("{has} a leader.");
         }
         let takes_part = |it: &Reading| self.is_working(it) || self.is_alive(it) || is_leader(it);
         let votes = self.those(|it| self.is_voter(it) && takes_part(it)).len()
@@ -190,7 +191,7 @@ impl<'a> View<'a> {
         let servers = self.those(|server| server.role == Role::Server || self.is_voter(server)).len()
             + self.unlisted().filter(|member| member.voter).count();
         let spare = if votes > majority { plural(votes - majority, "failure") } else { "no failure".to_owned() };
-        format!("There is a leader, and {votes} of {servers} servers vote. The cluster survives {spare}.")
+        format!("{has} a leader, and {votes} of {servers} servers vote. The cluster survives {spare}.")
     }
 
     pub fn groups(&self, mild: &MildWays<'_>, kept: &Self) -> Groups {

@@ -21,6 +21,7 @@ const SETTLE_SECONDS: u64 = 2;
 pub const SEGMENT_BYTES: u64 = 64 << 20;
 
 const BLOCKED: Script = Script { name: "blocked.sh", text: include_str!("blocked.sh") };
+const LOADING: Script = Script { name: "loading.sh", text: include_str!("loading.sh") };
 /// Prints the seconds since any file below these paths has changed, also by chown or chmod.
 const UNCHANGED: Script = Script {
     name: "unchanged.sh",
@@ -73,6 +74,22 @@ pub enum Ending {
     Other,
 }
 
+/// A snapshot or a log in which a server reads on.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Loading {
+    pub file: String,
+    pub read_bytes: u64,
+    pub size_bytes: u64,
+}
+
+impl Loading {
+    fn parse(line: &str) -> Option<Self> {
+        let mut words = line.splitn(3, ' ');
+        let (read_bytes, size_bytes) = (words.next()?.parse().ok()?, words.next()?.parse().ok()?);
+        Some(Self { file: words.next()?.to_owned(), read_bytes, size_bytes })
+    }
+}
+
 /// The answers of a host about a server. `None` was not asked.
 #[derive(Clone, Debug, Default)]
 pub struct Signs {
@@ -84,6 +101,8 @@ pub struct Signs {
     pub denied: Option<Answer<Option<String>>>,
     pub unchanged_seconds: Option<Answer<u64>>,
     pub disk_hangs: Option<Answer<bool>>,
+    /// `None` unless it is silent, and shown to get on.
+    pub loading: Option<Loading>,
 }
 
 impl Signs {
@@ -93,13 +112,13 @@ impl Signs {
         Some(exit.reason.as_deref().unwrap_or("its last start failed"))
     }
 
-    /// Its own account, with the error of a request to it.
-    pub fn trouble(&self, request: Option<String>) -> trouble::Trouble {
-        trouble::Trouble { request, ..trouble::Trouble::of(self.exit.as_ref()) }
+    /// Its own account, with the result of a request to it.
+    pub fn trouble(&self, request: Option<String>, reply: Option<trouble::Reply>) -> trouble::Trouble {
+        trouble::Trouble { request, reply, loading: self.loading.clone(), ..trouble::Trouble::of(self.exit.as_ref()) }
     }
 
     pub fn disk_hangs(&self) -> bool {
-        self.disk_hangs == Some(Ok(true))
+        self.disk_hangs == Some(Ok(true)) && self.loading.is_none()
     }
 
     /// Whether somebody has changed its files since it ended.
@@ -135,9 +154,12 @@ pub async fn signs(host: &Host<'_>, subject: &Subject, api: Api) -> Signs {
     let may_crash = api == Api::Silent || subject.age_seconds.unwrap_or(0) < YOUNG_SECONDS;
     let last_exit = LastExitOf { service: &subject.service, log: subject.log.as_deref() };
     let pid = subject.pid.unwrap_or(0).to_string();
-    let blocked = [&*pid, &subject.data_dir];
-    let (mut exit, blocked) =
-        tokio::join!(host.fact(last_exit), ask_if(subject.pid.is_some(), host.script(BLOCKED, &blocked)));
+    let process = [&*pid, &subject.data_dir];
+    let (mut exit, blocked, loading) = tokio::join!(
+        host.fact(last_exit),
+        ask_if(subject.pid.is_some(), host.script(BLOCKED, &process)),
+        ask_if(subject.pid.is_some() && api == Api::Silent, host.script(LOADING, &process))
+    );
     exit.failed = if may_crash { exit.failed } else { Some(false) };
     let mut signs = Signs { reachable: true, api, exit: Some(exit), ..Signs::default() };
     if signs.failure().is_some() {
@@ -147,6 +169,7 @@ pub async fn signs(host: &Host<'_>, subject: &Subject, api: Api) -> Signs {
         signs.api = Api::Silent;
     } else {
         signs.disk_hangs = blocked.map(|answer| answer.and_then(Printed::json));
+        signs.loading = loading.and_then(|answer| Loading::parse(&answer.and_then(Printed::text).ok()?));
     }
     if signs.api != Api::Answers {
         let Volume { denied, error, .. } = volume(host, &subject.store, Some(&subject.user)).await;

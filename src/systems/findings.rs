@@ -37,6 +37,11 @@ impl Findings {
         self.remarks.push(Box::new(remark));
     }
 
+    /// The hosts of each cause, as the advice takes those that keep a cluster from being healthy.
+    pub fn concerns(&self) -> impl Iterator<Item = (String, HostSet)> {
+        self.found.iter().map(|it| it.evidence.cause()).map(|cause| (cause.into(), self.hosts(cause)))
+    }
+
     pub fn all(&self) -> &[Finding] {
         &self.found
     }

@@ -1,6 +1,7 @@
 //! A server's own account of its trouble: the errors of its requests and its log, its restarts, and its limits.
 
 use super::cause::Cause;
+use super::examine::Loading;
 use super::findings::Findings;
 use super::host::{Answer, Response};
 use super::text::mentions;
@@ -11,8 +12,12 @@ use refloat_facts::last_exit::LastExit;
 const SYMPTOMS: &str = "no cluster leader|no leader|election timeout|heartbeat timeout|dial tcp|failed to contact|\
     leadership lost|not the leader|deadline exceeded|timed out|took too long|no known consul servers|no nomad servers|\
     node not active|vault is sealed|health check|autopilot|nothing new to snapshot|rejecting pre-vote";
+/// Words with which even such an error explains something.
+const TELLING: [&str; 3] = ["audit", "too many open files", "x509:"];
 /// The causes that only a server's own words explain.
-const VAGUE: [Cause; 6] = [
+const VAGUE: [Cause; 8] = [
+    Cause::Overloaded,
+    Cause::ErrorReply,
     Cause::NoAnswer,
     Cause::RequestsFail,
     Cause::NoForwarding,
@@ -21,14 +26,39 @@ const VAGUE: [Cause; 6] = [
     Cause::Election,
 ];
 
+/// The reply of a server that has not served a request. Without any, it is silent.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Reply {
+    /// It limits the rate or the connections of this host, and may serve others.
+    Overload,
+    Error,
+}
+
+impl Reply {
+    pub fn of(answer: &Answer<Response>) -> Option<Self> {
+        match answer.as_ref().ok()?.status {
+            429 => Some(Self::Overload),
+            500.. => Some(Self::Error),
+            _ => None,
+        }
+    }
+}
+
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Trouble {
     /// The error of a request to it.
     pub request: Option<String>,
+    pub reply: Option<Reply>,
+    pub loading: Option<Loading>,
+    /// The seconds since each recent election that it has won, and since each slow write.
+    pub elections: Vec<u64>,
+    pub slow_writes: Vec<u64>,
     /// The most repeated recent error of its log.
     pub log: Option<String>,
     /// Whether its last start has ended in a panic, or with an error about its data.
     pub is_of_data: bool,
+    /// Whether that error is about its store, even if it shows no damage.
+    pub names_store: bool,
     /// Whether its log has a gap at its end, and so takes no more entries.
     pub has_gap: bool,
     /// Whether the kernel has killed it for memory.
@@ -38,13 +68,30 @@ pub struct Trouble {
 impl Trouble {
     pub fn of(exit: Option<&LastExit>) -> Self {
         let Some(exit) = exit else { return Self::default() };
-        let explains = |error: &&String| !SYMPTOMS.split('|').any(|words| error.to_lowercase().contains(words));
+        let explains = |error: &&String| {
+            let error = error.to_lowercase();
+            mentions(&error, &TELLING) || !SYMPTOMS.split('|').any(|words| error.contains(words))
+        };
         let reason = exit.reason.as_deref().unwrap_or_default().to_lowercase();
         let is_of_data = mentions(&reason, &["panic", "corrupt", "failed to restore", "existing snapshots", "get log"])
             && !mentions(&reason, &["memory", "permission denied", "no space", "too many open", "read-only"]);
         let has_gap = exit.errors.iter().any(|error| error.contains("non-monotonic log entries"));
         let lacks_memory = reason.contains("out of memory, and was killed");
-        Self { request: None, log: exit.errors.iter().find(explains).cloned(), is_of_data, has_gap, lacks_memory }
+        Self {
+            log: exit.errors.iter().find(explains).cloned(),
+            elections: exit.elections.clone(),
+            slow_writes: exit.slow_writes.clone(),
+            is_of_data,
+            has_gap,
+            lacks_memory,
+            ..Self::default()
+        }
+    }
+
+    /// Takes the result of a request to it.
+    pub fn note(&mut self, answer: &Answer<Response>) {
+        self.request = error(answer);
+        self.reply = Reply::of(answer);
     }
 }
 

@@ -83,7 +83,7 @@ edit_settings() { kube get configmap consul-server-config -o json | jq "$@" | ku
 
 healthy() {
     verb diagnose --context lab >"$said" 2>&1 || :
-    says 'healthy: There is a leader, and 3 of 3 servers vote'
+    says 'healthy: Consul has a leader, and 3 of 3 servers vote'
     verb check consul/kubernetes-quorum-loss -i consul/pods >"$said" 2>&1 || fail 'the nightly check is not ready'
     says 'absent: nothing to recover'
     [ -z "$(kube get pods -o 'jsonpath={.items[*].spec.ephemeralContainers}')" ] || fail 'reading has changed a pod that runs'

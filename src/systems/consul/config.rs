@@ -34,6 +34,8 @@ crate::settings! {
         https_port: Option<String> = keys ["-https-port", "ports.https"],
         rpc_port: Option<String> = keys ["-server-port", "ports.server"],
         serf_port: Option<String> = keys ["-serf-lan-port", "ports.serf_lan"],
+        dns: Option<String> = keys ["addresses.dns", "-client", "client_addr"],
+        dns_port: Option<String> = keys ["-dns-port", "ports.dns"],
         server: Option<bool> = switches ["-server", "server"],
         observer: Option<bool> = switches ["-read-replica", "-non-voting-server", "read_replica", "non_voting_server"],
         bootstrap: Option<bool> = switches ["-bootstrap", "bootstrap"],
@@ -82,6 +84,16 @@ fn is_off(port: Option<&String>) -> Option<bool> {
     port.map(|port| port.starts_with('-') || port == "0")
 }
 
+/// The best of the addresses in a setting, for a client on the same host.
+fn nearest(addresses: &str) -> Option<IpAddr> {
+    let local = |ip: IpAddr| match ip {
+        IpAddr::V4(ip) if ip.is_unspecified() => std::net::Ipv4Addr::LOCALHOST.into(),
+        ip if ip.is_unspecified() => std::net::Ipv6Addr::LOCALHOST.into(),
+        ip => ip,
+    };
+    addresses.split(' ').filter_map(ip).map(local).min_by_key(|ip| !ip.is_loopback())
+}
+
 impl Config {
     /// Whether its API has only HTTPS.
     pub fn is_https(&self) -> bool {
@@ -96,17 +108,19 @@ impl Config {
             ("http", &self.http, &self.http_port)
         };
         let given = given.as_deref().unwrap_or("127.0.0.1");
-        let local = |ip: IpAddr| match ip {
-            IpAddr::V4(ip) if ip.is_unspecified() => std::net::Ipv4Addr::LOCALHOST.into(),
-            ip if ip.is_unspecified() => std::net::Ipv6Addr::LOCALHOST.into(),
-            ip => ip,
-        };
-        let best = given.split(' ').filter_map(ip).map(local).min_by_key(|ip| !ip.is_loopback());
+        let best = nearest(given);
         if best.is_none() && given.starts_with("unix:") {
             return given.split(' ').next().map(Into::into);
         }
         let place = place(&best.map_or(host.to_owned(), |ip| ip.to_string()), port.as_deref().unwrap_or("8500"));
         (is_off(port.as_ref()) != Some(true)).then(|| format!("{scheme}://{place}"))
+    }
+
+    /// The place of its DNS on the host itself, unless that is off or only Consul can work it out.
+    pub fn dns(&self) -> Option<String> {
+        let address = nearest(self.dns.as_deref().unwrap_or("127.0.0.1"))?;
+        let port = self.dns_port.as_deref().unwrap_or("8600");
+        (is_off(self.dns_port.as_ref()) != Some(true)).then(|| place(&address.to_string(), port))
     }
 
     /// Its address for the other servers, unless Consul works that out.

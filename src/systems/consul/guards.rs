@@ -11,8 +11,8 @@ use crate::raft::{fence, read, seed, those};
 use crate::refusal::Refusals;
 use crate::text::distinct;
 use crate::words::refusals::consul::{
-    CannotAdd, CannotChange, CannotRemove, CannotRestart, CannotRestore, Mute, NoDatacenter, NoLogin, NoMembers,
-    WouldLead, WrongCluster,
+    CannotAdd, CannotChange, CannotJoin, CannotRemove, CannotRestart, CannotRestore, Mute, NoDatacenter, NoLogin,
+    NoMembers, WouldLead, WrongCluster,
 };
 use crate::words::refusals::raft::NeedsItsVote;
 use refloat_quorum::{Advice, HostSet, State};
@@ -79,6 +79,14 @@ pub(super) fn add(servers: &[Server], params: &Params, targets: &Targets, refusa
         those(servers, |it| it.is_in(&params.new) && Some(version(it)) < guide.map(version)),
         CannotAdd::OldVersion,
     );
+}
+
+pub(super) fn join(servers: &[Server], params: &Params, targets: &Targets, refusals: &mut Refusals) {
+    let agents = |holds: fn(&Server) -> bool| those(servers, |it| it.is_in(&params.agents) && it.is_up && holds(it));
+    refusals.when(targets.guide.is_none(), CannotJoin::NoLeader);
+    refusals.on(agents(|it| !it.running), CannotJoin::Stopped);
+    // a server may have data of another history
+    refusals.on(agents(|it| it.running && !it.own.is_client), CannotJoin::NoClient);
 }
 
 pub(super) fn remove(

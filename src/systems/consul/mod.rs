@@ -1,6 +1,7 @@
 //! Consul. `settings` reads how each server is set up, and `state` how it is doing. `survey` and `ways` say what the
 //! advice means for its runbooks.
 
+mod clients;
 mod config;
 mod data;
 mod guards;
@@ -14,6 +15,7 @@ mod survey;
 mod token;
 mod ways;
 
+pub use clients::DnsFault;
 pub use config::Config;
 pub use model::{Params, Server, Targets, Vars, Way};
 pub use state::ending;
@@ -35,6 +37,7 @@ impl System for Consul {
         ("settings", Way::Settings),
         ("change", Way::Change),
         ("add", Way::Add),
+        ("join", Way::Join),
         ("remove", Way::Remove),
         ("restore", Way::Restore),
         ("ask", Way::Ask),
@@ -72,7 +75,7 @@ impl System for Consul {
         let hosts: Vec<Host<'_>> =
             hosts.iter().zip(servers.iter()).map(|((host, _), it)| it.client(host, params)).collect();
         match way {
-            Some(Way::Settings | Way::Change | Way::Restore | Way::Start) => {}
+            Some(Way::Settings | Way::Change | Way::Join | Way::Restore | Way::Start) => {}
             Some(Way::Add | Way::Remove) => state::read_gossip(&hosts, &mut servers).await,
             Some(Way::Answer) => state::read_answer(&hosts, &mut servers, context).await,
             _ => sequence::read(request, &hosts, &mut servers).await,
@@ -81,6 +84,7 @@ impl System for Consul {
             answers.sizes = safety_copy::read(&hosts, &servers, &params.force.copy, *way == Some(Way::Force)).await;
         }
         match way {
+            None => clients::read(&hosts, &mut servers).await,
             Some(Way::Force) => {
                 let advice = ways::advise_force(&servers, params);
                 let shared = force::read(&hosts, &servers, &advice, &params.force);

@@ -26,6 +26,8 @@ pub enum Way {
     Change,
     /// Adds the servers `new`.
     Add,
+    /// Joins the client agents `agents` to the servers.
+    Join,
     /// Takes the servers `failed` out of Raft.
     Remove,
     /// Restores a snapshot.
@@ -58,6 +60,7 @@ pub struct Params {
     pub data_is_useless: bool,
     pub changed: HostSet,
     pub new: HostSet,
+    pub agents: HostSet,
     pub left: HostSet,
     pub failed: HostSet,
     /// The outputs `answer` of the servers that were asked.
@@ -212,6 +215,11 @@ pub struct Details {
     pub bootstraps: bool,
     pub stop_leaves: bool,
 
+    /// Whether it is a client agent of this datacenter.
+    #[serde(skip)]
+    pub is_client: bool,
+    #[serde(skip)]
+    pub agent: super::clients::Agent,
     #[serde(skip)]
     pub settings: Settings,
     #[serde(skip)]
@@ -331,7 +339,7 @@ pub struct Targets {
 
 impl Targets {
     pub(super) fn of(servers: &[Server], params: &Params) -> Self {
-        let is_other = |it: &Server| it.own.outsider.is_none() && !it.is_in(&params.new) && !it.is_in(&params.failed);
+        let is_other = |it: &Server| it.own.outsider.is_none() && !it.is_in(&params.new.with(&params.failed));
         let following =
             those(servers, |it| is_other(it) && it.own.told_leader.as_ref().is_some_and(|at| !at.is_empty()));
         Self { up: those(servers, |it| it.is_up), guide: following.iter().min().cloned(), following, ..Self::default() }

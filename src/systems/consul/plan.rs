@@ -9,8 +9,8 @@ use crate::raft::{fence, force, safety_copy, seed};
 use crate::refusal::Refusals;
 use crate::system::{Context, Picture};
 use crate::words::refusals::consul::{
-    CannotAdd, CannotChange, CannotRejoin, CannotRemove, CannotRestart, CannotRestore, CannotStart, Mute, NoDatacenter,
-    NoLogin, NoMembers, NotRead, WouldLead, WrongCluster,
+    CannotAdd, CannotChange, CannotJoin, CannotRejoin, CannotRemove, CannotRestart, CannotRestore, CannotStart, Mute,
+    NoDatacenter, NoLogin, NoMembers, NotRead, WouldLead, WrongCluster,
 };
 use crate::words::refusals::raft::{CannotEnter, CannotFence, NeedsItsVote, NoRoom, Stranger};
 use refloat_quorum::HostSet;
@@ -35,6 +35,7 @@ pub(super) fn reasons(way: Way) -> Vec<&'static [&'static str]> {
         Way::Settings | Way::Ask => vec![CannotChange::ALL],
         Way::Change => vec![CannotChange::ALL, NoRoom::ALL],
         Way::Add => vec![CannotAdd::ALL, WouldLead::ALL, CannotChange::ALL, NoDatacenter::ALL],
+        Way::Join => vec![CannotJoin::ALL],
         Way::Remove => vec![CannotRemove::ALL, NoMembers::ALL, NoDatacenter::ALL],
         Way::Restore => {
             vec![CannotRestore::ALL, Stranger::ALL, WouldLead::ALL, Mute::ALL, CannotChange::ALL, NoDatacenter::ALL]
@@ -75,6 +76,10 @@ pub(super) fn plan(
             targets.force.to_back_up = servers.names();
         }
         Some(Way::Add) => guards::add(servers, params, &targets, &mut refusals),
+        Some(Way::Join) => {
+            needs.clone_from(&params.agents);
+            guards::join(servers, params, &targets, &mut refusals);
+        }
         Some(Way::Remove) => guards::remove(servers, params, &targets, &mut found, &mut refusals),
         Some(Way::Restore) => {
             guards::restore(servers, params, &mut refusals);

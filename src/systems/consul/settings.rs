@@ -7,10 +7,10 @@ use super::config::{Config, sources};
 use super::model::{Details, Holds, Member, Params, Server, Store, TokenKind, Vars, Way};
 use super::token;
 use crate::address::{place, split_place};
+use crate::examine;
 use crate::host::{Host, Http, NoAnswer, Printed, Response, Script, ServiceState, ask_if, typed};
 use crate::settings::{Keys, SettingKind};
 use crate::text::distinct;
-use crate::{examine, trouble};
 use refloat_facts::settings::Settings;
 
 const HOLDS: Script = Script { name: "holds.sh", text: include_str!("holds.sh") };
@@ -261,7 +261,8 @@ impl Own<'_> {
         if self.is_whole() && config.data_dir.is_some() {
             server.profile = config.profile(&server.data_dir);
         }
-        server.profile.trouble.request = trouble::error(&leader);
+        server.profile.version.clone_from(&server.own.version);
+        server.profile.trouble.note(&leader);
         server.own.told_leader = leader.and_then(Response::json).ok();
         let about =
             Http { api: Some("consul"), path: "/v1/agent/self", keep: &["Config", "Member"], ..Http::default() };
@@ -283,9 +284,11 @@ impl Own<'_> {
             }
         };
         server.own.outsider = is_client.then(|| "a client agent".to_owned());
+        server.own.is_client = is_client;
         let member = member.unwrap_or_default();
         server.own.raft_protocol = config.raft_protocol.clone().or(member.tags.get("raft_vsn").cloned());
         server.own.bootstrap_expect = config.bootstrap_expect.as_ref().and_then(|it| it.parse().ok());
+        server.profile.expects = server.own.bootstrap_expect;
         server.own.protocol =
             server.own.raft_protocol.as_ref().and_then(|it| it.parse().ok()).or(params.raft_protocol).unwrap_or(3);
 
@@ -360,6 +363,7 @@ pub(super) async fn read(
         let mut server = server.clone();
         own.place(&all, &mut server, member, gossip);
         let other = server.own.datacenter.as_ref().filter(|site| Some(*site) != main);
+        server.own.is_client &= other.is_none();
         server.own.outsider = other.map(|site| format!("of datacenter {site}")).or(server.own.outsider);
         let zone = &server.own.zone;
         server.own.shares_zone = zone.is_some() && found.iter().filter(|(it, ..)| it.own.zone == *zone).count() > 1;

@@ -25,9 +25,13 @@ const LAG: Script = Script {
     name: "lag.sh",
     text: r#"for _ in 1 2 3 4 5 6 7 8; do sleep 1 && eval "$INFO" | grep -q "last_log_index = $1\$" || exit 1; done"#,
 };
-/// Prints the seconds since Consul has last noted that it runs.
-const OFF: Script =
-    Script { name: "off.sh", text: r#"seen=$(tr -cd 0-9 <"$1/server_metadata.json") && echo $(($(date +%s) - seen))"# };
+/// Prints the seconds since Consul has last noted that it runs. A loss of power may have left only the time of that file.
+const OFF: Script = Script {
+    name: "off.sh",
+    text: r#"file=$1/server_metadata.json && seen=$(tr -cd 0-9 <"$file") && echo $(($(date +%s) - ${seen:-$(stat -c %Y "$file")}))"#,
+};
+/// The errors with which Consul 1.15 and later run for a minute without Raft or an API, and then end.
+const DOOMED: [&str; 2] = ["rejoin_age_max", "error reading server metadata"];
 
 /// The meaning of an error with which Consul ends.
 pub fn ending(error: &str) -> Ending {
@@ -41,6 +45,25 @@ pub fn ending(error: &str) -> Ending {
     } else {
         Ending::Other
     }
+}
+
+/// The files that its error is about, that are empty, and that Consul makes anew.
+async fn broken_files(host: &Host<'_>, it: &Server) -> Vec<String> {
+    let error = it.signs.failure().unwrap_or_default();
+    let names: &[&str] = if error.contains("server metadata") {
+        &["server_metadata.json"]
+    } else if error.contains("keyring") && it.own.config.encrypt.is_some() {
+        &["serf/local.keyring", "serf/remote.keyring"]
+    } else {
+        &[]
+    };
+    let mut empty = Vec::new();
+    for file in names.iter().map(|name| format!("{}/{name}", it.data_dir)) {
+        if host.path(&file).await.is_ok_and(|found| found.exists && found.size_bytes == 0) {
+            empty.push(file);
+        }
+    }
+    empty
 }
 
 impl RaftProduct for Consul {
@@ -71,14 +94,14 @@ impl RaftProduct for Consul {
     }
 
     async fn ask_more(host: &Host<'_>, it: &mut Server, _: &[Server], _: Option<Way>) {
-        // since 1.15, a server that is too old runs for a minute without Raft or an API, and then ends
         if let Some(exit) = it.signs.exit.as_mut().filter(|_| it.status.api == Api::Silent)
-            && let Some(error) = exit.errors.iter().find(|error| error.contains("rejoin_age_max"))
+            && let Some(error) = exit.errors.iter().find(|error| mentions(error, &DOOMED))
         {
             exit.failed = Some(true);
             exit.reason = Some(error.clone());
             it.running = false;
         }
+        it.broken_files = broken_files(host, it).await;
         if it.status.stats.is_none() {
             let off = host.script(OFF, &[&it.data_dir]).await.and_then(Printed::json::<u64>);
             it.own.is_overdue = off.is_ok_and(|seconds| seconds >= it.own.rejoin_seconds);

@@ -1,13 +1,14 @@
 //! The causes that only Consul has, and the params that its survey proposes for each runbook.
 
 use super::model::{PRODUCT, Params, Server, Servers, TokenKind, Way};
-use super::plan;
 use super::ways::at_stake;
+use super::{clients, plan};
 use crate::cause::Cause;
 use crate::findings::Findings;
 use crate::outputs::consul::{self as outputs, Cluster, Survey};
 use crate::proposal;
 use crate::proposal::Proposal;
+use crate::raft::broken::Repair;
 use crate::raft::causes::Causes;
 use crate::raft::earlier::Earlier;
 use crate::raft::force::is_outsider;
@@ -22,27 +23,30 @@ use refloat_quorum::{self as quorum, Advice, HostSet, State};
 pub(super) fn judge(servers: &Servers, params: &Params, context: &Context, cluster: &mut Cluster) -> Findings {
     let is_down = |it: &Server| it.own.outsider.is_some() && it.leader.is_none() && it.has_data == Some(true);
     let down = those(servers, is_down).only_if(params.datacenter.is_none());
-    let advice = quorum::advise(&quorum::Cluster {
-        can_ask: true,
-        other_is_down: !down.is_empty(),
-        ..super::model::cluster(servers)
-    });
-    let mut found = findings(servers, &advice, &down);
-    let survey = sort(servers, &advice);
+    let mut input =
+        quorum::Cluster { can_ask: true, other_is_down: !down.is_empty(), ..super::model::cluster(servers) };
+    let mut found = servers.stability();
+    clients::findings(servers, &mut found);
+    input.concerns.extend(found.concerns());
+    let mut advice = quorum::advise(&input);
+    let mut found = findings(servers, &advice, &down, found);
+    let survey = Survey { repair: Repair::of(servers, input), ..sort(servers, &advice) };
     cluster.ways =
         proposal::judge(&proposals(servers, &advice, &survey), advice.state, &servers.reachable(), &mut found, |it| {
-            let servers = servers.limited_to(it.servers.as_ref().or(survey.servers.as_ref()));
+            let hosts = it.servers.as_ref().or(survey.servers.as_ref()).map(|hosts| hosts.with(&it.params.agents));
+            let servers = servers.limited_to(hosts.as_ref());
             plan::plan(&servers, &plan::Answers::default(), Some(it.way), &it.params, context, &Earlier::default())
                 .refusals
         });
+    summaries::conclude(&PRODUCT, &mut advice, &found, &clients::checked(servers));
     cluster.messages = outputs::messages(&found);
     cluster.survey = Some(survey);
     cluster.advice = advice;
     found
 }
 
-fn findings(servers: &Servers, advice: &Advice, down: &HostSet) -> Findings {
-    let mut causes = Causes::new(&PRODUCT, servers, advice);
+fn findings(servers: &Servers, advice: &Advice, down: &HostSet, so_far: Findings) -> Findings {
+    let mut causes = Causes::new(&PRODUCT, servers, advice, so_far);
     let are = &advice.are;
     let best = servers.named(advice.newest.as_ref());
     causes.explain(Cause::RequestsFail, &are.cut.without(advice.leader.as_slice()));
@@ -136,6 +140,8 @@ fn sort(servers: &Servers, advice: &Advice) -> Survey {
         doubted,
         one_by_one,
         to_start,
+        apart: clients::apart(servers),
+        repair: Repair::default(),
     }
 }
 
@@ -159,9 +165,11 @@ fn proposals(servers: &Servers, advice: &Advice, survey: &Survey) -> Vec<Proposa
     let force = force::Params { discard_data: survey.discard, ..force::Params::advised(servers, advice) };
     let restore =
         Params { changed: servers.names(), data_is_useless: !advice.are.damaged.is_empty(), ..Params::default() };
+    let agents = Params { agents: survey.apart.clone(), ..Params::default() };
     let only_votes_lack = !joining.is_empty() && !misplaced && returning.with(one_by_one).with(useless).is_empty();
     vec![
         start("start", to_start).when(!to_start.is_empty()),
+        start("set_aside", &survey.repair.hosts).when(!survey.repair.hosts.is_empty()),
         start("bring_back", returning).when(!returning.is_empty() && !misplaced),
         Proposal::new("readdress", "consul/single-server-new-address", Way::Change, Params::default()).when(*misplaced),
         Proposal::new("wait", "consul/proof", Way::Settings, Params::default())
@@ -171,12 +179,13 @@ fn proposals(servers: &Servers, advice: &Advice, survey: &Survey) -> Vec<Proposa
         rejoin("replace", useless, true),
         Proposal::new("remove", "consul/failed-server-remove", Way::Remove, remove)
             .when(advice.leads && !removable.with(gone).is_empty() && joining.is_empty()),
+        Proposal::new("join_agents", "consul/join-agents", Way::Join, agents).when(!survey.apart.is_empty()),
         Proposal::new("force", PRODUCT.force, Way::Force, Params { force, ..Params::default() })
             .among(survey.forced.clone())
             .when(!advice.force.hosts.is_empty())
             .last_resort(),
         Proposal::new("restore", PRODUCT.restore, Way::Restore, restore)
-            .when(!advice.restore.hosts.is_empty())
+            .when(!advice.restore.hosts.is_empty() && servers.unequal_expectations().is_empty())
             .last_resort(),
     ]
 }

@@ -24,6 +24,7 @@ use super::words::refusals::etcd::{
     DiskFull, NoLogin, Problem, Unsupported,
 };
 use super::words::refusals::raft::{CannotEnter, Incomplete, NeedsItsVote};
+use super::words::summaries::{self, Checked};
 use earlier::Earlier;
 use model::{Server, Setup, Way};
 
@@ -99,6 +100,11 @@ impl System for Etcd {
         let survey::Survey { mut advice, targets, .. } = survey;
         let is_rehearsed = context.is_check && *way == Some(Way::Force) && !advice.are.led.is_empty();
         let needs = advice.are.silent.only_if(is_rehearsed);
+        if way.is_none() {
+            let has_read = all.iter().all(|it| it.has_read_log || !it.live.works);
+            let checked = Checked::of([("reads", true), ("writes", false), ("the files of the data", has_read)]);
+            summaries::conclude(&survey::PRODUCT, &mut advice, &found, &checked);
+        }
         advice.summary =
             if *way == Some(Way::Settings) { String::new() } else { advice.summary.replace("server", "member") };
         Picture {

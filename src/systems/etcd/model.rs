@@ -7,6 +7,7 @@ use super::config::Config;
 use crate::examine::{Condition, Signs, Subject};
 use crate::fact::EtcdLogAt;
 use crate::raft::compare::Profile;
+use crate::tls::Tls;
 use crate::words::refusals::etcd::Problem;
 use refloat_facts::etcd::{EtcdLog, Member};
 use refloat_facts::settings::Settings;
@@ -156,6 +157,11 @@ pub struct Live {
     pub serves: Option<Serves>,
     pub revision: u64,
     pub db_size: u64,
+    pub cluster: u64,
+    pub member: u64,
+    pub term: u64,
+    pub index: u64,
+    pub has_files: bool,
     pub members: Vec<Member>,
     pub alarms: Vec<String>,
     pub why: String,
@@ -174,6 +180,9 @@ pub struct Server {
     pub condition: Condition,
     pub reading: Reading,
     pub moved: bool,
+    pub has_read_log: bool,
+    /// The certificate that it serves to clients. Only a survey reads it.
+    pub client_tls: Tls,
 
     /// The help of its program for a restore, and the room in the spare folder. Only a run asks.
     pub restore_help: Option<String>,

@@ -11,10 +11,10 @@ use crate::raft::compare::LogAt;
 use crate::raft::read::{kind, try_ports};
 use crate::raft::{compare, read};
 use crate::text::{distinct, mentions};
-use crate::tls::Name;
+use crate::tls::{Name, Tls};
 use crate::words::refusals::etcd::Problem;
 use refloat_facts::LogState;
-use refloat_facts::etcd::Member;
+use refloat_facts::etcd::{EtcdLog, Member};
 use refloat_quorum::{self as quorum, HostSet, Log, ORIGIN, Reading, Role, Serves};
 
 /// The room that a new WAL needs.
@@ -83,22 +83,63 @@ impl Server {
         answer.unwrap_or_default()
     }
 
-    async fn look(&mut self, host: &Host<'_>, params: &Params, way: Option<Way>) {
+    fn can_be_asked(&self) -> bool {
+        self.own.problem.is_none() && self.signs.reachable || self.subject.running
+    }
+
+    /// Asks its process. A survey reads the files of one that runs only later, if it needs them.
+    async fn look(&mut self, host: &Host<'_>, way: Option<Way>) {
         self.signs.reachable = host.is_up();
-        if self.own.problem.is_none() && host.is_up() || self.subject.running {
+        if self.can_be_asked() {
             let process = async {
-                let live =
-                    host.within(120).script(STATE, &[&self.subject.running.to_string(), &self.own.listens]).await;
+                let folders = [("DATA_DIR", Some(&*self.own.data_dir)), ("WAL_DIR", Some(&*self.own.wal_dir))];
+                let running = self.subject.running.to_string();
+                let live = host.with_env(&folders).within(120).script(STATE, &[&running, &self.own.listens]).await;
                 let live = live.and_then(Printed::json::<Live>);
                 let api = if live.as_ref().is_ok_and(|it| it.answers) { Api::Answers } else { Api::Silent };
                 (live, examine::signs(host, &self.subject, api).await)
             };
             // without a leader, a member takes seconds to answer
-            let patient = host.within(300);
-            let ((live, signs), disk) = tokio::join!(process, patient.fact(self.own.log_at()));
+            let log = ask_if(way.is_some() || !self.subject.running, self.read_log(host));
+            let ((live, signs), log) = tokio::join!(process, log);
             self.live = self.needed("its state", live);
             self.signs = signs;
-            self.own.disk = disk;
+            self.has_read_log = log.is_some();
+            self.own.disk = log.unwrap_or_default();
+        }
+    }
+
+    async fn read_log(&self, host: &Host<'_>) -> EtcdLog {
+        host.within(300).fact(self.own.log_at()).await
+    }
+
+    /// Its copy, as its API describes it.
+    fn told_log(&self) -> EtcdLog {
+        let Live { cluster, member, term, index, db_size, .. } = self.live;
+        EtcdLog {
+            state: LogState::Read,
+            cluster: Some(format!("{cluster:x}")),
+            member: Some(format!("{member:x}")),
+            term: Some(term),
+            index: Some(index),
+            members: Some(self.live.members.clone()),
+            db: Some(true),
+            started: Some(true),
+            db_size: Some(db_size),
+            ..EtcdLog::default()
+        }
+    }
+
+    /// Asks what depends on the answers of all members, and examines it.
+    async fn look_closer(&mut self, host: &Host<'_>, params: &Params, way: Option<Way>, agree: bool) {
+        if self.can_be_asked() && !self.has_read_log {
+            self.has_read_log = !agree;
+            self.own.disk = if agree { self.told_log() } else { self.read_log(host).await };
+        }
+        if way.is_none() && self.live.works && self.own.advertised.starts_with("https:") {
+            let name = Name::Likely(split_place(&address(&self.own.advertised)).0.to_owned());
+            let own = examine::certificate(host, self.config.cert_file.as_deref()).await.unwrap_or_default();
+            self.client_tls = Tls { own, trusted: Vec::new(), name };
         }
         if self.is_known() && matches!(way, Some(Way::Force | Way::Restore)) {
             let help = host.script(Script { name: "snapshot restore --help", text: HELP }, &[]).await;
@@ -254,7 +295,8 @@ impl Server {
         profile.log = Some(LogAt::Etcd(own.log_at()));
         profile.cert.take_if(|_| !own.urls[0].starts_with("https:"));
         profile.name = Name::Likely(split_place(&own.address).0.to_owned());
-        profile.trouble = signs.trouble(Some(live.why.clone()).filter(|why| !why.is_empty()));
+        profile.trouble = signs.trouble(Some(live.why.clone()).filter(|why| !why.is_empty()), None);
+        profile.version.clone_from(&own.settings.version);
     }
 
     /// Whether it is a proxy, or a member of another cluster that shares no host with a larger one.
@@ -275,6 +317,13 @@ fn is_on(member: &Member, host: &Host<'_>) -> bool {
     host.is_called(split_place(&address(&member.urls.join(","))).0) || host.known_as.contains(&member.id)
 }
 
+/// Whether each member that was asked serves with the same leader. Then no decision needs their logs.
+fn agree(all: &[Server]) -> bool {
+    let asked: Vec<&Live> = all.iter().filter(|it| it.can_be_asked()).map(|it| &it.live).collect();
+    let is_told = |it: &Live| it.works && it.has_files && it.index > 0 && !it.members.is_empty();
+    asked.iter().all(|it| is_told(it) && (it.cluster, &it.leader) == (asked[0].cluster, &asked[0].leader))
+}
+
 /// The copy in whose list of members the hosts are looked up.
 pub(super) fn anchor<'a>(all: &'a [Server], params: &Params) -> Option<&'a Server> {
     let rank = |it: &&Server| (it.is_in(&params.history), it.live.members.len(), it.own.disk.term, it.own.disk.index);
@@ -283,7 +332,9 @@ pub(super) fn anchor<'a>(all: &'a [Server], params: &Params) -> Option<&'a Serve
 
 pub(super) async fn read(hosts: &[(Host<'_>, Vars)], all: &mut [Server], params: &Params, way: Option<Way>) {
     let hosts: Vec<Host<'_>> = all.iter().zip(hosts).map(|(it, (host, _))| it.client(host, params)).collect();
-    join_all(all.iter_mut().zip(&hosts).map(|(it, host)| it.look(host, params, way))).await;
+    join_all(all.iter_mut().zip(&hosts).map(|(it, host)| it.look(host, way))).await;
+    let agree = agree(all);
+    join_all(all.iter_mut().zip(&hosts).map(|(it, host)| it.look_closer(host, params, way, agree))).await;
     for (n, host) in hosts.iter().enumerate() {
         all[n].reading.role = if all[n].is_outsider(host, all) { Role::Outsider } else { Role::Server };
     }

@@ -4,7 +4,7 @@ use super::model::{Params, Server, Targets, Way, those};
 use super::state::anchor;
 use crate::cause::Cause;
 use crate::findings::Findings;
-use crate::outputs::etcd::{self as outputs, Proposed};
+use crate::outputs::etcd::{self as outputs, Proposed, Salvage};
 use crate::proposal::Proposal;
 use crate::raft::causes::Causes;
 use crate::raft::census::Gaps;
@@ -48,6 +48,11 @@ impl Server {
         self.has_alarm("NOSPACE") || self.is_known() && self.live.works && is_filled
     }
 
+    /// Whether its peers or refloat refuse its certificate.
+    pub(super) fn is_barred(&self) -> bool {
+        self.reading.role != Role::Outsider && self.reading.has_obstacle(Cause::Certificate)
+    }
+
     pub(super) fn is_unmanaged(&self) -> bool {
         self.own.problem.is_some() && self.reading.role != Role::Outsider
     }
@@ -58,6 +63,18 @@ fn shared(all: &[Server], gaps: &Gaps) -> RaftServers<()> {
     let server =
         |it: &Server| RaftServer { reading: it.reading.clone(), profile: it.profile.clone(), ..RaftServer::default() };
     RaftServers { all: all.iter().map(server).collect(), gaps: gaps.clone() }
+}
+
+/// The troubles of clients while a leader works. They block no way.
+fn of_clients(all: &[Server], gaps: &Gaps) -> Findings {
+    let mut found = shared(all, gaps).stability();
+    let served: Vec<_> = all.iter().map(|it| it.client_tls.clone()).collect();
+    for it in all {
+        if let Some(why) = it.client_tls.fault(&served) {
+            found.add([it.reading.name.clone()], Found::ClientsRefuse { why });
+        }
+    }
+    found
 }
 
 impl<'a> Survey<'a> {
@@ -77,6 +94,7 @@ impl<'a> Survey<'a> {
         let unproven =
             those(all, |it| closed == Some(true) && it.live.closed || it.reading.marks.contains_key("hashed"));
         cluster.concerns.insert(Cause::NotAsked.into(), unproven);
+        cluster.concerns.extend(of_clients(all, gaps).concerns());
         let listed = all.iter().filter_map(|it| Some((it.reading.name.clone(), it.own.entry.clone()?.id))).collect();
         let with_database = those(all, |it| it.own.disk.db != Some(false));
         let left_out = params.lost.clone();
@@ -135,23 +153,22 @@ impl<'a> Survey<'a> {
         self.among(&self.copies.intact, |it| it.live.denied || !it.live.works && has_users(it) && !has_login(it))
     }
 
-    /// Says how to start from the database of a damaged copy, if no other copy has as much.
-    fn way_from_database(&self) -> Option<Found> {
+    /// The sound database of a damaged copy, if no other copy has as much.
+    fn salvage(&self) -> Option<Salvage> {
         let (index, it) = self.all.iter().rev().filter_map(|it| Some((it.floor()?, it))).max_by_key(|it| it.0)?;
-        let name = &it.reading.name;
-        let folder = &it.own.data_dir;
-        let file = shlex::try_quote(&format!("{folder}/member/snap/db")).ok()?.into_owned();
-        self.all
-            .iter()
-            .filter(|it| it.is_copy())
-            .all(|it| it.own.disk.index < Some(index))
-            .then(|| Found::FromDatabase { name: name.clone(), index, file })
+        let (host, file) = (it.reading.name.clone(), format!("{}/member/snap/db", it.own.data_dir));
+        self.all.iter().filter(|it| it.is_copy()).all(|it| it.own.disk.index < Some(index)).then(|| Salvage {
+            host,
+            file,
+            index,
+            log_index: it.own.disk.index.filter(|last| *last > index),
+        })
     }
 
     pub fn findings(&self) -> Findings {
         let Self { all, advice: advice @ Advice { are, .. }, copies: Copies { intact, foreign, .. }, led, .. } = self;
         let servers = shared(all, self.gaps);
-        let mut causes = Causes::new(&PRODUCT, &servers, advice);
+        let mut causes = Causes::new(&PRODUCT, &servers, advice, of_clients(all, self.gaps));
         let unmanaged = those(all, Server::is_unmanaged).only_if(advice.state != Health::Healthy);
         for it in self.named(&unmanaged) {
             if let Some(why) = it.own.problem.clone() {
@@ -179,8 +196,12 @@ impl<'a> Survey<'a> {
 
         causes.add(foreign, Found::TwoHistories { newest: advice.newest.clone().unwrap_or_default() });
         causes.explain(Cause::Diverged, &servers.names().only_if(!foreign.is_empty()));
-        if let Some(way) = self.way_from_database() {
-            causes.remark(way);
+        if let Some(Salvage { host, file, index, log_index }) = self.salvage() {
+            let file = shlex::try_quote(&file).unwrap_or_default().into_owned();
+            causes.remark(Found::FromDatabase { name: host.clone(), index, file });
+            if let Some(last) = log_index {
+                causes.remark(Found::WalGoesFurther { host, index, last });
+            }
         }
         causes.add(led.among(advice.cause(Cause::Damaged)), Found::ServesWithoutFiles);
         causes.add(led.among(advice.cause(Cause::NotAsked)), Found::NotCompared);
@@ -211,7 +232,7 @@ impl<'a> Survey<'a> {
     pub fn sort(&self) -> Proposed {
         let Self { all, advice, copies: Copies { broken, rivals, doubtful, .. }, targets, led, able, .. } = self;
         let Advice { are, start, join, readdress, force, gone, .. } = advice;
-        let clear = those(all, Server::is_unmanaged).with(rivals).with(advice.cause(Cause::Certificate)).is_empty();
+        let clear = those(all, Server::is_unmanaged).with(rivals).with(&those(all, Server::is_barred)).is_empty();
         // a silent host may be a member that is gone, at an address that is not known
         let is_sure = gone.is_empty() || self.among(&are.silent, |it| it.own.entry.is_none()).is_empty();
         let leads = clear && advice.leads;
@@ -238,6 +259,7 @@ impl<'a> Survey<'a> {
             no_data: clear && !advice.restore.hosts.is_empty(),
             able: able.clone(),
             doubtful: doubtful.clone(),
+            salvage: self.salvage(),
             lost: Some(targets.known.without(able)).filter(|lost| !lost.is_empty()),
         }
     }
@@ -263,6 +285,9 @@ pub(super) fn proposals(found: &Proposed, given: &Params) -> Vec<Proposal<Way, P
         Proposal::new("replace", PRODUCT.rejoin, Way::Replace, replace)
             .when(!found.replace.is_empty() || !found.gone.is_empty()),
         Proposal::new("force", PRODUCT.force, Way::Force, anew.clone()).when(found.force).last_resort(),
+        Proposal::new("salvage", PRODUCT.restore, Way::Restore, Params { discard_data: true, ..anew.clone() })
+            .when(found.no_data && found.salvage.is_some())
+            .last_resort(),
         Proposal::new("restore", PRODUCT.restore, Way::Restore, anew).when(found.no_data).last_resort(),
     ]
 }

@@ -105,10 +105,7 @@ impl Survey<'_> {
                 is_unread && it.is_known() && it.is_in(overwritten),
                 CannotChange::Unread { host: host(), why: why() },
             );
-            refuse.when(
-                it.is_in(self.advice.cause(Cause::Certificate)),
-                CannotChange::Certificate { host: host(), why: why() },
-            );
+            refuse.when(it.is_barred(), CannotChange::Certificate { host: host(), why: why() });
         }
         let entering = overwritten.without(&self.params.lost);
         refuse.append(&compare::refusals(self.all.iter().map(|it| &it.reading), &entering));

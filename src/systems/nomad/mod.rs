@@ -11,11 +11,12 @@ mod snapshot;
 mod state;
 mod survey;
 mod ways;
+mod workload;
 
 use futures_util::future::join_all;
 
 use super::cause::Cause;
-use super::host::{Host, Script};
+use super::host::{Host, Script, ask_if};
 use super::outputs::nomad::{self as outputs, Cluster, Each};
 use super::raft::earlier::Earlier;
 use super::raft::{fence, force, safety_copy, seed, sequence};
@@ -73,6 +74,7 @@ impl System for Nomad {
         if !matches!(way, Some(Way::Settings | Way::Start)) {
             sequence::read(request, &hosts, &mut servers).await;
         }
+        ask_if(way.is_none(), workload::read(&hosts, &mut servers)).await;
         let each = hosts.iter().zip(servers.iter_mut());
         match way {
             None | Some(Way::Settings | Way::Start) => {}
@@ -151,7 +153,14 @@ async fn prepare(host: &Host<'_>, it: &mut Server, params: &Params, restarts: bo
     };
 }
 
-/// A server as the way `ask` has left it. Only its next start tells whether the reason of a crash is gone.
+/// Lets a named server start again: only that tells whether the reason of its crash is gone.
+fn trust_start(it: &mut Server, params: &Params) {
+    if it.is_in(&params.named) && (it.has_obstacle(Cause::Crash) || it.has_obstacle(Cause::CertificateExpired)) {
+        it.reading.obstacle = None;
+    }
+}
+
+/// A server as the way `ask` has left it.
 fn as_asked(host: &Host<'_>, vars: &Vars, params: &Params, earlier: &Earlier) -> Server {
     let mut it = Server::on(host, vars.pod.clone());
     if let Some(before) = earlier.each.get(host.name) {
@@ -161,9 +170,7 @@ fn as_asked(host: &Host<'_>, vars: &Vars, params: &Params, earlier: &Earlier) ->
     if it.is_in(&earlier.targets.paused) {
         it.reading.state = State::Stopped;
     }
-    if it.is_in(&params.named) && (it.has_obstacle(Cause::Crash) || it.has_obstacle(Cause::CertificateExpired)) {
-        it.reading.obstacle = None;
-    }
+    trust_start(&mut it, params);
     if let Some((_, log)) = params.answers.iter().find(|(asked, _)| asked == host.name) {
         it.reading.log = log.clone();
     }

@@ -102,6 +102,7 @@ crate::settings! {
         keyrings: Vec<Keyring> = blocks { "at": "keyring.*" },
         server_dir: Option<String> = paths "server.data_dir",
         data_dir: Option<String> = paths ["-data-dir", "data_dir"],
+        client_dir: Option<String> = paths "client.state_dir",
         ca: Option<String> = paths "tls.ca_file",
         cert: Option<String> = paths "tls.cert_file",
         key: Option<String> = paths "tls.key_file",
@@ -147,6 +148,9 @@ pub struct Details {
     /// Why its node ID could not be read.
     #[serde(skip)]
     pub id_error: Option<String>,
+    /// `None` unless a survey has asked this server.
+    #[serde(skip)]
+    pub workload: Option<super::workload::Workload>,
     #[serde(skip)]
     pub lacks_keys: bool,
     /// Whether a run has looked for peers.info, and not found it.

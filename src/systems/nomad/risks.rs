@@ -15,7 +15,7 @@ use crate::risks::{self, Risks};
 use crate::system::Request;
 
 /// The version of its program. Its API tells that of the process only with a token.
-async fn version(host: &Host<'_>, it: &Server) -> Option<String> {
+pub(super) async fn version(host: &Host<'_>, it: &Server) -> Option<String> {
     let program = it.own.settings.launch.program.as_deref()?;
     let said = host.within(SECONDS).program(&[program, "version"]).await.and_then(Printed::text).ok()?;
     Some(said.strip_prefix("Nomad v")?.split_whitespace().next()?.to_owned())

@@ -11,7 +11,6 @@ use crate::raft::Status;
 use crate::raft::read::{self, Stats};
 use crate::raft::sequence::RaftProduct;
 use crate::text::mentions;
-use crate::trouble;
 use refloat_facts::LogState;
 use refloat_facts::volume::Volume;
 use refloat_quorum::{HostSet, Ports, Role, Serves, State};
@@ -32,6 +31,14 @@ fn ending(error: &str, it: &Server) -> Ending {
         _ if !it.running && error.to_lowercase().contains("start raft") => Ending::Storage,
         _ => Ending::Other,
     }
+}
+
+/// The database of a client in the same process, if that has ended on it.
+fn broken_client_state(it: &Server) -> Option<String> {
+    let (_, why) = it.signs.failure()?.split_once("failed to open state database")?;
+    let config = &it.own.config;
+    let folder = config.client_dir.clone().or(config.data_dir.as_ref().map(|top| format!("{top}/client")))?;
+    mentions(why, &["invalid database", "checksum error", "file size too small"]).then(|| format!("{folder}/state.db"))
 }
 
 /// Asks as a client. The leader answers this without a token, and only if it can decrypt its keyring.
@@ -75,7 +82,9 @@ impl RaftProduct for Nomad {
         read_service(host, it).await;
         // a server that was restarted without a leader may know no token, and then tells only this
         let ping = ask_if(it.running, host.within(5).get("nomad", "/v1/status/leader?stale")).await;
-        it.profile.trouble.request = ping.as_ref().and_then(trouble::error);
+        if let Some(answer) = &ping {
+            it.profile.trouble.note(answer);
+        }
         let is_mute = matches!(ping, None | Some(Err(NoAnswer::Unknown(_))));
         let stats = ask_if(!is_mute, Stats::ask(host, INFO)).await.and_then(Result::ok);
         let told = stats.as_ref().map(|it| Ok(it.leader.clone())).or(ping.map(|it| it.and_then(Response::json)));
@@ -93,8 +102,14 @@ impl RaftProduct for Nomad {
     }
 
     async fn ask_more(host: &Host<'_>, it: &mut Server, _: &[Server], _: Option<Way>) {
+        it.profile.expects = it.own.config.expect.as_ref().and_then(|count| count.parse().ok());
         if it.running && it.signs.failure().is_none() {
             return;
+        }
+        if let Some(file) = broken_client_state(it)
+            && host.path(&file).await.is_ok_and(|found| found.exists)
+        {
+            it.broken_files.push(file);
         }
         for name in ["node-id", "serf.keyring"] {
             let file = host.path(&format!("{}/{name}", it.data_dir)).await;
@@ -128,6 +143,11 @@ impl RaftProduct for Nomad {
     async fn relate(hosts: &[Host<'_>], servers: &mut [Server], _: Option<Way>) {
         let led = hosts.iter().zip(&mut *servers).filter(|(_, it)| it.leader.is_some());
         join_all(led.map(|(host, it)| try_request(host, it)).collect::<Vec<_>>()).await;
+        // the version of a server that has crashed may differ
+        let has_crash = servers.iter().any(|it| it.has_obstacle(Cause::Crash));
+        let up = hosts.iter().zip(&mut *servers).filter(|(host, _)| has_crash && host.is_up());
+        let versions = up.map(|(host, it)| async move { it.profile.version = super::risks::version(host, it).await });
+        join_all(versions.collect::<Vec<_>>()).await;
         let all = servers.to_vec();
         let ports =
             join_all(hosts.iter().zip(&all).map(|(host, it)| read_ports(host, it, &all)).collect::<Vec<_>>()).await;

@@ -1,13 +1,14 @@
 //! The input of the advice, the causes that only Nomad has, and the params that the survey proposes.
 
 use super::model::{PRODUCT, Params, Server, Servers, Way};
-use super::{Read, plan};
+use super::{Read, plan, workload};
 use crate::address::split_place;
 use crate::cause::Cause;
 use crate::findings::Findings;
 use crate::outputs::nomad::{self as outputs, Cluster, More, Survey};
 use crate::proposal;
 use crate::proposal::Proposal;
+use crate::raft::broken::Repair;
 use crate::raft::causes::Causes;
 use crate::raft::earlier::Earlier;
 use crate::raft::force::is_outsider;
@@ -52,16 +53,22 @@ pub(super) fn judge(
     context: &Context,
     cluster: &mut Cluster,
 ) -> Findings {
+    let mut input = self::cluster(all);
+    let mut found = all.stability();
+    workload::findings(all, &mut found);
+    input.concerns.extend(found.concerns());
+    input.alarm = workload::is_down(all).then(|| summaries::NOMAD_RUNS_NOTHING.to_owned());
+    cluster.advice = quorum::advise(&input);
     let advice = &cluster.advice;
-    let mut found = findings(all, advice, params.token.is_some());
-    let survey = sort(all, advice);
+    let mut found = findings(all, advice, params.token.is_some(), found);
+    let survey = Survey { repair: Repair::of(all, input), ..sort(all, advice) };
     cluster.ways =
         proposal::judge(&proposals(all, advice, &survey), advice.state, &all.reachable(), &mut found, |it| {
-            let read = Read {
-                servers: all.limited_to(it.servers.as_ref()),
-                region: region.clone(),
-                answers: plan::Answers::default(),
-            };
+            let mut servers = all.limited_to(it.servers.as_ref());
+            if it.way == Way::Ask {
+                servers.iter_mut().for_each(|server| super::trust_start(server, &it.params));
+            }
+            let read = Read { servers, region: region.clone(), answers: plan::Answers::default() };
             let refusals = |way| plan::plan(&read, Some(way), &it.params, context, &Earlier::default()).refusals;
             match refusals(it.way) {
                 // the start follows at once unless some copies must be asked
@@ -69,6 +76,7 @@ pub(super) fn judge(
                 first => first,
             }
         });
+    summaries::conclude(&PRODUCT, &mut cluster.advice, &found, &workload::checked(all));
     cluster.messages = outputs::messages(&found);
     cluster.more = Some(More::Survey(survey));
     found
@@ -88,8 +96,8 @@ fn waits_for_vault(it: &Server) -> bool {
     it.role != Role::Outsider && it.own.lacks_keys && it.own.uses_vault
 }
 
-fn findings(all: &Servers, advice: &Advice, has_token: bool) -> Findings {
-    let mut causes = Causes::new(&PRODUCT, all, advice);
+fn findings(all: &Servers, advice: &Advice, has_token: bool, so_far: Findings) -> Findings {
+    let mut causes = Causes::new(&PRODUCT, all, advice, so_far);
     let own = all.names().without(&advice.are.outsiders);
     if let Some(cut) = all.named(advice.are.cut.first()) {
         let [rpc, gossip] = [&cut.rpc_address, &cut.own.serf_address].map(|at| split_place(at).1.to_owned());
@@ -155,6 +163,7 @@ fn sort(all: &Servers, advice: &Advice) -> Survey {
         gone: causes::gone(advice),
         unknown_copies: are.silent.with(&are.damaged).with(&causes::gone(advice)).without(&advice.survivors),
         outsider: is_outsider(all, advice),
+        repair: Repair::default(),
     }
 }
 
@@ -170,6 +179,7 @@ fn proposals(all: &Servers, advice: &Advice, survey: &Survey) -> Vec<Proposal<Wa
     let restore = params(&HostSet::new(), force::Params::discarding(!advice.are.damaged.is_empty()));
     vec![
         mild("start", PRODUCT.start.0, Way::Ask, to_start, false),
+        mild("set_aside", PRODUCT.start.0, Way::Ask, &survey.repair.hosts, false),
         Proposal::new("readdress", "nomad/new-address", Way::Readdress, Params::default()).when(survey.misplaced),
         mild("rejoin", PRODUCT.rejoin, Way::Rejoin, returning, false),
         mild("replace", PRODUCT.rejoin, Way::Rejoin, &replace.hosts, true),
@@ -180,7 +190,7 @@ fn proposals(all: &Servers, advice: &Advice, survey: &Survey) -> Vec<Proposal<Wa
             .when(!advice.force.hosts.is_empty())
             .last_resort(),
         Proposal::new("restore", PRODUCT.restore, Way::Restore, restore)
-            .when(!advice.restore.hosts.is_empty())
+            .when(!advice.restore.hosts.is_empty() && all.unequal_expectations().is_empty())
             .last_resort(),
     ]
 }

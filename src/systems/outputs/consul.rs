@@ -8,6 +8,7 @@ use crate::cause::Cause;
 use crate::consul::model::{Holds, Params, Server};
 use crate::findings::Findings;
 use crate::proposal::Ways;
+use crate::raft::broken::Repair;
 use crate::raft::safety_copy::SafetyCopies;
 use crate::raft::seed::Seed;
 use crate::raft::{fence, force};
@@ -16,7 +17,8 @@ use crate::words::tables;
 use refloat_quorum::{Advice, HostSet, Reading};
 
 /// The causes beside those of Raft, in the order in which they are shown.
-const CAUSES: &[Cause] = &[Cause::NoForwarding, Cause::LogStore, Cause::OtherCluster];
+const CAUSES: &[Cause] =
+    &[Cause::NoForwarding, Cause::LogStore, Cause::OtherCluster, Cause::Clients, Cause::Dns, Cause::Catalog];
 
 pub fn messages(found: &Findings) -> Messages {
     Messages::of(found, &[super::RAFT_CAUSES, CAUSES])
@@ -100,6 +102,9 @@ pub struct Survey {
     pub unknown_copies: HostSet,
     pub needs_token: bool,
     pub outsider: bool,
+    /// The client agents that know no server.
+    pub apart: HostSet,
+    pub repair: Repair,
 }
 
 pub fn commands(survivor: &Server, late: &fence::Late) -> Commands {

@@ -61,6 +61,17 @@ pub struct Proposed {
     pub able: HostSet,
     pub doubtful: HostSet,
     pub lost: Option<HostSet>,
+    pub salvage: Option<Salvage>,
+}
+
+/// A sound database from which a new cluster can start.
+#[derive(Default, Serialize)]
+pub struct Salvage {
+    pub host: String,
+    pub file: String,
+    /// Its last entry, and that of the WAL beside it if that is later.
+    pub index: u64,
+    pub log_index: Option<u64>,
 }
 
 /// A new cluster. `kept`, the folder `work` and the `spent` copies are those of a forced quorum.
@@ -110,7 +121,7 @@ pub fn row(it: &Server, row: &quorum::Row, advice: &Advice, copies: &quorum::Cop
 
 pub fn examples() -> Vec<Cluster> {
     let all = [
-        Plan::Survey(Box::default()),
+        Plan::Survey(Box::new(Proposed { salvage: Some(Salvage::default()), ..Proposed::default() })),
         Plan::Settings { table: String::new() },
         Plan::Replace { removed: Vec::new(), members: String::new() },
         Plan::NewCluster(NewCluster::default()),

@@ -8,13 +8,22 @@ use crate::cause::Cause;
 use crate::findings::Findings;
 use crate::nomad::model::{Details, Server};
 use crate::proposal::Ways;
+use crate::raft::broken::Repair;
 use crate::raft::safety_copy::SafetyCopies;
 use crate::raft::seed::Seed;
 use crate::raft::{fence, force};
 use refloat_quorum::{self as quorum, Advice, HostSet};
 
 /// The causes beside those of Raft, in the order in which they are shown.
-const CAUSES: &[Cause] = &[Cause::InCharge, Cause::Token, Cause::Bootstraps, Cause::WaitsFor, Cause::OtherCluster];
+const CAUSES: &[Cause] = &[
+    Cause::InCharge,
+    Cause::Token,
+    Cause::Bootstraps,
+    Cause::WaitsFor,
+    Cause::OtherCluster,
+    Cause::Clients,
+    Cause::Jobs,
+];
 
 pub fn messages(found: &Findings) -> Messages {
     Messages::of(found, &[super::RAFT_CAUSES, CAUSES])
@@ -89,6 +98,7 @@ pub struct Survey {
     pub gone: HostSet,
     pub unknown_copies: HostSet,
     pub outsider: bool,
+    pub repair: Repair,
 }
 
 /// The servers that must join, and the entries and IDs that leave Raft first.

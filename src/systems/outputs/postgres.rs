@@ -8,7 +8,7 @@ use crate::cause::Cause;
 use crate::findings::Findings;
 use crate::postgres::advice::Advice;
 use crate::postgres::advice::view::View;
-use crate::postgres::model::{Server, WayBack};
+use crate::postgres::model::{Blocker, Server, WayBack};
 use crate::postgres::survey;
 use crate::proposal::Ways;
 use crate::refusal::Refusals;
@@ -36,6 +36,8 @@ const CAUSES: &[Cause] = &[
     Cause::NoAnswer,
     Cause::RequestsHang,
     Cause::RequestsFail,
+    Cause::Unbound,
+    Cause::LockQueue,
     Cause::ConnectionsFull,
     Cause::CertificateExpired,
     Cause::Wraparound,
@@ -52,6 +54,7 @@ const CAUSES: &[Cause] = &[
     Cause::ReadOnly,
     Cause::Paused,
     Cause::ReplayBlocked,
+    Cause::Lag,
     Cause::IdleSlot,
     Cause::Missing,
     Cause::ManagerStopped,
@@ -77,6 +80,7 @@ pub struct Cluster {
 pub enum Plan {
     Rejoin(Rejoin),
     Failover(Failover),
+    Cancel(Blocker),
     Promoted { served: HostSet, release: bool },
     Fence { due: bool, has_written: bool, loses: bool },
 }
@@ -130,6 +134,9 @@ pub struct Survey {
     pub discard: bool,
     pub new_copy: bool,
     pub uncompared: bool,
+    pub to_restart: HostSet,
+    /// The process that holds others up.
+    pub blocker: Option<u32>,
 }
 
 impl Serialize for WayBack {
@@ -177,6 +184,8 @@ impl Survey {
             new_copy: advice.new_copy,
             discard: view.damaged.some(),
             uncompared: view.uncompared.has(advice.to_rebuild.one()),
+            to_restart: survey::unbound(view).names(),
+            blocker: survey::blocker(view).map(|it| it.pid),
         }
     }
 }
@@ -185,6 +194,7 @@ pub fn examples() -> Vec<Cluster> {
     let all = [
         Plan::Rejoin(Rejoin::default()),
         Plan::Failover(Failover::default()),
+        Plan::Cancel(Blocker::default()),
         Plan::Promoted { served: HostSet::new(), release: false },
         Plan::Fence { due: false, has_written: false, loses: false },
     ];

@@ -15,8 +15,8 @@ use super::refusal::Refusals;
 use super::system::{Context, Picture, Request, System};
 use super::words::postgres as words;
 use super::words::refusals::postgres::{
-    CannotChange, CannotFailOver, CannotLead, CannotPromote, CannotRejoin, CannotRetire, CannotStart, CannotSwitch,
-    NoFailover, NoLogin, Unread, Unsupported,
+    CannotCancel, CannotChange, CannotFailOver, CannotLead, CannotPromote, CannotRejoin, CannotRestart, CannotRetire,
+    CannotStart, CannotSwitch, NoFailover, NoLogin, Unread, Unsupported,
 };
 use advice::view::View;
 use model::{Earlier, Params, Server, Targets, Vars, Way};
@@ -30,6 +30,8 @@ impl System for Postgres {
         ("read", Way::Read),
         ("members", Way::Members),
         ("start", Way::Start),
+        ("restart", Way::Restart),
+        ("cancel", Way::Cancel),
         ("synchronous", Way::Synchronous),
         ("rejoin", Way::Rejoin),
         ("failover", Way::Failover),
@@ -80,6 +82,8 @@ impl System for Postgres {
             Way::Promote => return vec![CannotPromote::ALL, NoFailover::ALL],
             Way::Promoted => return vec![Unread::ALL, NoFailover::ALL],
             Way::Fence => return vec![CannotRetire::ALL, NoFailover::ALL],
+            Way::Cancel => return vec![CannotCancel::ALL],
+            Way::Restart => vec![CannotRestart::ALL],
             Way::Start => vec![CannotStart::ALL],
             Way::Synchronous => vec![CannotSwitch::ALL],
             Way::Rejoin => vec![CannotRejoin::ALL, NoLogin::ALL],
@@ -139,11 +143,14 @@ fn plan(
             let back = view.all.that(|it| context.subject.as_ref() == Some(&it.name));
             ways::fence(back.one(), &view.all, new, &mut cluster)
         }
+        // no manager minds that
+        Some(Way::Cancel) => ways::cancel(&view, params, &mut cluster),
         Some(_) if !cluster.in_charge => {
             cluster.needless = proposal::unjudged(advice::advise(&view).state, &foreign);
             foreign
         }
         Some(Way::Start) => ways::start(&view, &mut cluster),
+        Some(Way::Restart) => ways::restart(&view, &mut cluster, &mut targets),
         Some(Way::Synchronous) => ways::synchronous(&view, params, &mut cluster),
         Some(Way::Rejoin) => ways::rejoin(&view, params, &context.run, &mut cluster, &mut targets),
         Some(Way::Failover) => {

@@ -14,6 +14,10 @@ pub enum Way {
     Members,
     /// Starts stopped servers.
     Start,
+    /// Restarts the servers that do not listen on an address of their settings.
+    Restart,
+    /// Ends the query behind which others wait on the primary. With `pid`, it must be of that process.
+    Cancel,
     /// Changes whether commits wait for a standby.
     Synchronous,
     /// Makes a server a standby again.
@@ -43,6 +47,7 @@ pub struct Params {
     pub copy_to: Option<String>,
     pub required: bool,
     pub force: bool,
+    pub pid: Option<u32>,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -159,6 +164,30 @@ pub struct Fork {
     pub at: u64,
 }
 
+/// The sessions that have waited for locks for long.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct LockQueue {
+    pub sessions: u32,
+    /// The longest wait.
+    pub seconds: u64,
+    /// The session that holds most of them up, unless that is no client.
+    pub blocker: Option<Blocker>,
+}
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Blocker {
+    pub pid: u32,
+    pub user: String,
+    pub database: String,
+    /// Whether its query has ended, and its transaction has not.
+    pub idle: bool,
+    /// The time at which its query began, as the server prints it.
+    pub began: String,
+    /// Its first words, without the texts in quotes.
+    pub query: String,
+}
+
 /// The reading of a server. Positions in the WAL are numbers of bytes.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
@@ -201,11 +230,13 @@ pub struct Server {
 
     pub running: bool,
     pub answers: bool,
-    pub up_since: String, // in UTC, if it answers
-    pub denied: bool,     // it refuses its own user
-    pub shut: bool,       // it does not answer at its address
-    pub crowded: bool,    // no connection is left for a client
-    pub stalled: bool,    // commits, or a standby's WAL, wait for the disk
+    pub up_since: String,     // in UTC, if it answers
+    pub denied: bool,         // it refuses its own user
+    pub shut: bool,           // it does not answer at its address
+    pub crowded: bool,        // no connection is left for a client
+    pub stalled: bool,        // commits, or a standby's WAL, wait for the disk
+    pub unbound: Vec<String>, // the addresses of its settings and its host on which it does not listen
+    pub lock_queue: Option<LockQueue>,
     pub hung: bool,
     pub crashed: bool,
     pub recovered: bool,          // the postmaster has started its processes anew within a minute
@@ -245,6 +276,7 @@ pub struct Server {
     pub apply_delay: u64,
     pub holds_back: bool,     // it waits for that delay
     pub blocked: bool,        // a query holds its replay up
+    pub lag_seconds: u64,     // the age of its last commit, while much WAL waits for replay
     pub overwritten: bool,    // its WAL no longer has what it has replayed
     pub needs_wal: u64,       // its pages are this far, and its WAL is not
     pub too_low: Vec<String>, // the primary's settings that pause it
@@ -284,6 +316,11 @@ pub struct Server {
 impl Server {
     pub fn streams_from(&self, other: &Self) -> bool {
         other.addresses.iter().any(|address| self.upstream.contains(address))
+    }
+
+    /// Whether its replay is over a minute behind, and nothing else says why.
+    pub fn lags(&self) -> bool {
+        self.role == Role::Standby && self.lag_seconds > 60 && self.apply_delay == 0 && !self.paused && !self.blocked
     }
 
     /// The transaction IDs that it keeps back.
@@ -328,6 +365,8 @@ pub struct Targets {
     pub followers: HostSet,
     /// The servers to start.
     pub to_start: HostSet,
+    /// The servers to restart.
+    pub to_restart: HostSet,
     /// The standbys to point at the new primary.
     pub to_point: HostSet,
     /// The servers to fence.

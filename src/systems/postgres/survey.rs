@@ -3,7 +3,7 @@
 use super::advice::Advice;
 use super::advice::set::Set;
 use super::advice::view::{View, lacks, mark_error};
-use super::model::{Params, Role, Server, Way};
+use super::model::{Blocker, Failure, Params, Role, Server, Way};
 use crate::cause::Cause;
 use crate::findings::Findings;
 use crate::proposal::Proposal;
@@ -44,6 +44,8 @@ pub fn proposals(view: &View<'_>, advice: &Advice<'_>) -> Vec<Proposal<Way, Para
     let failover = Params { primary: advice.failed.names(), discard_data: view.damaged.some(), ..Params::default() };
     vec![
         Proposal::new("start", "postgres/start", Way::Start, Params::default()).when(advice.to_start.some()),
+        Proposal::new("restart", "postgres/restart", Way::Restart, Params::default()).when(unbound(view).some()),
+        Proposal::new("cancel", "postgres/cancel-query", Way::Cancel, Params::default()).when(blocker(view).is_some()),
         rejoin("rejoin", &advice.to_point, false),
         synchronous("require", true).when(advice.require_standbys),
         rejoin("replace", &advice.to_rebuild, advice.new_copy),
@@ -52,6 +54,21 @@ pub fn proposals(view: &View<'_>, advice: &Advice<'_>) -> Vec<Proposal<Way, Para
             .when(advice.promote.some())
             .last_resort(),
     ]
+}
+
+/// The servers that a restart makes listen on all their addresses.
+pub fn unbound<'a>(view: &View<'a>) -> Set<'a> {
+    view.installed.that(|it| it.answers && !it.unbound.is_empty())
+}
+
+/// The session that holds others up on the primary.
+pub fn blocker<'a>(view: &View<'a>) -> Option<&'a Blocker> {
+    view.head.one().lock_queue.as_ref()?.blocker.as_ref()
+}
+
+/// The standbys that do not reach the primary, unless it does not listen for them.
+fn cut<'a>(view: &View<'a>, out: &Set<'a>) -> Set<'a> {
+    out.that(|it| it.route.cut && view.head.one().unbound.is_empty())
 }
 
 /// The silent hosts that the primary lists as its standbys. It drops a dead one after `wal_sender_timeout`.
@@ -70,7 +87,7 @@ fn of_copies(view: &View<'_>, Advice { out, locked_out, .. }: &Advice<'_>, found
     let full = installed.that(|it| it.disk_full);
     let frozen = installed.that(|it| it.disk_read_only);
     let denied = view.copies.that(|it| it.denied);
-    let cut = out.that(|it| it.route.cut);
+    let cut = cut(view, out);
     let broken = view.damaged.that(|_| !head.some());
     let diskless = installed.that(|it| !it.unmounted.is_empty());
     // a server that works does not need that file
@@ -148,7 +165,7 @@ fn of_service(view: &View<'_>, advice: &Advice<'_>, found: &mut Findings) {
     let primary = head.one();
     let mute = installed.that(|it| it.running && !it.answers);
     let hung = installed.that(|it| it.hung);
-    let shut = installed.that(|it| it.shut);
+    let shut = installed.that(|it| it.shut && it.unbound.is_empty());
     let crowded = installed.that(|it| it.crowded);
     let stalled = standbys.that(|it| it.stalled);
     let blocked = standbys.that(|it| it.blocked);
@@ -164,6 +181,18 @@ fn of_service(view: &View<'_>, advice: &Advice<'_>, found: &mut Findings) {
     found.add(head.names().only_if(primary.stalled), Found::CommitsStall);
     found.add(stalled.names(), Found::WalStalls);
     found.add(shut.names(), Found::PortClosed);
+    for it in &installed.0 {
+        let host = [it.name.clone()];
+        if !it.unbound.is_empty() {
+            found.add(&host, Found::Unbound { addresses: it.unbound.clone() });
+        }
+        if let Some(queue) = it.lock_queue.clone() {
+            found.add(&host, Found::LockQueue { queue });
+        }
+        if it.lags() {
+            found.add(&host, Found::Lags { seconds: it.lag_seconds });
+        }
+    }
     found.add(crowded.names(), Found::ConnectionsFull);
     found.add(expired.names(), Found::Expired { file: expired.one().expired.clone() });
     found.add(
@@ -175,8 +204,9 @@ fn of_service(view: &View<'_>, advice: &Advice<'_>, found: &mut Findings) {
         },
     );
     found.add(head.names().only_if(advice.unarchived), Found::ArchiveFails { file: primary.unarchived.clone() });
-    found.add(crashed.names().only_if(!head.some()), Found::StartFailed);
-    found.add(crashed.names().only_if(head.some()), Found::StartFailedBesidePrimary);
+    let on_data = crashed.that(|it| head.some() && it.failure != Some(Failure::Setup));
+    found.add(crashed.but(&[&on_data]).names(), Found::StartFailed);
+    found.add(on_data.names(), Found::StartFailedBesidePrimary);
     found.add(looping.but(&[&crashed]).names(), Found::CrashLoop { way: without(view, advice, looping.one()) });
     if let Some(obstacle) = view.obstacle(newest.one()).filter(|_| advice.needs_primary) {
         found.add(newest.names(), Found::CannotLead { obstacle });
@@ -259,8 +289,8 @@ fn ways_on(view: &View<'_>, advice: &Advice<'_>, found: &mut Findings) {
         (Cause::Unmounted, installed.that(|it| !it.unmounted.is_empty())),
         (Cause::FileAccess, installed.that(|it| it.disk_read_only || !it.closed.is_empty() && !it.answers)),
         (Cause::DiskFull, installed.that(|it| it.disk_full)),
-        (Cause::RequestsFail, installed.that(|it| it.shut)),
-        (Cause::Partition, advice.out.that(|it| it.route.cut)),
+        (Cause::RequestsFail, installed.that(|it| it.shut && it.unbound.is_empty())),
+        (Cause::Partition, cut(view, &advice.out)),
         (Cause::CannotLead, newest.clone()),
         (Cause::Crash, newest.that(|_| !head.some())),
     ];

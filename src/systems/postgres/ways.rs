@@ -3,12 +3,13 @@
 use super::advice::set::Set;
 use super::advice::view::{View, apart, left_at, mark_error, skips};
 use super::model::{Params, Role, Server, Targets, WayBack};
+use super::survey;
 use crate::outputs::postgres::{Cluster, Failover, Plan, Rejoin};
 use crate::refusal::Refusals;
 use crate::words::postgres as words;
 use crate::words::refusals::postgres::{
-    CannotChange, CannotFailOver, CannotPromote, CannotRejoin, CannotRetire, CannotStart, CannotSwitch, NoLogin,
-    Unread, Unsupported,
+    CannotCancel, CannotChange, CannotFailOver, CannotPromote, CannotRejoin, CannotRestart, CannotRetire, CannotStart,
+    CannotSwitch, NoLogin, Unread, Unsupported,
 };
 
 fn problem(it: &Server) -> String {
@@ -55,6 +56,28 @@ pub fn start(view: &View<'_>, found: &mut Cluster) -> Refusals {
     refuse.when(head.one().disk_full, CannotStart::DiskFull { head: head.names() });
     refuse.when(rests && head.one().disk_read_only, CannotStart::DiskReadOnly { head: head.names() });
     refuse.when(rests && fed.some(), CannotStart::OtherPrimary { fed: fed.names() });
+    refuse
+}
+
+pub fn restart(view: &View<'_>, found: &mut Cluster, targets: &mut Targets) -> Refusals {
+    let unbound = survey::unbound(view);
+    targets.to_restart = unbound.names();
+    found.needless.when(!unbound.some(), CannotRestart::AllListen);
+    // a primary that listens again gets clients again
+    let has_rival = view.writers.0.len() > 1 || view.ahead.some();
+    let mut refuse = Refusals::default();
+    refuse.when(unbound.some() && has_rival, CannotRestart::OtherPrimary { head: view.head.names() });
+    refuse
+}
+
+pub fn cancel(view: &View<'_>, params: &Params, found: &mut Cluster) -> Refusals {
+    let blocker = survey::blocker(view);
+    found.needless.when(blocker.is_none(), CannotCancel::NoBlocker);
+    found.question = blocker.map(words::session).unwrap_or_default();
+    found.plan = Some(Plan::Cancel(blocker.cloned().unwrap_or_default()));
+    let mut refuse = Refusals::default();
+    let is_other = blocker.zip(params.pid).is_some_and(|(it, pid)| it.pid != pid);
+    refuse.when(is_other, CannotCancel::OtherBlocker { now: found.question.clone() });
     refuse
 }
 

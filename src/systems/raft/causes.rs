@@ -3,7 +3,7 @@
 use super::{Product, RaftServer, RaftServers, copies, fenced, those};
 use crate::cause::Cause;
 use crate::findings::{Evidence, Findings};
-use crate::trouble;
+use crate::trouble::{self, Reply, Trouble};
 use crate::words::causes::raft::{General, Raft, WayOn};
 use refloat_quorum::{Advice, HostSet, Role, Serves, State};
 
@@ -20,8 +20,11 @@ pub struct Causes<'a, D> {
 }
 
 impl<'a, D> Causes<'a, D> {
-    pub fn new(product: &'static Product, servers: &'a RaftServers<D>, advice: &'a Advice) -> Self {
-        Self { product, servers, advice, stores_elsewhere: false, found: Findings::default(), explained: Vec::new() }
+    /// `found` has the findings that the advice has got as concerns.
+    pub fn new(product: &'static Product, servers: &'a RaftServers<D>, advice: &'a Advice, found: Findings) -> Self {
+        let mut causes = Self { product, servers, advice, stores_elsewhere: false, found, explained: Vec::new() };
+        causes.of_mute_servers();
+        causes
     }
 
     pub fn add(&mut self, hosts: impl AsRef<[String]>, evidence: impl Evidence + 'static) {
@@ -63,6 +66,24 @@ impl<'a, D> Causes<'a, D> {
         self.quote_sick_servers();
         self.ways_on();
         self.found
+    }
+
+    /// Tells a start, an overload and an error from silence.
+    fn of_mute_servers(&mut self) {
+        let Self { product, servers, advice, .. } = *self;
+        let mute = servers.iter().filter(|it| it.is_in(advice.cause(Cause::NoAnswer)));
+        for it in mute.clone() {
+            if let Some(loading) = it.profile.trouble.loading.clone() {
+                self.add([it.name.clone()], Raft::Starting { product, loading });
+                self.remark(Raft::WaitForStart);
+            }
+        }
+        let replying = |reply| {
+            let fits = |trouble: &Trouble| trouble.loading.is_none() && trouble.reply == Some(reply);
+            mute.clone().filter(|it| fits(&it.profile.trouble)).map(|it| &it.name).collect::<HostSet>()
+        };
+        self.add(replying(Reply::Overload), Raft::Overloaded { product });
+        self.add(replying(Reply::Error), Raft::ErrorReply { product });
     }
 
     fn of_silent_hosts(&mut self) {
@@ -118,6 +139,27 @@ impl<'a, D> Causes<'a, D> {
         let Self { product, servers, .. } = *self;
         self.add(those(servers, |it| it.fails_on_data), Raft::FailsOnData { product });
         self.add(self.lacking_memory(), Raft::OutOfMemory { product });
+        let crashed = self.advice.cause(Cause::Crash);
+        for it in servers.iter().filter(|it| it.is_in(crashed)) {
+            if !it.broken_files.is_empty() {
+                self.add([it.name.clone()], Raft::BrokenFile { product, files: it.broken_files.clone() });
+            }
+            if let Some(usual) = self.usual_version(it) {
+                let own = it.profile.version.clone().unwrap_or_default();
+                self.remark(Raft::OtherVersion { host: it.name.clone(), own, usual });
+            }
+        }
+        let values = servers.unequal_expectations();
+        self.add(
+            values.iter().map(|(host, _)| host).collect::<HostSet>(),
+            Raft::UnequalExpectations { product, values },
+        );
+    }
+
+    /// The version of the servers that have not crashed, if this one has another.
+    fn usual_version(&self, it: &RaftServer<D>) -> Option<String> {
+        let is_sound = |other: &&RaftServer<D>| other.role != Role::Outsider && !other.has_obstacle(Cause::Crash);
+        it.profile.other_version(self.servers.iter().filter(is_sound).map(|other| &other.profile))
     }
 
     fn lacking_memory(&self) -> HostSet {
@@ -185,10 +227,18 @@ impl<'a, D> Causes<'a, D> {
         let has_sound_copy = servers.iter().any(|it| it.is_in(&advice.are.read) && !it.profile.trouble.is_of_data);
         for cause in [Cause::Crash, Cause::Unread] {
             let has_way = self.lacking_memory().with(&those(servers, |it| it.fails_on_data));
-            if stores_elsewhere || self.found.hosts(cause).without(&has_way).is_empty() {
+            let open = self.found.hosts(cause).without(&has_way);
+            if stores_elsewhere || open.is_empty() {
                 continue;
             }
-            self.remark(if advice.leads {
+            // advice about data needs evidence about data
+            let blames_data = |it: &RaftServer<D>| {
+                let Trouble { is_of_data, names_store, .. } = it.profile.trouble;
+                (is_of_data || names_store) && self.usual_version(it).is_none()
+            };
+            self.remark(if cause == Cause::Crash && !those(servers, blames_data).overlaps(&open) {
+                WayOn::NoSignOfDamage
+            } else if advice.leads {
                 WayOn::Rejoin { cause, product }
             } else if !advice.are.read.without(advice.cause(cause)).is_empty() {
                 WayOn::Force { cause, product }

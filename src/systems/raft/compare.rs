@@ -35,6 +35,10 @@ pub struct Profile {
     pub ca: Option<String>,
     pub name: Name,
     pub trouble: Trouble,
+    /// The version of its program.
+    pub version: Option<String>,
+    /// Its `bootstrap_expect`.
+    pub expects: Option<usize>,
     pub log: Option<LogAt>,
     /// The start of the names of its backups.
     pub copies_at: String,
@@ -47,6 +51,13 @@ pub enum LogAt {
 }
 
 impl Profile {
+    /// The version of the others, if they agree on one and it has another.
+    pub(super) fn other_version<'a>(&self, others: impl Iterator<Item = &'a Self>) -> Option<String> {
+        let versions = crate::text::distinct(others.filter_map(|it| it.version.as_ref()));
+        let [version] = &versions[..] else { return None };
+        self.version.as_ref().is_some_and(|own| own != version).then(|| version.clone())
+    }
+
     /// Its log, unless that has checksums of its own.
     pub(super) fn raft_log(&self) -> Option<&RaftLogAt> {
         if let Some(LogAt::Raft(at)) = &self.log { Some(at) } else { None }
@@ -188,6 +199,9 @@ pub fn compare(readings: &mut [Reading], profiles: &[Profile], found: &[Credenti
         if it.obstacle.is_some() && !has_crashed {
             continue;
         }
+        // another version may fail on sound data
+        let serving = all.iter().zip(profiles).filter(|(other, _)| serves(other)).map(|(_, profile)| profile);
+        let is_like_them = profile.other_version(serving).is_none();
         // Raft may have given the ID to the copy, so both are named
         let twin = own.id.as_ref().filter(|_| found.iter().filter(|other| other.id == own.id).count() > 1);
         let keyring = profile.keyring.as_ref().map_or("its keyring", |(file, _)| file);
@@ -211,7 +225,12 @@ pub fn compare(readings: &mut [Reading], profiles: &[Profile], found: &[Credenti
             it.serves = it.serves.or((code == Cause::Certificate).then_some(Serves::Refused));
             it.obstacle = Some(code.into());
             it.why = Some(why);
-        } else if has_crashed && is_led && profile.trouble.is_of_data && it.log.state == Some(Kind::Read) {
+        } else if has_crashed
+            && is_led
+            && profile.trouble.is_of_data
+            && is_like_them
+            && it.log.state == Some(Kind::Read)
+        {
             // nobody can repair that, and the leader has a new copy
             it.obstacle = None;
             it.log.state = Some(Kind::Damaged);

@@ -1,5 +1,6 @@
 //! The questions, causes and guards that the products with Raft share.
 
+pub mod broken;
 pub mod causes;
 pub mod census;
 pub mod compare;
@@ -22,6 +23,7 @@ pub mod seed;
 pub mod sequence;
 mod server;
 pub mod snapshot;
+pub mod stability;
 
 pub use pod::Pod;
 pub use product::Product;

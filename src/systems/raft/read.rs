@@ -20,6 +20,11 @@ pub struct Stats {
     pub leader: String,
     #[serde(default)]
     pub servers: Vec<Member>,
+    /// The members of its gossip that are alive, and those that have failed.
+    #[serde(default)]
+    pub alive: usize,
+    #[serde(default)]
+    pub failed: usize,
 }
 
 impl Stats {
@@ -45,12 +50,17 @@ impl Stats {
             Some(Member { id: id.to_owned(), address: address.to_owned(), voter: suffrage == "Voter" })
         };
         let members = value("latest_configuration").unwrap_or_default().split("{Suffrage:").skip(1);
+        // the gossip of the datacenter comes before that between datacenters
+        let [all, failed, left] =
+            ["members", "failed", "left"].map(|name| value(name).and_then(|it| it.parse::<usize>().ok()).unwrap_or(0));
         Some(Self {
             term: number(&format!("last_{last}_term"))?,
             index: number(&format!("last_{last}_index"))?,
             applied: number("applied_index"),
             leader: value("leader_addr").unwrap_or_default().to_owned(),
             servers: members.map(member).collect::<Option<_>>()?,
+            alive: all.saturating_sub(failed + left),
+            failed,
         })
     }
 

@@ -7,12 +7,13 @@ use super::compare::LogAt;
 use super::{RaftServer, RaftServers, Status, census, compare, read, those};
 use crate::cause::Cause;
 use crate::examine;
-use crate::examine::{Api, Observed, Subject};
+use crate::examine::{Api, Ending, Observed, Subject};
 use crate::host::{Host, ask_if};
 use crate::system::Request;
 use crate::text::distinct;
+use crate::trouble::Reply;
 use refloat_facts::LogState;
-use refloat_quorum::{Reading, Role, Serves};
+use refloat_quorum::{Reading, Role, Serves, State};
 
 /// The steps in which a product differs from the others, in their order. `way` is `None` in a survey.
 pub trait RaftProduct: Hinting {
@@ -81,6 +82,11 @@ pub async fn read<P: RaftProduct>(request: &Request<'_, P>, hosts: &[Host<'_>], 
     .await;
     P::relate(hosts, servers, way).await;
     spread_hangs(servers);
+    // one that is silent may serve others, and one that answers with an error does not
+    for it in servers.iter_mut().filter(|it| it.state == State::Hung && it.profile.trouble.reply == Some(Reply::Error))
+    {
+        it.reading.serves = Some(Serves::Refused);
+    }
 
     let profiles = servers.iter_mut().map(|it| (&mut it.reading, it.profile.clone())).collect();
     compare::check(hosts, profiles, way.is_none()).await;
@@ -104,7 +110,7 @@ async fn ask<P: RaftProduct>(host: &Host<'_>, it: &mut Server<P>, all: &[Server<
     it.has_peers_json = it.disk.pending.filter(|waits| *waits).or(peers.ok().map(|file| file.exists));
     it.profile.copies_at = copies;
     it.profile.log = Some(LogAt::Raft(it.log_at()));
-    it.profile.trouble = it.signs.trouble(it.profile.trouble.request.take());
+    it.profile.trouble = it.signs.trouble(it.profile.trouble.request.take(), it.profile.trouble.reply);
     if host.is_up() {
         P::ask_more(host, it, all, way).await;
     }
@@ -139,7 +145,9 @@ fn assess<P: RaftProduct>(it: &mut Server<P>, all: &[Server<P>]) {
         interrupted: it.has_peers_json == Some(true),
         ..Observed::default()
     };
-    let condition = examine::examine(&P::subject(it), &it.signs, &P::observe(it, all, usual));
+    let observed = P::observe(it, all, usual);
+    it.profile.trouble.names_store = matches!(observed.ending, Ending::Damage | Ending::Storage);
+    let condition = examine::examine(&P::subject(it), &it.signs, &observed);
     it.reading = Reading {
         id: it.node_id.clone().filter(|id| !id.is_empty()),
         address: Some(it.rpc_address.clone()),

@@ -11,10 +11,11 @@ use super::{Pod, Product};
 use crate::cause::Cause;
 use crate::examine::{Api, Signs, Subject};
 use crate::fact::{DiskLog, RaftLogAt};
+use crate::findings::Findings;
 use crate::host::Host;
 use crate::members::bare;
 use refloat_facts::volume::Volume;
-use refloat_quorum::{self as quorum, HostSet, Reading, State};
+use refloat_quorum::{self as quorum, HostSet, Kind, Reading, Role, State};
 
 /// The answer of a server's API.
 #[derive(Clone, Debug, Default)]
@@ -49,6 +50,8 @@ pub struct RaftServer<D> {
     pub own_rpc_address: Option<String>,
     /// Which of its certificates for Raft has expired, and when.
     pub expired: Option<String>,
+    /// The damaged files that keep it from starting, and that it makes anew.
+    pub broken_files: Vec<String>,
     pub pod: Pod,
     pub reading: Reading,
     pub cause: Option<Cause>,
@@ -177,6 +180,21 @@ impl<D> RaftServers<D> {
 
     pub fn named(&self, name: Option<&String>) -> Option<&RaftServer<D>> {
         self.iter().find(|it| Some(&it.name) == name)
+    }
+
+    /// The findings of [`super::stability`] for the servers of this cluster.
+    pub fn stability(&self) -> Findings {
+        super::stability::findings(self.iter().filter(|it| it.role != Role::Outsider).map(|it| (&it.name, &it.profile)))
+    }
+
+    /// The `bootstrap_expect` of each server, if the values differ among those that run and wait to form a cluster.
+    pub fn unequal_expectations(&self) -> Vec<(String, usize)> {
+        let is_new = |it: &&RaftServer<D>| it.state == State::Running && it.log.state == Some(Kind::Empty);
+        let own = || self.iter().filter(|it| it.role != Role::Outsider);
+        let expects = own().filter(is_new).filter_map(|it| Some((it.name.clone(), it.profile.expects?)));
+        let all: Vec<_> = expects.filter(|(_, count)| *count > 1).collect();
+        let differ = all.iter().any(|(_, count)| *count != all[0].1) && own().all(|it| it.leader.is_none());
+        if differ { all } else { Vec::new() }
     }
 
     /// The servers of a run that names only these, if it does.

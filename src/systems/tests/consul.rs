@@ -228,11 +228,6 @@ fn rejoin_age_is_no_hang() {
 }
 
 #[test]
-fn repair_names_its_way_on() {
-    assert!(has(&recorded("crash-loop").survey()["messages"]["crash"], "consul/failed-server-rejoin"));
-}
-
-#[test]
 fn wrong_id_in_raft_needs_allow_outsider() {
     let lone = recorded("lost-quorum");
     assert_eq!(lone.survey()["survey"]["outsider"], false);

@@ -1,5 +1,6 @@
 //! The products, on answers that `refloat diagnose --save` has recorded from the real programs.
 
+mod clients;
 mod compare;
 mod consul;
 mod copies;
@@ -11,6 +12,7 @@ mod pods;
 mod postgres;
 mod recording;
 mod risks;
+mod sick;
 mod stale;
 mod timelines;
 mod vault;

@@ -33,9 +33,9 @@ settings! {
     /// These are read apart, since a start script often works them out, and Raft has the address too.
     pub struct Advertised {
         api_addr: Option<String> = keys ["$BAO_API_ADDR", "$VAULT_API_ADDR", "$BAO_REDIRECT_ADDR", "$VAULT_REDIRECT_ADDR",
-            "storage.raft.api_addr", "api_addr"],
+            "api_addr", "storage.raft.api_addr"],
         cluster_addr: String =
-            keys ["$BAO_CLUSTER_ADDR", "$VAULT_CLUSTER_ADDR", "storage.raft.cluster_addr", "cluster_addr"],
+            keys ["$BAO_CLUSTER_ADDR", "$VAULT_CLUSTER_ADDR", "cluster_addr", "storage.raft.cluster_addr"],
     }
 }
 

@@ -13,6 +13,7 @@ use crate::host::{Answer, Host, NoAnswer, Printed, Response, Script, ask_if, typ
 use crate::raft::read;
 use crate::settings::Sources;
 use crate::text::distinct;
+use crate::trouble::Reply;
 use refloat_facts::LogState;
 use refloat_facts::volume::Volume;
 
@@ -82,6 +83,8 @@ async fn read_api(host: &Host<'_>, it: &mut Server) {
     if it.own.tls.own.error.as_ref().is_some_and(|why| why.contains("has no openssl")) {
         it.own.tls.own = examine::certificate(&hasty, it.own.certificate.as_deref()).await.unwrap_or_default();
     }
+    let is_limited = |it: &&Answer<Response>| matches!(it, Ok(Response { status: 429, .. }));
+    let reply = Reply::of(Some(&leader).filter(is_limited).unwrap_or(&status));
     // 400: the listener takes requests only from a proxy
     let body = |answer: Answer<Response>, usual: &[u16]| -> Answer<Json> {
         answer.and_then(|it| if usual.contains(&it.status) { it.body() } else { it.json() })
@@ -94,6 +97,7 @@ async fn read_api(host: &Host<'_>, it: &mut Server) {
             let at = [it.own.http_addr.split('/').nth(2).unwrap_or_default().to_owned()];
             it.own.listens = !at[0].contains(':') || read::ports(host, "5", &at).await.not_down.contains(&at[0]);
             it.profile.trouble.request = Some(why.to_string());
+            it.profile.trouble.reply = reply;
             return it.unknowns.push(format!("its seal is unknown: {why}"));
         }
     };

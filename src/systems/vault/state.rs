@@ -102,6 +102,12 @@ async fn ask_for_survey(host: &Host<'_>, it: &mut Server, all: &[Server]) {
         let mut lines = it.signs.exit.iter().flat_map(|exit| exit.errors.iter().chain(&exit.lines));
         it.own.setup_error = lines.rfind(|line| line.contains("post-unseal setup failed")).cloned();
     }
+    // with a seal that works by itself, Vault tries again every five seconds
+    if it.own.seal_status.sealed == Some(true) && it.own.seal != "shamir" && it.own.seal_trouble.is_none() {
+        let mut errors = it.signs.exit.iter().flat_map(|exit| &exit.errors);
+        let error = errors.find(|line| line.contains("failed to unseal core") && line.contains("decrypt"));
+        it.own.seal_trouble = error.map(|line| format!("the seal does not decrypt the root key: {line}"));
+    }
     if let Some(consul) = it.own.consul.as_ref().filter(|_| it.is_on_consul()) {
         let client = host.within(10).with_env(&[
             ("CONSUL_HTTP_ADDR", consul.address.as_deref().or(Some("127.0.0.1:8500"))),

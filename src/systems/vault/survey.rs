@@ -17,7 +17,7 @@ use crate::system::{Context, Picture};
 use crate::text::distinct;
 use crate::words::causes::raft::WayOn;
 use crate::words::causes::vault::Found;
-use crate::words::summaries;
+use crate::words::summaries::{self, Checked};
 use refloat_quorum::{self as quorum, Advice, Health, Serves};
 
 fn each(servers: &[Server], of: impl Fn(&Server) -> Option<String>) -> Vec<String> {
@@ -42,6 +42,9 @@ fn of_storage(causes: &mut Causes<'_, Details>) {
     causes.add(those(servers, Server::finds_no_data), Found::StorageIsEmpty { storage });
     if servers.iter().all(|it| it.own.seal_status.initialized == Some(false)) {
         causes.remark(Found::MayBeNew);
+    }
+    if servers.iter().any(Server::is_on_consul) {
+        causes.remark(Found::CheckConsul);
     }
     causes.add(those(servers, |it| it.own.restoring), Found::Restoring);
 }
@@ -120,9 +123,10 @@ fn input(servers: &Servers) -> quorum::Cluster {
 }
 
 pub fn judge(servers: &Servers, context: &Context, cluster: &mut Cluster) -> Findings {
-    let input = input(servers);
+    let (mut input, found) = (input(servers), servers.stability());
+    input.concerns.extend(found.concerns());
     cluster.advice = quorum::advise(&input);
-    let advice @ Advice { are, start, join, replace, readdress, .. } = &cluster.advice;
+    let advice @ Advice { are, join, replace, readdress, .. } = &cluster.advice;
     let may_act = !input.halted && !are.leaders.overlaps(&are.stale);
     let outside = those(servers, |it| !it.own.active && !super::ways::is_in_place(it, advice))
         .among(&join.hosts.with(&replace.hosts));
@@ -134,13 +138,16 @@ pub fn judge(servers: &Servers, context: &Context, cluster: &mut Cluster) -> Fin
         .only_if(outside.is_empty());
     let may_move = may_act && !moved.is_empty() && are.working.len() >= advice.majority;
 
-    let mut causes = Causes::new(&PRODUCT, servers, advice);
+    let mut causes = Causes::new(&PRODUCT, servers, advice, found);
     of_storage(&mut causes);
     of_split(&mut causes);
     of_service(&mut causes);
     causes.add(moved.only_if(!may_move), Found::ActiveMoved);
     let mut found = causes.finish();
+    let checked = Checked::of([("reads", true), ("writes to its storage", false)]);
+    summaries::conclude(&PRODUCT, &mut cluster.advice, &found, &checked);
 
+    let advice @ Advice { are, start, join, replace, .. } = &cluster.advice;
     let voting = advice.survivors.with(&advice.lost);
     let survey = Survey {
         summary: summaries::vault(servers, advice),

@@ -14,3 +14,11 @@ use refloat_base::words::shorten;
 pub fn uncompared(part: &str, why: impl std::fmt::Display) -> String {
     format!("{part} not compared: {}", shorten(why.to_string().lines().next().unwrap_or_default(), 120))
 }
+
+/// Lists the first few names, and counts the others.
+pub fn some_of(names: &[String]) -> String {
+    match names.split_at_checked(5) {
+        Some((first, rest @ [_, ..])) => format!("{} and {} more", first.join(", "), rest.len()),
+        _ => names.join(", "),
+    }
+}

@@ -6,9 +6,10 @@ use crate::outputs::postgres::Rejoin;
 use crate::postgres::advice::set::Set;
 use crate::postgres::advice::view::{View, apart, lacks, mark_error};
 use crate::postgres::advice::{Advice, roll};
-use crate::postgres::model::{Hint, Manager, Params, Role, Server, Source, WayBack};
+use crate::postgres::model::{Blocker, Hint, Manager, Params, Role, Server, Source, WayBack};
 use crate::postgres::survey::connected;
 use crate::system::Context;
+use crate::words::summaries::Checked;
 use refloat_quorum::Health;
 
 /// Lists the sentences whose conditions hold.
@@ -29,18 +30,26 @@ pub fn summary(view: &View<'_>, advice: &Advice<'_>) -> String {
         !head.and(&[&view.silent, &view.unknown]).some() => "No server is a primary.";
         !head.some() => "No server that can be reached and read is a primary.";
         advice.state != Health::Outage && view.all.0.len() == 1 =>
-            "{head} is the primary, and the only server that was asked.";
-        advice.state != Health::Outage && connected(view).some() => "{head} is the primary. Standbys that follow it: {} of \
+            "{head} is the primary of PostgreSQL, and the only server that was asked.";
+        advice.state != Health::Outage && connected(view).some() => "{head} is the primary of PostgreSQL. Standbys that follow it: {} of \
             {}, and maybe {}.", following.0.len(), view.all.0.len() - 1, connected(view);
         advice.state != Health::Outage =>
-            "{head} is the primary. Standbys that follow it: {} of {}.", following.0.len(), view.all.0.len() - 1;
+            "{head} is the primary of PostgreSQL. Standbys that follow it: {} of {}.", following.0.len(), view.all.0.len() - 1;
         !writers.some() => "The primary {head} is stopped.";
         head.one().crowded => "The primary {head} refuses new clients.";
         !head.one().answers => "The primary {head} does not answer.";
+        head.one().shut => "Clients do not reach the primary {head}.";
         advice.jammed => "The primary {head} makes commits wait for a synchronous standby.";
         true => "The primary {head} takes no writes.";
     };
-    summary[0].clone()
+    let mut summary = summary[0].clone();
+    Checked::of([("reads", true), ("writes", false)]).qualify(advice.state, &mut summary);
+    summary
+}
+
+pub fn session(Blocker { pid, user, database, idle, query, .. }: &Blocker) -> String {
+    let state = if *idle { "is idle in a transaction after" } else { "runs" };
+    format!("process {pid} of {user} in {database}, which {state} “{query}”")
 }
 
 /// Lists hints with their places.

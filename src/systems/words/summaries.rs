@@ -1,8 +1,40 @@
 //! The words on the state of a cluster with Raft, and on what its recoveries lose.
 
+use crate::cause::Cause;
+use crate::findings::Findings;
+use crate::raft::Product;
 use crate::text::distinct;
+use crate::trouble::Reply;
 use crate::vault;
 use refloat_quorum::{self as quorum, Advice, Health, HostSet, State};
+
+pub const NOMAD_RUNS_NOTHING: &str = "Nomad has a leader, but no client is ready, so its jobs do not run.";
+
+/// The parts of a service, each with whether a survey has checked it.
+pub struct Checked(Vec<(&'static str, bool)>);
+
+impl Checked {
+    pub fn of(parts: impl Into<Vec<(&'static str, bool)>>) -> Self {
+        Self(parts.into())
+    }
+
+    /// Adds to the summary of a healthy system what it does not cover.
+    pub fn qualify(&self, state: Health, summary: &mut String) {
+        let open: Vec<&str> = self.0.iter().filter(|(_, is_checked)| !is_checked).map(|(name, _)| *name).collect();
+        if state == Health::Healthy && !open.is_empty() {
+            summary.extend([" Not checked: ", &open.join(", "), "."]);
+        }
+    }
+}
+
+/// Completes the summary of a survey.
+pub fn conclude(product: &Product, advice: &mut Advice, found: &Findings, checked: &Checked) {
+    let starting = found.hosts(Cause::Starting);
+    if !starting.is_empty() && !advice.leads {
+        advice.summary = format!("{product} is starting on {starting}, and has no leader yet.");
+    }
+    checked.qualify(advice.state, &mut advice.summary);
+}
 
 pub fn writes_of(hosts: &HostSet) -> String {
     format!("writes that only {hosts} may have")
@@ -36,6 +68,11 @@ pub fn etcd_replacement(at_risk: &HostSet, is_shown: bool) -> String {
 pub fn vault(servers: &vault::server::Servers, advice: &Advice) -> String {
     match advice.state {
         Health::Outage if servers.iter().any(|it| it.own.waits) => "Vault waits for Consul.".to_owned(),
+        Health::Outage
+            if servers.iter().all(|it| it.profile.trouble.reply == Some(Reply::Error) && !it.own.unsealed) =>
+        {
+            "Vault answers with errors on every server.".to_owned()
+        }
         Health::Outage if servers.iter().all(|it| it.state == State::Stopped) => {
             "Vault is sealed or stopped on every server.".to_owned()
         }

@@ -39,6 +39,9 @@ fn ails(it: &Server) -> bool {
     let lags = it.role == Role::Standby && (it.blocked || it.stalled);
     let is_unattended = it.manager_stopped || it.manager_paused;
     lags || is_unattended
+        || it.lags()
+        || it.lock_queue.is_some()
+        || !it.unbound.is_empty()
         || it.looping
         || it.crowded
         || it.shut

@@ -24,6 +24,7 @@ pub const NAMES: Script = script!(
     r#"for it; do timeout "${LOOKUP_SECONDS:-5}" getent ahosts "$it" | cut -d' ' -f1 | tag "$it" & done; wait"#
 );
 pub const KNOCK: Script = script!("knock.sh");
+pub const UNBOUND: Script = script!("unbound.sh");
 pub const LOGIN: Script = Script { name: "login.sh", text: include_str!("login.sh") };
 
 #[derive(Default)]

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde_json::{Map, Value as Json, json};
 
-use super::ask::{BLOCKED, CRASHES, FILES, HOST, LIVE, LOGIN, Lines, ask};
+use super::ask::{BLOCKED, CRASHES, FILES, HOST, LIVE, LOGIN, Lines, UNBOUND, ask};
 use super::{hints, locate, log, wal};
 use crate::cause::Cause;
 use crate::examine::{self, Api, Observed, Signs, Subject};
@@ -97,6 +97,11 @@ pub async fn read(host: &Host<'_>, it: &mut Server, params: &Params, only_names:
         files.0.extend(more.lines().filter(|line| line.starts_with("max_")).flat_map(|line| ["\n", line]));
     }
     settings(it, &files, &live, &login);
+    let listens = live.text("listen_addresses");
+    let names: Vec<&str> = listens.split(',').map(str::trim).filter(|at| !is_local(at)).collect();
+    if !only_names && !names.is_empty() && !names.iter().any(|at| matches!(*at, "*" | "0.0.0.0" | "::")) {
+        it.unbound = ask(host, it, UNBOUND, &names).await.unwrap_or_default().all("unbound");
+    }
     hints::collect(it, &machine, &files, &live, &login);
     if let Some(volume) = volume {
         condition(host, it, &files, Subject { volume, installed: true, needs_bytes: 16 << 20, ..Subject::default() })
@@ -196,9 +201,12 @@ fn answers(it: &mut Server, files: &Lines, live: &Lines) -> Answer<()> {
     Ok(())
 }
 
+fn is_local(address: &str) -> bool {
+    matches!(address, "" | "localhost" | "::1") || address.starts_with("127.")
+}
+
 fn settings(it: &mut Server, files: &Lines, live: &Lines, login: &Lines) {
     let in_force = |name| live.all(name).pop().unwrap_or(files.text(name));
-    let is_local = |at: &str| matches!(at, "" | "localhost" | "::1") || at.starts_with("127.");
     it.local_only = in_force("listen_addresses").split([',', ' ']).all(is_local);
     it.slot = files.text("primary_slot_name");
     let name = login.get::<String>("name").or(files.get("cluster_name")).unwrap_or("walreceiver".into());

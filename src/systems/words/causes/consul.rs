@@ -1,6 +1,9 @@
 //! The evidence that only Consul has.
 
 use crate::cause::Cause;
+use crate::consul::DnsFault;
+use crate::words::some_of;
+use refloat_base::words::shorten;
 
 evidence! {
     /// A finding or a remark.
@@ -28,5 +31,34 @@ evidence! {
         OtherDatacenter { site: String } as Cause::OtherCluster =>
             "{hosts} knows no leader, and is of another datacenter. To look at that one, add `-p \
              datacenter={site}`.";
+    }
+}
+
+evidence! {
+    /// What clients get.
+    pub enum Client(hosts) {
+        KnowsNoServer as Cause::Clients =>
+            "The client agent on {hosts} knows no server, so its DNS and its API fail. Give it a `retry_join`, and \
+             join it.";
+        ReadFails { error: String } as Cause::Clients =>
+            "A read through the client agent on {hosts} fails: “{}”.",
+            shorten(error, 240);
+        AllLost { count: usize } as Cause::Clients =>
+            "All {count} client agents have failed in the gossip of {hosts}. Check that they run, and reach the \
+             servers on the gossip port with TCP and UDP. `consul force-leave NAME` forgets one that is gone.";
+        DnsFails { fault: DnsFault } as Cause::Dns =>
+            "DNS fails on {hosts}: {}.",
+            match fault {
+                DnsFault::Closed => "nothing listens on its port. Check `ports.dns`, and the firewall",
+                DnsFault::Silent => "a query gets no answer. Check the firewall, and the load of the agent",
+                DnsFault::ServerFailure => "a query gets SERVFAIL. Read the agent's log, and check its default token",
+            };
+        NotInCatalog { names: Vec<String> } as Cause::Catalog =>
+            "The catalog lacks services of {hosts}, or shows their failed checks as passing: {}.",
+            some_of(names);
+        NameIsTaken { node: String, id: String } as Cause::Catalog =>
+            "It keeps the name {node} for an earlier node, {id}. Deregister that node by /v1/catalog/deregister.";
+        CheckAgentToken as Cause::Catalog =>
+            "After a recovery, that mends itself within minutes. Otherwise check the agent's token and its log.";
     }
 }

@@ -30,6 +30,12 @@ evidence! {
             "To start from the sound database of {name} at index {index}, stop the service there, and run \
              etcd/backup-restore with `-p backup_host={name} -p backup={file} -p skip_hash_check=true -p \
              discard_data=true`. Later writes are lost.";
+        WalGoesFurther { host: String, index: u64, last: u64 } as Cause::NoData =>
+            "The database of {host} is sound up to index {index}, and its WAL goes on to {last}. To keep those \
+             writes too, first try this: back the data up, move the files member/snap/*.snap that are newer than \
+             the database aside, and start etcd.";
+        ClientsRefuse { why: String } as Cause::Certificate =>
+            "Clients cannot verify {hosts}: {why}. Replace its `cert-file`.";
         ServesWithoutFiles as Cause::Damaged =>
             "etcd serves on {hosts}, but its files are gone or damaged, so it will not start again. Run `etcdctl \
              snapshot save` now. Then run etcd/replace-member with `-p discard_data=true` for one member at a time.";

@@ -1,6 +1,7 @@
 //! The evidence that only Nomad has.
 
 use crate::cause::Cause;
+use crate::words::some_of;
 
 evidence! {
     /// A finding or a remark.
@@ -38,5 +39,16 @@ evidence! {
         OtherRegion as Cause::OtherCluster =>
             "{hosts} knows no leader, and is of another region. To look at that one, name its servers with `-p \
              servers=`.";
+    }
+}
+
+evidence! {
+    /// What the leader says of clients and jobs.
+    pub enum Work(hosts) {
+        NoClients as Cause::Clients =>
+            "No client is ready. Check that they run, and reach the RPC port of the servers: `nomad node status`.";
+        Stranded { jobs: Vec<String> } as Cause::Jobs =>
+            "These jobs have lost their clients, and find no other place: {}. `nomad job status JOB` says why.",
+            some_of(jobs);
     }
 }

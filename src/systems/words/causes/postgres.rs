@@ -3,7 +3,7 @@
 use std::fmt;
 
 use crate::cause::Cause;
-use crate::postgres::model::{Hint, Server};
+use crate::postgres::model::{Hint, LockQueue, Server};
 use crate::words::postgres as words;
 use crate::words::refusals::postgres::CannotLead;
 use refloat_quorum::HostSet;
@@ -106,6 +106,21 @@ evidence! {
         PortClosed as Cause::RequestsFail =>
             "PostgreSQL runs on {hosts}, and does not answer at its address. Repair the firewall or \
              listen_addresses, or set pg_address.";
+        Unbound { addresses: Vec<String> } as Cause::Unbound =>
+            "PostgreSQL does not listen on {} on {hosts}, as after a start before the network. Its settings are \
+             right, so a restart mends that.",
+            addresses.join(", ");
+        LockQueue { queue: LockQueue } as Cause::LockQueue =>
+            "{} sessions wait for locks on {hosts}, for up to {} s. {}",
+            queue.sessions,
+            queue.seconds,
+            match &queue.blocker {
+                Some(blocker) => format!("Most of them wait for {}.", words::session(blocker)),
+                None => "No client holds them up: look at pg_prepared_xacts, and at autovacuum.".to_owned(),
+            };
+        Lags { seconds: u64 } as Cause::Lag =>
+            "The replay on {hosts} is {seconds} s behind, so clients read old data there, and a failover takes \
+             longer. Check its disk and its CPU.";
         ConnectionsFull as Cause::ConnectionsFull =>
             "All connections for clients are taken on {hosts}, so new ones are refused. End idle sessions, or raise \
              max_connections, on the standbys first.";

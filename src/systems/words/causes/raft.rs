@@ -3,10 +3,12 @@
 use std::fmt;
 
 use crate::cause::Cause;
+use crate::examine::Loading;
 use crate::raft::census::Shortfall;
 use crate::raft::entries::Difference;
 use crate::raft::{Product, hints};
 use crate::words::refusals::raft::Incomplete;
+use refloat_base::words::bytes;
 use refloat_quorum::HostSet;
 
 evidence! {
@@ -122,6 +124,27 @@ evidence! {
             "{product} ends at each start on {hosts}. A new copy may mend that.";
         OutOfMemory { product: &'static Product } as Cause::Crash =>
             "{product} was killed on {hosts} for lack of memory. Raise its memory limit, or give it a larger host.";
+        Starting { product: &'static Product, loading: Loading } as Cause::Starting =>
+            "{product} is starting on {hosts}, and has read {} of {} of {}.",
+            bytes(loading.read_bytes),
+            bytes(loading.size_bytes),
+            loading.file;
+        WaitForStart as Cause::Starting => "Wait: a restart would begin that anew.";
+        Overloaded { product: &'static Product } as Cause::Overloaded =>
+            "{product} on {hosts} turns requests away for their number, and may serve other clients. Find the \
+             client that sends so many, or raise the limit.";
+        ErrorReply { product: &'static Product } as Cause::ErrorReply =>
+            "{product} runs on {hosts}, and answers with an error.";
+        BrokenFile { product: &'static Product, files: Vec<String> } as Cause::BrokenFile =>
+            "{product} does not start on {hosts} with the damaged file {}. It makes a new one if that is moved \
+             aside. Its Raft data is not at fault.",
+            files.join(" and ");
+        OtherVersion { host: String, own: String, usual: String } as Cause::Crash =>
+            "{host} has version {own}, and the others {usual}. If an upgrade has failed, go back to that.";
+        UnequalExpectations { product: &'static Product, values: Vec<(String, usize)> } as Cause::Settings =>
+            "The servers form no cluster, since their `bootstrap_expect` differs: {}. Give all the same value, and \
+             restart {product} where it changes.",
+            values.iter().map(|(host, count)| format!("{count} on {host}")).collect::<Vec<_>>().join(", ");
         DataDiffers { snapshot: &'static str } as Cause::Diverged =>
             "The data of {hosts} differs from that of the others at the same index, so answers depend on the \
              server. Before any restart, run `{snapshot} save -stale FILE` on each server. Decide which is right, \
@@ -149,6 +172,18 @@ evidence! {
 }
 
 evidence! {
+    /// A trouble that comes and goes.
+    pub enum Unstable(hosts) {
+        SlowDisk as Cause::SlowDisk =>
+            "Writes on {hosts} keep waiting over a second for the disk, so clients wait and leaders change. Find \
+             what else uses that disk, or move the data to a faster one.";
+        Flapping { elections: usize } as Cause::Flapping =>
+            "The leader keeps changing, and requests fail each time: {hosts} won {elections} elections in two \
+             minutes. Check the disks, the CPU and the network of the servers.";
+    }
+}
+
+evidence! {
     /// A remark on another way on.
     pub enum WayOn(hosts) {
         EmptyVolume { cause: Cause } as *cause => "If the volume is lost, mount an empty one and diagnose again.";
@@ -164,6 +199,7 @@ evidence! {
         Restore { cause: Cause, product: &'static Product } as *cause =>
             "If its data is beyond repair, restore a backup with {}.",
             product.restore;
+        NoSignOfDamage as Cause::Crash => "Nothing shows that its data is damaged.";
         NewHost { cause: Cause } as *cause =>
             "No other sound copy was read. If the host is beyond repair, move its data to a new one.";
         KeepOverruled { cause: Cause, product: &'static Product, led: HostSet } as *cause =>

@@ -18,6 +18,9 @@ evidence! {
         StorageIsEmpty { storage: &'static str } as Cause::NoData =>
             "{hosts} finds no data in {storage}. Check the `path` in its settings, or restore a backup of \
              {storage}. Do not initialize a Vault that has had data.";
+        CheckConsul as Cause::ErrorReply =>
+            "It keeps its data in Consul: check that its `path` there still has the data, and that Consul takes \
+             its token. Do not restart or initialize Vault until then.";
         MayBeNew as Cause::NoData => "Only if this Vault is new, run `vault operator init`.";
         NameTheFolder as Cause::Unread =>
             "`refloat run vault/server` shows what is found, and `vault_data_dir` can name the folder.";

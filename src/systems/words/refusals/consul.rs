@@ -218,3 +218,15 @@ reasons! {
 
 const NO_LEADER: &str = "the other servers have no leader: start those that are stopped and have their data with \
     consul/rejoin-after-leave; if most are lost for good, see consul/quorum-loss";
+
+reasons! {
+    /// An agent cannot be joined.
+    pub enum CannotJoin {
+        /// No server knows a leader.
+        NoLeader => "no server knows a leader. Recover the servers first: see `refloat diagnose`";
+        /// An agent does not run.
+        Stopped => "Consul does not run there. Start it";
+        /// A host is no client agent of this datacenter.
+        NoClient => "it is no client agent of this datacenter. For a server, run consul/rejoin-after-leave";
+    }
+}

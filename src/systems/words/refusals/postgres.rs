@@ -248,3 +248,23 @@ const NO_PRIMARY: &str = "no primary answers. Run postgres/start or postgres/fai
 fn in_one_line(all: &Refusals) -> String {
     all.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ")
 }
+
+reasons! {
+    /// A restart would not help, or could make a second primary.
+    pub enum CannotRestart {
+        /// Each server listens on all its addresses.
+        AllListen => "PostgreSQL listens on all addresses of its settings";
+        /// Another server may have taken over.
+        OtherPrimary { head: HostSet } => "another server may have taken the place of {head}: see `refloat diagnose`";
+    }
+}
+
+reasons! {
+    /// There is no such query to end.
+    pub enum CannotCancel {
+        /// No client holds others up on the primary.
+        NoBlocker => "no client holds others up on the primary";
+        /// Another process than `pid` holds them up.
+        OtherBlocker { now: String } => "the sessions now wait for {now}. Run `refloat diagnose` again";
+    }
+}

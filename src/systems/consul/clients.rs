@@ -1,0 +1,231 @@
+//! Asks what Consul's clients ask: a read and a DNS query at each agent, and whether the catalog has what it serves.
+
+use std::collections::HashMap;
+
+use futures_util::future::join_all;
+use serde::Deserialize;
+use serde::de::{DeserializeOwned, IgnoredAny};
+
+use super::model::{Member, Server, TokenKind};
+use crate::address::split_place;
+use crate::findings::Findings;
+use crate::host::{Answer, Host, Printed, Response, Script, ask_if};
+use crate::raft::those;
+use crate::text::{distinct, mentions};
+use crate::trouble;
+use crate::words::causes::common::Common;
+use crate::words::causes::consul::Client;
+use crate::words::summaries::Checked;
+use refloat_quorum::{HostSet, Serves};
+
+const DNS: Script = Script { name: "dns.sh", text: include_str!("dns.sh") };
+/// The seconds in which an agent tells the servers of a change.
+const SYNC_SECONDS: &str = "4";
+/// The most agents that are asked.
+const SAMPLE: usize = 20;
+/// The status of a member of gossip that is alive, and of one that has failed.
+const ALIVE: u8 = 1;
+const FAILED: u8 = 4;
+
+/// The answers of an agent. `None` was not asked, or is unknown.
+#[derive(Clone, Default)]
+pub struct Agent {
+    /// The error of a read through a client agent.
+    read: Option<Result<(), String>>,
+    knows_no_server: bool,
+    dns: Option<Result<(), DnsFault>>,
+    catalog: Option<Gap>,
+    /// The client agents that gossip has lost, if it has no other.
+    lost_clients: usize,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DnsFault {
+    Closed,
+    Silent,
+    ServerFailure,
+}
+
+/// What an agent has, and the catalog has not.
+#[derive(Clone, Default, PartialEq, Eq)]
+struct Gap {
+    services: Vec<String>,
+    /// The checks that are critical on the agent, and pass in the catalog.
+    checks: Vec<String>,
+    /// The ID for which the catalog keeps its name, if that is another.
+    other_id: Option<String>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "PascalCase")]
+struct Listed {
+    node: Node,
+    services: HashMap<String, IgnoredAny>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Node {
+    #[serde(rename = "ID")]
+    id: String,
+}
+
+#[derive(Deserialize)]
+struct Check {
+    #[serde(rename = "CheckID")]
+    id: String,
+    #[serde(rename = "Status")]
+    status: String,
+}
+
+impl Gap {
+    fn is_empty(&self) -> bool {
+        self.services.is_empty() && self.checks.is_empty()
+    }
+}
+
+/// Services and the output of checks may hold secrets.
+async fn get<T: DeserializeOwned>(host: &Host<'_>, path: &str) -> Answer<T> {
+    host.secretly().within(10).get("consul", path).await?.json()
+}
+
+async fn compare(host: &Host<'_>, it: &Server) -> Answer<Gap> {
+    let (services, checks) = tokio::join!(
+        get::<HashMap<String, IgnoredAny>>(host, "/v1/agent/services"),
+        get::<HashMap<String, Check>>(host, "/v1/agent/checks")
+    );
+    let (services, checks) = (services?, checks?);
+    if services.is_empty() && checks.is_empty() {
+        return Ok(Gap::default());
+    }
+    let name: String = url::form_urlencoded::byte_serialize(it.own.node_name.as_bytes()).collect();
+    let [node, health] = ["catalog", "health"].map(|kind| format!("/v1/{kind}/node/{}", name.replace('+', "%20")));
+    let (listed, health) = tokio::join!(get::<Option<Listed>>(host, &node), get::<Vec<Check>>(host, &health));
+    let (listed, health) = (listed?.unwrap_or_default(), health?);
+    let is_critical = |id: &String| checks.get(id).is_some_and(|it| it.status == "critical");
+    let stale = health.into_iter().filter(|it| it.status == "passing" && is_critical(&it.id));
+    let mut gap = Gap {
+        services: services.into_keys().filter(|id| !listed.services.contains_key(id)).collect(),
+        checks: stale.map(|it| it.id).collect(),
+        other_id: Some(listed.node.id).filter(|id| !id.is_empty() && it.node_id.as_ref().is_some_and(|own| own != id)),
+    };
+    gap.services.sort();
+    Ok(gap)
+}
+
+/// The part of a gap that lasts.
+async fn read_catalog(host: &Host<'_>, it: &Server) -> Answer<Gap> {
+    let first = compare(host, it).await?;
+    if first.is_empty() {
+        return Ok(first);
+    }
+    host.program(&["sleep", SYNC_SECONDS]).await?;
+    let mut second = compare(host, it).await?;
+    second.services.retain(|id| first.services.contains(id));
+    second.checks.retain(|id| first.checks.contains(id));
+    Ok(second)
+}
+
+/// Any answer but a server failure counts: with ACLs, DNS may hide the name.
+async fn read_dns(host: &Host<'_>, it: &Server) -> Option<Result<(), DnsFault>> {
+    let place = it.own.config.dns().filter(|_| it.settings_error.is_none() && !it.own.in_pod)?;
+    let (address, port) = split_place(&place);
+    let domain = it.own.config.domain.as_deref().unwrap_or("consul");
+    match &*host.within(15).script(DNS, &[address, port, domain]).await.and_then(Printed::text).ok()? {
+        "refused" => Some(Err(DnsFault::Closed)),
+        "silent" => Some(Err(DnsFault::Silent)),
+        "2" => Some(Err(DnsFault::ServerFailure)),
+        code => code.parse::<u8>().ok().map(|_| Ok(())),
+    }
+}
+
+/// Lists the members only if the totals say that no more of them are alive than there are servers.
+async fn count_lost_clients(host: &Host<'_>, it: &Server) -> usize {
+    let suspects = it.status.stats.as_ref().is_some_and(|it| it.failed > 1 && it.alive <= it.servers.len());
+    let members = ask_if(suspects, get::<Vec<Member>>(host, "/v1/agent/members")).await.and_then(Result::ok);
+    let clients = members.into_iter().flatten().filter(|it| it.tags.get("role").is_some_and(|role| role == "node"));
+    let states: Vec<u8> = clients.map(|it| it.status).collect();
+    if states.contains(&ALIVE) { 0 } else { states.into_iter().filter(|it| *it == FAILED).count() }
+}
+
+async fn ask(host: &Host<'_>, it: &Server) -> Agent {
+    let mut agent = Agent::default();
+    if it.own.is_client {
+        let anonymous = host.with_env(&[("CONSUL_HTTP_TOKEN", Some(""))]).within(9);
+        let answer = anonymous.get("consul", "/v1/catalog/node/refloat?consistent").await;
+        agent.knows_no_server =
+            matches!(&answer, Ok(Response { body, .. }) if mentions(body, &["No known Consul servers"]));
+        if !matches!(answer, Ok(Response { status: 403, .. })) {
+            agent.read = Some(trouble::error(&answer).map_or(Ok(()), Err));
+        }
+    }
+    if matches!(agent.read, Some(Err(_))) {
+        return agent;
+    }
+    let is_hidden = it.own.acls_deny && matches!(it.own.token, Some(TokenKind::None | TokenKind::Recovery));
+    let leads = it.leader.is_some() && it.leader == it.address;
+    let (dns, catalog, lost) = tokio::join!(
+        read_dns(host, it),
+        ask_if(!is_hidden, read_catalog(host, it)),
+        ask_if(leads, count_lost_clients(host, it))
+    );
+    Agent { dns, catalog: catalog.and_then(Result::ok), lost_clients: lost.unwrap_or(0), ..agent }
+}
+
+/// Asks the servers that serve, and then the client agents that run. Without a leader, each would only say so.
+pub(super) async fn read(hosts: &[Host<'_>], servers: &mut [Server]) {
+    let serving = those(servers, |it| it.serves == Some(Serves::Ok));
+    let clients = those(servers, |it| !serving.is_empty() && it.own.is_client && it.running && it.is_up);
+    let sample = serving.with(&clients.iter().take(SAMPLE).collect::<HostSet>());
+    let each = hosts.iter().zip(servers).filter(|(_, it)| it.is_in(&sample));
+    join_all(each.map(|(host, it)| async move { it.own.agent = ask(host, it).await }).collect::<Vec<_>>()).await;
+}
+
+/// The client agents that a join mends.
+pub(super) fn apart(servers: &[Server]) -> HostSet {
+    those(servers, |it| it.own.agent.knows_no_server)
+}
+
+/// The latest complaint of an agent about its registrations.
+fn sync_error(it: &Server) -> Option<&String> {
+    let errors = &it.signs.exit.as_ref()?.errors;
+    errors.iter().find(|line| mentions(&line.to_lowercase(), &["sync", "registration", "acl not found"]))
+}
+
+pub(super) fn findings(servers: &[Server], found: &mut Findings) {
+    found.add(apart(servers), Client::KnowsNoServer);
+    for fault in [DnsFault::Closed, DnsFault::Silent, DnsFault::ServerFailure] {
+        found.add(those(servers, |it| it.own.agent.dns == Some(Err(fault))), Client::DnsFails { fault });
+    }
+    for it in servers {
+        let (host, agent) = ([it.name.clone()], &it.own.agent);
+        if let Some(Err(error)) = agent.read.clone().filter(|_| !agent.knows_no_server) {
+            found.add(&host, Client::ReadFails { error });
+        }
+        if agent.lost_clients > 1 {
+            found.add(&host, Client::AllLost { count: agent.lost_clients });
+        }
+        let Some(Gap { services, checks, other_id }) = agent.catalog.clone().filter(|gap| !gap.is_empty()) else {
+            continue;
+        };
+        let lacks = Client::NotInCatalog { names: distinct(services.iter().chain(&checks)) };
+        let cause = crate::findings::Evidence::cause(&lacks);
+        found.add(&host, lacks);
+        match (other_id, sync_error(it)) {
+            (Some(id), _) => found.remark(Client::NameIsTaken { node: it.own.node_name.clone(), id }),
+            (None, Some(line)) => found.remark(Common::LogSays { cause, host: it.name.clone(), line: line.clone() }),
+            (None, None) => found.remark(Client::CheckAgentToken),
+        }
+    }
+}
+
+pub(super) fn checked(servers: &[Server]) -> Checked {
+    let any = |holds: fn(&Agent) -> bool| servers.iter().any(|it| holds(&it.own.agent));
+    Checked::of([
+        ("reads", true),
+        ("DNS", any(|it| it.dns.is_some())),
+        ("the catalog", any(|it| it.catalog.is_some())),
+        ("writes", false),
+        ("client agents", any(|it| it.read.is_some())),
+    ])
+}

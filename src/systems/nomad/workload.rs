@@ -1,0 +1,122 @@
+//! Asks the leader whether Nomad has clients, and whether its jobs run.
+
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+
+use super::model::Server;
+use crate::findings::Findings;
+use crate::host::{Answer, Host};
+use crate::words::causes::nomad::Work;
+use crate::words::summaries::Checked;
+use refloat_quorum::Serves;
+
+/// The most jobs that are read.
+const JOBS: usize = 500;
+
+#[derive(Clone, Default)]
+pub struct Workload {
+    /// Whether it knows clients, and none of them is ready.
+    lacks_clients: bool,
+    /// The jobs that have lost a group of tasks, and find no place for it.
+    stranded: Vec<String>,
+    /// Whether these are of all jobs.
+    is_whole: bool,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Node {
+    status: String,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "PascalCase")]
+struct Job {
+    #[serde(rename = "ID")]
+    id: String,
+    r#type: String,
+    stop: bool,
+    job_summary: Summary,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "PascalCase")]
+struct Summary {
+    summary: std::collections::HashMap<String, Group>,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "PascalCase")]
+struct Group {
+    queued: u64,
+    starting: u64,
+    running: u64,
+    lost: u64,
+}
+
+impl Job {
+    /// A job that never found a place is a fault of that job. Batch jobs wait for room by design.
+    fn is_stranded(&self) -> bool {
+        let is_down = |it: &Group| it.lost > 0 && it.queued > 0 && it.running + it.starting == 0;
+        self.r#type == "service" && !self.stop && self.job_summary.summary.values().any(is_down)
+    }
+}
+
+/// The lists may hold secrets in their metadata.
+async fn list<T: DeserializeOwned>(host: &Host<'_>, path: &str) -> Answer<Vec<T>> {
+    host.secretly().within(10).get("nomad", path).await?.json()
+}
+
+async fn ask(host: &Host<'_>) -> Answer<Workload> {
+    let jobs = format!("/v1/jobs?namespace=*&per_page={JOBS}");
+    let (any, ready, jobs) = tokio::join!(
+        list::<Node>(host, "/v1/nodes?per_page=1"),
+        list::<Node>(host, "/v1/nodes?per_page=1&filter=Status%3D%3Dready"),
+        list::<Job>(host, &jobs)
+    );
+    let (any, ready, jobs) = (any?, ready?, jobs?);
+    Ok(Workload {
+        // before 1.3, Nomad ignores the filter
+        lacks_clients: !any.is_empty() && any.iter().chain(&ready).all(|it| it.status != "ready"),
+        is_whole: jobs.len() < JOBS,
+        stranded: jobs.into_iter().filter(Job::is_stranded).map(|it| it.id).collect(),
+    })
+}
+
+pub(super) async fn read(hosts: &[Host<'_>], servers: &mut [Server]) {
+    let serving = hosts.iter().zip(servers).filter(|(_, it)| it.serves == Some(Serves::Ok));
+    let own = serving.filter(|(_, it)| it.own.is_server && it.own.other_region.is_none());
+    if let Some((host, it)) = own.max_by_key(|(_, it)| it.leader == it.address) {
+        it.own.workload = ask(host).await.ok();
+    }
+}
+
+fn told(servers: &[Server]) -> Option<(&String, &Workload)> {
+    servers.iter().find_map(|it| Some((&it.name, it.own.workload.as_ref()?)))
+}
+
+/// Whether no job can run, and one should.
+pub(super) fn is_down(servers: &[Server]) -> bool {
+    told(servers).is_some_and(|(_, it)| it.lacks_clients && !it.stranded.is_empty())
+}
+
+pub(super) fn findings(servers: &[Server], found: &mut Findings) {
+    let Some((host, it)) = told(servers) else { return };
+    if it.lacks_clients {
+        found.add([host.clone()], Work::NoClients);
+    }
+    if !it.stranded.is_empty() {
+        found.add([host.clone()], Work::Stranded { jobs: it.stranded.clone() });
+    }
+}
+
+pub(super) fn checked(servers: &[Server]) -> Checked {
+    let it = told(servers).map(|(_, it)| it);
+    let is_cut = it.is_some_and(|it| !it.is_whole);
+    Checked::of([
+        ("reads", true),
+        ("clients", it.is_some()),
+        (if is_cut { "some jobs" } else { "jobs" }, it.is_some() && !is_cut),
+        ("writes", false),
+    ])
+}

@@ -1,0 +1,42 @@
+//! Damaged files beside Raft, which the product makes anew. A start sets them aside.
+
+use serde::Serialize;
+
+use super::{RaftServers, those};
+use crate::cause::Cause;
+use refloat_quorum::{self as quorum, Advice, HostSet};
+
+/// The start that follows once the files are aside.
+#[derive(Clone, Default, Serialize)]
+pub struct Repair {
+    /// The servers to start. Empty unless one of them has such a file.
+    pub hosts: HostSet,
+    /// The servers with such a file, and the files.
+    pub broken: HostSet,
+    pub files: Vec<String>,
+    pub loses: String,
+    pub at_risk: HostSet,
+}
+
+impl Repair {
+    pub fn of<D>(servers: &RaftServers<D>, mut cluster: quorum::Cluster) -> Self {
+        let broken = those(servers, |it| !it.broken_files.is_empty() && it.has_obstacle(Cause::Crash));
+        if broken.is_empty() {
+            return Self::default();
+        }
+        for reading in cluster.servers.iter_mut().filter(|it| broken.contains(&it.name)) {
+            reading.obstacle = None;
+        }
+        let Advice { start, join, are, at_risk, .. } = quorum::advise(&cluster);
+        let hosts = start.hosts.with(&join.hosts.among(&broken).among(&are.read));
+        let broken = broken.among(&hosts);
+        let files = servers.iter().filter(|it| it.is_in(&broken)).flat_map(|it| &it.broken_files);
+        Self {
+            hosts: servers.reachable().among(&hosts).only_if(!broken.is_empty()),
+            files: crate::text::distinct(files),
+            loses: crate::words::summaries::losses(&[&start, &join]),
+            at_risk: at_risk["start"].with(&at_risk["join"]),
+            broken,
+        }
+    }
+}

@@ -1,0 +1,34 @@
+//! Troubles that no single reading shows: leaders that keep changing, and disks that are slow again and again.
+
+use super::compare::Profile;
+use crate::findings::Findings;
+use crate::words::causes::raft::Unstable;
+use refloat_quorum::HostSet;
+
+/// The elections within two minutes that make a cluster unstable. A restart of each of three servers has fewer.
+const ELECTIONS: usize = 4;
+/// The slow writes within two minutes that make a disk slow.
+const SLOW_WRITES: usize = 5;
+/// The seconds after the last such event at which a trouble is over.
+const CALM: u64 = 60;
+
+fn goes_on(ages: &[u64], count: usize) -> bool {
+    ages.len() >= count && ages.iter().any(|age| *age < CALM)
+}
+
+pub fn findings<'a>(servers: impl Iterator<Item = (&'a String, &'a Profile)>) -> Findings {
+    let (mut found, mut winners, mut slow, mut elections) =
+        (Findings::default(), HostSet::new(), HostSet::new(), Vec::new());
+    for (name, Profile { trouble, .. }) in servers {
+        elections.extend(&trouble.elections);
+        if !trouble.elections.is_empty() {
+            winners.insert(name.clone());
+        }
+        if goes_on(&trouble.slow_writes, SLOW_WRITES) {
+            slow.insert(name.clone());
+        }
+    }
+    found.add(slow, Unstable::SlowDisk);
+    found.add(winners.only_if(goes_on(&elections, ELECTIONS)), Unstable::Flapping { elections: elections.len() });
+    found
+}

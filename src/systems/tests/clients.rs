@@ -1,0 +1,178 @@
+//! What clients get: a cluster whose Raft works is healthy only if they are served.
+
+use serde_json::{Value as Json, json};
+
+use super::recording::Recording;
+
+fn printed(text: &str) -> Json {
+    json!({ "exit": 0, "stdout": text, "stderr": "" })
+}
+
+fn body(json: &Json) -> Json {
+    json!({ "status": 200, "body": json.to_string() })
+}
+
+fn has(text: &Json, words: &str) -> bool {
+    text.as_str().unwrap().contains(words)
+}
+
+fn consul() -> Recording {
+    Recording::of("consul", "healthy")
+}
+
+#[test]
+fn healthy_names_system_and_gaps() {
+    for (system, name) in [("consul", "Consul"), ("etcd", "etcd"), ("nomad", "Nomad"), ("postgres", "PostgreSQL")] {
+        let summary = &Recording::of(system, "healthy").survey()["summary"];
+        assert!(has(summary, name) && has(summary, "Not checked: ") && has(summary, "writes"), "{summary}");
+    }
+    assert!(has(&Recording::of("vault", "healthy").survey()["survey"]["summary"], "Not checked: writes"));
+    assert!(has(&consul().survey()["summary"], "DNS"));
+    assert!(!has(&consul().like("consul-1", "dns.sh", &printed("0")).survey()["summary"], "DNS"));
+}
+
+#[test]
+fn dead_dns_is_not_healthy() {
+    let state = |said| consul().like("consul-2", "dns.sh", &printed(said)).survey()["state"].take();
+    assert_eq!(["refused", "silent", "2"].map(state), ["degraded"; 3]);
+    // ACLs may hide the name, and a host may lack bash
+    assert_eq!(["0", "3", ""].map(state), ["healthy"; 3]);
+}
+
+/// consul-1 has the service `web`, whose check is critical.
+fn with_catalog(node: &Json, status: &str) -> Recording {
+    let check = |status| json!({ "CheckID": "service:web", "Status": status });
+    consul()
+        .like("consul-1", "sleep", &printed(""))
+        .like("consul-1", "/v1/agent/services", &body(&json!({ "web": {} })))
+        .like("consul-1", "/v1/agent/checks", &body(&json!({ "service:web": check("critical") })))
+        .like("consul-1", "/v1/catalog/node/consul-1", &body(node))
+        .like("consul-1", "/v1/health/node/consul-1", &body(&json!([check(status)])))
+}
+
+#[test]
+fn catalog_must_have_services_and_checks() {
+    let listed = json!({ "Services": { "web": {} } });
+    assert_eq!(with_catalog(&listed, "critical").survey()["state"], "healthy");
+    assert!(has(&with_catalog(&listed, "passing").survey()["messages"]["catalog"], "service:web"));
+    assert_eq!(with_catalog(&Json::Null, "critical").survey()["state"], "degraded");
+    let taken = with_catalog(&json!({ "Node": { "ID": "old" } }), "critical").survey();
+    assert!(has(&taken["messages"]["catalog"], "keeps the name consul-1 for an earlier node, old"));
+}
+
+#[test]
+fn new_service_raises_no_alarm() {
+    let at_first = with_catalog(&json!({ "Services": { "web": {} } }), "critical")
+        .add("consul-1", "http /v1/catalog/node/consul-1", &body(&Json::Null))
+        .once("consul-1", "http /v1/catalog/node/consul-1");
+    assert_eq!(at_first.survey()["state"], "healthy");
+}
+
+#[test]
+fn one_dead_client_of_many_is_no_trouble() {
+    let state = |states: &[u8]| {
+        let failed = states.iter().map(|it| usize::from(*it == 4)).sum::<usize>();
+        let totals = format!("failed = {failed}\nmembers = {}\n", 3 + states.len());
+        let members: Json = states.iter().map(|it| json!({ "Status": it, "Tags": { "role": "node" } })).collect();
+        let recording = consul().like("consul-3", "/v1/agent/members", &body(&members));
+        let with_totals = |it: &mut Json| it["stdout"] = (totals.clone() + it["stdout"].as_str().unwrap()).into();
+        recording.change("consul-3", "raft.sh", with_totals).survey()["state"].take()
+    };
+    assert_eq!([state(&[4]), state(&[1, 4, 4]), state(&[4, 4])], ["healthy", "healthy", "degraded"]);
+}
+
+#[test]
+fn changing_leaders_are_not_healthy() {
+    let state = |first: &[u64], second: &[u64]| {
+        let won = |ages| json!({ "failed": false, "elections": ages });
+        let both = consul().like("consul-1", "last_exit", &won(first)).like("consul-2", "last_exit", &won(second));
+        both.survey()["state"].take()
+    };
+    assert_eq!(state(&[10, 50], &[30, 70]), "degraded");
+    assert_eq!([state(&[10, 50], &[30]), state(&[70, 90], &[80, 100])], ["healthy"; 2]);
+}
+
+fn nomad(ready: bool, group: &Json) -> Json {
+    let node = json!([{ "Status": if ready { "ready" } else { "down" } }]);
+    let jobs = json!([{ "ID": "web", "Type": "service", "JobSummary": { "Summary": { "g": group } } }]);
+    let healthy = Recording::of("nomad", "healthy");
+    let tell = |all: Recording, host: &String| {
+        all.like(host, "/v1/nodes", &body(&node)).like(host, "/v1/jobs?n", &body(&jobs))
+    };
+    healthy.hosts().iter().fold(healthy, tell).survey()
+}
+
+#[test]
+fn nomad_needs_clients_for_its_jobs() {
+    let lost = json!({ "Queued": 1, "Lost": 1 });
+    assert_eq!(nomad(false, &lost)["state"], "outage");
+    assert_eq!(nomad(false, &json!({}))["state"], "degraded");
+    assert!(has(&nomad(true, &lost)["messages"]["jobs"], "web"));
+    for sound in [json!({ "Queued": 1 }), json!({ "Queued": 1, "Lost": 1, "Running": 2 })] {
+        assert_eq!(nomad(true, &sound)["state"], "healthy");
+    }
+}
+
+#[test]
+fn slow_disk_is_not_healthy() {
+    let slow = |ages: &[u64]| json!({ "failed": false, "slow_writes": ages });
+    let found = |ages| Recording::of("etcd", "healthy").like("etcd-2", "last_exit", &slow(ages)).survey();
+    assert_eq!(found(&[1, 2, 3, 4, 5])["causes"]["slow_disk"], json!(["etcd-2"]));
+    assert_eq!(found(&[1, 2])["state"], "healthy");
+}
+
+/// A healthy etcd whose members describe their copies, and whose logs give no answer.
+fn etcd_by_api(has_files: bool) -> Recording {
+    let healthy = Recording::of("etcd", "healthy");
+    healthy.hosts().iter().fold(healthy, |all, host| {
+        let log = all.answer(host, "etcd_log");
+        let id = |key: &str| u64::from_str_radix(log[key].as_str().unwrap(), 16).unwrap();
+        let more =
+            json!({ "cluster": id("cluster"), "member": id("member"), "term": 2, "index": 9, "has_files": has_files });
+        let tell = |it: &mut Json| {
+            let mut live: Json = serde_json::from_str(it["stdout"].as_str().unwrap()).unwrap();
+            live.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());
+            it["stdout"] = live.to_string().into();
+        };
+        all.change(host, "state.sh", tell).change(host, "etcd_log", |it| *it = Json::Null)
+    })
+}
+
+#[test]
+fn serving_etcd_needs_no_log() {
+    let found = etcd_by_api(true).survey();
+    assert_eq!(json!([found["state"], found["each"]["etcd-1"]["disk"]["error"]]), json!(["healthy", null]));
+    assert!(has(&found["summary"], "the files of the data"));
+    let has_asked = |found: Json| found["each"]["etcd-1"]["disk"]["error"].is_string();
+    assert!(has_asked(etcd_by_api(false).survey()));
+    assert!(has_asked(etcd_by_api(true).change("etcd-2", "state.sh", |it| it["stdout"] = "{}".into()).survey()));
+    assert!(has_asked(etcd_by_api(true).inspect(Some("force"), json!({}))));
+}
+
+fn postgres(host: &str, fields: &str) -> Recording {
+    let add = |it: &mut Json| {
+        let told = it["stdout"].as_str().unwrap();
+        it["stdout"] = told.replace("live={", &format!("live={{{fields}, ")).into();
+    };
+    Recording::of("postgres", "healthy").change(host, "live.sh", add)
+}
+
+#[test]
+fn lock_queue_gets_its_repair() {
+    let queue =
+        |blocker| postgres("postgres-1", &format!(r#""lock_queue": {{"sessions": 21, "seconds": 61{blocker}}}"#));
+    let held = queue(r#", "blocker": {"pid": 77, "query": "alter table notes"}"#);
+    let found = held.survey();
+    assert_eq!(json!([found["survey"]["state"], found["ways"]["cancel"]["recommended"]]), json!(["degraded", true]));
+    assert!(has(&found["survey"]["causes"]["lock_queue"], "alter table notes"));
+    let is_safe = |pid| held.inspect(Some("cancel"), json!({ "pid": pid }))["safe"].take();
+    assert_eq!([is_safe(77), is_safe(78)], [true, false]);
+    assert_eq!(queue("").survey()["ways"]["cancel"]["recommended"], false);
+}
+
+#[test]
+fn lagging_standby_is_not_healthy() {
+    let state =
+        |seconds| postgres("postgres-2", &format!(r#""lag_seconds": {seconds}"#)).survey()["survey"]["state"].take();
+    assert_eq!([state(5), state(68)], ["healthy", "degraded"]);
+}
