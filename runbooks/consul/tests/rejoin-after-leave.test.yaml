@@ -170,6 +170,13 @@ cases:
         commands: { off.sh *: { stdout: "700000" } }
     expect: { outcome: ok, files: { consul-1: { /var/lib/consul/server_metadata.json: null } } }
 
+  - name: a loss of power has emptied server_metadata.json
+    world:
+      consul-3:
+        files: { /var/lib/consul/server_metadata.json: "" }
+        facts: { last_exit *: { failed: true, reason: "error reading server metadata: unexpected end of JSON input" } }
+    expect: { outcome: ok, changed: [ move-broken ], files: { consul-3: { /var/lib/consul/server_metadata.json: null } } }
+
   - name: its volume is not mounted
     world: { consul-3: { facts: { volume *: { unmounted: /var/lib/consul } } } }
     expect: { outcome: refused, step: before-safe, message: is not mounted }

@@ -1,0 +1,45 @@
+drill: postgres/cancel-query
+title: A migration waits behind an idle transaction, and clients wait behind the migration
+runbook: postgres/cancel-query
+answers: { agree: postgres-1 }
+lab: { kit: postgres, systemd: true, hosts: { "postgres-[1:2]": { groups: [ postgres ] } } }
+
+faults:
+  - run:
+      hosts: postgres-1
+      command: systemd-run sh -c '(echo "begin; table notes;"; sleep 600) | runuser -u postgres psql'
+  - wait: &idle
+      hosts: postgres-1
+      until: sql "select 1 from pg_stat_activity where state = 'idle in transaction'" | grep 1
+  - run: { hosts: postgres-1, command: "systemd-run $(command -v sql) 'alter table notes add x int'" }
+  - wait: { hosts: postgres-1, until: sql "select 1 from pg_stat_activity where wait_event_type = 'Lock'" | grep 1 }
+  - run: &clients
+      hosts: postgres-1
+      command: for _ in 1 2 3 4 5; do systemd-run $(command -v sql) 'insert into notes values (1)'; done
+  - wait: &queue
+      hosts: postgres-1
+      until: >-
+        sql "select count(*) >= 5 from pg_stat_activity where query like 'insert%' and now() - query_start > '31 s'" | grep t
+expect: { outcome: ok, outputs: { ended: true } }
+
+verify:
+  - &arrived
+    id: arrived
+    hosts: postgres-1
+    sudo: true
+    wait: { within: 1m, until: { command: sql 'select count(*) from notes', that: result.value == "5" } }
+  - id: reader-stays
+    hosts: postgres-1
+    sudo: true
+    run: sql "select 1 from pg_stat_activity where state = 'idle in transaction'" | grep 1
+
+variants:
+  - name: an idle transaction holds the lock
+    faults:
+      - run:
+          hosts: postgres-1
+          command: systemd-run sh -c '(echo "begin; lock notes;"; sleep 600) | runuser -u postgres psql'
+      - wait: *idle
+      - run: *clients
+      - wait: *queue
+    verify: [ *arrived ]

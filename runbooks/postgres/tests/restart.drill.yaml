@@ -1,0 +1,16 @@
+drill: postgres/restart
+title: The primary starts before its address exists
+runbook: postgres/restart
+lab: { kit: postgres, systemd: true, hosts: { "postgres-[1:2]": { groups: [ postgres ] } } }
+
+faults:
+  - run:
+      hosts: postgres-1
+      command: |
+        echo "listen_addresses = 'localhost,10.66.0.11,10.66.1.11'" >/etc/postgresql/15/main/conf.d/listen.conf
+        systemctl restart postgresql@15-main
+        ip address add 10.66.1.11/32 dev lo
+expect: { outcome: ok, outputs: { restarted: [ postgres-1 ] } }
+
+verify:
+  - { id: listens, hosts: postgres-1, sudo: true, run: /usr/lib/postgresql/15/bin/pg_isready -h 10.66.1.11 }
