@@ -16,6 +16,9 @@ setup:
     wait:
       within: 30s
       until: { http: "http://127.0.0.1:8500/v1/status/leader", parse: json, that: not empty(result.body) }
+  - id: joined
+    hosts: web-1
+    run: timeout 30 sh -c 'until consul join 10.66.0.11 && consul kv put any x; do sleep 0.2; done'
 
 faults:
   - kill: { hosts: web-1, process: consul, keep_down: true }
@@ -25,11 +28,10 @@ faults:
   - run:
       hosts: web-1
       command: |
-        sed -i '/^retry_join/d' /etc/consul.d/*.hcl
         rm -rf /var/lib/consul/serf
         echo 'service { name = "web" }' >/etc/consul.d/web.hcl
         sv up consul
-  - wait: { hosts: web-1, until: consul kv get any 2>&1 | grep 'No known Consul servers' }
+  - wait: { hosts: web-1, until: consul kv put any x 2>&1 | grep 'No known Consul servers' }
 
 verify:
   - id: service-is-found

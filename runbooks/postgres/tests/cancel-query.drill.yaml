@@ -31,7 +31,9 @@ verify:
   - id: reader-stays
     hosts: postgres-1
     sudo: true
-    run: sql "select 1 from pg_stat_activity where state = 'idle in transaction'" | grep 1
+    require:
+      command: sql "select count(*) from pg_stat_activity where state = 'idle in transaction'"
+      that: result.value == "1"
 
 variants:
   - name: an idle transaction holds the lock
