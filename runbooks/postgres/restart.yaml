@@ -26,6 +26,17 @@ steps:
     title: Does a server lack an address?
     symptom: { that: empty(outputs.cluster.needless), message: "{{outputs.cluster.needless}}" }
 
+  - id: same-settings
+    title: Would it start with the settings that it has now?
+    require:
+      every:
+        hosts: to_restart
+        command: { script: control.sh, args: [ pending ] }
+        parse: lines
+        that: empty(result.value)
+        timeout: 1m
+      message: its settings have an error, or a change that waits for a restart. Check those lines, and restart it by hand
+
   - id: agree
     when: not empty(targets.silent)
     confirm:

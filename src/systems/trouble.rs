@@ -45,6 +45,7 @@ impl Reply {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent answers")]
 pub struct Trouble {
     /// The error of a request to it.
     pub request: Option<String>,

@@ -27,6 +27,10 @@ cases:
     world: { web-1: { http: { "http://127.0.0.1:8500/v1/status/leader": *leader } } }
     expect: { outcome: refused, step: is-apart }
 
+  - name: the agent is of another cluster
+    world: { web-1: { http: { "http://127.0.0.1:8500/v1/status/leader": { json: "10.77.0.11:8300" } } } }
+    expect: { outcome: refused, step: cluster-safe, message: would merge two clusters }
+
   - name: the server has no leader
     world: { consul-1: { http: { "http://127.0.0.1:8500/v1/status/leader": { json: "" } } } }
     expect: { outcome: refused, step: cluster-safe, message: no server knows a leader }

@@ -45,3 +45,20 @@ variants:
       - run: *clients
       - wait: *queue
     verify: [ *arrived ]
+
+  - name: clients stand in line for one row
+    faults:
+      - run: { hosts: postgres-1, command: sql 'insert into notes values (0)' }
+      - run:
+          hosts: postgres-1
+          command: systemd-run sh -c '(echo "begin; table notes for update;"; sleep 600) | runuser -u postgres psql'
+      - wait: *idle
+      - run:
+          hosts: postgres-1
+          command: for _ in 1 2 3 4 5; do systemd-run $(command -v sql) 'insert into notes select * from notes for update'; done
+      - wait: *queue
+    verify:
+      - id: nobody-waits
+        hosts: postgres-1
+        sudo: true
+        wait: { within: 1m, until: { command: sql 'select count(*) from pg_locks where not granted', that: result.value == "0" } }

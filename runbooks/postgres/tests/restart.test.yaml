@@ -19,6 +19,7 @@ world:
           pid=10
       wal.sh: { stdout: "scan=000000010000000000000080\nrecord=lsn: 0/90000000\ncommit=lsn: 0/80000000" }
       live.sh: { stdout: "listen_addresses=localhost,10.0.0.1\nlive={}" }
+      control.sh pending: {}
       unbound.sh *: &unbound { stdout: unbound=10.0.0.1 }
     after: { restart: { commands: { unbound.sh *: {} } } }
   db-2: { unreachable: true }
@@ -34,6 +35,10 @@ cases:
   - name: it listens on all its addresses
     world: { db-1: { commands: { unbound.sh *: {} } } }
     expect: { outcome: refused, step: is-due }
+
+  - name: its settings on disk have changed
+    world: { db-1: { commands: { control.sh pending: { stdout: "pg_hba.conf:7" } } } }
+    expect: { outcome: refused, step: same-settings, changed: [] }
 
   - name: the restart does not help
     world: { db-1: { after: { restart: { commands: { unbound.sh *: *unbound } } } } }

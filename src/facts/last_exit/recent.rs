@@ -14,7 +14,7 @@ const ERRORS: Millis = 120_000;
 const RESTARTS: Millis = 3_600_000;
 /// The time after an order in which a start is its result.
 const ORDERED: Millis = 3000;
-/// The words of HashiCorp's Raft library and of etcd's, for a server that has won an election.
+/// The words of Consul, Nomad and Vault, and those of etcd, for a server that has won an election.
 pub(super) const ELECTED: [&str; 2] = ["entering leader state", "became leader at term"];
 /// The words of etcd from 3.5 on, and of 3.4.
 pub(super) const SLOW_WRITE: [&str; 2] = ["slow fdatasync", "wal: sync duration of"];

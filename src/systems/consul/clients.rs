@@ -4,12 +4,14 @@ use std::collections::HashMap;
 
 use futures_util::future::join_all;
 use serde::Deserialize;
-use serde::de::{DeserializeOwned, IgnoredAny};
+use serde::de::DeserializeOwned;
+use serde_json::{Map, Value as Json};
 
-use super::model::{Member, Server, TokenKind};
+use super::model::{Member, Server};
 use crate::address::split_place;
+use crate::cause::Cause;
 use crate::findings::Findings;
-use crate::host::{Answer, Host, Printed, Response, Script, ask_if};
+use crate::host::{Answer, Host, NoAnswer, Printed, Response, Script, ask_if};
 use crate::raft::those;
 use crate::text::{distinct, mentions};
 use crate::trouble;
@@ -60,7 +62,7 @@ struct Gap {
 #[serde(default, rename_all = "PascalCase")]
 struct Listed {
     node: Node,
-    services: HashMap<String, IgnoredAny>,
+    services: Map<String, Json>,
 }
 
 #[derive(Default, Deserialize)]
@@ -91,21 +93,23 @@ async fn get<T: DeserializeOwned>(host: &Host<'_>, path: &str) -> Answer<T> {
 
 async fn compare(host: &Host<'_>, it: &Server) -> Answer<Gap> {
     let (services, checks) = tokio::join!(
-        get::<HashMap<String, IgnoredAny>>(host, "/v1/agent/services"),
+        get::<Map<String, Json>>(host, "/v1/agent/services"),
         get::<HashMap<String, Check>>(host, "/v1/agent/checks")
     );
     let (services, checks) = (services?, checks?);
+    // a token without the right gets an empty answer
+    let hidden = || NoAnswer::Unknown("ACLs may hide it".to_owned());
     if services.is_empty() && checks.is_empty() {
-        return Ok(Gap::default());
+        return if it.own.acls_deny { Err(hidden()) } else { Ok(Gap::default()) };
     }
     let name: String = url::form_urlencoded::byte_serialize(it.own.node_name.as_bytes()).collect();
     let [node, health] = ["catalog", "health"].map(|kind| format!("/v1/{kind}/node/{}", name.replace('+', "%20")));
     let (listed, health) = tokio::join!(get::<Option<Listed>>(host, &node), get::<Vec<Check>>(host, &health));
-    let (listed, health) = (listed?.unwrap_or_default(), health?);
+    let (listed, health) = (listed?.or((!it.own.acls_deny).then(Listed::default)).ok_or_else(hidden)?, health?);
     let is_critical = |id: &String| checks.get(id).is_some_and(|it| it.status == "critical");
     let stale = health.into_iter().filter(|it| it.status == "passing" && is_critical(&it.id));
     let mut gap = Gap {
-        services: services.into_keys().filter(|id| !listed.services.contains_key(id)).collect(),
+        services: services.keys().filter(|id| !listed.services.contains_key(*id)).cloned().collect(),
         checks: stale.map(|it| it.id).collect(),
         other_id: Some(listed.node.id).filter(|id| !id.is_empty() && it.node_id.as_ref().is_some_and(|own| own != id)),
     };
@@ -128,7 +132,9 @@ async fn read_catalog(host: &Host<'_>, it: &Server) -> Answer<Gap> {
 
 /// Any answer but a server failure counts: with ACLs, DNS may hide the name.
 async fn read_dns(host: &Host<'_>, it: &Server) -> Option<Result<(), DnsFault>> {
-    let place = it.own.config.dns().filter(|_| it.settings_error.is_none() && !it.own.in_pod)?;
+    // a container may publish other ports
+    let is_native = !it.own.in_pod && it.own.settings.launch.container.is_none();
+    let place = it.own.config.dns().filter(|_| it.settings_error.is_none() && is_native)?;
     let (address, port) = split_place(&place);
     let domain = it.own.config.domain.as_deref().unwrap_or("consul");
     match &*host.within(15).script(DNS, &[address, port, domain]).await.and_then(Printed::text).ok()? {
@@ -162,14 +168,10 @@ async fn ask(host: &Host<'_>, it: &Server) -> Agent {
     if matches!(agent.read, Some(Err(_))) {
         return agent;
     }
-    let is_hidden = it.own.acls_deny && matches!(it.own.token, Some(TokenKind::None | TokenKind::Recovery));
     let leads = it.leader.is_some() && it.leader == it.address;
-    let (dns, catalog, lost) = tokio::join!(
-        read_dns(host, it),
-        ask_if(!is_hidden, read_catalog(host, it)),
-        ask_if(leads, count_lost_clients(host, it))
-    );
-    Agent { dns, catalog: catalog.and_then(Result::ok), lost_clients: lost.unwrap_or(0), ..agent }
+    let (dns, catalog, lost) =
+        tokio::join!(read_dns(host, it), read_catalog(host, it), ask_if(leads, count_lost_clients(host, it)));
+    Agent { dns, catalog: catalog.ok(), lost_clients: lost.unwrap_or(0), ..agent }
 }
 
 /// Asks the servers that serve, and then the client agents that run. Without a leader, each would only say so.
@@ -208,12 +210,12 @@ pub(super) fn findings(servers: &[Server], found: &mut Findings) {
         let Some(Gap { services, checks, other_id }) = agent.catalog.clone().filter(|gap| !gap.is_empty()) else {
             continue;
         };
-        let lacks = Client::NotInCatalog { names: distinct(services.iter().chain(&checks)) };
-        let cause = crate::findings::Evidence::cause(&lacks);
-        found.add(&host, lacks);
+        found.add(&host, Client::NotInCatalog { names: distinct(services.iter().chain(&checks)) });
         match (other_id, sync_error(it)) {
             (Some(id), _) => found.remark(Client::NameIsTaken { node: it.own.node_name.clone(), id }),
-            (None, Some(line)) => found.remark(Common::LogSays { cause, host: it.name.clone(), line: line.clone() }),
+            (None, Some(line)) => {
+                found.remark(Common::LogSays { cause: Cause::Catalog, host: it.name.clone(), line: line.clone() })
+            }
             (None, None) => found.remark(Client::CheckAgentToken),
         }
     }

@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # Asks an agent for consul.service.DOMAIN over TCP. Prints the code of its answer, `refused` or `silent`; nothing if the
-# host has no bash. Arguments: the address, the port, and the domain.
-command -v bash >/dev/null || exit 0
+# host lacks a tool. Arguments: the address, the port, and the domain.
+for tool in bash timeout dd od awk; do command -v $tool >/dev/null || exit 0; done
 # shellcheck disable=SC2016 # they are that shell's own
 said=$(timeout 8 bash -c '
   exec 3<>"/dev/tcp/$1/$2" || { echo refused && exit; }

@@ -87,6 +87,11 @@ pub(super) fn join(servers: &[Server], params: &Params, targets: &Targets, refus
     refusals.on(agents(|it| !it.running), CannotJoin::Stopped);
     // a server may have data of another history
     refusals.on(agents(|it| it.running && !it.own.is_client), CannotJoin::NoClient);
+    // a join would make one pool of gossip out of two
+    let is_stranger = |at: &String| !at.is_empty() && servers.iter().all(|it| it.rpc_address != *at);
+    let elsewhere =
+        those(servers, |it| it.is_in(&params.agents) && it.own.told_leader.as_ref().is_some_and(is_stranger));
+    refusals.on(elsewhere, CannotJoin::OtherCluster);
 }
 
 pub(super) fn remove(

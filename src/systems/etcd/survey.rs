@@ -10,6 +10,7 @@ use crate::raft::causes::Causes;
 use crate::raft::census::Gaps;
 use crate::raft::{Product, RaftServer, RaftServers};
 use crate::refusal::Refusals;
+use crate::text::distinct;
 use crate::words::causes::etcd::Found;
 use crate::words::summaries;
 use refloat_quorum::{self as quorum, Advice, Copies, Health, HostSet, MovedVotes, Rebuild, Refusal, Role, State};
@@ -155,7 +156,10 @@ impl<'a> Survey<'a> {
 
     /// The sound database of a damaged copy, if no other copy has as much.
     fn salvage(&self) -> Option<Salvage> {
-        let (index, it) = self.all.iter().rev().filter_map(|it| Some((it.floor()?, it))).max_by_key(|it| it.0)?;
+        let sound = self.all.iter().rev().filter(|it| it.is_known()).filter_map(|it| Some((it.floor()?, it)));
+        // the indexes of two clusters cannot be compared
+        let clusters = distinct(sound.clone().filter_map(|(_, it)| it.own.disk.cluster.as_ref()));
+        let (index, it) = sound.max_by_key(|it| it.0).filter(|_| clusters.len() <= 1)?;
         let (host, file) = (it.reading.name.clone(), format!("{}/member/snap/db", it.own.data_dir));
         self.all.iter().filter(|it| it.is_copy()).all(|it| it.own.disk.index < Some(index)).then(|| Salvage {
             host,

@@ -2,6 +2,7 @@
 
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
+use url::form_urlencoded::byte_serialize;
 
 use super::model::Server;
 use crate::findings::Findings;
@@ -15,7 +16,7 @@ const JOBS: usize = 500;
 
 #[derive(Clone, Default)]
 pub struct Workload {
-    /// Whether it knows clients, and none of them is ready.
+    /// Whether it knows clients, and none of them takes work.
     lacks_clients: bool,
     /// The jobs that have lost a group of tasks, and find no place for it.
     stranded: Vec<String>,
@@ -27,6 +28,7 @@ pub struct Workload {
 #[serde(rename_all = "PascalCase")]
 struct Node {
     status: String,
+    scheduling_eligibility: String,
 }
 
 #[derive(Default, Deserialize)]
@@ -36,7 +38,8 @@ struct Job {
     id: String,
     r#type: String,
     stop: bool,
-    job_summary: Summary,
+    #[serde(rename = "JobSummary")]
+    groups: Summary,
 }
 
 #[derive(Default, Deserialize)]
@@ -55,10 +58,10 @@ struct Group {
 }
 
 impl Job {
-    /// A job that never found a place is a fault of that job. Batch jobs wait for room by design.
-    fn is_stranded(&self) -> bool {
-        let is_down = |it: &Group| it.lost > 0 && it.queued > 0 && it.running + it.starting == 0;
-        self.r#type == "service" && !self.stop && self.job_summary.summary.values().any(is_down)
+    /// While a client takes work, a job that never found a place is a fault of that job. Batch jobs wait by design.
+    fn is_stranded(&self, lacks_clients: bool) -> bool {
+        let is_down = |it: &Group| (lacks_clients || it.lost > 0) && it.queued > 0 && it.running + it.starting == 0;
+        self.r#type == "service" && !self.stop && self.groups.summary.values().any(is_down)
     }
 }
 
@@ -69,17 +72,18 @@ async fn list<T: DeserializeOwned>(host: &Host<'_>, path: &str) -> Answer<Vec<T>
 
 async fn ask(host: &Host<'_>) -> Answer<Workload> {
     let jobs = format!("/v1/jobs?namespace=*&per_page={JOBS}");
-    let (any, ready, jobs) = tokio::join!(
-        list::<Node>(host, "/v1/nodes?per_page=1"),
-        list::<Node>(host, "/v1/nodes?per_page=1&filter=Status%3D%3Dready"),
-        list::<Job>(host, &jobs)
-    );
+    let filter = r#"Status=="ready" and SchedulingEligibility=="eligible""#;
+    let ready = format!("/v1/nodes?per_page=1&filter={}", byte_serialize(filter.as_bytes()).collect::<String>());
+    let (any, ready, jobs) =
+        tokio::join!(list::<Node>(host, "/v1/nodes?per_page=1"), list::<Node>(host, &ready), list::<Job>(host, &jobs));
     let (any, ready, jobs) = (any?, ready?, jobs?);
+    // before 1.3, Nomad ignores the filter
+    let takes_work = |it: &Node| it.status == "ready" && it.scheduling_eligibility == "eligible";
+    let lacks_clients = !any.is_empty() && !any.iter().chain(&ready).any(takes_work);
     Ok(Workload {
-        // before 1.3, Nomad ignores the filter
-        lacks_clients: !any.is_empty() && any.iter().chain(&ready).all(|it| it.status != "ready"),
+        lacks_clients,
         is_whole: jobs.len() < JOBS,
-        stranded: jobs.into_iter().filter(Job::is_stranded).map(|it| it.id).collect(),
+        stranded: jobs.into_iter().filter(|it| it.is_stranded(lacks_clients)).map(|it| it.id).collect(),
     })
 }
 

@@ -58,7 +58,7 @@ pub fn proposals(view: &View<'_>, advice: &Advice<'_>) -> Vec<Proposal<Way, Para
 
 /// The servers that a restart makes listen on all their addresses.
 pub fn unbound<'a>(view: &View<'a>) -> Set<'a> {
-    view.installed.that(|it| it.answers && !it.unbound.is_empty())
+    view.copies.that(|it| it.answers && !it.unbound.is_empty())
 }
 
 /// The session that holds others up on the primary.

@@ -64,7 +64,7 @@ pub fn restart(view: &View<'_>, found: &mut Cluster, targets: &mut Targets) -> R
     targets.to_restart = unbound.names();
     found.needless.when(!unbound.some(), CannotRestart::AllListen);
     // a primary that listens again gets clients again
-    let has_rival = view.writers.0.len() > 1 || view.ahead.some();
+    let has_rival = view.writers.0.len() > 1 || view.ahead.some() || view.fed.some();
     let mut refuse = Refusals::default();
     refuse.when(unbound.some() && has_rival, CannotRestart::OtherPrimary { head: view.head.names() });
     refuse

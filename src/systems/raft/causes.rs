@@ -142,7 +142,8 @@ impl<'a, D> Causes<'a, D> {
         let crashed = self.advice.cause(Cause::Crash);
         for it in servers.iter().filter(|it| it.is_in(crashed)) {
             if !it.broken_files.is_empty() {
-                self.add([it.name.clone()], Raft::BrokenFile { product, files: it.broken_files.clone() });
+                let alike = those(servers, |other| other.broken_files == it.broken_files).among(crashed);
+                self.add(alike, Raft::BrokenFile { product, files: it.broken_files.clone() });
             }
             if let Some(usual) = self.usual_version(it) {
                 let own = it.profile.version.clone().unwrap_or_default();

@@ -61,6 +61,13 @@ fn catalog_must_have_services_and_checks() {
 }
 
 #[test]
+fn hidden_catalog_is_not_checked() {
+    let deny = |it: &mut Json| it["values"]["acl_policy"] = "deny".into();
+    let found = with_catalog(&Json::Null, "critical").change("consul-1", "settings", deny).survey();
+    assert!(found["state"] == "healthy" && has(&found["summary"], "the catalog"));
+}
+
+#[test]
 fn new_service_raises_no_alarm() {
     let at_first = with_catalog(&json!({ "Services": { "web": {} } }), "critical")
         .add("consul-1", "http /v1/catalog/node/consul-1", &body(&Json::Null))
@@ -92,8 +99,8 @@ fn changing_leaders_are_not_healthy() {
     assert_eq!([state(&[10, 50], &[30]), state(&[70, 90], &[80, 100])], ["healthy"; 2]);
 }
 
-fn nomad(ready: bool, group: &Json) -> Json {
-    let node = json!([{ "Status": if ready { "ready" } else { "down" } }]);
+fn nomad([status, eligibility]: [&str; 2], group: &Json) -> Json {
+    let node = json!([{ "Status": status, "SchedulingEligibility": eligibility }]);
     let jobs = json!([{ "ID": "web", "Type": "service", "JobSummary": { "Summary": { "g": group } } }]);
     let healthy = Recording::of("nomad", "healthy");
     let tell = |all: Recording, host: &String| {
@@ -104,12 +111,14 @@ fn nomad(ready: bool, group: &Json) -> Json {
 
 #[test]
 fn nomad_needs_clients_for_its_jobs() {
+    let (ready, down) = (["ready", "eligible"], ["down", "eligible"]);
+    assert_eq!(nomad(["ready", "ineligible"], &json!({ "Queued": 1 }))["state"], "outage");
     let lost = json!({ "Queued": 1, "Lost": 1 });
-    assert_eq!(nomad(false, &lost)["state"], "outage");
-    assert_eq!(nomad(false, &json!({}))["state"], "degraded");
-    assert!(has(&nomad(true, &lost)["messages"]["jobs"], "web"));
+    assert_eq!(nomad(down, &lost)["state"], "outage");
+    assert_eq!(nomad(down, &json!({}))["state"], "degraded");
+    assert!(has(&nomad(ready, &lost)["messages"]["jobs"], "web"));
     for sound in [json!({ "Queued": 1 }), json!({ "Queued": 1, "Lost": 1, "Running": 2 })] {
-        assert_eq!(nomad(true, &sound)["state"], "healthy");
+        assert_eq!(nomad(ready, &sound)["state"], "healthy");
     }
 }
 

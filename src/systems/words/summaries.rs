@@ -8,7 +8,7 @@ use crate::trouble::Reply;
 use crate::vault;
 use refloat_quorum::{self as quorum, Advice, Health, HostSet, State};
 
-pub const NOMAD_RUNS_NOTHING: &str = "Nomad has a leader, but no client is ready, so its jobs do not run.";
+pub const NOMAD_RUNS_NOTHING: &str = "Nomad has a leader, but no client takes work, so its jobs do not run.";
 
 /// The parts of a service, each with whether a survey has checked it.
 pub struct Checked(Vec<(&'static str, bool)>);

@@ -38,17 +38,27 @@ select 'live', jsonb_build_object(
     and name = 'max_standby_streaming_delay' and setting::bigint not between 0 and 30000),
   'lag_seconds', case when pg_last_wal_receive_lsn() - pg_last_wal_replay_lsn() > 16 * 2 ^ 20
     then floor(extract(epoch from now() - pg_last_xact_replay_timestamp())) end,
-  'lock_queue', (with waiters as (select pid, query_start from pg_stat_activity where wait_event_type = 'Lock'
-      and wait_event <> 'advisory' and backend_type = 'client backend' and query_start < now() - interval '30 s'),
-    blocked as (select unnest(pg_blocking_pids(pid)) as pid from (select pid from waiters limit 100) as sample)
-    select jsonb_build_object('sessions', count(*), 'seconds', floor(extract(epoch from now() - min(query_start))),
+  'lock_queue', (with recursive waiters as ( -- version 14 and later tell when a wait began
+      select pid, wait_event, coalesce((to_jsonb(wanted) ->> 'waitstart')::timestamptz, query_start) as since
+      from pg_stat_activity join pg_locks as wanted using (pid) where not granted and backend_type = 'client backend'
+      and wait_event in ('relation', 'transactionid', 'tuple', 'virtualxid', 'object')),
+    queue as (select * from waiters where since < now() - interval '30 s'),
+    sample as (select * from waiters order by since limit 100),
+    direct as (select pid, wait_event, since, unnest(pg_blocking_pids(pid)) as holder from sample),
+    -- one that waits for a row only stands in line; one that waits for a table shuts all later ones out
+    behind as (select pid, holder from direct where pid in (select pid from queue)
+      union select behind.pid, direct.holder from behind join direct on direct.pid = behind.holder
+      where direct.wait_event <> 'relation')
+    select jsonb_build_object('sessions', count(*), 'seconds', floor(extract(epoch from now() - min(since))),
       'blocker', (select jsonb_build_object('pid', pid, 'user', usename, 'database', datname, 'idle', state <> 'active',
           'began', extract(epoch from query_start)::text,
           'query', left(regexp_replace(regexp_replace(query, $$'([^']|'')*('|$)$$, $$'?'$$, 'g'), '[^!-~]+', ' ', 'g'), 200))
-        from pg_stat_activity join (select pid, count(*) from blocked group by pid) as counted using (pid)
-        where backend_type = 'client backend' and (wait_event_type is distinct from 'Lock' or wait_event = 'relation')
-        order by counted.count desc, query_start desc limit 1))
-    from waiters having count(*) >= 5),
+        from pg_stat_activity join (select holder as pid, count(*) as held from behind group by 1) as counted using (pid)
+        where backend_type = 'client backend' and 2 * held > (select count(distinct pid) from behind)
+        and (wait_event_type is distinct from 'Lock' or wait_event = 'relation')
+        and wait_event is distinct from 'SyncRep' -- a cancel would report its commit as done
+        order by held desc, query_start desc limit 1))
+    from queue having count(*) >= 5),
   'replayed', case when pg_is_in_recovery() then pg_last_wal_replay_lsn() - '0/0' end,
   'senders', array(select lower(application_name) from pg_stat_replication where state in ('streaming', 'catchup')),
   'downstream', array(select host(client_addr) from pg_stat_replication

@@ -46,7 +46,8 @@ evidence! {
     /// What the leader says of clients and jobs.
     pub enum Work(hosts) {
         NoClients as Cause::Clients =>
-            "No client is ready. Check that they run, and reach the RPC port of the servers: `nomad node status`.";
+            "No client takes work. `nomad node status` shows whether they are down, or were drained and left \
+             ineligible. A client must reach the RPC port of the servers.";
         Stranded { jobs: Vec<String> } as Cause::Jobs =>
             "These jobs have lost their clients, and find no other place: {}. `nomad job status JOB` says why.",
             some_of(jobs);

@@ -116,7 +116,7 @@ evidence! {
             queue.seconds,
             match &queue.blocker {
                 Some(blocker) => format!("Most of them wait for {}.", words::session(blocker)),
-                None => "No client holds them up: look at pg_prepared_xacts, and at autovacuum.".to_owned(),
+                None => "No single query can be ended to free them: look at pg_locks and pg_prepared_xacts.".to_owned(),
             };
         Lags { seconds: u64 } as Cause::Lag =>
             "The replay on {hosts} is {seconds} s behind, so clients read old data there, and a failover takes \

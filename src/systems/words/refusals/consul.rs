@@ -228,5 +228,7 @@ reasons! {
         Stopped => "Consul does not run there. Start it";
         /// A host is no client agent of this datacenter.
         NoClient => "it is no client agent of this datacenter. For a server, run consul/rejoin-after-leave";
+        /// An agent follows a leader that is none of the servers.
+        OtherCluster => "its leader is none of these servers, and a join would merge two clusters. Leave it out";
     }
 }
