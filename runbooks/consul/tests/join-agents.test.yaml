@@ -1,7 +1,7 @@
 test: consul/join-agents
 inventory:
   consul-1: { groups: [consul_servers], address: 10.66.0.11 }
-  web-1: { address: 10.66.0.21 }
+  "web-[1:2]": { address: "10.66.0.2{{n}}" }
 params: { agents: web-1 }
 
 world:
@@ -11,7 +11,7 @@ world:
     http:
       "http://127.0.0.1:8500/v1/status/leader": &leader { json: "10.66.0.11:8300" }
       "http://127.0.0.1:8500/v1/agent/self": { json: { Config: { Datacenter: dc1 }, Member: { Tags: { role: consul } } } }
-  web-1:
+  "web-[1:2]":
     commands: { "consul join *": {} }
     http:
       "http://127.0.0.1:8500/v1/status/leader": &alone { status: 500, body: No known Consul servers }
@@ -27,8 +27,9 @@ cases:
     world: { web-1: { http: { "http://127.0.0.1:8500/v1/status/leader": *leader } } }
     expect: { outcome: refused, step: is-apart }
 
-  - name: the agent is of another cluster
-    world: { web-1: { http: { "http://127.0.0.1:8500/v1/status/leader": { json: "10.77.0.11:8300" } } } }
+  - name: one agent is of another cluster
+    params: { agents: "web-[1:2]" }
+    world: { web-2: { http: { "http://127.0.0.1:8500/v1/status/leader": { json: "10.77.0.11:8300" } } } }
     expect: { outcome: refused, step: cluster-safe, message: would merge two clusters }
 
   - name: the server has no leader

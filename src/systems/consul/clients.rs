@@ -214,7 +214,7 @@ pub(super) fn findings(servers: &[Server], found: &mut Findings) {
         match (other_id, sync_error(it)) {
             (Some(id), _) => found.remark(Client::NameIsTaken { node: it.own.node_name.clone(), id }),
             (None, Some(line)) => {
-                found.remark(Common::LogSays { cause: Cause::Catalog, host: it.name.clone(), line: line.clone() })
+                found.remark(Common::LogSays { cause: Cause::Catalog, host: it.name.clone(), line: line.clone() });
             }
             (None, None) => found.remark(Client::CheckAgentToken),
         }
