@@ -5,7 +5,7 @@ use crate::support::{Capture as _, CommandOutput, TestEnv};
 const WRITE: &str = "file: { path: HERE/raft/peers.json, json: [] }";
 
 fn project(first: &str, second: &str) -> TestEnv {
-    let env = TestEnv::new();
+    let env = TestEnv::new().with_home();
     let steps =
         format!("steps:\n  - {{ id: pause, {first}, undo: none, why: a test }}\n  - {{ id: next, {second} }}\n");
     let text = format!("runbook: site/peers\nrisk: reversible\ndefaults: {{ hosts: h-1 }}\n{steps}");
