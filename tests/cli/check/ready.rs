@@ -136,7 +136,7 @@ fn a_healthy_datacenter_is_ready_and_whatever_a_run_would_miss_is_named() {
     fault(&lab, "run consul-2 mv /etc/sv/other /etc/sv/consul");
     // what is not in the shipped runbook: a program, and a log, for a user who may not
     let other = "runbook: test/other\nrisk: reversible\nsteps:\n  - id: use\n    hosts: consul-2\n    undo: none\n    why: a test\n    \
-        run: consul version && consul-extra\n    watch: { log: /var/log/consul/current, within: 5s, expect: [ { line: x } ] }\n";
+        run: consul version || consul-extra\n    watch: { log: /var/log/consul/current, within: 5s, expect: [ { line: x } ] }\n";
     let other = Night {
         env: Controller::at(&lab),
         runbook: night.env.write("other.yaml", other),
@@ -148,7 +148,7 @@ fn a_healthy_datacenter_is_ready_and_whatever_a_run_would_miss_is_named() {
     fault(&lab, "run consul-2 chmod 755 /var/log/consul");
     other.is_ready(&Value::Null);
     let text = std::fs::read_to_string(&other.runbook).expect("a file");
-    std::fs::write(&other.runbook, text.replace("consul version && consul-extra", "consul-extra")).expect("a file");
+    std::fs::write(&other.runbook, text.replace("||", "&&")).expect("a file");
     other.lacks("use", "consul-2", "no program consul-extra for ops");
     let known = lab.dir().join("known_hosts");
     let keys = std::fs::read_to_string(&known).expect("host keys");
