@@ -60,6 +60,7 @@ pub struct Diagnosed<T = String> {
     pub recoveries: Vec<Advised<T>>,
     // boxed, since the futures of a run hold many copies of its header
     #[serde(flatten, skip_serializing_if = "Risks::is_empty")]
+    #[schemars(with = "Option<Risks<T>>")]
     pub risks: Box<Risks<T>>,
 }
 
@@ -111,4 +112,19 @@ pub fn area(runbook: &str) -> &str {
 /// The name of a survey's service: `consul` for `consul/survey`.
 pub fn service(survey: &str) -> &str {
     survey.strip_suffix("/survey").unwrap_or(survey)
+}
+
+#[cfg(test)]
+mod tests {
+    use schemars::generate::SchemaSettings;
+
+    use super::*;
+
+    #[test]
+    fn schema_lets_risks_be_absent() {
+        let schema = SchemaSettings::draft2020_12().for_serialize().into_generator().root_schema_for::<Diagnosed>();
+        let schema = schema.as_value();
+        assert!(schema["properties"]["risks"].is_object());
+        assert_eq!(schema["required"], serde_json::json!(["survey", "state", "summary", "command", "proposed"]));
+    }
 }
