@@ -48,7 +48,7 @@ pub enum DnsFault {
     ServerFailure,
 }
 
-/// What an agent has, and the catalog has not.
+/// The services and checks of an agent that the catalog lacks.
 #[derive(Clone, Default, PartialEq, Eq)]
 struct Gap {
     services: Vec<String>,

@@ -1,4 +1,4 @@
-//! What clients get: a cluster whose Raft works is healthy only if they are served.
+//! A cluster whose Raft works is healthy only if it serves its clients.
 
 use serde_json::{Value as Json, json};
 

@@ -35,7 +35,7 @@ evidence! {
 }
 
 evidence! {
-    /// What clients get.
+    /// A fault that clients see.
     pub enum Client(hosts) {
         KnowsNoServer as Cause::Clients =>
             "The client agent on {hosts} knows no server, so its DNS and its API fail. Give it a `retry_join`, and \

@@ -43,7 +43,7 @@ evidence! {
 }
 
 evidence! {
-    /// What the leader says of clients and jobs.
+    /// A fault of clients or jobs, as the leader reports it.
     pub enum Work(hosts) {
         NoClients as Cause::Clients =>
             "No client takes work. `nomad node status` shows whether they are down, or were drained and left \
