@@ -48,6 +48,7 @@ steps:
     title: Restart PostgreSQL
     hosts: to_restart
     rolling: 1
+    timeout: 1h                # its stop writes all dirty buffers
     service: { name: "{{outputs.server.unit}}", state: restarted }
     undo: none
     why: It keeps its data and its settings.
