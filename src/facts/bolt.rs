@@ -20,6 +20,8 @@ const MAX_VALUE: u64 = 64 << 20;
 
 /// The unit of the cache. The first block holds both meta pages.
 const BLOCK: u64 = 256 << 10;
+/// The same for a few keys. The first block holds both meta pages, unless a page has 64 KiB.
+const SMALL_BLOCK: u64 = 64 << 10;
 const MAX_BLOCKS: usize = 128;
 /// The most bytes that are fetched from the host.
 const MAX_FETCHED: u64 = 512 << 20;
@@ -85,8 +87,18 @@ impl<'a> Bolt<'a> {
     /// Opens the last transaction of a file that was listed with `size`. An empty file is damaged here, though Bolt
     /// would start afresh on it.
     pub async fn open(disk: &'a dyn Disk, path: &str, size: u64) -> Result<Self, Fault> {
+        Self::open_by(BLOCK, disk, path, size).await
+    }
+
+    /// Opens a file to look up a few keys. It may see the transaction before the last.
+    pub async fn glance(disk: &'a dyn Disk, path: &str, size: u64) -> Result<Self, Fault> {
+        Self::open_by(SMALL_BLOCK, disk, path, size).await
+    }
+
+    async fn open_by(unit: u64, disk: &'a dyn Disk, path: &str, size: u64) -> Result<Self, Fault> {
         let mut blocks = Blocks {
             disk,
+            unit,
             path: path.to_owned(),
             held: HashMap::new(),
             order: VecDeque::new(),
@@ -266,6 +278,8 @@ impl Node {
 struct Blocks<'a> {
     disk: &'a dyn Disk,
     path: String,
+    /// The size of a block.
+    unit: u64,
     held: HashMap<u64, Vec<u8>>,
     order: VecDeque<u64>,
     misses: u64,
@@ -281,11 +295,11 @@ impl Blocks<'_> {
         }
         let (end, mut bytes) = (at + length, Vec::new());
         while at < end {
-            let (block, from) = (at / BLOCK, at % BLOCK);
+            let (block, from) = (at / self.unit, at % self.unit);
             if !self.held.contains_key(&block) {
                 self.fetch(block).await?;
             }
-            let to = BLOCK.min(from + end - at);
+            let to = self.unit.min(from + end - at);
             let piece = self.held.get(&block).and_then(|held| held.get(narrow(from)..narrow(to)));
             bytes.extend_from_slice(piece.ok_or_else(|| Unread(format!("{} shrank while it was read", self.path)))?);
             at += to - from;
@@ -298,12 +312,12 @@ impl Blocks<'_> {
         let count = 1 << self.misses.saturating_sub(5).min(4);
         let first = block - block % count;
         self.misses += 1;
-        self.fetched += count * BLOCK;
+        self.fetched += count * self.unit;
         if self.fetched > MAX_FETCHED {
             return Err(self.too_large());
         }
-        let bytes = self.disk.read(&self.path, first * BLOCK, narrow(count * BLOCK)).await?;
-        for (block, bytes) in (first..).zip(bytes.chunks(narrow(BLOCK))) {
+        let bytes = self.disk.read(&self.path, first * self.unit, narrow(count * self.unit)).await?;
+        for (block, bytes) in (first..).zip(bytes.chunks(narrow(self.unit))) {
             if self.held.insert(block, bytes.to_vec()).is_none() {
                 self.order.push_back(block);
             }

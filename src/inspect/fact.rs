@@ -106,7 +106,25 @@ impl Fact for RaftTailAt<'_> {
     type Result = DiskLog;
 }
 
+/// The entries that a state file has applied.
+#[derive(Clone, Debug, Serialize)]
+pub struct RaftAppliedAt<'a> {
+    #[serde(flatten)]
+    log: &'a RaftLogAt,
+    applied: bool,
+}
+
+impl Fact for RaftAppliedAt<'_> {
+    const PROBE: &'static str = "raft_log";
+    type Result = DiskLog;
+}
+
 impl RaftLogAt {
+    /// The question for its state file alone.
+    pub fn applied(&self) -> RaftAppliedAt<'_> {
+        RaftAppliedAt { log: self, applied: true }
+    }
+
     /// The question for its last entries, with their checksums.
     pub fn tail(&self) -> RaftTailAt<'_> {
         RaftTailAt { log: self, checksums: true, tail: true }

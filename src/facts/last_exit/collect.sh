@@ -80,7 +80,10 @@ case $log in
   '') unread "the log of $name is not known; name it with \`log\`" ;;
   journal:*)
     echo
-    journalctl --no-pager -a -o json -n 1500 -u "${log#journal:}" 2>&1 | tail -c 4000000
+    set -- --no-pager -a -o json -n 1500 -u "${log#journal:}"
+    # systemd before 236 prints all fields, which are most of the bytes
+    { journalctl --output-fields=MESSAGE,_PID,_SYSTEMD_INVOCATION_ID,COREDUMP_UNIT "$@" 2>&1 || journalctl "$@" 2>&1; } |
+      grep -v 'option.*output-fields' | tail -c 4000000
     exit 0
     ;;
 esac

@@ -23,6 +23,9 @@ pub struct LastExit {
     /// Up to 10 errors and repeated warnings of the last two minutes, the most repeated error first. A lack of files,
     /// space or memory counts at any level.
     pub errors: Vec<String>,
+    /// The last 10 records of the last two minutes, at any level, as `{ time, text }`; latest first. The time is in
+    /// milliseconds since 1970.
+    pub latest: Vec<Logged>,
     /// The seconds since each restart that its supervisor has made by itself in the last hour, latest first.
     pub restarts: Vec<u64>,
     /// The seconds since each Raft election that it has won in the last two minutes, latest first.
@@ -33,4 +36,12 @@ pub struct LastExit {
     pub memory_limit: Option<String>,
     /// The limit after which systemd no longer starts it, if that is reached.
     pub start_limit: Option<String>,
+}
+
+/// A record of a log.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Logged {
+    pub time: i64,
+    pub text: String,
 }

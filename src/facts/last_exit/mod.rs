@@ -11,7 +11,7 @@ mod supervisor;
 mod tests;
 mod time;
 
-pub use fact::LastExit;
+pub use fact::{LastExit, Logged};
 use look::Look;
 use supervisor::State;
 
@@ -50,6 +50,7 @@ async fn watch(host: &dyn Host, service: &str, log: &str) -> Result<LastExit, Un
             return Ok(LastExit {
                 reason: fact.reason.as_ref().map(|reason| format!("{reason}{place}")),
                 errors: recent::errors(&look),
+                latest: recent::latest(&look),
                 restarts: recent::restarts(&look, &state),
                 elections: recent::ages(&look, &recent::ELECTED),
                 slow_writes: recent::ages(&look, &recent::SLOW_WRITE),

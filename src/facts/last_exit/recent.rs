@@ -2,6 +2,7 @@
 
 use indexmap::IndexMap;
 
+use super::fact::Logged;
 use super::look::Look;
 use super::record::{Record, begins, shown};
 use super::supervisor::State;
@@ -35,6 +36,10 @@ fn says(record: &Record, words: &[&str]) -> bool {
 pub(super) fn ages(look: &Look, words: &[&str]) -> Vec<u64> {
     let times = records(look).filter(|it| says(it, words)).filter_map(|it| it.time);
     times.map(|at| u64::try_from((look.now - at) / 1000).unwrap_or(0)).collect()
+}
+
+pub(super) fn latest(look: &Look) -> Vec<Logged> {
+    records(look).take(10).filter_map(|it| Some(Logged { time: it.time?, text: shown(&it.message) })).collect()
 }
 
 /// The recent errors of the last start and then its warnings, the most repeated first. Numbers make no difference.

@@ -45,12 +45,18 @@ pub(super) async fn last(disk: &dyn Disk, path: &str, size: u64) -> Option<(u64,
     Entry::from_msgpack(&value).map(|entry| (entry.term, entry.index))
 }
 
+/// The last entry that a state file has applied, if a server can start from that file.
+pub(super) async fn state(bolt: &mut Bolt<'_>, path: &str) -> Result<Applied, Fault> {
+    let applied = applied(bolt, path).await?;
+    bolt.check_freelist().await?;
+    Ok(applied)
+}
+
 /// The last entry that a state file has applied.
 pub(super) async fn applied(bolt: &mut Bolt<'_>, path: &str) -> Result<Applied, Fault> {
     let Some(bucket) = main_bucket(bolt, path, "config").await? else { return Ok(Applied::default()) };
     let indexes = bolt.get(&bucket, b"latest_indexes").await?.unwrap_or_default();
     let config = bolt.get(&bucket, b"latest_config").await?.unwrap_or_default();
-    bolt.check_freelist().await?;
     decode(&indexes, &config)
         .ok_or_else(|| Fault::Damaged(format!("{path} is corrupt in its last index or its servers")))
 }

@@ -32,13 +32,7 @@ impl<'a> Reading<'a> {
 
     /// Reads the log. The result counts only if the reading is not spoiled.
     pub async fn log(&mut self, folder: &str, state_file: Option<&str>, extent: Extent) -> Result<RaftLog, Fault> {
-        let files = self.disk.list(folder).await?.unwrap_or_default();
-        self.pending = Some(size(&files, "peers.json").is_some());
-        // Consul and Vault prefer raft.db. Nomad uses it too, or does not start.
-        self.store = [DB, WAL].into_iter().find(|name| size(&files, name).is_some());
-        if let Some(file) = files.iter().find(|file| is_other_store(file, self.store.is_some())) {
-            return Err(Unread(format!("{folder}/{} may be a log of an unknown kind", file.name)).into());
-        }
+        let files = self.list(folder).await?;
         let snapshots = format!("{folder}/snapshots");
         let (base, listed) = if let Some(path) = state_file {
             (self.state_file(path).await?, None)
@@ -65,11 +59,37 @@ impl<'a> Reading<'a> {
         Ok(RaftLog::judge(&base, &walk, fault))
     }
 
+    /// Reads only the state file of a server that has a log. A page that the server has used anew fails the reading, or
+    /// gives a later state.
+    pub async fn applied(&mut self, folder: &str, state_file: &str, tries: usize) -> Result<RaftLog, Fault> {
+        self.list(folder).await?;
+        let size = size_of_file(self.disk, state_file).await?.filter(|_| self.store.is_some());
+        let size = size.ok_or_else(|| Unread(format!("{state_file} or the log in {folder} is missing")))?;
+        let mut last = Unread(format!("{state_file} has applied no entry")).into();
+        for _ in 0..tries {
+            match async { db::applied(&mut Bolt::glance(self.disk, state_file, size).await?, state_file).await }.await {
+                Ok(applied) if applied.index > 0 => return Ok(RaftLog::of(applied)),
+                Ok(_) => {}
+                Err(fault) => last = fault,
+            }
+        }
+        Err(last)
+    }
+
+    async fn list(&mut self, folder: &str) -> Result<Vec<Entry>, Unread> {
+        let files = self.disk.list(folder).await?.unwrap_or_default();
+        self.pending = Some(size(&files, "peers.json").is_some());
+        // Consul and Vault prefer raft.db. Nomad uses it too, or does not start.
+        self.store = [DB, WAL].into_iter().find(|name| size(&files, name).is_some());
+        match files.iter().find(|file| is_other_store(file, self.store.is_some())) {
+            Some(file) => Err(Unread(format!("{folder}/{} may be a log of an unknown kind", file.name))),
+            None => Ok(files),
+        }
+    }
+
     async fn state_file(&mut self, path: &str) -> Result<Base, Unread> {
-        let (folder, name) = path.rsplit_once('/').unwrap_or((".", path));
-        let files = self.disk.list(if folder.is_empty() { "/" } else { folder }).await?.unwrap_or_default();
-        let applied = match self.open(path, size(&files, name)).await {
-            Ok(Some(bolt)) => db::applied(bolt, path).await,
+        let applied = match self.open(path, size_of_file(self.disk, path).await?).await {
+            Ok(Some(bolt)) => db::state(bolt, path).await,
             Ok(None) => Ok(Applied::default()),
             Err(fault) => Err(fault),
         };
@@ -77,7 +97,13 @@ impl<'a> Reading<'a> {
         match applied {
             Ok(applied) => Ok(Base::sound(applied)),
             Err(Fault::Damaged(damage)) => Ok(Base::lost(damage)),
-            Err(Fault::Unread(error)) => Err(error),
+            Err(Fault::Unread(error)) => {
+                // a later transaction may have put other keys into the pages of this one
+                if let Some(bolt) = self.opened.last() {
+                    self.spoiled |= bolt.changed().await.is_ok_and(|changed| changed);
+                }
+                Err(error)
+            }
         }
     }
 
@@ -101,6 +127,11 @@ impl<'a> Reading<'a> {
         self.opened.push(Bolt::open(self.disk, path, size).await?);
         Ok(self.opened.last_mut())
     }
+}
+
+async fn size_of_file(disk: &dyn Disk, path: &str) -> Result<Option<u64>, Unread> {
+    let (folder, name) = path.rsplit_once('/').unwrap_or((".", path));
+    Ok(size(&disk.list(if folder.is_empty() { "/" } else { folder }).await?.unwrap_or_default(), name))
 }
 
 /// The size of a file. A folder is never taken for an empty one.

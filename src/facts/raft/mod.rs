@@ -24,6 +24,14 @@ use super::disk::Disk;
 /// The most readings of a log that its server keeps writing to.
 const READINGS: usize = 10;
 
+/// Reads what a server has applied to its `state_file`, and none of its log. It never finds damage.
+pub async fn read_applied(disk: &dyn Disk, folder: &str, state_file: &str) -> RaftLog {
+    let mut reading = Reading::new(disk);
+    let log = reading.applied(folder, state_file, READINGS).await;
+    let log = log.unwrap_or_else(|fault| RaftLog::unknown(fault.to_string()));
+    RaftLog { store: reading.store.map(Into::into), pending: reading.pending, ..log }
+}
+
 /// Reads the log in `folder`. `state_file` is a Bolt database that takes the place of snapshots, as `vault.db` does.
 pub async fn read(disk: &dyn Disk, folder: &str, state_file: Option<&str>, extent: Extent) -> RaftLog {
     let folder = folder.strip_suffix('/').filter(|rest| !rest.is_empty()).unwrap_or(folder);

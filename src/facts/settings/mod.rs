@@ -5,6 +5,7 @@ mod fetch;
 mod flags;
 mod format;
 mod hcl;
+mod outline;
 mod query;
 mod sources;
 #[cfg(test)]
@@ -12,7 +13,7 @@ mod tests;
 mod tree;
 mod values;
 
-use indexmap::IndexSet;
+use indexmap::{IndexMap, IndexSet};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -39,6 +40,9 @@ pub struct Settings {
     pub launch: Launch,
     /// Every name of the query; null if it is not set, or, with an error, not known.
     pub values: serde_json::Map<String, serde_json::Value>,
+    /// The first 300 keys that its files set, by their dotted path. Only switches, numbers and durations have their
+    /// value, unless the key names a secret; the others have an empty text.
+    pub outline: IndexMap<String, String>,
     /// The files that were read, in order, as the host sees them.
     pub files: Vec<String>,
     /// The folders among the named or default places.
@@ -116,7 +120,7 @@ async fn read_one(host: &dyn Host, launch: &Launch, query: &Query) -> (Settings,
     let launch = launch.clone();
     let (malformed, malformed_file) = malformed.unzip();
     let read = Settings { launch, values, files, folders, defaults, hostname, addresses, ..Settings::default() };
-    (Settings { malformed, malformed_file, ..read }, problems)
+    (Settings { malformed, malformed_file, outline: outline::of(&sources.trees), ..read }, problems)
 }
 
 /// Turns all paths into those of the host. If that fails they are dropped, since they may lead to other files there.

@@ -96,10 +96,12 @@ async fn read(fact: &Fact, subject: &str, host: &Reader<'_>, scope: &dyn Scope) 
             json(served(host, &address, text(server_name)?.as_deref()).await?)
         }
         Fact::LastExit(LastExitFields { log, .. }) => json(last_exit::read(host, subject, text(log)?.as_deref()).await),
-        Fact::RaftLog(RaftLogFields { state_file, checksums, tail, .. }) => {
+        Fact::RaftLog(RaftLogFields { state_file, checksums, tail, applied, .. }) => {
             let extent = if *tail { raft::Extent::Tail } else { raft::Extent::Whole };
-            let state_file = path(state_file)?;
-            let mut log = raft::read(&Files(host), subject, state_file.as_deref(), extent).await;
+            let mut log = match path(state_file)?.as_deref() {
+                Some(file) if *applied => raft::read_applied(&Files(host), subject, file).await,
+                file => raft::read(&Files(host), subject, file, extent).await,
+            };
             if !checksums {
                 log.checksums.clear();
             }

@@ -42,6 +42,7 @@ pub const FACTS: &[(&str, &[&str])] = &[
             "malformed_file",
             "launch",
             "values",
+            "outline",
             "files",
             "folders",
             "defaults",
@@ -96,6 +97,7 @@ pub const FACTS: &[(&str, &[&str])] = &[
             "lines",
             "reason",
             "errors",
+            "latest",
             "restarts",
             "elections",
             "slow_writes",
@@ -296,6 +298,10 @@ pub struct RaftLogFields {
     /// Whether to read only the last few MiB of entries. `servers` may then be null.
     #[serde(default)]
     pub(super) tail: bool,
+    /// Whether to read only `state_file`. That suits a busy server: `index` is the last that it has applied, and no
+    /// damage shows.
+    #[serde(default)]
+    pub(super) applied: bool,
 }
 
 /// The data of an etcd member.

@@ -379,6 +379,29 @@ fn written_file_is_never_damaged() {
 }
 
 #[test]
+fn applied_state_needs_no_log() {
+    let applied = |disk: &Memory| finish(super::read_applied(disk, "/data/raft", STATE));
+    let whole = log(&real("vault"));
+    let disk = edit(real("vault"), DB, |bytes| bytes.fill(7));
+    let found = applied(&disk);
+    assert_eq!((found.state, found.index, found.servers), (Read, whole.applied, whole.servers));
+    assert!(disk.bytes.load(Relaxed) <= 256 << 10, "{:?}", disk.bytes);
+    for unfit in [without(real("vault"), DB), real("vault-new"), edit(real("vault"), STATE, |bytes| bytes.fill(7))] {
+        assert_eq!(applied(&unfit).state, Unknown);
+    }
+}
+
+#[test]
+fn torn_state_is_no_other_layout() {
+    let write = |disk: &mut Memory, reads: usize| {
+        disk.files.insert(STATE.into(), bolt(PAGE, "data", &vec![("key".into(), vec![1])]));
+        commit(disk, STATE, reads);
+    };
+    let log = log_with(&Busy(Mutex::new((real("vault"), 0)), write), Some(STATE));
+    assert_eq!(log.error.as_deref(), Some("/data/raft kept changing while it was read"));
+}
+
+#[test]
 fn busy_server_is_read_from_its_state() {
     let busy = |step: usize| {
         let write = move |disk: &mut Memory, reads: usize| {
