@@ -54,6 +54,8 @@ pub enum Rank {
     Force,
     /// Restore a backup.
     Restore,
+    /// Start anew without the data. It is listed after a restore that lacks only the name of its backup.
+    Reset,
 }
 
 /// A proposal that fits.

@@ -117,6 +117,10 @@ impl Signs {
         trouble::Trouble { request, reply, loading: self.loading.clone(), ..trouble::Trouble::of(self.exit.as_ref()) }
     }
 
+    pub fn shows_log(&self) -> bool {
+        self.exit.as_ref().is_some_and(|exit| exit.error.is_none())
+    }
+
     pub fn disk_hangs(&self) -> bool {
         self.disk_hangs == Some(Ok(true)) && self.loading.is_none()
     }

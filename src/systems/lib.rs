@@ -16,6 +16,7 @@ pub mod raft;
 pub mod risks;
 pub mod text;
 pub mod tls;
+pub mod traits;
 pub mod trouble;
 pub mod validator;
 pub mod vault;

@@ -1,12 +1,13 @@
 //! A server's own account of its trouble: the errors of its requests and its log, its restarts, and its limits.
 
 use super::cause::Cause;
-use super::examine::Loading;
+use super::examine::{Loading, Subject};
+use super::fact::LastExitOf;
 use super::findings::Findings;
-use super::host::{Answer, Response};
+use super::host::{Answer, Host, Response};
 use super::text::mentions;
 use super::words::causes::common::Common;
-use refloat_facts::last_exit::LastExit;
+use refloat_facts::last_exit::{LastExit, Logged};
 
 /// Errors that follow from any outage, and explain none. In lower case.
 const SYMPTOMS: &str = "no cluster leader|no leader|election timeout|heartbeat timeout|dial tcp|failed to contact|\
@@ -15,7 +16,7 @@ const SYMPTOMS: &str = "no cluster leader|no leader|election timeout|heartbeat t
 /// Words with which even such an error explains something.
 const TELLING: [&str; 3] = ["audit", "too many open files", "x509:"];
 /// The causes that only a server's own words explain.
-const VAGUE: [Cause; 8] = [
+pub(crate) const VAGUE: [Cause; 8] = [
     Cause::Overloaded,
     Cause::ErrorReply,
     Cause::NoAnswer,
@@ -54,6 +55,8 @@ pub struct Trouble {
     /// The seconds since each recent election that it has won, and since each slow write.
     pub elections: Vec<u64>,
     pub slow_writes: Vec<u64>,
+    /// A line that it logged during that request, at any level.
+    pub meanwhile: Option<String>,
     /// The most repeated recent error of its log.
     pub log: Option<String>,
     /// Whether its last start has ended in a panic, or with an error about its data.
@@ -69,17 +72,13 @@ pub struct Trouble {
 impl Trouble {
     pub fn of(exit: Option<&LastExit>) -> Self {
         let Some(exit) = exit else { return Self::default() };
-        let explains = |error: &&String| {
-            let error = error.to_lowercase();
-            mentions(&error, &TELLING) || !SYMPTOMS.split('|').any(|words| error.contains(words))
-        };
         let reason = exit.reason.as_deref().unwrap_or_default().to_lowercase();
         let is_of_data = mentions(&reason, &["panic", "corrupt", "failed to restore", "existing snapshots", "get log"])
             && !mentions(&reason, &["memory", "permission denied", "no space", "too many open", "read-only"]);
         let has_gap = exit.errors.iter().any(|error| error.contains("non-monotonic log entries"));
         let lacks_memory = reason.contains("out of memory, and was killed");
         Self {
-            log: exit.errors.iter().find(explains).cloned(),
+            log: exit.errors.iter().find(|error| explains(error)).cloned(),
             elections: exit.elections.clone(),
             slow_writes: exit.slow_writes.clone(),
             is_of_data,
@@ -94,6 +93,20 @@ impl Trouble {
         self.request = error(answer);
         self.reply = Reply::of(answer);
     }
+}
+
+fn explains(line: &str) -> bool {
+    let line = line.to_lowercase();
+    mentions(&line, &TELLING) || !SYMPTOMS.split('|').any(|words| line.contains(words))
+}
+
+/// Reads the log again after a failed request, for the last line that `before` lacks.
+pub async fn logged_since(host: &Host<'_>, subject: &Subject, before: Option<&LastExit>) -> Option<String> {
+    let before = before.filter(|it| it.error.is_none())?;
+    let now = host.within(10).fact(LastExitOf { service: &subject.service, log: subject.log.as_deref() }).await;
+    let is_new =
+        |it: &Logged| before.latest.first().is_none_or(|last| it.time >= last.time) && !before.latest.contains(it);
+    now.latest.into_iter().filter(is_new).map(|it| it.text).find(|line| explains(line))
 }
 
 /// The error of a request, if it has failed.
@@ -130,7 +143,7 @@ pub fn quote(found: &mut Findings, sick: &[(&String, &Trouble)], is_led: bool) {
     let mut quoted = Vec::new();
     let mut sick = sick.to_vec();
     sick.sort_by_key(|(_, trouble)| (trouble.log.is_none(), trouble.request.is_none()));
-    for (host, Trouble { request, log, .. }) in sick {
+    for (host, Trouble { request, meanwhile, log, .. }) in sick {
         let is_about =
             |cause: &Cause| found.hosts(*cause).contains(host) || *cause == Cause::Election && found.has(*cause);
         let cause = match VAGUE.into_iter().find(is_about) {
@@ -148,6 +161,9 @@ pub fn quote(found: &mut Findings, sick: &[(&String, &Trouble)], is_led: bool) {
         let first_line = |text: &Option<String>| text.as_ref()?.lines().next().map(str::to_owned);
         if let Some(line) = first_line(request) {
             found.remark(Common::RequestSays { cause, host: host.clone(), line });
+        }
+        if let Some(line) = first_line(meanwhile).filter(|_| meanwhile != log) {
+            found.remark(Common::LoggedMeanwhile { cause, line });
         }
         if let Some(line) = first_line(log) {
             found.remark(Common::LogSays { cause, host: host.clone(), line });

@@ -2,8 +2,12 @@
 
 use std::path::Path;
 
+use futures_util::future::join_all;
+
 use crate::host::{Answer, Host, Printed};
+use crate::refusal::Refusals;
 use crate::text::mentions;
+use crate::words::refusals::raft::CannotRoll;
 use refloat_facts::settings::Settings;
 
 pub struct Validator {
@@ -38,4 +42,21 @@ impl Validator {
     pub async fn finds_mistake(&self, host: &Host<'_>) -> Answer<bool> {
         Ok(self.mistake(&self.ask(host).await?).is_some())
     }
+}
+
+/// Refuses a restart of the servers whose settings have a mistake, or cannot be checked.
+pub async fn refusals<'a>(servers: impl Iterator<Item = (&'a Host<'a>, Option<Validator>)>) -> Refusals {
+    let each = servers.filter(|(host, _)| host.is_up()).map(|(host, validator)| async move {
+        let validator = validator?;
+        let reason = match validator.ask(host).await {
+            Ok(printed) => CannotRoll::InvalidSettings { error: validator.mistake(&printed)? },
+            Err(why) => CannotRoll::NotValidated { why },
+        };
+        Some((host.name, reason))
+    });
+    let mut all = Refusals::default();
+    for (name, reason) in join_all(each.collect::<Vec<_>>()).await.into_iter().flatten() {
+        all.of_host(name, Some(reason));
+    }
+    all
 }

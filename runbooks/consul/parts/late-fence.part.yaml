@@ -24,6 +24,9 @@ steps:
           CONSUL_CLIENT_KEY: '{{outputs.now.each[targets.newest.one.name].key ?? ""}}'
           CONSUL_TLS_SERVER_NAME: '{{outputs.now.each[targets.newest.one.name].tls_server_name ?? ""}}'
         steps:
+          - id: ends-work
+            when: not empty(outputs.back.work)
+            note: "The fence of {{host.name}} also stops {{outputs.back.work}}."
           - id: has-written
             when: not empty(outputs.now.fence.loses)
             note: "{{outputs.now.late.question}}"

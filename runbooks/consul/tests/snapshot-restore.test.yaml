@@ -36,6 +36,7 @@ world:                         # three new machines; the snapshot was copied to 
     files: { /var/tmp/consul.snap: all of it }
     commands:
       "consul snapshot inspect *": { stdout: "ID  x\nIndex  4711\n" }
+      "od *": { stdout: " 1f 8b\n" }
       "tar -xzOf *": { stdout: "dc1\n" }
       holds.sh *: { stdout: maybe }
       "*raft.seed*": {}
@@ -72,6 +73,11 @@ cases:
     params: { data_is_useless: true }
     world: { consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } }, consul-1: { commands: { "consul snapshot inspect *": { exit: 1 } } } }
     expect: { outcome: refused, step: safe, message: missing or damaged }
+
+  - name: a bare state file is no snapshot
+    params: { data_is_useless: true }
+    world: { consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } }, consul-1: { commands: { "od *": { stdout: " 81 a9" } } } }
+    expect: { outcome: refused, step: safe, message: bare state file }
 
   - name: the servers have different versions
     params: { data_is_useless: true }

@@ -7,7 +7,7 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value as Json};
 
-use super::model::{Member, Server};
+use super::model::{Member, Server, Servers};
 use crate::address::split_place;
 use crate::cause::Cause;
 use crate::findings::Findings;
@@ -17,7 +17,7 @@ use crate::text::{distinct, mentions};
 use crate::trouble;
 use crate::words::causes::common::Common;
 use crate::words::causes::consul::Client;
-use crate::words::summaries::Checked;
+use crate::words::summaries::{self, Checked};
 use refloat_quorum::{HostSet, Serves};
 
 const DNS: Script = Script { name: "dns.sh", text: include_str!("dns.sh") };
@@ -188,6 +188,21 @@ pub(super) fn apart(servers: &[Server]) -> HostSet {
     those(servers, |it| it.own.agent.knows_no_server)
 }
 
+/// The agents whose name the catalog keeps for an earlier node.
+pub(super) fn shadowed(servers: &[Server]) -> HostSet {
+    those(servers, |it| it.own.agent.catalog.as_ref().is_some_and(|gap| !gap.is_empty() && gap.other_id.is_some()))
+}
+
+/// Asks these servers for the services that their own agents have registered.
+pub(super) async fn read_work(hosts: &[Host<'_>], servers: &mut [Server], stopped: &[String]) {
+    let each = hosts.iter().zip(servers).filter(|(_, it)| it.is_in(stopped) && it.running && !it.own.mute);
+    let each = each.map(|(host, it)| async move {
+        let services = get::<Map<String, Json>>(host, "/v1/agent/services").await.unwrap_or_default();
+        it.work = summaries::services(&services.keys().cloned().collect::<Vec<_>>());
+    });
+    join_all(each.collect::<Vec<_>>()).await;
+}
+
 /// The latest complaint of an agent about its registrations.
 fn sync_error(it: &Server) -> Option<&String> {
     let errors = &it.signs.exit.as_ref()?.errors;
@@ -221,12 +236,13 @@ pub(super) fn findings(servers: &[Server], found: &mut Findings) {
     }
 }
 
-pub(super) fn checked(servers: &[Server]) -> Checked {
+pub(super) fn checked(servers: &Servers) -> Checked {
     let any = |holds: fn(&Agent) -> bool| servers.iter().any(|it| holds(&it.own.agent));
     Checked::of([
         ("reads", true),
         ("DNS", any(|it| it.dns.is_some())),
         ("the catalog", any(|it| it.catalog.is_some())),
+        ("elections", servers.has_logs()),
         ("writes", false),
         ("client agents", any(|it| it.read.is_some())),
     ])

@@ -48,4 +48,11 @@ impl Finder for Consul {
         let gossip = gossip.unwrap_or_default();
         Some(Told { id: it.node_id, address: it.rpc_address, members, gossip, snapshot, ..Told::default() })
     }
+
+    async fn servers_of(own: &(Host<'_>, Vars), params: &Params) -> Vec<Member> {
+        let all = settings::read(std::slice::from_ref(own), params, Some(Way::Settings), None).await;
+        let Some(it) = all.first().filter(|it| it.running && !it.own.mute) else { return Vec::new() };
+        let gossip = Self::gossip(&it.client(&own.0, params)).await.into_iter();
+        gossip.filter(|(_, standing)| *standing == Standing::Present).map(|(member, _)| member).collect()
+    }
 }

@@ -24,8 +24,9 @@ use super::cause::Cause;
 use super::host::Host;
 use super::outputs::consul::{self as outputs, Cluster, Each};
 use super::raft::earlier::Earlier;
-use super::raft::{fence, force, safety_copy, seed, sequence};
+use super::raft::{fence, force, restart, safety_copy, seed, sequence};
 use super::system::{Picture, Request, System};
+use super::validator;
 use super::words::refusals::consul::NotRead;
 use model::{Details, Servers};
 
@@ -38,6 +39,7 @@ impl System for Consul {
         ("change", Way::Change),
         ("add", Way::Add),
         ("join", Way::Join),
+        ("restart", Way::Restart),
         ("remove", Way::Remove),
         ("restore", Way::Restore),
         ("ask", Way::Ask),
@@ -89,9 +91,16 @@ impl System for Consul {
                 let advice = ways::advise_force(&servers, params);
                 let shared = force::read(&hosts, &servers, &advice, &params.force);
                 (answers.force, answers.refusals) = tokio::join!(shared, guards::can_restart(&hosts, &servers, params));
+                clients::read_work(&hosts, &mut servers, &params.force.lost).await;
+            }
+            Some(Way::Restart) => {
+                let only = restart::chosen(&params.only, context);
+                let chosen = hosts.iter().zip(servers.iter()).filter(|(_, it)| only.is_empty() || it.is_in(&only));
+                answers.refusals = validator::refusals(chosen.map(|(host, it)| (host, it.own.validator()))).await;
             }
             Some(Way::Fence) => {
                 answers.fence = fence::read(&hosts, &servers, context.subject.as_ref(), earlier.newest()).await;
+                clients::read_work(&hosts, &mut servers, context.subject.as_slice()).await;
                 answers.unhealthy = guards::unhealthy(&hosts, &servers, params, earlier).await;
             }
             Some(Way::Restore) => {

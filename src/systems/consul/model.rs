@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::config::Config;
 use crate::host::Host;
-use crate::raft::{Pod, Product, RaftServer, RaftServers, force, those};
+use crate::raft::{Pod, Product, RaftServer, RaftServers, force, restart, those};
 use crate::validator::Validator;
 use refloat_facts::settings::Settings;
 use refloat_quorum::{self as quorum, HostSet, MovedVotes, Reading};
@@ -28,6 +28,8 @@ pub enum Way {
     Add,
     /// Joins the client agents `agents` to the servers.
     Join,
+    /// Restarts the servers `only`, or all. In a step on a server, it is about that one.
+    Restart,
     /// Takes the servers `failed` out of Raft.
     Remove,
     /// Restores a snapshot.
@@ -61,6 +63,7 @@ pub struct Params {
     pub changed: HostSet,
     pub new: HostSet,
     pub agents: HostSet,
+    pub only: HostSet,
     pub left: HostSet,
     pub failed: HostSet,
     /// The outputs `answer` of the servers that were asked.
@@ -73,7 +76,10 @@ impl Params {
     /// Whether the servers must know the token afterwards. A restore replaces all tokens.
     pub(super) fn will_write(&self, way: Option<Way>) -> bool {
         self.will_write
-            || matches!(way, Some(Way::Change | Way::Add | Way::Remove | Way::Ask | Way::Rejoin | Way::Force))
+            || matches!(
+                way,
+                Some(Way::Change | Way::Add | Way::Restart | Way::Remove | Way::Ask | Way::Rejoin | Way::Force)
+            )
     }
 }
 
@@ -335,6 +341,8 @@ pub struct Targets {
     pub scout: Option<String>,
     #[serde(flatten)]
     pub force: force::Targets,
+    #[serde(flatten)]
+    pub restart: restart::Targets,
 }
 
 impl Targets {

@@ -5,7 +5,7 @@ use super::{Consul, guards, ways};
 use crate::outputs::consul::{self as outputs, Cluster};
 use crate::raft::earlier::Earlier;
 use crate::raft::force::Force;
-use crate::raft::{fence, force, safety_copy, seed};
+use crate::raft::{fence, force, restart, safety_copy, seed};
 use crate::refusal::Refusals;
 use crate::system::{Context, Picture};
 use crate::words::refusals::consul::{
@@ -13,7 +13,7 @@ use crate::words::refusals::consul::{
     NoDatacenter, NoLogin, NoMembers, NotRead, WouldLead, WrongCluster,
 };
 use crate::words::refusals::raft::{CannotEnter, CannotFence, NeedsItsVote, NoRoom, Stranger};
-use refloat_quorum::HostSet;
+use refloat_quorum::{self as quorum, HostSet};
 
 /// The answers that only the run of a way asks for.
 #[derive(Default)]
@@ -36,6 +36,7 @@ pub(super) fn reasons(way: Way) -> Vec<&'static [&'static str]> {
         Way::Change => vec![CannotChange::ALL, NoRoom::ALL],
         Way::Add => vec![CannotAdd::ALL, WouldLead::ALL, CannotChange::ALL, NoDatacenter::ALL],
         Way::Join => vec![CannotJoin::ALL],
+        Way::Restart => restart::REASONS.into(),
         Way::Remove => vec![CannotRemove::ALL, NoMembers::ALL, NoDatacenter::ALL],
         Way::Restore => {
             vec![CannotRestore::ALL, Stranger::ALL, WouldLead::ALL, Mute::ALL, CannotChange::ALL, NoDatacenter::ALL]
@@ -79,6 +80,11 @@ pub(super) fn plan(
         Some(Way::Join) => {
             needs.clone_from(&params.agents);
             guards::join(servers, params, &targets, &mut refusals);
+        }
+        Some(Way::Restart) => {
+            found.advice = quorum::advise(&cluster(servers));
+            let only = restart::chosen(&params.only, context);
+            targets.restart = restart::plan(&PRODUCT, servers, &found.advice, &only, &mut refusals);
         }
         Some(Way::Remove) => guards::remove(servers, params, &targets, &mut found, &mut refusals),
         Some(Way::Restore) => {

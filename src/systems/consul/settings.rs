@@ -135,7 +135,8 @@ impl Own<'_> {
             tls_server_name: tls(
                 &vars.tls_server_name,
                 &Some(format!("server.{site}.{domain}")),
-                config.verify_name == Some(true),
+                // the API may have a certificate of its own
+                config.verify_name == Some(true) && config.cert == config.rpc_cert,
             ),
             unit_type: launch.unit_type.clone(),
 

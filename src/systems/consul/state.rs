@@ -16,6 +16,7 @@ use crate::text::mentions;
 use crate::trouble;
 use refloat_facts::LogState;
 use refloat_facts::raft::RaftLog;
+use refloat_facts::settings::Settings;
 use refloat_quorum::{HostSet, Reading, Role, Serves};
 
 /// A server without a leader may know no other token than that for recovery. Just after an outage, this can take over 10 s.
@@ -93,6 +94,10 @@ impl RaftProduct for Consul {
         }
     }
 
+    fn settings(it: &Server) -> &Settings {
+        &it.own.settings
+    }
+
     async fn ask_more(host: &Host<'_>, it: &mut Server, _: &[Server], _: Option<Way>) {
         if let Some(exit) = it.signs.exit.as_mut().filter(|_| it.status.api == Api::Silent)
             && let Some(error) = exit.errors.iter().find(|error| mentions(error, &DOOMED))
@@ -157,7 +162,9 @@ impl RaftProduct for Consul {
             join_all(own.map(|(host, it)| read_links(host, it, &all, way != Some(Way::Fence))).collect::<Vec<_>>())
                 .await;
         }
-        if way == Some(Way::Rejoin) || way.is_none() && hosts.iter().any(|host| !host.is_up()) {
+        if way == Some(Way::Rejoin)
+            || way.is_none() && servers.iter().any(|it| !it.is_up || it.has_data == Some(false) && !it.running)
+        {
             read_gossip(hosts, servers).await;
         }
     }

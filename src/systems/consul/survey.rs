@@ -12,7 +12,7 @@ use crate::raft::broken::Repair;
 use crate::raft::causes::Causes;
 use crate::raft::earlier::Earlier;
 use crate::raft::force::is_outsider;
-use crate::raft::{causes, force, those};
+use crate::raft::{causes, force, restart, those};
 use crate::system::Context;
 use crate::text::distinct;
 use crate::words::causes::consul::Found;
@@ -27,10 +27,12 @@ pub(super) fn judge(servers: &Servers, params: &Params, context: &Context, clust
         quorum::Cluster { can_ask: true, other_is_down: !down.is_empty(), ..super::model::cluster(servers) };
     let mut found = servers.stability();
     clients::findings(servers, &mut found);
+    found.add(those(servers, |it| awaits_upgrade(it, servers)), Found::OldProtocol);
     input.concerns.extend(found.concerns());
     let mut advice = quorum::advise(&input);
     let mut found = findings(servers, &advice, &down, found);
-    let survey = Survey { repair: Repair::of(servers, input), ..sort(servers, &advice) };
+    let to_restart = restart::due(&PRODUCT, servers, &advice, &found);
+    let survey = Survey { repair: Repair::of(servers, input), to_restart, ..sort(servers, &advice) };
     cluster.ways =
         proposal::judge(&proposals(servers, &advice, &survey), advice.state, &servers.reachable(), &mut found, |it| {
             let hosts = it.servers.as_ref().or(survey.servers.as_ref()).map(|hosts| hosts.with(&it.params.agents));
@@ -82,6 +84,20 @@ fn findings(servers: &Servers, advice: &Advice, down: &HostSet, so_far: Findings
     causes.finish()
 }
 
+/// Whether it is the only server, and Raft knows it by its address where Consul looks for an ID.
+fn awaits_upgrade(it: &Server, all: &[Server]) -> bool {
+    let is_alone = those(all, |it| it.own.outsider.is_none()).len() == 1 && it.own.outsider.is_none();
+    is_alone && it.own.protocol == 3 && matches!(&it.log.servers[..], [only] if only.id == it.rpc_address)
+}
+
+/// Whether Consul has never run on its host, and the leader's gossip and Raft do not know it.
+fn is_new(it: &Server, best: Option<&Server>, advice: &Advice) -> bool {
+    let members = best.and_then(|best| best.own.roster.as_ref()?.members.as_ref()).filter(|all| !all.is_empty());
+    let is_unknown =
+        members.is_some_and(|all| all.iter().all(|member| member.name.as_ref() != Some(&it.own.node_name)));
+    is_unknown && it.node_id.is_none() && it.has_data == Some(false) && !it.running && !it.is_in(&advice.are.members)
+}
+
 /// The servers to start without a leader. The run asks the unknown copies first, and then knows which of them it needs.
 fn to_start(Advice { are, ask, start, readdress, .. }: &Advice) -> HostSet {
     if !are.led.is_empty() {
@@ -103,6 +119,7 @@ fn sort(servers: &Servers, advice: &Advice) -> Survey {
     // servers that have left, or have data from before a recovery, could elect one of their own
     let strays = join.hosts.without(&are.members).among(&are.read);
     let one_by_one = servers.names().among(&join.hosts).among(&are.empty.with(&strays.only_if(strays.len() > 1)));
+    let new = those(servers, |it| is_new(it, best, advice)).among(&one_by_one);
     let to_start = servers.reachable().among(&to_start(advice));
     // Consul forgets only a server that has failed in its gossip
     let is_alive = |it: &Server| best.and_then(|best| best.own.roster.as_ref()).is_some_and(|all| all.is_alive(it));
@@ -138,15 +155,17 @@ fn sort(servers: &Servers, advice: &Advice) -> Survey {
         outsider: is_outsider(servers, advice),
         servers: (own.len() < servers.len()).then_some(own),
         doubted,
-        one_by_one,
+        one_by_one: one_by_one.without(&new),
+        new,
         to_start,
         apart: clients::apart(servers),
-        repair: Repair::default(),
+        shadowed: clients::shadowed(servers),
+        ..Survey::default()
     }
 }
 
 fn proposals(servers: &Servers, advice: &Advice, survey: &Survey) -> Vec<Proposal<Way, Params>> {
-    let Survey { to_start, returning, one_by_one, removable, joining, gone, misplaced, .. } = survey;
+    let Survey { to_start, returning, one_by_one, removable, joining, gone, misplaced, new, .. } = survey;
     let useless = &advice.replace.hosts;
     // the copies that only a start can show decide on the rest
     let first = if advice.ask.hosts.is_empty() { Way::Start } else { Way::Ask };
@@ -166,26 +185,40 @@ fn proposals(servers: &Servers, advice: &Advice, survey: &Survey) -> Vec<Proposa
     let restore =
         Params { changed: servers.names(), data_is_useless: !advice.are.damaged.is_empty(), ..Params::default() };
     let agents = Params { agents: survey.apart.clone(), ..Params::default() };
-    let only_votes_lack = !joining.is_empty() && !misplaced && returning.with(one_by_one).with(useless).is_empty();
+    let only_votes_lack =
+        !joining.is_empty() && !misplaced && returning.with(one_by_one).with(useless).with(new).is_empty();
+    let restart = Params { only: survey.to_restart.clone(), ..Params::default() };
+    let shadowed = Params { agents: survey.shadowed.clone(), ..Params::default() };
+    let is_old = servers.iter().any(|it| awaits_upgrade(it, servers));
+    let needs_backup = !advice.restore.hosts.is_empty() && servers.unequal_expectations().is_empty();
+    let own = those(servers, |it| it.own.outsider.is_none());
+    let is_bare =
+        own.len() == 1 && servers.iter().any(|it| it.is_in(&own) && it.has_data == Some(false) && !it.running);
+    let alone = || Params { changed: own.clone(), ..Params::default() };
     vec![
         start("start", to_start).when(!to_start.is_empty()),
         start("set_aside", &survey.repair.hosts).when(!survey.repair.hosts.is_empty()),
         start("bring_back", returning).when(!returning.is_empty() && !misplaced),
+        Proposal::new("upgrade", "consul/single-server-raft-upgrade", Way::Change, alone()).when(is_old),
+        Proposal::new("restart", "consul/rolling-restart", Way::Restart, restart).when(!survey.to_restart.is_empty()),
         Proposal::new("readdress", "consul/single-server-new-address", Way::Change, Params::default()).when(*misplaced),
         Proposal::new("wait", "consul/proof", Way::Settings, Params::default())
             .among(Some(advice.are.led.clone()))
             .when(only_votes_lack),
+        Proposal::new("add", "consul/add-servers", Way::Add, Params { new: new.clone(), ..Params::default() })
+            .when(!new.is_empty()),
         rejoin("rejoin", one_by_one, false),
         rejoin("replace", useless, true),
         Proposal::new("remove", "consul/failed-server-remove", Way::Remove, remove)
             .when(advice.leads && !removable.with(gone).is_empty() && joining.is_empty()),
         Proposal::new("join_agents", "consul/join-agents", Way::Join, agents).when(!survey.apart.is_empty()),
+        Proposal::new("deregister", "consul/deregister-old-nodes", Way::Settings, shadowed)
+            .when(!survey.shadowed.is_empty()),
         Proposal::new("force", PRODUCT.force, Way::Force, Params { force, ..Params::default() })
             .among(survey.forced.clone())
-            .when(!advice.force.hosts.is_empty())
+            .when(!advice.force.hosts.is_empty() && !is_old)
             .last_resort(),
-        Proposal::new("restore", PRODUCT.restore, Way::Restore, restore)
-            .when(!advice.restore.hosts.is_empty() && servers.unequal_expectations().is_empty())
-            .last_resort(),
+        Proposal::new("restore", PRODUCT.restore, Way::Restore, restore).when(needs_backup).last_resort(),
+        Proposal::new("reset", "consul/single-server-restart", Way::Change, alone()).when(needs_backup && is_bare),
     ]
 }

@@ -69,6 +69,9 @@ impl Keys for NextStart {}
 pub(super) fn places(name: &str) -> [String; 3] {
     let flag = name.replace('_', "-");
     let key = match flag.strip_prefix("peer-") {
+        Some(rest) if rest.starts_with("cert-allowed-") => {
+            format!("peer-transport-security.{}", &rest["cert-".len()..])
+        }
         Some(rest) => format!("peer-transport-security.{rest}"),
         None if mentions(name, &["_file", "_auth"]) => format!("client-transport-security.{flag}"),
         None => flag.clone(),

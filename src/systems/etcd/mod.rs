@@ -2,6 +2,7 @@
 
 mod config;
 mod earlier;
+mod gateway;
 mod members;
 pub mod model;
 mod risks;
@@ -15,8 +16,8 @@ use futures_util::future::join_all;
 use super::cause::Cause;
 use super::outputs::etcd::{self as outputs, Cluster, Plan};
 use super::proposal;
-use super::raft::census;
 use super::raft::census::Gaps;
+use super::raft::{census, restart};
 use super::refusal::Refusals;
 use super::system::{Picture, Request, System};
 use super::words::refusals::etcd::{
@@ -35,6 +36,7 @@ impl System for Etcd {
     const WAYS: &'static [(&'static str, Way)] = &[
         ("settings", Way::Settings),
         ("start", Way::Start),
+        ("restart", Way::Restart),
         ("replace", Way::Replace),
         ("compact", Way::Compact),
         ("force", Way::Force),
@@ -86,6 +88,7 @@ impl System for Etcd {
                 if refusals.is_empty() { outcome.needless } else { refusals }
             };
             let mut sorted = survey.sort();
+            sorted.to_restart = survey.to_restart(&found);
             survey.pass_over_unfit(&mut sorted, guards);
             let reachable = model::those(&all, |it| it.signs.reachable);
             cluster.ways = proposal::judge(
@@ -102,7 +105,12 @@ impl System for Etcd {
         let needs = advice.are.silent.only_if(is_rehearsed);
         if way.is_none() {
             let has_read = all.iter().all(|it| it.has_read_log || !it.live.works);
-            let checked = Checked::of([("reads", true), ("writes", false), ("the files of the data", has_read)]);
+            let checked = Checked::of([
+                ("reads", true),
+                ("writes", false),
+                ("elections", all.iter().any(|it| it.signs.shows_log())),
+                ("the files of the data", has_read),
+            ]);
             summaries::conclude(&survey::PRODUCT, &mut advice, &found, &checked);
         }
         advice.summary =
@@ -126,6 +134,7 @@ impl System for Etcd {
             Way::Settings => return vec![Problem::ALL],
             Way::Fence => return vec![CannotRetire::ALL, NeedsItsVote::ALL],
             Way::Start => vec![CannotStart::ALL],
+            Way::Restart => restart::REASONS.into(),
             Way::Replace => vec![CannotReplace::ALL, DiskFull::ALL, CannotEnter::ALL],
             Way::Compact => vec![CannotCompact::ALL],
             Way::Force => vec![CannotRebuild::ALL, CannotForm::ALL, DiskFull::ALL, Incomplete::ALL, CannotEnter::ALL],

@@ -20,6 +20,8 @@ pub enum Way {
     Settings,
     /// Starts members, which must form one cluster and be able to elect a leader.
     Start,
+    /// Restarts the members `only`, or all. In a step on a member, it is about that one.
+    Restart,
     /// Replaces `member`. The cluster must work without it.
     Replace,
     /// Frees space. It needs a leader, room, and no alarm CORRUPT.
@@ -40,6 +42,7 @@ pub struct Params {
     pub password: Option<String>,
     pub promote: bool,
     pub member: HostSet,
+    pub only: HostSet,
     pub remove: HostSet,
     pub lost: HostSet,
     pub discard_data: bool,
@@ -157,6 +160,8 @@ pub struct Live {
     pub serves: Option<Serves>,
     pub revision: u64,
     pub db_size: u64,
+    /// 0 before etcd 3.4.
+    pub db_used: u64,
     pub cluster: u64,
     pub member: u64,
     pub term: u64,
@@ -221,6 +226,8 @@ pub struct Targets {
     pub working: HostSet,
     /// The members that must take a write at the end.
     pub serving: HostSet,
+    #[serde(flatten)]
+    pub restart: crate::raft::restart::Targets,
 }
 
 /// The host and port of a URL, or of the first in a list.

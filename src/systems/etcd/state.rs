@@ -2,6 +2,7 @@
 
 use futures_util::future::join_all;
 
+use super::gateway;
 use super::model::{Client, Live, Params, Server, Vars, Way, address, those};
 use crate::address::{place, split_place};
 use crate::cause::Cause;
@@ -12,6 +13,7 @@ use crate::raft::read::{kind, try_ports};
 use crate::raft::{compare, read};
 use crate::text::{distinct, mentions};
 use crate::tls::{Name, Tls};
+use crate::traits::Traits;
 use crate::words::refusals::etcd::Problem;
 use refloat_facts::LogState;
 use refloat_facts::etcd::{EtcdLog, Member};
@@ -100,7 +102,7 @@ impl Server {
                 (live, examine::signs(host, &self.subject, api).await)
             };
             // without a leader, a member takes seconds to answer
-            let log = ask_if(way.is_some() || !self.subject.running, self.read_log(host));
+            let log = ask_if(!matches!(way, None | Some(Way::Restart)) || !self.subject.running, self.read_log(host));
             let ((live, signs), log) = tokio::join!(process, log);
             self.live = self.needed("its state", live);
             self.signs = signs;
@@ -114,7 +116,7 @@ impl Server {
     }
 
     /// Its copy, as its API describes it.
-    fn told_log(&self) -> EtcdLog {
+    fn told_log(&self, members: Vec<Member>) -> EtcdLog {
         let Live { cluster, member, term, index, db_size, .. } = self.live;
         EtcdLog {
             state: LogState::Read,
@@ -122,7 +124,7 @@ impl Server {
             member: Some(format!("{member:x}")),
             term: Some(term),
             index: Some(index),
-            members: Some(self.live.members.clone()),
+            members: Some(members),
             db: Some(true),
             started: Some(true),
             db_size: Some(db_size),
@@ -131,10 +133,18 @@ impl Server {
     }
 
     /// Asks what depends on the answers of all members, and examines it.
-    async fn look_closer(&mut self, host: &Host<'_>, params: &Params, way: Option<Way>, agree: bool) {
+    async fn look_closer(&mut self, host: &Host<'_>, params: &Params, way: Option<Way>, company: Company) {
         if self.can_be_asked() && !self.has_read_log {
-            self.has_read_log = !agree;
-            self.own.disk = if agree { self.told_log() } else { self.read_log(host).await };
+            let members = match company {
+                Company::Agrees => Some(self.live.members.clone()),
+                Company::Alone => gateway::members(host, &self.own.client).await,
+                Company::Other => None,
+            };
+            self.has_read_log = members.is_none();
+            self.own.disk = match members {
+                Some(members) => self.told_log(members),
+                None => self.read_log(host).await,
+            };
         }
         if way.is_none() && self.live.works && self.own.advertised.starts_with("https:") {
             let name = Name::Likely(split_place(&address(&self.own.advertised)).0.to_owned());
@@ -288,6 +298,11 @@ impl Server {
         it
     }
 
+    async fn read_traits(&mut self, host: &Host<'_>) {
+        let files = [&self.profile.cert, &self.profile.ca, &self.config.cert_file].map(Option::as_deref);
+        self.profile.traits = Traits::read(host, &self.subject, Some(&self.found), &files).await;
+    }
+
     fn complete_profile(&mut self) {
         let Self { own, profile, signs, live, .. } = self;
         let listens = split_place(&address(&own.listens)).0.replace("localhost", "127.0.0.1");
@@ -317,11 +332,28 @@ fn is_on(member: &Member, host: &Host<'_>) -> bool {
     host.is_called(split_place(&address(&member.urls.join(","))).0) || host.known_as.contains(&member.id)
 }
 
-/// Whether each member that was asked serves with the same leader. Then no decision needs their logs.
-fn agree(all: &[Server]) -> bool {
-    let asked: Vec<&Live> = all.iter().filter(|it| it.can_be_asked()).map(|it| &it.live).collect();
-    let is_told = |it: &Live| it.works && it.has_files && it.index > 0 && !it.members.is_empty();
-    asked.iter().all(|it| is_told(it) && (it.cluster, &it.leader) == (asked[0].cluster, &asked[0].leader))
+/// The members that were asked. Only among others does a decision need their logs.
+#[derive(Clone, Copy)]
+enum Company {
+    /// Each serves with the same leader.
+    Agrees,
+    /// There is one, which answers and has no leader.
+    Alone,
+    Other,
+}
+
+impl Company {
+    fn of(all: &[Server]) -> Self {
+        let asked: Vec<&Live> = all.iter().filter(|it| it.can_be_asked()).map(|it| &it.live).collect();
+        let is_led = |it: &Live| it.works && !it.members.is_empty();
+        let agrees = |it: &&Live| is_led(it) && (it.cluster, &it.leader) == (asked[0].cluster, &asked[0].leader);
+        match asked[..] {
+            _ if !asked.iter().all(|it| it.has_files && it.index > 0) => Self::Other,
+            _ if asked.iter().all(agrees) => Self::Agrees,
+            [only] if only.leader.is_empty() && all.iter().filter(|it| it.signs.reachable).count() == 1 => Self::Alone,
+            _ => Self::Other,
+        }
+    }
 }
 
 /// The copy in whose list of members the hosts are looked up.
@@ -333,8 +365,8 @@ pub(super) fn anchor<'a>(all: &'a [Server], params: &Params) -> Option<&'a Serve
 pub(super) async fn read(hosts: &[(Host<'_>, Vars)], all: &mut [Server], params: &Params, way: Option<Way>) {
     let hosts: Vec<Host<'_>> = all.iter().zip(hosts).map(|(it, (host, _))| it.client(host, params)).collect();
     join_all(all.iter_mut().zip(&hosts).map(|(it, host)| it.look(host, way))).await;
-    let agree = agree(all);
-    join_all(all.iter_mut().zip(&hosts).map(|(it, host)| it.look_closer(host, params, way, agree))).await;
+    let company = Company::of(all);
+    join_all(all.iter_mut().zip(&hosts).map(|(it, host)| it.look_closer(host, params, way, company))).await;
     for (n, host) in hosts.iter().enumerate() {
         all[n].reading.role = if all[n].is_outsider(host, all) { Role::Outsider } else { Role::Server };
     }
@@ -364,6 +396,10 @@ pub(super) async fn read(hosts: &[(Host<'_>, Vars)], all: &mut [Server], params:
         all[n].examine(way, is_shut && all[n].live.works);
         all[n].reading = all[n].to_reading(all);
         all[n].complete_profile();
+    }
+    if way.is_none() && all.iter().any(|it| compare::is_sick(&it.reading)) {
+        let peers = all.iter_mut().zip(&hosts).filter(|(it, _)| it.is_known());
+        join_all(peers.map(|(it, host)| it.read_traits(host))).await;
     }
     let profiles = all.iter_mut().map(|it| (&mut it.reading, it.profile.clone())).collect();
     compare::check(&hosts, profiles, way.is_none()).await;

@@ -8,7 +8,7 @@ use crate::outputs::etcd::{self as outputs, Proposed, Salvage};
 use crate::proposal::Proposal;
 use crate::raft::causes::Causes;
 use crate::raft::census::Gaps;
-use crate::raft::{Product, RaftServer, RaftServers};
+use crate::raft::{Product, RaftServer, RaftServers, restart};
 use crate::refusal::Refusals;
 use crate::text::distinct;
 use crate::words::causes::etcd::Found;
@@ -60,9 +60,13 @@ impl Server {
 }
 
 /// The members, as the shared causes see them.
-fn shared(all: &[Server], gaps: &Gaps) -> RaftServers<()> {
-    let server =
-        |it: &Server| RaftServer { reading: it.reading.clone(), profile: it.profile.clone(), ..RaftServer::default() };
+pub(super) fn shared(all: &[Server], gaps: &Gaps) -> RaftServers<()> {
+    let server = |it: &Server| RaftServer {
+        reading: it.reading.clone(),
+        profile: it.profile.clone(),
+        age_seconds: it.subject.age_seconds,
+        ..RaftServer::default()
+    };
     RaftServers { all: all.iter().map(server).collect(), gaps: gaps.clone() }
 }
 
@@ -218,6 +222,10 @@ impl<'a> Survey<'a> {
         causes.finish()
     }
 
+    pub fn to_restart(&self, found: &Findings) -> HostSet {
+        restart::due(&PRODUCT, &shared(self.all, self.gaps), &self.advice, found)
+    }
+
     /// Keeps a member that has no data and needs a repair from holding up the others.
     pub fn pass_over_unfit(&self, found: &mut Proposed, guards: impl Fn(Way, &Params) -> Refusals) {
         let can_join = |name: &&String| guards(Way::Replace, &replacing(Some(name), found, self.params)).is_empty();
@@ -264,6 +272,7 @@ impl<'a> Survey<'a> {
             able: able.clone(),
             doubtful: doubtful.clone(),
             salvage: self.salvage(),
+            to_restart: HostSet::new(),
             lost: Some(targets.known.without(able)).filter(|lost| !lost.is_empty()),
         }
     }
@@ -284,6 +293,13 @@ pub(super) fn proposals(found: &Proposed, given: &Params) -> Vec<Proposal<Way, P
     vec![
         Proposal::new("compact", "etcd/nospace", Way::Compact, given.clone()).when(found.over_quota),
         Proposal::new("start", PRODUCT.start.0, Way::Start, given.clone()).when(!found.returning.is_empty()),
+        Proposal::new(
+            "restart",
+            "etcd/rolling-restart",
+            Way::Restart,
+            Params { only: found.to_restart.clone(), ..given.clone() },
+        )
+        .when(!found.to_restart.is_empty()),
         Proposal::new("promote", PRODUCT.start.0, Way::Start, Params { promote: true, ..given.clone() })
             .when(!found.learners.is_empty()),
         Proposal::new("replace", PRODUCT.rejoin, Way::Replace, replace)

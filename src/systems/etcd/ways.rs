@@ -3,12 +3,12 @@
 use super::earlier::{Earlier, OldMember};
 use super::model::{Params, Server, Setup, Targets, Way, address, those};
 use super::state::WAL_BYTES;
-use super::survey::Survey;
+use super::survey::{PRODUCT, Survey, shared};
 use crate::cause::Cause;
 use crate::outputs::etcd::{Kept, NewCluster, Plan};
 use crate::proposal;
 use crate::raft::safety_copy::fits;
-use crate::raft::{compare, fence};
+use crate::raft::{compare, fence, restart};
 use crate::refusal::{Reason, Refusals};
 use crate::system::Context;
 use crate::words::refusals::etcd::{
@@ -64,12 +64,15 @@ impl Survey<'_> {
                 of_hosts.extend(self.gaps.refusal());
                 self.check_hosts(&self.targets.known, &mut of_hosts);
             }
-            Way::Start | Way::Replace | Way::Compact => self.check_hosts(&self.params.member, &mut of_hosts),
+            Way::Start | Way::Restart | Way::Replace | Way::Compact => {
+                self.check_hosts(&self.params.member, &mut of_hosts)
+            }
         }
         let mut refuse = Refusals::default();
         let outcome = match way {
             Way::Settings => Plan::Settings { table: tables::etcd(self.all) }.into(),
             Way::Start => self.start(&mut refuse),
+            Way::Restart => self.restart(context, &mut refuse),
             Way::Replace => self.replace(&mut refuse),
             Way::Compact => self.compact(&mut refuse),
             Way::Force => self.force(&context.run, &mut refuse),
@@ -142,6 +145,13 @@ impl Survey<'_> {
         Outcome::new(None, (is_idle && stopped.is_empty()).then_some(CannotStart::NotNeeded))
     }
 
+    fn restart(&mut self, context: &Context, refuse: &mut Refusals) -> Outcome {
+        let only = restart::chosen(&self.params.only, context);
+        self.targets.restart = restart::plan(&PRODUCT, &shared(self.all, self.gaps), &self.advice, &only, refuse);
+        self.targets.serving = self.targets.restart.all().without(&self.targets.learners);
+        Outcome::default()
+    }
+
     pub fn replace(&mut self, refuse: &mut Refusals) -> Outcome {
         let Params { member, remove, discard_data, .. } = self.params;
         let Copies { broken, foreign, .. } = &self.copies;
@@ -193,7 +203,9 @@ impl Survey<'_> {
         let is_one = self.copies.foreign.is_empty();
         refuse.when(!self.advice.leads || !is_one, CannotCompact::NoLeader);
         refuse.on(self.among(&working, |it| it.has_alarm("CORRUPT")), CannotCompact::Corrupt);
-        refuse.on(self.among(&working, |it| it.own.free_bytes <= it.live.db_size), CannotCompact::NoRoom);
+        // defragmenting writes a new file with the pages that are in use
+        let needs = |it: &Server| if it.live.db_used > 0 { it.live.db_used } else { it.live.db_size };
+        refuse.on(self.among(&working, |it| it.own.free_bytes <= needs(it)), CannotCompact::NoRoom);
         self.targets.serving = working.among(&self.holders).without(&self.targets.moved);
         self.targets.working = working;
         Outcome::new(None, (!self.all.iter().any(Server::is_over_quota)).then_some(CannotCompact::NotNeeded))

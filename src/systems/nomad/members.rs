@@ -3,13 +3,14 @@
 use serde::Deserialize;
 
 use super::model::{Params, Vars};
+use super::settings::Logs;
 use super::{Nomad, client, settings};
 use crate::host::{Host, Response, ask_if};
 use crate::members::Member;
 use crate::raft::census::Hinting;
 use crate::raft::finder::{Finder, Told, configuration};
-use crate::raft::hints::Standing;
-use crate::settings::{SettingKind, Sources};
+use crate::raft::hints::{self, Standing};
+use crate::settings::{Keys, SettingKind, Sources};
 
 /// The answer of `/v1/agent/members`.
 #[derive(Deserialize)]
@@ -27,6 +28,15 @@ struct Peer {
     status: Option<String>,
     tags: std::collections::HashMap<String, String>,
 }
+
+/// The servers in the settings of a client.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct Known {
+    servers: Vec<String>,
+}
+
+impl Keys for Known {}
 
 impl Hinting for Nomad {
     const JOIN_LIST: &'static str = "retry_join";
@@ -68,12 +78,18 @@ impl Hinting for Nomad {
 
 impl Finder for Nomad {
     async fn tell(own: &(Host<'_>, Vars), params: &Params) -> Option<Told> {
-        let (mut all, region) = settings::read(std::slice::from_ref(own), None).await;
+        let (mut all, region) = settings::read(std::slice::from_ref(own), None, Logs::All).await;
         let it = all.all.pop().filter(|it| !it.own.is_client)?;
         let gossip = ask_if(it.running, Self::gossip(&client(&own.0, &it, params))).await.unwrap_or_default();
         let snapshot =
             Some((format!("{}/serf/snapshot", it.data_dir), format!(".{}", region.as_deref().unwrap_or("global"))));
         let members = configuration(&it.disk);
         Some(Told { id: it.node_id, address: it.rpc_address, members, gossip, snapshot, ..Told::default() })
+    }
+
+    async fn servers_of((host, vars): &(Host<'_>, Vars), _: &Params) -> Vec<Member> {
+        let places = ["-servers", "client.servers", "client.server_join.retry_join"];
+        let sources = settings::sources(vars).with(SettingKind::Lists, "servers", &places);
+        hints::joins(&host.settings::<Known>(&sources).await.1.servers)
     }
 }

@@ -19,11 +19,13 @@ use super::cause::Cause;
 use super::host::{Host, Script, ask_if};
 use super::outputs::nomad::{self as outputs, Cluster, Each};
 use super::raft::earlier::Earlier;
-use super::raft::{fence, force, safety_copy, seed, sequence};
+use super::raft::{fence, force, restart, safety_copy, seed, sequence};
 use super::system::{Picture, Request, System};
+use super::validator;
 use super::words::tables;
 use model::{Params, Server, Servers, Targets, Vars, Way};
 use refloat_quorum::State;
+use settings::Logs;
 
 const HOLDS_TOKEN: Script = Script { name: "token.sh", text: r#"printenv NOMAD_TOKEN | grep -rqaFf - "$1""# };
 
@@ -44,6 +46,7 @@ impl System for Nomad {
         ("start", Way::Start),
         ("add", Way::Add),
         ("rejoin", Way::Rejoin),
+        ("restart", Way::Restart),
         ("remove", Way::Remove),
         ("readdress", Way::Readdress),
         ("force", Way::Force),
@@ -68,13 +71,18 @@ impl System for Nomad {
             Some(Way::Start) => {
                 (Servers::new(hosts.iter().map(|(host, vars)| as_asked(host, vars, params, earlier)).collect()), None)
             }
-            _ => settings::read(hosts, earlier.site.as_deref()).await,
+            None | Some(Way::Proof | Way::Restart) => {
+                settings::read(hosts, earlier.site.as_deref(), Logs::OfStopped).await
+            }
+            _ => settings::read(hosts, earlier.site.as_deref(), Logs::All).await,
         };
         let hosts: Vec<_> = hosts.iter().zip(servers.iter()).map(|((host, _), it)| client(host, it, params)).collect();
         if !matches!(way, Some(Way::Settings | Way::Start)) {
             sequence::read(request, &hosts, &mut servers).await;
         }
         ask_if(way.is_none(), workload::read(&hosts, &mut servers)).await;
+        let may_stop = matches!(way, Some(Way::Remove | Way::Force | Way::Fence | Way::Restore));
+        ask_if(may_stop, workload::read_work(&hosts, &mut servers)).await;
         let each = hosts.iter().zip(servers.iter_mut());
         match way {
             None | Some(Way::Settings | Way::Start) => {}
@@ -100,6 +108,11 @@ impl System for Nomad {
         }
         if matches!(way, Some(Way::Start | Way::Rejoin | Way::Readdress | Way::Force)) {
             answers.sizes = safety_copy::read(&hosts, &servers, &params.force.copy, *way == Some(Way::Force)).await;
+        }
+        if *way == Some(Way::Restart) {
+            let only = restart::chosen(&params.only, context);
+            let chosen = hosts.iter().zip(servers.iter()).filter(|(_, it)| only.is_empty() || it.is_in(&only));
+            answers.invalid = validator::refusals(chosen.map(|(host, it)| (host, it.own.validator()))).await;
         }
         if *way == Some(Way::Force) {
             answers.force = force::read(&hosts, &servers, &plan::advise_force(&servers, params), &params.force).await;

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::host::Answer;
-use crate::raft::{Pod, Product, RaftServer, RaftServers, force};
+use crate::raft::{Pod, Product, RaftServer, RaftServers, force, restart};
 use crate::validator::Validator;
 use refloat_facts::launch::Launch;
 use refloat_facts::settings::Settings;
@@ -32,6 +32,8 @@ pub enum Way {
     Add,
     /// Lets the `named` servers come back, with or without their data. It needs a leader.
     Rejoin,
+    /// Restarts the servers `only`, or all. In a step on a server, it is about that one.
+    Restart,
     /// Takes the `named` servers out of Raft. It needs a leader.
     Remove,
     /// Gives the only voter its new address.
@@ -51,6 +53,7 @@ pub struct Params {
     pub token: Option<String>,
     /// The servers to start, add, rejoin or remove.
     pub named: HostSet,
+    pub only: HostSet,
     /// The name and the log of each server that was started alone.
     pub answers: Vec<(String, Log)>,
     pub snapshot: String,
@@ -106,6 +109,13 @@ crate::settings! {
         ca: Option<String> = paths "tls.ca_file",
         cert: Option<String> = paths "tls.cert_file",
         key: Option<String> = paths "tls.key_file",
+    }
+}
+
+impl Config {
+    /// The folder of the state of its client.
+    pub fn client_folder(&self) -> Option<String> {
+        self.client_dir.clone().or(self.data_dir.as_ref().map(|top| format!("{top}/client")))
     }
 }
 
@@ -200,4 +210,6 @@ pub struct Targets {
     pub given_up: HostSet,
     #[serde(flatten)]
     pub force: force::Targets,
+    #[serde(flatten)]
+    pub restart: restart::Targets,
 }

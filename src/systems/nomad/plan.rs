@@ -6,7 +6,7 @@ use super::{Nomad, Read, snapshot, survey};
 use crate::outputs::nomad::{self as outputs, Cluster, More};
 use crate::raft::earlier::Earlier;
 use crate::raft::force::Force;
-use crate::raft::{compare, fence, force, safety_copy, seed};
+use crate::raft::{compare, fence, force, restart, safety_copy, seed};
 use crate::refusal::Refusals;
 use crate::system::{Context, Picture};
 use crate::words::refusals::nomad::{
@@ -25,6 +25,8 @@ pub struct Answers {
     pub joins: seed::Joins,
     pub unhealthy: Option<NeedsItsVote>,
     pub left: Option<Vec<snapshot::Left>>,
+    /// The mistakes in the settings of servers that are to be restarted.
+    pub invalid: Refusals,
 }
 
 pub(super) fn reasons(way: Way) -> Vec<&'static [&'static str]> {
@@ -36,6 +38,7 @@ pub(super) fn reasons(way: Way) -> Vec<&'static [&'static str]> {
         Way::Start => vec![CannotStart::ALL, NoRoom::ALL],
         Way::Add => [&[NoLeader::ALL, CannotAdd::ALL, CannotEnter::ALL], &joining[..]].concat(),
         Way::Rejoin => [[NoLeader::ALL, CannotRejoin::ALL, CannotEnter::ALL, NoRoom::ALL], joining].concat(),
+        Way::Restart => [&restart::REASONS[..], &[NoLogin::ALL]].concat(),
         Way::Remove => vec![NoLeader::ALL, CannotRemove::ALL, NoLogin::ALL],
         Way::Readdress => vec![CannotRun::ALL, CannotRestart::ALL, Unplaced::ALL, NoRoom::ALL, NoLogin::ALL],
         Way::Force => [&force::REASONS[..], &[CannotRun::ALL, CannotRestart::ALL, NoLogin::ALL]].concat(),
@@ -130,6 +133,12 @@ pub(super) fn plan(
                 .as_ref()
                 .map(|left| More::Restore(snapshot::judge(&mut plan, &with_data, left, &answers.joins, context)));
             plan.refuse.append(&answers.joins.refusals);
+        }
+        Some(Way::Restart) => {
+            let only = restart::chosen(&params.only, context);
+            plan.targets.restart = restart::plan(&PRODUCT, all, advice, &only, &mut plan.refuse);
+            plan.targets.awaited = plan.targets.restart.all();
+            plan.refuse.append(&answers.invalid);
         }
         Some(way) => found.more = plan.mild(way, paused),
     }

@@ -148,7 +148,7 @@ fn in_charge(Launch { container, running, error, supervisor, parent, .. }: &Laun
 }
 
 /// Fills in from a `usual` server what a host does not tell, and reads its Raft log.
-async fn complete((host, vars): &(Host<'_>, Vars), read: &Server, usual: Option<&Server>) -> Server {
+async fn complete((host, vars): &(Host<'_>, Vars), read: &Server, usual: Option<&Server>, logs: Logs) -> Server {
     let mut it = read.clone();
     let Details { settings, .. } = &read.own;
     let like = usual.filter(|_| !read.own.is_server).unwrap_or(read);
@@ -171,19 +171,34 @@ async fn complete((host, vars): &(Host<'_>, Vars), read: &Server, usual: Option<
     it.own.serf_address = address(&ports.advertised_serf, ports.serf_port.as_deref().unwrap_or("4648"));
     let is_placed = vars.nomad_address.is_some() || is_whole && read.own.ip.is_some();
     it.own_rpc_address = is_placed.then(|| it.rpc_address.clone());
-    it.read_disk(host).await;
-    let is_bare = settings.launch.found == Some(false) && settings.launch.program.is_none();
-    it.has_data = match it.disk.state {
-        LogState::Read | LogState::Damaged => Some(true),
-        LogState::Empty if is_whole && (read.own.is_server || is_bare) => Some(false),
-        _ => None,
-    };
-
+    if logs == Logs::All || !it.running {
+        it.read_disk(host).await;
+        it.has_data = has_data(&it, it.disk.state);
+    }
     it
 }
 
+/// Whether a server with such a copy has data. `None` if that may be elsewhere.
+pub(super) fn has_data(it: &Server, copy: LogState) -> Option<bool> {
+    let Settings { launch, error, .. } = &it.own.settings;
+    let is_bare = launch.found == Some(false) && launch.program.is_none();
+    match copy {
+        LogState::Read | LogState::Damaged => Some(true),
+        LogState::Empty if error.is_none() && (it.own.is_server || is_bare) => Some(false),
+        _ => None,
+    }
+}
+
+/// The Raft logs to read with the settings.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Logs {
+    All,
+    /// Those of stopped servers. One that runs is read later, if its API does not tell enough.
+    OfStopped,
+}
+
 /// Returns the servers and their region: the `known` one, or else that with most hosts, also silent ones.
-pub(super) async fn read(hosts: &[(Host<'_>, Vars)], known: Option<&str>) -> (Servers, Option<String>) {
+pub(super) async fn read(hosts: &[(Host<'_>, Vars)], known: Option<&str>, logs: Logs) -> (Servers, Option<String>) {
     let all = join_all(hosts.iter().map(|(host, vars)| read_own(host, vars)).collect::<Vec<_>>()).await;
     let region = |it: &Server| it.own.config.region.clone().unwrap_or("global".into());
     let usual = all.iter().rev().filter(|it| it.own.is_server).max_by_key(|it| {
@@ -193,7 +208,7 @@ pub(super) async fn read(hosts: &[(Host<'_>, Vars)], known: Option<&str>) -> (Se
     });
     let region = known.map(Into::into).or(usual.map(region));
     let mut all =
-        join_all(hosts.iter().zip(&all).map(|(host, it)| complete(host, it, usual)).collect::<Vec<_>>()).await;
+        join_all(hosts.iter().zip(&all).map(|(host, it)| complete(host, it, usual, logs)).collect::<Vec<_>>()).await;
     for it in all.iter_mut().filter(|it| it.own.region != region) {
         it.own.other_region = it.own.region.clone();
     }

@@ -12,6 +12,7 @@ use crate::raft::read::{self, Stats};
 use crate::raft::sequence::RaftProduct;
 use crate::text::mentions;
 use refloat_facts::LogState;
+use refloat_facts::settings::Settings;
 use refloat_facts::volume::Volume;
 use refloat_quorum::{HostSet, Ports, Role, Serves, State};
 
@@ -36,14 +37,13 @@ fn ending(error: &str, it: &Server) -> Ending {
 /// The database of a client in the same process, if that has ended on it.
 fn broken_client_state(it: &Server) -> Option<String> {
     let (_, why) = it.signs.failure()?.split_once("failed to open state database")?;
-    let config = &it.own.config;
-    let folder = config.client_dir.clone().or(config.data_dir.as_ref().map(|top| format!("{top}/client")))?;
+    let folder = it.own.config.client_folder()?;
     mentions(why, &["invalid database", "checksum error", "file size too small"]).then(|| format!("{folder}/state.db"))
 }
 
 /// Asks as a client. The leader answers this without a token, and only if it can decrypt its keyring.
 async fn request(host: &Host<'_>, it: &mut Server) -> Result<Serves, NoAnswer> {
-    let keys = host.get("nomad", "/.well-known/jwks.json").await?.body;
+    let Response { status, body: keys } = host.get("nomad", "/.well-known/jwks.json").await?;
     if keys.starts_with(r#"{"keys":"#) {
         return Ok(Serves::Ok);
     }
@@ -51,7 +51,8 @@ async fn request(host: &Host<'_>, it: &mut Server) -> Result<Serves, NoAnswer> {
     let leader = host.get("nomad", "/v1/status/leader").await?;
     let is_led = leader.body::<String>().is_ok_and(|at| !at.is_empty());
     it.own.lacks_keys = is_led && mentions(&keys, &["root key", "keyring"]);
-    let Some(why) = it.own.lacks_keys.then_some(keys).or((!is_led).then_some(leader.body)) else {
+    let has_failed = it.own.lacks_keys || is_led && status >= 500;
+    let Some(why) = has_failed.then_some(keys).or((!is_led).then_some(leader.body)) else {
         return Ok(Serves::Ok);
     };
     it.reading.why = it.reading.why.take().or(why.lines().next().map(Into::into));
@@ -101,7 +102,15 @@ impl RaftProduct for Nomad {
         }
     }
 
+    fn settings(it: &Server) -> &Settings {
+        &it.own.settings
+    }
+
     async fn ask_more(host: &Host<'_>, it: &mut Server, _: &[Server], _: Option<Way>) {
+        it.has_data = super::settings::has_data(
+            it,
+            it.status.stats.as_ref().filter(|_| !it.has_read_disk).map_or(it.disk.state, Stats::state),
+        );
         it.profile.expects = it.own.config.expect.as_ref().and_then(|count| count.parse().ok());
         if it.running && it.signs.failure().is_none() {
             return;

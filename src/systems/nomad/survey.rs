@@ -12,7 +12,7 @@ use crate::raft::broken::Repair;
 use crate::raft::causes::Causes;
 use crate::raft::earlier::Earlier;
 use crate::raft::force::is_outsider;
-use crate::raft::{causes, force, those};
+use crate::raft::{causes, force, restart, those};
 use crate::system::Context;
 use crate::words::causes::nomad::Found;
 use crate::words::causes::raft::Raft;
@@ -61,7 +61,8 @@ pub(super) fn judge(
     cluster.advice = quorum::advise(&input);
     let advice = &cluster.advice;
     let mut found = findings(all, advice, params.token.is_some(), found);
-    let survey = Survey { repair: Repair::of(all, input), ..sort(all, advice) };
+    let to_restart = restart::due(&PRODUCT, all, advice, &found);
+    let survey = Survey { repair: Repair::of(all, input), to_restart, ..sort(all, advice) };
     cluster.ways =
         proposal::judge(&proposals(all, advice, &survey), advice.state, &all.reachable(), &mut found, |it| {
             let mut servers = all.limited_to(it.servers.as_ref());
@@ -163,7 +164,7 @@ fn sort(all: &Servers, advice: &Advice) -> Survey {
         gone: causes::gone(advice),
         unknown_copies: are.silent.with(&are.damaged).with(&causes::gone(advice)).without(&advice.survivors),
         outsider: is_outsider(all, advice),
-        repair: Repair::default(),
+        ..Survey::default()
     }
 }
 
@@ -180,6 +181,13 @@ fn proposals(all: &Servers, advice: &Advice, survey: &Survey) -> Vec<Proposal<Wa
     vec![
         mild("start", PRODUCT.start.0, Way::Ask, to_start, false),
         mild("set_aside", PRODUCT.start.0, Way::Ask, &survey.repair.hosts, false),
+        Proposal::new(
+            "restart",
+            "nomad/rolling-restart",
+            Way::Restart,
+            Params { only: survey.to_restart.clone(), ..Params::default() },
+        )
+        .when(!survey.to_restart.is_empty()),
         Proposal::new("readdress", "nomad/new-address", Way::Readdress, Params::default()).when(survey.misplaced),
         mild("rejoin", PRODUCT.rejoin, Way::Rejoin, returning, false),
         mild("replace", PRODUCT.rejoin, Way::Rejoin, &replace.hosts, true),

@@ -1,14 +1,15 @@
 //! Asks the leader whether Nomad has clients, and whether its jobs run.
 
+use futures_util::future::join_all;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use url::form_urlencoded::byte_serialize;
 
-use super::model::Server;
+use super::model::{Server, Servers};
 use crate::findings::Findings;
-use crate::host::{Answer, Host};
+use crate::host::{Answer, Host, ask_if};
 use crate::words::causes::nomad::Work;
-use crate::words::summaries::Checked;
+use crate::words::summaries::{self, Checked};
 use refloat_quorum::Serves;
 
 /// The most jobs that are read.
@@ -57,6 +58,14 @@ struct Group {
     lost: u64,
 }
 
+#[derive(Deserialize)]
+struct Allocation {
+    #[serde(rename = "JobID")]
+    job: String,
+    #[serde(rename = "NodeID")]
+    node: String,
+}
+
 impl Job {
     /// While a client takes work, a job that never found a place is a fault of that job. Batch jobs wait by design.
     fn is_stranded(&self, lacks_clients: bool) -> bool {
@@ -95,6 +104,23 @@ pub(super) async fn read(hosts: &[Host<'_>], servers: &mut [Server]) {
     }
 }
 
+/// The job of each allocation that the client in a server's process runs. It needs no leader.
+async fn jobs_on(host: &Host<'_>, it: &Server) -> Option<Vec<String>> {
+    let id = host.read(&format!("{}/client-id", it.own.config.client_folder()?)).await.ok()?;
+    let filter: String = byte_serialize(format!(r#"NodeID=="{id}" and ClientStatus=="running""#).as_bytes()).collect();
+    let path = format!("/v1/allocations?stale&namespace=*&task_states=false&per_page={JOBS}&filter={filter}");
+    let all = ask_if(it.running, list::<Allocation>(host, &path)).await?.ok()?;
+    Some(all.into_iter().filter(|it| it.node == id).map(|it| it.job).collect())
+}
+
+/// Says of each server that is also a client what a stop takes out of service.
+pub(super) async fn read_work(hosts: &[Host<'_>], servers: &mut [Server]) {
+    let both = hosts.iter().zip(servers).filter(|(_, it)| it.own.is_server && it.own.config.client == Some(true));
+    let each = both
+        .map(|(host, it)| async move { it.work = Some(summaries::allocations(jobs_on(host, it).await.as_deref())) });
+    join_all(each.collect::<Vec<_>>()).await;
+}
+
 fn told(servers: &[Server]) -> Option<(&String, &Workload)> {
     servers.iter().find_map(|it| Some((&it.name, it.own.workload.as_ref()?)))
 }
@@ -114,13 +140,14 @@ pub(super) fn findings(servers: &[Server], found: &mut Findings) {
     }
 }
 
-pub(super) fn checked(servers: &[Server]) -> Checked {
+pub(super) fn checked(servers: &Servers) -> Checked {
     let it = told(servers).map(|(_, it)| it);
     let is_cut = it.is_some_and(|it| !it.is_whole);
     Checked::of([
         ("reads", true),
         ("clients", it.is_some()),
         (if is_cut { "some jobs" } else { "jobs" }, it.is_some() && !is_cut),
+        ("elections", servers.has_logs()),
         ("writes", false),
     ])
 }

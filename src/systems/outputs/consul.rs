@@ -104,6 +104,11 @@ pub struct Survey {
     pub outsider: bool,
     /// The client agents that know no server.
     pub apart: HostSet,
+    /// The agents whose name the catalog keeps for an earlier node.
+    pub shadowed: HostSet,
+    /// The empty servers that the datacenter has never known.
+    pub new: HostSet,
+    pub to_restart: HostSet,
     pub repair: Repair,
 }
 

@@ -62,6 +62,7 @@ pub struct Proposed {
     pub doubtful: HostSet,
     pub lost: Option<HostSet>,
     pub salvage: Option<Salvage>,
+    pub to_restart: HostSet,
 }
 
 /// A sound database from which a new cluster can start.

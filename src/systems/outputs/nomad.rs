@@ -98,6 +98,7 @@ pub struct Survey {
     pub gone: HostSet,
     pub unknown_copies: HostSet,
     pub outsider: bool,
+    pub to_restart: HostSet,
     pub repair: Repair,
 }
 

@@ -105,6 +105,7 @@ pub struct Survey {
     pub voting: Option<HostSet>,
     pub missing: HostSet,
     pub outsider: bool,
+    pub to_restart: HostSet,
 }
 
 /// A line of the survey's table.

@@ -228,6 +228,8 @@ pub struct Server {
     pub start_conf: Option<String>,
     pub disabled: bool,
 
+    #[serde(skip)]
+    pub traits: crate::traits::Traits,
     pub running: bool,
     pub answers: bool,
     pub up_since: String,     // in UTC, if it answers

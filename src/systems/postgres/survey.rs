@@ -8,6 +8,7 @@ use crate::cause::Cause;
 use crate::findings::Findings;
 use crate::proposal::Proposal;
 use crate::text::distinct;
+use crate::traits;
 use crate::trouble::{self, Trouble};
 use crate::words::causes::postgres::{Found, Without};
 use refloat_quorum::HostSet;
@@ -30,6 +31,10 @@ pub fn findings(view: &View<'_>, advice: &Advice<'_>) -> Findings {
     let mute = view.installed.that(|it| it.running && !it.answers);
     let troubles = mute.each(|it| Trouble { log: it.logged.clone(), ..Trouble::default() });
     trouble::quote(&mut found, &mute.0.iter().map(|it| &it.name).zip(&troubles).collect::<Vec<_>>(), false);
+    traits::remark(
+        &mut found,
+        &view.installed.0.iter().map(|it| (&it.name, &it.traits, it.answers)).collect::<Vec<_>>(),
+    );
     found
 }
 

@@ -1,8 +1,9 @@
 //! The findings that every product with Raft has.
 
-use super::{Product, RaftServer, RaftServers, copies, fenced, those};
+use super::{Product, RaftServer, RaftServers, compare, copies, fenced, those};
 use crate::cause::Cause;
 use crate::findings::{Evidence, Findings};
+use crate::traits;
 use crate::trouble::{self, Reply, Trouble};
 use crate::words::causes::raft::{General, Raft, WayOn};
 use refloat_quorum::{Advice, HostSet, Role, Serves, State};
@@ -213,6 +214,9 @@ impl<'a, D> Causes<'a, D> {
         };
         let sick: Vec<_> = self.servers.iter().filter(is_sick).map(|it| (&it.name, &it.profile.trouble)).collect();
         trouble::quote(&mut self.found, &sick, self.advice.leads);
+        let peers = self.servers.iter().filter(|it| compare::is_peer(it));
+        let peers: Vec<_> = peers.map(|it| (&it.name, &it.profile.traits, it.serves == Some(Serves::Ok))).collect();
+        traits::remark(&mut self.found, &peers);
     }
 
     /// Says what to do if a repair is not possible.

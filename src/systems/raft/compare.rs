@@ -11,6 +11,7 @@ use crate::fact::{EtcdLogAt, RaftLogAt};
 use crate::host::{Host, Printed, Script, ask_if};
 use crate::refusal::Refusals;
 use crate::tls::{Name, Tls};
+use crate::traits::Traits;
 use crate::trouble::Trouble;
 use crate::words::refusals::raft::CannotEnter;
 use crate::words::uncompared;
@@ -35,6 +36,7 @@ pub struct Profile {
     pub ca: Option<String>,
     pub name: Name,
     pub trouble: Trouble,
+    pub traits: Traits,
     /// The version of its program.
     pub version: Option<String>,
     /// Its `bootstrap_expect`.
@@ -99,12 +101,17 @@ async fn read(host: &Host<'_>, reading: &Reading, profile: &Profile) -> Credenti
     }
 }
 
-fn is_peer(it: &Reading) -> bool {
+pub fn is_peer(it: &Reading) -> bool {
     it.state != State::Silent && it.role != Role::Outsider
 }
 
 fn serves(it: &Reading) -> bool {
     it.serves == Some(Serves::Ok)
+}
+
+/// Whether a server runs and does not serve, or has crashed. Only then are the traits of the servers read.
+pub fn is_sick(it: &Reading) -> bool {
+    is_peer(it) && !serves(it) && (it.state != State::Stopped || it.has_obstacle(Cause::Crash))
 }
 
 /// Adds the obstacles to the readings. Only a survey of a cluster with a fault compares credentials: a setup that

@@ -18,6 +18,8 @@ use refloat_base::BoxFuture;
 use refloat_facts::raft::RaftLog;
 use refloat_quorum::HostSet;
 
+/// The most clients that are asked for their servers.
+const ASKED_CLIENTS: usize = 3;
 const WAY: &str = "members";
 const NAMES: Script = Script { name: "names.sh", text: include_str!("names.sh") };
 
@@ -39,6 +41,14 @@ pub struct Told {
 pub trait Finder: Hinting {
     /// Reads a host that has the program. `None` if that is only a client.
     fn tell(host: &(Host<'_>, Self::Vars), params: &Self::Params) -> impl Future<Output = Option<Told>> + Send;
+
+    /// The servers that a client knows, beside those of its join list.
+    fn servers_of(
+        _client: &(Host<'_>, Self::Vars),
+        _params: &Self::Params,
+    ) -> impl Future<Output = Vec<Member>> + Send {
+        std::future::ready(Vec::new())
+    }
 }
 
 pub fn configuration(log: &RaftLog) -> Vec<Member> {
@@ -110,6 +120,15 @@ struct Found {
     servers: Vec<Entry>,
     /// The hosts that are shown to have no server.
     without: Vec<String>,
+    /// Those of them that have a client.
+    clients: Vec<Client>,
+}
+
+#[derive(Serialize)]
+struct Client {
+    host: String,
+    /// The servers that it knows. Only the first few clients are asked, and only if no server was found.
+    servers: Vec<Member>,
 }
 
 struct Search<S>(PhantomData<S>);
@@ -134,15 +153,23 @@ impl<S: Finder> System for Search<S> {
             asked.push(async move {
                 // with a named user, a host that refuses sudo does not fail the search of all others
                 let (settings, hints) = census::read::<S>(&own.0.as_user("root"), &own.1).await;
-                let entry = ask_if(settings.launch.found?, entry::<S>(own, params, hints)).await;
-                Some(entry.flatten().ok_or(own.0.name))
+                let joins = hints.joins.clone();
+                Some((own, ask_if(settings.launch.found?, entry::<S>(own, params, hints)).await, joins))
             });
         }
-        for answer in join_all(asked).await.into_iter().flatten() {
-            match answer {
-                Ok(entry) => found.servers.push(entry),
-                Err(host) => found.without.push(host.to_owned()),
+        let mut clients = Vec::new();
+        for (own, entry, joins) in join_all(asked).await.into_iter().flatten() {
+            if let Some(Some(entry)) = entry {
+                found.servers.push(entry);
+                continue;
             }
+            found.without.push(own.0.name.to_owned());
+            clients.extend(entry.map(|_| (own, joins)));
+        }
+        for (n, (own, joins)) in clients.into_iter().enumerate() {
+            let known = ask_if(found.servers.is_empty() && n < ASKED_CLIENTS, S::servers_of(own, params)).await;
+            let servers = known.map(|known| if known.is_empty() { joins } else { known }).unwrap_or_default();
+            found.clients.push(Client { host: own.0.name.to_owned(), servers });
         }
         // if nothing was found, such a refusal is the reason, and fails the step
         for (host, _) in hosts {
@@ -172,7 +199,7 @@ impl<S: Finder> System for Search<S> {
     }
 }
 
-/// A product with the way `members`, and its outputs `servers` and `without`.
+/// A product with the way `members`, and its outputs `servers`, `without` and `clients`.
 pub struct WithMembers<S>(pub S);
 
 impl<S: Finder> AnySystem for WithMembers<S> {

@@ -18,6 +18,7 @@ mod new_log;
 mod pod;
 mod product;
 pub mod read;
+pub mod restart;
 pub mod safety_copy;
 pub mod seed;
 pub mod sequence;

@@ -11,8 +11,10 @@ use crate::examine::{Api, Ending, Observed, Subject};
 use crate::host::{Host, ask_if};
 use crate::system::Request;
 use crate::text::distinct;
-use crate::trouble::Reply;
+use crate::traits::Traits;
+use crate::trouble::{self, Reply};
 use refloat_facts::LogState;
+use refloat_facts::settings::Settings;
 use refloat_quorum::{Reading, Role, Serves, State};
 
 /// The steps in which a product differs from the others, in their order. `way` is `None` in a survey.
@@ -24,6 +26,8 @@ pub trait RaftProduct: Hinting {
 
     /// Describes it for the examination.
     fn subject(it: &Server<Self>) -> Subject;
+
+    fn settings(it: &Server<Self>) -> &Settings;
 
     /// Asks the product's own questions. The host is up, and its signs are read.
     fn ask_more(
@@ -88,6 +92,10 @@ pub async fn read<P: RaftProduct>(request: &Request<'_, P>, hosts: &[Host<'_>], 
         it.reading.serves = Some(Serves::Refused);
     }
 
+    if way.is_none() && servers.iter().any(|it| compare::is_sick(it)) {
+        let peers = hosts.iter().zip(servers.iter_mut()).filter(|(_, it)| compare::is_peer(it));
+        join_all(peers.map(|(host, it)| look_closer::<P>(host, it)).collect::<Vec<_>>()).await;
+    }
     let profiles = servers.iter_mut().map(|it| (&mut it.reading, it.profile.clone())).collect();
     compare::check(hosts, profiles, way.is_none()).await;
     let readings: Vec<_> = servers.iter().map(|it| it.reading.clone()).collect();
@@ -114,6 +122,19 @@ async fn ask<P: RaftProduct>(host: &Host<'_>, it: &mut Server<P>, all: &[Server<
     if host.is_up() {
         P::ask_more(host, it, all, way).await;
     }
+}
+
+/// Reads the traits of a server, and what it has logged during a request that failed beside a leader.
+async fn look_closer<P: RaftProduct>(host: &Host<'_>, it: &mut Server<P>) {
+    let (subject, profile) = (P::subject(it), &it.profile);
+    let files = [profile.cert.as_deref(), profile.ca.as_deref()];
+    let has_failed = profile.trouble.request.is_some() && it.leader.is_some();
+    let (traits, meanwhile) = tokio::join!(
+        Traits::read(host, &subject, Some(P::settings(it)), &files),
+        ask_if(has_failed, trouble::logged_since(host, &subject, it.signs.exit.as_ref()))
+    );
+    it.profile.traits = traits;
+    it.profile.trouble.meanwhile = meanwhile.flatten();
 }
 
 /// The state of a copy, and why it is damaged or unknown. The figures of a running server count more than its files.

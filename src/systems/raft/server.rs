@@ -52,6 +52,8 @@ pub struct RaftServer<D> {
     pub expired: Option<String>,
     /// The damaged files that keep it from starting, and that it makes anew.
     pub broken_files: Vec<String>,
+    /// The work on its host that a stop takes out of service, in words. Only a way that may stop it asks.
+    pub work: Option<String>,
     pub pod: Pod,
     pub reading: Reading,
     pub cause: Option<Cause>,
@@ -185,6 +187,11 @@ impl<D> RaftServers<D> {
     /// The findings of [`super::stability`] for the servers of this cluster.
     pub fn stability(&self) -> Findings {
         super::stability::findings(self.iter().filter(|it| it.role != Role::Outsider).map(|it| (&it.name, &it.profile)))
+    }
+
+    /// Whether the log of a server was read, which shows its elections.
+    pub fn has_logs(&self) -> bool {
+        self.iter().any(|it| it.signs.shows_log())
     }
 
     /// The `bootstrap_expect` of each server, if the values differ among those that run and wait to form a cluster.

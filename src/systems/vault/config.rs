@@ -11,6 +11,7 @@ settings! {
         node_id: Option<String> =
             keys ["$BAO_RAFT_NODE_ID", "$VAULT_RAFT_NODE_ID", "storage.raft.node_id", "backend.raft.node_id"],
         seal: Option<String> = keys ["$BAO_SEAL_TYPE", "$VAULT_SEAL_TYPE"],
+        consul_address: Option<String> = keys "$CONSUL_HTTP_ADDR",
         dev: bool = switches "-dev",
         observer: bool = switches ["$BAO_RAFT_RETRY_JOIN_AS_NON_VOTER", "$VAULT_RAFT_RETRY_JOIN_AS_NON_VOTER",
             "storage.raft.retry_join_as_non_voter"],

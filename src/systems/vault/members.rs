@@ -23,7 +23,7 @@ impl Hinting for Vault {
 
 impl Finder for Vault {
     async fn tell(own: &(Host<'_>, Vars), _: &Params) -> Option<Told> {
-        let it = settings::read(std::slice::from_ref(own)).await.all.pop()?;
+        let it = settings::read(std::slice::from_ref(own), true).await.all.pop()?;
         // an ID is often the name of the host
         let members = it.raft().into_iter().flat_map(configuration).map(|it| Member { name: it.id.clone(), ..it });
         let (members, sources) = (members.collect(), settings::sources(&own.1));

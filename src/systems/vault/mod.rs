@@ -31,6 +31,7 @@ impl System for Vault {
     const WAYS: &'static [(&'static str, Way)] = &[
         ("settings", Way::Settings),
         ("start", Way::Start),
+        ("restart", Way::Restart),
         ("readdress", Way::Readdress),
         ("rejoin", Way::Rejoin),
         ("remove", Way::Remove),
@@ -49,7 +50,7 @@ impl System for Vault {
     type Targets = Targets;
 
     async fn read(request @ Request { hosts, way, params, context, earlier, .. }: &Request<'_, Self>) -> Self::Read {
-        let mut servers = settings::read(hosts).await;
+        let mut servers = settings::read(hosts, matches!(way, None | Some(Way::Restart))).await;
         let mut answers = plan::Answers::default();
         let hosts: Vec<Host<'_>> = hosts.iter().map(|(host, _)| host.clone()).collect();
         if *way != Some(Way::Settings) {

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::raft::snapshot::SnapshotMeta;
-use crate::raft::{Product, force};
+use crate::raft::{Product, force, restart};
 use refloat_quorum::HostSet;
 
 pub static PRODUCT: Product = Product {
@@ -21,6 +21,8 @@ pub enum Way {
     Settings,
     /// Starts and unseals servers. Param: `only`.
     Start,
+    /// Restarts servers. Param: `only`. In a step on a server, it is about that one.
+    Restart,
     /// Gives the only voter its new address.
     Readdress,
     /// Lets servers join. Params: `joining`, `discard_data`.
@@ -71,4 +73,6 @@ pub struct Targets {
     pub contact: Option<String>,
     #[serde(flatten)]
     pub force: force::Targets,
+    #[serde(flatten)]
+    pub restart: restart::Targets,
 }

@@ -6,7 +6,7 @@ use super::{Vault, ways};
 use crate::outputs::vault::Cluster;
 use crate::proposal;
 use crate::raft::earlier::Earlier;
-use crate::raft::{fence, force, safety_copy};
+use crate::raft::{fence, force, restart, safety_copy};
 use crate::refusal::Refusals;
 use crate::system::{Context, Picture};
 use crate::words::refusals::raft::{CannotEnter, CannotFence, NeedsItsVote, NoRoom};
@@ -30,6 +30,7 @@ pub(super) fn reasons(way: Way) -> Vec<&'static [&'static str]> {
         Way::Fence => return vec![NeedsItsVote::ALL, CannotFence::ALL, OutOfReach::ALL],
         Way::Settings => Vec::new(),
         Way::Start => vec![CannotStart::ALL, NoRoom::ALL],
+        Way::Restart => [&restart::REASONS[..], &[CannotRestart::ALL]].concat(),
         Way::Readdress => vec![NeedsNoMove::ALL, CannotRestart::ALL, NoRoom::ALL],
         Way::Rejoin => vec![NeedsNoJoin::ALL, CannotRejoin::ALL, CannotRestart::ALL, CannotEnter::ALL, WouldLead::ALL],
         Way::Remove => vec![CannotRemove::ALL],
@@ -42,7 +43,7 @@ pub(super) fn reasons(way: Way) -> Vec<&'static [&'static str]> {
 }
 
 pub(super) fn advise(servers: &Servers, way: Option<Way>, params: &Params) -> Advice {
-    let only = Some(params.only.clone()).filter(|only| !only.is_empty());
+    let only = Some(params.only.clone()).filter(|only| !only.is_empty() && way != Some(Way::Restart));
     let lost = (way == Some(Way::Force)).then(|| params.force.lost.clone());
     quorum::advise(&quorum::Cluster { only, lost, ..cluster(servers) })
 }
@@ -73,12 +74,13 @@ pub(super) fn plan(
         Some(Way::Fence) => plan.fence(&answers.fence, context, earlier),
         Some(_) if !plan.refusals.is_empty() => plan.found.needless = proposal::unjudged(advice.state, &plan.refusals),
         Some(Way::Start) => plan.start(),
+        Some(Way::Restart) => plan.roll(context),
         Some(Way::Readdress) => plan.readdress(),
         Some(Way::Rejoin) => plan.rejoin(),
         Some(Way::Remove) => plan.remove(),
     }
     let ways::Plan { mut found, targets, mut refusals, .. } = plan;
-    let restarted = targets.waking.only_if(way != Some(Way::Start));
+    let restarted = targets.waking.only_if(!matches!(way, Some(Way::Start | Way::Restart)));
     let work =
         safety_copy::Work { product: &PRODUCT, params: &params.force.copy, restarted: &restarted, run: &context.run };
     found.safety_copies = answers.sizes.plan(servers, &work, &targets.force.to_back_up, &mut refusals);

@@ -136,6 +136,9 @@ pub struct Details {
     /// The certificate that it serves, and the CA by which it joins.
     #[serde(skip)]
     pub tls: Tls,
+    /// Whether only its state file was read, and not its log.
+    #[serde(skip)]
+    pub is_glanced: bool,
     #[serde(skip)]
     pub lags: bool,
     /// Whether the Consul that keeps its data has no leader.

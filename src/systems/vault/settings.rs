@@ -134,7 +134,17 @@ fn settle(it: &mut Server, usual: &Details) {
     it.pod.pod_state = it.pod.pod_state.take().or(it.own.in_pod.then(|| "listed".into()));
 }
 
-async fn read_disk(host: &Host<'_>, it: &mut Server) {
+/// Reads its log. While it works with all others, its state file tells enough.
+async fn read_log(host: &Host<'_>, it: &mut Server, all_work: bool) {
+    if let Some(state) = ask_if(all_work, host.fact(it.log_at().applied())).await
+        && state.state == LogState::Read
+    {
+        (it.disk, it.has_read_disk, it.own.is_glanced) = (state, true, true);
+    }
+    it.read_disk(host).await;
+}
+
+async fn read_disk(host: &Host<'_>, it: &mut Server, all_work: bool) {
     let [db, raft, id, failed, snap] =
         ["vault.db", "raft", "node-id", "raft/unseal-failed", "restoring.snap"].map(|name| it.file(name));
     let user = it.own.settings.launch.user.clone();
@@ -143,8 +153,14 @@ async fn read_disk(host: &Host<'_>, it: &mut Server) {
     // not the whole folder, which may hold other files
     let db = volume(host, &db, user);
     let raft = volume(host, &raft, user);
-    let ((), db, raft, id, failed, snap) =
-        tokio::join!(it.read_disk(host), db, raft, host.script(ID, &id), host.read(&failed), host.path(&snap));
+    let ((), db, raft, id, failed, snap) = tokio::join!(
+        read_log(host, it, all_work),
+        db,
+        raft,
+        host.script(ID, &id),
+        host.read(&failed),
+        host.path(&snap)
+    );
     for why in [failed.as_ref().err(), snap.as_ref().err()].into_iter().flatten() {
         it.unknowns.extend(matches!(why, NoAnswer::Unknown(_)).then(|| format!("a note of a run is unknown: {why}")));
     }
@@ -247,15 +263,19 @@ fn locate_api(host: &Host<'_>, it: &mut Server, usual: &Details) {
     it.own.api_places = distinct([host.ssh_address(), split_place(&it.rpc_address).0].map(|at| place(at, port)));
 }
 
-pub async fn read(hosts: &[(Host<'_>, Vars)]) -> Servers {
+/// With `may_glance`, it reads no log if all reachable servers follow one active server.
+pub async fn read(hosts: &[(Host<'_>, Vars)], may_glance: bool) -> Servers {
     let mut servers = join_all(hosts.iter().map(|(host, vars)| read_config(host, vars)).collect::<Vec<_>>()).await;
     let usual = &servers.iter().find(|it| it.own.config.data_dir.is_some()).cloned().unwrap_or_default().own;
     let in_pods = servers.iter().any(|it| it.own.manager.as_deref() == Some("kubernetes"));
+    let up = || servers.iter().filter(|it| it.is_up).map(|it| &it.own);
+    let agree = up().all(|it| it.unsealed && up().all(|other| other.follows == it.follows));
+    let all_work = may_glance && agree && up().filter(|it| it.active).count() == 1;
     let all = hosts.iter().zip(&mut servers).map(|((host, _), it)| async move {
         it.own.in_pod = in_pods;
         it.own.copy.state = Some(refloat_quorum::Kind::Unknown);
         settle(it, usual);
-        ask_if(host.is_up(), read_disk(host, it)).await;
+        ask_if(host.is_up(), read_disk(host, it, all_work)).await;
         resolve(host, it, hosts.iter().all(|(host, _)| host.is_up())).await;
     });
     join_all(all.collect::<Vec<_>>()).await;

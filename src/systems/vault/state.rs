@@ -12,6 +12,7 @@ use crate::text::{distinct, mentions};
 use crate::tls::{self, Name, Tls};
 use crate::trouble;
 use refloat_facts::LogState;
+use refloat_facts::settings::Settings;
 use refloat_quorum::{Log, Member, Ports, Reading, Role, Serves};
 
 /// The meaning of an error with which Vault ends. Its databases have no checksums.
@@ -110,7 +111,10 @@ async fn ask_for_survey(host: &Host<'_>, it: &mut Server, all: &[Server]) {
     }
     if let Some(consul) = it.own.consul.as_ref().filter(|_| it.is_on_consul()) {
         let client = host.within(10).with_env(&[
-            ("CONSUL_HTTP_ADDR", consul.address.as_deref().or(Some("127.0.0.1:8500"))),
+            (
+                "CONSUL_HTTP_ADDR",
+                consul.address.as_deref().or(it.own.config.consul_address.as_deref()).or(Some("127.0.0.1:8500")),
+            ),
             ("CONSUL_HTTP_SSL", Some(&(consul.scheme.as_deref() == Some("https")).to_string())),
             ("CONSUL_HTTP_SSL_VERIFY", Some("false")), // the request has no secret
             ("CONSUL_CLIENT_CERT", consul.tls_cert_file.as_deref()),
@@ -189,6 +193,10 @@ impl RaftProduct for Vault {
 
     fn subject(it: &Server) -> Subject {
         Subject { installed: it.own.manager.is_some() || it.own.unread.is_some(), ..it.subject() }
+    }
+
+    fn settings(it: &Server) -> &Settings {
+        &it.own.settings
     }
 
     async fn ask_more(host: &Host<'_>, it: &mut Server, all: &[Server], way: Option<Way>) {

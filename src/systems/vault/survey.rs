@@ -12,7 +12,7 @@ use crate::proposal::Proposal;
 use crate::raft::causes::Causes;
 use crate::raft::earlier::Earlier;
 use crate::raft::force::is_outsider;
-use crate::raft::{causes, force, those};
+use crate::raft::{causes, force, restart, those};
 use crate::system::{Context, Picture};
 use crate::text::distinct;
 use crate::words::causes::raft::WayOn;
@@ -144,7 +144,12 @@ pub fn judge(servers: &Servers, context: &Context, cluster: &mut Cluster) -> Fin
     of_service(&mut causes);
     causes.add(moved.only_if(!may_move), Found::ActiveMoved);
     let mut found = causes.finish();
-    let checked = Checked::of([("reads", true), ("writes to its storage", false)]);
+    let checked = Checked::of([
+        ("reads", true),
+        ("writes to its storage", false),
+        ("elections", servers.has_logs()),
+        ("the files of the data", servers.iter().all(|it| !it.own.is_glanced)),
+    ]);
     summaries::conclude(&PRODUCT, &mut cluster.advice, &found, &checked);
 
     let advice @ Advice { are, start, join, replace, .. } = &cluster.advice;
@@ -161,6 +166,7 @@ pub fn judge(servers: &Servers, context: &Context, cluster: &mut Cluster) -> Fin
         voting: (voting.len() != servers.len()).then_some(voting),
         missing: are.silent.with(&are.cut).with(&are.damaged).with(&causes::gone(advice)).without(&advice.survivors),
         outsider: is_outsider(servers, advice),
+        to_restart: restart::due(&PRODUCT, servers, advice, &found).only_if(may_act && !input.stores_elsewhere),
     };
     cluster.ways =
         proposal::judge(&proposals(servers, advice, &survey), advice.state, &servers.reachable(), &mut found, |it| {
@@ -186,6 +192,13 @@ fn proposals(servers: &Servers, advice: &Advice, survey: &Survey) -> Vec<Proposa
     vec![
         Proposal::new("start", PRODUCT.start.0, Way::Start, Params { only: to_unseal.clone(), ..Params::default() })
             .when(!to_unseal.is_empty()),
+        Proposal::new(
+            "restart",
+            "vault/rolling-restart",
+            Way::Restart,
+            Params { only: survey.to_restart.clone(), ..Params::default() },
+        )
+        .when(!survey.to_restart.is_empty()),
         Proposal::new("readdress", "vault/new-address", Way::Readdress, Params::default())
             .when(!advice.readdress.hosts.is_empty()),
         Proposal::new(

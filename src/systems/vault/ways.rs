@@ -8,9 +8,10 @@ use crate::cause::Cause;
 use crate::outputs::vault::Cluster;
 use crate::raft::earlier::Earlier;
 use crate::raft::force::LastEntry;
-use crate::raft::{compare, fence, force, those};
+use crate::raft::{compare, fence, force, restart, those};
 use crate::refusal::{Reason, Refusals};
 use crate::system::Context;
+use crate::words::refusals::raft::CannotRoll;
 use crate::words::refusals::vault::{
     CannotGiveUp, CannotRejoin, CannotRemove, CannotRestart, CannotRestore, CannotStart, Migrating, NeedsNoJoin,
     NeedsNoMove, NoCopy, OutOfReach, Unsupported, WouldLead,
@@ -89,6 +90,14 @@ impl Plan<'_> {
         self.explain(lost, |it| it.volume.unmounted.as_ref(), |path| CannotGiveUp::NotMounted { path });
         self.refuse(lost, |it| it.running && it.own.manager.is_none(), CannotGiveUp::NoService);
         self.restart(&those(servers, |it| !it.is_in(lost)));
+    }
+
+    pub fn roll(&mut self, context: &Context) {
+        let only = restart::chosen(&self.params.only, context);
+        self.targets.restart = restart::plan(&PRODUCT, self.servers, self.advice, &only, &mut self.refusals);
+        let all = self.targets.restart.all();
+        self.restart(&all);
+        self.explain(&all, |it| it.own.settings.malformed.as_ref(), |error| CannotRoll::InvalidSettings { error });
     }
 
     pub fn start(&mut self) {

@@ -46,6 +46,9 @@ pub fn force<D>(asked: &Force<'_, D>, newest: &str) -> String {
     for name in &asked.params.lost {
         lines.extend(fates.iter().find(|(hosts, _)| hosts.contains(name)).map(|(_, fate)| format!("{name} {fate}")));
     }
+    let fenced = asked.servers.iter().filter(|it| it.is_in(&asked.params.lost));
+    lines.extend(fenced.filter_map(|it| Some(format!("The fence of {} also stops {}.", it.name, it.work.as_ref()?))));
+    lines.push("Writes that the survivors have logged and nobody has acknowledged take effect.".to_owned());
     lines.extend(doubts(asked.servers));
     let floors = asked.servers.iter().filter_map(|it| Some((&it.name, it.log.floor.as_ref()?.index)));
     for (name, floor) in floors.filter(|(_, floor)| Some(*floor) > index) {

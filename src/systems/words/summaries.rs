@@ -6,6 +6,7 @@ use crate::raft::Product;
 use crate::text::distinct;
 use crate::trouble::Reply;
 use crate::vault;
+use refloat_base::words::count;
 use refloat_quorum::{self as quorum, Advice, Health, HostSet, State};
 
 pub const NOMAD_RUNS_NOTHING: &str = "Nomad has a leader, but no client takes work, so its jobs do not run.";
@@ -34,6 +35,24 @@ pub fn conclude(product: &Product, advice: &mut Advice, found: &Findings, checke
         advice.summary = format!("{product} is starting on {starting}, and has no leader yet.");
     }
     checked.qualify(advice.state, &mut advice.summary);
+}
+
+/// The work of a Consul agent with these services.
+pub fn services(names: &[String]) -> Option<String> {
+    (!names.is_empty())
+        .then(|| format!("the health checks of {}, so that clients no longer find them", super::some_of(names)))
+}
+
+/// The work of a Nomad client with these jobs, if they are known.
+pub fn allocations(jobs: Option<&[String]>) -> String {
+    let end = "which Nomad then counts as lost and places anew, while their tasks may run on";
+    match jobs {
+        Some([]) => "a client that runs no allocation".to_owned(),
+        Some(jobs) => {
+            format!("a client with {} of {}, {end}", count(jobs.len(), "allocation"), super::some_of(&distinct(jobs)))
+        }
+        None => format!("a client with its allocations, {end}"),
+    }
 }
 
 pub fn writes_of(hosts: &HostSet) -> String {

@@ -16,9 +16,11 @@ use super::advice::view::{View, sample};
 use super::model::{Params, Route, Server, Source, Vars, Way};
 use super::ways;
 use crate::address::ip;
+use crate::examine::Subject;
 use crate::host::{Answer, Host, NoAnswer, ask_if};
 use crate::members::machine;
 use crate::text::distinct;
+use crate::traits::Traits;
 use ask::{KNOCK, LOGIN, NAMES, ask};
 
 fn unasked(it: &Server, why: &NoAnswer) -> Server {
@@ -72,6 +74,10 @@ pub async fn all(hosts: &[(Host<'_>, Vars)], params: &Params, way: Option<Way>) 
     if way == Some(Way::Members) {
         return servers;
     }
+    if way.is_none() && servers.iter().any(|it| !it.data.is_empty() && !it.answers) {
+        let installed = hosts.iter().zip(&mut servers).filter(|(_, it)| it.reachable && !it.data.is_empty());
+        join_all(installed.map(|((host, _), it)| read_traits(host, it))).await;
+    }
     // the marks decide who follows, and so who needs a route
     for marks in [true, false] {
         let peers = &Peers { hosts, params, view: View::of(&servers, &params.server) };
@@ -81,6 +87,15 @@ pub async fn all(hosts: &[(Host<'_>, Vars)], params: &Params, way: Option<Way>) 
             answers.into_iter().zip(&servers).map(|(new, it)| new.unwrap_or_else(|why| unasked(it, &why))).collect();
     }
     servers
+}
+
+async fn read_traits(host: &Host<'_>, it: &mut Server) {
+    let conf = it.conf.clone().unwrap_or_else(|| format!("{}/postgresql.conf", it.data));
+    let folder = locate::folder(Some(&conf)).unwrap_or_default();
+    // in the order in which they count
+    let settings = vec![conf, format!("{folder}/conf.d"), format!("{}/postgresql.auto.conf", it.data)];
+    let subject = Subject { service: it.unit.clone(), data_dir: it.data.clone(), settings, ..Subject::default() };
+    it.traits = Traits::read(host, &subject, None, &[]).await;
 }
 
 struct Peers<'a> {

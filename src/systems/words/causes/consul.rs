@@ -25,6 +25,8 @@ evidence! {
              in the inventory.";
         LogStalls as Cause::RequestsHang =>
             "The Raft log of {hosts} is behind, and has not grown for 8 seconds. Check the disk there.";
+        OldProtocol as Cause::Settings =>
+            "{hosts} uses Raft protocol 3 on data of protocol 2, so it elects itself and steps down at once.";
         DiskHangs as Cause::RequestsHang =>
             "Consul has waited for its disk for 5 seconds on {hosts}. Check that disk. If the other servers are a \
              majority, stop Consul there.";
@@ -57,7 +59,7 @@ evidence! {
             "The catalog lacks services of {hosts}, or shows their failed checks as passing: {}.",
             some_of(names);
         NameIsTaken { node: String, id: String } as Cause::Catalog =>
-            "It keeps the name {node} for an earlier node, {id}. Deregister that node by /v1/catalog/deregister.";
+            "It keeps the name {node} for an earlier node, {id}.";
         CheckAgentToken as Cause::Catalog =>
             "After a recovery, that mends itself within minutes. Otherwise check the agent's token and its log.";
     }

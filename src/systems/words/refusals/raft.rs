@@ -98,6 +98,42 @@ reasons! {
 }
 
 reasons! {
+    /// A restart would make things worse.
+    pub enum CannotRoll {
+        /// The other voters are too few for a quorum.
+        Quorum => "the other servers that work are no majority, so a restart would stop the cluster; repair those first";
+        /// A host is no server of this cluster.
+        Outsider => "it is no server of this cluster";
+        /// A server cannot be reached.
+        Silent => "it cannot be reached; name the servers to restart with `-p only=`";
+        /// A server is stopped.
+        Stopped { product: &'static Product } => "it is stopped; start it with {}", product.start.0;
+        /// A server is starting.
+        Starting => "it is starting, and a restart would begin that anew";
+        /// The files of a server are gone or unusable, or its disk is full.
+        NoFiles => "it could not start from its files; see `refloat diagnose`";
+        /// A peers.json waits to be read.
+        PeersFile => "a raft/peers.json waits, and the restart would force a quorum; see `refloat diagnose`";
+        /// There are two leaders.
+        TwoLeaders => "there are two leaders; see `refloat diagnose`";
+        /// The settings of a server have a mistake.
+        InvalidSettings { error: String } => "it would not start with its settings: {}", error.trim();
+        /// The settings of a server cannot be checked.
+        NotValidated { why: NoAnswer } => "cannot tell whether it would start again: {why}";
+    }
+}
+
+reasons! {
+    /// The servers cannot be restarted one by one.
+    pub enum NeverRolls: rules_out {
+        /// The cluster has fewer than three voters.
+        TooFew { voters: usize } => "a restart stops a cluster of {voters}; if you accept that, restart it by hand";
+        /// The servers are pods.
+        InPods => "it is a pod; delete the pods one by one, the leader last";
+    }
+}
+
+reasons! {
     /// The run would not see all servers.
     pub enum Incomplete {
         /// `servers` leaves out a voter that the inventory has.

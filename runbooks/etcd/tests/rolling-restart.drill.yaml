@@ -1,0 +1,17 @@
+drill: etcd/rolling-restart
+title: One server hangs, and all three restart
+runbook: etcd/rolling-restart
+lab: { kit: etcd-secure, hosts: { "etcd-[1:3]": { groups: [etcd] } } }
+
+faults:
+  - run: { hosts: etcd, command: "pgrep -x etcd >/var/tmp/old-process" }
+  - pause: { hosts: etcd-3, process: etcd }
+  - wait: { hosts: etcd-1, timeout: 2m, until: etcd-admin put drill/led x }
+expect: { outcome: ok, changed: [ stop, start ] }
+
+verify:
+  - id: is-new
+    hosts: etcd
+    run: |
+      new=$(pgrep -x etcd)
+      [ "$new" != "$(cat /var/tmp/old-process)" ]

@@ -1,0 +1,115 @@
+//! A restart of running servers, one by one: its order, its guards, and the findings that call for it. Pure.
+
+use serde::Serialize;
+
+use super::{Product, RaftServer, compare, those};
+use crate::cause::Cause;
+use crate::findings::Findings;
+use crate::refusal::Refusals;
+use crate::system::Context;
+use crate::trouble::VAGUE;
+use crate::words::refusals::raft::{CannotRoll, NeverRolls};
+use refloat_quorum::{Advice, HostSet, Kind, Role, Serves, State};
+
+/// The age below which a server without an answer may still be starting.
+const START_SECONDS: u64 = 600;
+
+pub const REASONS: [&[&str]; 2] = [CannotRoll::ALL, NeverRolls::ALL];
+
+/// The servers of a restart, in its order.
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct Targets {
+    /// The servers of a restart that the quorum does not count on. They go first.
+    pub sick: HostSet,
+    /// The others, without the leader.
+    pub followers: HostSet,
+    /// The leader, if it is restarted. It goes last.
+    pub last: HostSet,
+}
+
+impl Targets {
+    pub fn all(&self) -> HostSet {
+        self.sick.with(&self.followers).with(&self.last)
+    }
+}
+
+/// Plans the restart of `only`, or of all servers if that is empty.
+pub fn plan<D>(
+    product: &'static Product,
+    servers: &[RaftServer<D>],
+    advice: &Advice,
+    only: &HostSet,
+    refusals: &mut Refusals,
+) -> Targets {
+    let are = &advice.are;
+    let chosen = those(servers, |it| if only.is_empty() { !it.is_in(&are.outsiders) } else { it.is_in(only) });
+    let such = |holds: &dyn Fn(&RaftServer<D>) -> bool| those(servers, |it| it.is_in(&chosen) && holds(it));
+    refusals.on(chosen.among(&are.outsiders), CannotRoll::Outsider);
+    refusals.on(such(&|it| it.pod.pod_state.is_some()), NeverRolls::InPods);
+    refusals.on(chosen.among(&are.silent), CannotRoll::Silent);
+    refusals.on(such(&|it| it.state == State::Stopped), CannotRoll::Stopped { product });
+    refusals.on(such(&|it| it.profile.trouble.loading.is_some()), CannotRoll::Starting);
+    let lacks_files = |it: &RaftServer<D>| {
+        let has_fault =
+            [Cause::NotMounted, Cause::FileAccess, Cause::Damaged].into_iter().any(|cause| it.has_obstacle(cause));
+        has_fault || it.full || it.has_data == Some(false) || it.log.state == Some(Kind::Damaged)
+    };
+    refusals.on(such(&|it| it.state != State::Stopped && lacks_files(it)), CannotRoll::NoFiles);
+    refusals.on(such(&|it| it.has_peers_json == Some(true)), CannotRoll::PeersFile);
+    refusals.when(are.leaders.len() > 1, CannotRoll::TwoLeaders);
+
+    let working = those(servers, |it| it.serves != Some(Serves::Hung)).among(&are.working).among(&are.voters);
+    let last = chosen.among(&are.leaders);
+    let targets = Targets {
+        sick: chosen.without(&working).without(&last),
+        followers: chosen.among(&working).without(&last),
+        last,
+    };
+    if !are.led.is_empty() {
+        let mut voters = advice.members.iter().filter(|it| it.voter).count();
+        let meant_to_vote = those(servers, |it| it.role == Role::Server);
+        let mut voting = working;
+        let mut needed = HostSet::new();
+        for name in &targets.all() {
+            if voting.iter().filter(|other| *other != name).count() <= voters / 2 {
+                needed.insert(name.clone());
+            }
+            // it comes back with a vote, also if autopilot has taken that away
+            if meant_to_vote.contains(name) {
+                voters += usize::from(!are.voters.contains(name));
+                voting.insert(name.clone());
+            }
+        }
+        if (1..3).contains(&voters) {
+            refusals.on(needed, NeverRolls::TooFew { voters });
+        } else {
+            refusals.on(needed, CannotRoll::Quorum);
+        }
+    }
+    targets
+}
+
+/// The sick servers that a restart may mend, if no other way is advised: one has run out of files, has not read its
+/// changed files, or has long run and hangs beside a leader.
+pub fn due<D>(product: &'static Product, servers: &[RaftServer<D>], advice: &Advice, found: &Findings) -> HostSet {
+    let is_vague = |it: &RaftServer<D>| {
+        let mut causes = VAGUE.into_iter().chain([Cause::NotServing]).filter(|cause| *cause != Cause::RequestsHang);
+        causes.any(|cause| it.is_in(&found.hosts(cause)) || cause == Cause::Election && found.has(cause))
+    };
+    let may_help = |it: &RaftServer<D>| {
+        let hangs = advice.leads && it.is_in(&found.hosts(Cause::NoAnswer)) && it.age_seconds > Some(START_SECONDS);
+        hangs || it.profile.traits.full_limit().is_some() || it.profile.traits.unread_files().next().is_some()
+    };
+    let runs = |it: &RaftServer<D>| compare::is_sick(it) && it.state != State::Stopped && it.obstacle.is_none();
+    let is_alone = [&advice.start, &advice.force, &advice.restore].iter().all(|way| way.hosts.is_empty());
+    let due = those(servers, |it| is_alone && runs(it) && is_vague(it) && may_help(it));
+    // a restart that would be refused is no finding of its own
+    let mut refusals = Refusals::default();
+    plan(product, servers, advice, &due, &mut refusals);
+    due.only_if(refusals.is_empty())
+}
+
+/// The servers that an inspection is about: its own host in a step on each server, or else those that were named.
+pub fn chosen(only: &HostSet, context: &Context) -> HostSet {
+    context.subject.as_ref().map_or_else(|| only.clone(), |host| HostSet::of([host]))
+}

@@ -1,0 +1,150 @@
+//! Compares a sick server with its peers and with its own past: its settings, its limits, its unit and its files.
+
+use indexmap::IndexMap;
+
+use crate::cause::Cause;
+use crate::examine::Subject;
+use crate::findings::Findings;
+use crate::host::{Host, Printed, Script};
+use crate::text::distinct;
+use crate::trouble::VAGUE;
+use crate::words::causes::common::Common;
+use refloat_facts::settings::Settings;
+
+const TRAITS: Script = Script { name: "traits.sh", text: include_str!("traits.sh") };
+const OPEN_FILES: &str = "the limit of open files";
+/// The share of that limit from which requests begin to fail.
+const FULL_PERCENT: u64 = 95;
+/// A file that changed this soon after a start may have been read by it.
+const START_SECONDS: u64 = 2;
+/// The most servers, and the most differences and files of each, that a diagnosis shows.
+const SHOWN: usize = 3;
+
+/// The traits of one server. They are empty unless a survey has found a sick server.
+#[derive(Clone, Debug, Default)]
+pub struct Traits {
+    /// The settings in its files. A value that may be secret is empty. `None` unless all files were read.
+    settings: Option<IndexMap<String, String>>,
+    /// The limits of its process and its unit.
+    limits: IndexMap<String, String>,
+    open_files: Option<u64>,
+    /// The files that have changed, each with the seconds since; latest first.
+    changed: Vec<(String, u64)>,
+    age_seconds: Option<u64>,
+}
+
+/// A value that all sound servers share, and a sick one does not. `None` is not set.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Difference {
+    pub name: String,
+    pub own: Option<String>,
+    pub usual: Option<String>,
+}
+
+impl Traits {
+    /// `settings` is `None` for a product whose settings are in .conf files. `more` are further files that a start reads.
+    pub async fn read(host: &Host<'_>, subject: &Subject, settings: Option<&Settings>, more: &[Option<&str>]) -> Self {
+        let [pid, age] = [subject.pid.map(u64::from), subject.age_seconds].map(|it| it.unwrap_or(0).to_string());
+        let program = settings.and_then(|it| it.launch.program.as_deref());
+        let files =
+            distinct(subject.settings.iter().map(String::as_str).chain(more.iter().flatten().copied()).chain(program));
+        let args = [&pid, &age, &subject.service, &subject.data_dir].into_iter().chain(&files).map(String::as_str);
+        let said = host.within(10).script(TRAITS, &args.collect::<Vec<_>>()).await.and_then(Printed::text);
+        let mut it = Self {
+            age_seconds: subject.age_seconds.filter(|_| subject.running),
+            ..Self::parse(said.as_deref().unwrap_or_default())
+        };
+        match settings {
+            Some(settings) => {
+                it.settings = Some(settings.outline.clone()).filter(|all| settings.error.is_none() && !all.is_empty())
+            }
+            None => drop(it.settings.take_if(|all| all.is_empty())),
+        }
+        it
+    }
+
+    fn parse(text: &str) -> Self {
+        let (mut it, mut settings) = (Self::default(), IndexMap::new());
+        for line in text.lines() {
+            if let Some(count) = line.strip_prefix("open ") {
+                it.open_files = count.trim().parse().ok();
+            } else if let Some((age, file)) = line.strip_prefix("changed ").and_then(|rest| rest.split_once(' ')) {
+                let is_new = it.changed.iter().all(|(own, _)| own != file);
+                it.changed.extend(age.parse().ok().filter(|_| is_new).map(|age| (file.to_owned(), age)));
+            } else if let Some((name, value)) = line.split_once('=') {
+                let all = if name.starts_with("the ") { &mut it.limits } else { &mut settings };
+                all.insert(name.to_owned(), value.to_owned());
+            }
+        }
+        Self { settings: Some(settings), ..it }
+    }
+
+    /// Its limit of open files, if it has reached that.
+    pub fn full_limit(&self) -> Option<u64> {
+        let limit: u64 = self.limits.get(OPEN_FILES)?.parse().ok()?;
+        (self.open_files? * 100 >= limit.saturating_mul(FULL_PERCENT)).then_some(limit)
+    }
+
+    /// The files that have changed since its process began.
+    pub fn unread_files(&self) -> impl Iterator<Item = &String> {
+        let is_later = |age: u64| self.age_seconds.is_some_and(|own| age + START_SECONDS < own);
+        self.changed.iter().filter(move |(_, age)| is_later(*age)).map(|(file, _)| file)
+    }
+
+    fn differences(&self, sound: &[&Self]) -> Vec<Difference> {
+        let mut found = Vec::new();
+        let settings: Vec<_> = sound.iter().filter_map(|it| it.settings.as_ref()).collect();
+        if let Some(own) = &self.settings {
+            found.extend(differences(own, &settings));
+        }
+        // a limit that was not read is not unset
+        let limits: Vec<_> = sound.iter().map(|it| &it.limits).collect();
+        found.extend(differences(&self.limits, &limits).filter(|it| it.own.is_some() && it.usual.is_some()));
+        found
+    }
+}
+
+fn differences<'a>(
+    own: &'a IndexMap<String, String>,
+    others: &'a [&'a IndexMap<String, String>],
+) -> impl Iterator<Item = Difference> + 'a {
+    let names = distinct(own.keys().chain(others.iter().flat_map(|it| it.keys())));
+    names.into_iter().filter_map(move |name| {
+        let usual = others.first()?.get(&name);
+        let differs = others.iter().all(|it| it.get(&name) == usual) && own.get(&name) != usual;
+        differs.then(|| Difference { own: own.get(&name).cloned(), usual: usual.cloned(), name })
+    })
+}
+
+/// Adds what sets each sick server apart to the cause that names it, unless that cause explains enough. Each server
+/// comes with whether it is sound.
+pub fn remark(found: &mut Findings, servers: &[(&String, &Traits, bool)]) {
+    let sound: Vec<&Traits> = servers.iter().filter(|(.., is_sound)| *is_sound).map(|(_, it, _)| *it).collect();
+    let is_about =
+        |cause: Cause, host| found.hosts(cause).contains(host) || cause == Cause::Election && found.has(cause);
+    let cause_of =
+        |host| [Cause::Crash, Cause::NotServing].into_iter().chain(VAGUE).find(|cause| is_about(*cause, host));
+    let sick = servers
+        .iter()
+        .filter(|(.., is_sound)| !is_sound)
+        .filter_map(|(host, it, _)| Some((cause_of(host)?, *host, *it)));
+    for (cause, host, it) in sick.take(SHOWN).collect::<Vec<_>>() {
+        let mut differences = it.differences(&sound);
+        differences.truncate(SHOWN);
+        if !differences.is_empty() {
+            found.remark(Common::Differs { cause, host: host.clone(), differences });
+        }
+        if let Some(limit) = it.full_limit() {
+            found.remark(Common::OutOfFiles { cause, host: host.clone(), limit });
+        }
+        if !it.changed.is_empty() {
+            let files = it.changed.iter().take(SHOWN).cloned().collect();
+            found.remark(Common::Changed {
+                cause,
+                host: host.clone(),
+                files,
+                is_unread: it.unread_files().next().is_some(),
+            });
+        }
+    }
+}
