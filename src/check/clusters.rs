@@ -55,6 +55,27 @@ pub struct Cluster {
     pub uses_host_names: bool,
 }
 
+impl Cluster {
+    /// The cluster of which only clients were found. Its servers are hints, since a client may know a load balancer.
+    pub fn named_by_clients(servers: &[Member]) -> Option<Self> {
+        let mut hinted: Vec<Member> = Vec::new();
+        for it in servers.iter().map(|it| Member { address: bare(&it.address).to_owned(), ..it.clone() }) {
+            if !is_local(&it.address) && !hinted.iter().any(|other| other.is(&it)) {
+                hinted.push(it);
+            }
+        }
+        (!hinted.is_empty()).then(|| Self {
+            hosts: Vec::new(),
+            missing: Vec::new(),
+            hinted,
+            expected: 0,
+            known_as: Vec::new(),
+            is_complete: false,
+            uses_host_names: false,
+        })
+    }
+}
+
 /// The host of `HOST`, `HOST:PORT` or a URL.
 fn bare(address: &str) -> &str {
     let place = address.rsplit("://").next().unwrap_or(address).trim_end_matches('/');
@@ -231,6 +252,16 @@ mod tests {
     #[test]
     fn one_server_names_the_others() {
         assert_eq!(sorted(&[server(1, &[1, 2, 3])]), ["h1 + 10.0.0.2 10.0.0.3"]);
+    }
+
+    #[test]
+    fn clients_only_hint_at_servers() {
+        let at = |address: &str| Member { id: None, name: None, address: address.to_owned() };
+        let named =
+            Cluster::named_by_clients(&["10.0.0.1:4647", "10.0.0.1:8300", "127.0.0.1", "10.0.0.2"].map(at)).unwrap();
+        assert_eq!(named.hinted.iter().map(|it| &it.address).collect::<Vec<_>>(), ["10.0.0.1", "10.0.0.2"]);
+        assert!(named.missing.is_empty() && !named.is_complete);
+        assert!(Cluster::named_by_clients(&[at("localhost:8301")]).is_none());
     }
 
     #[test]

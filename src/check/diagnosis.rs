@@ -15,7 +15,7 @@ use refloat_exec::{self as exec, Cancel, CancelLevel, Surveyed};
 use refloat_inventory::Inventory;
 use refloat_project::{self as project, Inputs, Made, Recovery, Survey};
 use refloat_report as report;
-use refloat_runbook::{Param, Proposed, ValueType};
+use refloat_runbook::{Param, Proposed, Rank, ValueType};
 use refloat_template::Value;
 use refloat_transport::Transport;
 use refloat_transport::hasty::Hasty;
@@ -35,7 +35,7 @@ pub struct Diagnosis {
     pub findings: Vec<Findings>,
     /// The recoveries that fit, by survey: each after those that it waits for, and of each the mildest first.
     pub fits: Vec<Fit>,
-    /// Those that fit and lack a param, each with the position of its survey.
+    /// Those that fit and lack a param, and a reset after them; each with the position of its survey.
     needs_input: Vec<(usize, Rc<Recovery>, Proposed)>,
     /// For each survey, the secret params that it or a recovery needs.
     pub secrets: Vec<Vec<String>>,
@@ -199,14 +199,17 @@ impl Diagnoser<'_> {
         proposals.sort_by_key(|(recovery, position, _)| {
             (recovery.book.diagnose[*position].rank, recovery.book.name.value.clone(), *position)
         });
-        let (mut fits, mut needs_input, mut warnings) = (Vec::new(), Vec::new(), Vec::new());
+        let (mut fits, mut warnings) = (Vec::new(), Vec::new());
+        let mut needs_input: Vec<(usize, Rc<Recovery>, Proposed)> = Vec::new();
         let mut secrets: Vec<_> = read.iter().map(|surveyed| Survey::needs(&surveyed.outputs)).collect();
         for (recovery, position, survey) in proposals {
             let book = &recovery.book;
+            let waits =
+                book.diagnose[position].rank == Rank::Reset && needs_input.iter().any(|(own, ..)| *own == survey);
             let mut warn = |why: String| warnings.push(format!("cannot recommend {}: {why}", book.name.value));
             match book.diagnose[position].evaluate(&read[survey].outputs, book, &params[survey]) {
                 Ok(None) => {}
-                Ok(Some(proposed)) if !proposed.lacks.is_empty() => {
+                Ok(Some(proposed)) if waits || !proposed.lacks.is_empty() => {
                     needs_input.push((survey, Rc::clone(recovery), proposed));
                 }
                 Ok(Some(proposed)) => match self.plan(&recovery.file, &proposed.params) {

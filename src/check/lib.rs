@@ -40,7 +40,7 @@ pub use failed::failed_run;
 pub use files::{has_own, is_one, runbooks};
 pub use hooks::Hook;
 pub use invalid::InvalidRunbooks;
-pub use members::{Found, SearchError, System};
+pub use members::{Found, SearchError, Start, System};
 pub use next::{Offer, gist, offers};
 pub use past::Past;
 pub use planned::{Attempt, Planned, Scope, origin};

@@ -27,6 +27,8 @@ pub struct System {
     pub survey: usize,
     /// The hosts of the inventory that are its members.
     pub hosts: Vec<String>,
+    /// The hosts with its clients, if the search began there.
+    pub clients: Vec<String>,
     /// Its other members, each as ssh would know it.
     pub missing: Vec<String>,
     /// Whether only a hint names some of those.
@@ -90,7 +92,25 @@ struct Outputs {
     /// The hosts that were asked, and have no server.
     #[serde(default)]
     without: Vec<String>,
+    #[serde(default)]
+    clients: Vec<Client>,
     caveat: Option<String>,
+}
+
+/// A host with a client, and the servers that it knows.
+#[derive(Deserialize)]
+struct Client {
+    host: String,
+    servers: Vec<Member>,
+}
+
+/// The hosts that a person has named for a search.
+#[derive(Clone, Copy)]
+pub enum Start<'a> {
+    /// All hosts of an inventory. The search logs in nowhere else.
+    Inventory,
+    /// All but these, which the search has added. If none of them has a server, their clients lead on.
+    List { added: &'a [String] },
 }
 
 /// A member that is on no host with a server.
@@ -141,13 +161,13 @@ impl Absent {
 
 impl Diagnoser<'_> {
     /// Searches the hosts for the systems of these surveys. Without `waits`, a slow host counts only if the others name it.
-    /// A cluster on none but the `added` hosts is not the one that was meant.
+    /// A cluster on none but the added hosts is meant only if a client has led to it.
     pub async fn search(
         &mut self,
         surveys: &[Survey],
         transport: Arc<dyn Transport>,
         waits: bool,
-        added: &[String],
+        start: Start<'_>,
         cancel: &Cancel,
     ) -> Result<Found, SearchError> {
         let (mut plans, mut searched) = (Vec::new(), Vec::new());
@@ -169,29 +189,36 @@ impl Diagnoser<'_> {
             read(&plans, &(Arc::new(Hasty::new(Arc::clone(&transport))) as Arc<dyn Transport>), cancel).await
         };
         let (mut found, mut chosen, mut absent) = (Found::default(), Vec::new(), Vec::new());
-        for (survey, (surveyed, (param, among))) in read.iter().zip(searched).enumerate() {
-            let outputs = serde_json::from_value::<Outputs>(surveyed.outputs.to_json());
+        let added = if let Start::List { added } = start { added } else { &[] };
+        let all: Vec<_> = read.iter().map(|it| serde_json::from_value::<Outputs>(it.outputs.to_json())).collect();
+        let is_from_clients = matches!(start, Start::List { .. })
+            && all.iter().flatten().flat_map(|it| &it.servers).all(|it| added.contains(&it.host));
+        for (survey, ((surveyed, outputs), (param, among))) in read.iter().zip(all).zip(searched).enumerate() {
             let unusable =
                 || Some(format!("cannot use the members of {}: {}", surveys[survey].name, outputs.as_ref().err()?));
             found.failures.extend(failure(surveyed).or_else(unusable).filter(|why| !found.failures.contains(why)));
-            let Outputs { mut servers, mut without, caveat } = outputs.unwrap_or_default();
+            let Outputs { mut servers, mut without, mut clients, caveat } = outputs.unwrap_or_default();
+            clients.retain(|it| is_from_clients && !added.contains(&it.host));
             let has_answered = |name: &String| without.contains(name) || servers.iter().any(|it| it.host == *name);
             found.silent.extend(among.iter().map(ToString::to_string).filter(|name| !has_answered(name)));
             found.twins.extend(merge_twins(&mut servers));
             without.extend(remove_used(&mut servers));
             let mut all = clusters(&servers);
-            all.retain(|one| !one.hosts.iter().all(|host| added.contains(host)));
+            all.retain(|one| !clients.is_empty() || !one.hosts.iter().all(|host| added.contains(host)));
             if all.len() > 1 {
                 let area = surveys[survey].name.trim_end_matches("/survey").to_owned();
                 let params = all.iter().map(|one| format!("{param}={}", one.hosts.join(","))).collect();
                 return Err(SearchError::Several { area, params });
             }
-            if let Some(cluster) = all.pop() {
-                absent.extend(self.absent(survey, &cluster, &*transport).await);
+            let named: Vec<Member> = clients.iter().flat_map(|it| it.servers.clone()).collect();
+            let clients: Vec<String> = clients.into_iter().map(|it| it.host).collect();
+            if let Some(cluster) = all.pop().or_else(|| Cluster::named_by_clients(&named)) {
+                let like = cluster.hosts.iter().chain(&clients).next();
+                absent.extend(self.absent(survey, &cluster, like, &*transport).await);
                 let Cluster { hosts, expected, known_as, is_complete, .. } = cluster;
                 let (missing, is_hinted) = (Vec::new(), false);
                 chosen.push((
-                    System { survey, hosts, missing, is_hinted, expected, known_as, is_complete, caveat },
+                    System { survey, hosts, clients, missing, is_hinted, expected, known_as, is_complete, caveat },
                     among,
                     without,
                 ));
@@ -206,10 +233,16 @@ impl Diagnoser<'_> {
         Ok(found)
     }
 
-    /// The members of a cluster on none of its hosts, as ssh would know them.
-    async fn absent(&self, survey: usize, cluster: &Cluster, transport: &dyn Transport) -> Vec<Absent> {
+    /// The members of a cluster on none of its hosts, as ssh would know them beside the host `like`.
+    async fn absent(
+        &self,
+        survey: usize,
+        cluster: &Cluster,
+        like: Option<&String>,
+        transport: &dyn Transport,
+    ) -> Vec<Absent> {
         let members: Vec<&Member> = cluster.missing.iter().chain(&cluster.hinted).collect();
-        let (like, mut aliases) = (self.inventory.host(&cluster.hosts[0]), Aliases::default());
+        let (like, mut aliases) = (like.and_then(|name| self.inventory.host(name)), Aliases::default());
         if let Some(host) = like.filter(|_| !members.is_empty()).map(|host| exec::address(&host.name, Some(host))) {
             let link = transport.connect(&host).await.ok();
             aliases = Aliases::near(&host, link.as_ref().map(|link| link.look())).await;

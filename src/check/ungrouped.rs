@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::diagnosis::Diagnoser;
 use super::files;
-use super::members::Found;
+use super::members::{Found, Start};
 use super::planned::Scope;
 use refloat_base::diag::Diagnostics;
 use refloat_base::health::area;
@@ -120,7 +120,9 @@ impl Ungrouped {
         self.beside_own.retain(is_expected);
         let own = self.surveys.len();
         self.surveys.append(&mut self.beside_own);
-        let found = Diagnoser { inventory, sources, scope }.search(&self.surveys, transport, true, &[], cancel).await;
+        let found = Diagnoser { inventory, sources, scope }
+            .search(&self.surveys, transport, true, Start::Inventory, cancel)
+            .await;
         let (Found { systems, mut silent, .. }, mut warnings) = match found {
             Ok(mut found) => {
                 let failures = std::mem::take(&mut found.failures);

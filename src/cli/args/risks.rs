@@ -10,7 +10,7 @@ use refloat_base::risk::Risks;
 use refloat_report::escape;
 use refloat_view::{ReadinessView, diagnoses};
 
-#[derive(Args, Debug)]
+#[derive(Args, Debug, Default)]
 pub struct RiskArgs {
     /// Exit with 1 if a risk is open, or could not be checked.
     #[arg(long)]

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use clap::Args;
 
 use crate::args::{Common, Output, Params, Patience, owner, params, stored, value_at_plan};
+use crate::commands::diagnose::Recovered;
 use crate::runtime::{self, Stop};
 use crate::ui::execute::{self, Answers};
 use crate::ui::passwords::PasswordArgs;
@@ -122,10 +123,17 @@ async fn resume_run(
     resumption.check_skips(&plan, &run.id)?;
     let answers = Answers::checked(&plan, &args.confirm, args.yes)?.by_step(args.step);
     drift::tell(&plan, run.state.header(), &plan.redactor(), common);
+    let is_by_name = passwords.is_none();
     let passwords = match passwords {
         Some(passwords) => passwords,
         None => args.password.read(&handle).await?,
     };
+    let origin = run.state.header().origin.as_ref().filter(|_| is_by_name);
+    let recovered = origin.and_then(|origin| Recovered::of(&plan, origin, &args.param, &passwords));
     let session = engine.resume(plan, run, resumption).await?;
-    Ok(execute::attend(session, answers, passwords, handle, common).await?.verdict.exit())
+    let exit = execute::attend(session, answers, passwords, handle, common).await?.verdict.exit();
+    if let Some(recovered) = recovered.filter(|_| exit == Exit::Ok) {
+        Box::pin(recovered.show(common)).await;
+    }
+    Ok(exit)
 }

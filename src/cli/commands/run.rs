@@ -6,6 +6,7 @@ use std::sync::Arc;
 use clap::Args;
 
 use crate::args::{Common, Params, Patience, Subject, owner, plan_file, planned, value_at_plan};
+use crate::commands::diagnose::Recovered;
 use crate::runtime::{self, Stop};
 use crate::ui::execute::{self, Answers};
 use crate::ui::passwords::PasswordArgs;
@@ -145,7 +146,7 @@ async fn execute_run(
     Prepared { plan, origin, checkout }: Prepared,
     connected: Option<Connected>,
 ) -> Result<Exit, Stop> {
-    let handle = CancelHandle::new();
+    let (handle, is_by_name) = (CancelHandle::new(), connected.is_none());
     let passwords = match &connected {
         Some(connected) => Arc::clone(&connected.passwords),
         None => args.password.read(&handle).await?,
@@ -159,6 +160,7 @@ async fn execute_run(
     let (reason, from, takeover) = (args.reason.as_deref(), args.from.clone(), args.takeover.clone());
     let answers = Answers::new(&plan, &args.confirm, args.yes).by_step(args.step);
     let approvers = common.caller.approvers(&plan.runbook);
+    let recovered = Recovered::of(&plan, &origin, &args.param, &passwords).filter(|_| is_by_name);
     let new = NewRun { id, reason, origin: Some(origin), checkout, from, takeover, approvers, drill: false };
     let session = engine.start(plan, new).await?;
     let closed = match connected {
@@ -167,5 +169,9 @@ async fn execute_run(
         }
         None => execute::attend(session, answers, passwords, handle, common).await,
     };
-    Ok(closed?.verdict.exit())
+    let exit = closed?.verdict.exit();
+    if let Some(recovered) = recovered.filter(|_| exit == Exit::Ok) {
+        Box::pin(recovered.show(common)).await;
+    }
+    Ok(exit)
 }

@@ -16,7 +16,7 @@ use refloat_project as project;
 use refloat_report::escape;
 
 /// `refloat diagnose`
-#[derive(Args, Debug)]
+#[derive(Args, Debug, Default)]
 #[command(override_usage = "refloat diagnose [OPTIONS] [AREA] [HOST]...", after_help = help_text::DIAGNOSE)]
 pub struct DiagnoseArgs {
     /// Only the runbooks of this area, such as `consul` [default: all].
@@ -39,6 +39,9 @@ pub struct DiagnoseArgs {
     /// Log in to the other members that these servers name, without asking.
     #[arg(long)]
     pub(super) all_members: bool,
+    /// Also write a test value to each service that is up, and read it back.
+    #[arg(long)]
+    pub(super) try_write: bool,
     /// Save the hosts and the groups that were found as an inventory.
     #[arg(long, value_name = "FILE")]
     pub(super) save_inventory: Option<PathBuf>,
@@ -54,6 +57,10 @@ pub struct DiagnoseArgs {
 }
 
 impl DiagnoseArgs {
+    pub(super) fn of(inventory: Vec<PathBuf>, param: Params) -> Self {
+        Self { inventory, param, ..Self::default() }
+    }
+
     /// Makes a list of the named hosts, or else finds the inventory. The first word is a host unless it is an area.
     pub fn find_inventory(&mut self, common: &Common) -> Result<(), Exit> {
         let is_host = |word: &mut String| self.inventory.is_empty() && project::area(word).is_empty();

@@ -1,19 +1,22 @@
 //! `refloat diagnose`: reads the hosts, reports problems, and recommends recoveries. It changes nothing by itself.
 
+mod after;
 mod args;
 mod evidence;
 mod look;
 mod search;
 mod sitting;
 mod unreached;
+mod write;
 
 use std::sync::Arc;
 
-use crate::args::{Common, load, scope};
+use crate::args::{Common, Output, load, scope};
 use crate::runtime::{self, OrExit as _};
 use crate::ui::print;
 use crate::ui::signals::CancelHandle;
 use crate::ui::terminal;
+pub use after::Recovered;
 pub use args::DiagnoseArgs;
 use look::{Look, Looker};
 use refloat_base::exit::Exit;
@@ -27,6 +30,10 @@ pub fn run(args: &DiagnoseArgs, common: &Common) -> Result<Exit, Exit> {
     args.patience.apply();
     if let Some(file) = args.save.iter().chain(&args.save_inventory).find(|file| file.symlink_metadata().is_ok()) {
         return Err(format!("{} exists already; name a new file", escape(&file.display().to_string())))
+            .or_exit(Exit::Usage);
+    }
+    if args.try_write && common.output == Output::Json {
+        return Err("--try-write prints a run after the diagnosis; for JSON, use `refloat run AREA/try-write`")
             .or_exit(Exit::Usage);
     }
     let (inventory, sources) = load::fresh(&args.inventory, common)?;
@@ -43,6 +50,7 @@ pub fn run(args: &DiagnoseArgs, common: &Common) -> Result<Exit, Exit> {
         let mut looker = Looker::new(args, common, handle, passwords, warnings.is_empty());
         let (run, links) = looker.connections();
         let exit = match first_look(&mut looker, diagnoser, chosen, (run, &links)).await {
+            Ok(look) if args.try_write => Box::pin(write::try_each(&looker, &look)).await,
             Ok(look) if terminal::is_attended(common) => Box::pin(sitting::stay(looker, look)).await,
             Ok(look) => looker.exit(&look, if look.view.state == Health::Healthy { Exit::Ok } else { Exit::Failed }),
             Err(exit) => exit,

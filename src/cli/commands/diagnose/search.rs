@@ -17,7 +17,7 @@ use crate::ui::{files, print};
 use refloat_base::exit::Exit;
 use refloat_base::health::Health;
 use refloat_base::nearest::nearest;
-use refloat_check::{Diagnoser, Diagnosis, Found, NoSurvey, System};
+use refloat_check::{Diagnoser, Diagnosis, Found, NoSurvey, Start, System};
 use refloat_discovery::host_list;
 use refloat_project::{self as project, Listed, Survey};
 use refloat_report::escape;
@@ -89,9 +89,10 @@ impl<'a> Search<'a> {
             let hosts =
                 diagnoser.inventory.hosts().map(|host| host.name.to_string()).filter(|name| hosts.contains(name));
             system.hosts = hosts.collect();
-            let is_all = system.hosts.len() == diagnoser.inventory.hosts().len() && self.list.is_some();
+            let asked = [&system.hosts[..], &system.clients].concat();
+            let is_all = asked.len() == diagnoser.inventory.hosts().len() && self.list.is_some();
             let (_, param) = survey.servers().unwrap_or_default();
-            survey.found = vec![(param.to_owned(), if is_all { "all".to_owned() } else { system.hosts.join(",") })];
+            survey.found = vec![(param.to_owned(), if is_all { "all".to_owned() } else { asked.join(",") })];
         }
         if let Some(list) = self.with_named().await? {
             (self.list, self.added) = (Some(list), Vec::new());
@@ -138,7 +139,8 @@ impl<'a> Search<'a> {
         waits: bool,
     ) -> Result<Vec<String>, Exit> {
         let progress = Progress::show("Looking for servers");
-        let found = diagnoser.search(surveys, links.clone(), waits, &self.added, &self.handle.cancel).await;
+        let start = if self.list.is_some() { Start::List { added: &self.added } } else { Start::Inventory };
+        let found = diagnoser.search(surveys, links.clone(), waits, start, &self.handle.cancel).await;
         if self.handle.is_cancelled() {
             return Err(Exit::Cancelled);
         }
@@ -184,7 +186,7 @@ impl<'a> Search<'a> {
             print::error(format!("found no server on these hosts{}\n{none}", unread.concat()));
         } else if unread.is_empty() {
             print::error(
-                "found no server of a system that refloat knows there; name a host that runs one, not a client",
+                "found no server of a system that refloat knows there, and no client that knows one; name a server",
             );
         } else {
             let (runbooks, word) = (project::catalog(), self.list.as_deref().unwrap_or_default().trim_end_matches(','));

@@ -1,0 +1,45 @@
+//! `--try-write`: runs `AREA/try-write` for each service that a diagnosis has found to be up.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use super::look::{Look, Looker};
+use crate::commands::run::{self, Connected, RunArgs};
+use crate::ui::print;
+use refloat_base::exit::Exit;
+use refloat_base::health::Health;
+use refloat_project::{self as project, Listed};
+
+/// Returns the exit code of the diagnosis, unless a write has failed.
+pub(super) async fn try_each(looker: &Looker<'_>, look: &Look) -> Exit {
+    let mut exit = if look.view.state == Health::Healthy { Exit::Ok } else { Exit::Failed };
+    for (survey, found) in looker.surveys.iter().zip(&look.diagnosis.findings) {
+        let name = format!("{}/try-write", found.service());
+        let Some(book) = Listed::read(project::find(Path::new(&name), ".yaml")).book else {
+            print::warnings(&[format!("no write was tried: there is no runbook {name}")]);
+            continue;
+        };
+        if !matches!(found.state, Health::Healthy | Health::Degraded) {
+            print::warnings(&[format!("no write was tried: {} is not shown to be up", found.service())]);
+            continue;
+        }
+        let params = survey.params(&looker.args.param).into_iter().filter(|(name, _)| book.params.contains_key(name));
+        let args = RunArgs {
+            runbook: Some(name.into()),
+            inventory: looker.search.inventory(),
+            param: params.collect(),
+            ..RunArgs::default()
+        };
+        outln!("");
+        let (run, links) = looker.connections();
+        let connected = Connected { run, links: Arc::clone(&links), passwords: Arc::clone(&looker.passwords) };
+        let (Ok(ended) | Err(ended)) = run::run_connected(&args, looker.common, connected).await;
+        links.close().await;
+        match ended {
+            Exit::Ok => {}
+            Exit::Cancelled => return ended,
+            _ => exit = Exit::Failed,
+        }
+    }
+    looker.exit(look, exit)
+}
