@@ -27,6 +27,8 @@ const WRITE: Duration = Duration::from_secs(5);
 const LOOK: Duration = Duration::from_secs(10);
 /// The time limit of its other commands, and the time that a host may take to replicate a write.
 const READ: Duration = Duration::from_secs(30);
+/// The time in which a client must find its servers again. Agents of Consul and Nomad look about once a minute.
+const SERVED: Duration = Duration::from_secs(150);
 /// Runs the command of a variable: it may have a secret, so it is no argument.
 const EVAL: &str = r#"eval "unset REFLOAT_LAB_COMMAND; $REFLOAT_LAB_COMMAND""#;
 /// The last line of a listing that has failed.
@@ -193,6 +195,16 @@ impl<'a> Client<'a> {
         let is_behind =
             |host: &String| self.within(READ, || follows(host).then_some(())).is_none().then(|| host.clone());
         at_once(&self.world.hosts, is_behind).into_iter().flatten().collect()
+    }
+
+    /// The hosts without the service on which the command `served` keeps failing.
+    pub(super) fn unserved(&self) -> Vec<String> {
+        let Some(served) = &self.commands.served else { return Vec::new() };
+        let all = self.world.spec.hosts.iter().map(|host| &host.name);
+        let clients: Vec<&String> = all.filter(|host| !self.world.hosts.contains(host)).collect();
+        let fails =
+            |host: &&String| self.within(SERVED, || self.ask(host, served).ok()).is_none().then(|| (*host).clone());
+        at_once(&clients, fails).into_iter().flatten().collect()
     }
 
     /// The keys on the disk of a host. The commands must end in time.

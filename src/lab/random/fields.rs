@@ -164,6 +164,8 @@ pub(super) struct Commands {
     pub(super) backup: Option<Sp<String>>,
     /// Succeeds if this host's own copy has `$VALUE`. After a diagnosis `healthy`, it must soon succeed on every host.
     pub(super) follows: Option<Sp<String>>,
+    /// Succeeds if this client is served. After a diagnosis `healthy`, it must soon succeed on each host outside `hosts`.
+    pub(super) served: Option<Sp<String>>,
     /// Prints all other state of the service, such as users and policies, one item on each line. No recovery may change it.
     pub(super) state: Option<Sp<String>>,
     /// Prints this host's settings and the modes of its files, one on each line. No recovery may change them.
@@ -188,12 +190,14 @@ impl Commands {
             snapshots,
             backup,
             follows,
+            served,
             state,
             settings,
             unlock,
             log,
         } = self;
-        let optional = [setup, update, delete, leads, kept, snapshots, backup, follows, state, settings, unlock, log];
+        let optional =
+            [setup, update, delete, leads, kept, snapshots, backup, follows, served, state, settings, unlock, log];
         [write, read, stored].into_iter().chain(optional.into_iter().flatten())
     }
 

@@ -301,6 +301,7 @@ impl Random {
                 kept: Some(put()),
                 stored: put(),
                 follows: Some(put()),
+                served: None,
                 state: Some(put()),
                 settings: Some(put()),
                 unlock: None,

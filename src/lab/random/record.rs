@@ -123,6 +123,8 @@ pub(super) enum Entry {
     Unlocked(Vec<String>),
     /// These hosts did not follow a write, after a diagnosis `healthy` or a trial.
     Behind(Vec<String>),
+    /// These clients were not served then.
+    Unserved(Vec<String>),
     /// The disks of all hosts, with or without power.
     Listed(IndexMap<String, Disk>),
     Looked(Look),
@@ -342,6 +344,7 @@ impl fmt::Display for Entry {
             Self::DutiesTried => f.write_str("no more duties are due"),
             Self::Rebooted(hosts) => write!(f, "reboot    {}", hosts.join(" ")),
             Self::Unlocked(hosts) => write!(f, "unlock    {}", hosts.join(" ")),
+            Self::Unserved(hosts) => write!(f, "unserved  {}", hosts.join(" ")),
             Self::Behind(hosts) => write!(f, "behind    {}", hosts.join(" ")),
             Self::Listed(disks) => {
                 let one = |(host, disk): (&String, &Disk)| {

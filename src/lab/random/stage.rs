@@ -120,6 +120,7 @@ impl Stage<'_> {
                 client.behind(look, self.record.is_leaderless).is_empty(),
                 "`follows` fails on a host, or `read` differs there",
             ),
+            (client.unserved().is_empty(), "`served` fails on a client"),
             (commands.update.is_none() || after(Request::Update)? == Some(true), "`read` does not show an `update`"),
             (commands.delete.is_none() || after(Request::Delete)?.is_none(), "`read` does not show a `delete`"),
         ];
@@ -313,12 +314,18 @@ impl Stage<'_> {
         Ok(())
     }
 
-    /// Records the hosts that do not follow the last look, and returns whether all do.
+    /// Records the hosts that do not follow the last look, or else the clients that are not served. Returns whether
+    /// there are none.
     pub(super) fn all_follow(&mut self) -> bool {
         let (began, behind) = (self.client.now(), self.client.behind(&self.known.look, self.record.is_leaderless));
-        let all = behind.is_empty();
-        if !all {
+        if !behind.is_empty() {
             self.note(began, Entry::Behind(behind));
+            return false;
+        }
+        let unserved = self.client.unserved();
+        let all = unserved.is_empty();
+        if !all {
+            self.note(began, Entry::Unserved(unserved));
         }
         all
     }

@@ -24,6 +24,9 @@ pub(super) fn findings(random: &Random, history: &History<'_>) -> Vec<Finding> {
             Entry::Behind(hosts) => {
                 Some((Verdict::False, format!("diagnose said healthy, and {} did not follow", hosts.join(", "))))
             }
+            Entry::Unserved(hosts) => {
+                Some((Verdict::False, format!("diagnose said healthy, and {} was not served", hosts.join(", "))))
+            }
             Entry::Hit { .. } | Entry::Repaired(_) | Entry::DutiesTried => {
                 is_fenced = matches!(entry.what, Entry::DutiesTried);
                 None

@@ -132,7 +132,7 @@ pub fn judge(random: &Random, record: &Record) -> Judgement {
     // the last word on the state: a diagnosis, or a host that did not follow after it
     let is_healthy = entries().rev().find_map(|entry| match entry {
         Entry::Diagnosed(diagnosis, _) => Some(diagnosis.is_healthy()),
-        Entry::Behind(_) => Some(false),
+        Entry::Behind(_) | Entry::Unserved(_) => Some(false),
         _ => None,
     });
     let is_whole = last.is_some_and(|seen| seen.look.is_whole(record) && seen.in_force.crashing().is_empty());

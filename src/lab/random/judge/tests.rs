@@ -436,6 +436,14 @@ fn healthy_needs_every_host() {
 }
 
 #[test]
+fn healthy_needs_served_clients() {
+    let unserved =
+        Play::new().diagnoses("healthy", &[], None).up(HOSTS, ALL).add(Entry::Unserved(names(&["web"]))).stops();
+    is(&unserved, Verdict::False, "web was not served");
+    assert!(!unserved.full_strength);
+}
+
+#[test]
 fn outage_needs_failed_writes() {
     let said =
         |acknowledged| Play::new().pings(acknowledged).diagnoses("outage", &[], None).up(HOSTS, ALL).ends_with(ALL);
