@@ -440,3 +440,50 @@ fn missing_param_gets_a_placeholder() {
     assert_eq!((&all["recommended"], &all["needs_input"][0]["runbook"]), (&json!([]), &json!("web/force")));
     assert_eq!(document(&env, 1, &format!("{DIAGNOSE} -p note=x"))["recommended"][0]["params"]["note"], "x");
 }
+
+#[test]
+fn reset_waits_behind_a_restore() {
+    let env = env();
+    found(&env, &json!({ "state": "outage", "stopped": ["web-1"], "lost": ["web-2"] }));
+    edit(&env, "start", "rank: start", "rank: reset");
+    let names = |list: &str| {
+        let all = document(&env, 1, DIAGNOSE);
+        all[list].as_array().into_iter().flatten().map(|it| it["runbook"].clone()).collect::<Value>()
+    };
+    assert_eq!(names("recommended"), json!(["web/force", "web/start"]));
+    edit(&env, "force", "note: { type: string, optional: true }", "note: { type: string }");
+    assert_eq!([names("recommended"), names("needs_input")], [json!([]), json!(["web/force", "web/start"])]);
+}
+
+#[test]
+fn recovery_ends_with_a_diagnosis() {
+    let env = env();
+    found(&env, &json!({ "state": "degraded", "summary": "One client waits.", "stopped": ["web-1"] }));
+    let run = "run web/start -i i.yaml -p stopped=web-1 --yes";
+    env.ends(0, run).is(0, "degraded: One client waits.");
+    assert!(!env.ends(0, &format!("{run} --output json")).out.contains("One client waits."));
+}
+
+#[test]
+fn write_is_tried_only_on_request() {
+    let env = env();
+    found(&env, &json!({}));
+    let try_write = format!("{DIAGNOSE} --try-write");
+    env.ends(0, &try_write).is(0, "there is no runbook web/try-write");
+    let book = |command: &str| {
+        let step = format!("{{ id: write, hosts: web-1, run: '{command}', undo: none, why: It is ours }}");
+        env.write(
+            "runbooks/web/try-write.yaml",
+            &format!("runbook: web/try-write\ntitle: Write\nrisk: reversible\nsteps: [ {step} ]\n"),
+        );
+    };
+    book(&format!("touch {}", env.path("written").display()));
+    env.ends(0, DIAGNOSE);
+    assert!(!env.path("written").exists());
+    env.ends(0, &try_write);
+    assert!(env.path("written").exists());
+    book("exit 1");
+    env.ends(1, &try_write);
+    found(&env, &json!({ "state": "outage" }));
+    env.ends(1, &try_write).is(1, "no write was tried");
+}

@@ -107,10 +107,10 @@ impl RaftProduct for Nomad {
     }
 
     async fn ask_more(host: &Host<'_>, it: &mut Server, _: &[Server], _: Option<Way>) {
-        it.has_data = super::settings::has_data(
-            it,
-            it.status.stats.as_ref().filter(|_| !it.has_read_disk).map_or(it.disk.state, Stats::state),
-        );
+        if let Some(stats) = it.status.stats.as_ref().filter(|_| !it.has_read_disk) {
+            it.disk.log = stats.told_log();
+            it.has_data = super::settings::has_data(it, it.disk.state);
+        }
         it.profile.expects = it.own.config.expect.as_ref().and_then(|count| count.parse().ok());
         if it.running && it.signs.failure().is_none() {
             return;

@@ -67,6 +67,18 @@ impl Stats {
     pub fn state(&self) -> LogState {
         if self.index == 0 { LogState::Empty } else { LogState::Read }
     }
+
+    /// Its log, as far as these figures describe it.
+    pub fn told_log(&self) -> RaftLog {
+        let server = |Member { id, address, voter }| refloat_facts::raft::Server { id, address, voter };
+        RaftLog {
+            state: self.state(),
+            term: Some(self.term),
+            index: Some(self.index),
+            servers: Some(self.servers.iter().cloned().map(server).collect()),
+            ..RaftLog::default()
+        }
+    }
 }
 
 /// The log of a reading. A running server's figures count more than its files, which alone tell the earlier terms.

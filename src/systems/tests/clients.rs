@@ -58,6 +58,10 @@ fn catalog_must_have_services_and_checks() {
     assert_eq!(with_catalog(&Json::Null, "critical").survey()["state"], "degraded");
     let taken = with_catalog(&json!({ "Node": { "ID": "old" } }), "critical").survey();
     assert!(has(&taken["messages"]["catalog"], "keeps the name consul-1 for an earlier node, old"));
+    assert_eq!(
+        json!([taken["ways"]["deregister"]["recommended"], taken["survey"]["shadowed"]]),
+        json!([true, ["consul-1"]])
+    );
 }
 
 #[test]

@@ -192,6 +192,32 @@ fn stats_need_a_whole_position() {
     assert!(Stats::parse(&format!("{log}last_snapshot_index = 9")).is_none());
 }
 
+/// Has the sections and keys that Consul 1.21 prints.
+#[test]
+fn stats_of_current_consul() {
+    let text = "agent:\n\tchecks = 2\n\tservices = 2\nbuild:\n\tprerelease = \n\tversion = 1.21.5\n\tversion_metadata = \n\
+        consul:\n\tacl = enabled\n\tleader = false\n\tleader_addr = [fd00::2]:8300\n\tserver = true\n\
+        raft:\n\tapplied_index = 70001\n\tcommit_index = 70002\n\tlast_contact = 8.5ms\n\tlast_log_index = 70003\n\
+        \tlast_log_term = 7\n\tlast_snapshot_index = 65540\n\tlast_snapshot_term = 6\n\
+        \tlatest_configuration = [{Suffrage:Voter ID:b Address:[fd00::2]:8300} {Suffrage:Nonvoter ID:c Address:[fd00::3]:8300}]\n\
+        \tlatest_configuration_index = 0\n\tnum_peers = 0\n\tstate = Follower\n\tterm = 8\n\
+        runtime:\n\tversion = go1.25.1\nserf_lan:\n\tfailed = 1\n\tleft = 2\n\tmember_time = 90\n\tmembers = 40\n\
+        serf_wan:\n\tfailed = 0\n\tleft = 0\n\tmembers = 2\n";
+    let Stats { term, index, applied, leader, servers, alive, failed } = Stats::parse(text).unwrap();
+    assert_eq!((term, index, applied, &*leader, alive, failed), (7, 70003, Some(70001), "[fd00::2]:8300", 37, 1));
+    let servers: Vec<_> = servers.iter().map(|it| (&*it.address, it.voter)).collect();
+    assert_eq!(servers, [("[fd00::2]:8300", true), ("[fd00::3]:8300", false)]);
+}
+
+#[test]
+fn force_names_the_work_that_it_stops() {
+    let services = json!({ "status": 200, "body": r#"{ "web": {} }"# });
+    let forced = logging(&[]).like("consul-2", "/v1/agent/services", &services).ready_for_run();
+    let found = forced.inspect(Some("force"), json!({ "lost": ["consul-2", "consul-3"] })).to_string();
+    assert!(found.contains("The fence of consul-2 also stops the health checks of web"));
+    assert!(!found.contains("The fence of consul-3 also"));
+}
+
 #[test]
 fn settings_and_errors() {
     let api = |given: &str| Config { http: Some(given.into()), ..Config::default() }.api("fd00::1").unwrap();

@@ -15,7 +15,7 @@ fn lost() -> Recording {
 }
 
 /// Changes a field of the JSON that a script prints.
-fn printing(key: &str, value: Json) -> impl Fn(&mut Json) {
+pub fn printing(key: &str, value: Json) -> impl Fn(&mut Json) {
     move |answer| {
         let mut printed: Json = serde_json::from_str(answer["stdout"].as_str().unwrap()).unwrap();
         printed[key] = value.clone();

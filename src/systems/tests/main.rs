@@ -1,5 +1,6 @@
 //! The products, on answers that `refloat diagnose --save` has recorded from the real programs.
 
+mod cheap;
 mod clients;
 mod compare;
 mod consul;
@@ -11,6 +12,7 @@ mod nomad;
 mod pods;
 mod postgres;
 mod recording;
+mod restart;
 mod risks;
 mod sick;
 mod stale;

@@ -66,3 +66,20 @@ fn force_needs_valid_settings() {
     assert!(force(printed(1, "Error loading server.hcl: unexpected keys log_levle")).contains("would not start again"));
     assert!(!force(printed(1, "Must specify either server, client or dev mode")).contains("start again"));
 }
+
+#[test]
+fn stop_names_the_allocations() {
+    let all = json!([{ "JobID": "web", "NodeID": "n2" }, { "JobID": "web", "NodeID": "n2" }, { "JobID": "db", "NodeID": "n1" }]);
+    let both = nomad("healthy").change("nomad-2", "settings", |it| it["values"]["client"] = true.into()).like(
+        "nomad-2",
+        "client-id",
+        &json!({ "value": "n2" }),
+    );
+    let work =
+        |it: Recording| it.ready_for_run().inspect(Some("remove"), json!({ "named": ["nomad-2"] }))["each"].take();
+    let told =
+        work(both.clone().like("nomad-2", "/v1/allocations", &json!({ "status": 200, "body": all.to_string() })));
+    assert!(told["nomad-2"]["work"].as_str().unwrap().contains("2 allocations of web,"));
+    assert_eq!(told["nomad-1"]["work"], Json::Null);
+    assert!(work(both)["nomad-2"]["work"].as_str().unwrap().contains("its allocations"));
+}

@@ -20,7 +20,10 @@ impl Asker for Playing<'_> {
     fn ask<'a>(&'a self, question: &'a Question<'a>, manner: &'a Manner) -> BoxFuture<'a, Answer<Json>> {
         let is_first = self.1.lock().unwrap().insert(question.to_string());
         let fits = |line: &&Json| line["asked"] == question.to_string() && (is_first || line["once"] != true);
-        let is_like = |line: &&Json| line["like"].as_str().is_some_and(|words| question.to_string().contains(words));
+        let is_like = |line: &&Json| {
+            let has_words = line["like"].as_str().is_some_and(|words| question.to_string().contains(words));
+            has_words && (is_first || line["once"] != true)
+        };
         // the survey had only the server's own login
         let has_other_login =
             manner.env.iter().any(|(name, _)| name == "DONOR") && self.0.iter().any(|it| is_like(&it));
@@ -95,6 +98,12 @@ impl Recording {
     /// Adds the answer to the questions that contain `words`, and that the survey has not asked.
     pub fn like(mut self, host: &str, words: &str, answer: &Json) -> Self {
         self.lines(host).insert(1, json!({ "like": words, "answer": answer }));
+        self
+    }
+
+    /// Adds such an answer for the first time only.
+    pub fn like_at_first(mut self, host: &str, words: &str, answer: &Json) -> Self {
+        self.lines(host).insert(1, json!({ "like": words, "answer": answer, "once": true }));
         self
     }
 

@@ -19,7 +19,7 @@ fn shown(found: &Json) -> Vec<&str> {
 }
 
 /// consul-1 runs, and its API gives this answer.
-fn replying(answer: &Json) -> Recording {
+pub fn replying(answer: &Json) -> Recording {
     let healthy = Recording::of("consul", "healthy");
     let mut log = healthy.survey()["each"]["consul-1"]["reading"]["log"].take();
     log["store"] = "raft.db".into();
@@ -127,4 +127,30 @@ fn audit_error_is_quoted() {
         .change("vault-1", "ui/mounts", |it| it["status"] = 500.into())
         .survey();
     assert!(has(&found["messages"]["requests_fail"], "failed to audit request"));
+}
+
+#[test]
+fn line_during_the_request_is_quoted() {
+    let line = |time: u64, text: &str| json!({ "time": time, "text": text });
+    let log = |latest: Json| json!({ "failed": false, "latest": latest });
+    let old = line(100, "core: cluster listener started");
+    let said = |new: Json| {
+        let healthy = Recording::of("vault", "healthy").change("vault-1", "ui/mounts", |it| it["status"] = 500.into());
+        let healthy = healthy.like("vault-1", "last_exit", &log(json!([new, old])));
+        healthy.like_at_first("vault-1", "last_exit", &log(json!([old]))).survey()["messages"]["requests_fail"].take()
+    };
+    assert!(has(&said(line(101, "storage is sealed off")), "Meanwhile it logged: “storage is sealed off”"));
+    assert!(!has(&said(line(99, "storage is sealed off")), "Meanwhile"));
+}
+
+#[test]
+fn nomad_error_beside_a_leader_is_trouble() {
+    let state = |status: u16| {
+        let fail = |it: &mut Json| *it = json!({ "status": status, "body": "rpc error: EOF" });
+        let leader = json!({ "status": 200, "body": r#""10.66.0.11:4647""# });
+        let led = Recording::of("nomad", "healthy").add("nomad-2", "http /v1/status/leader", &leader);
+        led.change("nomad-2", "jwks.json", fail).survey()["state"].take()
+    };
+    // Nomad before 1.7 has no such path
+    assert_eq!([state(500), state(404)], ["degraded", "healthy"]);
 }

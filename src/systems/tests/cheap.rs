@@ -1,0 +1,65 @@
+//! A diagnosis reads a log only if a decision needs it.
+
+use serde_json::{Value as Json, json};
+
+use super::etcd::printing;
+use super::recording::Recording;
+
+fn has(text: &Json, words: &str) -> bool {
+    text.as_str().unwrap().contains(words)
+}
+
+/// Makes each log that is read show as damaged.
+fn with_damaged(recording: Recording, question: &str) -> Recording {
+    let damage = |it: &mut Json| *it = json!({ "state": "damaged", "damage": "the log was read" });
+    recording.hosts().iter().fold(recording, |all, host| all.change(host, question, damage))
+}
+
+fn has_read(found: &Json) -> bool {
+    found.to_string().contains("the log was read")
+}
+
+#[test]
+fn running_nomad_needs_no_log() {
+    let healthy = with_damaged(Recording::of("nomad", "healthy"), "raft_log");
+    let found = healthy.survey();
+    assert!(found["state"] == "healthy" && !has_read(&found));
+    assert!(has_read(&healthy.clone().change("nomad-2", "raft.sh", |it| *it = Json::Null).survey()));
+    assert!(has_read(&healthy.inspect(Some("force"), json!({}))));
+}
+
+#[test]
+fn serving_vault_needs_no_log() {
+    let healthy = Recording::of("vault", "healthy");
+    let glanced = healthy.hosts().iter().fold(with_damaged(healthy.clone(), "raft_log"), |all, host| {
+        all.like(host, r#""applied":true"#, &healthy.answer(host, "raft_log"))
+    });
+    let found = glanced.survey();
+    assert!(found["state"] == "healthy" && !has_read(&found));
+    assert!(has(&found["survey"]["summary"], "the files of the data"));
+    let seal = |it: &mut Json| {
+        it["body"] = it["body"].as_str().unwrap().replace(r#""sealed":false"#, r#""sealed":true"#).into()
+    };
+    assert!(has_read(&glanced.clone().change("vault-2", "seal-status", seal).survey()));
+    assert!(has_read(&glanced.inspect(Some("force"), json!({}))));
+}
+
+#[test]
+fn lone_etcd_member_needs_no_log() {
+    let lost = Recording::of("etcd", "lost").silent("etcd-3");
+    let log = lost.answer("etcd-1", "etcd_log");
+    let id = |hex: &Json| u64::from_str_radix(hex.as_str().unwrap(), 16).unwrap();
+    let listed = |it: &Json| json!({ "ID": id(&it["id"]).to_string(), "name": it["name"], "peerURLs": it["urls"] });
+    let list = json!({ "members": log["members"].as_array().unwrap().iter().map(listed).collect::<Json>() });
+    let told = json!({ "cluster": id(&log["cluster"]), "member": id(&log["member"]), "term": 2, "index": 9, "has_files": true });
+    let told = told.as_object().unwrap().iter();
+    let lone = told
+        .fold(lost, |all, (key, value)| all.change("etcd-1", "state.sh", printing(key, value.clone())))
+        .change("etcd-1", "etcd_log", |it| *it = json!({ "state": "damaged", "error": "the log was read" }))
+        .like("etcd-1", "member/list", &json!({ "status": 200, "body": list.to_string() }));
+    let found =
+        |status: u16| lone.clone().like("etcd-1", "kv/range", &json!({ "status": status, "body": "{}" })).survey();
+    assert!(found(200)["next"] == "force" && !has_read(&found(200)));
+    // only its files tell whether it has users
+    assert!(has_read(&found(401)));
+}
