@@ -9,7 +9,9 @@ import argparse
 import json
 import statistics
 import time
+from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -123,30 +125,45 @@ class Cluster:
         made = json.loads((self.lab.folder / "lab/values.json").read_text())
         return [key["secret"] for key in made["values"]["init"]["map"]["keys"]["list"][:3]]
 
-    def run(self, script: str, host: int | None = None) -> str:
-        """Runs a script as root; by default on the last host, which survives."""
+    def run(self, script: str, host: int | str | None = None, seconds: int = 1200) -> str:
+        """Runs a script as root, on a server by its number or a host by its name. The default is the last server, which survives."""
         count = self.megabytes * 1_000_000 // VALUE_BYTES
         names = f"name={self.name} data={self.system.data} count={count} keys='{' '.join(self.keys)}'"
         script = f"{{\n{names}\n{SHELL}\n{self.system.shell}\n{script}\n}} </dev/null\n"
-        return self.lab.lab("ssh", f"{self.name}-{host or self.system.hosts}", "sudo -n timeout 1200 sh -es", stdin=script)
+        name = host if isinstance(host, str) else f"{self.name}-{host or self.system.hosts}"
+        return self.lab.lab("ssh", name, f"sudo -n timeout {seconds} sh -es", stdin=script)
 
     def wait(self, command: str, host: int | None = None) -> float:
         self.run(f"holds() {{ {command}; }}; till holds", host)
         return time.monotonic()
 
-    def break_down(self) -> int:
-        """Fills the cluster, and cuts the power. Returns the MB in the survivor's data folder."""
+    def use_defaults(self) -> None:
+        """Gives the servers their product's settings for snapshots, and waits for a write."""
         system = self.system
         for host in range(1, system.hosts + 1 if system.defaults else 1):
             self.run(f"{system.defaults}; halt; start", host)
         self.wait(system.write, 1)
-        self.run(f"value=$(head -c {VALUE_BYTES * 3 // 4} /dev/urandom | base64 -w0); {system.fill} >/dev/null", 1)
-        self.wait(system.has_all)
-        for host in range(1, system.hosts):
+
+    def fill(self) -> None:
+        self.run(f"value=$(head -c {VALUE_BYTES * 3 // 4} /dev/urandom | base64 -w0); {self.system.fill} >/dev/null", 1)
+        self.wait(self.system.has_all)
+
+    def cut_power(self) -> None:
+        """Leaves only the last host, and waits until it has no leader."""
+        for host in range(1, self.system.hosts):
             self.lab.lab("break", "power-off", f"{self.name}-{host}")
-        self.wait(system.is_down)
-        self.run('pkill -STOP -x $name; cp -a "$data" /var/outage; pkill -CONT -x $name')
+        self.wait(self.system.is_down)
+
+    def on_disk(self) -> int:
+        """The MB in the survivor's data folder."""
         return int(self.run('du -s -BMB "$data"').split("MB")[0])
+
+    def break_down(self) -> int:
+        """Fills the cluster, and cuts the power. Returns the MB in the survivor's data folder."""
+        self.fill()
+        self.cut_power()
+        self.run('pkill -STOP -x $name; cp -a "$data" /var/outage; pkill -CONT -x $name')
+        return self.on_disk()
 
     def reset(self) -> None:
         self.run('halt; rm -rf "$data" "$data".*; cp -a /var/outage "$data"; start')
@@ -166,11 +183,19 @@ class Cluster:
         return took, memory
 
 
-def one_round(binary: Path, name: str, megabytes: int) -> tuple[int, float, int, float]:
-    """Returns the MB on disk, the seconds and the memory of refloat, and the seconds of the script."""
+@contextmanager
+def empty_cluster(binary: Path, name: str, megabytes: int) -> Iterator[Cluster]:
+    """A lab on disk, which `fill` brings to that size."""
     options = ["--on-disk", *(["--systemd"] if name == "postgres" else [])]
     with cluster(binary, name, SYSTEMS[name].hosts, options) as lab:
-        broken = Cluster(lab, name, megabytes)
+        empty = Cluster(lab, name, megabytes)
+        empty.use_defaults()
+        yield empty
+
+
+def one_round(binary: Path, name: str, megabytes: int) -> tuple[int, float, int, float]:
+    """Returns the MB on disk, the seconds and the memory of refloat, and the seconds of the script."""
+    with empty_cluster(binary, name, megabytes) as broken:
         on_disk = broken.break_down()
         run, memory = broken.time(by_hand=False)
         broken.reset()

@@ -1,8 +1,9 @@
 #!/bin/sh
 # `make bench`: refloat, an unguarded floor and its peers side by side on a farm of real sshds. The peers are installed
 # into target/peers; where that fails the others are measured without them, and the table says so. What takes part is in
-# benches/side_by_side. ROUNDS is 5 if it is not given; ONLY names workloads, or is `clusters`, `copy`, `diagnose`, `large` or `outage`;
-# WHO names contenders; PROFILE=release measures the build of `cargo install` in place of `dist`.
+# benches/side_by_side. ROUNDS is 5 if it is not given; ONLY names workloads, or is `clusters`, `copy`, `diagnose`,
+# `diagnose-large`, `large` or `outage`; WHO names contenders; PROFILE=release measures the build of `cargo install` in place of
+# `dist`.
 set -eu
 profile=${PROFILE:-dist}
 cd "$(dirname "$0")/../.."
@@ -13,16 +14,23 @@ clusters() { python3 -B benches/clusters.py "${CARGO_TARGET_DIR:-target}/$profil
 outage() { python3 benches/outage.py "${CARGO_TARGET_DIR:-target}/$profile/refloat" --rounds "${ROUNDS:-5}"; }
 diagnose() { with_programs diagnose; }
 large() { with_programs large; }
+diagnose_large() {
+    # nftables counts the bytes
+    sh tests/scripts/packages.sh outages
+    with_programs diagnose_large
+}
 with_programs() (
     variables=$(sh tests/scripts/programs.sh etcd-3.5 nomad vault-2.0)
     eval "$variables"
     python3 -B "benches/$1.py" "${CARGO_TARGET_DIR:-target}/$profile/refloat" --rounds "${ROUNDS:-5}"
 )
-if [ "${ONLY-}" = clusters ] || [ "${ONLY-}" = copy ] || [ "${ONLY-}" = diagnose ] || [ "${ONLY-}" = large ] || [ "${ONLY-}" = outage ]; then
-    cargo build --profile "$profile" --locked
-    "$ONLY"
-    exit
-fi
+case ${ONLY-} in
+    clusters | copy | diagnose | diagnose-large | large | outage)
+        cargo build --profile "$profile" --locked
+        "$(echo "$ONLY" | tr - _)"
+        exit
+        ;;
+esac
 if [ ! -x target/peers/bin/pyinfra ] || [ ! -x target/peers/bin/ansible-playbook ]; then
     echo "Installing the peers, pyinfra and ansible-core, into target/peers"
     mkdir -p target
@@ -36,6 +44,7 @@ cargo bench --profile "$profile" --locked --bench side_by_side --no-run
 [ -n "${ONLY-}" ] || outage
 [ -n "${ONLY-}" ] || diagnose
 [ -n "${ONLY-}" ] || large
+[ -n "${ONLY-}" ] || diagnose_large
 [ -n "${ONLY-}" ] || copy
 [ -n "${ONLY-}" ] || clusters
 cargo bench --profile "$profile" --locked --bench side_by_side -- --rounds "${ROUNDS:-5}" ${ONLY:+--only "$ONLY"} ${WHO:+--who "$WHO"}

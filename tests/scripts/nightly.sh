@@ -27,6 +27,7 @@ drifts-consul       tests drifts-consul
 drifts-others       tests drifts-others
 first-check         tests first-check
 needs               tests needs
+false-alarms        python3 -B tests/scripts/false_alarms.py
 drills-consul-1     drills consul 1 4
 drills-consul-2     drills consul 2 4
 drills-consul-3     drills consul 3 4
@@ -83,7 +84,7 @@ programs() { # PIECE
         hosts) set -- openssh uutils sudo-rs-0.2.8 sudo-rs-0.2.15 ;;
         pods-*) set -- kubernetes etcd-3.5 vault-2.0 ;;
         first-check) set -- etcd-3.5 nomad vault-2.0 postgresql-18 ;;
-        sittings | needs | drifts-others) set -- etcd-3.5 nomad vault-2.0 ;;
+        sittings | needs | drifts-others | false-alarms) set -- etcd-3.5 nomad vault-2.0 ;;
         *-etcd | outages-red-*) set -- etcd-3.5 ;;
         *-nomad | labs) set -- nomad ;;
         *-postgres) set -- postgresql-18 ;;
