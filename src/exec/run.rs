@@ -117,6 +117,8 @@ impl Run {
             ticket,
             locked: tokio::sync::OnceCell::new(),
             asked_to_lock: std::sync::atomic::AtomicBool::new(false),
+            shares_lock: std::sync::atomic::AtomicBool::new(false),
+            record: Mutex::default(),
             readers: tokio::sync::Semaphore::new(hosts::READERS),
             inspected: Mutex::default(),
             destinations: Mutex::default(),

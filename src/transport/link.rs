@@ -6,7 +6,7 @@ use tokio::sync::oneshot;
 
 use super::LinkError;
 use super::host_reader::{Answer, Command, HostReader};
-use super::lock::{Locked, Ticket};
+use super::lock::{Locked, Locks, Ticket};
 use super::work::{Done, Started, Work};
 use refloat_base::BoxFuture;
 use refloat_base::ids::UnitKey;
@@ -150,6 +150,19 @@ pub trait Link: HostReader {
 
     /// Records that an earlier link of this run may hold the lock, with this token or that of an earlier session.
     fn holds(&self, token: &str);
+
+    /// Makes the lock one for all logins: from now on, it is also root's. It stays the login's alone if root is out of reach.
+    fn share_lock(&self) {}
+
+    /// Keeps a text beside the shared lock, for as long as the run has records on the host.
+    fn leave_record<'a>(&'a self, _text: &'a str) -> BoxFuture<'a, Result<(), LinkError>> {
+        Box::pin(async { Ok(()) })
+    }
+
+    /// Reads the login's lock, and the shared one if this link has become root.
+    fn locks(&self) -> BoxFuture<'_, Result<Locks, LinkError>> {
+        Box::pin(async { Ok(Locks::default()) })
+    }
 
     /// Connects anew, since another container of the pod is now the one to enter.
     fn reenter(&self) -> BoxFuture<'_, Result<(), LinkError>> {

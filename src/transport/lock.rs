@@ -3,7 +3,7 @@
 //! The lock is in the login user's claims folder, and lasts until it is freed or taken over. It never expires, since its owner
 //! may still be working. Each changing request carries its run's token, and the runner refuses it if the lock has another.
 //!
-//! Limit: runs that log in as different users do not see each other's locks.
+//! A run may also share its lock: it then takes root's too, which every login meets. See `runner/shared.rs`.
 
 use std::fmt;
 use std::time::Duration;
@@ -43,6 +43,15 @@ pub struct Holder {
     pub owner: String,
     /// The lock's age by the host's clock; `None` if the host has restarted since.
     pub since: Option<Duration>,
+}
+
+/// What a host says of the runs that lock it.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Locks {
+    /// Each with the text that it has given to [`super::Link::leave_record`], if any.
+    pub holders: Vec<(Holder, String)>,
+    /// The run that has taken the host over from ours.
+    pub successor: Option<String>,
 }
 
 /// The path of the lock file, given the login user's claims folder.

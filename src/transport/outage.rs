@@ -82,6 +82,8 @@ struct Wanted {
     task: Option<tokio::task::AbortHandle>,
     /// The users that this run's links have worked as.
     users: Vec<Option<String>>,
+    /// Whether they share the lock with other logins.
+    shares_lock: bool,
     /// The token with which they locked the host.
     token: Option<String>,
 }
@@ -108,6 +110,7 @@ impl HostConnection {
             earliest: now,
             task: None,
             users: Vec::new(),
+            shares_lock: false,
             token: None,
         };
         Arc::new(Self { transport, host, state: watch::Sender::new(State::Up(link)), wanted: Mutex::new(wanted) })
@@ -172,6 +175,13 @@ impl HostConnection {
         }
     }
 
+    pub(super) fn share_lock(&self) {
+        self.wanted.lock().shares_lock = true;
+        if let State::Up(link) = self.state() {
+            link.share_lock();
+        }
+    }
+
     async fn heal(self: Arc<Self>) {
         let mut tries = {
             let mut wanted = self.wanted.lock();
@@ -197,6 +207,9 @@ impl HostConnection {
                     wanted.made = Instant::now();
                     wanted.users.iter().for_each(|user| link.worked_as(user.as_deref()));
                     wanted.token.iter().for_each(|token| link.holds(token));
+                    if wanted.shares_lock {
+                        link.share_lock();
+                    }
                     wanted.task = None;
                     // publish under the lock, or a waiter arriving in between would start another reconnect
                     self.state.send_replace(State::Up(link));

@@ -144,7 +144,7 @@ impl Pool {
         (Arc::clone(&place.permits), Arc::clone(&place.freed))
     }
 
-    fn has_idle(&self, user: &User) -> bool {
+    pub(super) fn has_idle(&self, user: &User) -> bool {
         self.users.lock().get(user).is_some_and(|place| !place.idle.is_empty())
     }
 

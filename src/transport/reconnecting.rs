@@ -21,7 +21,7 @@ use tokio::time::Instant;
 use super::host_reader::{Answer, Command, Dialed, HostReader, Port};
 use super::knocks::{Debts, Knocks};
 use super::link::{Bulk, Claims, Facts, Link, Notice, Record, Tail, Tell};
-use super::lock::{Locked, Ticket};
+use super::lock::{Locked, Locks, Ticket};
 use super::outage::{HostConnection, State};
 use super::work::{Done, Started, Work};
 use super::{HostAddr, LinkError, Pod, Transport, Via, ports};
@@ -331,6 +331,28 @@ impl Link for ReconnectingLink {
 
     fn holds(&self, token: &str) {
         self.line.holds(token);
+    }
+
+    fn share_lock(&self) {
+        self.line.share_lock();
+    }
+
+    fn leave_record<'a>(&'a self, text: &'a str) -> BoxFuture<'a, Result<(), LinkError>> {
+        Box::pin(async move {
+            match self.line.state() {
+                State::Up(link) => link.leave_record(text).await,
+                State::Down(outage) => Err(LinkError::lost(outage.to_string())),
+            }
+        })
+    }
+
+    fn locks(&self) -> BoxFuture<'_, Result<Locks, LinkError>> {
+        Box::pin(async move {
+            match self.line.state() {
+                State::Up(link) => link.locks().await,
+                State::Down(outage) => Err(LinkError::lost(outage.to_string())),
+            }
+        })
     }
 
     fn reenter(&self) -> BoxFuture<'_, Result<(), LinkError>> {

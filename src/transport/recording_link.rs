@@ -8,7 +8,7 @@ use tokio::sync::oneshot;
 use super::LinkError;
 use super::host_reader::{Answer, Command, Dialed, HostReader, Port};
 use super::link::{Bulk, Claims, Facts, Link, Record, Tail, Tell};
-use super::lock::{Locked, Ticket};
+use super::lock::{Locked, Locks, Ticket};
 use super::ports;
 use super::work::{Done, Started, Work};
 use refloat_base::BoxFuture;
@@ -161,6 +161,18 @@ impl Link for RecordingLink {
 
     fn holds(&self, token: &str) {
         self.link.holds(token);
+    }
+
+    fn share_lock(&self) {
+        self.link.share_lock();
+    }
+
+    fn leave_record<'a>(&'a self, text: &'a str) -> BoxFuture<'a, Result<(), LinkError>> {
+        self.link.leave_record(text)
+    }
+
+    fn locks(&self) -> BoxFuture<'_, Result<Locks, LinkError>> {
+        self.link.locks()
     }
 
     fn told(&self, tell: Tell) {

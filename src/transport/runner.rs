@@ -1,11 +1,13 @@
 //! Implements `Link` on top of runners, for any kind of channel.
 
+mod shared;
+
 use std::collections::{BTreeSet, HashMap};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use tokio::sync::{Semaphore, oneshot};
+use tokio::sync::{OnceCell, Semaphore, oneshot};
 use tokio::time::Instant;
 
 use super::LinkError;
@@ -14,7 +16,7 @@ use super::channel::Opener;
 use super::frame::{Frame, WorkExit};
 use super::host_reader::{Answer, Command, Dialed, HostReader};
 use super::link::{Bulk, Claims, Facts, Link, Record, Tail};
-use super::lock::{self, Locked, Ticket};
+use super::lock::{self, Locked, Locks, Ticket};
 use super::log;
 use super::pool::Pool;
 use super::ports::Forbidden;
@@ -53,6 +55,9 @@ pub(super) struct RunnerLink {
     token: OnceLock<String>,
     /// Whether `lock_ahead` took the lock, and `lock` has not reported that yet.
     locked_ahead: AtomicBool,
+    shares_lock: AtomicBool,
+    /// Root's folder for claims and the lock, once a shared lock has needed it; `None` if root is out of reach.
+    shared: OnceCell<Option<String>>,
     bulks: Arc<Semaphore>,
     /// Separate from `bulks`, so that copies, which hold one permit of each, cannot deadlock.
     feeds: Arc<Semaphore>,
@@ -91,6 +96,8 @@ impl RunnerLink {
             root,
             token: OnceLock::new(),
             locked_ahead: AtomicBool::new(false),
+            shares_lock: AtomicBool::new(false),
+            shared: OnceCell::new(),
             bulks: Arc::new(Semaphore::new(BULKS)),
             feeds: Arc::new(Semaphore::new(BULKS)),
             workers: Mutex::new(BTreeSet::from([None])),
@@ -140,6 +147,7 @@ impl RunnerLink {
         self.open_for_requests()?;
         let user = self.user(work.user.as_deref());
         let token = self.fence(user.as_deref()).await?;
+        let shared = self.shared_fence(user.as_deref()).await?;
         let (stdin, (scratch, logs)) = (quote::stdin(&work.stdin)?, lines(work)?);
         let mut lease = self.pool.lease(&*self.opener, &user).await?;
         let spool = format!("{}/{}", lease.session.hello.spool, self.pool.run());
@@ -163,6 +171,7 @@ impl RunnerLink {
             stdin,
             scratch,
             logs,
+            shared,
             fence: token.map(|token| lock::line(&self.root, token)),
             sources: &work.cursors,
         };
@@ -242,14 +251,19 @@ impl RunnerLink {
         if self.locked_ahead.swap(false, Ordering::SeqCst) {
             return Ok(Locked::Taken);
         }
-        let mut lease = self.pool.lease(&*self.opener, &None).await?;
-        let locked = lease.session.lock(ticket).await;
-        self.pool.put(&None, lease);
-        let locked = locked?;
-        if !matches!(locked, Locked::Held(_)) {
-            self.holds(&ticket.token);
+        let own = self.lock_as(&None, ticket).await?;
+        if matches!(own, Locked::Held(_)) {
+            return Ok(own);
         }
-        Ok(locked)
+        self.holds(&ticket.token);
+        self.lock_shared(ticket, own).await
+    }
+
+    async fn lock_as(&self, user: &Option<String>, ticket: &Ticket) -> Result<Locked, LinkError> {
+        let mut lease = self.pool.lease(&*self.opener, user).await?;
+        let locked = lease.session.lock(ticket).await;
+        self.pool.put(user, lease);
+        locked
     }
 
     async fn do_fence(&self, key: &UnitKey, user: Option<&str>) -> Result<Record, LinkError> {
@@ -363,12 +377,17 @@ impl RunnerLink {
 
     async fn do_finish(&self, claims: Claims) -> bool {
         self.finished.store(true, Ordering::SeqCst);
-        let workers = self.workers.lock().clone();
+        // the users whose folders have the lock
+        let mut owners = Vec::from_iter(self.token.get().map(|_| None));
+        if !owners.is_empty() && claims != Claims::Keep && !matches!(self.shared_folder().await, Ok(None)) {
+            owners.extend(self.root_user().map(Some));
+        }
+        let mut workers = self.workers.lock().clone();
+        workers.extend(owners.iter().cloned());
         let mut sessions = self.pool.drain();
         let (op, users) = match claims {
             Claims::Keep => ("forget", Vec::new()),
-            // the lock belongs to the login user
-            Claims::Free => ("forget", self.token.get().map(|_| None).into_iter().collect()),
+            Claims::Free => ("forget", owners.clone()),
             Claims::Leave => ("leave", workers.into_iter().collect()),
             Claims::Hold => ("hold", workers.into_iter().collect()),
             Claims::Remove => ("reap", workers.into_iter().collect()),
@@ -380,10 +399,10 @@ impl RunnerLink {
                 Some(n) => Ok(sessions.swap_remove(n).1),
                 None => self.pool.extra(&*self.opener, &user).await.map(|lease| lease.session),
             };
-            let token = self.token.get().filter(|_| user.is_none());
+            let token = self.token.get().filter(|_| owners.contains(&user));
             let told = self.last(ready, op, token.map_or("", String::as_str)).await;
-            // only the login user, who owns the lock, must answer; a user that sudo refuses has nothing to clean up
-            heard &= told || user.is_some();
+            // a user that sudo refuses has nothing to clean up
+            heard &= told || user.is_some() && !owners.contains(&user);
         }
         for (_, session) in sessions {
             self.last(Ok(session), "forget", "").await;
@@ -476,6 +495,18 @@ impl Link for RunnerLink {
 
     fn holds(&self, token: &str) {
         let _ = self.token.set(token.to_owned());
+    }
+
+    fn share_lock(&self) {
+        self.shares_lock.store(true, Ordering::SeqCst);
+    }
+
+    fn leave_record<'a>(&'a self, text: &'a str) -> BoxFuture<'a, Result<(), LinkError>> {
+        trace::request(&self.name, ("lock", "record"), Box::pin(self.do_leave_record(text)), |()| "done".to_owned())
+    }
+
+    fn locks(&self) -> BoxFuture<'_, Result<Locks, LinkError>> {
+        trace::request(&self.name, ("lock", "read"), Box::pin(self.do_locks()), |_| "answered".to_owned())
     }
 
     fn cancel<'a>(&'a self, key: &'a UnitKey, grace: Duration) -> BoxFuture<'a, Result<(), LinkError>> {

@@ -75,6 +75,8 @@ pub(super) struct Order<'a> {
     pub scratch: String,
     /// Lines `F PATH` and `J UNIT`.
     pub logs: String,
+    /// The path of the shared lock, if we must hold that too.
+    pub shared: String,
     /// The lock that we must hold, formatted by [`lock::line`].
     pub fence: Option<String>,
     pub sources: &'a [log::LogSource],
@@ -230,7 +232,8 @@ impl Session {
     ) -> Result<(WorkExit, Option<(Vec<u8>, Vec<u8>)>), LinkError> {
         self.next().await?;
         let news = order.fence.filter(|fence| self.fence.as_ref() != Some(fence));
-        let more = [("_W", &*order.scratch), ("_C", &*order.logs), ("_T", news.as_deref().unwrap_or_default())];
+        let fence = news.as_deref().unwrap_or_default();
+        let more = [("_W", &*order.scratch), ("_C", &*order.logs), ("_T", fence), ("_G", &*order.shared)];
         let body = body(self.number, &order.text, &order.stdin, &more);
         // omit the runner's own boot ID, since the shell reads byte by byte
         let other_boot = order.boot.filter(|boot| *boot != self.hello.facts.boot_id);

@@ -88,6 +88,13 @@ impl Shared {
             .collect()
     }
 
+    /// The links that have been made, by the names of their hosts.
+    pub fn links(&self) -> Vec<Arc<dyn Link>> {
+        let mut all: Vec<_> = self.links.lock().values().filter_map(|tried| tried.get()?.link.clone().ok()).collect();
+        all.sort_by(|one, other| one.host().cmp(other.host()));
+        all
+    }
+
     /// Tries the unreachable hosts and the silent ports again and again, so that a [`Handover`] need not wait for them.
     pub async fn keep_trying(&self) -> Infallible {
         let silent = self.failures().into_iter().filter(|(_, error)| matches!(error, LinkError::Unreachable { .. }));
@@ -103,7 +110,7 @@ impl Shared {
                 sleep_until(next).await;
             }
         });
-        let all: Vec<_> = self.links.lock().values().filter_map(|tried| tried.get()?.link.clone().ok()).collect();
+        let all = self.links();
         let reader = |vantage: &str| Some(all.iter().find(|link| link.host() == vantage)?.look());
         let silences = self.silences.clone().unwrap_or_default();
         join(join_all(tries), silences.watch(reader)).await.1

@@ -4,9 +4,12 @@
 
 use std::fmt::Write as _;
 use std::sync::atomic::Ordering;
+use std::time::Duration;
 
 use futures_util::future::join_all;
+use tokio::time::timeout;
 
+use super::record::Record;
 use crate::hosts::Hosts;
 use crate::operator::prompts::Prompts;
 use crate::preflight::Preflight;
@@ -18,6 +21,9 @@ use refloat_event::{Note, Phase, RunState, UnitState, Verdict};
 use refloat_journal::{JournalError, RunLog};
 use refloat_plan::Plan;
 use refloat_transport::{Claims, Holder, Link, LinkError, Locked, Ticket};
+
+/// The longest wait for a host to keep the record.
+const RECORD: Duration = Duration::from_secs(3);
 
 /// Decides the cleanup of a run's claims and backups on its hosts, given its verdict.
 pub(crate) fn claims(state: &RunState, verdict: Verdict, changed: bool) -> Claims {
@@ -53,10 +59,76 @@ impl HostLocks<'_> {
     /// Locks every inventory host that the run has reached, once. A host that does not answer now is locked before its first
     /// claim.
     pub(crate) async fn acquire(&self, at: &Place, step: &str) -> Result<(), Halt> {
-        self.hosts.locked.get_or_try_init(|| self.lock_all(at, step)).await.copied()
+        self.hosts.locked.get_or_try_init(|| self.lock_all(at, step)).await?;
+        if self.is_shared() {
+            self.leave_record(step).await;
+        }
+        Ok(())
+    }
+
+    fn is_shared(&self) -> bool {
+        self.hosts.shares_lock.load(Ordering::SeqCst)
+    }
+
+    /// The links of the hosts to lock.
+    fn links(&self) -> Vec<&dyn Link> {
+        self.hosts
+            .links
+            .iter()
+            .filter(|(name, _)| self.is_lockable(name))
+            .filter_map(|(_, it)| it.as_deref().ok())
+            .collect()
+    }
+
+    /// Tells the hosts how far the run is, if that has changed. A host that fails to keep it holds nothing up.
+    async fn leave_record(&self, step: &str) {
+        let text = self.log.with_state(|state| Record::of(state, step, self.hosts.links.keys())).text();
+        if std::mem::replace(&mut *self.hosts.record.lock(), text.clone()) != text {
+            join_all(self.links().into_iter().map(|link| timeout(RECORD, link.leave_record(&text)))).await;
+        }
+    }
+
+    /// Refuses to resume or undo a run from which another has taken over, also after that one has ended. Its duties still count.
+    async fn require_right(&self) -> Result<(), Stop> {
+        if !self.is_shared() || self.log.with_state(|state| state.sessions().is_empty() || state.is_in_duty()) {
+            return Ok(());
+        }
+        let links = self.links();
+        let all = join_all(links.iter().map(|link| link.locks())).await;
+        let mut successors =
+            all.into_iter().zip(links).filter_map(|(it, link)| Some((it.ok()?.successor?, link.host())));
+        let Some((run, host)) = successors.find(|(run, _)| self.hosts.ticket.over.as_ref() != Some(run)) else {
+            return Ok(());
+        };
+        let stop = Stop::new(StopKind::Refused, Code::Locked, format!("run {run} has taken {host} over from this run"));
+        Err(stop
+            .next("to see what is left to do: refloat diagnose")
+            .next(format!("to go on anyway: the same command with --takeover {run}"))
+            .on([host]))
+    }
+
+    /// Asks each host for its lock. With a shared lock, one host decides first, so that one of two runs gets them all.
+    async fn ask<'l>(&'l self, ticket: &Ticket) -> Vec<(&'l dyn Link, Result<Locked, LinkError>)> {
+        let mut links = self.links();
+        let mut answers = Vec::new();
+        // two inventories may name and order the hosts differently
+        let key =
+            |link: &&dyn Link| (link.facts().machine_id.clone(), link.facts().boot_id.clone(), link.host().to_owned());
+        if let Some(first) = links.iter().copied().min_by_key(key).filter(|_| self.is_shared()) {
+            links.retain(|link| link.host() != first.host());
+            let answer = first.lock(ticket).await;
+            if matches!(answer, Ok(Locked::Held(_))) {
+                links.clear();
+            }
+            answers.push((first, answer));
+        }
+        answers.extend(join_all(links.into_iter().map(async |link| (link, link.lock(ticket).await))).await);
+        answers.sort_by_key(|(link, _)| self.hosts.links.get_index_of(link.host()));
+        answers
     }
 
     async fn lock_all(&self, at: &Place, step: &str) -> Result<(), Halt> {
+        self.require_right().await?;
         self.hosts.asked_to_lock.store(true, Ordering::SeqCst);
         self.preflight.look_ahead_for_all(at).await?;
         let mut ticket = self.hosts.ticket.clone();
@@ -78,10 +150,8 @@ impl HostLocks<'_> {
     /// Locks the hosts that this ticket can, and returns the others with their holders.
     async fn lock_with(&self, ticket: &Ticket) -> Result<Vec<(&str, Holder)>, Halt> {
         let hosts: Vec<&String> = self.hosts.links.keys().filter(|name| self.is_lockable(name)).collect();
-        let links: Vec<&dyn Link> = hosts.iter().filter_map(|name| self.hosts.links[*name].as_deref().ok()).collect();
-        let answers = join_all(links.iter().map(|link| link.lock(ticket))).await;
         let (mut over, mut reached, mut held, mut silent) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
-        for (link, answer) in links.into_iter().zip(answers) {
+        for (link, answer) in self.ask(ticket).await {
             let host = link.host();
             match answer {
                 Ok(Locked::Taken) => {}

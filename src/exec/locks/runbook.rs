@@ -47,6 +47,11 @@ pub async fn locked(plan: &Arc<Plan>, journal: &Journal) -> Vec<Reason<String>> 
     all
 }
 
+/// Whether the runbook or one that it uses names a lock.
+pub(crate) fn has_lock(plan: &Plan) -> bool {
+    plan.runbook.books().any(|book| !book.lock.is_empty())
+}
+
 /// The runbook's locks as the journal records them, if it has any.
 pub fn recorded(plan: &Arc<Plan>) -> Option<HeldLocks> {
     let (names, redactor) = (names(plan).ok().filter(|names| !names.is_empty())?, plan.redactor());

@@ -4,6 +4,7 @@
 //! Other findings become notes.
 
 use std::collections::HashMap;
+use std::sync::atomic::Ordering;
 
 use futures_util::future::join_all;
 use indexmap::{IndexMap, IndexSet};
@@ -210,8 +211,9 @@ impl Preflight<'_> {
 
     /// Looks ahead before the first change. An obstacle that one branch finds refuses all branches.
     pub(crate) async fn look_ahead_for_all(&self, at: &Place) -> Result<(), Halt> {
-        // do not take over hosts while the run may still be refused
-        let lock = Some(&self.hosts.ticket).filter(|ticket| ticket.over.is_none());
+        // do not take over hosts while the run may still be refused, and take shared locks in their order
+        let is_shared = self.hosts.shares_lock.load(Ordering::SeqCst);
+        let lock = Some(&self.hosts.ticket).filter(|ticket| ticket.over.is_none() && !is_shared);
         let Some(branch) = at.branches.first() else { return self.look_ahead(at, lock).await };
         if let Some(stop) = branch.fork.unready.get() {
             return Err(stop.clone().into());

@@ -1,11 +1,13 @@
 //! Becomes each user that steps run as, before the first step. Passwords are asked for only here.
 
 use std::collections::HashMap;
+use std::sync::atomic::Ordering;
 
 use futures_util::future::join_all;
 use indexmap::IndexSet;
 
 use crate::cancel::CancelLevel;
+use crate::locks::runbook;
 use crate::walk::halt::{Halt, Stop, StopKind};
 use crate::walk::place::Place;
 use refloat_base::reason::Reason;
@@ -30,7 +32,14 @@ impl<'a> Preflight<'a> {
         let key = |one: &PlacedStep<'_>| (one.placement.executor.clone(), one.user.clone().unwrap_or_default());
         let users: IndexSet<(String, String)> = steps.iter().map(key).collect();
         let tried = join_all(users.into_iter().map(|(host, user)| async move {
-            let error = self.hosts.link(&host)?.become_user(&user).await.err()?;
+            let link = self.hosts.link(&host)?;
+            let Err(error) = link.become_user(&user).await else {
+                if user == "root" && self.plan.inventory.host(&host).is_some() && runbook::has_lock(self.plan) {
+                    self.hosts.shares_lock.store(true, Ordering::SeqCst);
+                    link.share_lock();
+                }
+                return None;
+            };
             matches!(error, LinkError::Password { .. }).then_some(((host, user), error))
         }));
         let errors: HashMap<_, _> = tokio::select! {

@@ -166,7 +166,7 @@ rf_exact() {
 # the body of a request, of $1 bytes: one line that sets variables and returns. The shell's parser reads it in blocks, and
 # needs no process for that. Nothing follows a body before its answer, so it cannot read too far
 rf_body() {
-  _end=; _B=; _I=; _W=; _C=
+  _end=; _B=; _I=; _W=; _C=; _G=
   # shellcheck disable=SC1090
   if [ -n "$_pipe" ]; then command . "$_pipe"; else rf_section "$1" && rf_assign; fi
   [ "$_end" = "$_q ${#_B} ${#_I}" ]
@@ -283,6 +283,7 @@ rf_run() {
   if [ -e "$_f" ]; then rf_attach; return; fi
   [ -n "$_setsid" ] || { echo "$_N R $_q nosetsid"; return; }
   [ -z "$_T" ] || rf_has || { [ -e "${_T#* }" ] && _x=taken || _x=unlocked; echo "$_N R $_q $_x"; return; }
+  [ -z "$_G" ] || rf_shares || { [ -e "$_G" ] && _x=taken || _x=unlocked; echo "$_N R $_q $_x"; return; }
   rf_same "$_a1" || { echo "$_N R $_q rebooted"; return; }
   rf_up; _t0=$_U
   [ "$_a2" = 0 ] || [ "$_U" -le "$_a2" ] || { echo "$_N R $_q expired"; return; }
@@ -538,6 +539,8 @@ rf_has() {
   [ "$_T" = "$_seen" ] && [ "${_T#* }" -ef /proc/self/fd/9 ] && return
   _seen=; command exec 9<"${_T#* }" && IFS=' ' read -r _x _y <&9 && [ "$_x" = "${_T%% *}" ] && _seen=$_T
 }
+# whether root's lock, which all logins share, has our token too
+rf_shares() { IFS=' ' read -r _x _y <"$_G" && [ "$_x" = "${_T%% *}" ]; }
 rf_mine() { # taken in this session of the run _key, or in one before it that was killed
   [ -n "$_key" ] || return
   [ "$_seen" = "$_key $_root/lock" ] && [ "$_root/lock" -ef /proc/self/fd/9 ] && return

@@ -1,0 +1,25 @@
+# shellcheck shell=sh
+# shellcheck disable=SC2154  # the caller sets `own`, the login's folder for claims, and `run`
+# Prints the locks of this user and of the login:
+#   lock RUN AGE OWNER   AGE in seconds, or `-` if the host has restarted since
+#   record TEXT          what that run says of itself
+#   taken RUN            the run that has taken the host over from ours
+set +e
+uid=$(id -u) boot=none
+read -r boot </proc/sys/kernel/random/boot_id
+read -r up _ </proc/uptime
+for folder in "${HOME:-/}/.refloat" "/var/tmp/.refloat-$uid" "/run/lock/.refloat-$uid" "/dev/shm/.refloat-$uid" "$own"; do
+  # shellcheck disable=SC3067  # every sh on Linux has -O
+  [ -O "$folder" ] && is_ours=1 || is_ours=
+  if [ -L "$folder" ] || { [ -z "$is_ours" ] && [ "$folder" != "$own" ]; }; then continue; fi
+  [ -z "$is_ours" ] || [ ! -f "$folder/$run/taken.kept" ] || echo "taken $(head -c 64 "$folder/$run/taken.kept")"
+  if [ -L "$folder/lock" ] || [ ! -f "$folder/lock" ]; then continue; fi
+  read -r token booted began owner <"$folder/lock"
+  case $token in '' | *[!A-Za-z0-9.-]*) continue ;; esac
+  case $began in '' | 0?* | *[!0-9]*) began=0 ;; esac
+  [ "${booted%.*}" = "$boot" ] && age=$((${up%.*} - began / 100)) || age=-
+  printf 'lock %s %s %.200s\n' "${token%.*}" "$age" "${owner% .}"
+  record=$folder/${token%.*}/record.json
+  [ -z "$is_ours" ] || [ ! -f "$record" ] || printf 'record %s\n' "$(head -c 65536 "$record" | tr -d '\n')"
+done
+exit 0

@@ -1,0 +1,111 @@
+//! The lock that all logins share. It is root's own lock, taken beside that of the login.
+//!
+//! Root's folder of a run also has its `record.json`, and after a takeover `taken.kept`, which names the successor.
+
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use super::RunnerLink;
+use crate::LinkError;
+use crate::host_reader::Command;
+use crate::lock::{self, Holder, Locked, Locks, Ticket};
+use crate::quote::word;
+use crate::session;
+
+const READ: &str = include_str!("../assets/locks.sh");
+
+impl RunnerLink {
+    /// Root, unless the login user is that or stands in for it.
+    pub(super) fn root_user(&self) -> Option<String> {
+        self.user(Some("root"))
+    }
+
+    /// The folder of the shared lock, if the run has one on this host.
+    pub(super) async fn shared_folder(&self) -> Result<Option<&str>, LinkError> {
+        if !self.shares_lock.load(Ordering::SeqCst) {
+            return Ok(None);
+        }
+        let find = async || {
+            let root = self.root_user();
+            match self.pool.lease(&*self.opener, &root).await {
+                Ok(lease) => {
+                    let folder = lease.session.hello.spool.clone();
+                    self.pool.put(&root, lease);
+                    Ok(Some(folder))
+                }
+                Err(error @ (LinkError::Lost { .. } | LinkError::Channel { .. })) => Err(error),
+                Err(_) => Ok(None),
+            }
+        };
+        Ok(self.shared.get_or_try_init(find).await?.as_deref())
+    }
+
+    /// Takes the shared lock after the login's own, and returns the result of both.
+    pub(super) async fn lock_shared(&self, ticket: &Ticket, own: Locked) -> Result<Locked, LinkError> {
+        let Some(folder) = self.shared_folder().await? else { return Ok(own) };
+        let root = self.root_user();
+        let shared = if root.is_some() { self.lock_as(&root, ticket).await? } else { Locked::Taken };
+        let locked = match (own, shared) {
+            (own, Locked::Taken) => own,
+            (Locked::Over { running: own, .. }, Locked::Over { run, running }) => {
+                Locked::Over { run, running: own + running }
+            }
+            (_, shared) => shared,
+        };
+        if let Locked::Over { run, .. } = &locked {
+            self.write_shared(&format!("{folder}/{run}/taken.kept"), self.pool.run()).await?;
+        }
+        Ok(locked)
+    }
+
+    /// The path of the shared lock that root's runner must check. For other users, who cannot read it, this checks it now.
+    pub(super) async fn shared_fence(&self, user: Option<&str>) -> Result<String, LinkError> {
+        let Some((token, root)) = self.token.get().zip(self.root_user()) else { return Ok(String::new()) };
+        let Some(folder) = self.shared_folder().await? else { return Ok(String::new()) };
+        if user == Some(&root) {
+            return Ok(lock::file(folder));
+        }
+        let ask = Command { script: lock::check(folder, token), user: Some(root), ..Command::default() };
+        if self.do_ask(&ask).await?.exit != 0 {
+            return Err(LinkError::NotStarted { reason: session::explain("taken") });
+        }
+        Ok(String::new())
+    }
+
+    pub(super) async fn do_leave_record(&self, text: &str) -> Result<(), LinkError> {
+        let Some(folder) = self.shared_folder().await? else { return Ok(()) };
+        self.write_shared(&format!("{folder}/{}/record.json", self.pool.run()), text).await
+    }
+
+    /// Writes a line as root. A full disk leaves the file as it was, and is no error.
+    async fn write_shared(&self, file: &str, line: &str) -> Result<(), LinkError> {
+        let script = format!(r#"umask 077; f={}; cat >"$f~" && mv -f "$f~" "$f" || rm -f "$f~""#, word(file));
+        let stdin = format!("{line}\n").into_bytes();
+        self.do_ask(&Command { script, stdin, user: self.root_user(), ..Command::default() }).await.map(drop)
+    }
+
+    pub(super) async fn do_locks(&self) -> Result<Locks, LinkError> {
+        let root = self.root_user();
+        let user = root.clone().filter(|_| self.shares_lock.load(Ordering::SeqCst) || self.pool.has_idle(&root));
+        let script = format!("own={} run={}\n{READ}", word(&self.root), word(self.pool.run()));
+        let answer = self.do_ask(&Command { script, user, ..Command::default() }).await?;
+        Ok(parse(&String::from_utf8_lossy(&answer.stdout)))
+    }
+}
+
+/// Reads the lines of `locks.sh`.
+fn parse(text: &str) -> Locks {
+    let mut locks = Locks::default();
+    for (kind, rest) in text.lines().filter_map(|line| line.split_once(' ')) {
+        match (kind, &rest.splitn(3, ' ').collect::<Vec<_>>()[..]) {
+            ("lock", [run, age, owner]) => {
+                let since = age.parse().ok().map(Duration::from_secs);
+                locks.holders.push((Holder { run: (*run).into(), owner: (*owner).into(), since }, String::new()));
+            }
+            ("record", _) => locks.holders.last_mut().into_iter().for_each(|(_, record)| rest.clone_into(record)),
+            ("taken", [run]) => locks.successor = Some((*run).to_owned()),
+            _ => {}
+        }
+    }
+    locks
+}
