@@ -56,9 +56,9 @@ steps:
         hosts: agents
         http: { api: consul, path: /v1/agent/members }
         parse: json
-        that: >-
-          result.body.any(m => m.Name == outputs.server.node_name and m.Tags?.id == outputs.server.node_id)
-          and not result.body.any(m => m.Status == 1 and m.Tags?.id == outputs.see.id and m.Tags?.id != outputs.server.node_id)
+        that:
+          - result.body.any(m => m.Name == outputs.server.node_name and m.Tags?.id == outputs.server.node_id)
+          - outputs.see.id == outputs.server.node_id or not result.body.any(m => m.Status == 1 and m.Tags?.id == outputs.see.id)
       message: gossip shows the earlier node alive, or hides the members. Two agents may have one name; rename one
 
   - stage: Confirm

@@ -33,6 +33,11 @@ impl RunId {
     pub fn as_str(&self) -> &str {
         &self.0
     }
+
+    /// The Unix time at which it was made; `None` unless it is a ULID.
+    pub fn began(&self) -> Option<i64> {
+        i64::try_from(ulid::Ulid::from_string(&self.0).ok()?.timestamp_ms() / 1000).ok()
+    }
 }
 
 impl fmt::Display for RunId {

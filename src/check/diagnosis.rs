@@ -41,6 +41,8 @@ pub struct Diagnosis {
     pub secrets: Vec<Vec<String>>,
     /// The files of the runbooks that cannot apply to these systems, each with the reason.
     pub misfits: Vec<(PathBuf, String)>,
+    /// The output `fences` of each survey.
+    pub(super) fences: Vec<super::duties::Fences>,
     /// The readings of each survey.
     pub readings: Vec<Vec<serde_json::Value>>,
     pub warnings: Vec<String>,
@@ -239,6 +241,7 @@ impl Diagnoser<'_> {
             needs_input,
             secrets,
             misfits,
+            fences: read.iter().map(|one| super::duties::Fences::of(&one.outputs)).collect(),
             readings: read.iter().map(|one| one.readings.clone()).collect(),
             warnings,
         }

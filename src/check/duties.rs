@@ -3,7 +3,9 @@
 use std::path::PathBuf;
 
 use futures_util::future::join_all;
+use serde::Deserialize;
 
+use super::diagnosis::Diagnosis;
 use super::failed::is_same;
 use refloat_base::health::Health;
 use refloat_base::secret::Redacted;
@@ -11,6 +13,7 @@ use refloat_event::Verdict;
 use refloat_exec as exec;
 use refloat_inventory::Inventory;
 use refloat_journal::{RunStatus, RunSummary};
+use refloat_template::Value;
 use refloat_transport::destination::Destination;
 use refloat_view::{Cause, CommandLine, DutyView, Findings};
 
@@ -54,15 +57,56 @@ pub async fn duties(runs: &[RunSummary], inventory: &Inventory, paths: &[PathBuf
     all
 }
 
+/// What the servers say of those that the last forced quorum has given up.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(super) struct Fences {
+    run: Option<String>,
+    due: Vec<String>,
+    done: Vec<String>,
+}
+
+impl Fences {
+    pub(super) fn of(outputs: &Value) -> Self {
+        serde_json::from_value(outputs.to_json()["fences"].take()).unwrap_or_default()
+    }
+
+    fn is_about(&self, duty: &DutyView) -> bool {
+        is_fence(duty) && self.run.as_ref() == Some(&duty.run)
+    }
+}
+
+fn is_fence(duty: &DutyView) -> bool {
+    duty.step.split('/').any(|id| id == "fence")
+}
+
+impl Diagnosis {
+    /// Takes the fences that another run has carried out from among the duties, and returns them.
+    pub fn take_done(&self, duties: &mut Vec<DutyView>) -> Vec<DutyView> {
+        let is_done =
+            |duty: &mut DutyView| self.fences.iter().any(|it| it.is_about(duty) && it.done.contains(&duty.server));
+        duties.extract_if(.., is_done).collect()
+    }
+
+    /// Takes back the proposal to fence servers for which the journal has that duty.
+    pub fn leave_to(&mut self, duties: &[DutyView]) {
+        let is_owed =
+            |it: &Fences| it.due.iter().all(|host| duties.iter().any(|duty| it.is_about(duty) && duty.server == *host));
+        self.fits.retain(|fit| {
+            !(fit.recovery.book.name.value.ends_with("/fence-returned") && is_owed(&self.fences[fit.survey]))
+        });
+    }
+}
+
 /// Adds a cause for the voters that a recovery has given up and has not fenced yet. A fence is a duty of a step `fence`.
 pub fn name_open_fences(found: &mut Findings, duties: &[DutyView]) {
-    let is_fence = |duty: &&DutyView| duty.step.split('/').any(|id| id == "fence");
     let voters = found.hosts.iter().filter(|row| row.get("voter").is_some_and(|it| it == true));
     let names = voters.filter_map(|row| row.values().next()?.as_str());
     let open: Vec<&str> =
-        names.filter(|name| duties.iter().filter(is_fence).any(|duty| duty.server == *name)).collect();
+        names.filter(|name| duties.iter().any(|duty| is_fence(duty) && duty.server == *name)).collect();
     // without a leader, nobody has got a vote again
-    if open.is_empty() || !matches!(found.state, Health::Healthy | Health::Degraded) {
+    let is_named = found.causes.iter().any(|cause| cause.code == "open_fence");
+    if open.is_empty() || is_named || !matches!(found.state, Health::Healthy | Health::Degraded) {
         return;
     }
     let message = format!(

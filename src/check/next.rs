@@ -44,5 +44,6 @@ pub fn gist(view: &DiagnosisView, away: &[String]) -> serde_json::Value {
     let codes = |found: &Findings| found.causes.iter().map(|cause| cause.code.clone()).collect::<Vec<_>>();
     let surveys: Vec<_> = view.surveys.iter().map(|found| (found.state, codes(found))).collect();
     let recoveries: Vec<_> = view.recoveries().map(|one| (&one.runbook, &one.params)).collect();
-    serde_json::json!([surveys, recoveries, view.duties.len(), away])
+    let runs: Vec<_> = view.open_runs.iter().map(|it| &it.run).collect();
+    serde_json::json!([surveys, recoveries, view.duties.len(), runs, away])
 }

@@ -11,7 +11,7 @@ use refloat_base::ids::RunId;
 use refloat_base::reason::Code;
 use refloat_base::secret::Redactor;
 use refloat_discovery as discovery;
-use refloat_event::{Resumed, RunState};
+use refloat_event::{Resumed, RunState, Verdict};
 use refloat_journal::{Journal, JournalError, Listed, Location, PastDiagnosis, RunSummary, places};
 use refloat_view::Findings;
 
@@ -64,6 +64,14 @@ impl Past {
             .filter(is_here)
             .max_by_key(|run| run.opened)
             .filter(|run| run.has_stopped() && !self.given_up.contains(&run.run))
+    }
+
+    /// Whether the journal has this run among the recent or owing ones, and it has ended.
+    pub fn has_ended(&self, run: &RunId) -> bool {
+        let recent = self.recent.iter().filter(|it| it.run == *run).map(|it| it.verdict);
+        let owing =
+            self.owing.iter().filter(|it| it.run() == run).map(|it| it.state.closed().map(|(_, end)| end.verdict));
+        recent.chain(owing).flatten().any(|verdict| verdict != Verdict::Detached)
     }
 
     /// Notes the findings that are news. Each of `inventories` has the sources of the same hosts.

@@ -62,7 +62,8 @@ impl Diagnoser<'_> {
         for (index, found) in diagnosis.findings.iter().enumerate() {
             let mut owing = journal.owing(usize::MAX).await?;
             owing.retain(|run| area(&run.state.header().runbook) == area(&found.survey) && self.is_here(run));
-            let (duties, mut found) = (duties(&owing, &self.inventory, self.scope.inventory).await, found.clone());
+            let (mut duties, mut found) = (duties(&owing, &self.inventory, self.scope.inventory).await, found.clone());
+            diagnosis.take_done(&mut duties);
             name_open_fences(&mut found, &duties);
             let servers = found.hosts.iter().filter_map(|row| Some(row.values().next()?.as_str()?.to_owned()));
             let (unreachable, mut back): (Vec<_>, Vec<_>) =

@@ -43,9 +43,9 @@ pub trait System: Sized + Sync + 'static {
     /// Decides what the answers mean.
     fn judge(request: &Request<'_, Self>, read: Self::Read) -> Picture<Self>;
 
-    /// Asks the further questions about risks, and gives the output `risks`. Only a step with `risks: true` calls it.
-    fn risks(_request: &Request<'_, Self>, _read: &Self::Read) -> impl Future<Output = Json> + Send {
-        std::future::ready(Json::Null)
+    /// Asks the further questions about risks, and lists the kept copies. Only a step with `risks` or `copies` calls it.
+    fn risks(_request: &Request<'_, Self>, _read: &Self::Read) -> impl Future<Output = Outlook> + Send {
+        std::future::ready(Outlook::default())
     }
 
     /// The summaries of all reasons for which a way may be refused, in groups.
@@ -53,6 +53,13 @@ pub trait System: Sized + Sync + 'static {
 
     /// Outputs with the keys that the default ones lack.
     fn examples() -> (Vec<Self::Server>, Vec<Self::Cluster>);
+}
+
+/// The outputs `risks` and `copies`. They are null unless the step asks for them.
+#[derive(Default, Serialize)]
+pub struct Outlook {
+    pub risks: Json,
+    pub copies: Json,
 }
 
 /// The input of an inspection.
@@ -77,6 +84,8 @@ pub struct Context {
     pub subject: Option<String>,
     /// Whether the step asks for risks.
     pub risks: bool,
+    /// Whether it asks for the size and the last index of each kept copy.
+    pub copies: bool,
     /// Whether a check asks about a way. It cannot know which servers an outage will leave.
     pub is_check: bool,
     /// The hosts of the servers' group that are not among the servers, each with all its names and addresses.
@@ -180,8 +189,8 @@ struct Common<S, T> {
     fit: IndexMap<String, bool>,
     /// False if there are refusals, and none is about a server.
     fit_as_whole: bool,
-    /// Null unless the step asks for them.
-    risks: Json,
+    #[serde(flatten)]
+    outlook: Outlook,
 }
 
 impl<S, T> Common<S, T> {
@@ -196,7 +205,7 @@ impl<S, T> Common<S, T> {
             refusal: refusals.to_string(),
             fit: hosts.iter().map(|host| (host.clone(), !unfit.contains(host))).collect(),
             fit_as_whole: verdict == Verdict::Fits || !unfit.is_empty(),
-            risks: Json::Null,
+            outlook: Outlook::default(),
         }
     }
 }
@@ -212,12 +221,16 @@ async fn output<S: System>(request: &Request<'_, S>) -> (Output, bool) {
     }
 
     let read = S::read(request).await;
-    let risks = if request.context.risks { S::risks(request, &read).await } else { Json::Null };
+    let Context { risks, copies, .. } = request.context;
+    let outlook = if risks || copies { S::risks(request, &read).await } else { Outlook::default() };
     let Picture { servers, cluster, targets, refusals, needs, may_pass } = S::judge(request, read);
     let hosts = || request.hosts.iter().map(|(host, _)| host);
     let reachable = hosts().filter(|host| host.is_up()).map(|host| host.name).collect();
     let common = Common::new(&hosts().map(|host| host.name).collect(), &reachable, servers, targets, &refusals);
-    (Output { outputs: json!(Outputs { own: cluster, common: Common { risks, ..common } }), refusals, needs }, may_pass)
+    (
+        Output { outputs: json!(Outputs { own: cluster, common: Common { outlook, ..common } }), refusals, needs },
+        may_pass,
+    )
 }
 
 impl<S: System> AnySystem for S {

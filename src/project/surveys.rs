@@ -181,7 +181,7 @@ pub fn searching_surveys() -> Vec<Survey> {
 /// Whether a runbook is this survey, or one of the inner ones that go with it.
 pub fn is_inner(runbook: &str, survey: &str) -> bool {
     let rest = survey.strip_suffix("/survey").and_then(|area| runbook.strip_prefix(area));
-    runbook == survey || matches!(rest, Some("/members" | "/server" | "/proof" | "/try-write"))
+    runbook == survey || matches!(rest, Some("/members" | "/server" | "/proof" | "/try-write" | "/delete-copies"))
 }
 
 /// The surveys that apply to an inventory, and the runbooks that do not.

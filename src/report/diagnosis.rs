@@ -9,7 +9,7 @@ use super::style::{BOLD, DIM, Look, columns, cut, pad, wrap};
 use refloat_base::health::{Diagnosed, Health};
 use refloat_base::hooks::is_pause;
 use refloat_base::words::clip;
-use refloat_view::{CommandLine, DiagnosisView, DutyView, FailedRun, Findings, Mark, Recommendation};
+use refloat_view::{CommandLine, DiagnosisView, DutyView, FailedRun, Findings, Mark, OpenRun, Recommendation};
 
 /// The summary of a diagnosis whose surveys are healthy, but which may lack one.
 pub const INCOMPLETE: &str = "A survey may be missing, because a runbook is invalid; see the warnings.";
@@ -78,6 +78,7 @@ fn screen(view: &DiagnosisView, layout: Layout, look: Look) -> Vec<String> {
     if view.surveys.iter().all(|one| one.state != view.state) {
         sections.push(headline(None, view.state, &view.summary, look));
     }
+    sections.extend(view.open_runs.iter().map(|run| open_run(run, look)));
     for duties in view.duties.chunk_by(|one, other| one.run == other.run) {
         sections.push(duty(duties, look));
     }
@@ -157,6 +158,20 @@ pub(super) fn paragraph(lead: &str, indent: usize, text: &str, look: Look) -> Ve
 fn duty(duties: &[DutyView], look: Look) -> Vec<String> {
     let (pauses, work): (Vec<&DutyView>, Vec<&DutyView>) = duties.iter().partition(|duty| is_pause(&duty.step));
     [owed(&work, look), paused(&pauses, look)].concat()
+}
+
+fn open_run(it: &OpenRun, look: Look) -> Vec<String> {
+    let list = |hosts: &[String]| names(&hosts.iter().map(String::as_str).collect::<Vec<_>>());
+    let age = it
+        .age_seconds
+        .map_or("since before a restart".to_owned(), |age| format!("for {} min", age.div_ceil(60).max(1)));
+    let what = it.runbook.as_deref().unwrap_or("A run");
+    let mut text = vec![format!("{what} of {} has locked {} {age}.", it.owner, list(&it.hosts))];
+    text.extend(it.stage.as_ref().map(|stage| format!("Its stage: {stage}.")));
+    text.extend((!it.given_up.is_empty()).then(|| format!("It has given up {}.", list(&it.given_up))));
+    text.extend((!it.backed_up.is_empty()).then(|| format!("It keeps a copy on {}.", list(&it.backed_up))));
+    text.push(format!("It may still be at work. To take over, add `--takeover {}` to your run.", it.run));
+    labelled("Open run:", &look.paint(BOLD, "Open run:"), &text.join(" "), look)
 }
 
 fn paused(pauses: &[&DutyView], look: Look) -> Vec<String> {

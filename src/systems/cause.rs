@@ -72,6 +72,7 @@ causes! {
     NotMounted = "not_mounted",
     NotServing = "not_serving",
     OtherCluster = "other_cluster",
+    OpenFence = "open_fence",
     Overloaded = "overloaded",
     Partition = "partition",
     Paused = "paused",

@@ -4,6 +4,7 @@
 pub mod address;
 pub mod cause;
 pub mod consul;
+pub mod copies;
 pub mod etcd;
 pub mod examine;
 pub mod findings;

@@ -17,6 +17,8 @@ const OPEN_FILES: &str = "the limit of open files";
 const FULL_PERCENT: u64 = 95;
 /// A file that changed this soon after a start may have been read by it.
 const START_SECONDS: u64 = 2;
+/// Two hosts whose file has changed within this time have got the same change.
+const SAME_SECONDS: u64 = 60;
 /// The most servers, and the most differences and files of each, that a diagnosis shows.
 const SHOWN: usize = 3;
 
@@ -28,6 +30,7 @@ pub struct Traits {
     /// The limits of its process and its unit.
     limits: IndexMap<String, String>,
     open_files: Option<u64>,
+    is_paused: bool,
     /// The files that have changed, each with the seconds since; latest first.
     changed: Vec<(String, u64)>,
     age_seconds: Option<u64>,
@@ -66,7 +69,9 @@ impl Traits {
     fn parse(text: &str) -> Self {
         let (mut it, mut settings) = (Self::default(), IndexMap::new());
         for line in text.lines() {
-            if let Some(count) = line.strip_prefix("open ") {
+            if line == "paused" {
+                it.is_paused = true;
+            } else if let Some(count) = line.strip_prefix("open ") {
                 it.open_files = count.trim().parse().ok();
             } else if let Some((age, file)) = line.strip_prefix("changed ").and_then(|rest| rest.split_once(' ')) {
                 let is_new = it.changed.iter().all(|(own, _)| own != file);
@@ -89,6 +94,15 @@ impl Traits {
     pub fn unread_files(&self) -> impl Iterator<Item = &String> {
         let is_later = |age: u64| self.age_seconds.is_some_and(|own| age + START_SECONDS < own);
         self.changed.iter().filter(move |(_, age)| is_later(*age)).map(|(file, _)| file)
+    }
+
+    /// The changed files, without those that it has read and that have changed at the same time on all sound servers.
+    fn suspect_files<'a>(&'a self, sound: &'a [&Self]) -> impl Iterator<Item = &'a (String, u64)> {
+        self.changed.iter().filter(move |(file, age)| {
+            let has_too =
+                |it: &&Self| it.changed.iter().any(|(own, since)| own == file && since.abs_diff(*age) < SAME_SECONDS);
+            sound.is_empty() || !sound.iter().all(has_too) || self.unread_files().any(|own| own == file)
+        })
     }
 
     fn differences(&self, sound: &[&Self]) -> Vec<Difference> {
@@ -137,8 +151,11 @@ pub fn remark(found: &mut Findings, servers: &[(&String, &Traits, bool)]) {
         if let Some(limit) = it.full_limit() {
             found.remark(Common::OutOfFiles { cause, host: host.clone(), limit });
         }
-        if !it.changed.is_empty() {
-            let files = it.changed.iter().take(SHOWN).cloned().collect();
+        if it.is_paused {
+            found.remark(Common::Paused { cause, host: host.clone() });
+        }
+        let files: Vec<_> = it.suspect_files(&sound).take(SHOWN).cloned().collect();
+        if !files.is_empty() {
             found.remark(Common::Changed {
                 cause,
                 host: host.clone(),

@@ -1,6 +1,7 @@
 # shellcheck shell=sh
 # Prints the traits of a server, one on each line:
 #   NAME=VALUE        a limit of its process, a property of its unit, or a switch or amount in a .conf file
+#   paused            its process is stopped by a signal or a debugger
 #   open COUNT        the files that its process has open
 #   changed AGE FILE  a file that has changed within a day or since its start, and after its data was made
 # Arguments: its process ID or 0, the age of that process or 0, its service, its data folder, and its files and folders.
@@ -12,6 +13,7 @@ exec 2>/dev/null
 
 if [ -r "/proc/$pid/limits" ]; then
   sed -nE 's/^Max (open files|file size|address space|locked memory) +([0-9a-z]+) .*/the limit of \1=\2/p' "/proc/$pid/limits"
+  ! grep -q '^State:[[:space:]]*[Tt]' "/proc/$pid/status" || echo paused
   echo "open $(find "/proc/$pid/fd" -mindepth 1 -maxdepth 1 | wc -l)"
 fi
 if [ -d /run/systemd/system ]; then

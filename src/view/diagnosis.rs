@@ -21,6 +21,9 @@ pub struct DiagnosisView {
     #[serde(flatten)]
     pub risks: Risks,
     pub duties: Vec<DutyView>,
+    /// The runs that lock these hosts, whoever has started them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub open_runs: Vec<OpenRun>,
     /// By survey, and of each the mildest recovery first.
     pub recommended: Vec<Recommendation>,
     /// The recoveries that fit, and lack a param that only a person knows. Their commands have a placeholder for it.
@@ -41,6 +44,7 @@ impl DiagnosisView {
             causes: surveys.iter().flat_map(|one| one.causes.clone()).collect(),
             risks: surveys.iter().map(|one| &one.risks).collect(),
             duties,
+            open_runs: Vec::new(),
             recommended,
             needs_input: Vec::new(),
             surveys,
@@ -51,6 +55,22 @@ impl DiagnosisView {
     pub fn recoveries(&self) -> impl Iterator<Item = &Recommendation> {
         self.recommended.iter().chain(&self.needs_input)
     }
+}
+
+/// A run that locks hosts, as they describe it.
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct OpenRun {
+    pub run: String,
+    /// Its user and machine.
+    pub owner: String,
+    /// `None` if its hosts have restarted since.
+    pub age_seconds: Option<u64>,
+    pub hosts: Vec<String>,
+    /// This and the rest come from its record, which only a run with a shared lock leaves.
+    pub runbook: Option<String>,
+    pub stage: Option<String>,
+    pub given_up: Vec<String>,
+    pub backed_up: Vec<String>,
 }
 
 /// The findings of one survey.

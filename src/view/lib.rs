@@ -6,6 +6,7 @@
 mod address;
 mod approval;
 mod chain;
+mod copies;
 mod diagnosis;
 mod hosts;
 mod incident;
@@ -28,7 +29,8 @@ use refloat_base::span::Span;
 pub use address::{EMPTY_FIELD, PARAM_FIELD, cluster_path, runbook_path, start_path};
 pub use approval::{ApprovalView, PendingApproval};
 pub use chain::Because;
-pub use diagnosis::{Cause, CommandLine, DiagnosisView, DutyView, FailedRun, Findings, Recommendation};
+pub use copies::{KeptCopies, KeptCopy};
+pub use diagnosis::{Cause, CommandLine, DiagnosisView, DutyView, FailedRun, Findings, OpenRun, Recommendation};
 pub use hosts::host_list;
 pub use incident::{IncidentEvent, IncidentView, OutageView};
 pub use mark::Mark;

@@ -29,3 +29,7 @@ cases:
   - name: a client is no server
     world: { a: { facts: { settings *: { launch: *up, values: { client: true, data_dir: /d } } } } }
     expect: { outcome: ok, outputs: { servers: [] } }
+
+  - name: a client names its servers
+    world: { a: { facts: { settings *: { launch: *up, values: { client: true, data_dir: /d, servers: [ "10.0.0.2:4647" ] } } } } }
+    expect: { outcome: ok, outputs: { clients: [ { host: a, servers: [ { address: 10.0.0.2 } ] } ] } }

@@ -39,6 +39,9 @@ pub struct Fields {
     /// Whether to look for risks too, for the output `risks` of a survey.
     #[serde(default)]
     risks: bool,
+    /// Whether to read the size and the last index of each kept copy, for the output `copies`.
+    #[serde(default)]
+    copies: bool,
     /// The targets to pick.
     #[serde(default)]
     pick: OneOrMany<Sp<String>>,
@@ -57,6 +60,7 @@ pub struct Inspect {
     pub servers: Selector,
     pub way: Option<String>,
     pub risks: bool,
+    pub copies: bool,
     pub params: IndexMap<String, Data>,
     pub pick: Vec<Sp<String>>,
     pub each: Option<Sp<String>>,
@@ -126,6 +130,7 @@ impl Inspect {
             servers,
             way,
             risks: fields.risks,
+            copies: fields.copies,
             params,
             pick: fields.pick.0,
             each,

@@ -21,6 +21,7 @@ use refloat_journal::{Listed, Location};
 use refloat_plan::Plan;
 use refloat_report::escape;
 use refloat_transport::passwords::Passwords;
+use refloat_view::DutyView;
 
 #[derive(Args, Debug, Default)]
 #[command(after_help = help_text::DUTY, mut_arg("param", params::of_secrets))]
@@ -72,6 +73,19 @@ pub async fn run_with(args: &DutyArgs, common: &Common, passwords: Option<Arc<Pa
             Exit::Unreachable
         })
     })
+}
+
+/// Closes duties of one run that the servers show to be done.
+pub async fn close_done(done: &[DutyView], common: &Common) -> Result<(), Box<dyn std::error::Error>> {
+    let engine = Engine::open(&crate::env::location(common)?, None)?;
+    let run = engine.load(&done[0].run).await?;
+    let is_done = |duty: &&Duty| done.iter().any(|it| it.host == duty.host && it.step == duty.step);
+    let (id, duties) = (run.id.clone(), run.state.open_duties().filter(is_done).cloned().collect::<Vec<_>>());
+    engine.close_duties(run, &duties, "a later run has fenced the server, or has made it a member").await?;
+    let row = Listed::of(&engine.load(id.as_str()).await?.state);
+    let since = row.updated;
+    super::notify::tell_of_run(row, since, common).await;
+    Ok(())
 }
 
 async fn finish_duties(

@@ -80,6 +80,8 @@ pub enum Verb {
     Undo(undo::UndoArgs),
     /// List, finish or close the work left for unreachable hosts.
     Duty(duty::DutyArgs),
+    /// List or delete the copies of data that recoveries have kept.
+    Copies(diagnose::copies::CopiesArgs),
     /// Show what a run did.
     Report(report::ReportArgs),
     /// Explain a decision of a run.
@@ -156,6 +158,7 @@ impl Verb {
     pub fn run(&self, common: &Common, version: &'static str) -> Result<Exit, Exit> {
         match self {
             Self::Diagnose(args) => diagnose::run(args, common),
+            Self::Copies(args) => diagnose::copies::run(args, common),
             Self::Runbooks(args) => runbooks::run(args, common),
             Self::Show(args) => Ok(show::run(args, common)),
             Self::Check(args) => check::run(args, common),

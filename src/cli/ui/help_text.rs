@@ -37,6 +37,15 @@ Exit codes:
   · 3    invalid file or param
   · 4    the plan cannot be saved";
 
+pub const COPIES: &str = "\
+Examples:
+  refloat copies consul-1
+  refloat copies -i inventory.yaml --delete consul-2:/var/lib/consul/raft.fenced-RUN
+  refloat copies -i inventory.yaml --delete RUN    # all that this run has kept
+
+No recovery deletes data: it sets it aside, in or beside the data folder. A deletion cannot be undone, and is refused unless \
+the cluster is healthy.";
+
 pub const DUTY: &str = "\
 Examples:
   refloat duty                # list what is left to do

@@ -8,7 +8,7 @@ use clap::Command;
 const GROUPS: [(&str, &[&str]); 6] = [
     ("In an incident", &["diagnose", "run", "runbooks", "show", "check", "plan", "hosts"]),
     ("During a run", &["attach", "approve", "note", "cancel"]),
-    ("After a run", &["resume", "undo", "duty", "report", "why", "runs"]),
+    ("After a run", &["resume", "undo", "duty", "copies", "report", "why", "runs"]),
     ("Stay ready", &["readiness", "drill", "notify", "serve", "bundle"]),
     ("Write runbooks", &["new", "validate", "test", "lab", "actions", "schema"]),
     ("Set up this machine", &["doctor", "completions", "man"]),

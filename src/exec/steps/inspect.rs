@@ -86,6 +86,7 @@ impl Given {
             run: at.scope.run().id.clone(),
             subject: subject.map(Into::into),
             risks: inspect.risks,
+            copies: inspect.copies,
             ..Context::default()
         };
         Ok(Self { hosts, params: params.into(), before, context })

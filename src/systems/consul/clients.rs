@@ -236,6 +236,16 @@ pub(super) fn findings(servers: &[Server], found: &mut Findings) {
     }
 }
 
+/// Names the client agents that were asked for, and do not run. They leave the state as it is.
+pub(super) fn name_stopped(servers: &[Server], found: &mut Findings) {
+    let stopped: Vec<_> = servers.iter().filter(|it| it.own.is_client && it.is_up && !it.running).collect();
+    found.add(stopped.iter().map(|it| &it.name).collect::<HostSet>(), Client::Stopped);
+    for (host, line) in stopped.iter().filter_map(|it| Some((it.name.clone(), it.signs.failure()?.to_owned()))).take(1)
+    {
+        found.remark(Common::LogSays { cause: Cause::Clients, host, line });
+    }
+}
+
 pub(super) fn checked(servers: &Servers) -> Checked {
     let any = |holds: fn(&Agent) -> bool| servers.iter().any(|it| holds(&it.own.agent));
     Checked::of([
@@ -243,6 +253,7 @@ pub(super) fn checked(servers: &Servers) -> Checked {
         ("DNS", any(|it| it.dns.is_some())),
         ("the catalog", any(|it| it.catalog.is_some())),
         ("elections", servers.has_logs()),
+        ("the note of the last recovery", crate::raft::given_up::unread(servers).next().is_none()),
         ("writes", false),
         ("client agents", any(|it| it.read.is_some())),
     ])

@@ -24,7 +24,7 @@ use super::cause::Cause;
 use super::host::Host;
 use super::outputs::consul::{self as outputs, Cluster, Each};
 use super::raft::earlier::Earlier;
-use super::raft::{fence, force, restart, safety_copy, seed, sequence};
+use super::raft::{fence, force, given_up, restart, safety_copy, seed, sequence};
 use super::system::{Picture, Request, System};
 use super::validator;
 use super::words::refusals::consul::NotRead;
@@ -48,6 +48,7 @@ impl System for Consul {
         ("rejoin", Way::Rejoin),
         ("force", Way::Force),
         ("fence", Way::Fence),
+        ("returned", Way::Returned),
     ];
 
     type Way = Way;
@@ -81,6 +82,9 @@ impl System for Consul {
             Some(Way::Add | Way::Remove) => state::read_gossip(&hosts, &mut servers).await,
             Some(Way::Answer) => state::read_answer(&hosts, &mut servers, context).await,
             _ => sequence::read(request, &hosts, &mut servers).await,
+        }
+        if matches!(way, None | Some(Way::Returned | Way::Force)) {
+            given_up::read(&hosts, &mut servers).await;
         }
         if matches!(way, Some(Way::Change | Way::Start | Way::Rejoin | Way::Force)) {
             answers.sizes = safety_copy::read(&hosts, &servers, &params.force.copy, *way == Some(Way::Force)).await;
@@ -124,7 +128,7 @@ impl System for Consul {
         Picture { servers: servers.all.into_iter().map(Each).collect(), ..picture }
     }
 
-    async fn risks(request: &Request<'_, Self>, (servers, _): &Self::Read) -> serde_json::Value {
+    async fn risks(request: &Request<'_, Self>, (servers, _): &Self::Read) -> super::system::Outlook {
         super::outputs::risks::output(&risks::read(request, servers).await)
     }
 

@@ -46,6 +46,8 @@ pub enum Way {
     Force,
     /// With `again`: judges a lost server that is back. The output `late` says whether a fence is `due`.
     Fence,
+    /// Finds the servers `lost` in the note of the last forced quorum, for a fence by another run.
+    Returned,
 }
 
 #[derive(Default, Serialize, Deserialize)]
@@ -78,7 +80,16 @@ impl Params {
         self.will_write
             || matches!(
                 way,
-                Some(Way::Change | Way::Add | Way::Restart | Way::Remove | Way::Ask | Way::Rejoin | Way::Force)
+                Some(
+                    Way::Change
+                        | Way::Add
+                        | Way::Restart
+                        | Way::Remove
+                        | Way::Ask
+                        | Way::Rejoin
+                        | Way::Force
+                        | Way::Returned
+                )
             )
     }
 }

@@ -5,14 +5,14 @@ use super::{Consul, guards, ways};
 use crate::outputs::consul::{self as outputs, Cluster};
 use crate::raft::earlier::Earlier;
 use crate::raft::force::Force;
-use crate::raft::{fence, force, restart, safety_copy, seed};
+use crate::raft::{fence, force, given_up, restart, safety_copy, seed};
 use crate::refusal::Refusals;
 use crate::system::{Context, Picture};
 use crate::words::refusals::consul::{
     CannotAdd, CannotChange, CannotJoin, CannotRejoin, CannotRemove, CannotRestart, CannotRestore, CannotStart, Mute,
     NoDatacenter, NoLogin, NoMembers, NotRead, WouldLead, WrongCluster,
 };
-use crate::words::refusals::raft::{CannotEnter, CannotFence, NeedsItsVote, NoRoom, Stranger};
+use crate::words::refusals::raft::{CannotEnter, CannotFence, NeedsItsVote, NoRoom, NotGivenUp, Stranger};
 use refloat_quorum::{self as quorum, HostSet};
 
 /// The answers that only the run of a way asks for.
@@ -36,6 +36,7 @@ pub(super) fn reasons(way: Way) -> Vec<&'static [&'static str]> {
         Way::Change => vec![CannotChange::ALL, NoRoom::ALL],
         Way::Add => vec![CannotAdd::ALL, WouldLead::ALL, CannotChange::ALL, NoDatacenter::ALL],
         Way::Join => vec![CannotJoin::ALL],
+        Way::Returned => vec![NotGivenUp::ALL],
         Way::Restart => restart::REASONS.into(),
         Way::Remove => vec![CannotRemove::ALL, NoMembers::ALL, NoDatacenter::ALL],
         Way::Restore => {
@@ -116,6 +117,11 @@ pub(super) fn plan(
             if protocol == 2 {
                 found.forced.peers = found.forced.addresses.iter().cloned().map(force::Peer::Address).collect();
             }
+        }
+        Some(Way::Returned) => {
+            needs.clone_from(&params.force.lost);
+            found.advice = quorum::Advice { lost: needs.clone(), ..quorum::advise(&cluster(servers)) };
+            (found.forced, targets.force) = given_up::recall(servers, &needs, &mut refusals);
         }
         Some(Way::Fence) => {
             (found.advice, found.late) =

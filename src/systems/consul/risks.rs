@@ -43,7 +43,7 @@ fn describe<'a>(host: &Host<'a>, it: &Server) -> risks::Server<'a> {
 pub(super) async fn read(request: &Request<'_, Consul>, all: &Servers) -> Risks {
     let own: Vec<_> = request.hosts.iter().zip(all.iter()).filter(|(_, it)| it.own.outsider.is_none()).collect();
     let servers: Vec<_> = own.iter().map(|((host, _), it)| describe(host, it)).collect();
-    let mut risks = risks::read(&servers, &Places::of(request, Some(PRODUCT.restore))).await;
+    let mut risks = risks::read(&servers, &Places::of(request, Some(PRODUCT.restore)), &request.context).await;
     cluster::bootstrap(&servers, &own.iter().map(|(_, it)| it.own.bootstraps).collect::<Vec<_>>(), &mut risks);
     cluster::voters(&own.iter().map(|(_, it)| &it.reading).collect::<Vec<_>>(), &mut risks);
     risks

@@ -135,8 +135,7 @@ impl Own<'_> {
             tls_server_name: tls(
                 &vars.tls_server_name,
                 &Some(format!("server.{site}.{domain}")),
-                // the API may have a certificate of its own
-                config.verify_name == Some(true) && config.cert == config.rpc_cert,
+                config.verify_name == Some(true),
             ),
             unit_type: launch.unit_type.clone(),
 

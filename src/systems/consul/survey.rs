@@ -12,6 +12,7 @@ use crate::raft::broken::Repair;
 use crate::raft::causes::Causes;
 use crate::raft::earlier::Earlier;
 use crate::raft::force::is_outsider;
+use crate::raft::given_up::Fences;
 use crate::raft::{causes, force, restart, those};
 use crate::system::Context;
 use crate::text::distinct;
@@ -28,11 +29,13 @@ pub(super) fn judge(servers: &Servers, params: &Params, context: &Context, clust
     let mut found = servers.stability();
     clients::findings(servers, &mut found);
     found.add(those(servers, |it| awaits_upgrade(it, servers)), Found::OldProtocol);
+    let fences = Fences::of(servers);
+    fences.findings(&PRODUCT, servers, &mut found);
     input.concerns.extend(found.concerns());
     let mut advice = quorum::advise(&input);
     let mut found = findings(servers, &advice, &down, found);
     let to_restart = restart::due(&PRODUCT, servers, &advice, &found);
-    let survey = Survey { repair: Repair::of(servers, input), to_restart, ..sort(servers, &advice) };
+    let survey = Survey { repair: Repair::of(servers, input), to_restart, fences, ..sort(servers, &advice) };
     cluster.ways =
         proposal::judge(&proposals(servers, &advice, &survey), advice.state, &servers.reachable(), &mut found, |it| {
             let hosts = it.servers.as_ref().or(survey.servers.as_ref()).map(|hosts| hosts.with(&it.params.agents));
@@ -41,6 +44,7 @@ pub(super) fn judge(servers: &Servers, params: &Params, context: &Context, clust
                 .refusals
         });
     summaries::conclude(&PRODUCT, &mut advice, &found, &clients::checked(servers));
+    clients::name_stopped(servers, &mut found);
     cluster.messages = outputs::messages(&found);
     cluster.survey = Some(survey);
     cluster.advice = advice;
@@ -195,7 +199,10 @@ fn proposals(servers: &Servers, advice: &Advice, survey: &Survey) -> Vec<Proposa
     let is_bare =
         own.len() == 1 && servers.iter().any(|it| it.is_in(&own) && it.has_data == Some(false) && !it.running);
     let alone = || Params { changed: own.clone(), ..Params::default() };
+    let returned = force::Params { lost: survey.fences.due.clone(), ..force::Params::default() };
     vec![
+        Proposal::new("fence", "consul/fence-returned", Way::Returned, Params { force: returned, ..Params::default() })
+            .when(!survey.fences.due.is_empty() && advice.leads),
         start("start", to_start).when(!to_start.is_empty()),
         start("set_aside", &survey.repair.hosts).when(!survey.repair.hosts.is_empty()),
         start("bring_back", returning).when(!returning.is_empty() && !misplaced),

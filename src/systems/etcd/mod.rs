@@ -125,7 +125,7 @@ impl System for Etcd {
         }
     }
 
-    async fn risks(request: &Request<'_, Self>, (all, _): &Self::Read) -> serde_json::Value {
+    async fn risks(request: &Request<'_, Self>, (all, _): &Self::Read) -> super::system::Outlook {
         super::outputs::risks::output(&risks::read(request, all).await)
     }
 

@@ -102,7 +102,7 @@ pub(super) async fn read(request: &Request<'_, Etcd>, all: &[Server]) -> Risks {
     let own: Vec<_> = own.filter(|(_, it)| it.reading.role != Role::Outsider).collect();
     let next = join_all(own.iter().map(|(host, it)| next_start(host, it)).collect::<Vec<_>>()).await;
     let servers: Vec<_> = own.iter().zip(&next).map(|((host, it), next)| describe(host, it, next.as_ref())).collect();
-    let mut risks = risks::read(&servers, &backups(request)).await;
+    let mut risks = risks::read(&servers, &backups(request), &request.context).await;
     for (((host, it), server), next) in own.iter().zip(&servers).zip(&next) {
         quota(it, server, &mut risks);
         match next {

@@ -89,7 +89,7 @@ impl Finder for Nomad {
 
     async fn servers_of((host, vars): &(Host<'_>, Vars), _: &Params) -> Vec<Member> {
         let places = ["-servers", "client.servers", "client.server_join.retry_join"];
-        let sources = settings::sources(vars).with(SettingKind::Lists, "servers", &places);
+        let sources = Self::sources(vars).with(SettingKind::Lists, "servers", &places);
         hints::joins(&host.settings::<Known>(&sources).await.1.servers)
     }
 }

@@ -19,7 +19,7 @@ use super::cause::Cause;
 use super::host::{Host, Script, ask_if};
 use super::outputs::nomad::{self as outputs, Cluster, Each};
 use super::raft::earlier::Earlier;
-use super::raft::{fence, force, restart, safety_copy, seed, sequence};
+use super::raft::{fence, force, given_up, restart, safety_copy, seed, sequence};
 use super::system::{Picture, Request, System};
 use super::validator;
 use super::words::tables;
@@ -51,6 +51,7 @@ impl System for Nomad {
         ("readdress", Way::Readdress),
         ("force", Way::Force),
         ("fence", Way::Fence),
+        ("returned", Way::Returned),
         ("restore", Way::Restore),
     ];
 
@@ -80,6 +81,7 @@ impl System for Nomad {
         if !matches!(way, Some(Way::Settings | Way::Start)) {
             sequence::read(request, &hosts, &mut servers).await;
         }
+        ask_if(matches!(way, None | Some(Way::Returned | Way::Force)), given_up::read(&hosts, &mut servers)).await;
         ask_if(way.is_none(), workload::read(&hosts, &mut servers)).await;
         let may_stop = matches!(way, Some(Way::Remove | Way::Force | Way::Fence | Way::Restore));
         ask_if(may_stop, workload::read_work(&hosts, &mut servers)).await;
@@ -135,7 +137,7 @@ impl System for Nomad {
         Picture { servers: read.servers.all.into_iter().map(Each).collect(), ..picture }
     }
 
-    async fn risks(request: &Request<'_, Self>, read: &Self::Read) -> serde_json::Value {
+    async fn risks(request: &Request<'_, Self>, read: &Self::Read) -> super::system::Outlook {
         super::outputs::risks::output(&risks::read(request, &read.servers).await)
     }
 

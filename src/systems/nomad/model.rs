@@ -42,6 +42,8 @@ pub enum Way {
     Force,
     /// Judges a lost server that is back.
     Fence,
+    /// Finds the servers `lost` in the note of the last forced quorum, for a fence by another run.
+    Returned,
     /// Restores a snapshot.
     Restore,
 }

@@ -6,14 +6,14 @@ use super::{Nomad, Read, snapshot, survey};
 use crate::outputs::nomad::{self as outputs, Cluster, More};
 use crate::raft::earlier::Earlier;
 use crate::raft::force::Force;
-use crate::raft::{compare, fence, force, restart, safety_copy, seed};
+use crate::raft::{compare, fence, force, given_up, restart, safety_copy, seed};
 use crate::refusal::Refusals;
 use crate::system::{Context, Picture};
 use crate::words::refusals::nomad::{
     CannotAdd, CannotChange, CannotJoin, CannotLeave, CannotRejoin, CannotRemove, CannotRestart, CannotRestore,
     CannotRun, CannotStart, NoLeader, NoLogin, Partition, Unplaced, Unsupported, WrongCluster,
 };
-use crate::words::refusals::raft::{CannotEnter, CannotFence, NeedsItsVote, NoRoom, Stranger};
+use crate::words::refusals::raft::{CannotEnter, CannotFence, NeedsItsVote, NoRoom, NotGivenUp, Stranger};
 use refloat_quorum::{self as quorum, Advice};
 
 /// The answers that only the run of a way asks for.
@@ -33,6 +33,7 @@ pub(super) fn reasons(way: Way) -> Vec<&'static [&'static str]> {
     let joining = [CannotRun::ALL, CannotJoin::ALL, Partition::ALL, NoLogin::ALL];
     let own = match way {
         Way::Settings => return vec![WrongCluster::ALL],
+        Way::Returned => vec![NotGivenUp::ALL, NoLogin::ALL],
         Way::Proof => vec![NoLeader::ALL, NoLogin::ALL],
         Way::Ask => joining.into(),
         Way::Start => vec![CannotStart::ALL, NoRoom::ALL],
@@ -68,6 +69,7 @@ pub(super) fn plan(
     let cluster = survey::cluster(all);
     match way {
         Some(Way::Settings) => {}
+        Some(Way::Returned) => found.advice = Advice { lost: params.force.lost.clone(), ..quorum::advise(&cluster) },
         Some(Way::Force) => found.advice = advise_force(all, params),
         Some(Way::Fence) => {
             (found.advice, found.late) = fence::judge(&PRODUCT, cluster, &answers.fence, context, earlier, &mut refuse);
@@ -124,6 +126,9 @@ pub(super) fn plan(
                 found.late.name.clone_from(&back.own.node_name);
             }
             found.late.commands = outputs::commands(all.named(earlier.newest()), &found.late);
+        }
+        Some(Way::Returned) => {
+            (found.forced, plan.targets.force) = given_up::recall(all, &params.force.lost, &mut plan.refuse);
         }
         None | Some(Way::Fence) => {}
         Some(Way::Restore) => {

@@ -12,6 +12,7 @@ use crate::raft::broken::Repair;
 use crate::raft::causes::Causes;
 use crate::raft::earlier::Earlier;
 use crate::raft::force::is_outsider;
+use crate::raft::given_up::Fences;
 use crate::raft::{causes, force, restart, those};
 use crate::system::Context;
 use crate::words::causes::nomad::Found;
@@ -56,13 +57,15 @@ pub(super) fn judge(
     let mut input = self::cluster(all);
     let mut found = all.stability();
     workload::findings(all, &mut found);
+    let fences = Fences::of(all);
+    fences.findings(&PRODUCT, all, &mut found);
     input.concerns.extend(found.concerns());
     input.alarm = workload::is_down(all).then(|| summaries::NOMAD_RUNS_NOTHING.to_owned());
     cluster.advice = quorum::advise(&input);
     let advice = &cluster.advice;
     let mut found = findings(all, advice, params.token.is_some(), found);
     let to_restart = restart::due(&PRODUCT, all, advice, &found);
-    let survey = Survey { repair: Repair::of(all, input), to_restart, ..sort(all, advice) };
+    let survey = Survey { repair: Repair::of(all, input), to_restart, fences, ..sort(all, advice) };
     cluster.ways =
         proposal::judge(&proposals(all, advice, &survey), advice.state, &all.reachable(), &mut found, |it| {
             let mut servers = all.limited_to(it.servers.as_ref());
@@ -178,7 +181,10 @@ fn proposals(all: &Servers, advice: &Advice, survey: &Survey) -> Vec<Proposal<Wa
     let removal = params(&remove.hosts, force::Params { unlisted: gone.clone(), ..force::Params::default() });
     let forced = params(&HostSet::new(), force::Params::advised(all, advice));
     let restore = params(&HostSet::new(), force::Params::discarding(!advice.are.damaged.is_empty()));
+    let returned = force::Params { lost: survey.fences.due.clone(), ..force::Params::default() };
     vec![
+        Proposal::new("fence", "nomad/fence-returned", Way::Returned, Params { force: returned, ..Params::default() })
+            .when(!survey.fences.due.is_empty() && advice.leads),
         mild("start", PRODUCT.start.0, Way::Ask, to_start, false),
         mild("set_aside", PRODUCT.start.0, Way::Ask, &survey.repair.hosts, false),
         Proposal::new(

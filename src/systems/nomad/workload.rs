@@ -56,6 +56,8 @@ struct Group {
     starting: u64,
     running: u64,
     lost: u64,
+    complete: u64,
+    failed: u64,
 }
 
 #[derive(Deserialize)]
@@ -69,7 +71,8 @@ struct Allocation {
 impl Job {
     /// While a client takes work, a job that never found a place is a fault of that job. Batch jobs wait by design.
     fn is_stranded(&self, lacks_clients: bool) -> bool {
-        let is_down = |it: &Group| (lacks_clients || it.lost > 0) && it.queued > 0 && it.running + it.starting == 0;
+        let has_run = |it: &Group| it.lost + it.complete + it.failed > 0;
+        let is_down = |it: &Group| (lacks_clients || has_run(it)) && it.queued > 0 && it.running + it.starting == 0;
         self.r#type == "service" && !self.stop && self.groups.summary.values().any(is_down)
     }
 }
@@ -148,6 +151,7 @@ pub(super) fn checked(servers: &Servers) -> Checked {
         ("clients", it.is_some()),
         (if is_cut { "some jobs" } else { "jobs" }, it.is_some() && !is_cut),
         ("elections", servers.has_logs()),
+        ("the note of the last recovery", crate::raft::given_up::unread(servers).next().is_none()),
         ("writes", false),
     ])
 }

@@ -109,6 +109,7 @@ pub struct Survey {
     /// The empty servers that the datacenter has never known.
     pub new: HostSet,
     pub to_restart: HostSet,
+    pub fences: crate::raft::given_up::Fences,
     pub repair: Repair,
 }
 

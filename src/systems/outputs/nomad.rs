@@ -99,6 +99,7 @@ pub struct Survey {
     pub unknown_copies: HostSet,
     pub outsider: bool,
     pub to_restart: HostSet,
+    pub fences: crate::raft::given_up::Fences,
     pub repair: Repair,
 }
 

@@ -3,9 +3,10 @@
 use indexmap::IndexMap;
 use jiff::Timestamp;
 use serde::Serialize;
-use serde_json::{Value as Json, json};
+use serde_json::json;
 
 use crate::risks::{Code, Risks};
+use crate::system::Outlook;
 use crate::words::risks::{Found, percent};
 use refloat_quorum::HostSet;
 
@@ -62,7 +63,7 @@ fn entries(risks: &Risks, code: Code) -> impl Iterator<Item = Entry> {
 }
 
 /// The entries of every code, also of those that are ruled out or that the product cannot have.
-pub fn output(risks: &Risks) -> Json {
+pub fn output(risks: &Risks) -> Outlook {
     let of = |code: Code| {
         let mut unchecked: IndexMap<String, HostSet> = IndexMap::new();
         for (_, hosts, why) in risks.unchecked.iter().filter(|it| it.0 == code) {
@@ -72,5 +73,8 @@ pub fn output(risks: &Risks) -> Json {
         let unchecked = unchecked.into_iter().map(|(why, hosts)| json!({ "hosts": hosts, "unchecked": why }));
         (code, entries(risks, code).map(|entry| json!(entry)).chain(unchecked).collect::<Vec<_>>())
     };
-    json!(IndexMap::from(Code::ALL.map(of)))
+    let unread = risks.unchecked.iter().filter(|it| it.0 == Code::CopiesOld);
+    let unread: Vec<_> = unread.map(|(_, hosts, why)| format!("{hosts}: {why}")).collect();
+    let copies = json!({ "kept": risks.copies, "unread": unread });
+    Outlook { risks: json!(IndexMap::from(Code::ALL.map(of))), copies }
 }

@@ -71,7 +71,7 @@ impl System for Postgres {
         Picture { servers, ..picture }
     }
 
-    async fn risks(request: &Request<'_, Self>, servers: &Self::Read) -> serde_json::Value {
+    async fn risks(request: &Request<'_, Self>, servers: &Self::Read) -> super::system::Outlook {
         super::outputs::risks::output(&risks::read(request, servers).await)
     }
 

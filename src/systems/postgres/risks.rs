@@ -84,7 +84,7 @@ pub(super) async fn read(request: &Request<'_, Postgres>, all: &[Server]) -> Ris
     let own: Vec<_> = own.filter(|(_, it)| it.role != Role::Absent || it.present).collect();
     let said = join_all(own.iter().map(|(host, it)| said(host, it)).collect::<Vec<_>>()).await;
     let servers: Vec<_> = own.iter().zip(&said).map(|((host, it), said)| describe(host, it, said)).collect();
-    let mut risks = risks::read(&servers, &Places::of(request, None)).await;
+    let mut risks = risks::read(&servers, &Places::of(request, None), &request.context).await;
     for ((_, it), said) in own.iter().zip(&said) {
         of_wal(it, said, own.len() > 1, &mut risks);
     }

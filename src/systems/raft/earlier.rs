@@ -37,6 +37,14 @@ pub struct Picked {
 pub struct Kept {
     pub entries: IndexMap<String, LastEntry>,
     pub checksums: Vec<quorum::Checksums>,
+    pub note: Noted,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub struct Noted {
+    /// The recovery, which may be another run than that of its fence. It is empty in runs of earlier versions.
+    pub run: String,
 }
 
 impl<D> Earlier<D> {

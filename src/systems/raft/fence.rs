@@ -137,8 +137,9 @@ pub fn judge<D>(
     cluster.recovered_checksums.clone_from(&earlier.forced.checksums);
     let advice = quorum::advise(&cluster);
 
+    let recovery = Some(&earlier.forced.note.run).filter(|run| !run.is_empty()).unwrap_or(&context.run);
     match read.joined.as_ref().filter(|_| back.is_among(&back.members)) {
-        Some(Ok(run)) if *run >= context.run => return (advice, Late::default()),
+        Some(Ok(run)) if run >= recovery => return (advice, Late::default()),
         Some(Err(NoAnswer::Unknown(why))) => refusals.add(CannotFence::JoinUnknown { why: why.clone() }),
         _ => {}
     }

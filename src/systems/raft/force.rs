@@ -3,6 +3,7 @@
 use indexmap::{IndexMap, IndexSet};
 use serde::{Deserialize, Serialize};
 
+use super::given_up::Note;
 use super::new_log::{self, Move, NewLog};
 use super::read::ports;
 use super::{Product, RaftServer, RaftServers, causes, compare, read, those};
@@ -44,7 +45,7 @@ impl Params {
     }
 }
 
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 pub struct LastEntry {
     pub term: Option<u64>,
     pub index: u64,
@@ -92,6 +93,8 @@ pub struct Forced {
     pub new_log: Vec<NewLog>,
     /// The moves that put it in the place of the damaged one.
     pub moves: Vec<Move>,
+    /// The note for the survivors, with which anybody can fence a lost server.
+    pub note: Note,
 }
 
 #[derive(Clone, Debug, Default, Serialize)]
@@ -210,6 +213,10 @@ impl<D> Force<'_, D> {
             ..Forced::default()
         };
         self.replace_log(read.damaged.as_ref(), &mut forced, refusals);
+        if let Some(newest) = servers.named(targets.newest.as_ref()) {
+            let survivors: Vec<_> = self.survivors().filter_map(|it| it.id.as_ref()).collect();
+            forced.note = Note::of(self.run, newest, advice, &survivors, &forced);
+        }
         (forced, targets)
     }
 

@@ -12,6 +12,7 @@ pub mod fence;
 mod fenced;
 pub mod finder;
 pub mod force;
+pub mod given_up;
 pub mod hints;
 mod latest;
 mod new_log;

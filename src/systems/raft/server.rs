@@ -54,6 +54,8 @@ pub struct RaftServer<D> {
     pub broken_files: Vec<String>,
     /// The work on its host that a stop takes out of service, in words. Only a way that may stop it asks.
     pub work: Option<String>,
+    #[serde(skip)]
+    pub given_up: super::given_up::Kept,
     pub pod: Pod,
     pub reading: Reading,
     pub cause: Option<Cause>,

@@ -6,11 +6,14 @@
 pub mod backups;
 pub mod certificates;
 pub mod cluster;
+mod copies;
 pub mod server;
 
 use futures_util::future::join_all;
 use serde::Serialize;
 
+use crate::copies::Copy;
+use crate::system::Context;
 use crate::words::risks::{Found, Unchecked};
 use refloat_quorum::HostSet;
 pub use server::Server;
@@ -35,10 +38,11 @@ pub enum Code {
     VersionsDiffer,
     SettingsDiffer,
     NoRewind,
+    CopiesOld,
 }
 
 impl Code {
-    pub const ALL: [Self; 16] = [
+    pub const ALL: [Self; 17] = [
         Self::CertificateEnds,
         Self::CaEnds,
         Self::DiskNearlyFull,
@@ -55,6 +59,7 @@ impl Code {
         Self::VersionsDiffer,
         Self::SettingsDiffer,
         Self::NoRewind,
+        Self::CopiesOld,
     ];
 }
 
@@ -63,6 +68,8 @@ impl Code {
 pub struct Risks {
     pub found: Vec<(HostSet, Found)>,
     pub unchecked: Vec<(Code, HostSet, Unchecked)>,
+    /// The copies that runs have kept.
+    pub copies: Vec<Copy>,
 }
 
 impl Risks {
@@ -78,13 +85,15 @@ impl Risks {
 }
 
 /// Reads and judges the risks that every product has. All questions go out at once.
-pub async fn read(servers: &[Server<'_>], backups: &backups::Places<'_>) -> Risks {
+pub async fn read(servers: &[Server<'_>], backups: &backups::Places<'_>, context: &Context) -> Risks {
     let answers = join_all(servers.iter().map(server::read).collect::<Vec<_>>());
-    let (answers, newest) = tokio::join!(answers, backups.read());
+    let kept = join_all(servers.iter().map(|it| copies::read(it, context)).collect::<Vec<_>>());
+    let (answers, newest, kept) = tokio::join!(answers, backups.read(), kept);
     let mut risks = Risks::default();
     for (it, answers) in servers.iter().zip(&answers) {
         server::judge(it, answers, &mut risks);
     }
+    servers.iter().zip(kept).for_each(|(it, kept)| copies::judge(it, kept, &mut risks));
     cluster::differences(servers, &mut risks);
     backups.judge(&newest, &servers.iter().map(|it| it.host.name).collect(), &mut risks);
     risks

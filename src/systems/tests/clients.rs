@@ -121,6 +121,7 @@ fn nomad_needs_clients_for_its_jobs() {
     assert_eq!(nomad(down, &lost)["state"], "outage");
     assert_eq!(nomad(down, &json!({}))["state"], "degraded");
     assert!(has(&nomad(ready, &lost)["messages"]["jobs"], "web"));
+    assert_eq!(nomad(ready, &json!({ "Queued": 2, "Complete": 2 }))["state"], "degraded");
     for sound in [json!({ "Queued": 1 }), json!({ "Queued": 1, "Lost": 1, "Running": 2 })] {
         assert_eq!(nomad(ready, &sound)["state"], "healthy");
     }

@@ -7,6 +7,7 @@ mod consul;
 mod copies;
 mod etcd;
 mod examine;
+mod given_up;
 mod machines;
 mod nomad;
 mod pods;

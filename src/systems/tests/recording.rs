@@ -33,6 +33,10 @@ impl Asker for Playing<'_> {
             Some(line) => Ok(line["answer"].clone()),
             // a recording has no digests, so all servers agree unless a test adds some
             None if question.to_string().starts_with("keys.sh") => Ok(json!({ "exit": 0, "stdout": "", "stderr": "" })),
+            None if question.to_string().contains(".given-up.json") => Err(NoAnswer::Absent("no such file".into())),
+            None if question.to_string().starts_with("copies.sh") => {
+                Ok(json!({ "exit": 0, "stdout": "", "stderr": "" }))
+            }
             None if question.to_string().contains("checksums") => Ok(json!({})),
             None => Err(NoAnswer::Unknown(format!("not recorded: {question}"))),
         };
@@ -98,6 +102,12 @@ impl Recording {
     /// Adds the answer to the questions that contain `words`, and that the survey has not asked.
     pub fn like(mut self, host: &str, words: &str, answer: &Json) -> Self {
         self.lines(host).insert(1, json!({ "like": words, "answer": answer }));
+        self
+    }
+
+    /// Says that the file of the questions that contain `words` does not exist.
+    pub fn absent(mut self, host: &str, words: &str) -> Self {
+        self.lines(host).insert(1, json!({ "like": words, "no_answer": { "absent": "no such file" } }));
         self
     }
 

@@ -122,3 +122,15 @@ fn changed_file_is_named() {
     assert!(has(&said(3), "and not restarted since: /etc/consul.d/a.hcl, 3 s ago"));
     assert!(has(&said(600), "Changed on consul-1: /etc/consul.d/a.hcl, 10 min ago"));
 }
+
+#[test]
+fn change_on_all_servers_explains_nothing() {
+    let changed = "changed 600 /etc/consul.d/a.hcl";
+    let is_named = |usual| has(&with_traits(changed, usual)["messages"]["no_answer"], "a.hcl");
+    assert_eq!([is_named([changed; 2]), is_named([changed, ""])], [false, true]);
+}
+
+#[test]
+fn paused_process_is_named() {
+    assert!(has(&with_traits("paused", [""; 2])["messages"]["no_answer"], "kill -CONT"));
+}

@@ -315,3 +315,20 @@ fn one_recent_backup_is_enough() {
         assert_eq!((lines(&unread, "message").len(), lines(&unread, "unchecked").len()), (0, 2));
     }
 }
+
+#[test]
+fn old_copies_are_a_risk() {
+    let kept = |days: i64, name: &str| printed(&format!("now {NOW}\ncopy {} - /var/lib/x/{name}\n", NOW - days * DAY));
+    let name = "raft.fenced-01mbd1ayd3a1sv1tmjs5xte9mx";
+    for system in SYSTEMS {
+        let host = &sound(system).hosts()[1];
+        assert_only(&sound(system).like(host, "copies.sh", &kept(31, name)), &format!("copies_old {host}"));
+    }
+    let listed = |answer: Json| sound("consul").like("consul-1", "copies.sh", &answer).survey();
+    assert_eq!(listed(kept(29, name))["risks"]["copies_old"], json!([]));
+    assert_eq!(listed(kept(29, name))["copies"]["kept"][0]["run"], "01mbd1ayd3a1sv1tmjs5xte9mx");
+    // a person has made this one
+    assert_eq!(listed(kept(31, "raft.old-backup"))["copies"]["kept"], json!([]));
+    let denied = json!({ "exit": 2, "stdout": "", "stderr": "ls: Permission denied" });
+    assert_eq!(listed(denied)["copies"]["unread"].as_array().unwrap().len(), 1);
+}

@@ -86,7 +86,7 @@ impl System for Vault {
         Picture { servers: servers.all.into_iter().map(Each).collect(), ..picture }
     }
 
-    async fn risks(request: &Request<'_, Self>, (servers, _): &Self::Read) -> serde_json::Value {
+    async fn risks(request: &Request<'_, Self>, (servers, _): &Self::Read) -> super::system::Outlook {
         super::outputs::risks::output(&risks::read(request, servers).await)
     }
 

@@ -49,6 +49,8 @@ pub fn force<D>(asked: &Force<'_, D>, newest: &str) -> String {
     let fenced = asked.servers.iter().filter(|it| it.is_in(&asked.params.lost));
     lines.extend(fenced.filter_map(|it| Some(format!("The fence of {} also stops {}.", it.name, it.work.as_ref()?))));
     lines.push("Writes that the survivors have logged and nobody has acknowledged take effect.".to_owned());
+    let unread = crate::raft::given_up::unread(asked.servers);
+    lines.extend(unread.map(|(host, why)| format!("The note of an earlier recovery on {host} cannot be read: {why}.")));
     lines.extend(doubts(asked.servers));
     let floors = asked.servers.iter().filter_map(|it| Some((&it.name, it.log.floor.as_ref()?.index)));
     for (name, floor) in floors.filter(|(_, floor)| Some(*floor) > index) {

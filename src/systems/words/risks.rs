@@ -112,6 +112,9 @@ pub enum Found {
         others: HostSet,
     },
     NoRewind,
+    OldCopies {
+        days: u64,
+    },
 }
 
 impl Found {
@@ -137,6 +140,7 @@ impl Found {
             Self::Differs { name, .. } if name == VERSION => Code::VersionsDiffer,
             Self::Differs { .. } => Code::SettingsDiffer,
             Self::NoRewind => Code::NoRewind,
+            Self::OldCopies { .. } => Code::CopiesOld,
         }
     }
 
@@ -179,6 +183,7 @@ impl Found {
                     (if name == VERSION { "The version" } else { name }, if *is_next { " on disk" } else { "" });
                 format!("{name}{place} is `{own}`, but `{usual}` on {others}.")
             }
+            Self::OldCopies { days } => format!("Copies that recoveries have kept are over {days} days old."),
             Self::NoRewind => "After a failover, the old primary needs a full copy: pg_rewind cannot work.".to_owned(),
         }
     }
@@ -208,6 +213,7 @@ impl Found {
             Self::EvenVoters { .. } => "Add or remove one voter.",
             Self::Differs { name, .. } if name == VERSION => "Finish the upgrade, one server at a time.",
             Self::Differs { .. } => "Give all servers the same value.",
+            Self::OldCopies { .. } => "They take room, and have old secrets. `refloat copies` lists and deletes them.",
             Self::NoRewind => "Set wal_log_hints = on, and restart the servers.",
         };
         text.to_owned()

@@ -24,16 +24,16 @@ pub struct DiagnoseArgs {
     pub(super) area: Option<String>,
     /// Servers to start from, as ssh takes them, in place of an inventory.
     #[arg(value_name = "HOST", conflicts_with = "inventory")]
-    hosts: Vec<String>,
+    pub(super) hosts: Vec<String>,
     /// Inventory file, folder, program or list of hosts; repeatable.
     #[arg(short, long, value_name = "FILE")]
     pub(super) inventory: Vec<PathBuf>,
     /// Find the pods of Consul, Vault and OpenBao in this Kubernetes namespace.
     #[arg(short, long, value_name = "NAME", conflicts_with_all = ["inventory", "hosts"])]
-    namespace: Option<String>,
+    pub(super) namespace: Option<String>,
     /// Find them with this context of kubectl [default: the current one].
     #[arg(long, value_name = "NAME", conflicts_with_all = ["inventory", "hosts"])]
-    context: Option<String>,
+    pub(super) context: Option<String>,
     #[command(flatten)]
     pub(super) param: Params,
     /// Log in to the other members that these servers name, without asking.

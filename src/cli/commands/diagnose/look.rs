@@ -7,7 +7,9 @@ use std::time::Duration;
 use super::args::DiagnoseArgs;
 use super::search::Search;
 use super::unreached::{dead_jump_host, is_shut_out, no_login};
-use crate::args::{Common, Output, load, scope};
+use crate::args::{Common, Output, Params, load, scope};
+use crate::commands::duty;
+use crate::commands::run::{self, Connected, RunArgs};
 use crate::env;
 use crate::ui::print;
 use crate::ui::progress::Progress;
@@ -23,7 +25,7 @@ use refloat_report::{self as report, escape};
 use refloat_transport::passwords::Passwords;
 use refloat_transport::shared::Shared;
 use refloat_transport::ssh::Options;
-use refloat_view::{CommandLine, DiagnosisView};
+use refloat_view::{CommandLine, DiagnosisView, DutyView};
 
 /// The longest time that silent hosts are tried while a question is open.
 const KEEP: Duration = Duration::from_mins(10);
@@ -52,6 +54,8 @@ pub(super) struct Look {
     /// The ID of a run that takes the connections over.
     pub run: RunId,
     pub links: Arc<Shared>,
+    /// The duties of the journal that another run has carried out.
+    done: Vec<DutyView>,
     at: Timestamp,
 }
 
@@ -83,6 +87,17 @@ impl<'a> Looker<'a> {
         let run = RunId::generate();
         let options = Options { passwords: Arc::clone(&self.passwords), ..env::ssh_options(run.clone()) };
         (run, Arc::new(Shared::new(options, None).expecting_run(is_attended(self.common))))
+    }
+
+    /// Runs a runbook on the same hosts.
+    pub async fn run(&self, runbook: &str, param: Params) -> Exit {
+        let args =
+            RunArgs { runbook: Some(runbook.into()), inventory: self.search.inventory(), param, ..RunArgs::default() };
+        let (run, links) = self.connections();
+        let connected = Connected { run, links: Arc::clone(&links), passwords: Arc::clone(&self.passwords) };
+        let (Ok(ended) | Err(ended)) = run::run_connected(&args, self.common, connected).await;
+        links.close().await;
+        ended
     }
 
     /// Looks over new connections. The inventory is read again too, since hosts may have moved.
@@ -121,8 +136,14 @@ impl<'a> Looker<'a> {
         diagnosis.warnings.extend(dead_jump_host(&links).await);
         let inventory = self.search.inventory();
         let sources: Vec<String> = inventory.iter().map(|path| path.display().to_string()).collect();
-        let duties = check::duties(&past.owing, &diagnoser.inventory, &inventory).await;
-        let mut view = diagnosis.view(&sources, duties, self.is_complete);
+        let mut duties = check::duties(&past.owing, &diagnoser.inventory, &inventory).await;
+        let done = diagnosis.take_done(&mut duties);
+        diagnosis.leave_to(&duties);
+        let mut reached = links.links();
+        reached.retain(|link| diagnoser.inventory.host(link.host()).is_some());
+        let (open_runs, unread) = check::open_runs(&reached).await;
+        diagnosis.warnings.extend(unread);
+        let mut view = DiagnosisView { open_runs, ..diagnosis.view(&sources, duties, self.is_complete) };
         for (one, fit) in view.recommended.iter_mut().zip(&diagnosis.fits) {
             one.failed = check::failed_run(&past.recent, &fit.recovery.book.name.value, &inventory);
         }
@@ -135,7 +156,7 @@ impl<'a> Looker<'a> {
         let mut away: Vec<String> = links.failures().into_iter().map(|(host, _)| host.name).collect();
         away.retain(|host| diagnoser.inventory.host(host).is_some());
         away.dedup();
-        Ok(Look { diagnosis, view, past, away, run, links, at })
+        Ok(Look { diagnosis, view, past, away, run, links, done, at })
     }
 
     pub fn show(&self, look: &Look) {
@@ -151,8 +172,16 @@ impl<'a> Looker<'a> {
         self.args.risks.judge(exit, look.view.surveys.iter().map(|one| (one.state, &one.risks)))
     }
 
-    /// Keeps the verdicts for the report of the incident.
+    /// Keeps the verdicts for the report of the incident, and closes the duties that are done.
     pub async fn note(&self, look: &Look) {
+        for done in look.done.chunk_by(|one, next| one.run == next.run) {
+            if let Err(why) = Box::pin(duty::close_done(done, self.common)).await {
+                print::warnings(&[format!(
+                    "another run has done a duty of run {}, which stays open: {why}",
+                    done[0].run
+                )]);
+            }
+        }
         let inventories = [&self.search.inventory()[..], self.saved.as_slice()];
         if let Err(why) = look.past.note(&look.view.surveys, &inventories, look.at).await {
             print::warnings(&[format!("the report of the incident will lack this diagnosis: {why}")]);

@@ -2,6 +2,7 @@
 
 mod after;
 mod args;
+pub mod copies;
 mod evidence;
 mod look;
 mod search;
@@ -36,8 +37,24 @@ pub fn run(args: &DiagnoseArgs, common: &Common) -> Result<Exit, Exit> {
         return Err("--try-write prints a run after the diagnosis; for JSON, use `refloat run AREA/try-write`")
             .or_exit(Exit::Usage);
     }
+    with_servers(args, common, async |mut looker, diagnoser, (run, links)| {
+        match first_look(&mut looker, diagnoser, (run, links)).await {
+            Ok(look) if args.try_write => Box::pin(write::try_each(&looker, &look)).await,
+            Ok(look) if terminal::is_attended(common) => Box::pin(sitting::stay(looker, look)).await,
+            Ok(look) => looker.exit(&look, if look.view.state == Health::Healthy { Exit::Ok } else { Exit::Failed }),
+            Err(exit) => exit,
+        }
+    })
+}
+
+/// Finds the servers and their surveys, and gives them to `work` with the connections.
+fn with_servers<'a>(
+    args: &'a DiagnoseArgs,
+    common: &'a Common,
+    work: impl AsyncFnOnce(Looker<'a>, Diagnoser<'a>, (RunId, &Arc<Shared>)) -> Exit,
+) -> Result<Exit, Exit> {
     let (inventory, sources) = load::fresh(&args.inventory, common)?;
-    let diagnoser = Diagnoser { inventory, sources, scope: scope(&args.inventory, &args.param, None) };
+    let mut diagnoser = Diagnoser { inventory, sources, scope: scope(&args.inventory, &args.param, None) };
     let (chosen, warnings) = check::applicable(args.area.as_deref(), &diagnoser);
     print::warnings(&warnings);
     let chosen = chosen.map_err(|why| {
@@ -49,10 +66,15 @@ pub fn run(args: &DiagnoseArgs, common: &Common) -> Result<Exit, Exit> {
         let passwords = args.password.read(&handle).await?;
         let mut looker = Looker::new(args, common, handle, passwords, warnings.is_empty());
         let (run, links) = looker.connections();
-        let exit = match first_look(&mut looker, diagnoser, chosen, (run, &links)).await {
-            Ok(look) if args.try_write => Box::pin(write::try_each(&looker, &look)).await,
-            Ok(look) if terminal::is_attended(common) => Box::pin(sitting::stay(looker, look)).await,
-            Ok(look) => looker.exit(&look, if look.view.state == Health::Healthy { Exit::Ok } else { Exit::Failed }),
+        let surveys = match chosen {
+            Chosen::Applying(surveys) => Ok(surveys),
+            Chosen::Searching(surveys, none) => looker.search.servers(&mut diagnoser, surveys, &none, &links).await,
+        };
+        let exit = match surveys {
+            Ok(surveys) => {
+                looker.surveys = surveys;
+                Box::pin(work(looker, diagnoser, (run, &links))).await
+            }
             Err(exit) => exit,
         };
         links.close().await;
@@ -60,17 +82,12 @@ pub fn run(args: &DiagnoseArgs, common: &Common) -> Result<Exit, Exit> {
     })?
 }
 
-/// Finds the servers, shows their diagnosis, and saves what the person wants to keep.
+/// Shows the diagnosis, and saves what the person wants to keep.
 async fn first_look(
     looker: &mut Looker<'_>,
-    mut diagnoser: Diagnoser<'_>,
-    chosen: Chosen,
+    diagnoser: Diagnoser<'_>,
     (run, links): (RunId, &Arc<Shared>),
 ) -> Result<Look, Exit> {
-    looker.surveys = match chosen {
-        Chosen::Applying(surveys) => surveys,
-        Chosen::Searching(surveys, none) => looker.search.servers(&mut diagnoser, surveys, &none, links).await?,
-    };
     let look = looker.look(diagnoser, (run, Arc::clone(links)), true).await?;
     looker.show(&look);
     let evidence = looker.args.save.as_ref().map(|file| evidence::save(file, &look.view, &look.diagnosis, links));

@@ -15,6 +15,7 @@ use crate::ui::operator::Lines;
 use crate::ui::terminal::{agrees, value};
 use refloat_base::exit::Exit;
 use refloat_base::health::Health;
+use refloat_base::ids::RunId;
 use refloat_check::{self as check, Offer};
 use refloat_controller as controller;
 use refloat_report::escape;
@@ -45,11 +46,14 @@ struct Sitting<'a> {
     skipped: HashSet<(String, String)>,
     /// Whether the person has agreed to wait, and was offered nothing since.
     waits: bool,
+    /// The run that the person has agreed to take over from.
+    takeover: Option<RunId>,
 }
 
 /// Goes on from the first diagnosis, which has been shown.
 pub(super) async fn stay(looker: Looker<'_>, mut look: Look) -> Exit {
-    let mut sitting = Sitting { looker, last: None, started: None, skipped: HashSet::new(), waits: false };
+    let mut sitting =
+        Sitting { looker, last: None, started: None, skipped: HashSet::new(), waits: false, takeover: None };
     let ended = sitting.until_whole(&mut look).await;
     look.links.close().await;
     let is_whole = ended.is_ok() && look.view.state == Health::Healthy;
@@ -108,7 +112,11 @@ impl Sitting<'_> {
         if let Some(choice) = self.offer_resume(look).await? {
             return Ok(choice);
         }
-        for offer in check::offers(&look.view, &look.away) {
+        let mut offers = check::offers(&look.view, &look.away);
+        if !offers.is_empty() && !self.may_act(look).await? {
+            offers.clear();
+        }
+        for offer in offers {
             self.waits = false;
             let choice = match offer {
                 Offer::Duty { run, hosts } => self.offer_duty(look, run, hosts).await?,
@@ -127,6 +135,20 @@ impl Sitting<'_> {
         let question = format!("Wait for {}?", awaited(look));
         let waits = self.waits || agrees(&question, true, &self.looker.handle).await?;
         Ok(if waits { Choice::Wait } else { Choice::Leave })
+    }
+
+    /// Offers to take over from a run that may still be at work. A run asks by itself about one that is known to have ended.
+    async fn may_act(&mut self, look: &Look) -> Result<bool, Exit> {
+        let open = look.view.open_runs.iter().filter_map(|it| Some((RunId::parse(&it.run)?, &it.owner)));
+        let Some((run, owner)) = open.into_iter().find(|(run, _)| !look.past.has_ended(run)) else {
+            self.takeover = None;
+            return Ok(true);
+        };
+        if self.takeover.as_ref() != Some(&run) {
+            let question = format!("Take over from {}, whose run can then start nothing more?", escape(owner));
+            self.takeover = agrees(&question, false, &self.looker.handle).await?.then_some(run);
+        }
+        Ok(self.takeover.is_some())
     }
 
     /// Asks for the secrets that a service in trouble needs, and says whether one was typed.
@@ -185,6 +207,7 @@ impl Sitting<'_> {
             runbook: Some(recovery.argument().into()),
             inventory: self.looker.search.inventory(),
             param: params.into_iter().collect(),
+            takeover: self.takeover.clone(),
             ..RunArgs::default()
         }))))
     }

@@ -1,10 +1,8 @@
 //! `--try-write`: runs `AREA/try-write` for each service that a diagnosis has found to be up.
 
 use std::path::Path;
-use std::sync::Arc;
 
 use super::look::{Look, Looker};
-use crate::commands::run::{self, Connected, RunArgs};
 use crate::ui::print;
 use refloat_base::exit::Exit;
 use refloat_base::health::Health;
@@ -20,23 +18,18 @@ pub(super) async fn try_each(looker: &Looker<'_>, look: &Look) -> Exit {
             continue;
         };
         if !matches!(found.state, Health::Healthy | Health::Degraded) {
-            print::warnings(&[format!("no write was tried: {} is not shown to be up", found.service())]);
+            print::warnings(&[format!(
+                "no write was tried: the state of {} is {}",
+                found.service(),
+                found.state.word()
+            )]);
             continue;
         }
         let params = survey.params(&looker.args.param).into_iter().filter(|(name, _)| book.params.contains_key(name));
-        let args = RunArgs {
-            runbook: Some(name.into()),
-            inventory: looker.search.inventory(),
-            param: params.collect(),
-            ..RunArgs::default()
-        };
         outln!("");
-        let (run, links) = looker.connections();
-        let connected = Connected { run, links: Arc::clone(&links), passwords: Arc::clone(&looker.passwords) };
-        let (Ok(ended) | Err(ended)) = run::run_connected(&args, looker.common, connected).await;
-        links.close().await;
+        let ended = looker.run(&name, params.collect()).await;
         match ended {
-            Exit::Ok => {}
+            Exit::Ok => outln!("{} takes writes.", found.service()),
             Exit::Cancelled => return ended,
             _ => exit = Exit::Failed,
         }

@@ -22,6 +22,8 @@ evidence! {
         Differs { cause: Cause, host: String, differences: Vec<Difference> } as *cause =>
             "{host} differs from the servers that work: {}.",
             differences.iter().map(difference).collect::<Vec<_>>().join("; ");
+        Paused { cause: Cause, host: String } as *cause =>
+            "The process on {host} is stopped by a signal or a debugger; `kill -CONT` lets it go on.";
         OutOfFiles { cause: Cause, host: String, limit: u64 } as *cause =>
             "{host} has reached its limit of {limit} open files. Raise it, as with `LimitNOFILE` in its unit: a \
              restart alone helps only for a while.";

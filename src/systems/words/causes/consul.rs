@@ -45,6 +45,8 @@ evidence! {
         ReadFails { error: String } as Cause::Clients =>
             "A read through the client agent on {hosts} fails: “{}”.",
             shorten(error, 240);
+        Stopped as Cause::Clients =>
+            "The client agent on {hosts} does not run, so its services are not found. That is no trouble of the cluster.";
         AllLost { count: usize } as Cause::Clients =>
             "All {count} client agents have failed in the gossip of {hosts}. Check that they run, and reach the \
              servers on the gossip port with TCP and UDP. `consul force-leave NAME` forgets one that is gone.";

@@ -49,7 +49,7 @@ evidence! {
             "No client takes work. `nomad node status` shows whether they are down, or were drained and left \
              ineligible. A client must reach the RPC port of the servers.";
         Stranded { jobs: Vec<String> } as Cause::Jobs =>
-            "These jobs have lost their clients, and find no other place: {}. `nomad job status JOB` says why.",
+            "These jobs do not run, and find no place: {}. `nomad job status JOB` says why.",
             some_of(jobs);
     }
 }

@@ -98,6 +98,11 @@ evidence! {
 evidence! {
     /// A finding with evidence of its own.
     pub enum Raft(hosts) {
+        NeverFenced { product: &'static Product, run: String } as Cause::OpenFence =>
+            "Run {run} has given up {hosts}, which votes again and was never fenced, so old data may be in use. If \
+             the fence refuses since the old servers have taken over, check that the writes since that run are \
+             there, and keep them: {}/fence-returned with `-p keep=true`.",
+            product.force.split('/').next().unwrap_or_default();
         SilentButAnswers { product: &'static Product, answering: HostSet, in_pods: bool } as Cause::Silent =>
             "{hosts} cannot be reached, but {product} answers on {answering}: repair {} there.",
             if *in_pods { "`kubectl exec`" } else { "SSH" };

@@ -98,6 +98,24 @@ reasons! {
 }
 
 reasons! {
+    /// The servers are not shown to be those that a forced quorum has given up.
+    pub enum NotGivenUp {
+        /// No server has the note of a forced quorum.
+        NoNote =>
+            "no server has the note of a forced quorum. One of an earlier version left none: finish its duty where \
+             it was started, or see `refloat diagnose`";
+        /// That note cannot be read.
+        Unread { host: String, why: String } =>
+            "cannot read the note of the forced quorum on {host}: {why}. To give a server's data up without it, \
+             let it rejoin with `-p discard_data=true`";
+        /// A server has another ID, has no old data, or has been fenced.
+        Another => "the last forced quorum has not given up its ID, or it has been fenced or has joined since";
+        /// No survivor knows a leader.
+        NoSurvivor => "no survivor of that recovery knows a leader; see `refloat diagnose`";
+    }
+}
+
+reasons! {
     /// A restart would make things worse.
     pub enum CannotRoll {
         /// The other voters are too few for a quorum.

@@ -1,0 +1,145 @@
+//! The note in which the survivors of a forced quorum keep the servers that it has given up. With it, anybody can fence one that
+//! comes back. It has IDs and positions, and nothing that becomes a path or a command.
+
+use futures_util::future::join_all;
+use serde::{Deserialize, Serialize};
+
+use super::force::{Forced, LastEntry, Targets};
+use super::{Product, RaftServer, those};
+use crate::copies;
+use crate::findings::Findings;
+use crate::host::{Answer, Host, NoAnswer};
+use crate::refusal::Refusals;
+use crate::words::causes::raft::Raft;
+use crate::words::refusals::raft::NotGivenUp;
+use refloat_base::ids::RunId;
+use refloat_quorum::{self as quorum, Advice, HostSet, Kind};
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Note {
+    pub run: String,
+    /// The Raft ID of the survivor with the newest data, and the last entries of that.
+    pub kept: String,
+    pub entry: LastEntry,
+    pub checksums: Vec<quorum::Checksums>,
+    /// The Raft IDs of the servers that it has given up.
+    pub lost: Vec<String>,
+}
+
+/// What a server has of the last forced quorum.
+#[derive(Clone, Debug, Default)]
+pub struct Kept {
+    /// `None` if it has no note.
+    note: Option<Result<Note, String>>,
+    /// If it was given up: the latest run that has set its data aside or has made it a member, from that recovery on.
+    settled_by: Option<Answer<Option<String>>>,
+}
+
+/// The output `fences`: the state of the servers that the last forced quorum has given up.
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct Fences {
+    pub run: Option<String>,
+    /// Those that are back with their old data.
+    pub due: HostSet,
+    /// Those that a later run has fenced, or has made members again.
+    pub done: HostSet,
+}
+
+async fn read_note(host: &Host<'_>, copies_at: &str) -> Option<Result<Note, String>> {
+    let text = match host.read(&format!("{copies_at}.given-up.json")).await {
+        Err(NoAnswer::Absent(_)) => return None,
+        text => text.map_err(|why| why.to_string()),
+    };
+    let is_sound = |note: &Note| RunId::parse(&note.run).is_some();
+    let parse = |text: String| serde_json::from_str(&text).ok().filter(is_sound).ok_or("it is damaged".to_owned());
+    host.is_up().then(|| text.and_then(parse))
+}
+
+async fn read_settled(host: &Host<'_>, data_dir: &str, raft_dir: &str, since: &str) -> Answer<Option<String>> {
+    let joined = match host.read(&format!("{data_dir}/refloat-joined")).await {
+        Err(NoAnswer::Absent(_)) => None,
+        text => Some(text?.trim().to_owned()),
+    };
+    let aside =
+        copies::list(host, data_dir).await?.into_iter().filter(|it| it.path.starts_with(&format!("{raft_dir}.")));
+    Ok(aside.map(|it| it.run).chain(joined).filter(|run| run.as_str() >= since).max())
+}
+
+/// Reads the notes, and what has become of the servers that the latest one names.
+pub async fn read<D: Send + Sync>(hosts: &[Host<'_>], servers: &mut [RaftServer<D>]) {
+    let notes = hosts.iter().zip(servers.iter_mut()).map(|(host, it)| async move {
+        it.given_up.note = read_note(host, &it.copies_at()).await;
+    });
+    join_all(notes.collect::<Vec<_>>()).await;
+    let Some(Note { run, lost, .. }) = &latest(servers).cloned() else { return };
+    let back =
+        hosts.iter().zip(servers).filter(|(_, it)| it.is_up && it.id.as_ref().is_some_and(|id| lost.contains(id)));
+    let each = back.map(|(host, it)| async move {
+        it.given_up.settled_by = Some(read_settled(host, &it.data_dir, &it.raft_dir, run).await);
+    });
+    join_all(each.collect::<Vec<_>>()).await;
+}
+
+fn latest<D>(servers: &[RaftServer<D>]) -> Option<&Note> {
+    servers.iter().filter_map(|it| it.given_up.note.as_ref()?.as_ref().ok()).max_by_key(|it| &it.run)
+}
+
+/// The servers whose note cannot be read, each with the reason.
+pub fn unread<D>(servers: &[RaftServer<D>]) -> impl Iterator<Item = (&String, &String)> {
+    servers.iter().filter_map(|it| Some((&it.name, it.given_up.note.as_ref()?.as_ref().err()?)))
+}
+
+impl Fences {
+    /// A server that has not answered whether it was fenced counts as due.
+    pub fn of<D>(servers: &[RaftServer<D>]) -> Self {
+        let Some(Note { run, .. }) = latest(servers) else { return Self::default() };
+        let is_open = |it: &RaftServer<D>| matches!(it.given_up.settled_by, Some(Ok(None) | Err(_)));
+        Self {
+            run: Some(run.clone()),
+            due: those(servers, |it| is_open(it) && it.log.state != Some(Kind::Empty)),
+            done: those(servers, |it| matches!(&it.given_up.settled_by, Some(Ok(Some(by))) if by > run)),
+        }
+    }
+
+    /// Names those that vote again.
+    pub fn findings<D>(&self, product: &'static Product, servers: &[RaftServer<D>], found: &mut Findings) {
+        let leaders = servers.iter().filter(|it| it.leader.is_some() && it.leader == it.address);
+        let voters: Vec<_> = leaders.flat_map(|it| &it.log.servers).filter(|it| it.voter).map(|it| &it.id).collect();
+        let voting = those(servers, |it| it.is_in(&self.due) && it.id.as_ref().is_some_and(|id| voters.contains(&id)));
+        found.add(voting, Raft::NeverFenced { product, run: self.run.clone().unwrap_or_default() });
+    }
+}
+
+impl Note {
+    /// The note of a forced quorum that keeps `newest`, and gives up the other members.
+    pub fn of<D>(run: &str, newest: &RaftServer<D>, advice: &Advice, survivors: &[&String], forced: &Forced) -> Self {
+        Self {
+            run: run.to_owned(),
+            kept: newest.id.clone().unwrap_or_default(),
+            entry: forced.entries.get(&newest.name).copied().unwrap_or_default(),
+            checksums: forced.checksums.clone().unwrap_or_default(),
+            lost: advice.members.iter().map(|it| it.id.clone()).filter(|id| !survivors.contains(&id)).collect(),
+        }
+    }
+}
+
+/// Checks that the servers `lost` are those of the note, and gives the outputs that a late fence reads of its recovery.
+pub fn recall<D>(servers: &[RaftServer<D>], lost: &HostSet, refusals: &mut Refusals) -> (Forced, Targets) {
+    let Some(note) = latest(servers) else {
+        let unread =
+            unread(servers).next().map(|(host, why)| NotGivenUp::Unread { host: host.clone(), why: why.clone() });
+        refusals.add(unread.unwrap_or(NotGivenUp::NoNote));
+        return Default::default();
+    };
+    refusals.on(lost.without(&Fences::of(servers).due), NotGivenUp::Another);
+    let led = servers.iter().filter(|it| it.leader.is_some() && it.given_up.note.is_some() && !it.is_in(lost));
+    let newest = led.max_by_key(|it| it.id.as_ref() == Some(&note.kept)).map(|it| it.name.clone());
+    refusals.when(newest.is_none(), NotGivenUp::NoSurvivor);
+    let forced = Forced {
+        entries: newest.iter().map(|name| (name.clone(), note.entry)).collect(),
+        checksums: Some(note.checksums.clone()),
+        note: note.clone(),
+        ..Forced::default()
+    };
+    (forced, Targets { newest, ..Targets::default() })
+}

@@ -1,0 +1,67 @@
+//! The survivors' note tells anybody which servers a forced quorum has given up.
+
+use serde_json::{Value as Json, json};
+
+use super::recording::Recording;
+
+const RUN: &str = "01mbd1ayd3a1sv1tmjs5xte9mx";
+const LATER: &str = "01mbd4ayd2a8001aqw9hbh0f7c";
+
+/// A healthy cluster whose first server has a note that gives up the ID of the second.
+fn noted(system: &str) -> (Recording, String) {
+    let healthy = Recording::of(system, "healthy");
+    let (hosts, found) = (healthy.hosts(), healthy.survey());
+    let id = |n: usize| &found["each"][&hosts[n]]["reading"]["id"];
+    let note =
+        json!({ "run": RUN, "kept": id(0), "entry": { "term": 2, "index": 5 }, "checksums": [], "lost": [id(1)] });
+    let absent = healthy.absent(&hosts[1], "refloat-joined");
+    (absent.like(&hosts[0], "given-up.json", &json!({ "value": note.to_string() })), hosts[1].clone())
+}
+
+fn fences(found: &Json) -> &Json {
+    Some(&found["survey"]["fences"]).filter(|it| !it.is_null()).unwrap_or(&found["more"]["fences"])
+}
+
+#[test]
+fn unfenced_voter_is_not_healthy() {
+    for system in ["consul", "nomad"] {
+        let (recording, back) = noted(system);
+        let found = recording.survey();
+        assert_eq!(json!([found["state"], fences(&found)["due"]]), json!(["degraded", [back]]), "{system}");
+        assert!(found["messages"]["open_fence"].is_string() && found["ways"]["fence"]["recommended"] == true);
+    }
+}
+
+#[test]
+fn later_run_settles_the_fence() {
+    let (recording, back) = noted("consul");
+    let joined = |run: &str| recording.clone().like(&back, "refloat-joined", &json!({ "value": run })).survey();
+    assert_eq!(json!([joined(LATER)["state"], fences(&joined(LATER))["done"]]), json!(["healthy", [back]]));
+    assert_eq!(joined("01aaaaaaaaaaaaaaaaaaaaaaaa")["state"], "degraded");
+    let fenced = |run: &str| {
+        let listed =
+            json!({ "exit": 0, "stdout": format!("copy 1 - /var/lib/consul/raft.fenced-{run}"), "stderr": "" });
+        fences(&recording.clone().like(&back, "copies.sh", &listed).survey()).clone()
+    };
+    assert_eq!(fenced(LATER), json!({ "run": RUN, "due": [], "done": [back] }));
+    // the recovery's own duty may have more to do
+    assert_eq!(fenced(RUN), json!({ "run": RUN, "due": [], "done": [] }));
+}
+
+#[test]
+fn fence_needs_the_noted_id() {
+    let (recording, back) = noted("consul");
+    let found = |host: &str| recording.clone().ready_for_run().inspect(Some("returned"), json!({ "lost": [host] }));
+    assert_eq!([&found(&back)["refusal"], &found(&back)["targets"]["newest"]], ["", "consul-1"]);
+    assert!(found("consul-3")["refusal"].as_str().unwrap().contains("has not given up its ID"));
+}
+
+#[test]
+fn damaged_note_is_not_checked() {
+    let damaged = Recording::of("consul", "healthy").like("consul-1", "given-up.json", &json!({ "value": "{ \"run" }));
+    assert!(damaged.survey()["summary"].as_str().unwrap().contains("the note of the last recovery"));
+    let says = |way, words| {
+        damaged.clone().ready_for_run().inspect(Some(way), json!({ "lost": ["consul-2"] })).to_string().contains(words)
+    };
+    assert!(says("returned", "cannot read the note") && says("force", "earlier recovery on consul-1 cannot be read"));
+}
