@@ -36,9 +36,9 @@ fn has_what_belongs_together() {
     env.ends(0, START);
     env.ends(1, "diagnose -i i.yaml");
     env.ends(0, "report --incident").is(0, "web has not been seen working");
-    env.ends(0, START);
     found(&env, &json!({}));
-    env.ends(0, "diagnose -i i.yaml");
+    // it ends with a diagnosis
+    env.ends(0, START);
     env.ends(0, START);
     let incident = json(&env, 0, "report --incident");
     assert_eq!(states(&incident), ["outage", "started", "recovered", "outage", "started", "recovered", "healthy"]);
@@ -54,7 +54,7 @@ fn a_check_counts_as_a_diagnosis() {
     lose(&env, &["web-2"]);
     env.refloat(&["check", "web", "-i", "i.yaml"]);
     env.ends(0, START);
-    assert_eq!(states(&json(&env, 0, "report --incident")), ["outage", "started", "recovered"]);
+    assert_eq!(states(&json(&env, 0, "report --incident")), ["outage", "started", "recovered", "outage"]);
 }
 
 #[test]

@@ -4,6 +4,7 @@ mod duties;
 mod first_minute;
 mod flow;
 mod footprint;
+mod handover;
 mod hooks;
 mod hostile;
 mod incident;
