@@ -59,7 +59,7 @@ impl Traits {
         };
         match settings {
             Some(settings) => {
-                it.settings = Some(settings.outline.clone()).filter(|all| settings.error.is_none() && !all.is_empty())
+                it.settings = Some(settings.outline.clone()).filter(|all| settings.error.is_none() && !all.is_empty());
             }
             None => drop(it.settings.take_if(|all| all.is_empty())),
         }

@@ -251,7 +251,7 @@ impl RunnerLink {
         if self.locked_ahead.swap(false, Ordering::SeqCst) {
             return Ok(Locked::Taken);
         }
-        let own = self.lock_as(&None, ticket).await?;
+        let own = self.lock_as(None, ticket).await?;
         if matches!(own, Locked::Held(_)) {
             return Ok(own);
         }
@@ -259,10 +259,10 @@ impl RunnerLink {
         self.lock_shared(ticket, own).await
     }
 
-    async fn lock_as(&self, user: &Option<String>, ticket: &Ticket) -> Result<Locked, LinkError> {
-        let mut lease = self.pool.lease(&*self.opener, user).await?;
+    async fn lock_as(&self, user: Option<String>, ticket: &Ticket) -> Result<Locked, LinkError> {
+        let mut lease = self.pool.lease(&*self.opener, &user).await?;
         let locked = lease.session.lock(ticket).await;
-        self.pool.put(user, lease);
+        self.pool.put(&user, lease);
         locked
     }
 

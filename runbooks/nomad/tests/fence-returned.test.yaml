@@ -50,7 +50,7 @@ answers: { agree: "yes" }
 
 cases:
   - name: without a note nothing is fenced
-    expect: { outcome: refused, step: cluster-safe, message: no server has the note }
+    expect: { outcome: refused, step: is-back, message: no server has the note }
 
   - name: a server with another ID is not fenced
     params: { lost: nomad-2 }
@@ -60,7 +60,7 @@ cases:
           /d.given-up.json: |
             { "run": "01mbd1ayd3a1sv1tmjs5xte9mx", "kept": "id-1", "entry": { "term": 1, "index": 5 }, "checksums": [], "lost": [ "id-3" ] }
       nomad-3: { commands: { copies.sh *: {} } }
-    expect: { outcome: refused, step: cluster-safe, message: has not given up its ID }
+    expect: { outcome: refused, step: is-back, message: has not given up its ID }
 
   - name: a server that is kept is not stopped
     params: { keep: true }

@@ -9,6 +9,13 @@ params:
     description: Whether to keep them with their data, and fence nothing. That is for old servers that have taken over
 
 steps:
+  - stage: Check that it is safe
+    id: is-back
+    title: Is a server back that was given up?
+    symptom:
+      - { that: not empty(targets.lost), message: name the servers in `lost` }
+      - { that: outputs.cluster.forced.needed, message: "{{outputs.cluster.forced.needless}}" }
+
   - id: others
     pick: { survivors: { from: "servers:!lost", reachable: true } }
 

@@ -121,7 +121,7 @@ pub(super) fn plan(
         Some(Way::Returned) => {
             needs.clone_from(&params.force.lost);
             found.advice = quorum::Advice { lost: needs.clone(), ..quorum::advise(&cluster(servers)) };
-            (found.forced, targets.force) = given_up::recall(servers, &needs, &mut refusals);
+            (found.forced, targets.force) = given_up::recall(servers, &needs);
         }
         Some(Way::Fence) => {
             (found.advice, found.late) =

@@ -65,7 +65,7 @@ impl Survey<'_> {
                 self.check_hosts(&self.targets.known, &mut of_hosts);
             }
             Way::Start | Way::Restart | Way::Replace | Way::Compact => {
-                self.check_hosts(&self.params.member, &mut of_hosts)
+                self.check_hosts(&self.params.member, &mut of_hosts);
             }
         }
         let mut refuse = Refusals::default();

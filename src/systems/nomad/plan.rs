@@ -128,7 +128,7 @@ pub(super) fn plan(
             found.late.commands = outputs::commands(all.named(earlier.newest()), &found.late);
         }
         Some(Way::Returned) => {
-            (found.forced, plan.targets.force) = given_up::recall(all, &params.force.lost, &mut plan.refuse);
+            (found.forced, plan.targets.force) = given_up::recall(all, &params.force.lost);
         }
         None | Some(Way::Fence) => {}
         Some(Way::Restore) => {

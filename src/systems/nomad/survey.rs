@@ -82,7 +82,7 @@ pub(super) fn judge(
         });
     summaries::conclude(&PRODUCT, &mut cluster.advice, &found, &workload::checked(all));
     cluster.messages = outputs::messages(&found);
-    cluster.more = Some(More::Survey(survey));
+    cluster.more = Some(More::Survey(Box::new(survey)));
     found
 }
 

@@ -79,7 +79,7 @@ pub struct Cluster {
 #[derive(Serialize)]
 #[serde(untagged)]
 pub enum More {
-    Survey(Survey),
+    Survey(Box<Survey>),
     Start { may_split: bool },
     Rejoin(Rejoin),
     Remove(Remove),
@@ -146,7 +146,7 @@ pub fn commands(survivor: Option<&Server>, late: &fence::Late) -> Commands {
 
 pub fn examples() -> (Vec<Each>, Vec<Cluster>) {
     let all = [
-        More::Survey(Survey::default()),
+        More::Survey(Box::default()),
         More::Start { may_split: false },
         More::Rejoin(Rejoin::default()),
         More::Remove(Remove::default()),

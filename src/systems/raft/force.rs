@@ -67,7 +67,7 @@ pub enum Peer {
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Forced {
     pub needed: bool,
-    /// Why the survivors need no peers.json; otherwise empty.
+    /// Why the survivors need no peers.json, or the returned servers no fence; otherwise empty.
     pub needless: Refusals,
     /// A line for each server on what it may lose.
     pub question: String,

@@ -123,19 +123,22 @@ impl Note {
     }
 }
 
-/// Checks that the servers `lost` are those of the note, and gives the outputs that a late fence reads of its recovery.
-pub fn recall<D>(servers: &[RaftServer<D>], lost: &HostSet, refusals: &mut Refusals) -> (Forced, Targets) {
+/// Gives the outputs that a late fence reads of its recovery. It is `needed` if the servers `lost` are those of the note.
+pub fn recall<D>(servers: &[RaftServer<D>], lost: &HostSet) -> (Forced, Targets) {
+    let mut needless = Refusals::default();
     let Some(note) = latest(servers) else {
         let unread =
-            unread(servers).next().map(|(host, why)| NotGivenUp::Unread { host: host.clone(), why: why.clone() });
-        refusals.add(unread.unwrap_or(NotGivenUp::NoNote));
-        return Default::default();
+            unread(servers).map(|(host, why)| NotGivenUp::Unread { host: host.clone(), why: why.clone() }).next();
+        needless.add(unread.unwrap_or(NotGivenUp::NoNote));
+        return (Forced { needless, ..Forced::default() }, Targets::default());
     };
-    refusals.on(lost.without(&Fences::of(servers).due), NotGivenUp::Another);
+    needless.on(lost.without(&Fences::of(servers).due), NotGivenUp::Another);
     let led = servers.iter().filter(|it| it.leader.is_some() && it.given_up.note.is_some() && !it.is_in(lost));
     let newest = led.max_by_key(|it| it.id.as_ref() == Some(&note.kept)).map(|it| it.name.clone());
-    refusals.when(newest.is_none(), NotGivenUp::NoSurvivor);
+    needless.when(newest.is_none(), NotGivenUp::NoSurvivor);
     let forced = Forced {
+        needed: needless.is_empty(),
+        needless,
         entries: newest.iter().map(|name| (name.clone(), note.entry)).collect(),
         checksums: Some(note.checksums.clone()),
         note: note.clone(),

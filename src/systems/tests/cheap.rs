@@ -38,7 +38,7 @@ fn serving_vault_needs_no_log() {
     assert!(found["state"] == "healthy" && !has_read(&found));
     assert!(has(&found["survey"]["summary"], "the files of the data"));
     let seal = |it: &mut Json| {
-        it["body"] = it["body"].as_str().unwrap().replace(r#""sealed":false"#, r#""sealed":true"#).into()
+        it["body"] = it["body"].as_str().unwrap().replace(r#""sealed":false"#, r#""sealed":true"#).into();
     };
     assert!(has_read(&glanced.clone().change("vault-2", "seal-status", seal).survey()));
     assert!(has_read(&glanced.inspect(Some("force"), json!({}))));

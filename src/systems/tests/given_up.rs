@@ -52,8 +52,8 @@ fn later_run_settles_the_fence() {
 fn fence_needs_the_noted_id() {
     let (recording, back) = noted("consul");
     let found = |host: &str| recording.clone().ready_for_run().inspect(Some("returned"), json!({ "lost": [host] }));
-    assert_eq!([&found(&back)["refusal"], &found(&back)["targets"]["newest"]], ["", "consul-1"]);
-    assert!(found("consul-3")["refusal"].as_str().unwrap().contains("has not given up its ID"));
+    assert_eq!([&found(&back)["forced"]["needless"], &found(&back)["targets"]["newest"]], ["", "consul-1"]);
+    assert!(found("consul-3")["forced"]["needless"].as_str().unwrap().contains("has not given up its ID"));
 }
 
 #[test]

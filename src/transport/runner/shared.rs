@@ -44,7 +44,7 @@ impl RunnerLink {
     pub(super) async fn lock_shared(&self, ticket: &Ticket, own: Locked) -> Result<Locked, LinkError> {
         let Some(folder) = self.shared_folder().await? else { return Ok(own) };
         let root = self.root_user();
-        let shared = if root.is_some() { self.lock_as(&root, ticket).await? } else { Locked::Taken };
+        let shared = if root.is_some() { self.lock_as(root, ticket).await? } else { Locked::Taken };
         let locked = match (own, shared) {
             (own, Locked::Taken) => own,
             (Locked::Over { running: own, .. }, Locked::Over { run, running }) => {

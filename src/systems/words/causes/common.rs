@@ -39,7 +39,7 @@ fn difference(Difference { name, own, usual }: &Difference) -> String {
         None => "not set".to_owned(),
         Some("") if name.starts_with("the ") => "empty".to_owned(),
         Some("") => "set".to_owned(),
-        Some(value) => shorten(value, WIDTH).to_string(),
+        Some(value) => shorten(value, WIDTH),
     };
     format!("{name} is {} there, and {} on the others", value(own), value(usual))
 }
