@@ -48,7 +48,6 @@ pub fn force<D>(asked: &Force<'_, D>, newest: &str) -> String {
     }
     let fenced = asked.servers.iter().filter(|it| it.is_in(&asked.params.lost));
     lines.extend(fenced.filter_map(|it| Some(format!("The fence of {} also stops {}.", it.name, it.work.as_ref()?))));
-    lines.push("Writes that the survivors have logged and nobody has acknowledged take effect.".to_owned());
     let unread = crate::raft::given_up::unread(asked.servers);
     lines.extend(unread.map(|(host, why)| format!("The note of an earlier recovery on {host} cannot be read: {why}.")));
     lines.extend(doubts(asked.servers));
