@@ -57,7 +57,7 @@ pub async fn duties(runs: &[RunSummary], inventory: &Inventory, paths: &[PathBuf
     all
 }
 
-/// What the servers say of those that the last forced quorum has given up.
+/// The state of the servers that the last forced quorum has given up.
 #[derive(Default, Deserialize)]
 #[serde(default)]
 pub(super) struct Fences {

@@ -45,7 +45,7 @@ pub struct Holder {
     pub since: Option<Duration>,
 }
 
-/// What a host says of the runs that lock it.
+/// The locks on a host.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Locks {
     /// Each with the text that it has given to [`super::Link::leave_record`], if any.

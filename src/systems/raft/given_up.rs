@@ -26,7 +26,7 @@ pub struct Note {
     pub lost: Vec<String>,
 }
 
-/// What a server has of the last forced quorum.
+/// A server's note of the last forced quorum, and the state of its own fence.
 #[derive(Clone, Debug, Default)]
 pub struct Kept {
     /// `None` if it has no note.
