@@ -20,7 +20,7 @@ use refloat_base::reason::Code;
 use refloat_event::{Note, Phase, RunState, UnitState, Verdict};
 use refloat_journal::{JournalError, RunLog};
 use refloat_plan::Plan;
-use refloat_transport::{Claims, Holder, Link, LinkError, Locked, Ticket};
+use refloat_transport::{Claims, Holder, Link, LinkError, Locked, Locks, Ticket};
 
 /// The longest wait for a host to keep the record.
 const RECORD: Duration = Duration::from_secs(3);
@@ -95,16 +95,8 @@ impl HostLocks<'_> {
         }
         let links = self.links();
         let all = join_all(links.iter().map(|link| link.locks())).await;
-        let mut successors =
-            all.into_iter().zip(links).filter_map(|(it, link)| Some((it.ok()?.successor?, link.host())));
-        let Some((run, host)) = successors.find(|(run, _)| self.hosts.ticket.over.as_ref() != Some(run)) else {
-            return Ok(());
-        };
-        let stop = Stop::new(StopKind::Refused, Code::Locked, format!("run {run} has taken {host} over from this run"));
-        Err(stop
-            .next("to see what is left to do: refloat diagnose")
-            .next(format!("to go on anyway: the same command with --takeover {run}"))
-            .on([host]))
+        let answers: Vec<_> = links.iter().map(|link| link.host()).zip(all).collect();
+        lost_right(&answers, self.hosts.ticket.over.as_ref()).map_or(Ok(()), Err)
     }
 
     /// Asks each host for its lock. With a shared lock, one host decides first, so that one of two runs gets them all.
@@ -219,6 +211,24 @@ impl HostLocks<'_> {
     }
 }
 
+/// Judges the locks of the hosts for a run that goes on. A silent host counts only if no other has answered.
+fn lost_right(answers: &[(&str, Result<Locks, LinkError>)], over: Option<&String>) -> Option<Stop> {
+    let refuse = |why: String, host: &str| Stop::new(StopKind::Refused, Code::Locked, why).on([host]);
+    let mut successors = answers.iter().filter_map(|(host, it)| Some((host, it.as_ref().ok()?.successor.as_ref()?)));
+    if let Some((host, run)) = successors.find(|(_, run)| over != Some(run)) {
+        let stop = refuse(format!("run {run} has taken {host} over from this run"), host);
+        let stop = stop.next("to see what is left to do: refloat diagnose");
+        return Some(stop.next(format!("to go on anyway: the same command with --takeover {run}")));
+    }
+    let has_answer = answers.iter().any(|(_, it)| it.is_ok());
+    let counts =
+        |error: &LinkError| !has_answer || !matches!(error, LinkError::Lost { .. } | LinkError::Unreachable { .. });
+    let (host, error) =
+        answers.iter().find_map(|(host, it)| Some((host, it.as_ref().err().filter(|it| counts(it))?)))?;
+    let stop = refuse(format!("cannot tell whether another run has taken {host} over: {error}"), host);
+    Some(stop.next("repeat the command when the host answers"))
+}
+
 fn refusal(host: &str, holder: &Holder) -> Stop {
     let run = &holder.run;
     Stop::new(StopKind::Refused, Code::Locked, format!("{host} is {holder}"))
@@ -227,4 +237,18 @@ fn refusal(host: &str, holder: &Holder) -> Stop {
             "to take over its hosts: the same command with --takeover {run}; run {run} can start nothing more there"
         ))
         .on([host])
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn unread_locks_refuse_a_resume() {
+        let silent = || ("a", Err(LinkError::Lost { reason: String::new() }));
+        let unread = || ("a", Err(LinkError::Unknown { reason: String::new(), begun: false, restarted: false }));
+        let free = || ("b", Ok(Locks::default()));
+        let all = [vec![silent(), free()], vec![silent()], vec![unread(), free()]];
+        assert_eq!(all.map(|answers| lost_right(&answers, None).is_some()), [false, true, true]);
+    }
 }

@@ -14,6 +14,8 @@ for folder in "${HOME:-/}/.refloat" "/var/tmp/.refloat-$uid" "/run/lock/.refloat
   if [ -L "$folder" ] || { [ -z "$is_ours" ] && [ "$folder" != "$own" ]; }; then continue; fi
   [ -z "$is_ours" ] || [ ! -f "$folder/$run/taken.kept" ] || echo "taken $(head -c 64 "$folder/$run/taken.kept")"
   if [ -L "$folder/lock" ] || [ ! -f "$folder/lock" ]; then continue; fi
+  [ -r "$folder/lock" ] || [ ! -e "$folder/lock" ] || exit 1
+  token=
   read -r token booted began owner <"$folder/lock"
   case $token in '' | *[!A-Za-z0-9.-]*) continue ;; esac
   case $began in '' | 0?* | *[!0-9]*) began=0 ;; esac

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use super::RunnerLink;
 use crate::LinkError;
-use crate::host_reader::Command;
+use crate::host_reader::{Answer, Command};
 use crate::lock::{self, Holder, Locked, Locks, Ticket};
 use crate::quote::word;
 use crate::session;
@@ -89,13 +89,16 @@ impl RunnerLink {
         let user = root.clone().filter(|_| self.shares_lock.load(Ordering::SeqCst) || self.pool.has_idle(&root));
         let script = format!("own={} run={}\n{READ}", word(&self.root), word(self.pool.run()));
         let answer = self.do_ask(&Command { script, user, ..Command::default() }).await?;
-        Ok(parse(&String::from_utf8_lossy(&answer.stdout)))
+        parse(&answer)
     }
 }
 
 /// Reads the lines of `locks.sh`.
-fn parse(text: &str) -> Locks {
-    let mut locks = Locks::default();
+fn parse(answer: &Answer) -> Result<Locks, LinkError> {
+    if answer.exit != 0 || answer.timed_out || answer.cut_stdout {
+        return Err(LinkError::Unknown { reason: "its locks cannot be read".into(), begun: false, restarted: false });
+    }
+    let (mut locks, text) = (Locks::default(), String::from_utf8_lossy(&answer.stdout));
     for (kind, rest) in text.lines().filter_map(|line| line.split_once(' ')) {
         match (kind, &rest.splitn(3, ' ').collect::<Vec<_>>()[..]) {
             ("lock", [run, age, owner]) => {
@@ -107,5 +110,17 @@ fn parse(text: &str) -> Locks {
             _ => {}
         }
     }
-    locks
+    Ok(locks)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn failed_reading_is_not_unlocked() {
+        let failed = [Answer { exit: 1, ..Answer::default() }, Answer { timed_out: true, ..Answer::default() }];
+        assert!(failed.iter().all(|answer| parse(answer).is_err()));
+        assert!(parse(&Answer::default()).is_ok_and(|locks| locks.holders.is_empty()));
+    }
 }
