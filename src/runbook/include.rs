@@ -15,7 +15,8 @@ use refloat_text::{self as text, Node, OneOrMany, Sp, Tree};
 const KEY: &str = "include";
 
 /// Sections that a part may declare, and the depth to which each is merged by key. Below that, the including file wins.
-const DECLARED: [(&str, usize); 5] = [("lock", 0), ("params", 1), ("vars", 1), ("targets", 1), ("defaults", 2)];
+const DECLARED: [(&str, usize); 6] =
+    [("lock", 0), ("instead_of_undo", 0), ("params", 1), ("vars", 1), ("targets", 1), ("defaults", 2)];
 
 /// Gives the text of a part by its name, for the runbook of the first name, and says what is wrong when there is none.
 pub type FindPart<'a> = dyn FnMut(&str, &Sp<String>, &mut Sources, &Diagnostics) -> Option<SourceId> + 'a;
@@ -38,6 +39,9 @@ struct Part {
     /// Names of locks, unless the runbook has its own.
     #[schemars(with = "Option<OneOrMany<String>>")]
     lock: Option<Tree>,
+    /// Advice past a point of no return, unless the runbook has its own.
+    #[schemars(with = "Option<String>")]
+    instead_of_undo: Option<Tree>,
     /// Params that the runbook gets.
     #[serde(default)]
     #[schemars(with = "IndexMap<String, super::schema::ParamForm>")]

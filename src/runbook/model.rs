@@ -29,6 +29,8 @@ pub struct Runbook {
     pub risk: Sp<Risk>,
     /// At most one run holds each of these.
     pub lock: Vec<Text<Plain>>,
+    /// The advice that replaces the steps of an undo by hand, past a point of no return.
+    pub instead_of_undo: Option<String>,
     /// Values for the whole run.
     pub params: IndexMap<String, Param>,
     /// Vars expected of each host.

@@ -34,12 +34,14 @@ struct Fields {
     owner: Option<String>,
     /// What the runbook may change: `read-only`, `reversible` or `destructive`.
     risk: Sp<Risk>,
-    /// Parts whose lock, params, vars, targets and defaults it takes.
+    /// Parts whose declarations it takes, such as params and defaults.
     #[schemars(with = "Option<OneOrMany<String>>")]
     #[expect(dead_code, reason = "it is expanded before")]
     include: Option<Tree>,
     /// Names of locks; only one run at a time holds each.
     lock: Option<OneOrMany<Text<Plain>>>,
+    /// What a person can do past a point of no return. refloat then shows this, and no steps to undo by hand.
+    instead_of_undo: Option<String>,
     /// Values for the whole run, set with `-p NAME=VALUE`.
     #[serde(default)]
     #[schemars(with = "IndexMap<String, super::schema::ParamForm>")]
@@ -221,6 +223,7 @@ pub(super) fn decode(
         owner: fields.owner,
         risk: fields.risk,
         lock: fields.lock.map(|many| many.0).unwrap_or_default(),
+        instead_of_undo: fields.instead_of_undo,
         params,
         vars,
         targets,
@@ -285,6 +288,7 @@ impl Runbook {
             // it has no place, so no finding about a drill's steps is due to it
             risk: Sp::new(Risk::Reversible, Span::NOWHERE),
             lock: Vec::new(),
+            instead_of_undo: None,
             params: self.params.clone(),
             vars: self.vars.clone(),
             targets: self.targets.clone(),

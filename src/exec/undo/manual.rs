@@ -42,9 +42,7 @@ impl Undoer<'_> {
         stop.next.push(format!(
             "nothing was undone: undoing it on the hosts other than {gone} alone would leave the cluster inconsistent"
         ));
-        stop.next.push("to undo by hand, in this order:".to_owned());
-        stop.next.extend(self.manual_steps(at, state, &unwind(state, steps, None)));
-        stop.next.push(behind(&gone));
+        stop.next.extend(self.way_back(at, state, &unwind(state, steps, None), ("to ", &gone)));
         stop.not_undone = Some(first..stop.next.len());
     }
 
@@ -62,10 +60,24 @@ impl Undoer<'_> {
         let gone = past.hosts().join(", ");
         let why = format!("{}; undoing only the other hosts would leave the cluster inconsistent", past.words());
         let mut stop = Stop::new(StopKind::Refused, Code::NoReturn, why)
-            .next(format!("EITHER continue from here: refloat report {} lists what was done", self.log.run()))
-            .next("OR undo by hand, in this order:");
-        stop.next.extend(self.manual_steps(at, state, backs));
-        stop.next(behind(&gone))
+            .next(format!("EITHER continue from here: refloat report {} lists what was done", self.log.run()));
+        stop.next.extend(self.way_back(at, state, backs, ("OR ", &gone)));
+        stop
+    }
+
+    /// The runbook's own advice past the point of no return, or else the undo by hand. `lead` begins the first line.
+    fn way_back(
+        &self,
+        at: &Place,
+        state: &RunState,
+        backs: &[UndoBatch<'_>],
+        (lead, gone): (&str, &str),
+    ) -> Vec<String> {
+        if let Some(advice) = &at.scope.plan().runbook.instead_of_undo {
+            return vec![format!("{lead}{}", advice.trim())];
+        }
+        [vec![format!("{lead}undo by hand, in this order:")], self.manual_steps(at, state, backs), vec![behind(gone)]]
+            .concat()
     }
 
     /// The instruction for undoing a step on one host by hand.
