@@ -62,6 +62,10 @@ impl Action for Move {
         "move"
     }
 
+    fn outputs(&self) -> &'static [&'static str] {
+        &["path", "changed"]
+    }
+
     fn undoes_itself(&self) -> bool {
         true
     }
@@ -212,7 +216,7 @@ impl Ready for Rename {
             let work = Work { cursors: logs.sources, kept: vec![*writer.key()], ..self.script("go").work(&self.work) };
             let done = super::succeed(writer.run(&work, logs.noted).await?, &work)?;
             let changed = done.stdout.starts_with(b"moved");
-            Ok(Applied::new(changed, Value::map(Vec::<(String, Value)>::new())))
+            Ok(Applied::new(changed, Value::map([("path", Value::str(&*self.to))])))
         })
     }
 

@@ -17,6 +17,7 @@ pub fn copies_text(all: &[KeptCopies], look: Look) -> String {
         } else if !copies.is_empty() {
             lines.push(format!("The kept copies of {service}:"));
             lines.extend(table(copies, look));
+            lines.push(look.paint(DIM, "`refloat copies --help` says how to restore or delete one."));
         }
         lines.extend(unread.iter().map(|why| format!("{service} may have more copies: {}", escape(why))));
     }

@@ -15,6 +15,15 @@ pub struct IncidentView {
     /// The same in sentences, and what is left to do.
     pub summary: Vec<String>,
     pub timeline: Vec<IncidentEvent>,
+    /// The copies of data that its runs have kept. Some may have been deleted since.
+    pub copies: Vec<IncidentCopy>,
+}
+
+#[derive(Debug, PartialEq, Eq, Serialize)]
+pub struct IncidentCopy {
+    pub host: String,
+    pub path: String,
+    pub run: String,
 }
 
 /// A time without service.

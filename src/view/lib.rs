@@ -32,7 +32,7 @@ pub use chain::Because;
 pub use copies::{KeptCopies, KeptCopy};
 pub use diagnosis::{Cause, CommandLine, DiagnosisView, DutyView, FailedRun, Findings, OpenRun, Recommendation};
 pub use hosts::host_list;
-pub use incident::{IncidentEvent, IncidentView, OutageView};
+pub use incident::{IncidentCopy, IncidentEvent, IncidentView, OutageView};
 pub use mark::Mark;
 pub use output::{DownloadView, LiveOutput};
 pub use plan::{PlanHost, PlanStep, PlanView};

@@ -8,6 +8,13 @@ use crate::runbook::spans;
 use crate::style::{Look, wrap};
 use refloat_view::IncidentView;
 
+const COPIES: &str = "Kept copies";
+const STILL_THERE: &str = "`refloat copies` lists those that are still there.";
+
+fn copies(view: &IncidentView) -> impl Iterator<Item = String> {
+    view.copies.iter().map(|it| format!("{}:{}", it.host, it.path))
+}
+
 fn title(view: &IncidentView) -> String {
     let of = if view.services.is_empty() { String::new() } else { format!(" of {}", view.services.join(", ")) };
     format!("Incident{of}, {}", day(&view.began))
@@ -37,6 +44,10 @@ pub fn text(view: &IncidentView, look: Look) -> String {
             }
         }
     }
+    if !view.copies.is_empty() {
+        lines.push(format!("\n{COPIES}"));
+        lines.extend(copies(view).chain([STILL_THERE.into()]).map(|line| format!("  {}", escape(&line))));
+    }
     lines.join("\n") + "\n"
 }
 
@@ -54,6 +65,10 @@ pub fn markdown(view: &IncidentView) -> String {
         ));
         lines.extend(event.more.iter().map(|words| format!("  - {}", spans(words))));
     }
+    if !view.copies.is_empty() {
+        lines.push(format!("\n## {COPIES}\n\n{STILL_THERE}\n"));
+        lines.extend(copies(view).map(|place| format!("- {}", in_markdown(&place))));
+    }
     lines.join("\n") + "\n"
 }
 
@@ -69,10 +84,15 @@ pub fn html(view: &IncidentView) -> Markup {
             }
         }
     };
+    let kept = html! {
+        ul { @for place in copies(view) { li { (parts::text(&place)) } } }
+        p.meta { (parts::text(STILL_THERE)) }
+    };
     let body = html! {
         h1 { (parts::text(&title(view))) }
         @for words in &view.summary { p { (parts::text(words)) } }
         (parts::section("timeline", "Timeline", &timeline))
+        @if !view.copies.is_empty() { (parts::section("copies", COPIES, &kept)) }
     };
     parts::file(&title(view), &body)
 }

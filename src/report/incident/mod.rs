@@ -1,5 +1,6 @@
 //! The report of an incident: the diagnoses, runs and duties that belong together, and the time without service.
 
+mod copies;
 mod group;
 mod layout;
 
@@ -10,9 +11,9 @@ use super::style::between;
 use refloat_base::clock::{Timestamp, millis};
 use refloat_base::health::{Health, service};
 use refloat_base::ids::RunId;
-use refloat_event::{Event, EventKind, Mode, Note, Resumed};
+use refloat_event::{Event, EventKind, Mode, Note, Resumed, RunState};
 use refloat_journal::{Filter, Journal, JournalError, Listed, PastDiagnosis, places};
-use refloat_view::{IncidentEvent, IncidentView, Mark, OutageView};
+use refloat_view::{IncidentCopy, IncidentEvent, IncidentView, Mark, OutageView};
 
 pub use group::{Entry, Incident, Outage};
 pub use layout::{html, markdown, text};
@@ -27,11 +28,15 @@ pub async fn load(journal: &Journal, run: Option<&RunId>) -> Result<Option<Incid
     let latest = |such: &dyn Fn(&&Entry) -> bool| all.iter().filter(such).max_by_key(|it| it.at()).cloned();
     let anchor = named.unwrap_or_else(|| latest(&is_trouble).or_else(|| latest(&|it| matches!(it, Entry::Run(_)))));
     let Some(anchor) = anchor else { return Ok(None) };
-    let (incident, mut timeline) = (Incident::around(&anchor, all), Vec::new());
+    let (incident, mut timeline, mut copies) = (Incident::around(&anchor, all), Vec::new(), Vec::new());
     for entry in &incident.entries {
         match entry {
             Entry::Diagnosis(one) => timeline.push(diagnosed(one)),
-            Entry::Run(run) => timeline.extend(ran(run, &journal.events(&run.run).await?)),
+            Entry::Run(run) => {
+                let events = journal.events(&run.run).await?;
+                timeline.extend(ran(run, &events));
+                copies.extend(RunState::fold(&events).iter().flat_map(copies::kept));
+            }
         }
     }
     timeline.sort_by(|one, other| one.at.cmp(&other.at));
@@ -39,7 +44,7 @@ pub async fn load(journal: &Journal, run: Option<&RunId>) -> Result<Option<Incid
     for event in timeline.iter_mut().filter(|event| event.run.is_none()) {
         event.more.retain(|cause| said.insert(cause.clone()));
     }
-    Ok(incident.entries.first().map(|first| view(&incident, first.at(), timeline)))
+    Ok(incident.entries.first().map(|first| view(&incident, first.at(), timeline, copies)))
 }
 
 /// A run, or the diagnosis that a check has made.
@@ -59,7 +64,12 @@ fn entry(row: Listed) -> Option<Entry> {
     }))
 }
 
-fn view(incident: &Incident, began: Timestamp, timeline: Vec<IncidentEvent>) -> IncidentView {
+fn view(
+    incident: &Incident,
+    began: Timestamp,
+    timeline: Vec<IncidentEvent>,
+    copies: Vec<IncidentCopy>,
+) -> IncidentView {
     let (mut services, mut healthy, mut open_duties) = (IndexSet::new(), None, Vec::new());
     for entry in &incident.entries {
         match entry {
@@ -97,6 +107,7 @@ fn view(incident: &Incident, began: Timestamp, timeline: Vec<IncidentEvent>) -> 
         outages: outages.into_iter().map(outage).collect(),
         summary,
         timeline,
+        copies,
     }
 }
 
