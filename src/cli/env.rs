@@ -56,7 +56,8 @@ fn barred(host: &HostAddr) -> Option<String> {
 
 /// The `PATH` and cache folder for labs.
 pub fn machine() -> Machine {
-    Machine { path: controller::path(), cache: controller::cache().unwrap_or_else(|| "/.cache/refloat".into()) }
+    let cache = controller::cache().unwrap_or_else(|| "/.cache/refloat".into());
+    Machine { path: controller::path(), cache, ..Machine::default() }
 }
 
 /// The variable that shows every event of a run, as `-v` does, but leaves the log as it is.

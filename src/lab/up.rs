@@ -39,6 +39,11 @@ const OUTER: u64 = 60;
 pub(super) fn up(dir: &Path, spec: Spec, machine: &Machine, progress: &mut dyn FnMut(&str)) -> Result<Lab, LabError> {
     spec.check()?;
     spec.kit.check_owners()?;
+    if spec.kit.takes_backup() && machine.backup.is_none() {
+        return Err(LabError::Spec {
+            why: format!("the kit `{}` is for `refloat drill --backup FILE`", spec.kit.name()),
+        });
+    }
     let dir = std::path::absolute(dir).map_err(at(dir))?;
     let mode = match (spec.mode, spec.class) {
         (Some(mode), _) => mode,

@@ -52,6 +52,7 @@ pub fn machine() -> Machine {
     Machine {
         path: std::env::var_os("PATH").unwrap_or_default(),
         cache: Path::new(env!("CARGO_TARGET_TMPDIR")).join("refloat"),
+        ..Machine::default()
     }
 }
 

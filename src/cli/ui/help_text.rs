@@ -44,7 +44,12 @@ Examples:
   refloat copies -i inventory.yaml --delete RUN    # all that this run has kept
 
 No recovery deletes data: it sets it aside, in or beside the data folder. A deletion cannot be undone, and is refused unless \
-the cluster is healthy.";
+the cluster is healthy.
+
+To bring a copy back, with the runbook of its system:
+  refloat run consul/snapshot-restore -p snapshot_host=HOST -p snapshot=PATH    # also nomad/… and vault/…
+  refloat run etcd/backup-restore -p backup_host=HOST -p backup=PATH -p discard_data=true
+For more, and for PostgreSQL: refloat help restore";
 
 pub const DUTY: &str = "\
 Examples:
@@ -104,6 +109,7 @@ Examples:
   refloat drill consul/quorum-loss
   refloat drill consul/quorum-loss --variant main -n 5
   refloat drill consul/quorum-loss --variant main --keep    # then again with --lab FOLDER
+  refloat drill consul/own-backup --backup backup.snap --program ./consul
   refloat drill --history
   refloat drill consul/outages --random 20 --seed 1 --jobs 2
 

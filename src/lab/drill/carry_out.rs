@@ -23,9 +23,9 @@ use super::file::{Case, Drill};
 use super::hook::{Breaker, PendingFaults, apply};
 use super::kept::Kept;
 use super::observer::{Begin, DrillObserver, Phase};
-use super::outcome::{Outcome, findings, step_times};
+use super::outcome::{Outcome, findings, notes, step_times};
 use super::outputs::Taker;
-use super::prepare::{self, Part, Ready};
+use super::prepare::{self, GivenAnswers, Part, Ready};
 
 /// The state of a drill's setup.
 pub struct Setup<'a> {
@@ -89,7 +89,7 @@ impl RunningDrill<'_> {
             apply(lab, copies, &self.cancel).await.map_err(|error| error.to_string())?;
         }
         let taker = Arc::new(Taker::default());
-        if let Some(ran) = Box::pin(self.steps(Part::Setup, Arc::clone(&ready.setup), taker.clone())).await? {
+        if let Some(ran) = Box::pin(self.steps(Part::Setup, &ready.setup, &ready.answers, taker.clone())).await? {
             self.outcome.before = findings(&ran.events);
             well(Part::Setup, &ran.closed)?;
         }
@@ -104,8 +104,8 @@ impl RunningDrill<'_> {
     /// Runs all parts. The error is why the drill stopped early.
     async fn all(&mut self, case: &Case, ready: Ready, setup: Setup<'_>) -> Result<(), String> {
         let ready = if setup.is_done { ready } else { Box::pin(self.set_up(case, ready, setup)).await? };
-        let Ready { night, recover, verify, faults, answers, expect, .. } = ready;
-        let answers = Answers::new(prepare::answers(&answers, &recover.runbook), "the drill")
+        let Ready { night, recover, verify, faults, answers: given, expect, .. } = ready;
+        let answers = Answers::new(prepare::answers(&given, &recover.runbook), "the drill")
             .with_approvals(prepare::approvals(&case.approvals, &recover.runbook));
         let (first, later): (Vec<_>, Vec<_>) = faults.into_iter().partition(|(when, ..)| *when == When::First);
         if !first.is_empty() && expect.outcome == Wanted::Ok {
@@ -117,7 +117,7 @@ impl RunningDrill<'_> {
         let ran = Box::pin(self.recover(recover, later, answers)).await?;
         let well_done = ran.closed.verdict == Verdict::Recovered;
         self.judge(&expect, &ran, surprised);
-        let verified = Box::pin(self.steps(Part::Verify, verify, Arc::new(Idle))).await?;
+        let verified = Box::pin(self.steps(Part::Verify, &verify, &given, Arc::new(Idle))).await?;
         if let Some(ran) = &verified {
             self.outcome.after = findings(&ran.events);
             well(Part::Verify, &ran.closed)?;
@@ -204,12 +204,20 @@ impl RunningDrill<'_> {
     }
 
     /// Runs the steps of setup or verify, if there are any.
-    async fn steps(&mut self, part: Part, plan: Arc<Plan>, hook: Arc<dyn Hook>) -> Result<Option<Ran>, String> {
+    async fn steps(
+        &mut self,
+        part: Part,
+        plan: &Arc<Plan>,
+        given: &GivenAnswers,
+        hook: Arc<dyn Hook>,
+    ) -> Result<Option<Ran>, String> {
         if plan.runbook.steps.is_empty() {
             return Ok(None);
         }
-        let nobody = Arc::new(Answers::new(IndexMap::new(), "the drill"));
-        Box::pin(self.execute(part, None, plan, nobody, hook)).await.map(Some)
+        let answers = Arc::new(Answers::new(prepare::answers(given, &plan.runbook), "the drill"));
+        let ran = Box::pin(self.execute(part, None, Arc::clone(plan), answers, hook)).await?;
+        self.outcome.notes.extend(notes(&ran.events, &ran.state));
+        Ok(Some(ran))
     }
 
     async fn execute(

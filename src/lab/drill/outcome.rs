@@ -53,6 +53,9 @@ pub struct Outcome {
     pub before: BTreeMap<String, Vec<serde_json::Value>>,
     /// The findings of the steps of `verify`, by step.
     pub after: BTreeMap<String, Vec<serde_json::Value>>,
+    /// The texts of the `note` steps of `setup` and `verify`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub notes: Vec<String>,
     /// The run's outputs.
     pub outputs: serde_json::Value,
     /// The events of the run.
@@ -97,6 +100,17 @@ pub(super) fn step_times(state: &RunState) -> Vec<StepTime> {
         Stage::Open | Stage::Interrupted => None,
     };
     state.steps().filter_map(time).collect()
+}
+
+/// The texts of the `note` steps at the top of a run.
+pub(super) fn notes(events: &[Event], state: &RunState) -> Vec<String> {
+    let outline = &state.header().outline;
+    let is_note = |step: &str| !step.contains('/') && outline.iter().any(|it| it.step == step && it.action == "note");
+    let text = |event: &Event| match &event.kind {
+        EventKind::Noted { step: Some(step), text, .. } if is_note(step) => Some(text.as_str().to_owned()),
+        _ => None,
+    };
+    events.iter().filter_map(text).collect()
 }
 
 /// The findings of steps: the outputs of their units in start order, and the findings of their guards.

@@ -46,6 +46,9 @@ impl Part {
     }
 }
 
+/// The answers of a drill, by the ID or path of their step.
+pub(super) type GivenAnswers = IndexMap<Sp<String>, Times<Sp<String>>>;
+
 /// Everything that a drill needs before its lab starts.
 #[derive(Debug)]
 pub struct Ready {
@@ -60,7 +63,7 @@ pub struct Ready {
     /// The faults, with their time (steps by path) and description.
     pub faults: Vec<(When, String, Vec<Fault>)>,
     /// The answers to questions, by step.
-    pub answers: IndexMap<Sp<String>, Times<Sp<String>>>,
+    pub answers: GivenAnswers,
     /// The expected result of the run.
     pub expect: Expect,
     /// Whether something is not known yet. Then only the plan of `setup` can run.
@@ -107,6 +110,12 @@ pub(super) struct Books {
     pub verify: Arc<Linked>,
 }
 
+impl Books {
+    fn all(&self) -> [&Runbook; 3] {
+        [&self.recover.0, &self.setup.0, &self.verify.0]
+    }
+}
+
 /// A case without errors, and the plan of its runbook.
 pub(super) struct Checked<'a> {
     pub recover: Arc<Plan>,
@@ -140,9 +149,9 @@ pub(super) fn check<'a>(
     fill::check_steps(&case.setup, &inputs.of_steps(false), sources, diags);
     fill::check_steps(&case.verify, &inputs.of_steps(true), sources, diags);
     let found = Diagnostics::new();
-    look(case, &filled, main, &inventory, &found);
+    look(case, &filled, &books, &inventory, &found);
     filled.later.report_others(found, diags);
-    keep_secrets(&filled, main, diags);
+    keep_secrets(&filled, &books, diags);
     let is_later =
         |(name, tree): &(&Sp<String>, &Tree)| filled.later.touch(tree.span) && main.params.contains_key(name.as_str());
     let later = filled.params.iter().filter(is_later).map(|(name, _)| name.clone()).collect();
@@ -236,7 +245,8 @@ fn leave_out(book: &mut Runbook, params: &[Sp<String>]) -> Vec<String> {
 }
 
 /// Refuses a secret for a param or a question that does not keep it.
-fn keep_secrets(filled: &Filled, runbook: &Runbook, diags: &Diagnostics) {
+fn keep_secrets(filled: &Filled, books: &Books, diags: &Diagnostics) {
+    let runbook = &books.recover.0;
     for (name, tree) in filled.params.iter().filter(|(_, tree)| filled.secret.touch(tree.span)) {
         if let Some(param) = runbook.params.get(name.as_str()).filter(|it| it.limits.kind.value != ValueType::Secret) {
             diags
@@ -247,8 +257,11 @@ fn keep_secrets(filled: &Filled, runbook: &Runbook, diags: &Diagnostics) {
     }
     let answers = filled.answers.iter().flat_map(|(id, given)| given.values().iter().map(move |text| (id, text)));
     for (id, text) in answers.filter(|(_, text)| filled.secret.touch(text.span)) {
-        let path = path_of(id, runbook);
-        if runbook.all_steps().iter().any(|step| Some(&step.path) == path.as_ref() && !step.sensitive) {
+        let stores = |book: &Runbook| {
+            let path = path_of(id, book);
+            book.all_steps().iter().any(|step| Some(&step.path) == path.as_ref() && !step.sensitive)
+        };
+        if books.all().into_iter().any(stores) {
             diags
                 .error(
                     "secret-in-drill",
@@ -261,7 +274,8 @@ fn keep_secrets(filled: &Filled, runbook: &Runbook, diags: &Diagnostics) {
 }
 
 /// Checks the references of a case to its runbook and its lab.
-fn look(case: &Case, filled: &Filled, runbook: &Runbook, inventory: &Inventory, diags: &Diagnostics) {
+fn look(case: &Case, filled: &Filled, books: &Books, inventory: &Inventory, diags: &Diagnostics) {
+    let runbook = &books.recover.0;
     let hosts = runbook.params.iter().filter(|(_, param)| param.limits.kind.value.is_target()).map(|(name, _)| name);
     let targets = runbook.targets.keys().chain(hosts).cloned();
     let names = Loose { inventory, targets: targets.collect() };
@@ -275,7 +289,10 @@ fn look(case: &Case, filled: &Filled, runbook: &Runbook, inventory: &Inventory, 
             When::First => {}
         }
     }
-    check_answers(&filled.answers, runbook, diags);
+    for (id, given) in &filled.answers {
+        let book = books.all().into_iter().find(|book| path_of(id, book).is_some()).unwrap_or(runbook);
+        check_answers(&IndexMap::from([(id.clone(), given.clone())]), book, diags);
+    }
     check_approvals(&case.approvals, runbook, diags);
     filled.expect.check(runbook, inventory, diags);
 }

@@ -32,6 +32,9 @@ pub(super) struct Fields {
     /// Whether a machine is in order without its programs: `refloat doctor` names them, and does not fail.
     #[serde(default)]
     pub optional: bool,
+    /// Whether it is for `refloat drill --backup`. Its `values` then find the file in the variable `BACKUP`.
+    #[serde(default)]
+    pub backup: bool,
     /// Programs, by name; hosts have them in PATH.
     #[serde(default)]
     pub programs: IndexMap<Sp<String>, Option<Program>>,
@@ -86,6 +89,9 @@ pub(super) struct Program {
     pub help: Option<String>,
     /// Its path in the folder that `fetch` fills.
     pub fetched: Option<Sp<String>>,
+    /// Whether a lab can do without it.
+    #[serde(default)]
+    pub optional: bool,
     /// A file of the kit that is the program.
     pub script: Option<Sp<String>>,
 }

@@ -127,6 +127,11 @@ impl Kit {
         self.fields.optional
     }
 
+    /// Whether its labs start from a backup of the user's.
+    pub fn takes_backup(&self) -> bool {
+        self.fields.backup
+    }
+
     /// Whether its hosts run containers.
     pub(crate) fn has_containers(&self) -> bool {
         self.fields.containers

@@ -21,12 +21,16 @@ use refloat_controller as controller;
 pub(super) const TOOLS: &str = "tools";
 
 /// The settings of a lab from the environment.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Machine {
     /// The search path for programs.
     pub path: OsString,
     /// The folder that caches fetched programs.
     pub cache: PathBuf,
+    /// The file that is the kit's first program. Its other programs are first searched beside it.
+    pub program: Option<PathBuf>,
+    /// The backup for a kit that takes one.
+    pub backup: Option<PathBuf>,
 }
 
 /// The location of a program.
@@ -45,7 +49,8 @@ impl Kit {
 
     /// The programs that this machine lacks, and that the kit cannot fetch.
     pub fn missing(&self, machine: &Machine) -> Vec<Missing> {
-        self.programs().filter_map(|(name, program)| self.origin(name, &program, machine).err()).collect()
+        let needed = self.programs().filter(|(_, program)| !program.optional);
+        needed.filter_map(|(name, program)| self.origin(name, &program, machine).err()).collect()
     }
 
     /// Describes the source of each available program. Fetches nothing.
@@ -65,9 +70,11 @@ impl Kit {
     ) -> Result<Vec<(String, PathBuf)>, LabError> {
         let mut all = Vec::new();
         for (name, program) in self.programs() {
-            let file = match self.origin(name, &program, machine).map_err(|one| LabError::Missing(vec![one]))? {
-                Origin::Here(file) => file,
-                Origin::Fetched(fetch, file) => {
+            let file = match self.origin(name, &program, machine) {
+                Err(_) if program.optional => continue,
+                Err(one) => return Err(LabError::Missing(vec![one])),
+                Ok(Origin::Here(file)) => file,
+                Ok(Origin::Fetched(fetch, file)) => {
                     progress(&format!("fetching {name} from {} (once)", fetch.from));
                     let failed = |error: LabError| {
                         let why = format!("cannot fetch it from {}: {error}", fetch.from);
@@ -83,6 +90,11 @@ impl Kit {
     }
 
     fn origin(&self, name: &str, program: &Program, machine: &Machine) -> Result<Origin<'_>, Missing> {
+        let is_first = self.programs().next().is_some_and(|(first, _)| first == name);
+        let own = machine.program.as_ref().map(|file| if is_first { file.clone() } else { file.with_file_name(name) });
+        if let Some(file) = own.filter(|file| file.is_file()) {
+            return Ok(Origin::Here(file));
+        }
         if let Some((variable, named)) = program.env.as_ref().and_then(|env| Some((env, controller::var(env)?))) {
             // a name with a slash is not searched for
             let found = process::find(&named, ".".as_ref()).map(Origin::Here);

@@ -1,7 +1,7 @@
 //! Runs the commands of a kit, and keeps the values that they make.
 
 use std::ffi::OsString;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use indexmap::IndexMap;
@@ -45,6 +45,7 @@ pub(crate) struct Starter<'a> {
     lab: &'a Lab,
     /// The search path of commands on this machine.
     path: OsString,
+    backup: Option<PathBuf>,
     secrets: Redactor,
 }
 
@@ -53,7 +54,7 @@ impl<'a> Starter<'a> {
         let mut path = lab.dir().join(TOOLS).into_os_string();
         path.push(":");
         path.push(with_sbin(&machine.path));
-        Self { texts: Texts::new(spec, mode), lab, path, secrets: Redactor::default() }
+        Self { texts: Texts::new(spec, mode), lab, path, backup: machine.backup.clone(), secrets: Redactor::default() }
     }
 
     /// Runs `values`.
@@ -111,7 +112,7 @@ impl<'a> Starter<'a> {
                 let folder = self.lab.dir().join("values");
                 files::folder(&folder, 0o700)?;
                 let mut here = process::blocking("env");
-                here.current_dir(folder).env("PATH", &self.path);
+                here.current_dir(folder).env("PATH", &self.path).env("BACKUP", self.backup.clone().unwrap_or_default());
                 limit.run_by(here, "this machine", &script)
             }
         }

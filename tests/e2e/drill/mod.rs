@@ -2,6 +2,7 @@
 
 mod kits;
 mod outages;
+mod own_backup;
 mod project;
 mod small;
 mod systems;

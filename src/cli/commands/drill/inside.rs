@@ -31,6 +31,8 @@ use refloat_transport::route::Routes;
 
 /// The file in the lab's folder for the result.
 pub const RESULT: &str = "drill.json";
+/// The folder of the lab's own journal.
+pub const JOURNAL: &str = "journal";
 
 /// Runs a drill in the lab of a folder. `is_kept` if the lab outlasts it.
 pub fn run(
@@ -57,7 +59,7 @@ pub fn run(
     let clock: Arc<dyn Clock> = Arc::new(SystemClock::default());
     let observer = Arc::new(Observer {
         location: runtime::location(common)?,
-        journal: lab.dir().join("journal"),
+        journal: lab.dir().join(JOURNAL),
         clock: Arc::clone(&clock),
         reason: format!("drill {}", progress::name(&drill.name.value, &case.name.value)),
         quiet,

@@ -5,6 +5,7 @@
 mod history;
 mod inside;
 mod interrupt;
+mod own;
 mod progress;
 mod random;
 
@@ -30,7 +31,7 @@ use refloat_controller::{self as controller, trust};
 use refloat_exec::Engine;
 use refloat_journal::{DrillResult, Location, Relay};
 use refloat_lab::drill::{Case, Drill, Kept, Outcome, Stage, load_drill};
-use refloat_lab::{Isolation, Lab, LabError, job_labs};
+use refloat_lab::{Isolation, Lab, LabError, Machine, Spec, job_labs};
 use refloat_project::{self as project, FileKind};
 use refloat_runbook::Risk;
 use refloat_text::built_in;
@@ -54,6 +55,12 @@ pub struct DrillArgs {
     /// Use the running lab of this folder as it is, and keep it; a setup that has run there does not run again.
     #[arg(long, value_name = "FOLDER", conflicts_with_all = ["history", "random", "outage"])]
     pub lab: Option<PathBuf>,
+    /// Start from this snapshot of Consul or etcd. None of its data stays behind.
+    #[arg(long, value_name = "FILE", value_parser = own::backup, conflicts_with_all = ["keep", "lab", "history", "random", "outage"])]
+    pub backup: Option<PathBuf>,
+    /// Run this program in the lab, such as the `consul` of your servers.
+    #[arg(long, value_name = "FILE", value_parser = own::program, conflicts_with_all = ["lab", "history", "random", "outage"])]
+    pub program: Option<PathBuf>,
     /// Show only the result of each drill.
     #[arg(short, long)]
     pub quiet: bool,
@@ -97,6 +104,12 @@ struct Selected {
     case: Case,
 }
 
+impl Selected {
+    fn takes_backup(&self) -> bool {
+        self.case.lab.as_ref().is_some_and(|spec| spec.kit.takes_backup())
+    }
+}
+
 /// Reads and checks every drill, and selects the variant.
 fn choose(args: &DrillArgs, common: &Common) -> Result<Vec<Selected>, Exit> {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
@@ -123,6 +136,14 @@ fn choose(args: &DrillArgs, common: &Common) -> Result<Vec<Selected>, Exit> {
     }
     if destructive {
         trust::check(&files, trust::DESTRUCTIVE).or_exit(Exit::Refused)?;
+    }
+    selected.retain(|one| one.takes_backup() == args.backup.is_some());
+    if selected.is_empty() {
+        print::error(match args.backup {
+            Some(_) => "none of these drills starts from a backup; try consul/own-backup or etcd/own-backup",
+            None => "this drill starts from a backup; name one with --backup FILE",
+        });
+        return Err(Exit::Usage);
     }
     if let Some(wanted) = &args.variant {
         let known: Vec<String> = selected.iter().map(|one| one.case.name.value.clone()).collect();
@@ -240,6 +261,7 @@ impl Runner<'_> {
             .map_err(|error| error.to_string())
             .and_then(|()| self.run_inside(selected, lab))
             .unwrap_or_else(failed);
+        outcome.run.take_if(|_| selected.takes_backup());
         outcome.interrupted |= self.interrupt.is_set();
         outcome.as_expected &= !outcome.interrupted;
         if !outcome.interrupted
@@ -270,7 +292,11 @@ impl Runner<'_> {
             return Err(LabError::Spec { why: "the drill has no lab".to_owned() });
         };
         let quiet = self.quiet();
-        let made = Lab::up(dir, spec, &env::machine(), &mut |what| progress::step(quiet, what));
+        // a backup may be larger than the memory
+        let spec = Spec { on_disk: spec.on_disk || spec.kit.takes_backup(), ..spec };
+        let machine =
+            Machine { program: self.args.program.clone(), backup: self.args.backup.clone(), ..env::machine() };
+        let made = Lab::up(dir, spec, &machine, &mut |what| progress::step(quiet, what));
         progress::clear(quiet);
         match made {
             Err(_) if self.interrupt.is_set() => Ok(None),
@@ -292,7 +318,10 @@ impl Runner<'_> {
         let text = |path: &Path| path.display().to_string();
         let outside = Some(&selected.file).filter(|file| !built_in::is_below(file));
         let file = outside.and_then(|file| std::path::absolute(file).ok()).unwrap_or_else(|| selected.file.clone());
-        let state = std::path::absolute(&self.location.folder).unwrap_or_else(|_| self.location.folder.clone());
+        // a run records readings and downloads of the data, so with a backup its journal goes with the lab
+        let in_lab = selected.takes_backup().then(|| Location::local(&lab.dir().join(inside::JOURNAL)));
+        let location = in_lab.as_ref().unwrap_or(&self.location);
+        let state = std::path::absolute(&location.folder).unwrap_or_else(|_| location.folder.clone());
         words.extend([own, "drill".to_owned(), text(&file), "--inside".to_owned(), text(lab.dir())]);
         words.extend(["--variant".to_owned(), selected.case.name.value.clone(), "--state".to_owned(), text(&state)]);
         if self.quiet() {
@@ -306,7 +335,8 @@ impl Runner<'_> {
         let mut command = process::blocking(&words[0]);
         command.args(&words[1..]).stdout(Stdio::inherit()).stderr(Stdio::inherit());
         // the lab's network has no route to the store
-        let relay = self.location.store.as_deref().map(Relay::start).transpose().map_err(|error| error.to_string())?;
+        command.env_remove(env::STORE);
+        let relay = location.store.as_deref().map(Relay::start).transpose().map_err(|error| error.to_string())?;
         command.envs(relay.iter().map(|relay| (env::STORE, &relay.url)));
         command.envs(self.common.caller.served_for.iter().map(|by| (controller::SERVED_FOR, by)));
         command.envs((self.common.verbose > 0).then_some((env::EVENTS, "all")));

@@ -98,6 +98,7 @@ pub fn line(outcome: &Outcome, times: Option<&Times>) -> String {
 /// Prints the result of a drill.
 pub fn finish(common: &Common, outcome: &Outcome, times: Option<&Times>) {
     let mut lines = vec![escape(&line(outcome, times))];
+    lines.extend(outcome.notes.iter().flat_map(|note| note.lines()).map(|line| format!("  {}", escape(line))));
     lines.extend(outcome.unmet.iter().map(|why| format!("  - {}", escape(why))));
     if let (false, Some(run)) = (outcome.as_expected, &outcome.run) {
         lines.push(format!("  timeline: refloat report {run}"));
