@@ -77,7 +77,7 @@ impl Fences {
 }
 
 fn is_fence(duty: &DutyView) -> bool {
-    duty.step.split('/').any(|id| id == "fence")
+    duty.step.split('/').any(|id| matches!(id, "fence" | "fence-later"))
 }
 
 impl Diagnosis {

@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 use serde::Serialize;
 
-use crate::fact::RaftLogAt;
+use crate::fact::{EtcdLogAt, RaftLogAt};
 use crate::host::{Answer, Host, Printed, Script};
 use refloat_base::ids::RunId;
 use refloat_quorum::Position;
@@ -22,7 +22,13 @@ pub struct Copy {
     pub size_bytes: Option<u64>,
     pub index: Option<u64>,
     #[serde(skip)]
-    log: Option<String>,
+    log: Option<Log>,
+}
+
+#[derive(Clone, Debug)]
+enum Log {
+    Raft(String),
+    Etcd,
 }
 
 /// The copies in and beside a data folder, without their sizes.
@@ -35,16 +41,18 @@ pub async fn describe(host: &Host<'_>, data_dir: &str) -> Answer<Vec<Copy>> {
     let host = host.within(120);
     let mut all = parse(host.name, &host.script(LIST, &[data_dir, "in-full"]).await.and_then(Printed::text)?);
     for it in &mut all {
-        if let Some(path) = it.log.clone() {
-            it.index = host.fact(RaftLogAt { path, state_file: None }).await.log.index;
-        }
+        it.index = match it.log.clone() {
+            Some(Log::Raft(path)) => host.fact(RaftLogAt { path, state_file: None }).await.log.index,
+            Some(Log::Etcd) => host.fact(EtcdLogAt { path: it.path.clone(), wal: String::new() }).await.index,
+            None => it.index,
+        };
     }
     Ok(all)
 }
 
 /// The run in the name of a finished copy. PostgreSQL adds `+` to a name that is taken.
 fn run_of(path: &str) -> Option<RunId> {
-    let (_, run) = path.trim_end_matches(".tar.gz").trim_end_matches('+').rsplit_once('-')?;
+    let (_, run) = path.trim_end_matches(".tar.gz").trim_end_matches(".snap").trim_end_matches('+').rsplit_once('-')?;
     RunId::parse(run).filter(|run| run.began().is_some())
 }
 
@@ -72,12 +80,16 @@ fn parse(host: &str, text: &str) -> Vec<Copy> {
                     log: None,
                 });
             }
-            ["log", ..] => {
-                let log = &line["log ".len()..];
-                all.last_mut()
-                    .into_iter()
-                    .filter(|it| log.starts_with(&it.path))
-                    .for_each(|it| it.log = Some(log.into()));
+            [kind @ ("log" | "etcd"), ..] => {
+                let path = line[kind.len()..].trim_start();
+                if let Some(it) = all.last_mut().filter(|it| path.starts_with(&it.path)) {
+                    it.log = Some(if kind == "etcd" { Log::Etcd } else { Log::Raft(path.into()) });
+                }
+            }
+            ["index", index] => {
+                if let Some(it) = all.last_mut().filter(|it| it.path.strip_suffix(".snap").is_some()) {
+                    it.index = index.parse().ok();
+                }
             }
             _ => {}
         }

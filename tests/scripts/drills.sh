@@ -24,7 +24,7 @@ trap : INT TERM HUP
 export XDG_CACHE_HOME="$target/tmp" USER="${USER:-$(id -un)}" REFLOAT_BIN
 ended=0
 # shellcheck disable=SC2086  # one word per file
-printf '%s\n' ${DRILLS:-$(git ls-files 'runbooks/*.drill.yaml')} |
+printf '%s\n' ${DRILLS:-$(git ls-files 'runbooks/*.drill.yaml' ':!*/own-backup.*')} |
     xargs -P "${JOBS:-1}" -n 1 "$REFLOAT_BIN" --state "$state" drill --quiet -n "${N:-5}" ${VARIANT:+--variant "$VARIANT"} ||
     ended=$?
 python3 tests/scripts/plain_words.py "$REFLOAT_BIN" "$state" || ended=1

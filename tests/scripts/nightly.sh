@@ -20,6 +20,7 @@ browser             tests browser
 hosts               tests hosts
 labs                tests labs
 recoveries          tests recoveries
+takeovers           tests takeovers
 sittings            tests sittings
 load                tests load
 mutants             tests mutants
@@ -56,7 +57,7 @@ outages-red-3       planted 3 3
 pods-tests          tests pods-tests
 pods-drills         N=1 DRILLS=$(git ls-files 'runbooks/*.drill.yaml' | grep -E "$in_pods") sh tests/scripts/drills.sh
 pods-consul-1       bash tests/scripts/pods.sh nodes_off bad_setting only_copy_crashes scaled_down
-pods-consul-2       bash tests/scripts/pods.sh cordoned all_made_anew rollout secure
+pods-consul-2       bash tests/scripts/pods.sh cordoned all_made_anew rollout restored secure
 pods-consul-3       bash tests/scripts/pods.sh claims_replaced node_deleted reinstalled out_of_memory shell_only
 pods-containers-1   containers 1 2
 pods-containers-2   containers 2 2
@@ -107,7 +108,7 @@ tests() { # SET
 }
 
 drills() { # SYSTEM I N
-    N=1 JOBS=3 DRILLS=$(git ls-files "runbooks/$1/*.drill.yaml" | grep -vE "$in_pods" | part "$2" "$3") sh tests/scripts/drills.sh
+    N=1 JOBS=3 DRILLS=$(git ls-files "runbooks/$1/*.drill.yaml" | grep -vE "$in_pods|own-backup" | part "$2" "$3") sh tests/scripts/drills.sh
 }
 
 worlds() { # I N

@@ -40,7 +40,7 @@ diagnosis_says() { verb diagnose -i consul/pods 2>&1 | tee "$work/last" || :; gr
 confirmed() { # EXIT RUNBOOK ARGUMENT...
     local wanted=$1 code=0 word=yes digest
     shift
-    case $1 in *quorum-loss) word=dc1 ;; esac
+    case $1 in *quorum-loss | *restore) word=dc1 ;; esac
     verb hosts -i consul/pods --ping >/dev/null 2>&1 || :
     digest=$(verb plan "$@" -i consul/pods --output json 2>/dev/null | jq -r .plan)
     verb run "$@" -i consul/pods --confirm "$word@$digest" >"$said" 2>&1 || code=$?
@@ -120,6 +120,18 @@ nodes_off() {
     says 'canary = found'
     write $one
     for node in $two $three; do lab break power-on "$node" >/dev/null; done
+}
+
+# The leader takes the backup of a forced quorum, and then the snapshot that this restore has saved.
+restored() {
+    local found words=(consul/snapshot-restore -p data_is_useless=true)
+    volumes_lost
+    await follow_once
+    found=$(verb copies -i consul/pods --output json | jq -r "[.services[0].copies[] | select(.host == \"$one\")][-1].path")
+    confirmed 0 "${words[@]}" -p "snapshot_host=$one" -p "snapshot=$found"
+    ! has_all_keys $one || fail 'the write since the backup is still there'
+    found=$(verb copies -i consul/pods --output json | jq -c '[.services[0].copies[] | select(.path | endswith(".snap"))][-1]')
+    confirmed 0 "${words[@]}" -p "snapshot_host=$(jq -r .host <<<"$found")" -p "snapshot=$(jq -r .path <<<"$found")"
 }
 
 # The lost pods come back with empty volumes, and join by themselves.
@@ -280,7 +292,7 @@ secure() {
 }
 
 [ $# != 0 ] || set -- healthy missing_rights stop_undone nodes_off volumes_lost bad_setting only_copy_crashes scaled_down \
-    claims_replaced node_deleted reinstalled out_of_memory shell_only cordoned all_made_anew rollout secure
+    claims_replaced node_deleted reinstalled out_of_memory shell_only cordoned all_made_anew rollout restored secure
 [ -n "${LAB-}" ] || lab up 3 --kit consul-pods >/dev/null
 await in_pod $one consul kv delete -recurse app/
 for outage; do

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
 use refloat::lab::Fault;
+use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
 use super::lab::TestLab;
@@ -121,6 +122,18 @@ impl<'a> Controller<'a> {
     /// The same as [`Self::refloat`], with more variables in its environment.
     pub fn refloat_with(&self, vars: &[(&str, &str)], args: &[&str]) -> CommandOutput {
         self.typed(vars, args).capture()
+    }
+
+    /// Kills the programs of this controller and their connections, as a laptop does that loses power.
+    pub fn kill_all(&self) {
+        let own = format!("HOME={}\0", self.path("here").display());
+        for entry in fs::read_dir("/proc").expect("processes").flatten() {
+            let is_own =
+                fs::read(entry.path().join("environ")).is_ok_and(|it| String::from_utf8_lossy(&it).contains(&own));
+            let pid = entry.file_name().to_str().and_then(|it| Pid::from_raw(it.parse().ok()?));
+            // it may have ended with another
+            let _ = pid.filter(|_| is_own).map(|pid| kill_process(pid, Signal::KILL));
+        }
     }
 
     /// The program at a terminal of its own: when it asks, something happens `meanwhile`, and then `typed` is typed.

@@ -76,8 +76,16 @@ impl Terminal {
 
     /// Waits for a new last line that is a prompt; none if the program ends first.
     pub fn prompt(&mut self) -> Option<String> {
+        self.prompt_unless(|_| false)
+    }
+
+    /// The same; also none once `ends` holds of what is new on the screen.
+    pub fn prompt_unless(&mut self, ends: impl Fn(&str) -> bool) -> Option<String> {
         loop {
             let text = self.text();
+            if ends(&text[self.read..]) {
+                return None;
+            }
             let last = text[self.read..].rsplit('\n').next().unwrap_or_default();
             if last.ends_with("] ") || last.ends_with(": ") {
                 self.read = text.len();

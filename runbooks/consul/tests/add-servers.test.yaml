@@ -17,6 +17,7 @@ world:
     commands:
       "case *": { exit: 1 }
       "consul kv put refloat/canary/*": {}
+      consul kv delete *: {}
       "consul kv get -stale refloat/canary/*": { exit: 1 }
       "[ ! -e /var/lib/consul ] || mv *": { files: { /var/lib/consul: null } }
       "[ ! -e /var/lib/consul/node-id ] || sync *": {}

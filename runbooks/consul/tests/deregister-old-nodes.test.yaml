@@ -12,6 +12,7 @@ world:
       "http://127.0.0.1:8500/v1/status/leader": { json: "10.66.0.11:8300" }
       "http://127.0.0.1:8500/v1/agent/members": { json: [ { Name: consul-1, Status: 1, Tags: { id: new } } ] }
       "http://127.0.0.1:8500/v1/catalog/node/consul-1?consistent": { json: { Node: { ID: old }, Services: { web: {} } } }
+      "http://127.0.0.1:8500/v1/agent/self": { json: { Config: { NodeID: new } } }
       "http://127.0.0.1:8500/v1/catalog/deregister": { json: true }
     after: { deregister: { http: &own { "http://127.0.0.1:8500/v1/catalog/node/consul-1?consistent": { json: { Node: { ID: new } } } } } }
 

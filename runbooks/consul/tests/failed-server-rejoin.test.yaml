@@ -20,6 +20,7 @@ world:
       "*refloat-copy.json*": { files: { "/var/lib/consul.before-{{run.id}}/raft": backup } }
       "case *": { exit: 1 }
       "consul kv put refloat/canary/*": {}
+      consul kv delete *: {}
       "consul kv get -stale refloat/canary/*": { exit: 1 }
       "[ ! -e /var/lib/consul ] || mv *": { files: { /var/lib/consul: null } }
       "[ ! -e /var/lib/consul/node-id ] || sync *": {}

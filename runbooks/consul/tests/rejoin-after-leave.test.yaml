@@ -31,6 +31,7 @@ world:
       "*refloat-copy.json*": { files: { "/var/lib/consul.before-{{run.id}}/raft": backup } }
       "case *": { exit: 1 }
       "consul kv put refloat/canary/*": {}
+      consul kv delete *: {}
       "consul kv get -stale refloat/canary/*": { exit: 1 }
       "[ ! -e /var/lib/consul ] || mv *": { files: { /var/lib/consul: null } }
       "consul join *": {}

@@ -17,6 +17,7 @@ world:
     commands:
       "case *": { exit: 1 }
       "consul kv put refloat/canary/*": {}
+      consul kv delete *: {}
       "consul kv get -stale refloat/canary/*": { exit: 1 }
       consul version: { stdout: Consul v1.8.7 }
       reach.sh *: { stdout: '{ "open": [], "silent": [] }' }

@@ -16,6 +16,7 @@ world:
       agents.sh: { stdout: "[]" }
       "case *": { exit: 1 }
       "consul kv put refloat/canary/*": {}
+      consul kv delete *: {}
       "consul kv get -stale refloat/canary/*": { exit: 1 }
     after:
       start: &right { http: { "http://127.0.0.1:8500/v1/operator/raft/configuration": { json: { Servers: [ { ID: id-1, Address: "10.66.0.19:8300", Voter: true } ] } } } }

@@ -13,13 +13,17 @@ world:                         # three new machines; the snapshot was copied to 
     http:
       "http://127.0.0.1:8500/v1/status/leader": &leader { json: "10.66.0.11:8300" }
       "http://127.0.0.1:8500/v1/status/peers": { json: [] }
-      "http://127.0.0.1:8500/v1/agent/self": { json: { Config: { Datacenter: dc1, Version: 1.8.7 } } }
+      "http://127.0.0.1:8500/v1/agent/self": { json: { Config: { Datacenter: dc1, Version: 1.8.7, NodeID: new } } }
+      "http://127.0.0.1:8500/v1/catalog/node/consul-1?consistent": &listed { json: { Node: { ID: new } } }
+      "http://127.0.0.1:8500/v1/catalog/node/consul-2?consistent": *listed
+      "http://127.0.0.1:8500/v1/catalog/node/consul-3?consistent": *listed
       "http://127.0.0.1:8500/v1/operator/raft/configuration":
         json: { Servers: [ { Address: "10.66.0.11:8300", Voter: true }, { Address: "10.66.0.12:8300", Voter: true }, { Address: "10.66.0.13:8300", Voter: true } ] }
     facts: { settings consul agent: { values: { server: true, data_dir: /var/lib/consul } } }
     commands:
       "case *": { exit: 1 }
       "consul kv put refloat/canary/*": {}
+      consul kv delete *: {}
       "consul kv get -stale refloat/canary/*": { exit: 1 }
       "[ ! -e /var/lib/consul ] || mv *": { files: { /var/lib/consul: null } }
       "[ ! -e /var/lib/consul/node-id ] || sync *": {}
@@ -35,10 +39,12 @@ world:                         # three new machines; the snapshot was copied to 
   consul-1:
     files: { /var/tmp/consul.snap: all of it }
     commands:
-      "consul snapshot inspect *": { stdout: "ID  x\nIndex  4711\n" }
-      "od *": { stdout: " 1f 8b\n" }
-      "tar -xzOf *": { stdout: "dc1\n" }
-      holds.sh *: { stdout: maybe }
+      backup.sh *: { stdout: '{ "error": null, "is_copy": false, "is_vault": false, "is_ours": true, "meta": {}, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' }
+      contents.sh *: { stdout: '{ "datacenter": "dc1", "keys": 3, "has_key": true, "has_token": true }' }
+      "*chmod 600*": {}
+      consul snapshot restore *: {}
+      du *: { stdout: "64" }
+      rm *: {}
       "*raft.seed*": {}
 
 cases:
@@ -59,10 +65,28 @@ cases:
 
   - name: nightly check of a datacenter that is well has nothing to recover
     mode: check
-    params: { snapshot: /dev/null, data_is_useless: true }
+    params: { snapshot: /dev/null, data_is_useless: true, beside_leader: false }
     expect: { outcome: ok, absent: [ nobody-leads ] }
 
-  - name: somebody leads
+  - name: a leader gets the snapshot, and nothing is stopped
+    answers: { agree: replace }
+    world: { consul-3: { unreachable: true } }
+    expect: { outcome: ok, changed: [ save, replace ], skipped: [ stop ] }
+
+  - name: the answer for an outage does not replace a leader's data
+    expect: { outcome: refused, step: agree, changed: [] }
+
+  - name: the present data cannot be saved, so it stays
+    answers: { agree: replace }
+    world: { consul-1: { commands: { "*chmod 600*": { exit: 1 } } } }
+    expect: { outcome: failed, step: save, undone: [ from-there ] }
+
+  - name: two leaders take no snapshot
+    world: { consul-2: { http: { "http://127.0.0.1:8500/v1/status/leader": { json: "10.66.0.12:8300" } } } }
+    expect: { outcome: refused, step: cluster-safe, message: different leaders }
+
+  - name: somebody leads, and must not be replaced
+    params: { beside_leader: false, data_is_useless: true }
     expect: { outcome: refused, step: nobody-leads, message: there is still a leader }
 
   - name: a server has data, and nobody said that it is of no use
@@ -71,13 +95,21 @@ cases:
 
   - name: the snapshot is damaged
     params: { data_is_useless: true }
-    world: { consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } }, consul-1: { commands: { "consul snapshot inspect *": { exit: 1 } } } }
-    expect: { outcome: refused, step: safe, message: missing or damaged }
+    world: { consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } }, consul-1: { commands: { backup.sh *: { stdout: '{ "error": "is damaged", "is_copy": false, "is_vault": false, "is_ours": true, "meta": {}, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' } } } }
+    expect: { outcome: refused, step: is-whole, message: is damaged }
 
-  - name: a bare state file is no snapshot
-    params: { data_is_useless: true }
-    world: { consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } }, consul-1: { commands: { "od *": { stdout: " 81 a9" } } } }
-    expect: { outcome: refused, step: safe, message: bare state file }
+  - name: a snapshot of other servers needs its own answer
+    answers: { other-cluster: "no" }
+    world: { <<: *new, consul-1: { commands: { backup.sh *: { stdout: '{ "error": null, "is_copy": false, "is_vault": false, "is_ours": false, "meta": {}, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' } } } }
+    expect: { outcome: refused, step: other-cluster, changed: [] }
+
+  - name: a kept copy with a damaged log is refused
+    world:
+      <<: *new
+      consul-1:
+        commands: { backup.sh *: { stdout: '{ "error": null, "is_copy": true, "is_vault": false, "is_ours": true, "meta": {}, "index": null, "log": "/kept", "state": "", "bytes": 900, "age_seconds": 7200 }' } }
+        facts: { raft_log /kept: { damage: a page is torn } }
+    expect: { outcome: refused, step: is-whole, message: a page is torn, changed: [] }
 
   - name: the servers have different versions
     params: { data_is_useless: true }
@@ -98,7 +130,7 @@ cases:
   - name: a leader is elected while the operator reads
     params: { data_is_useless: true }
     world: { consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody }, after: { agree: { http: { "http://127.0.0.1:8500/v1/status/leader": *leader } } } } }
-    expect: { outcome: refused, step: stop, message: there is still a leader }
+    expect: { outcome: refused, step: recover, message: there is still a leader }
 
   - name: the data folder is only a guess, and nothing is in it
     world:
@@ -122,19 +154,19 @@ cases:
 
   - name: the snapshot is of another datacenter
     params: { data_is_useless: true }
-    world: { consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } }, consul-1: { commands: { "tar -xzOf *": { stdout: "paris\n" } } } }
+    world: { consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } }, consul-1: { commands: { contents.sh *: { stdout: '{ "datacenter": "paris", "keys": 3, "has_key": true, "has_token": true }' } } } }
     expect: { outcome: refused, step: safe, message: the snapshot is of datacenter paris }
 
   - name: the canary key has a typo
     params: { data_is_useless: true, canary_key: app/kye }
-    world: { consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } }, consul-1: { commands: { holds.sh *: { stdout: "no" } } } }
+    world: { consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } }, consul-1: { commands: { contents.sh *: { stdout: '{ "datacenter": "dc1", "keys": 3, "has_key": false, "has_token": true }' } } } }
     expect: { outcome: refused, step: safe, message: does not have the key app/kye }
 
   - name: the token is not in the snapshot
     params: { data_is_useless: true }
     world:
       consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } }
-      consul-1: { facts: { settings consul agent: { values: { acls: true } } }, commands: { holds.sh *: { stdout: "no" } } }
+      consul-1: { facts: { settings consul agent: { values: { acls: true } } }, commands: { contents.sh *: { stdout: '{ "datacenter": "dc1", "keys": 3, "has_key": true, "has_token": false }' } } }
     expect: { outcome: refused, step: safe, message: a management token that is in the snapshot }
 
   - name: the empty servers join a cluster that works, which keeps its data

@@ -25,6 +25,7 @@ world:
       rm *: {}
       etcdctl get refloat/canary: {}
       etcdctl put *: {}
+      etcdctl del *: {}
       etcdctl get refloat/canary/*: { stdout: "{{run.id}}" }
       etcdctl member list -w json:
         stdout: >-
@@ -39,6 +40,7 @@ world:
     files: { /data/member/snap/db: old }
   etcd-1:
     files: { /backups/etcd.db: snapshot }
+    commands: &whole { backup.sh *: { stdout: '{ "error": null, "is_copy": false, "is_ours": true, "index": 9, "bytes": 9, "age_seconds": 9, "wal": "" }' } }
 
 cases:
   - name: all members get the backup
@@ -52,6 +54,7 @@ cases:
     world:
       controller:
         files: { /srv/etcd.db: snapshot }
+        commands: *whole
     expect: { outcome: ok, changed: [ from-here ] }
 
   - name: a silent member gets a duty
@@ -91,10 +94,15 @@ cases:
     expect: { outcome: ok }
 
   - name: the file is missing
-    params: { backup: /backups/other.db }
-    expect: { outcome: refused, step: usable, message: there is no file, changed: [] }
+    world: { etcd-1: { commands: { backup.sh *: { stdout: '{ "error": "is missing", "is_copy": false, "is_ours": true, "index": 9, "bytes": 9, "age_seconds": 9, "wal": "" }' } } } }
+    expect: { outcome: refused, step: usable, message: etcd.db is missing, changed: [] }
 
-  - name: the file is damaged, and nothing is stopped
+  - name: a backup of other members needs its own answer
+    answers: { other-cluster: "no" }
+    world: { etcd-1: { commands: { backup.sh *: { stdout: '{ "error": null, "is_copy": false, "is_ours": false, "index": 9, "bytes": 9, "age_seconds": 9, "wal": "" }' } } } }
+    expect: { outcome: refused, step: other-cluster, changed: [] }
+
+  - name: etcd cannot restore the file, and nothing is stopped
     world:
       etcd-1:
         commands: { "* restore '--name=*": { exit: 1 } }

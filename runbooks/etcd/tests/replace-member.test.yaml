@@ -25,6 +25,7 @@ world:
           { "open": [], "silent": [], "refused": [], "not_down": [] }
       etcdctl get refloat/canary: {}
       etcdctl put *: {}
+      etcdctl del *: {}
       etcdctl get refloat/canary/*: { stdout: "{{run.id}}" }
       etcdctl member list -w json:
         stdout: >-

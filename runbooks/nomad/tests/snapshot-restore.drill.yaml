@@ -27,7 +27,7 @@ verify:
     require:
       - { command: "nomad-api 'var/drill/old?stale'", parse: json, that: result.value.Items.from == "before" }
       - { command: "nomad-api 'vars?stale'", parse: json, that: len(result.value) == 1 }
-      - { command: "find /var/lib/nomad -name '*.snap'", that: empty(result.value) }
+      - { command: "find /var/lib/nomad -name 'restore-*'", that: empty(result.value) }
 
 variants:
   - name: they have formed an empty cluster by themselves
@@ -38,7 +38,43 @@ variants:
       - *wiped
       - start: { hosts: nomad_servers, service: nomad }
       - wait: { hosts: nomad_servers, until: nomad-api status/leader }
+    expect: { outcome: ok, changed: [ save, replace ] }
+
+  - name: with ACLs, the empty cluster knows no token
+    params: { discard_data: true }
+    faults:
+      - *down
+      - *wiped
+      - start: { hosts: nomad_servers, service: nomad }
+      - wait: { hosts: nomad_servers, until: nomad-api status/leader }
     expect: { outcome: ok, changed: [ stop, put-aside, restore ] }
+
+  - name: the wrong side was forced, and the other comes back from its fenced copy
+    params: { snapshot: "{{outputs.copy.path}}", snapshot_host: nomad-2 }
+    answers: { agree: replace, force/agree: global }
+    setup:
+      - { id: votes, use: { runbook: nomad/proof, params: { token: "{{params.token}}" } } }
+      - { id: behind, hosts: nomad-1, sudo: true, service: { name: nomad, state: stopped, kill_after: 200ms } }
+      - id: theirs
+        hosts: nomad-2
+        sudo: true
+        run: { command: nomad-api cli var put -force drill/theirs a=b, idempotent: true }
+        retry: { attempts: 30, delay: 1s }
+      - { id: down, hosts: "nomad-[2:3]", sudo: true, service: { name: nomad, state: stopped, kill_after: 200ms } }
+      - id: force
+        use: { runbook: nomad/quorum-loss, params: { lost: "nomad-[2:3]", discard_data: true, token: "{{params.token}}" } }
+      - { id: ours, hosts: nomad-1, sudo: true, run: "! nomad-api var/drill/theirs && nomad-api cli var put drill/ours a=b" }
+      - id: copy
+        hosts: nomad-2
+        sudo: true
+        gather:
+          path: { command: ls -d /var/lib/nomad/server/raft.fenced-* }
+          sum: &sum { command: cksum /var/lib/nomad/server/raft.fenced-*/raft.db }
+    faults: []
+    expect: { outcome: ok, changed: [ replay, save, replace ], unchanged: [ nomad-3 ] }
+    verify:
+      - { id: back, hosts: nomad-1, sudo: true, run: nomad-api var/drill/theirs && ! nomad-api var/drill/ours }
+      - { id: untouched, hosts: nomad-2, sudo: true, require: { <<: *sum, that: result.value == setup.copy.sum } }
 
   - name: their data is damaged, and they have no servers to join
     lab: { kit: nomad-flags, hosts: *three }
@@ -71,9 +107,9 @@ variants:
       - { id: again, hosts: nomad-1, sudo: true, service: { name: nomad, state: started } }
       - { id: all, hosts: nomad-1, sudo: true, wait: { within: 1m, until: { command: nomad-api var/drill/late } } }
 
-  - name: the cluster works
+  - name: the cluster works, and must not be replaced
     lab: *one
-    params: { discard_data: true }
+    params: { discard_data: true, beside_leader: false }
     faults: []
     expect: { outcome: refused, step: nobody-leads, unchanged: [ nomad-1 ] }
     verify: []

@@ -11,7 +11,7 @@ world:
       raft.sh: { stdout: "{}" }
       reach.sh *: { stdout: '{ "open": [], "silent": [], "not_down": [] }' }
       agents.sh: { stdout: "[]" }
-      du -sk *: { stdout: "64" }
+      du *: { stdout: "64" }
       sync -f *: {}
       left.sh *: {}
       rm -f *: {}
@@ -19,10 +19,11 @@ world:
       "*raft.seed*": {}
       "*server join*": {}
       "*.undone-*": {}
-      snapshot.sh *:
-        stdout: |
-          { "meta": { "ID": "2-20-1700000000000", "Index": 20 },
-            "cluster": "c-1", "keys": "wrapped", "providers": [ "aead" ], "token": "absent" }
+      "*chmod 600*": {}
+      "*snapshot restore*": {}
+      backup.sh *: { stdout: '{ "error": null, "is_copy": false, "is_vault": false, "is_ours": true, "meta": { "ID": "2-20-1700000000000", "Index": 20 }, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' }
+      snapshot.sh *: &holds
+        stdout: '{ "cluster": "c-1", "keys": "wrapped", "providers": [ "aead" ], "token": "absent" }'
     facts:
       raft_log *: { index: 0 }
     after:
@@ -97,8 +98,8 @@ cases:
     world: { nomad-1: { unreachable: true } }
     expect: { outcome: refused, step: cluster-safe, message: "nomad-1: it cannot be reached", changed: [] }
 
-  - name: the cluster of the snapshot has a leader
-    params: { discard_data: true }
+  - name: the cluster of the snapshot has a leader, and must not be replaced
+    params: { discard_data: true, beside_leader: false }
     world:
       nomad-1: &leads
         facts: { settings *: { launch: { <<: *stopped, running: true }, values: *one } }
@@ -111,21 +112,32 @@ cases:
         http: { "http://127.0.0.1:4646/v1/status/leader?stale": *leader }
     expect: { outcome: refused, step: nobody-leads, changed: [] }
 
-  - name: a new cluster has a leader
-    world: &anew { nomad-1: { <<: *leads, commands: { <<: *led, grep -rqaF *: { exit: 1 } } } }
-    expect: { outcome: refused, step: cluster-safe, message: another cluster, changed: [] }
+  - name: the leader gets the snapshot
+    answers: { agree: replace }
+    world: { nomad-1: *leads }
+    expect: { outcome: ok, changed: [ save, replace ], unchanged: [ nomad-2 ] }
+
+  - name: a new cluster does not know the token
+    world: &anew
+      nomad-1:
+        <<: *leads
+        commands: { <<: *led, grep -rqaF *: { exit: 1 } }
+        http:
+          http://127.0.0.1:4646/v1/status/leader?stale: *leader
+          http://127.0.0.1:4646/v1/operator/raft/configuration: { status: 403 }
+    expect: { outcome: refused, step: cluster-safe, message: discard_data=true, changed: [] }
 
   - name: the new cluster is given up
     params: { discard_data: true }
     world: *anew
-    expect: { outcome: ok, changed: [ restore ] }
+    expect: { outcome: failed, step: token, changed: [ restore ] }
 
   - name: a leader is elected during the confirmation
     world: { nomad-1: { after: { agree: { http: { "http://127.0.0.1:4646/v1/status/leader?stale": *leader } } } } }
     expect: { outcome: failed, step: stop, undone: [ from-there ] }
 
   - name: the snapshot is damaged
-    world: { nomad-2: { commands: { snapshot.sh *: { stdout: "{}" } } } }
+    world: { nomad-2: { commands: { backup.sh *: { stdout: '{ "error": "is damaged", "is_copy": false, "is_vault": false, "is_ours": true, "meta": {}, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' } } } }
     expect: { outcome: refused, step: cluster-safe, message: damaged, changed: [] }
 
   - name: this Nomad cannot read it
@@ -134,7 +146,7 @@ cases:
 
   - name: the snapshot has no keys
     world: &no-keys
-      nomad-2: { commands: &old { snapshot.sh *: { stdout: '{ "meta": { "Index": 20 }, "keys": "absent" }' } } }
+      nomad-2: { commands: &old { snapshot.sh *: { stdout: '{ "keys": "absent" }' } } }
     expect: { outcome: refused, step: cluster-safe, message: server/keystore, changed: [] }
 
   - name: a server has them in its keystore
@@ -147,7 +159,7 @@ cases:
     expect: { outcome: ok, changed: [ new-key ], skipped: [ decrypts ] }
 
   - name: the snapshot is redacted
-    world: { nomad-2: { commands: { snapshot.sh *: { stdout: '{ "meta": { "Index": 20 }, "keys": "redacted" }' } } } }
+    world: { nomad-2: { commands: { snapshot.sh *: { stdout: '{ "keys": "redacted" }' } } } }
     expect: { outcome: refused, step: cluster-safe, message: without_keys, changed: [] }
 
   - name: the token is not in the snapshot
@@ -204,5 +216,5 @@ cases:
   - name: a nightly check has no snapshot to copy
     mode: check
     params: { snapshot: /dev/null, snapshot_host: "", discard_data: true }
-    world: { controller: { commands: { snapshot.sh *: { stdout: "{}" } } } }
+    world: { controller: { commands: { snapshot.sh *: *holds, backup.sh *: { stdout: '{ "error": "is missing", "is_copy": false, "is_vault": false, "is_ours": true, "meta": {}, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' } } } }
     expect: { outcome: ok, skipped: [ from-here, readable ] }

@@ -62,6 +62,15 @@ cases:
           find *: { files: { /old.before-01mbd1ayd3a1sv1tmjs5xte9mx: null } }
     expect: { outcome: ok, changed: [ delete ], unchanged: [ vault-2 ] }
 
+  - name: a server stays a member without the trace of its fence
+    world:
+      vault-2:
+        files: { /data/raft.fenced-01mbd1ayd3a1sv1tmjs5xte9mx/raft.db: x }
+        commands:
+          copies.sh *: { stdout: "copy 1 4 /data/raft.fenced-01mbd1ayd3a1sv1tmjs5xte9mx" }
+          find *: { files: { /data/raft.fenced-01mbd1ayd3a1sv1tmjs5xte9mx: null } }
+    expect: { outcome: ok, files: { vault-2: { /data/refloat-joined: "{{run.id}}\n" } } }
+
   - name: a cluster in trouble keeps its copies
     world: { vault-1: *kept, vault-2: { unreachable: true } }
     expect: { outcome: refused, step: may-delete, message: not healthy }

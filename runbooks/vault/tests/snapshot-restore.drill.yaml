@@ -6,7 +6,7 @@ params: { snapshot: /var/vault.snap, snapshot_host: vault-2 }
 answers:
   holders: "yes"
   agree: "yes"
-  key: "{{values.init.keys}}"
+  recover/by-hand/keys/key: "{{values.init.keys}}"
   join/holders: "yes"
   join/agree: "yes"
   join/by-hand/keys/key: "{{values.init.keys}}"
@@ -58,11 +58,63 @@ variants:
   - name: the keys are not those of the snapshot, and the old data comes back
     lab: &two { kit: vault, hosts: { "vault-[1:2]": { groups: [vault_servers] } } }
     params: { discard_data: true }
-    answers: { key: not a key }
+    answers: { recover/by-hand/keys/key: not a key }
     faults: [ *stop ]
     expect: { outcome: failed, step: keys, undone: [ start, aside ] }
     verify:
       - { id: back, hosts: vault_servers, sudo: true, run: grep -aq /later /var/lib/vault/raft/raft.db }
+
+  - name: the wrong side was forced, and the other comes back from its fenced copy
+    params: { snapshot: "{{outputs.copy.path}}", discard_data: true }
+    answers: { force/holders: "yes", force/agree: "yes", force/recover/by-hand/keys/key: "{{values.init.keys}}" }
+    setup:
+      - { id: behind, hosts: vault-1, sudo: true, service: { name: vault, state: stopped, kill_after: 200ms } }
+      - id: theirs
+        hosts: vault-2
+        sudo: true
+        run: { command: "vault-api secret/theirs -d '{\"a\": 1}'", idempotent: true }
+        retry: { attempts: 60, delay: 1s }
+      - { id: down, hosts: "vault-[2:3]", sudo: true, service: { name: vault, state: stopped, kill_after: 200ms } }
+      - { id: force, use: { runbook: vault/quorum-loss, params: { lost: "vault-[2:3]", discard_data: true } } }
+      - { id: ours, hosts: vault-1, sudo: true, run: "! vault-api secret/theirs && vault-api secret/ours -d '{\"a\": 1}'" }
+      - id: copy
+        hosts: vault-2
+        sudo: true
+        gather:
+          path: { command: ls -d /var/lib/vault/raft.fenced-* }
+          sum: &sum { command: cksum /var/lib/vault/raft.fenced-*/raft.db /var/lib/vault/vault.db.fenced-* }
+    faults: []
+    expect: { outcome: ok, changed: [ clone, aside, place ] }
+    verify:
+      - { id: back, hosts: vault_servers, sudo: true, run: vault-api secret/theirs && ! vault-api secret/ours }
+      - { id: untouched, hosts: vault-2, sudo: true, require: { <<: *sum, that: result.value == setup.copy.sum } }
+
+  - name: the active server takes the snapshot
+    lab: *two
+    answers: { agree: replace }
+    faults: []
+    expect: { outcome: ok, changed: [ save, replace ], skipped: [ other-keys ] }
+
+  - name: rebuilt servers were initialized with new keys
+    lab: &one { kit: vault, hosts: { vault-2: { groups: [vault_servers] } } }
+    params: { token: "{{outputs.init.value}}", discard_data: true }
+    answers: { online/other-keys/reopen/by-hand/keys/key: "{{values.init.keys}}" }
+    setup:
+      - { id: save, hosts: vault-2, sudo: true, run: vault-api sys/storage/raft/snapshot -o /var/vault.snap }
+      - { id: wipe, hosts: vault-2, sudo: true, run: "sv -w 60 stop vault && rm -r /var/lib/vault/* && sv start vault" }
+      - { id: up, hosts: vault-2, sudo: true, wait: { within: 1m, until: { command: vault-api sys/seal-status } } }
+      - id: init
+        hosts: vault-2
+        sudo: true
+        sensitive: true
+        run: |
+          made=$(vault-api sys/init -d '{"secret_shares": 1, "secret_threshold": 1}')
+          vault-api sys/unseal -d "$(echo "$made" | jq '{ key: .keys[0] }')" >/dev/null
+          timeout 60 sh -c 'until vault-api sys/health; do sleep 0.2; done' >/dev/null
+          echo "$made" | jq -r .root_token
+    faults: []
+    expect: { outcome: ok, changed: [ save, replace, read-seal ] }
+    verify: [ { id: works, hosts: vault-2, sudo: true, run: vault-api secret/canary } ]
 
   - name: a server still has its data
     lab: *two
@@ -78,7 +130,7 @@ variants:
       - *stop
       - wipe_data: { hosts: vault_servers, path: /var/lib/vault }
       - run: { hosts: vault-2, command: truncate -s -2000 /var/vault.snap }
-    expect: { outcome: refused, step: safe, message: is damaged, unchanged: [ vault-1, vault-2 ] }
+    expect: { outcome: refused, step: is-whole, message: is damaged, unchanged: [ vault-1, vault-2 ] }
     verify: []
 
   - name: slow-start           # three times the limit of its wait

@@ -2,7 +2,7 @@ test: vault/snapshot-restore
 inventory:
   "vault-[1:2]": { groups: [vault_servers], address: "10.0.0.{{n}}" }
 params: { snapshot: /backups/vault.snap, snapshot_host: vault-1 }
-answers: { holders: "yes", agree: "yes", key: a-key, join/holders: "yes", join/agree: "yes", join/by-hand/keys/key: a-key }
+answers: { holders: "yes", agree: "yes", recover/by-hand/keys/key: a-key, join/holders: "yes", join/agree: "yes", join/by-hand/keys/key: a-key }
 
 world:
   vault_servers:
@@ -24,8 +24,7 @@ world:
       blocked.sh *: { stdout: "false" }
       sync -f /data: {}
       agents.sh: { stdout: "[]" }
-      snapshot.sh *:
-        stdout: '{ "Index": 50, "Size": 900, "Configuration": { "Servers": [ { "ID": "v1", "Address": "a:1" } ] } }'
+      backup.sh *: { stdout: '{ "error": null, "is_copy": false, "is_vault": true, "is_ours": true, "meta": { "Index": 20, "Size": 900, "Configuration": { "Servers": [{ "ID": "v1", "Address": "a:1"}]}}, "index": 50, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' }
       "*snapshot restore *": { stdout: empty-cluster }
       cd /data*: {}
   vault-1:
@@ -40,7 +39,7 @@ world:
             json: { type: shamir, initialized: true, sealed: true, t: 3, progress: 0 }
         facts:
           raft_log *: { term: 2, index: 51, since: 1, servers: [ &v1 { id: v1, address: "10.0.0.1:8201", voter: true } ] }
-      recover/unseal/by-hand/keys/submit:
+      recover/by-hand/keys/submit:
         http:
           https://127.0.0.1:8200/v1/sys/seal-status: &open
             json: { type: shamir, initialized: true, sealed: false, t: 3, progress: 0, cluster_id: old-cluster }
@@ -71,8 +70,12 @@ cases:
       changed: [ disable ]
       files: { vault-2: { "/data/vault.db.old-{{run.id}}": x, "/data/raft.old-{{run.id}}/raft.db": x } }
 
-  - name: a server is active
-    params: { discard_data: true }
+  - name: a snapshot of Consul is refused
+    world: { vault-1: { commands: { backup.sh *: { stdout: '{ "error": null, "is_copy": false, "is_vault": false, "is_ours": true, "meta": {}, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' } } } }
+    expect: { outcome: refused, step: safe, message: is not of Vault }
+
+  - name: a server is active, and must not be replaced
+    params: { discard_data: true, beside_leader: false }
     world: { vault-2: { http: { https://127.0.0.1:8200/v1/sys/leader: *active } } }
     expect: { outcome: refused, step: nobody-leads }
 
@@ -110,8 +113,8 @@ cases:
     expect: { outcome: refused, step: cluster-safe, message: repair SSH }
 
   - name: the snapshot is damaged
-    world: { vault-1: { commands: { snapshot.sh *: { stdout: '{ "error": "is damaged" }' } } } }
-    expect: { outcome: refused, step: safe, message: vault.snap is damaged }
+    world: { vault-1: { commands: { backup.sh *: { stdout: '{ "error": "is damaged", "is_copy": false, "is_vault": false, "is_ours": true, "meta": {}, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' } } } }
+    expect: { outcome: refused, step: is-whole, message: vault.snap is damaged }
 
   - name: a disk has no room for it
     world: { vault-2: { facts: { volume *: { free_bytes: 1000 } } } }
@@ -137,5 +140,6 @@ cases:
 
   - name: a nightly check has no snapshot to copy
     mode: check
-    params: { snapshot: /dev/null, snapshot_host: "", discard_data: true }
+    params: { snapshot: /dev/null, snapshot_host: "", discard_data: true, beside_leader: false }
+    world: { controller: { commands: { backup.sh *: { stdout: '{ "error": "is missing", "is_copy": false, "is_vault": false, "is_ours": true, "meta": {}, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' } } } }
     expect: { outcome: ok, skipped: [ from-here ] }

@@ -26,15 +26,19 @@ pub(super) struct Folder {
     pub log_fault: Option<Fault>,
 }
 
-/// Reads the data folder; `None` if it is fenced.
+/// Reads the data folder, or a copy of its `member`; `None` if it is fenced.
 ///
 /// The order counts while etcd runs: the database is not behind a snapshot that was listed before it, nor ahead of a
 /// log that is read after it.
 pub(super) async fn read(disk: &dyn Disk, data: &str, wal: Option<&str>) -> Result<Option<Folder>, Unread> {
-    if disk.list(data).await?.iter().flatten().any(|entry| entry.name == "member" && !entry.is_folder) {
+    let top = disk.list(data).await?.unwrap_or_default();
+    let has = |name: &str, is_folder: bool| top.iter().any(|entry| entry.name == name && entry.is_folder == is_folder);
+    if has("member", false) {
         return Ok(None);
     }
-    let member = format!("{}/member", data.trim_end_matches('/'));
+    let data = data.trim_end_matches('/');
+    // a copy of `member` has its content at the top
+    let member = if has("snap", true) && !has("member", true) { data.to_owned() } else { format!("{data}/member") };
     let wal_path = wal.filter(|wal| !wal.is_empty()).map_or_else(|| format!("{member}/wal"), str::to_owned);
     let snap_path = format!("{member}/snap");
     let snap_files = disk.list(&snap_path).await?.unwrap_or_default();

@@ -11,8 +11,8 @@ use crate::raft::{fence, read, seed, those};
 use crate::refusal::Refusals;
 use crate::text::distinct;
 use crate::words::refusals::consul::{
-    CannotAdd, CannotChange, CannotJoin, CannotRemove, CannotRestart, CannotRestore, Mute, NoDatacenter, NoLogin,
-    NoMembers, WouldLead, WrongCluster,
+    CannotAdd, CannotChange, CannotJoin, CannotRemove, CannotRestart, Mute, NoDatacenter, NoLogin, NoMembers,
+    WouldLead, WrongCluster,
 };
 use crate::words::refusals::raft::NeedsItsVote;
 use refloat_quorum::{Advice, HostSet, State};
@@ -124,18 +124,6 @@ pub(super) fn remove(
 
     found.still_alive = those(servers, |it| it.is_in(&params.failed) && roster.is_alive(it));
     found.remaining = others(&|it| it.is_in(&params.failed)).len();
-}
-
-pub(super) fn restore(servers: &[Server], params: &Params, refusals: &mut Refusals) {
-    refusals.on(those(servers, |it| it.running && !it.own.has_folder), CannotRestore::NoFolder);
-    refusals.on(those(servers, |it| it.running && it.own.told_leader.is_none()), Mute::NoAnswer);
-    refusals.on(those(servers, |it| it.own.datacenter.is_none()), NoDatacenter::NotTold);
-    refusals.on(those(servers, |it| it.own.version.is_none()), CannotRestore::NotInstalled);
-    refusals.on(those(servers, |it| !params.data_is_useless && it.has_data != Some(false)), CannotRestore::HasData);
-    let bootstrapping = those(servers, |it| it.own.bootstraps);
-    refusals.on(bootstrapping.get(1..).unwrap_or_default(), WouldLead::Bootstraps);
-    let needed = |it: &Server| it.own.bootstrap_expect.unwrap_or(0).max(if it.own.bootstraps { 1 } else { 2 });
-    refusals.on(those(servers, |it| needed(it) > servers.len()), CannotRestore::ExpectsMore);
 }
 
 /// Whether its service starts it again and again, so that its process comes and goes.

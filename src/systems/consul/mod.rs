@@ -8,6 +8,7 @@ mod guards;
 mod members;
 pub mod model;
 mod plan;
+mod restore;
 mod risks;
 mod settings;
 mod state;
@@ -110,6 +111,7 @@ impl System for Consul {
             Some(Way::Restore) => {
                 let addresses = servers.iter().map(|it| &it.rpc_address);
                 answers.joins = seed::joins::<Self>(request.hosts.iter().zip(addresses).collect()).await;
+                answers.is_barred = restore::is_barred(&hosts, &servers, params).await;
             }
             _ => {}
         }

@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use super::config::Config;
 use crate::host::Host;
-use crate::raft::{Pod, Product, RaftServer, RaftServers, force, restart, those};
+use crate::raft::{Pod, Product, RaftServer, RaftServers, force, restart, seed, those};
 use crate::validator::Validator;
 use refloat_facts::settings::Settings;
 use refloat_quorum::{self as quorum, HostSet, MovedVotes, Reading};
@@ -32,7 +32,7 @@ pub enum Way {
     Restart,
     /// Takes the servers `failed` out of Raft.
     Remove,
-    /// Restores a snapshot.
+    /// Restores a snapshot or a kept copy.
     Restore,
     /// Chooses the servers among `left` whose logs only a start can show.
     Ask,
@@ -62,6 +62,8 @@ pub struct Params {
     pub recovery_token: Option<String>,
     pub raft_protocol: Option<u8>,
     pub data_is_useless: bool,
+    /// Whether a restore may replace the data of a cluster that has a leader.
+    pub beside_leader: bool,
     pub changed: HostSet,
     pub new: HostSet,
     pub agents: HostSet,
@@ -350,6 +352,8 @@ pub struct Targets {
     pub founder: Option<String>,
     /// The server that starts before it, empty, to show that no cluster is in reach.
     pub scout: Option<String>,
+    #[serde(flatten)]
+    pub restore: seed::Targets,
     #[serde(flatten)]
     pub force: force::Targets,
     #[serde(flatten)]

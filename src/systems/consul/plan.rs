@@ -1,7 +1,7 @@
 //! The verdict and the targets of a way. A run and a survey both call [`plan`].
 
 use super::model::{Details, PRODUCT, Params, Servers, Targets, Way, cluster};
-use super::{Consul, guards, ways};
+use super::{Consul, guards, restore, ways};
 use crate::outputs::consul::{self as outputs, Cluster};
 use crate::raft::earlier::Earlier;
 use crate::raft::force::Force;
@@ -22,6 +22,8 @@ pub struct Answers {
     pub sizes: safety_copy::Read,
     pub fence: fence::Read,
     pub joins: seed::Joins,
+    /// Whether the leader would refuse the token for a snapshot.
+    pub is_barred: bool,
     pub unhealthy: Option<NeedsItsVote>,
     /// The reasons that only a question of the way itself shows.
     pub refusals: Refusals,
@@ -89,9 +91,8 @@ pub(super) fn plan(
         }
         Some(Way::Remove) => guards::remove(servers, params, &targets, &mut found, &mut refusals),
         Some(Way::Restore) => {
-            guards::restore(servers, params, &mut refusals);
-            refusals.append(&answers.joins.refusals);
-            found.seed = ways::restore(servers, &answers.joins, context, &mut targets);
+            found.seed = restore::plan(servers, answers, params, context, &mut targets, &mut refusals);
+            needs.clone_from(&targets.restore.restored);
         }
         Some(Way::Ask) => ways::ask(servers, params, &mut found, &mut targets),
         Some(Way::Answer) => found.answer = servers.named(context.subject.as_ref()).map(|it| it.reading.clone()),

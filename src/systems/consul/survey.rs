@@ -12,7 +12,7 @@ use crate::raft::broken::Repair;
 use crate::raft::causes::Causes;
 use crate::raft::earlier::Earlier;
 use crate::raft::force::is_outsider;
-use crate::raft::given_up::Fences;
+use crate::raft::given_up::{self, Fences};
 use crate::raft::{causes, force, restart, those};
 use crate::system::Context;
 use crate::text::distinct;
@@ -202,7 +202,7 @@ fn proposals(servers: &Servers, advice: &Advice, survey: &Survey) -> Vec<Proposa
     let returned = force::Params { lost: survey.fences.due.clone(), ..force::Params::default() };
     vec![
         Proposal::new("fence", "consul/fence-returned", Way::Returned, Params { force: returned, ..Params::default() })
-            .when(!survey.fences.due.is_empty() && advice.leads),
+            .when(!survey.fences.due.is_empty() && advice.leads && given_up::is_led(servers)),
         start("start", to_start).when(!to_start.is_empty()),
         start("set_aside", &survey.repair.hosts).when(!survey.repair.hosts.is_empty()),
         start("bring_back", returning).when(!returning.is_empty() && !misplaced),

@@ -1,4 +1,4 @@
-//! Asks Consul whether a token may do what every recovery does. The request changes nothing.
+//! Asks Consul whether a token may do what a recovery does. The request changes nothing.
 
 use serde::Deserialize;
 use serde_json::json;
@@ -15,12 +15,22 @@ struct Decision {
     allow: bool,
 }
 
-/// The rights that the token is shown to lack. Consul before 1.7 cannot tell.
-pub(super) async fn denied(client: &Host<'_>) -> Vec<&'static str> {
-    let asked =
-        RIGHTS.map(|(_, resource, segment)| json!({ "Resource": resource, "Segment": segment, "Access": "write" }));
-    let body = Some(json!(asked).to_string());
+/// The decision on writing each resource and segment; none without an answer, as from Consul before 1.7.
+async fn decide(client: &Host<'_>, rights: &[(&str, &str)]) -> Vec<Decision> {
+    let ask =
+        |(resource, segment): &(&str, &str)| json!({ "Resource": resource, "Segment": segment, "Access": "write" });
+    let body = Some(json!(rights.iter().map(ask).collect::<Vec<_>>()).to_string());
     let request = Http { api: Some("consul"), path: "/v1/internal/acl/authorize", body, ..Http::default() };
-    let decisions: Vec<Decision> = client.within(10).http(request).await.and_then(Response::json).unwrap_or_default();
+    client.within(10).http(request).await.and_then(Response::json).unwrap_or_default()
+}
+
+/// Whether the token is shown to have the right to save and restore snapshots.
+pub(super) async fn may_restore(client: &Host<'_>) -> bool {
+    decide(client, &[("acl", "")]).await.iter().any(|it| it.allow)
+}
+
+/// The rights that the token is shown to lack.
+pub(super) async fn denied(client: &Host<'_>) -> Vec<&'static str> {
+    let decisions = decide(client, &RIGHTS.map(|(_, resource, segment)| (resource, segment))).await;
     RIGHTS.iter().zip(decisions).filter(|(_, decision)| !decision.allow).map(|((name, ..), _)| *name).collect()
 }

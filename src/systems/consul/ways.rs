@@ -5,10 +5,8 @@ use crate::address::split_place;
 use crate::cause::Cause;
 use crate::outputs::consul::Cluster;
 use crate::raft::earlier::Picked;
-use crate::raft::seed::{Joins, Seed};
 use crate::raft::{compare, entries, those};
 use crate::refusal::Refusals;
-use crate::system::Context;
 use crate::words::refusals::consul::{CannotRejoin, CannotStart, NoDatacenter, NoMembers, WouldLead};
 use refloat_quorum::{self as quorum, Advice, CauseCode as _, HostSet, State};
 
@@ -160,20 +158,4 @@ pub(super) fn rejoin(
         failed_that(&|it| it.own.bootstraps && (it.has_data != Some(true) || it.is_in(&targets.to_stop))),
         WouldLead::Bootstraps,
     );
-}
-
-/// Chooses the founder and the scout of a restore. A server that bootstraps must not start empty.
-pub(super) fn restore(servers: &Servers, joins: &Joins, context: &Context, targets: &mut Targets) -> Seed {
-    let Some(it) = servers.iter().min_by_key(|it| (!it.own.bootstraps, it.own.observer)) else {
-        return Seed::default();
-    };
-    targets.founder = Some(it.name.clone());
-    targets.scout = servers.iter().map(|it| &it.name).find(|name| *name != &it.name).cloned();
-    // without an address in its settings, Consul takes a private one of its host. The last place is only a guess then
-    let address = it.own.rpc_places.iter().rev().skip(1).max_by_key(|at| {
-        let host = split_place(at).0;
-        let ip = host.parse::<std::net::Ipv4Addr>().ok().filter(|ip| !ip.is_loopback());
-        (joins.addresses.iter().any(|it| it == host), ip.map(|ip| ip.is_private()), **at == it.rpc_address)
-    });
-    Seed::of(it.node_id.as_deref(), address.unwrap_or(&it.rpc_address), it.own.protocol, joins, context)
 }

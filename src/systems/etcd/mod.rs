@@ -3,6 +3,7 @@
 mod config;
 mod earlier;
 mod gateway;
+pub mod given_up;
 mod members;
 pub mod model;
 mod risks;
@@ -24,7 +25,7 @@ use super::words::refusals::etcd::{
     CannotChange, CannotCompact, CannotForm, CannotRebuild, CannotReplace, CannotRestore, CannotRetire, CannotStart,
     DiskFull, NoLogin, Problem, Unsupported,
 };
-use super::words::refusals::raft::{CannotEnter, Incomplete, NeedsItsVote};
+use super::words::refusals::raft::{CannotEnter, Incomplete, NeedsItsVote, NotGivenUp};
 use super::words::summaries::{self, Checked};
 use earlier::Earlier;
 use model::{Server, Setup, Way};
@@ -42,6 +43,7 @@ impl System for Etcd {
         ("force", Way::Force),
         ("restore", Way::Restore),
         ("fence", Way::Fence),
+        ("returned", Way::Returned),
     ];
 
     type Way = Way;
@@ -63,6 +65,9 @@ impl System for Etcd {
         }
         state::read(hosts, &mut all, params, *way).await;
         let hosts: Vec<_> = hosts.iter().map(|(host, _)| host.clone()).collect();
+        if matches!(way, None | Some(Way::Returned)) {
+            given_up::read(&hosts, &mut all).await;
+        }
         let gaps = census::gaps(request, &hosts, all.iter().map(|it| &it.reading).collect()).await;
         (all, gaps)
     }
@@ -110,6 +115,7 @@ impl System for Etcd {
                 ("writes", false),
                 ("elections", all.iter().any(|it| it.signs.shows_log())),
                 ("the files of the data", has_read),
+                ("the note of the last recovery", given_up::unread(&all).is_none()),
             ]);
             summaries::conclude(&survey::PRODUCT, &mut advice, &found, &checked);
         }
@@ -133,6 +139,7 @@ impl System for Etcd {
         let own = match way {
             Way::Settings => return vec![Problem::ALL],
             Way::Fence => return vec![CannotRetire::ALL, NeedsItsVote::ALL],
+            Way::Returned => return vec![NotGivenUp::ALL],
             Way::Start => vec![CannotStart::ALL],
             Way::Restart => restart::REASONS.into(),
             Way::Replace => vec![CannotReplace::ALL, DiskFull::ALL, CannotEnter::ALL],

@@ -32,6 +32,8 @@ pub enum Way {
     Restore,
     /// Fences a former member that the new cluster does not need.
     Fence,
+    /// Finds the members `lost` in the note of the last recovery, for a fence by another run.
+    Returned,
 }
 
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -188,6 +190,8 @@ pub struct Server {
     pub has_read_log: bool,
     /// The certificate that it serves to clients. Only a survey reads it.
     pub client_tls: Tls,
+    /// The note of the last recovery, if it has one.
+    pub note: Option<Result<super::given_up::Note, String>>,
 
     /// The help of its program for a restore, and the room in the spare folder. Only a run asks.
     pub restore_help: Option<String>,

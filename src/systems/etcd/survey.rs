@@ -273,6 +273,7 @@ impl<'a> Survey<'a> {
             doubtful: doubtful.clone(),
             salvage: self.salvage(),
             to_restart: HostSet::new(),
+            fences: super::given_up::fences(all),
             lost: Some(targets.known.without(able)).filter(|lost| !lost.is_empty()),
         }
     }
@@ -290,7 +291,9 @@ fn starting_anew(found: &Proposed, given: &Params) -> Params {
 pub(super) fn proposals(found: &Proposed, given: &Params) -> Vec<Proposal<Way, Params>> {
     let replace = replacing(found.replace.first(), found, given);
     let anew = starting_anew(found, given);
+    let returned = Params { lost: found.fences.due.clone(), ..given.clone() };
     vec![
+        Proposal::new("fence", "etcd/fence-returned", Way::Returned, returned).when(!found.fences.due.is_empty()),
         Proposal::new("compact", "etcd/nospace", Way::Compact, given.clone()).when(found.over_quota),
         Proposal::new("start", PRODUCT.start.0, Way::Start, given.clone()).when(!found.returning.is_empty()),
         Proposal::new(

@@ -1,6 +1,7 @@
 //! The guards and the targets of each recovery.
 
 use super::earlier::{Earlier, OldMember};
+use super::given_up::{self, Note};
 use super::model::{Params, Server, Setup, Targets, Way, address, those};
 use super::state::WAL_BYTES;
 use super::survey::{PRODUCT, Survey, shared};
@@ -56,7 +57,7 @@ impl Survey<'_> {
     pub fn plan(&mut self, way: Way, context: &Context, earlier: &Earlier) -> (Outcome, Refusals) {
         let mut of_hosts = Refusals::default();
         match way {
-            Way::Fence => {}
+            Way::Fence | Way::Returned => {}
             Way::Settings => {
                 self.all.iter().for_each(|it| of_hosts.of_host(&it.reading.name, it.own.settings.unknown.clone()));
             }
@@ -76,7 +77,11 @@ impl Survey<'_> {
             Way::Replace => self.replace(&mut refuse),
             Way::Compact => self.compact(&mut refuse),
             Way::Force => self.force(&context.run, &mut refuse),
-            Way::Restore => self.restore(&mut refuse),
+            Way::Restore => self.restore(&context.run, &mut refuse),
+            Way::Returned => {
+                let (plan, needless) = given_up::recall(self.all, &self.params.lost, &mut self.targets);
+                Outcome { needless, plan: Some(Plan::NewCluster(plan)) }
+            }
             Way::Fence => self.fence(context, earlier, &mut refuse),
         };
         if of_hosts.is_empty() {
@@ -232,7 +237,7 @@ impl Survey<'_> {
     }
 
     /// Chooses the hosts of a new cluster, and refuses unless they can form one.
-    fn new_cluster(&mut self, refuse: &mut Refusals) -> NewCluster {
+    fn new_cluster(&mut self, run: &str, refuse: &mut Refusals) -> NewCluster {
         let names = self.targets.known.without(&self.params.lost);
         let fresh = self.named(&names);
         let Advice { are, .. } = &self.advice;
@@ -250,25 +255,26 @@ impl Survey<'_> {
         let next = is_partial.then_some("not all hosts are members: `refloat diagnose` says how to add them again");
         let bumps =
             fresh.iter().all(|it| it.restore_help.as_ref().is_some_and(|help| help.contains("--bump-revision")));
+        let note = Note::of(run, &self.named(&self.targets.known), None);
         let to = &mut self.targets;
         to.guide = to.guide.take().filter(|it| names.contains(it)).or(names.first().cloned());
         to.serving = names.clone();
         to.working = names.clone();
         to.fresh = names;
-        NewCluster { members: initial_cluster(&fresh, &[]), bumps, next, ..NewCluster::default() }
+        NewCluster { members: initial_cluster(&fresh, &[]), bumps, next, note, ..NewCluster::default() }
     }
 
-    pub fn restore(&mut self, refuse: &mut Refusals) -> Outcome {
+    pub fn restore(&mut self, run: &str, refuse: &mut Refusals) -> Outcome {
         self.targets.given_up = those(self.all, Server::is_copy).with(&self.copies.doubtful);
         let newer = Some(self.targets.given_up.clone()).filter(|it| !it.is_empty() && !self.params.discard_data);
         Outcome::new(
-            Some(Plan::NewCluster(self.new_cluster(refuse))),
+            Some(Plan::NewCluster(self.new_cluster(run, refuse))),
             newer.map(|newer| CannotRestore::HasData { newer }),
         )
     }
 
     pub fn force(&mut self, run: &str, refuse: &mut Refusals) -> Outcome {
-        let mut plan = self.new_cluster(refuse);
+        let mut plan = self.new_cluster(run, refuse);
         let Copies { foreign, doubtful, suffice, .. } = &self.copies;
         let Some(Server { own: best, reading, spare_bytes, .. }) = self.named(self.advice.newest.as_slice()).pop()
         else {
@@ -298,6 +304,7 @@ impl Survey<'_> {
         }
         plan.work = Some(format!("{folder}/salvage-{run}"));
         plan.kept = Some(Kept { term: best.disk.term, index: best.disk.index, mark: best.disk.mark.clone() });
+        plan.note.kept.clone_from(&plan.kept);
         let spent = self.among(&self.copies.broken, |it| !it.is_copy() && it.own.disk.fenced != Some(true));
         self.targets.given_up = self.advice.force.loses.with(&newer).with(&spent);
         plan.spent = spent;

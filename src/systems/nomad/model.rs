@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::host::Answer;
-use crate::raft::{Pod, Product, RaftServer, RaftServers, force, restart};
+use crate::raft::{Pod, Product, RaftServer, RaftServers, force, restart, seed};
 use crate::validator::Validator;
 use refloat_facts::launch::Launch;
 use refloat_facts::settings::Settings;
@@ -44,7 +44,7 @@ pub enum Way {
     Fence,
     /// Finds the servers `lost` in the note of the last forced quorum, for a fence by another run.
     Returned,
-    /// Restores a snapshot.
+    /// Restores a snapshot or a kept copy.
     Restore,
 }
 
@@ -62,6 +62,8 @@ pub struct Params {
     /// The output of snapshot.sh for that file.
     pub saved: super::snapshot::Saved,
     pub without_keys: bool,
+    /// Whether a restore may replace the data of a cluster that has a leader.
+    pub beside_leader: bool,
     #[serde(flatten)]
     pub force: force::Params,
 }
@@ -194,8 +196,6 @@ pub struct Targets {
     pub awaited: HostSet,
     /// The servers that already know the leader.
     pub following: HostSet,
-    /// The servers that must know no leader.
-    pub leaderless: HostSet,
     /// The servers that stop while the unknown copies are asked.
     pub paused: HostSet,
     /// The servers that start alone, to tell their last entry.
@@ -210,6 +210,8 @@ pub struct Targets {
     pub removed: HostSet,
     /// The servers whose writes a rejoin may lose.
     pub given_up: HostSet,
+    #[serde(flatten)]
+    pub restore: seed::Targets,
     #[serde(flatten)]
     pub force: force::Targets,
     #[serde(flatten)]

@@ -14,7 +14,7 @@ use crate::words::refusals::nomad::{
     CannotRun, CannotStart, NoLeader, NoLogin, Partition, Unplaced, Unsupported, WrongCluster,
 };
 use crate::words::refusals::raft::{CannotEnter, CannotFence, NeedsItsVote, NoRoom, NotGivenUp, Stranger};
-use refloat_quorum::{self as quorum, Advice};
+use refloat_quorum::{self as quorum, Advice, HostSet};
 
 /// The answers that only the run of a way asks for.
 #[derive(Default)]
@@ -84,7 +84,8 @@ pub(super) fn plan(
     let own = all.names().without(&advice.are.outsiders);
     let voters = all.iter().filter(|it| it.is_in(&own) && !it.is_in(&advice.are.silent) && !it.own.config.observer);
     let founder = voters.min_by_key(|it| !it.own.bootstraps).map(|it| &it.name);
-    let guide = if matches!(way, None | Some(Way::Restore)) { founder } else { advice.newest.as_ref() };
+    let leading = answers.left.as_ref().and_then(|left| snapshot::leading(all, left, advice));
+    let guide = if matches!(way, None | Some(Way::Restore)) { leading.or(founder) } else { advice.newest.as_ref() };
     let targets = Targets {
         guide: guide.cloned(),
         awaited: params.named.clone(),
@@ -98,7 +99,7 @@ pub(super) fn plan(
     }
     let entering = match way {
         Some(Way::Add | Way::Rejoin) => &params.named[..],
-        Some(Way::Restore) => &own,
+        Some(Way::Restore) if leading.is_none() => &own,
         _ => &[],
     };
     plan.refuse.append(&compare::refusals(all.iter().map(|it| &it.reading), entering));
@@ -132,12 +133,18 @@ pub(super) fn plan(
         }
         None | Some(Way::Fence) => {}
         Some(Way::Restore) => {
-            let with_data = plan.restore();
+            let mut with_data = HostSet::new();
+            if let Some(leader) = leading {
+                plan.targets.awaited = advice.are.led.clone();
+                plan.targets.restore = seed::Targets::through(leader, advice.are.led.clone());
+            } else {
+                with_data = plan.restore();
+                plan.refuse.append(&answers.joins.refusals);
+            }
             found.more = answers
                 .left
                 .as_ref()
                 .map(|left| More::Restore(snapshot::judge(&mut plan, &with_data, left, &answers.joins, context)));
-            plan.refuse.append(&answers.joins.refusals);
         }
         Some(Way::Restart) => {
             let only = restart::chosen(&params.only, context);

@@ -11,7 +11,7 @@ use crate::raft::snapshot::SnapshotMeta;
 use crate::system::Context;
 use crate::words::questions::NomadRestore;
 use crate::words::refusals::nomad::CannotRestore;
-use refloat_quorum::HostSet;
+use refloat_quorum::{Advice, HostSet};
 
 const LEFT: Script = Script {
     name: "left.sh",
@@ -22,7 +22,9 @@ const LEFT: Script = Script {
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Saved {
+    /// Empty for a kept copy.
     meta: SnapshotMeta,
+    is_copy: bool,
     cluster: String,
     keys: RootKeys,
     /// The kinds of service that wrap those keys.
@@ -55,6 +57,8 @@ pub struct Left {
     files: Answer<String>,
     /// Whether its log is shown to be of another cluster than the snapshot.
     is_new: bool,
+    /// Whether it leads, and accepts the token for a snapshot.
+    takes_snapshot: bool,
 }
 
 pub(super) async fn read(host: &Host<'_>, it: &Server, params: &Params) -> Left {
@@ -62,10 +66,20 @@ pub(super) async fn read(host: &Host<'_>, it: &Server, params: &Params) -> Left 
     let leads = it.reading.leader == it.reading.address;
     let grep = ["grep", "-rqaF", "-e", id, &it.raft_dir];
     let found = ask_if(leads && !id.is_empty(), host.within(600).program(&grep)).await;
+    // only a management token may read this
+    let peers = ask_if(leads && params.beside_leader, host.get("nomad", "/v1/operator/raft/configuration")).await;
     Left {
+        takes_snapshot: peers.is_some_and(|it| it.is_ok_and(|it| it.status == 200)),
         files: host.script(LEFT, &[&it.data_dir]).await.and_then(Printed::text),
         is_new: matches!(found, Some(Ok(Printed { exit: 1, .. }))),
     }
+}
+
+/// The only leader, if the restore goes through it.
+pub(super) fn leading<'a>(all: &'a [Server], left: &[Left], advice: &Advice) -> Option<&'a String> {
+    let (it, _) =
+        all.iter().zip(left).find(|(it, left)| left.takes_snapshot && *advice.are.leaders == [it.name.clone()])?;
+    Some(&it.name)
 }
 
 /// `with_data` are the servers whose data is moved aside.
@@ -80,12 +94,12 @@ pub(super) fn judge(
     let mut warnings: Vec<_> = with_data.iter().map(|name| NomadRestore::HasData(name)).collect();
     let mut has_keystore = false;
     let mut new = HostSet::new();
-    for (it, Left { files, is_new }) in all.iter().zip(left).filter(|(it, _)| it.is_in(&targets.awaited)) {
+    for (it, Left { files, is_new, .. }) in all.iter().zip(left).filter(|(it, _)| it.is_in(&targets.awaited)) {
         refuse.of_host(&it.name, files.clone().err().map(|why| CannotRestore::FilesUnknown { why }));
         for file in files.iter().flat_map(|it| it.lines()) {
             if file.ends_with(".nks.json") {
                 has_keystore = true;
-            } else {
+            } else if file != snapshot.trim_end_matches('/') {
                 warnings.push(NomadRestore::HasCopy(&it.name, file));
             }
         }
@@ -95,12 +109,8 @@ pub(super) fn judge(
     }
     // servers that have all lost their data form a new cluster by themselves
     if !new.is_empty() && new == advice.are.leaders {
-        targets.leaderless = HostSet::new();
+        targets.restore.leaderless = HostSet::new();
         warnings.push(NomadRestore::NewCluster);
-    }
-    let servers: HostSet = saved.meta.members().map(|it| it.address).collect();
-    if !all.iter().any(|it| it.is_in(&targets.awaited) && servers.contains(&it.rpc_address)) {
-        warnings.push(NomadRestore::OtherServers(servers));
     }
     // before Nomad 1.9, they are only in the keystore
     let keys_lost = saved.keys == RootKeys::Redacted || saved.keys == RootKeys::Absent && !has_keystore;
@@ -111,14 +121,15 @@ pub(super) fn judge(
     }
 
     let index = saved.meta.index;
-    refuse.when(index == 0 && snapshot != "/dev/null", CannotRestore::NoSnapshot { snapshot: snapshot.clone() });
+    let is_read = index > 0 || saved.is_copy;
+    refuse.when(!is_read && snapshot != "/dev/null", CannotRestore::NoSnapshot { snapshot: snapshot.clone() });
     refuse.when(keys_lost && !*without_keys, CannotRestore::NoKeys);
     let needs_token = all.iter().any(|it| it.is_in(&targets.awaited) && it.own.acls) && (token.is_some() || keys_lost);
-    refuse.when(index > 0 && needs_token && saved.token != TokenKind::Management, CannotRestore::TokenNotInIt);
+    refuse.when(is_read && needs_token && saved.token != TokenKind::Management, CannotRestore::TokenNotInIt);
 
-    targets.following = HostSet::new();
-    targets.scout = targets.awaited.without(targets.guide.as_slice()).first().cloned();
-    let founder = all.named(targets.guide.as_ref());
+    targets.following = targets.following.without(&targets.restore.emptied);
+    targets.scout = targets.restore.emptied.without(targets.guide.as_slice()).first().cloned();
+    let founder = all.named(targets.guide.as_ref()).filter(|it| it.is_in(&targets.restore.emptied));
     let seed = founder.map(|it| Seed::of(it.id.as_deref(), &it.rpc_address, 3, joins, context)).unwrap_or_default();
     let warnings = seed.left_out.clone() + &warnings.iter().map(NomadRestore::line).collect::<Vec<_>>().join("\n");
     Restore { index, saved_at: saved.meta.saved_at().unwrap_or(0), keys_lost, warnings, seed }

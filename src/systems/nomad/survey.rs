@@ -12,7 +12,7 @@ use crate::raft::broken::Repair;
 use crate::raft::causes::Causes;
 use crate::raft::earlier::Earlier;
 use crate::raft::force::is_outsider;
-use crate::raft::given_up::Fences;
+use crate::raft::given_up::{self, Fences};
 use crate::raft::{causes, force, restart, those};
 use crate::system::Context;
 use crate::words::causes::nomad::Found;
@@ -184,7 +184,7 @@ fn proposals(all: &Servers, advice: &Advice, survey: &Survey) -> Vec<Proposal<Wa
     let returned = force::Params { lost: survey.fences.due.clone(), ..force::Params::default() };
     vec![
         Proposal::new("fence", "nomad/fence-returned", Way::Returned, Params { force: returned, ..Params::default() })
-            .when(!survey.fences.due.is_empty() && advice.leads),
+            .when(!survey.fences.due.is_empty() && advice.leads && given_up::is_led(all)),
         mild("start", PRODUCT.start.0, Way::Ask, to_start, false),
         mild("set_aside", PRODUCT.start.0, Way::Ask, &survey.repair.hosts, false),
         Proposal::new(

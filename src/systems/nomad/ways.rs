@@ -4,7 +4,7 @@ use super::model::{Params, Server, Servers, Targets, Way};
 use super::survey::in_place;
 use crate::cause::Cause;
 use crate::outputs::nomad::{More, Rejoin, Remove};
-use crate::raft::those;
+use crate::raft::{seed, those};
 use crate::refusal::{Reason, Refusals};
 use crate::words::refusals::nomad::{
     CannotAdd, CannotChange, CannotJoin, CannotRejoin, CannotRemove, CannotRestart, CannotRestore, CannotRun,
@@ -142,7 +142,7 @@ impl Plan<'_> {
             Way::Ask => {
                 self.targets.to_ask = named.among(&ask.hosts);
                 self.targets.paused = if self.targets.to_ask.is_empty() { HostSet::new() } else { ask.stop.clone() };
-                self.targets.leaderless =
+                self.targets.restore.leaderless =
                     if are.led.is_empty() { self.in_state(State::Running) } else { HostSet::new() };
             }
             Way::Readdress => {
@@ -233,7 +233,9 @@ impl Plan<'_> {
         let own = all.iter().filter(|it| !it.is_in(&are.outsiders) && !it.is_in(&are.silent));
         let with_data = those(all, |it| has_copy(it) || it.is_in(&are.damaged));
         self.targets.awaited = own.clone().map(|it| it.reading.name.clone()).collect();
-        self.targets.leaderless = self.targets.awaited.without(&self.in_state(State::Hung));
+        let is_led = params.beside_leader && !are.led.is_empty();
+        self.targets.restore = seed::Targets::emptying(self.targets.awaited.clone(), is_led);
+        self.targets.restore.leaderless = self.targets.restore.leaderless.without(&self.in_state(State::Hung));
         self.refuse.on(&are.silent, CannotRestore::Silent);
         self.refuse.on(self.advice.cause(Cause::Unlisted), CannotRestore::Unlisted);
         if !params.force.discard_data {

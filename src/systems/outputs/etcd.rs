@@ -63,6 +63,7 @@ pub struct Proposed {
     pub lost: Option<HostSet>,
     pub salvage: Option<Salvage>,
     pub to_restart: HostSet,
+    pub fences: crate::raft::given_up::Fences,
 }
 
 /// A sound database from which a new cluster can start.
@@ -84,10 +85,12 @@ pub struct NewCluster {
     pub kept: Option<Kept>,
     pub work: Option<String>,
     pub spent: HostSet,
+    /// The note for a fence by another run.
+    pub note: crate::etcd::given_up::Note,
 }
 
 /// The end of the newest copy, and the mark of its start.
-#[derive(Default, Serialize, Deserialize)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Kept {
     pub term: Option<u64>,
     pub index: Option<u64>,

@@ -11,6 +11,7 @@ use crate::postgres::advice::view::View;
 use crate::postgres::model::{Blocker, Server, WayBack};
 use crate::postgres::survey;
 use crate::proposal::Ways;
+use crate::raft::given_up::Fences;
 use crate::refusal::Refusals;
 use crate::words::postgres as words;
 use refloat_quorum::{Health, HostSet};
@@ -137,6 +138,7 @@ pub struct Survey {
     pub to_restart: HostSet,
     /// The process that holds others up.
     pub blocker: Option<u32>,
+    pub fences: Fences,
 }
 
 impl Serialize for WayBack {
@@ -163,8 +165,9 @@ fn row(view: &View<'_>, it: &Server) -> Json {
 }
 
 impl Survey {
-    pub fn of(view: &View<'_>, advice: &Advice<'_>, found: &Findings) -> Self {
+    pub fn of(view: &View<'_>, advice: &Advice<'_>, found: &Findings, fences: Fences) -> Self {
         Self {
+            fences,
             state: advice.state,
             summary: words::summary(view, advice),
             hosts: view.up.and(&[&view.silent]).each(|it| row(view, it)),

@@ -106,6 +106,7 @@ pub struct Survey {
     pub missing: HostSet,
     pub outsider: bool,
     pub to_restart: HostSet,
+    pub fences: crate::raft::given_up::Fences,
 }
 
 /// A line of the survey's table.

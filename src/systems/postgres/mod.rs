@@ -2,6 +2,7 @@
 //! say what that means for the runbooks.
 
 pub mod advice;
+pub mod given_up;
 mod members;
 pub mod model;
 mod read;
@@ -16,7 +17,7 @@ use super::system::{Context, Picture, Request, System};
 use super::words::postgres as words;
 use super::words::refusals::postgres::{
     CannotCancel, CannotChange, CannotFailOver, CannotLead, CannotPromote, CannotRejoin, CannotRestart, CannotRetire,
-    CannotStart, CannotSwitch, NoFailover, NoLogin, Unread, Unsupported,
+    CannotStart, CannotSwitch, NoFailover, NoLogin, NotGivenUp, Unread, Unsupported,
 };
 use advice::view::View;
 use model::{Earlier, Params, Server, Targets, Vars, Way};
@@ -38,6 +39,7 @@ impl System for Postgres {
         ("promote", Way::Promote),
         ("promoted", Way::Promoted),
         ("fence", Way::Fence),
+        ("returned", Way::Returned),
     ];
 
     type Way = Way;
@@ -50,7 +52,11 @@ impl System for Postgres {
     type Targets = Targets;
 
     async fn read(request: &Request<'_, Self>) -> Vec<Server> {
-        read::all(&request.hosts, &request.params, request.way).await
+        let mut servers = read::all(&request.hosts, &request.params, request.way).await;
+        if matches!(request.way, None | Some(Way::Returned)) {
+            given_up::read(&request.hosts, &mut servers).await;
+        }
+        servers
     }
 
     fn judge(Request { way, params, context, earlier, .. }: &Request<'_, Self>, servers: Vec<Server>) -> Picture<Self> {
@@ -66,7 +72,7 @@ impl System for Postgres {
                     if refusals.is_empty() { cluster.needless } else { refusals }
                 });
             picture.cluster.summary = words::summary(&view, &advice);
-            picture.cluster.survey = Some(Survey::of(&view, &advice, &found));
+            picture.cluster.survey = Some(Survey::of(&view, &advice, &found, given_up::fences(&servers)));
         }
         Picture { servers, ..picture }
     }
@@ -82,6 +88,7 @@ impl System for Postgres {
             Way::Promote => return vec![CannotPromote::ALL, NoFailover::ALL],
             Way::Promoted => return vec![Unread::ALL, NoFailover::ALL],
             Way::Fence => return vec![CannotRetire::ALL, NoFailover::ALL],
+            Way::Returned => return vec![NotGivenUp::ALL],
             Way::Cancel => return vec![CannotCancel::ALL],
             Way::Restart => vec![CannotRestart::ALL],
             Way::Start => vec![CannotStart::ALL],
@@ -142,6 +149,10 @@ fn plan(
         Some(Way::Fence) => {
             let back = view.all.that(|it| context.subject.as_ref() == Some(&it.name));
             ways::fence(back.one(), &view.all, new, &mut cluster)
+        }
+        Some(Way::Returned) => {
+            cluster.needless = given_up::needless(servers, &params.server);
+            Refusals::default()
         }
         // no manager minds that
         Some(Way::Cancel) => ways::cancel(&view, params, &mut cluster),

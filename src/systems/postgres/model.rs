@@ -30,6 +30,8 @@ pub enum Way {
     Promoted,
     /// With `again`, in a duty: refuses if the returned server may be the only primary, or have the best copy.
     Fence,
+    /// Finds out whether a failover has given up the primaries `server`, for a fence by another run.
+    Returned,
 }
 
 #[derive(Default, Serialize, Deserialize)]
@@ -305,6 +307,9 @@ pub struct Server {
     pub idle_slots: Vec<String>,
     pub idle_logical: Vec<String>,
     pub repl_user: String,
+
+    #[serde(skip)]
+    pub note: Option<super::given_up::Note>, // of the failover that has promoted it
 
     // only its risks need these
     #[serde(skip)]

@@ -2,6 +2,7 @@
 //! comes back. It has IDs and positions, and nothing that becomes a path or a command.
 
 use futures_util::future::join_all;
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::force::{Forced, LastEntry, Targets};
@@ -13,7 +14,7 @@ use crate::refusal::Refusals;
 use crate::words::causes::raft::Raft;
 use crate::words::refusals::raft::NotGivenUp;
 use refloat_base::ids::RunId;
-use refloat_quorum::{self as quorum, Advice, HostSet, Kind};
+use refloat_quorum::{self as quorum, Advice, HostSet, Kind, State};
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Note {
@@ -43,14 +44,20 @@ pub struct Fences {
     pub due: HostSet,
     /// Those that a later run has fenced, or has made members again.
     pub done: HostSet,
+    /// The survivors on which a forced quorum has not begun: they are stopped, and its peers.json waits.
+    pub waiting: HostSet,
 }
 
-async fn read_note(host: &Host<'_>, copies_at: &str) -> Option<Result<Note, String>> {
+/// `None` if the host has no note.
+pub async fn read_note<N: DeserializeOwned>(
+    host: &Host<'_>,
+    copies_at: &str,
+    is_sound: fn(&N) -> bool,
+) -> Option<Result<N, String>> {
     let text = match host.read(&format!("{copies_at}.given-up.json")).await {
         Err(NoAnswer::Absent(_)) => return None,
         text => text.map_err(|why| why.to_string()),
     };
-    let is_sound = |note: &Note| RunId::parse(&note.run).is_some();
     let parse = |text: String| serde_json::from_str(&text).ok().filter(is_sound).ok_or("it is damaged".to_owned());
     host.is_up().then(|| text.and_then(parse))
 }
@@ -68,7 +75,7 @@ async fn read_settled(host: &Host<'_>, data_dir: &str, raft_dir: &str, since: &s
 /// Reads the notes, and what has become of the servers that the latest one names.
 pub async fn read<D: Send + Sync>(hosts: &[Host<'_>], servers: &mut [RaftServer<D>]) {
     let notes = hosts.iter().zip(servers.iter_mut()).map(|(host, it)| async move {
-        it.given_up.note = read_note(host, &it.copies_at()).await;
+        it.given_up.note = read_note(host, &it.copies_at(), |note: &Note| RunId::parse(&note.run).is_some()).await;
     });
     join_all(notes.collect::<Vec<_>>()).await;
     let Some(Note { run, lost, .. }) = &latest(servers).cloned() else { return };
@@ -81,7 +88,17 @@ pub async fn read<D: Send + Sync>(hosts: &[Host<'_>], servers: &mut [RaftServer<
 }
 
 fn latest<D>(servers: &[RaftServer<D>]) -> Option<&Note> {
-    servers.iter().filter_map(|it| it.given_up.note.as_ref()?.as_ref().ok()).max_by_key(|it| &it.run)
+    servers.iter().filter_map(in_force).max_by_key(|it| &it.run)
+}
+
+/// A server's note, once it has read the peers.json of that run.
+fn in_force<D>(it: &RaftServer<D>) -> Option<&Note> {
+    it.given_up.note.as_ref()?.as_ref().ok().filter(|_| it.has_peers_json != Some(true))
+}
+
+/// Whether a survivor knows a leader, without which no server is fenced.
+pub fn is_led<D>(servers: &[RaftServer<D>]) -> bool {
+    servers.iter().any(|it| it.leader.is_some() && in_force(it).is_some())
 }
 
 /// The servers whose note cannot be read, each with the reason.
@@ -92,12 +109,15 @@ pub fn unread<D>(servers: &[RaftServer<D>]) -> impl Iterator<Item = (&String, &S
 impl Fences {
     /// A server that has not answered whether it was fenced counts as due.
     pub fn of<D>(servers: &[RaftServer<D>]) -> Self {
-        let Some(Note { run, .. }) = latest(servers) else { return Self::default() };
+        let is_noted = |it: &RaftServer<D>| it.given_up.note.is_some() && it.has_peers_json == Some(true);
+        let waiting = those(servers, |it| is_noted(it) && it.state == State::Stopped);
+        let Some(Note { run, .. }) = latest(servers) else { return Self { waiting, ..Self::default() } };
         let is_open = |it: &RaftServer<D>| matches!(it.given_up.settled_by, Some(Ok(None) | Err(_)));
         Self {
             run: Some(run.clone()),
             due: those(servers, |it| is_open(it) && it.log.state != Some(Kind::Empty)),
             done: those(servers, |it| matches!(&it.given_up.settled_by, Some(Ok(Some(by))) if by > run)),
+            waiting,
         }
     }
 

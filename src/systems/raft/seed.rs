@@ -17,6 +17,30 @@ use crate::words::questions;
 use crate::words::refusals::raft::Stranger;
 use refloat_quorum::HostSet;
 
+/// The hosts of a restore. It either goes through a leader, or stops and empties the servers.
+#[derive(Default, Serialize)]
+pub struct Targets {
+    /// The leader that takes the snapshot by the product's own command.
+    pub leading: Option<String>,
+    /// The servers that are stopped, and whose data is moved aside.
+    pub emptied: HostSet,
+    /// The servers that have the restored data in the end.
+    pub restored: HostSet,
+    /// The servers that must know no leader.
+    pub leaderless: HostSet,
+}
+
+impl Targets {
+    pub fn through(leader: &str, followers: HostSet) -> Self {
+        Self { leading: Some(leader.to_owned()), restored: followers, ..Self::default() }
+    }
+
+    /// `is_led` if the cluster has a leader, and the restore may replace it.
+    pub fn emptying(servers: HostSet, is_led: bool) -> Self {
+        Self { leading: None, leaderless: servers.only_if(!is_led), restored: servers.clone(), emptied: servers }
+    }
+}
+
 /// The arguments of seed.sh, and a line for the question.
 #[derive(Default, Serialize)]
 pub struct Seed {

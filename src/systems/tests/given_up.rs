@@ -65,3 +65,13 @@ fn damaged_note_is_not_checked() {
     };
     assert!(says("returned", "cannot read the note") && says("force", "earlier recovery on consul-1 cannot be read"));
 }
+
+#[test]
+fn waiting_peers_json_gives_nobody_up() {
+    let stopped = Recording::of("consul", "stopped");
+    let note = json!({ "run": RUN, "kept": "a", "entry": { "term": 2, "index": 5 }, "checksums": [], "lost": ["b"] });
+    let noted = stopped.like("consul-1", "given-up.json", &json!({ "value": note.to_string() }));
+    let waits = noted.clone().change("consul-1", "peers.json", |it| *it = json!({ "exists": true }));
+    let seen = |it: &Recording| json!([fences(&it.survey())["run"], fences(&it.survey())["waiting"]]);
+    assert_eq!([seen(&noted), seen(&waits)], [json!([RUN, []]), json!([null, ["consul-1"]])]);
+}

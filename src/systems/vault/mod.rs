@@ -16,13 +16,17 @@ mod ways;
 pub use state::ending;
 
 use super::cause::Cause;
-use super::host::Host;
+use super::host::{Host, Script};
 use super::outputs::vault::{self as outputs, Cluster, Each};
 use super::raft::earlier::Earlier;
-use super::raft::{fence, force, safety_copy, sequence};
+use super::raft::{fence, force, given_up, safety_copy, sequence};
 use super::system::{Picture, Request, System};
 use model::{Params, Targets, Way};
 use server::Servers;
+
+/// A snapshot is an archive that begins with meta.json.
+const IS_COPY: Script =
+    Script { name: "is-copy.sh", text: r#"[ -d "$1" ] || [ "$(gzip -dc <"$1" | head -c 9)" != meta.json ]"# };
 
 pub struct Vault;
 
@@ -38,6 +42,7 @@ impl System for Vault {
         ("force", Way::Force),
         ("restore", Way::Restore),
         ("fence", Way::Fence),
+        ("returned", Way::Returned),
     ];
 
     type Way = Way;
@@ -56,6 +61,11 @@ impl System for Vault {
         if *way != Some(Way::Settings) {
             sequence::read(request, &hosts, &mut servers).await;
         }
+        if matches!(way, None | Some(Way::Returned | Way::Force))
+            && !servers.iter().any(server::Server::stores_elsewhere)
+        {
+            given_up::read(&hosts, &mut servers).await;
+        }
         match way {
             Some(Way::Force) => {
                 answers.force =
@@ -65,6 +75,11 @@ impl System for Vault {
                 let newest = earlier.as_ref().and_then(Earlier::newest);
                 answers.fence =
                     fence::read(&hosts, &servers, context.subject.as_ref(), newest).await.joining_only_empty();
+            }
+            Some(Way::Restore) if params.token.is_some() => {
+                for host in hosts.iter().filter(|host| params.snapshot_host.iter().any(|it| it == host.name)) {
+                    answers.is_copy = host.script(IS_COPY, &[&params.snapshot]).await.is_ok_and(|it| it.exit == 0);
+                }
             }
             _ => {}
         }

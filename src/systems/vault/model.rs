@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::raft::snapshot::SnapshotMeta;
-use crate::raft::{Product, force, restart};
+use crate::raft::{Product, force, restart, seed};
 use refloat_quorum::HostSet;
 
 pub static PRODUCT: Product = Product {
@@ -31,10 +31,12 @@ pub enum Way {
     Remove,
     /// Forces a quorum. Params: `lost`, `unlisted`, `allow_outsider`, `discard_data`.
     Force,
-    /// Restores a snapshot. Params: `lost`, `discard_data`.
+    /// Restores a snapshot or a kept copy. Params: `lost`, `discard_data`, `beside_leader`, `token`, `snapshot`, `snapshot_host`.
     Restore,
     /// Judges a lost server that is back, in the output `late`. Param: `restored`, the `meta.json` of a snapshot.
     Fence,
+    /// Finds the servers `lost` in the note of the last forced quorum, for a fence by another run.
+    Returned,
 }
 
 #[derive(Default, Serialize, Deserialize)]
@@ -47,6 +49,11 @@ pub struct Params {
     pub ids: Vec<String>,
     /// The meta.json of a snapshot that was restored, for the fence.
     pub restored: SnapshotMeta,
+    /// Whether a restore may replace the data of a cluster that has an active server.
+    pub beside_leader: bool,
+    pub token: Option<String>,
+    pub snapshot: String,
+    pub snapshot_host: HostSet,
     #[serde(flatten)]
     pub force: force::Params,
 }
@@ -71,6 +78,8 @@ pub struct Targets {
     pub others: HostSet,
     /// The server to join.
     pub contact: Option<String>,
+    #[serde(flatten)]
+    pub restore: seed::Targets,
     #[serde(flatten)]
     pub force: force::Targets,
     #[serde(flatten)]

@@ -6,10 +6,10 @@ use super::{Vault, ways};
 use crate::outputs::vault::Cluster;
 use crate::proposal;
 use crate::raft::earlier::Earlier;
-use crate::raft::{fence, force, restart, safety_copy};
+use crate::raft::{fence, force, given_up, restart, safety_copy};
 use crate::refusal::Refusals;
 use crate::system::{Context, Picture};
-use crate::words::refusals::raft::{CannotEnter, CannotFence, NeedsItsVote, NoRoom};
+use crate::words::refusals::raft::{CannotEnter, CannotFence, NeedsItsVote, NoRoom, NotGivenUp};
 use crate::words::refusals::vault::{
     CannotGiveUp, CannotRejoin, CannotRemove, CannotRestart, CannotRestore, CannotStart, Migrating, NeedsNoJoin,
     NeedsNoMove, NoCopy, OutOfReach, Unsupported, WouldLead,
@@ -23,12 +23,15 @@ pub struct Answers {
     pub force: force::Read,
     pub sizes: safety_copy::Read,
     pub fence: fence::Read,
+    /// Whether the source of a restore is a kept copy, which no running Vault takes.
+    pub is_copy: bool,
 }
 
 pub(super) fn reasons(way: Way) -> Vec<&'static [&'static str]> {
     let own = match way {
         Way::Fence => return vec![NeedsItsVote::ALL, CannotFence::ALL, OutOfReach::ALL],
         Way::Settings => Vec::new(),
+        Way::Returned => vec![NotGivenUp::ALL],
         Way::Start => vec![CannotStart::ALL, NoRoom::ALL],
         Way::Restart => [&restart::REASONS[..], &[CannotRestart::ALL]].concat(),
         Way::Readdress => vec![NeedsNoMove::ALL, CannotRestart::ALL, NoRoom::ALL],
@@ -70,7 +73,11 @@ pub(super) fn plan(
     match way {
         None | Some(Way::Settings) => {}
         Some(Way::Force) => plan.force(&answers.force, &context.run),
-        Some(Way::Restore) => plan.restore(),
+        Some(Way::Restore) => plan.restore(answers.is_copy),
+        Some(Way::Returned) => {
+            plan.found.advice.lost.clone_from(&params.force.lost);
+            (plan.found.forced, plan.targets.force) = given_up::recall(servers, &params.force.lost);
+        }
         Some(Way::Fence) => plan.fence(&answers.fence, context, earlier),
         Some(_) if !plan.refusals.is_empty() => plan.found.needless = proposal::unjudged(advice.state, &plan.refusals),
         Some(Way::Start) => plan.start(),

@@ -12,6 +12,7 @@ use crate::proposal::Proposal;
 use crate::raft::causes::Causes;
 use crate::raft::earlier::Earlier;
 use crate::raft::force::is_outsider;
+use crate::raft::given_up::{self, Fences};
 use crate::raft::{causes, force, restart, those};
 use crate::system::{Context, Picture};
 use crate::text::distinct;
@@ -149,6 +150,7 @@ pub fn judge(servers: &Servers, context: &Context, cluster: &mut Cluster) -> Fin
         ("writes to its storage", false),
         ("elections", servers.has_logs()),
         ("the files of the data", servers.iter().all(|it| !it.own.is_glanced)),
+        ("the note of the last recovery", given_up::unread(servers).next().is_none()),
     ]);
     summaries::conclude(&PRODUCT, &mut cluster.advice, &found, &checked);
 
@@ -167,6 +169,7 @@ pub fn judge(servers: &Servers, context: &Context, cluster: &mut Cluster) -> Fin
         missing: are.silent.with(&are.cut).with(&are.damaged).with(&causes::gone(advice)).without(&advice.survivors),
         outsider: is_outsider(servers, advice),
         to_restart: restart::due(&PRODUCT, servers, advice, &found).only_if(may_act && !input.stores_elsewhere),
+        fences: Fences::of(servers),
     };
     cluster.ways =
         proposal::judge(&proposals(servers, advice, &survey), advice.state, &servers.reachable(), &mut found, |it| {
@@ -189,7 +192,12 @@ fn proposals(servers: &Servers, advice: &Advice, survey: &Survey) -> Vec<Proposa
     let ids = advice.gone.iter().map(|it| it.id.clone()).collect();
     let force = force::Params::advised(servers, advice);
     let restore = force::Params { lost: advice.are.silent.clone(), ..force::Params::discarding(can_force) };
+    let returned = force::Params { lost: survey.fences.due.clone(), ..force::Params::default() };
+    // sealed servers do no harm, and their rejoin moves the old data aside
+    let has_two_sides = advice.are.leaders.overlaps(&returned.lost) && advice.are.leaders.len() > 1;
     vec![
+        Proposal::new("fence", "vault/fence-returned", Way::Returned, Params { force: returned, ..Params::default() })
+            .when(has_two_sides),
         Proposal::new("start", PRODUCT.start.0, Way::Start, Params { only: to_unseal.clone(), ..Params::default() })
             .when(!to_unseal.is_empty()),
         Proposal::new(

@@ -8,7 +8,7 @@ use crate::cause::Cause;
 use crate::outputs::vault::Cluster;
 use crate::raft::earlier::Earlier;
 use crate::raft::force::LastEntry;
-use crate::raft::{compare, fence, force, restart, those};
+use crate::raft::{compare, fence, force, restart, seed, those};
 use crate::refusal::{Reason, Refusals};
 use crate::system::Context;
 use crate::words::refusals::raft::CannotRoll;
@@ -215,13 +215,29 @@ impl Plan<'_> {
         self.found.forced.needed |= self.servers.iter().any(|it| is_alive(it, self.servers));
     }
 
-    pub fn restore(&mut self) {
+    /// Goes through the only active server if there is a token, and otherwise empties the servers.
+    pub fn restore(&mut self, is_copy: bool) {
+        let Params { beside_leader, token, force, .. } = self.params;
+        self.refusals.on(&self.advice.are.outsiders, CannotRestore::Outsider);
+        let active = those(self.servers, |it| *beside_leader && it.own.active && !it.own.restoring);
+        match &active[..] {
+            [leader] if token.is_some() && !is_copy && force.lost.is_empty() => {
+                let unsealed = those(self.servers, |it| it.own.unsealed);
+                self.restart(&unsealed);
+                self.targets.force.newest = Some(leader.clone());
+                self.targets.restore = seed::Targets::through(leader, unsealed);
+            }
+            _ => self.empty(!active.is_empty()),
+        }
+    }
+
+    fn empty(&mut self, is_led: bool) {
         let are = &self.advice.are;
         let force::Params { lost, discard_data, .. } = &self.params.force;
-        self.refusals.on(&are.outsiders, CannotRestore::Outsider);
         let ruined = those(self.servers, |it| it.is_in(&are.damaged) && it.reading.log.floor.is_none());
         let usable = self.targets.up.without(&are.empty.with(&ruined));
-        self.refusals.when(!discard_data && !usable.is_empty(), CannotRestore::HasData { usable });
+        self.refusals.when(!discard_data && is_led, CannotRestore::IsActive);
+        self.refusals.when(!discard_data && !is_led && !usable.is_empty(), CannotRestore::HasData { usable });
 
         self.refusals.on(are.silent.without(lost), CannotRestore::Silent { all: lost.with(&are.silent) });
         self.explain(
@@ -231,10 +247,13 @@ impl Plan<'_> {
         );
         self.give_up();
         self.begin_empty(&self.targets.waking.clone());
-        let seed = self.servers.iter().filter(|it| !it.is_in(lost)).min_by_key(|it| it.own.config.observer);
+        // a kept copy starts on its own host
+        let rank = |it: &&Server| (it.own.config.observer, !it.is_in(&self.params.snapshot_host));
+        let seed = self.servers.iter().filter(|it| !it.is_in(lost)).min_by_key(rank);
         self.refusals.when(seed.is_none(), CannotRestore::NoServer);
         let seed = seed.map(|it| it.reading.name.clone());
-        let Targets { force, waking, up, .. } = &mut self.targets;
+        let Targets { force, waking, up, restore, .. } = &mut self.targets;
+        *restore = seed::Targets { restored: waking.clone(), ..seed::Targets::emptying(up.clone(), is_led) };
         // no copy is kept, so a server that returns may have any later write
         self.found.forced.entries.extend(seed.clone().map(|name| (name, LastEntry { term: Some(0), index: 0 })));
         let port = |it: &Server| place(split_place(&it.own.api_places[0]).0, split_place(&it.rpc_address).1);
@@ -242,6 +261,7 @@ impl Plan<'_> {
         force.newest.clone_from(&seed);
         force.fenceable = lost.among(up);
         self.targets.others = waking.without(seed.as_slice());
+        self.targets.waking = HostSet::of(&seed);
     }
 
     pub fn fence(&mut self, read: &fence::Read, context: &Context, earlier: &Earlier) {

@@ -109,7 +109,6 @@ pub enum NomadRestore<'a> {
     HasData(&'a str),
     HasCopy(&'a str, &'a str),
     NewCluster,
-    OtherServers(HostSet),
     NoKeys,
     WrappedKeys(&'a [String]),
 }
@@ -119,12 +118,7 @@ impl NomadRestore<'_> {
         match self {
             Self::HasData(name) => format!("{name} has data that may be newer. It is moved aside."),
             Self::HasCopy(name, file) => format!("{name} has {file} from an earlier recovery, which may be newer."),
-            Self::NewCluster => {
-                "Nomad has a leader now, of another cluster than the snapshot's. That cluster is stopped.".into()
-            }
-            Self::OtherServers(all) => {
-                format!("It was taken on other servers: {all}. Check that it is of this region.")
-            }
+            Self::NewCluster => "Nomad has a leader now, of another cluster than the snapshot's.".into(),
             Self::NoKeys => {
                 "The root keys are gone: no old variable can be read, and workloads need new identities.".into()
             }

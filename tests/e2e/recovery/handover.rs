@@ -13,14 +13,14 @@ const LOGIN: &str = "sudo -n sh -ec '
     echo \"ben ALL=(ALL:ALL) NOPASSWD: ALL\" >>/etc/sudoers
     sed -i \"s/^AllowUsers ops/& ben/\" /etc/ssh/sshd_config; kill -HUP $(cat /run/sshd.pid)'";
 
-struct Person<'a> {
-    env: Controller<'a>,
-    inventory: String,
+pub struct Person<'a> {
+    pub env: Controller<'a>,
+    pub inventory: String,
 }
 
 impl<'a> Person<'a> {
     /// The lab's own login, and a second one on these hosts.
-    fn two(lab: &'a TestLab, hosts: &[&str]) -> [Self; 2] {
+    pub fn two(lab: &'a TestLab, hosts: &[&str]) -> [Self; 2] {
         for host in hosts {
             lab.say(host, LOGIN);
             until("sshd is back", || lab.try_say(host, "true").0 == Some(0));
@@ -32,11 +32,11 @@ impl<'a> Person<'a> {
         [own, second].map(|file| Self { env: Controller::at(lab), inventory: file.display().to_string() })
     }
 
-    fn says(&self, words: &[&str]) -> CommandOutput {
+    pub fn says(&self, words: &[&str]) -> CommandOutput {
         self.env.refloat(&[words, &["-i", &self.inventory]].concat())
     }
 
-    fn json(&self, verb: &str) -> Value {
+    pub fn json(&self, verb: &str) -> Value {
         let said = self.says(&[verb, "--output", "json"]);
         serde_json::from_str(&said.out).unwrap_or_else(|_| panic!("{said:?}"))
     }
@@ -123,6 +123,29 @@ fn one_of_two_at_once_changes_hosts() {
 
 #[test]
 #[ignore = "needs a lab"]
+fn full_disk_keeps_the_lock_working() {
+    if !namespaces() {
+        return;
+    }
+    let lab = TestLab::up(Spec::numbered("node", 1, "nodes"));
+    let [ana, ben] = Person::two(&lab, &NODES[..1]);
+    lab.say(
+        "node-1",
+        "sudo -n sh -c 'for at in /root /var/tmp; do mount -t tmpfs -o size=4k,nr_inodes=1 full $at; done'",
+    );
+    let waits = ana.env.write("waits.yaml", &WAITS.replace("/var/tmp", "/tmp"));
+    std::thread::scope(|scope| {
+        let first = scope.spawn(|| ana.says(&["run", &waits]));
+        until("it holds on", || first.is_finished() || lab.try_say("node-1", "test -e /tmp/holds").0 == Some(0));
+        let refused = ben.says(&["run", &ben.env.write("quick.yaml", QUICK)]);
+        lab.say("node-1", "touch /tmp/go");
+        first.join().expect("it ends").is(0, "done");
+        refused.is(4, "locked by run");
+    });
+}
+
+#[test]
+#[ignore = "needs a lab"]
 fn colleague_fences_and_deletes_copies() {
     if !consul() {
         return;
@@ -139,6 +162,10 @@ fn colleague_fences_and_deletes_copies() {
     let run = ben.json("copies")["services"][0]["copies"][0]["run"].as_str().expect("a backup").to_owned();
     let delete = ["consul/delete-copies", "-p", &format!("delete={run}")];
     ben.runs(&delete, "delete").is(4, "not healthy");
+    let archive = format!("consul-1:/var/lib/consul.before-{run}.tar.gz");
+    ana.env.refloat(&["report", "--incident", &run]).is(0, &archive);
+    let undo = ana.env.refloat(&["undo", &run]);
+    assert!(undo.all().contains("consul/snapshot-restore") && !undo.all().contains("by hand"), "{undo:?}");
 
     for back in ["consul-2", "consul-3"] {
         fault(&lab, &format!("power-on {back}"));
@@ -162,6 +189,7 @@ fn colleague_fences_and_deletes_copies() {
 
     ben.says(&["run", "consul/failed-server-rejoin", "-p", "failed=consul-[2:3]", "--yes"]).is(0, "recovered");
     assert_eq!(ana.json("diagnose")["state"], "healthy");
+    assert_eq!(lab.say("consul-1", "consul kv get -keys refloat/"), "refloat/canary");
     let kept = |such: &dyn Fn(&Value) -> bool| {
         ben.json("copies")["services"][0]["copies"].as_array().expect("a list").iter().filter(|it| such(it)).count()
     };

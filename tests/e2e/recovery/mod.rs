@@ -20,6 +20,7 @@ mod secret;
 mod server;
 mod staged;
 mod systemd;
+mod takeover;
 mod teams_day;
 mod undo;
 mod whole;

@@ -46,7 +46,7 @@ evidence! {
         NotInstalled { product: &'static Product } as Cause::NotInstalled =>
             "{product} is not installed on {hosts}. Install and configure it, and do not start it.";
         Interrupted as Cause::Interrupted =>
-            "A raft/peers.json waits on {hosts}, and counts at the next start. If a run left it, resume or undo \
+            "A raft/peers.json waits on {hosts}, and counts at the next start. If your own run left it, resume or undo \
              that: `refloat runs`. Otherwise remove it.";
         NoAnswer { product: &'static Product } as Cause::NoAnswer =>
             "{product} runs on {hosts} and does not answer. Check the address of its API, or restart it.";

@@ -136,6 +136,15 @@ reasons! {
             "a server still has data, or its folder is not known; that data may be newer than the snapshot: start \
              the servers with consul/rejoin-after-leave, or first try consul/quorum-loss. If the data is certain to \
              be unusable, add `-p data_is_useless=true`";
+        /// The servers follow several leaders (overrule: data_is_useless).
+        TwoLeaders =>
+            "the servers follow different leaders: see `refloat diagnose`. To stop all of them and move their data \
+             aside, add `-p data_is_useless=true`";
+        /// The leader does not accept the token for a snapshot (overrule: data_is_useless).
+        Barred =>
+            "the leader takes no snapshot with this token: export a management token that it and the snapshot both \
+             have as CONSUL_HTTP_TOKEN. If there is none, add `-p data_is_useless=true`, which stops all servers and \
+             moves their data aside";
         /// The data of a running server is not found.
         NoFolder => "Consul runs, but its data was not found: set `data_dir: …` in the inventory";
         /// Consul is not installed.

@@ -105,10 +105,10 @@ reasons! {
         Silent => "it cannot be reached, and may have newer data. Bring it back, or put an empty server in its place";
         /// A member that the inventory lacks may still run.
         Unlisted => "it is in Raft and may still run; add it to the inventory";
-        /// The servers have a leader (overrule: discard_data).
+        /// The servers have a leader, through which the restore cannot go (overrule: discard_data).
         HasLeader =>
-            "these are another cluster than the snapshot's, and it has a leader. If they have formed it after they \
-             lost their data, add `-p discard_data=true`";
+            "it has a leader, which takes a snapshot only with a management token in NOMAD_TOKEN. To stop all \
+             servers instead and move their data aside, add `-p discard_data=true`";
         /// A server may have newer data (overrule: discard_data).
         HasData =>
             "it may have newer data than any snapshot, which nomad/start or nomad/quorum-loss may keep: see \

@@ -268,3 +268,13 @@ reasons! {
         OtherBlocker { now: String } => "the sessions now wait for {now}. Run `refloat diagnose` again";
     }
 }
+
+reasons! {
+    /// A server needs no fence by the note of a failover.
+    pub enum NotGivenUp {
+        /// It is no running primary on the timeline that the last failover has ended, or that failover left no note.
+        Another =>
+            "it is no running primary that the last failover has given up. To give its data up anyway, run \
+             postgres/rejoin with `-p discard_data=true`";
+    }
+}

@@ -163,6 +163,11 @@ reasons! {
         HasData { usable: HostSet } =>
             "{usable} may have newer data than the snapshot, which vault/unseal or vault/quorum-loss would keep: \
              see `refloat diagnose`. To give it up, add `-p discard_data=true`";
+        /// A server is active, and the restore cannot go through it (overrule: discard_data).
+        IsActive =>
+            "a server is active. It takes a snapshot with a token in VAULT_TOKEN that may use sys/storage/raft. \
+             Without one, and for a kept copy, add `-p discard_data=true`, which stops all servers and moves their \
+             data aside";
         /// All servers are named as lost.
         NoServer => "no server is left: take one out of `lost`";
         /// A server cannot be reached (overrule: lost).

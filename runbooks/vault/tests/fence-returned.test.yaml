@@ -1,0 +1,65 @@
+test: vault/fence-returned
+inventory:
+  "vault-[1:3]": { groups: [vault_servers], address: "10.0.0.{{n}}" }
+
+world:
+  vault_servers:
+    services: { vault: running }
+    files: { /data/vault.db: x, /data/raft/raft.db: x }
+    http:
+      https://127.0.0.1:8200/v1/sys/seal-status:
+        json: { type: shamir, initialized: true, sealed: false, t: 3, progress: 0 }
+      https://127.0.0.1:8200/v1/sys/leader: { json: { is_self: false, leader_address: v1, raft_committed_index: 50 } }
+      https://127.0.0.1:8200/v1/sys/health: { status: 429 }
+      https://127.0.0.1:8200/v1/sys/unseal: { json: { progress: 0 } }
+      https://127.0.0.1:8200/v1/sys/internal/ui/mounts: { json: { wrap_info: { token: hvs.wrapping } } }
+      https://127.0.0.1:8200/v1/sys/wrapping/unwrap: { json: {} }
+    facts:
+      raft_log *:
+        term: 3
+        index: 50
+        since: 40
+        servers:
+          - { id: v1, address: "10.0.0.1:8201", voter: true }
+          - { id: v2, address: "10.0.0.2:8201", voter: true }
+          - { id: v3, address: "10.0.0.3:8201", voter: true }
+    commands:
+      "*/node-id *": { stdout: "" }
+      reach.sh 2 *: &closed { stdout: '{ "open": [], "silent": [], "not_down": [] }' }
+      reach.sh 3 *: *closed
+      reach.sh 5 *: { stdout: '{ "not_down": [ "127.0.0.1:8200", "127.0.0.1:8100" ] }' }
+      resolve.sh *: { stdout: address host short ip own }
+      blocked.sh *: { stdout: "false" }
+      given.sh *: { stdout: hvs.seal-token }
+  vault-1:
+    facts:
+      settings *:
+        launch: { running: true, supervisor: systemd }
+        values: { node_id: v1, cluster_addr: "https://10.0.0.1:8201", data_dir: /data }
+    http:
+      https://127.0.0.1:8200/v1/sys/leader: { json: { is_self: true, leader_address: v1, raft_committed_index: 50 } }
+  vault-2:
+    facts:
+      settings *:
+        launch: { running: true, supervisor: systemd }
+        values: { node_id: v2, cluster_addr: "https://10.0.0.2:8201", data_dir: /data }
+  vault-3:
+    facts:
+      settings *:
+        launch: { running: true, supervisor: systemd }
+        values: { node_id: v3, cluster_addr: "https://10.0.0.3:8201", data_dir: /data }
+
+params: { lost: vault-3 }
+answers: { agree: "yes" }
+
+cases:
+  - name: without a note nothing is fenced
+    expect: { outcome: refused, step: is-back, message: no server has the note }
+
+  - name: a server with another ID is not fenced
+    world:
+      vault-1:
+        files:
+          /data.given-up.json: |
+            { "run": "01mbd1ayd3a1sv1tmjs5xte9mx", "kept": "v1", "entry": { "term": 1, "index": 5 }, "checksums": [], "lost": [ "v9" ] }
+    expect: { outcome: refused, step: is-back, message: has not given up its ID }

@@ -1,0 +1,89 @@
+//! Plans a restore: through the leader if there is one that accepts the token, and otherwise on emptied servers.
+
+use super::model::{Params, Server, Servers, Targets};
+use super::plan::Answers;
+use super::token;
+use crate::address::split_place;
+use crate::host::Host;
+use crate::raft::seed::{self, Joins, Seed};
+use crate::raft::those;
+use crate::refusal::Refusals;
+use crate::system::Context;
+use crate::text::distinct;
+use crate::words::refusals::consul::{CannotRestore, Mute, NoDatacenter, WouldLead};
+
+fn leader_of(it: &Server) -> Option<&String> {
+    it.own.told_leader.as_ref().filter(|at| !at.is_empty())
+}
+
+/// The leader, or else a server that follows it.
+fn leading<'a>(servers: &'a [Server], params: &Params) -> Option<&'a Server> {
+    let led = servers.iter().filter(|it| params.beside_leader && leader_of(it).is_some());
+    led.min_by_key(|it| leader_of(it) != Some(&it.rpc_address))
+}
+
+pub(super) async fn is_barred(hosts: &[Host<'_>], servers: &[Server], params: &Params) -> bool {
+    let leading = leading(servers, params).filter(|it| it.own.acls == Some(true));
+    match hosts.iter().find(|host| leading.is_some_and(|it| it.name == host.name)) {
+        Some(host) => !token::may_restore(host).await,
+        None => false,
+    }
+}
+
+pub(super) fn plan(
+    servers: &Servers,
+    Answers { joins, is_barred, .. }: &Answers,
+    params: &Params,
+    context: &Context,
+    targets: &mut Targets,
+    refusals: &mut Refusals,
+) -> Seed {
+    let leading = leading(servers, params);
+    let are_two = distinct(servers.iter().filter_map(leader_of)).len() > 1;
+    match leading {
+        Some(it) if !is_barred && !are_two => {
+            refusals.on(
+                those(servers, |it| leader_of(it).is_some() && it.own.version.is_none()),
+                CannotRestore::NotInstalled,
+            );
+            targets.restore = seed::Targets::through(&it.name, targets.following.clone());
+            return Seed::default();
+        }
+        Some(_) if !params.data_is_useless => {
+            refusals.add(if are_two { CannotRestore::TwoLeaders } else { CannotRestore::Barred });
+        }
+        _ => can_empty(servers, params, refusals),
+    }
+    refusals.append(&joins.refusals);
+    targets.restore = seed::Targets::emptying(servers.names(), leading.is_some());
+    found(servers, joins, context, targets)
+}
+
+/// Refuses unless all servers can be stopped, and can start without their data.
+fn can_empty(servers: &[Server], params: &Params, refusals: &mut Refusals) {
+    refusals.on(those(servers, |it| it.running && !it.own.has_folder), CannotRestore::NoFolder);
+    refusals.on(those(servers, |it| it.running && it.own.told_leader.is_none()), Mute::NoAnswer);
+    refusals.on(those(servers, |it| it.own.datacenter.is_none()), NoDatacenter::NotTold);
+    refusals.on(those(servers, |it| it.own.version.is_none()), CannotRestore::NotInstalled);
+    refusals.on(those(servers, |it| !params.data_is_useless && it.has_data != Some(false)), CannotRestore::HasData);
+    let bootstrapping = those(servers, |it| it.own.bootstraps);
+    refusals.on(bootstrapping.get(1..).unwrap_or_default(), WouldLead::Bootstraps);
+    let needed = |it: &Server| it.own.bootstrap_expect.unwrap_or(0).max(if it.own.bootstraps { 1 } else { 2 });
+    refusals.on(those(servers, |it| needed(it) > servers.len()), CannotRestore::ExpectsMore);
+}
+
+/// Chooses the founder and the scout of a restore. A server that bootstraps must not start empty.
+fn found(servers: &Servers, joins: &Joins, context: &Context, targets: &mut Targets) -> Seed {
+    let Some(it) = servers.iter().min_by_key(|it| (!it.own.bootstraps, it.own.observer)) else {
+        return Seed::default();
+    };
+    targets.founder = Some(it.name.clone());
+    targets.scout = servers.iter().map(|it| &it.name).find(|name| *name != &it.name).cloned();
+    // without an address in its settings, Consul takes a private one of its host. The last place is only a guess then
+    let address = it.own.rpc_places.iter().rev().skip(1).max_by_key(|at| {
+        let host = split_place(at).0;
+        let ip = host.parse::<std::net::Ipv4Addr>().ok().filter(|ip| !ip.is_loopback());
+        (joins.addresses.iter().any(|it| it == host), ip.map(|ip| ip.is_private()), **at == it.rpc_address)
+    });
+    Seed::of(it.node_id.as_deref(), address.unwrap_or(&it.rpc_address), it.own.protocol, joins, context)
+}

@@ -1,0 +1,89 @@
+//! The note in which a new cluster keeps the IDs of the clusters that it has replaced. With it, anybody can fence an old member
+//! that comes back.
+
+use futures_util::future::join_all;
+use serde::{Deserialize, Serialize};
+
+use super::model::{Server, Targets, those};
+use crate::host::Host;
+use crate::outputs::etcd::{Kept, NewCluster};
+use crate::raft::given_up::{Fences, read_note};
+use crate::refusal::Refusals;
+use crate::text::distinct;
+use crate::words::refusals::raft::NotGivenUp;
+use refloat_base::ids::RunId;
+use refloat_quorum::HostSet;
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub struct Note {
+    pub run: String,
+    pub clusters: Vec<String>,
+    /// The copy that the new cluster was made of; none for a backup.
+    pub kept: Option<Kept>,
+}
+
+impl Note {
+    pub(super) fn of(run: &str, known: &[&Server], kept: Option<Kept>) -> Self {
+        Self {
+            run: run.to_owned(),
+            clusters: distinct(known.iter().filter_map(|it| it.own.disk.cluster.as_ref())),
+            kept,
+        }
+    }
+
+    fn gives_up(&self, it: &Server) -> bool {
+        it.own.disk.cluster.as_ref().is_some_and(|id| self.clusters.contains(id))
+    }
+}
+
+pub(super) async fn read(hosts: &[Host<'_>], all: &mut [Server]) {
+    let each = hosts.iter().zip(all).filter(|(_, it)| it.own.disk.cluster.is_some()).map(|(host, it)| async move {
+        let is_sound = |note: &Note| RunId::parse(&note.run).is_some();
+        it.note = read_note(host, &format!("{}/refloat", it.own.data_dir), is_sound).await;
+    });
+    join_all(each.collect::<Vec<_>>()).await;
+}
+
+/// The latest note, with a member of its new cluster. One that serves goes first.
+fn latest(all: &[Server]) -> Option<(&Note, &Server)> {
+    let notes = all.iter().filter_map(|it| Some((it.note.as_ref()?.as_ref().ok()?, it)));
+    notes.filter(|(note, it)| !note.gives_up(it)).max_by_key(|(note, it)| (&note.run, it.live.works))
+}
+
+pub(super) fn unread(all: &[Server]) -> Option<(&String, &String)> {
+    all.iter().find_map(|it| Some((&it.reading.name, it.note.as_ref()?.as_ref().err()?)))
+}
+
+pub(super) fn fences(all: &[Server]) -> Fences {
+    let Some((note, new)) = latest(all) else { return Fences::default() };
+    let is_fenced = |it: &Server| it.own.disk.fenced == Some(true) && !it.subject.running;
+    Fences {
+        run: Some(note.run.clone()),
+        due: those(all, |it| note.gives_up(it)),
+        done: those(all, |it| is_fenced(it) || it.own.disk.cluster == new.own.disk.cluster),
+        waiting: HostSet::new(),
+    }
+}
+
+/// Gives the outputs and targets that a late fence reads of its recovery, or why `lost` need no fence.
+pub(super) fn recall(all: &[Server], lost: &HostSet, targets: &mut Targets) -> (NewCluster, Refusals) {
+    let mut needless = Refusals::default();
+    *targets = Targets::default();
+    let Some((note, guide)) = latest(all) else {
+        let unread = unread(all).map(|(host, why)| NotGivenUp::Unread { host: host.clone(), why: why.clone() });
+        needless.add(unread.unwrap_or(NotGivenUp::NoNote));
+        return (NewCluster::default(), needless);
+    };
+    needless.on(lost.without(&fences(all).due), NotGivenUp::Another);
+    needless.when(!guide.live.works, NotGivenUp::NoSurvivor);
+    let new = those(all, |it| it.own.disk.cluster == guide.own.disk.cluster);
+    let silent = lost.only_if(needless.is_empty());
+    *targets = Targets {
+        guide: Some(guide.reading.name.clone()),
+        known: new.clone(),
+        fresh: new,
+        silent,
+        ..Targets::default()
+    };
+    (NewCluster { kept: note.kept.clone(), note: note.clone(), ..NewCluster::default() }, needless)
+}
