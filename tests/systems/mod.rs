@@ -1,5 +1,6 @@
 //! The products together with their runbooks and the manual. Their own tests are in `src/systems/tests`.
 
+mod backups;
 mod causes;
 mod fences;
 mod loading;

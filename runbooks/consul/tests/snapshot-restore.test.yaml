@@ -39,7 +39,7 @@ world:                         # three new machines; the snapshot was copied to 
   consul-1:
     files: { /var/tmp/consul.snap: all of it }
     commands:
-      backup.sh *: { stdout: '{ "error": null, "is_copy": false, "is_vault": false, "is_ours": true, "meta": {}, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' }
+      backup.sh *: { stdout: '{ "error": null, "is_copy": false, "seal": "", "is_ours": true, "meta": {}, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' }
       contents.sh *: { stdout: '{ "datacenter": "dc1", "keys": 3, "has_key": true, "has_token": true }' }
       "*chmod 600*": {}
       consul snapshot restore *: {}
@@ -95,19 +95,19 @@ cases:
 
   - name: the snapshot is damaged
     params: { data_is_useless: true }
-    world: { consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } }, consul-1: { commands: { backup.sh *: { stdout: '{ "error": "is damaged", "is_copy": false, "is_vault": false, "is_ours": true, "meta": {}, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' } } } }
+    world: { consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } }, consul-1: { commands: { backup.sh *: { stdout: '{ "error": "is damaged", "is_copy": false, "seal": "", "is_ours": true, "meta": {}, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' } } } }
     expect: { outcome: refused, step: is-whole, message: is damaged }
 
   - name: a snapshot of other servers needs its own answer
     answers: { other-cluster: "no" }
-    world: { <<: *new, consul-1: { commands: { backup.sh *: { stdout: '{ "error": null, "is_copy": false, "is_vault": false, "is_ours": false, "meta": {}, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' } } } }
+    world: { <<: *new, consul-1: { commands: { backup.sh *: { stdout: '{ "error": null, "is_copy": false, "seal": "", "is_ours": false, "meta": {}, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' } } } }
     expect: { outcome: refused, step: other-cluster, changed: [] }
 
   - name: a kept copy with a damaged log is refused
     world:
       <<: *new
       consul-1:
-        commands: { backup.sh *: { stdout: '{ "error": null, "is_copy": true, "is_vault": false, "is_ours": true, "meta": {}, "index": null, "log": "/kept", "state": "", "bytes": 900, "age_seconds": 7200 }' } }
+        commands: { backup.sh *: { stdout: '{ "error": null, "is_copy": true, "seal": "", "is_ours": true, "meta": {}, "index": null, "log": "/kept", "state": "", "bytes": 900, "age_seconds": 7200 }' } }
         facts: { raft_log /kept: { damage: a page is torn } }
     expect: { outcome: refused, step: is-whole, message: a page is torn, changed: [] }
 

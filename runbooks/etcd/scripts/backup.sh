@@ -24,7 +24,8 @@ db=$path age=$(($(date +%s) - $(stat -Lc %Y "$path")))
 if [ -d "$path" ]; then
   is_copy=true db=$path/snap/db age=$(($(date +%s) - $(stat -Lc %Z "$path")))
   [ -d "$path/wal" ] || wal=${WAL:+$WAL.${path##*/member.}}
-  [ -f "$db" ] && [ -d "${wal:-$path/wal}" ] || end 'is no copy of the folder member, with its database and its WAL'
+  [ -f "$db" ] || end 'has no snap/db: name the copy of the folder member, whose name begins with member'
+  [ -d "${wal:-$path/wal}" ] || end 'has no WAL'
 fi
 bytes=$(stat -Lc %s "$db")
 [ "$(hex -j 16 -N 4 "$db" 2>/dev/null)" = edda0ced ] || end 'is damaged, or is no database of etcd'

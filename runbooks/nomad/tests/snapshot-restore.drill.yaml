@@ -40,6 +40,16 @@ variants:
       - wait: { hosts: nomad_servers, until: nomad-api status/leader }
     expect: { outcome: ok, changed: [ save, replace ] }
 
+  - name: the last server leads
+    answers: { agree: replace }
+    faults:
+      - wait:
+          hosts: nomad-1
+          until: nomad-api cli operator raft transfer-leadership -peer-id "$(nomad-api operator/raft/configuration |
+            jq -r '.Servers[] | select(.Node == "nomad-3.global") | .ID')"
+      - wait: { hosts: nomad-3, until: "nomad-api agent/self | jq -e '.stats.nomad.leader == \"true\"'" }
+    expect: { outcome: ok, changed: [ save, replace ], unchanged: [ nomad-2 ] }
+
   - name: with ACLs, the empty cluster knows no token
     params: { discard_data: true }
     faults:

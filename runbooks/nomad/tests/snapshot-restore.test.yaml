@@ -21,7 +21,7 @@ world:
       "*.undone-*": {}
       "*chmod 600*": {}
       "*snapshot restore*": {}
-      backup.sh *: { stdout: '{ "error": null, "is_copy": false, "is_vault": false, "is_ours": true, "meta": { "ID": "2-20-1700000000000", "Index": 20 }, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' }
+      backup.sh *: { stdout: '{ "error": null, "is_copy": false, "seal": "", "is_ours": true, "meta": { "ID": "2-20-1700000000000", "Index": 20 }, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' }
       snapshot.sh *: &holds
         stdout: '{ "cluster": "c-1", "keys": "wrapped", "providers": [ "aead" ], "token": "absent" }'
     facts:
@@ -137,7 +137,7 @@ cases:
     expect: { outcome: failed, step: stop, undone: [ from-there ] }
 
   - name: the snapshot is damaged
-    world: { nomad-2: { commands: { backup.sh *: { stdout: '{ "error": "is damaged", "is_copy": false, "is_vault": false, "is_ours": true, "meta": {}, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' } } } }
+    world: { nomad-2: { commands: { backup.sh *: { stdout: '{ "error": "is damaged", "is_copy": false, "seal": "", "is_ours": true, "meta": {}, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' } } } }
     expect: { outcome: refused, step: cluster-safe, message: damaged, changed: [] }
 
   - name: this Nomad cannot read it
@@ -216,5 +216,5 @@ cases:
   - name: a nightly check has no snapshot to copy
     mode: check
     params: { snapshot: /dev/null, snapshot_host: "", discard_data: true }
-    world: { controller: { commands: { snapshot.sh *: *holds, backup.sh *: { stdout: '{ "error": "is missing", "is_copy": false, "is_vault": false, "is_ours": true, "meta": {}, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' } } } }
+    world: { controller: { commands: { snapshot.sh *: *holds, backup.sh *: { stdout: '{ "error": "is missing", "is_copy": false, "seal": "", "is_ours": true, "meta": {}, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' } } } }
     expect: { outcome: ok, skipped: [ from-here, readable ] }

@@ -13,6 +13,12 @@ steps:
         message: '{{params.snapshot}} is damaged: {{outputs.backup.damage ?? ""}}. `refloat copies` may list another'
       - that: not outputs.backup.it.is_copy or targets.servers.any(h => h.name in targets.snapshot_host)
         message: a kept copy must be on one of the servers. Put it there, and name that server in `snapshot_host`
+      - every:
+          hosts: "snapshot_host:&servers"
+          that:
+            - params.snapshot not in [ outputs.server.data_dir, concat(outputs.server.data_dir, "/") ]
+            - params.snapshot not in [ outputs.server.raft_dir, concat(outputs.server.raft_dir, "/") ]
+        message: "{{params.snapshot}} is the server's own data, not a copy: see `refloat copies`"
 
   - id: clone-fits             # the clone, a snapshot of it, and the archive of that
     title: Is there room to open the kept copy?

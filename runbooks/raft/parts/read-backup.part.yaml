@@ -1,6 +1,6 @@
 part: raft/read-backup
-description: Reads the snapshot or kept copy of a restore. Include it on one server. `backup` gives the result as `it`.
-needs: { steps: [ server ], params: [ servers, snapshot, snapshot_host ] }
+description: Reads the backup of a restore into `backup`. Include it on one server, after `product` has set `name`.
+needs: { steps: [ server, product ], params: [ servers, snapshot, snapshot_host ] }
 
 params:
   beside_leader:
@@ -12,7 +12,8 @@ steps:
   - id: names
     set:
       all: >-
-        {{targets.servers.map(h => concat(h.outputs.server.rpc_address, " ", h.outputs.server.node_id ?? "")).join(" ")}}
+        {{targets.servers.map(h => concat(h.outputs.server.rpc_address, " ", h.outputs.server.node_id ?? ""))
+        .join(" ")}}
 
   - id: local
     title: Read the backup on this machine
@@ -21,7 +22,9 @@ steps:
     sudo: false
     gather:
       it:
-        command: { script: backup.sh, args: [ "{{params.snapshot}}", "{{outputs.names.all}}" ] }
+        command:
+          script: backup.sh
+          args: [ "{{params.snapshot}}", "{{outputs.names.all}}", "{{outputs.product.name}}" ]
         parse: json
         timeout: 6h
 
@@ -31,7 +34,9 @@ steps:
     run_on: snapshot_host
     gather:
       it:
-        command: { script: backup.sh, args: [ "{{params.snapshot}}", "{{outputs.names.all}}" ] }
+        command:
+          script: backup.sh
+          args: [ "{{params.snapshot}}", "{{outputs.names.all}}", "{{outputs.product.name}}" ]
         parse: json
         timeout: 6h
 

@@ -24,7 +24,7 @@ world:
       blocked.sh *: { stdout: "false" }
       sync -f /data: {}
       agents.sh: { stdout: "[]" }
-      backup.sh *: { stdout: '{ "error": null, "is_copy": false, "is_vault": true, "is_ours": true, "meta": { "Index": 20, "Size": 900, "Configuration": { "Servers": [{ "ID": "v1", "Address": "a:1"}]}}, "index": 50, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' }
+      backup.sh *: { stdout: '{ "error": null, "is_copy": false, "seal": "shamir", "is_ours": true, "meta": { "Index": 20, "Size": 900, "Configuration": { "Servers": [{ "ID": "v1", "Address": "a:1"}]}}, "index": 50, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' }
       "*snapshot restore *": { stdout: empty-cluster }
       cd /data*: {}
   vault-1:
@@ -71,8 +71,12 @@ cases:
       files: { vault-2: { "/data/vault.db.old-{{run.id}}": x, "/data/raft.old-{{run.id}}/raft.db": x } }
 
   - name: a snapshot of Consul is refused
-    world: { vault-1: { commands: { backup.sh *: { stdout: '{ "error": null, "is_copy": false, "is_vault": false, "is_ours": true, "meta": {}, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' } } } }
-    expect: { outcome: refused, step: safe, message: is not of Vault }
+    world: { vault-1: { commands: { backup.sh *: { stdout: '{ "error": "is not of Vault", "is_copy": false, "seal": "", "is_ours": true, "meta": {}, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' } } } }
+    expect: { outcome: refused, step: is-whole, message: is not of Vault }
+
+  - name: a snapshot with another seal is refused
+    world: { vault-1: { commands: { backup.sh *: { stdout: '{ "error": null, "is_copy": false, "seal": "transit", "is_ours": true, "meta": {}, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' } } } }
+    expect: { outcome: refused, step: safe, message: has the seal transit }
 
   - name: a server is active, and must not be replaced
     params: { discard_data: true, beside_leader: false }
@@ -113,7 +117,7 @@ cases:
     expect: { outcome: refused, step: cluster-safe, message: repair SSH }
 
   - name: the snapshot is damaged
-    world: { vault-1: { commands: { backup.sh *: { stdout: '{ "error": "is damaged", "is_copy": false, "is_vault": false, "is_ours": true, "meta": {}, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' } } } }
+    world: { vault-1: { commands: { backup.sh *: { stdout: '{ "error": "is damaged", "is_copy": false, "seal": "", "is_ours": true, "meta": {}, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' } } } }
     expect: { outcome: refused, step: is-whole, message: vault.snap is damaged }
 
   - name: a disk has no room for it
@@ -141,5 +145,5 @@ cases:
   - name: a nightly check has no snapshot to copy
     mode: check
     params: { snapshot: /dev/null, snapshot_host: "", discard_data: true, beside_leader: false }
-    world: { controller: { commands: { backup.sh *: { stdout: '{ "error": "is missing", "is_copy": false, "is_vault": false, "is_ours": true, "meta": {}, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' } } } }
+    world: { controller: { commands: { backup.sh *: { stdout: '{ "error": "is missing", "is_copy": false, "seal": "", "is_ours": true, "meta": {}, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' } } } }
     expect: { outcome: ok, skipped: [ from-here ] }

@@ -51,7 +51,7 @@ fn latest(all: &[Server]) -> Option<(&Note, &Server)> {
 }
 
 pub(super) fn unread(all: &[Server]) -> Option<(&String, &String)> {
-    all.iter().find_map(|it| Some((&it.reading.name, it.note.as_ref()?.as_ref().err()?)))
+    all.iter().find_map(|it| Some((&it.reading.name, &it.note.as_ref()?.as_ref().err()?.0)))
 }
 
 pub(super) fn fences(all: &[Server]) -> Fences {

@@ -191,7 +191,7 @@ pub struct Server {
     /// The certificate that it serves to clients. Only a survey reads it.
     pub client_tls: Tls,
     /// The note of the last recovery, if it has one.
-    pub note: Option<Result<super::given_up::Note, String>>,
+    pub note: Option<Result<super::given_up::Note, crate::raft::given_up::Unread>>,
 
     /// The help of its program for a restore, and the room in the spare folder. Only a run asks.
     pub restore_help: Option<String>,

@@ -190,6 +190,8 @@ impl Details {
 pub struct Targets {
     /// The server that the others join.
     pub guide: Option<String>,
+    /// The server that starts with the backup of a restore.
+    pub founder: Option<String>,
     /// The server that starts before a restore, empty, to show that no cluster is in reach.
     pub scout: Option<String>,
     /// The servers that must vote in the end.

@@ -22,6 +22,8 @@ const LEFT: Script = Script {
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Saved {
+    /// Why it cannot be restored.
+    error: Option<String>,
     /// Empty for a kept copy.
     meta: SnapshotMeta,
     is_copy: bool,
@@ -121,15 +123,17 @@ pub(super) fn judge(
     }
 
     let index = saved.meta.index;
-    let is_read = index > 0 || saved.is_copy;
-    refuse.when(!is_read && snapshot != "/dev/null", CannotRestore::NoSnapshot { snapshot: snapshot.clone() });
-    refuse.when(keys_lost && !*without_keys, CannotRestore::NoKeys);
+    let is_read = saved.error.is_none() && (index > 0 || saved.is_copy);
+    let why = saved.error.clone().unwrap_or("is missing, damaged or no snapshot".into());
+    refuse.when(!is_read && snapshot != "/dev/null", CannotRestore::NoSnapshot { snapshot: snapshot.clone(), why });
+    refuse.when(is_read && keys_lost && !*without_keys, CannotRestore::NoKeys);
     let needs_token = all.iter().any(|it| it.is_in(&targets.awaited) && it.own.acls) && (token.is_some() || keys_lost);
     refuse.when(is_read && needs_token && saved.token != TokenKind::Management, CannotRestore::TokenNotInIt);
 
     targets.following = targets.following.without(&targets.restore.emptied);
     targets.scout = targets.restore.emptied.without(targets.guide.as_slice()).first().cloned();
     let founder = all.named(targets.guide.as_ref()).filter(|it| it.is_in(&targets.restore.emptied));
+    targets.founder = founder.map(|it| it.name.clone());
     let seed = founder.map(|it| Seed::of(it.id.as_deref(), &it.rpc_address, 3, joins, context)).unwrap_or_default();
     let warnings = seed.left_out.clone() + &warnings.iter().map(NomadRestore::line).collect::<Vec<_>>().join("\n");
     Restore { index, saved_at: saved.meta.saved_at().unwrap_or(0), keys_lost, warnings, seed }

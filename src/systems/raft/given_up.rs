@@ -31,7 +31,7 @@ pub struct Note {
 #[derive(Clone, Debug, Default)]
 pub struct Kept {
     /// `None` if it has no note.
-    note: Option<Result<Note, String>>,
+    note: Option<Result<Note, Unread>>,
     /// If it was given up: the latest run that has set its data aside or has made it a member, from that recovery on.
     settled_by: Option<Answer<Option<String>>>,
 }
@@ -48,18 +48,22 @@ pub struct Fences {
     pub waiting: HostSet,
 }
 
+/// Why a note cannot be read.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Unread(pub String);
+
 /// `None` if the host has no note.
 pub async fn read_note<N: DeserializeOwned>(
     host: &Host<'_>,
     copies_at: &str,
     is_sound: fn(&N) -> bool,
-) -> Option<Result<N, String>> {
+) -> Option<Result<N, Unread>> {
     let text = match host.read(&format!("{copies_at}.given-up.json")).await {
         Err(NoAnswer::Absent(_)) => return None,
         text => text.map_err(|why| why.to_string()),
     };
     let parse = |text: String| serde_json::from_str(&text).ok().filter(is_sound).ok_or("it is damaged".to_owned());
-    host.is_up().then(|| text.and_then(parse))
+    host.is_up().then(|| text.and_then(parse).map_err(Unread))
 }
 
 async fn read_settled(host: &Host<'_>, data_dir: &str, raft_dir: &str, since: &str) -> Answer<Option<String>> {
@@ -103,7 +107,7 @@ pub fn is_led<D>(servers: &[RaftServer<D>]) -> bool {
 
 /// The servers whose note cannot be read, each with the reason.
 pub fn unread<D>(servers: &[RaftServer<D>]) -> impl Iterator<Item = (&String, &String)> {
-    servers.iter().filter_map(|it| Some((&it.name, it.given_up.note.as_ref()?.as_ref().err()?)))
+    servers.iter().filter_map(|it| Some((&it.name, &it.given_up.note.as_ref()?.as_ref().err()?.0)))
 }
 
 impl Fences {

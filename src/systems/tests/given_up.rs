@@ -43,9 +43,9 @@ fn later_run_settles_the_fence() {
             json!({ "exit": 0, "stdout": format!("copy 1 - /var/lib/consul/raft.fenced-{run}"), "stderr": "" });
         fences(&recording.clone().like(&back, "copies.sh", &listed).survey()).clone()
     };
-    assert_eq!(fenced(LATER), json!({ "run": RUN, "due": [], "done": [back] }));
+    assert_eq!(fenced(LATER), json!({ "run": RUN, "due": [], "done": [back], "waiting": [] }));
     // the recovery's own duty may have more to do
-    assert_eq!(fenced(RUN), json!({ "run": RUN, "due": [], "done": [] }));
+    assert_eq!(fenced(RUN), json!({ "run": RUN, "due": [], "done": [], "waiting": [] }));
 }
 
 #[test]
@@ -68,10 +68,10 @@ fn damaged_note_is_not_checked() {
 
 #[test]
 fn waiting_peers_json_gives_nobody_up() {
-    let stopped = Recording::of("consul", "stopped");
+    let stopped = Recording::of("nomad", "stopped");
     let note = json!({ "run": RUN, "kept": "a", "entry": { "term": 2, "index": 5 }, "checksums": [], "lost": ["b"] });
-    let noted = stopped.like("consul-1", "given-up.json", &json!({ "value": note.to_string() }));
-    let waits = noted.clone().change("consul-1", "peers.json", |it| *it = json!({ "exists": true }));
+    let noted = stopped.like("nomad-1", "given-up.json", &json!({ "value": note.to_string() }));
+    let waits = noted.clone().change("nomad-1", "peers.json", |it| *it = json!({ "exists": true }));
     let seen = |it: &Recording| json!([fences(&it.survey())["run"], fences(&it.survey())["waiting"]]);
-    assert_eq!([seen(&noted), seen(&waits)], [json!([RUN, []]), json!([null, ["consul-1"]])]);
+    assert_eq!([seen(&noted), seen(&waits)], [json!([RUN, []]), json!([null, ["nomad-1"]])]);
 }

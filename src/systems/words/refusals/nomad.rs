@@ -121,9 +121,8 @@ reasons! {
         NeedsRepair => "it needs a repair first; see `refloat diagnose`";
         /// Keys and earlier copies cannot be listed.
         FilesUnknown { why: NoAnswer } => "cannot look for keys and copies: {why}";
-        /// The snapshot is missing or damaged.
-        NoSnapshot { snapshot: String } =>
-            "{snapshot} is missing, damaged or no snapshot: check `snapshot` and `snapshot_host`";
+        /// The snapshot is missing, damaged or of another product.
+        NoSnapshot { snapshot: String, why: String } => "{snapshot} {why}: check `snapshot` and `snapshot_host`";
         /// The snapshot has no root keys (overrule: without_keys).
         NoKeys =>
             "the snapshot has no root keys, so no variable can be read. Take one that was saved without `-redact`; \

@@ -1,0 +1,42 @@
+//! The script that reads a backup of Consul, Nomad or Vault.
+
+use std::process::Command;
+
+use serde_json::{Value, json};
+
+use crate::support::{Capture as _, TestEnv};
+
+/// The start of each product's state.bin, for `printf`, and the files that its archive has besides.
+const SNAPSHOTS: [(&str, &str, &str); 3] = [
+    ("Consul", r"\201\251LastIndex\021", ""),
+    ("Nomad", r"\200\002\202\243Key", ""),
+    ("Vault", r#"\n\020core/seal-config\022~{"type":"transit","secret_shares":1}"#, "SHA256SUMS.sealed"),
+];
+
+/// The reading of such a snapshot by the restore of `product`.
+fn reading(state: &str, more: &str, product: &str) -> Value {
+    let env = TestEnv::new();
+    env.write("meta.json", r#"{"Index":7,"Size":9}"#);
+    let make = r#"printf "$1" >state.bin; sha256sum meta.json state.bin | tee $2 >SHA256SUMS
+        tar -czf snap meta.json state.bin SHA256SUMS $2; exec sh "$3" snap name "$4""#;
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/runbooks/raft/scripts/backup.sh");
+    let mut shell = Command::new("sh");
+    shell.args(["-ec", make, "sh", state, more, script, product]).current_dir(env.path(""));
+    serde_json::from_str(&shell.capture().out).unwrap()
+}
+
+#[test]
+fn other_product_is_refused() {
+    for (of, state, more) in SNAPSHOTS {
+        for (product, ..) in SNAPSHOTS {
+            let error = &reading(state, more, product)["error"];
+            assert_eq!(error.is_null(), of == product, "{of} for {product}: {error}");
+        }
+    }
+}
+
+#[test]
+fn seal_is_read() {
+    let (product, state, more) = SNAPSHOTS[2];
+    assert_eq!(reading(state, more, product)["seal"], json!("transit"));
+}
