@@ -70,8 +70,8 @@ fn damaged_note_is_not_checked() {
 fn waiting_peers_json_gives_nobody_up() {
     let stopped = Recording::of("nomad", "stopped");
     let note = json!({ "run": RUN, "kept": "a", "entry": { "term": 2, "index": 5 }, "checksums": [], "lost": ["b"] });
-    let noted = stopped.like("nomad-1", "given-up.json", &json!({ "value": note.to_string() }));
-    let waits = noted.clone().change("nomad-1", "peers.json", |it| *it = json!({ "exists": true }));
+    let noted = stopped.like("nomad-2", "given-up.json", &json!({ "value": note.to_string() }));
+    let waits = noted.clone().change("nomad-2", "peers.json", |it| *it = json!({ "exists": true }));
     let seen = |it: &Recording| json!([fences(&it.survey())["run"], fences(&it.survey())["waiting"]]);
-    assert_eq!([seen(&noted), seen(&waits)], [json!([RUN, []]), json!([null, ["nomad-1"]])]);
+    assert_eq!([seen(&noted), seen(&waits)], [json!([RUN, []]), json!([null, ["nomad-2"]])]);
 }
