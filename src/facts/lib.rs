@@ -18,3 +18,6 @@ mod testing;
 pub mod volume;
 
 pub use host::{Fault, Host, LogState, Pod, Unread};
+
+/// The shell functions that find a service below any running runsvdir.
+pub const RUNSVDIRS: &str = include_str!("runsvdirs.sh");

@@ -58,7 +58,8 @@ pub fn script(service: &str, text: &str) -> String {
         all.iter()
             .fold(format!("{list}='{names}'\n"), |text, (name, functions)| text + name + "() {\n" + functions + "}\n")
     };
-    format!("{}{}{FUNCTIONS}{text}", define("managers", &managers), define("supervisors", supervisors))
+    let (managers, supervisors) = (define("managers", &managers), define("supervisors", supervisors));
+    format!("{managers}{supervisors}{}{FUNCTIONS}{text}", refloat_facts::RUNSVDIRS)
 }
 
 /// The state of a service.

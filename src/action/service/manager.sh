@@ -26,10 +26,21 @@ common() {
   masks=        # whether it can mask a service; then it defines `set_mask WORD`, with `masked`, a word of `state`, or `-`
   clear_failure() { :; }             # makes the manager forget that the service `name` was killed
 }
-# manager NAME SERVICE: the one of `supervisors` that `owns` the service, or else the one that the inventory names, or else
-# the first that manages this machine
+# is_usual SERVICE: whether it lies where the manager of this machine keeps its services
+is_usual() {
+  [ -d /run/systemd/system ] || { [ -d "/etc/service/$1" ] || [ -e "/etc/init.d/$1" ]; return; }
+  for d in /etc /run /usr/local/lib /usr/lib /lib; do [ ! -e "$d/systemd/system/${1%.service}.service" ] || return 0; done
+  return 1
+}
+# manager NAME SERVICE: the one of `supervisors` that `owns` the service, or else any runit that has an unusual one, or
+# else the one that the inventory names, or else the first that manages this machine
 manager() {
   for m in $supervisors; do common; "$m"; ! owns "$2" || { m=${2%%:*}; return 0; }; done
+  if ! is_usual "$2" && own=$(supervised "$2"); then
+    # a product suite keeps its `sv` beside its runsvdir
+    own=$(readlink "/proc/${own##*:}/exe") && PATH=$PATH:${own%/*}
+    set -- runit
+  fi
   for m in $managers; do
     common; "$m"
     if [ -n "${1:-}" ]; then [ "$1" != "$m" ] || return 0

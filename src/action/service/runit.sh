@@ -4,7 +4,7 @@ folder() {
   for d in "${SVDIR:-/etc/service}" /service /var/service; do
     if [ -d "$d/$1" ]; then echo "$d/$1"; return 0; fi
   done
-  return 1
+  d=$(supervised "$1") && echo "${d%:*}"
 }
 # `sv status` prints `run: NAME: (pid N) Ns` or `down: NAME: Ns, want up`; a file `down` in the service's folder means "not at
 # boot". In the pause before a restart it says `down: …, want up` or `run` of a process that is a second old: whoever asks

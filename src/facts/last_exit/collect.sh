@@ -43,7 +43,8 @@ if [ -z "$kind" ] && [ -d /run/systemd/system ]; then
       ;;
   esac
 fi
-for d in "${SVDIR:-/etc/service}" /service /var/service /run/runit/service /etc/sv; do
+own=$([ -n "$kind" ] || supervised "$name") || :
+for d in "${SVDIR:-/etc/service}" /service /var/service /run/runit/service ${own:+"${own%/*}"} /etc/sv; do
   if [ -n "$kind" ] || [ ! -d "$d/$name" ]; then continue; fi
   kind=runit d=$d/$name
   if [ -e "$d/supervise" ]; then

@@ -17,7 +17,7 @@ use supervisor::State;
 
 use super::{Host, Unread};
 
-const COLLECT: &str = include_str!("collect.sh");
+const COLLECT: &str = concat!(include_str!("../runsvdirs.sh"), include_str!("collect.sh"));
 
 /// The most looks at a service that has just started, a second apart.
 const LOOKS: usize = 25;

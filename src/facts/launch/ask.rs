@@ -7,7 +7,7 @@ use indexmap::IndexMap;
 
 use crate::{Host, Unread};
 
-const SCRIPT: &str = include_str!("ask.sh");
+const SCRIPT: &str = concat!(include_str!("../runsvdirs.sh"), include_str!("ask.sh"));
 const MAX_ROUNDS: usize = 16;
 const MAX_QUESTIONS: usize = 500;
 /// The script sends one byte more of a longer file.

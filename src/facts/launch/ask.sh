@@ -74,7 +74,11 @@ service() {
       -p Environment,EnvironmentFiles,ExecStart,ExecStop,RootDirectory,RootImage,BindPaths,BindReadOnlyPaths -- "$1.service"
     output text systemctl cat -- "$1.service"
   fi
-  for at in /etc/service /var/service /service /run/runit/service /run/service /etc/services.d /etc/sv; do
+  for at in /etc/service /var/service /service /run/runit/service /run/service /etc/services.d any /etc/sv; do
+    if [ "$at" = any ]; then
+      at=$(supervised "$1") || continue
+      at=${at%/*}
+    fi
     [ -d "$at/$1" ] || continue
     say folder "$at/$1"
     file run "$at/$1/run"
@@ -99,6 +103,7 @@ mentions() {
     /etc/init.d/*; do
     [ ! -f "$at" ] || printf '%s\0' "$at"
   done | xargs -0 grep -HF -e "$1" /dev/null
+  runsvdirs | while IFS= read -r tree; do grep -HF -e "$1" "${tree%:*}"/*/run; done
 }
 
 # A program by its path, or by its name and some folders to search first.
