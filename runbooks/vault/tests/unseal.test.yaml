@@ -160,10 +160,19 @@ cases:
         facts: { settings *: { launch: { running: true }, values: { storages: [ label: consul ] } }, raft_log *: {} }
     expect: { outcome: ok, outputs: { unsealed: [ vault-1, vault-2, vault-3 ] } }
 
-  - name: the storage is neither Raft nor Consul
+  - name: the storage has a lock
     world:
-      vault-1: { facts: { settings *: { launch: { running: true }, values: { storages: [ label: file ] } } } }
-    expect: { outcome: refused, step: cluster-safe, message: does not use Raft storage }
+      "vault-[1:3]":
+        facts:
+          settings *: { launch: { running: true }, values: { storages: [ { label: dynamodb, ha_enabled: true } ] } }
+          raft_log *: {}
+    expect: { outcome: ok, outputs: { unsealed: [ vault-1, vault-2, vault-3 ] } }
+
+  - name: several servers would share a storage without a lock
+    world:
+      "vault-[1:3]":
+        facts: { settings *: { launch: { running: true }, values: { storages: [ label: s3 ] } }, raft_log *: {} }
+    expect: { outcome: refused, step: cluster-safe, message: only=HOST }
 
   - name: of two older copies, one waits until the newest has won
     world:

@@ -71,8 +71,7 @@ fn standalone(initialized: bool, sealed: bool) -> Json {
 fn file_storage_gets_a_verdict() {
     let all @ [_, sealed, empty] = &[standalone(true, false), standalone(true, true), standalone(false, true)];
     assert_eq!(all.each_ref().map(|it| &it["state"]), ["healthy", "outage", "outage"]);
-    says(sealed, "unsupported", "does not recover that. Run `vault operator unseal` on vault-1");
-    assert_eq!(sealed["start"]["hosts"], json!([]));
+    assert_eq!(sealed["ways"]["start"]["recommended"], true);
     says(empty, "no_data", "no data in its storage");
     says(empty, "no_data", "Only if this Vault is new, run `vault operator init`");
 }

@@ -20,7 +20,8 @@ settings! {
         join_ca: Option<String> = paths "storage.raft.retry_join.leader_ca_cert_file",
         initializers: Vec<serde::de::IgnoredAny> = blocks { "at": "initialize.*" },
         join_key: Option<String> = paths "storage.raft.retry_join.leader_client_key_file",
-        storages: Vec<Storage> = blocks { "at": ["storage.*", "backend.*"], "keys": ["address", "scheme"],
+        storages: Vec<Storage> = blocks { "at": ["storage.*", "backend.*"], "keys": ["address", "scheme", "service"],
+            "switches": ["ha_enabled"],
             "paths": ["tls_cert_file", "tls_key_file"] },
         seals: Vec<Seal> = blocks { "at": "seal.*", "switches": ["disabled"] },
         listeners: Vec<Listener> = blocks { "at": "listener.tcp", "paths": ["tls_cert_file", "tls_key_file"],
@@ -45,6 +46,11 @@ pub struct Storage {
     pub label: String,
     pub address: Option<String>,
     pub scheme: Option<String>,
+    /// Its name in Consul's catalog.
+    #[serde(skip_serializing)]
+    pub service: Option<String>,
+    #[serde(default, skip_serializing)]
+    pub ha_enabled: bool,
     pub tls_cert_file: Option<String>,
     pub tls_key_file: Option<String>,
 }

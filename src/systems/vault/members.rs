@@ -1,9 +1,11 @@
 //! The hints of Vault about its servers.
 
+use serde::Deserialize;
+
 use super::model::Params;
-use super::server::Vars;
+use super::server::{Server, Vars};
 use super::{Vault, seal, settings};
-use crate::host::{Host, ask_if};
+use crate::host::{Host, Response, ask_if};
 use crate::members::Member;
 use crate::raft::census::Hinting;
 use crate::raft::finder::{Finder, Told, configuration};
@@ -21,12 +23,36 @@ impl Hinting for Vault {
     }
 }
 
+/// An entry of a service in Consul's catalog.
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Listed {
+    node: String,
+    address: String,
+    #[serde(default)]
+    service_address: String,
+}
+
+/// The servers that have registered in the Consul that keeps their data. With ACLs, it may list none.
+async fn in_catalog(host: &Host<'_>, it: &Server) -> Option<impl Iterator<Item = Member> + use<>> {
+    let service = it.own.consul.as_ref()?.service.as_deref().unwrap_or("vault");
+    let (client, path) = (it.consul(&host.within(2))?, format!("/v1/catalog/service/{service}?stale"));
+    let all: Vec<Listed> = client.get("consul", &path).await.and_then(Response::json).ok()?;
+    // several servers may use one agent, whose node then has no name of theirs
+    let member = |it: Listed| match it.service_address {
+        own if own.is_empty() || own == it.address => Member { id: None, name: Some(it.node), address: it.address },
+        own => Member { id: None, name: None, address: own },
+    };
+    Some(all.into_iter().map(member))
+}
+
 impl Finder for Vault {
     async fn tell(own: &(Host<'_>, Vars), _: &Params) -> Option<Told> {
         let it = settings::read(std::slice::from_ref(own), true).await.all.pop()?;
         // an ID is often the name of the host
         let members = it.raft().into_iter().flat_map(configuration).map(|it| Member { name: it.id.clone(), ..it });
-        let (members, sources) = (members.collect(), settings::sources(&own.1));
+        let (mut members, sources) = (members.collect::<Vec<_>>(), settings::sources(&own.1));
+        members.extend(in_catalog(&own.0, &it).await.into_iter().flatten());
         let seal = ask_if(it.own.seal == "transit", seal::address(&own.0, &sources, &it.own.settings.launch)).await;
         let uses = seal.flatten().into_iter().collect();
         Some(Told { members, id: it.node_id, address: it.rpc_address, uses, ..Told::default() })

@@ -144,6 +144,9 @@ pub struct Details {
     /// Whether the Consul that keeps its data has no leader.
     #[serde(skip)]
     pub waits: bool,
+    /// Whether nothing listens at the address of that Consul.
+    #[serde(skip)]
+    pub lacks_agent: bool,
 }
 
 pub fn cluster(servers: &Servers) -> quorum::Cluster {
@@ -158,6 +161,25 @@ impl Server {
 
     pub fn stores_elsewhere(&self) -> bool {
         self.own.storage.as_ref().is_some_and(|it| it != "raft")
+    }
+
+    /// Whether another server may use its storage, and no lock would keep them apart.
+    pub fn may_share_without_lock(&self) -> bool {
+        let is_safe = |it: &Storage| it.ha_enabled || matches!(&*it.label, "raft" | "consul" | "zookeeper" | "file");
+        !self.own.config.storages.iter().any(is_safe) && self.stores_elsewhere()
+    }
+
+    /// A client of the Consul that keeps its data. Its requests have no secret, so no certificate is checked.
+    pub fn consul<'a>(&self, host: &Host<'a>) -> Option<Host<'a>> {
+        let consul = self.own.consul.as_ref().filter(|_| self.is_on_consul())?;
+        let address = consul.address.as_deref().or(self.own.config.consul_address.as_deref());
+        Some(host.with_env(&[
+            ("CONSUL_HTTP_ADDR", address.or(Some("127.0.0.1:8500"))),
+            ("CONSUL_HTTP_SSL", Some(&(consul.scheme.as_deref() == Some("https")).to_string())),
+            ("CONSUL_HTTP_SSL_VERIFY", Some("false")),
+            ("CONSUL_CLIENT_CERT", consul.tls_cert_file.as_deref()),
+            ("CONSUL_CLIENT_KEY", consul.tls_key_file.as_deref()),
+        ]))
     }
 
     pub fn finds_no_data(&self) -> bool {
@@ -215,10 +237,9 @@ impl Server {
     }
 
     pub fn unsupported(&self) -> Option<String> {
-        let other = self.own.storage.as_ref().filter(|it| *it != "raft" && *it != "consul");
         let migration = (self.own.seal_status.migration == Some(true)).then(|| "a seal migration is under way".into());
         let foreign = self.own.foreign.map(|owner| format!("{owner} is in charge of Vault"));
-        migration.or(foreign).or(other.map(|kind| format!("Vault's storage is `{kind}`, not Raft or Consul")))
+        migration.or(foreign)
     }
 
     /// Gets a path below `/v1/sys/`. The request does not leave the host, so only a given CA is checked.

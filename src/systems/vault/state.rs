@@ -109,18 +109,9 @@ async fn ask_for_survey(host: &Host<'_>, it: &mut Server, all: &[Server]) {
         let error = errors.find(|line| line.contains("failed to unseal core") && line.contains("decrypt"));
         it.own.seal_trouble = error.map(|line| format!("the seal does not decrypt the root key: {line}"));
     }
-    if let Some(consul) = it.own.consul.as_ref().filter(|_| it.is_on_consul()) {
-        let client = host.within(10).with_env(&[
-            (
-                "CONSUL_HTTP_ADDR",
-                consul.address.as_deref().or(it.own.config.consul_address.as_deref()).or(Some("127.0.0.1:8500")),
-            ),
-            ("CONSUL_HTTP_SSL", Some(&(consul.scheme.as_deref() == Some("https")).to_string())),
-            ("CONSUL_HTTP_SSL_VERIFY", Some("false")), // the request has no secret
-            ("CONSUL_CLIENT_CERT", consul.tls_cert_file.as_deref()),
-            ("CONSUL_CLIENT_KEY", consul.tls_key_file.as_deref()),
-        ]);
+    if let Some(client) = it.consul(&host.within(10)) {
         let leader = client.get("consul", "/v1/status/leader").await.and_then(Response::json::<String>);
+        it.own.lacks_agent = matches!(leader, Err(crate::host::NoAnswer::Absent(_)));
         it.own.waits = leader.map_or(it.own.request != Some(Serves::Ok), |leader| leader.is_empty());
     }
 }

@@ -38,7 +38,8 @@ fn of_storage(causes: &mut Causes<'_, Details>) {
         causes.remark(Found::UnsealByHand { sealed });
     }
     causes.remark(Found::NameTheFolder);
-    causes.add(those(servers, |it| it.own.waits), Found::WaitsForConsul);
+    causes.add(those(servers, |it| it.own.waits && it.own.lacks_agent), Found::NoAgent);
+    causes.add(those(servers, |it| it.own.waits && !it.own.lacks_agent), Found::WaitsForConsul);
     let storage = if servers.iter().any(Server::is_on_consul) { "Consul" } else { "its storage" };
     causes.add(those(servers, Server::finds_no_data), Found::StorageIsEmpty { storage });
     if servers.iter().all(|it| it.own.seal_status.initialized == Some(false)) {

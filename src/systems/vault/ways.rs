@@ -55,7 +55,7 @@ impl Plan<'_> {
         let up = &self.targets.up.clone();
         let owner = self.servers.iter().find_map(|it| it.own.foreign).unwrap_or_default();
         self.refuse(up, |it| it.own.foreign.is_some(), Unsupported::Foreign { owner });
-        let is_other = |kind: &String| kind != "raft" && (needs_raft || kind != "consul");
+        let is_other = |kind: &String| kind != "raft" && needs_raft;
         self.refuse(up, |it| it.own.storage.iter().any(is_other), Unsupported::OtherStorage);
         self.refuse(up, |it| it.own.seal_status.migration == Some(true), Migrating::Seal);
     }
@@ -135,6 +135,8 @@ impl Plan<'_> {
 
         self.refusals
             .when(self.refusals.is_empty() && !left.is_empty(), CannotStart::DoesNotHelp { list: left.clone() });
+        let open = those(servers, |it| it.own.unsealed || it.is_in(&waking));
+        self.refuse(&waking, |it| open.len() > 1 && it.may_share_without_lock(), CannotStart::NoLock);
         self.refuse(&waking, |it| it.is_pending() && members.len() != 1, CannotStart::PeersFile);
     }
 

@@ -15,6 +15,9 @@ evidence! {
         WaitsForConsul as Cause::WaitsFor =>
             "Vault keeps its data in Consul, which shows {hosts} no leader. Recover Consul first. Do not restart \
              Vault: that seals it.";
+        NoAgent as Cause::WaitsFor =>
+            "Vault keeps its data in Consul, and the agent that it uses on {hosts} does not listen. Start Consul \
+             there. Do not restart Vault: that seals it.";
         StorageIsEmpty { storage: &'static str } as Cause::NoData =>
             "{hosts} finds no data in {storage}. Check the `path` in its settings, or restore a backup of \
              {storage}. Do not initialize a Vault that has had data.";

@@ -77,6 +77,10 @@ reasons! {
 reasons! {
     /// Unsealing would give no leader, or the wrong one.
     pub enum CannotStart {
+        /// Two servers could write to one storage that has no lock.
+        NoLock =>
+            "its storage lacks `ha_enabled`, so two unsealed servers could overwrite each other's data. Unseal only \
+             one, with `-p only=HOST`";
         /// No reachable server is stopped or sealed.
         NotNeeded => "no reachable server is stopped or sealed";
         /// A server with old data is active.
