@@ -25,6 +25,7 @@ causes! {
     Address = "address",
     ApiRefuses = "api_refuses",
     ArchiveFails = "archive_fails",
+    ArchiveGap = "archive_gap",
     Asynchronous = "asynchronous",
     Bootstraps = "bootstraps",
     BrokenFile = "broken_file",

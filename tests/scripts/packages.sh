@@ -109,6 +109,8 @@ if [ "$what" = nightly ]; then
     needs libpam0g-dev /usr/include/security/pam_appl.h
     needs haproxy haproxy
     needs socat socat
+    needs patroni patroni patronictl
+    needs python3-etcd /usr/lib/python3/dist-packages/etcd
     if am_root; then needs opendoas doas; fi
 fi
 if [ "$what" = bench ]; then
@@ -190,7 +192,7 @@ if [ -n "$missing" ]; then
         case $package in
             openssh-server) units='ssh.service ssh.socket' ;;
             nginx-light) units=nginx ;;
-            postgresql | pgbouncer | haproxy | prometheus-alertmanager) units=$package ;;
+            postgresql | patroni | pgbouncer | haproxy | prometheus-alertmanager) units=$package ;;
             *) continue ;;
         esac
         # shellcheck disable=SC2086  # one word per unit

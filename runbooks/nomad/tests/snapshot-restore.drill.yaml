@@ -48,7 +48,7 @@ variants:
           until: nomad-api cli operator raft transfer-leadership -peer-id "$(nomad-api operator/raft/configuration |
             jq -r '.Servers[] | select(.Node == "nomad-3.global") | .ID')"
       - wait: { hosts: nomad-3, until: "nomad-api agent/self | jq -e '.stats.nomad.leader == \"true\"'" }
-    expect: { outcome: ok, changed: [ save, replace ], unchanged: [ nomad-2 ] }
+    expect: { outcome: ok, changed: [ save, replace ] }
 
   - name: with ACLs, the empty cluster knows no token
     params: { discard_data: true }

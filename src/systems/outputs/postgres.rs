@@ -43,7 +43,9 @@ const CAUSES: &[Cause] = &[
     Cause::CertificateExpired,
     Cause::Wraparound,
     Cause::ArchiveFails,
+    Cause::ArchiveGap,
     Cause::Crash,
+    Cause::Election,
     Cause::CannotLead,
     Cause::NotInstalled,
     Cause::OtherCluster,
@@ -74,6 +76,16 @@ pub struct Cluster {
     pub question: String,   // empty if nobody has to agree
     pub primary: Server,    // the server that leads afterwards
     pub plan: Option<Plan>,
+    pub patroni: Patronized,
+}
+
+/// The params and losses of the runbooks that a survey proposes under Patroni.
+#[derive(Default, Serialize)]
+pub struct Patronized {
+    pub to_start: HostSet,
+    pub to_rebuild: Option<String>,
+    pub own_writes: bool,
+    pub promote: Option<String>,
 }
 
 #[derive(Serialize)]

@@ -5,6 +5,7 @@ pub mod advice;
 pub mod given_up;
 mod members;
 pub mod model;
+mod patroni;
 mod read;
 mod risks;
 pub mod survey;
@@ -16,8 +17,8 @@ use super::refusal::Refusals;
 use super::system::{Context, Picture, Request, System};
 use super::words::postgres as words;
 use super::words::refusals::postgres::{
-    CannotCancel, CannotChange, CannotFailOver, CannotLead, CannotPromote, CannotRejoin, CannotRestart, CannotRetire,
-    CannotStart, CannotSwitch, NoFailover, NoLogin, NotGivenUp, Unread, Unsupported,
+    CannotCancel, CannotChange, CannotDrive, CannotFailOver, CannotLead, CannotPromote, CannotRejoin, CannotRestart,
+    CannotRetire, CannotStart, CannotSwitch, NoFailover, NoLogin, NoPatroni, NotGivenUp, Unread, Unsupported,
 };
 use advice::view::View;
 use model::{Earlier, Params, Server, Targets, Vars, Way};
@@ -40,6 +41,9 @@ impl System for Postgres {
         ("promoted", Way::Promoted),
         ("fence", Way::Fence),
         ("returned", Way::Returned),
+        ("patroni_start", Way::PatroniStart),
+        ("patroni_failover", Way::PatroniFailover),
+        ("patroni_rejoin", Way::PatroniRejoin),
     ];
 
     type Way = Way;
@@ -66,11 +70,15 @@ impl System for Postgres {
             let view = View::of(&servers, &params.server);
             let advice = advice::advise(&view);
             let mut found = survey::findings(&view, &advice);
-            picture.cluster.ways =
-                proposal::judge(&survey::proposals(&view, &advice), advice.state, &view.up.names(), &mut found, |it| {
-                    let Picture { refusals, cluster, .. } = plan(&servers, Some(it.way), &it.params, context, &none);
-                    if refusals.is_empty() { cluster.needless } else { refusals }
-                });
+            let sorted = patroni::Sorted::of(&view);
+            sorted.findings(&mut found);
+            let mut proposals = survey::proposals(&view, &advice);
+            proposals.extend(sorted.proposals(&view, &advice));
+            picture.cluster.ways = proposal::judge(&proposals, advice.state, &view.up.names(), &mut found, |it| {
+                let Picture { refusals, cluster, .. } = plan(&servers, Some(it.way), &it.params, context, &none);
+                if refusals.is_empty() { cluster.needless } else { refusals }
+            });
+            picture.cluster.patroni = sorted.outputs(&view);
             picture.cluster.summary = words::summary(&view, &advice);
             picture.cluster.survey = Some(Survey::of(&view, &advice, &found, given_up::fences(&servers)));
         }
@@ -82,6 +90,9 @@ impl System for Postgres {
     }
 
     fn reasons(way: Way) -> Vec<&'static [&'static str]> {
+        let under_patroni = |own: &[&'static [&'static str]]| {
+            [own, &[NoPatroni::ALL, CannotDrive::ALL, Unread::ALL, CannotChange::ALL]].concat()
+        };
         let own = match way {
             Way::Members => return Vec::new(),
             Way::Read => return vec![Unread::ALL],
@@ -89,6 +100,9 @@ impl System for Postgres {
             Way::Promoted => return vec![Unread::ALL, NoFailover::ALL],
             Way::Fence => return vec![CannotRetire::ALL, NoFailover::ALL],
             Way::Returned => return vec![NotGivenUp::ALL],
+            Way::PatroniStart => return under_patroni(&[CannotStart::ALL]),
+            Way::PatroniFailover => return under_patroni(&[CannotFailOver::ALL, CannotLead::ALL]),
+            Way::PatroniRejoin => return under_patroni(&[CannotRejoin::ALL]),
             Way::Cancel => return vec![CannotCancel::ALL],
             Way::Restart => vec![CannotRestart::ALL],
             Way::Start => vec![CannotStart::ALL],
@@ -117,7 +131,8 @@ fn plan(
     let mut before = View::of(&stored, &[]);
     before.newest = before.all.that(|it| earlier.targets.candidate.as_ref() == Some(&it.name));
     let new = before.newest.one();
-    let foreign = ways::in_charge(&view);
+    let by_patroni = matches!(way, Some(Way::PatroniStart | Way::PatroniFailover | Way::PatroniRejoin));
+    let foreign = if by_patroni { patroni::in_charge(&view) } else { ways::in_charge(&view) };
     let mut cluster = Cluster { in_charge: foreign.is_empty(), primary: view.head.one().clone(), ..Cluster::default() };
     let sets = [&view.up, &view.silent, &view.installed, &view.copies, &view.stopped];
     let [up, silent, installed, copies, to_start] = sets.map(advice::set::Set::names);
@@ -160,6 +175,9 @@ fn plan(
             cluster.needless = proposal::unjudged(advice::advise(&view).state, &foreign);
             foreign
         }
+        Some(Way::PatroniStart) => patroni::start(&view, &mut cluster, &mut targets),
+        Some(Way::PatroniFailover) => patroni::failover(&view, params, &mut cluster, &mut targets),
+        Some(Way::PatroniRejoin) => patroni::rejoin(&view, params, &context.run, &mut cluster),
         Some(Way::Start) => ways::start(&view, &mut cluster),
         Some(Way::Restart) => ways::restart(&view, &mut cluster, &mut targets),
         Some(Way::Synchronous) => ways::synchronous(&view, params, &mut cluster),

@@ -32,6 +32,12 @@ pub enum Way {
     Fence,
     /// Finds out whether a failover has given up the primaries `server`, for a fence by another run.
     Returned,
+    /// Starts Patroni where it is stopped, first on the primary.
+    PatroniStart,
+    /// Chooses the standby that Patroni is told to promote. The runbook itself must ask whether a primary runs.
+    PatroniFailover,
+    /// Sets the data of `server` aside, so that Patroni gives it a new copy.
+    PatroniRejoin,
 }
 
 #[derive(Default, Serialize, Deserialize)]
@@ -86,6 +92,24 @@ pub enum Manager {
     Pacemaker,
     Unit(String),
     Container,
+}
+
+/// The Patroni of a server, with the account of its API.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Patroni {
+    pub settings: String,
+    /// The program `patronictl`.
+    pub ctl: String,
+    pub scope: String,
+    /// Its name as a member.
+    pub name: String,
+    /// Whether no member has the lock of the leader.
+    pub is_unlocked: bool,
+    /// Whether it takes a new copy now.
+    pub is_copying: bool,
+    /// The line of its log that says why it does not promote this server.
+    pub passed_over: Option<String>,
 }
 
 /// The way in which a server becomes a standby again.
@@ -214,6 +238,7 @@ pub struct Server {
     pub waits_for: Option<String>, // the store that does not answer Patroni; empty if it is of another kind
     pub manager_stopped: bool,
     pub manager_paused: bool,
+    pub patroni: Option<Patroni>,
     pub hints: Vec<Hint>,
 
     pub launch: String,
@@ -301,6 +326,7 @@ pub struct Server {
     pub ids_left: i64,            // until transaction IDs wrap around
     pub old_holders: Vec<String>, // they keep VACUUM from freeing IDs
     pub unarchived: String,       // the file at which archiving fails
+    pub kept_wal: Vec<String>,    // the folders in which rejoins have kept WAL that the archive lacks
     pub tablespaces: Vec<String>,
     pub lets_replicate: bool, // its pg_hba.conf lets other hosts do so
     pub slots_in_use: bool,

@@ -100,7 +100,10 @@ fn of_copies(view: &View<'_>, Advice { out, locked_out, .. }: &Advice<'_>, found
     let doubted = installed.that(|it| !it.unread.is_empty()).but(&[&diskless, &closed]);
 
     found.add(broken.names().only_if(view.copies.some()), Found::Damaged);
-    found.add(managed.names(), Found::Managed { manager: managed.one().manager.clone() });
+    let driven = managed.that(|it| it.patroni.is_some());
+    let others = managed.but(&[&driven]);
+    found.add(driven.names(), Found::UnderPatroni);
+    found.add(others.names(), Found::Managed { manager: others.one().manager.clone() });
     for it in &view.unread.0 {
         found.add([it.name.clone()], Found::ServerUnread { why: it.problem.clone() });
     }
@@ -209,6 +212,14 @@ fn of_service(view: &View<'_>, advice: &Advice<'_>, found: &mut Findings) {
         },
     );
     found.add(head.names().only_if(advice.unarchived), Found::ArchiveFails { file: primary.unarchived.clone() });
+    for it in &installed.0 {
+        if it.role != Role::Standby && !it.unarchived.is_empty() && primary.answers && !head.has(it) {
+            found.add([it.name.clone()], Found::NotArchived { file: it.unarchived.clone() });
+        }
+        for folder in it.kept_wal.iter().cloned() {
+            found.add([it.name.clone()], Found::KeptWal { folder });
+        }
+    }
     let on_data = crashed.that(|it| head.some() && it.failure != Some(Failure::Setup));
     found.add(crashed.but(&[&on_data]).names(), Found::StartFailed);
     found.add(on_data.names(), Found::StartFailedBesidePrimary);

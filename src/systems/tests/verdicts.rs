@@ -44,7 +44,10 @@ fn under_repmgr(hosts: usize) -> Recording {
 fn healthy_cluster_has_no_symptom() {
     for system in ["consul", "etcd", "nomad", "postgres", "vault"] {
         let found = Recording::of(system, "healthy").survey();
-        assert!(found["ways"].as_object().unwrap().values().all(|way| way["verdict"].is_null()), "{system}");
+        for (name, way) in found["ways"].as_object().unwrap() {
+            let expected = json!(name.starts_with("patroni_").then_some("never_applies"));
+            assert_eq!(way["verdict"], expected, "{system}, {name}");
+        }
     }
     let healthy = |system| Recording::of(system, "healthy").ready_for_run();
     let all: [(Recording, &[&str]); 6] = [

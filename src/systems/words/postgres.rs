@@ -127,6 +127,7 @@ pub fn failover(view: &View<'_>, old: &Set<'_>, reset: &Set<'_>, followers: &Set
     let losses = |it @ Server { name, unread, timeline, .. }: &Server| {
         sentences! {
             newest.has(it) => "Promote {name} ({}): no standby in reach has more WAL.", it.unit;
+        newest.has(it) && !it.committed.is_empty() => "Its last commit is of {}.", it.committed.split('.').next().unwrap_or_default().to_owned() + " UTC";
         newest.has(it) && (it.apply_delay > 0 || it.paused) => "It holds changes back, and will apply them all.";
         newest.has(it) && (it.blocked || it.crowded) => "Its clients are in the way, so it is restarted first.";
         newest.has(it) && it.needed > 0 => "If too few synchronous standbys follow it, commits go on without them.";
@@ -145,6 +146,8 @@ pub fn failover(view: &View<'_>, old: &Set<'_>, reset: &Set<'_>, followers: &Set
                 "{name} has its data. If you can repair it, do that instead: postgres/start then loses nothing.";
             is_whole(it) && !(it.disk_full || it.disk_read_only || it.crashed) =>
                 "{name} has its data: postgres/start can start it instead, and loses nothing.";
+            old.has(it) && !it.unarchived.is_empty() =>
+                "{name} has not archived its WAL from {} on, so the archive will have a gap.", it.unarchived;
             old.has(it) => "{name} is fenced: it does not start again until postgres/rejoin makes it a standby.";
             it.route.refusal.is_some() =>
                 "{name} will not follow until this is repaired: {}", it.route.refusal.as_deref().unwrap_or_default();
@@ -155,6 +158,24 @@ pub fn failover(view: &View<'_>, old: &Set<'_>, reset: &Set<'_>, followers: &Set
         }
     };
     [newest.and(&[&view.all]).each(losses).concat(), of_synchronous(view)].concat().join("\n")
+}
+
+/// The question before a failover by Patroni, which fences nothing.
+pub fn patroni_failover(view: &View<'_>) -> String {
+    let none = Set::default();
+    let lines = failover(view, &none, &none, &none).replace("postgres/", "postgres/patroni-");
+    lines + "\nWhen the old primary is back, Patroni may rewind it. To keep its commits, stop Patroni there first."
+}
+
+pub fn patroni_rejoin(view: &View<'_>, it: &Server, params: &Params, run: &str) -> String {
+    let (name, head) = (&it.name, &view.head);
+    let kept = params.copy_to.clone().unwrap_or_else(|| format!("{}.before-{run}", it.data));
+    let lines = sentences! {
+        true => "Patroni on {name} is stopped, and then gives it a new copy of {head}.";
+        it.role != Role::Blank => "Commits that only it has leave the cluster. Its old data is kept in {kept}.";
+        view.uncompared.has(it) => "It cannot be compared with {head}. If that was reset or restored, stop here.";
+    };
+    lines.join("\n")
 }
 
 pub fn rejoin(view: &View<'_>, it: &Server, plan: &Rejoin, params: &Params, run: &str, has_donor: bool) -> String {
@@ -170,6 +191,8 @@ pub fn rejoin(view: &View<'_>, it: &Server, plan: &Rejoin, params: &Params, run:
         by == WayBack::Rewind && !sets_aside => "It has no commits of its own. If the rewind fails, it gets a new copy.";
         sets_aside && !deletes => "Commits that only it has leave the cluster. Its old data is kept in {kept}.";
         by != WayBack::Following && deletes => "\nNo copy of its old data is kept: commits that only it has are lost for good.";
+        it.role != Role::Standby && !it.unarchived.is_empty() && !deletes =>
+            "\nThe WAL that it has not archived is kept in {}.unarchived-{run}.", it.data;
         it.standby_name.is_empty() && !has_donor && params.conninfo.is_none() =>
             "\nNo server has a primary_conninfo to copy, so it will not verify the primary's certificate. To set that \
             or other options, add conninfo='sslmode=verify-full sslrootcert=FILE'.";

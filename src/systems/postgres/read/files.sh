@@ -39,6 +39,7 @@ awk '$1 ~ /^host/ && $2 ~ /(^|,)replication(,|$)/ && $5 != "reject" && $6 != "re
 [ ! -e "$PG_CONF" ] || echo has=settings
 find "$data/pg_replslot" -mindepth 1 -maxdepth 1 -printf 'slot=%f\n' | sort
 find "$data/pg_wal/archive_status" -name '*.ready' -printf 'ready=%f\n' | sort | head -n 3
+for it in "$data".unarchived-*; do [ ! -d "$it" ] || echo "kept_wal=$it"; done
 # postmaster.pid may be stale, or gone with the data
 process "$(find /proc/[0-9]*/cwd -maxdepth 0 -lname "$data" | cut -d/ -f3 | grep -Fxm1 "$(named 'postgres|postmaster')")"
 sed -n '3s/^/started=/p; 4s/^/open_port=/p; 5s/^/open_socket=/p' "$data/postmaster.pid"

@@ -15,11 +15,22 @@ done
 grep -hsxE 'repmgrd|pg_autoctl' /proc/[0-9]*/comm | tag program
 grep -qsE '^REPMGRD_ENABLED=.?yes' /etc/default/repmgrd && echo program=repmgrd
 process "$(named 'postgres|postmaster' | head -n 1)"
+ctl_beside() { [ ! -x "${1%/*}/patronictl" ] || echo "patronictl=${1%/*}/patronictl"; }
 for pid in $(named 'patroni|python[0-9.]*'); do
-  grep -qszE '^([^ ]*/)?patroni(\.py)?$' "/proc/$pid/cmdline" || continue
-  echo program=patroni
+  program=$(grep -szEm 1 '^([^ ]*/)?patroni(\.py)?$' "/proc/$pid/cmdline" | tr -d '\0')
+  [ -n "$program" ] || continue
+  printf '%s\n' program=patroni "now=$(date +%s)"
+  ctl_beside "$program"
   (cd "/proc/$pid/cwd" && readlink -m -- "$(tr '\0' '\n' <"/proc/$pid/cmdline" | tail -n 1)") | tag patroni
 done
-systemctl -q is-enabled patroni 2>/dev/null || exit 0
-file=$(systemctl show -p ExecStart patroni | sed -n 's/.*argv[^;]* \(\/[^ ]*\) ;.*/\1/p')
-for file in "$file" /etc/patroni/config.yml; do [ ! -s "$file" ] || echo "patroni=$file"; done
+state=$(systemctl is-enabled patroni 2>/dev/null)
+case $state in '' | not-found) exit 0 ;; esac
+start=$(systemctl show -p ExecStart patroni)
+ctl_beside "$(echo "$start" | sed -n 's/.*{ path=\([^ ]*\) .*/\1/p')"
+for file in "$(echo "$start" | sed -n 's/.*argv[^;]* \(\/[^ ]*\) ;.*/\1/p')" /etc/patroni/config.yml; do
+  [ -s "$file" ] || continue
+  # a unit that is not enabled counts if Patroni has run the data of its settings
+  data=$(sed -n 's/^ *data_dir: *["'\'']\{0,1\}\([^"'\'' ]*\).*/\1/p' "$file")
+  case $state in disabled | masked*) [ -e "$data/patroni.dynamic.json" ] || continue ;; esac
+  echo "patroni=$file"
+done

@@ -1,13 +1,14 @@
 //! Finds the cluster of a host, and the program that is in charge of it.
 
 use serde::Deserialize;
+use serde::de::DeserializeOwned;
 
 use super::ask::Lines;
 use super::hints;
 use crate::address::{place, split_place};
 use crate::fact::LastExitOf;
 use crate::host::{Host, Http, ask_if};
-use crate::postgres::model::{Hint, Manager, Server, Source};
+use crate::postgres::model::{Hint, Manager, Patroni, Server, Source};
 use crate::settings::Sources;
 use crate::text::mentions;
 use crate::words::postgres::sentences;
@@ -25,13 +26,15 @@ crate::settings! {
 }
 
 crate::settings! {
-    struct Patroni {
+    struct PatroniKeys {
         data: Option<String> = paths "postgresql.data_dir",
         settings: Option<String> = paths "postgresql.config_dir",
         bin: Option<String> = paths "postgresql.bin_dir",
         log: Option<String> = paths "log.dir",
         consul: Option<String> = keys "consul.host",
         api: Option<String> = keys ["$PATRONI_RESTAPI_LISTEN", "restapi.listen"],
+        scope: String = keys ["$PATRONI_SCOPE", "scope"],
+        name: String = keys ["$PATRONI_NAME", "name"],
         api_certificate: Option<String> = paths "restapi.certfile",
         etcd: Vec<String> = lists ["etcd3.hosts", "etcd3.host", "etcd.hosts", "etcd.host"],
     }
@@ -47,6 +50,9 @@ struct PatroniMember {
     name: Option<String>,
     host: Option<String>,
 }
+
+/// A round of Patroni with its default `loop_wait`, and a retry.
+const ROUND_SECONDS: u64 = 20;
 
 pub fn folder(path: Option<&String>) -> Option<String> {
     Some(path?.rsplit_once('/')?.0.to_owned())
@@ -124,14 +130,27 @@ fn debian(it: &mut Server, host: &Lines, named: &str, name: &str) -> Option<()> 
     Some(())
 }
 
-/// The members that Patroni's API lists. It lists none without its store, and forgets a dead one within a minute.
-async fn patroni_members(host: &Host<'_>, keys: &Patroni) -> Option<Vec<Hint>> {
+/// The answer of `/patroni`.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct PatroniStatus {
+    state: String,
+    cluster_unlocked: bool,
+    /// The seconds since 1970 at which its store has last answered.
+    dcs_last_seen: Option<u64>,
+}
+
+/// Gets these keys of an answer of Patroni's API. A server that is no primary answers with an error status.
+async fn ask_patroni<T: DeserializeOwned>(host: &Host<'_>, keys: &PatroniKeys, path: &str, keep: &[&str]) -> Option<T> {
     let (address, port) = split_place(keys.api.as_ref()?);
     let address = if matches!(address, "" | "*" | "0.0.0.0" | "::") { "localhost" } else { address };
-    let url =
-        format!("http{}://{}/cluster", if keys.api_certificate.is_some() { "s" } else { "" }, place(address, port));
-    let request = Http { path: &url, unverified: true, keep: &["members"], ..Http::default() };
-    let PatroniCluster { members } = host.within(1).http(request).await.ok()?.json().ok()?;
+    let url = format!("http{}://{}{path}", if keys.api_certificate.is_some() { "s" } else { "" }, place(address, port));
+    host.http(Http { path: &url, unverified: true, keep, ..Http::default() }).await.ok()?.body().ok()
+}
+
+/// The members that Patroni's API lists. It lists none without its store, and forgets a dead one within a minute.
+async fn patroni_members(host: &Host<'_>, keys: &PatroniKeys) -> Option<Vec<Hint>> {
+    let PatroniCluster { members } = ask_patroni(&host.within(1), keys, "/cluster", &["members"]).await?;
     let hint = |it: PatroniMember| Some(Hint { name: it.name?, ..hints::at(Source::Patroni, &it.host?) });
     Some(members.into_iter().filter_map(hint).collect())
 }
@@ -140,12 +159,20 @@ async fn patroni_members(host: &Host<'_>, keys: &Patroni) -> Option<Vec<Hint>> {
 pub async fn patroni(host: &Host<'_>, it: &mut Server, machine: &Lines) -> Option<()> {
     let file: String = machine.get("patroni")?;
     let (found, keys) = host
-        .settings::<Patroni>(&Sources { program: &["patroni"], default_files: vec![file], ..Sources::default() })
+        .settings::<PatroniKeys>(&Sources {
+            program: &["patroni"],
+            default_files: vec![file.clone()],
+            ..Sources::default()
+        })
         .await;
     let unit = found.launch.service.unwrap_or("patroni".into());
     let log = host.fact(LastExitOf { service: &unit, log: keys.log.as_deref() });
     let runs = found.launch.running == Some(true) || machine.has("program", "patroni");
-    let (log, members) = tokio::join!(ask_if(runs, log), ask_if(runs, patroni_members(host, &keys)));
+    let api = host.within(3);
+    let status = ask_patroni::<PatroniStatus>(&api, &keys, "/patroni", &["state", "cluster_unlocked", "dcs_last_seen"]);
+    let (log, members, status) =
+        tokio::join!(ask_if(runs, log), ask_if(runs, patroni_members(host, &keys)), ask_if(runs, status));
+    let status = status.flatten().unwrap_or_default();
     let lines = log.unwrap_or_default().lines;
     it.manager_stopped = !runs && found.launch.running.is_some();
     it.hints = members.flatten().unwrap_or_default();
@@ -156,10 +183,28 @@ pub async fn patroni(host: &Host<'_>, it: &mut Server, machine: &Lines) -> Optio
     }
     // each round that has reached the store tells who has the lock, or "no action"
     let mut since = lines.iter().rev().take_while(|line| !mentions(line, &["no action", "Lock owner"]));
-    let waits = since.any(|line| mentions(line, &["DCS", "Etcd", "etcd", "Consul", "consul", "list of machines"]));
+    let complains = since.any(|line| mentions(line, &["DCS", "Etcd", "etcd", "Consul", "consul", "list of machines"]));
+    // it also complains of one dead endpoint among those that work
+    let silence = status.dcs_last_seen.zip(machine.get::<u64>("now")).map(|(seen, now)| now.saturating_sub(seen));
+    let waits = complains && silence.is_none_or(|seconds| seconds > ROUND_SECONDS);
+    let reasons =
+        ["exceeds maximum replication lag", "not allowed to promote", "is behind last known cluster timeline"];
+    let passed_over = lines.iter().rev().take(20).find(|line| mentions(line, &reasons));
+    it.patroni = Some(Patroni {
+        settings: file,
+        ctl: machine.get("patronictl").unwrap_or("patronictl".into()),
+        scope: keys.scope,
+        name: keys.name,
+        is_unlocked: status.cluster_unlocked,
+        is_copying: status.state == "creating replica",
+        passed_over: passed_over.map(|line| line.rsplit("INFO: ").next().unwrap_or(line).to_owned()),
+    });
     it.waits_for =
         waits.then(|| if keys.etcd.is_empty() { keys.consul.map_or("", |_| "consul") } else { "etcd" }.into());
-    let data = keys.data?;
+    let Some(data) = keys.data else {
+        it.patroni = None;
+        return None;
+    };
     let program = keys.bin.as_ref().map(|bin| format!("{bin}/postgres")).unwrap_or_default();
     let conf = format!("{}/postgresql.conf", keys.settings.as_ref().unwrap_or(&data));
     it.launch = format!("patroni:{unit}|{program}|{data}|{conf}");

@@ -66,6 +66,7 @@ pub async fn read(host: &Host<'_>, it: &mut Server, params: &Params, only_names:
     it.data = files.text("data");
     it.bin = files.get("bin");
     it.lacks = files.all("lacks");
+    it.kept_wal = files.all("kept_wal");
     it.port = files.get("open_port").filter(|_| runs).or(files.get("port")).or(it.given.pg_port).unwrap_or(5432);
     let sockets = files.get::<String>("open_socket").filter(|_| runs).or(files.get("unix_socket_directories"));
     it.socket = sockets.as_deref().unwrap_or("localhost").split(',').next().map(Into::into);

@@ -24,6 +24,17 @@ evidence! {
         Managed { manager: String } as Cause::Managed =>
             "{} is in charge of PostgreSQL on {hosts}, so refloat only reads. Make any change with that program.",
             manager;
+        UnderPatroni as Cause::Managed => "Patroni is in charge of PostgreSQL on {hosts}, so refloat works through it.";
+        PatroniElects as Cause::Election =>
+            "Patroni on {hosts} is about to elect a primary, once the lock of the last one has expired. Wait for that.";
+        PatroniPassesOver { why: String } as Cause::CannotLead => "Patroni promotes none of {hosts}: “{why}”.";
+        NotArchived { file: String } as Cause::ArchiveGap =>
+            "{hosts} was the primary, and has not archived its WAL from {} on. No earlier backup can be replayed past \
+             that. Its rejoin keeps those segments.",
+            file;
+        KeptWal { folder: String } as Cause::ArchiveGap =>
+            "The archive lacks the WAL in {folder} on {hosts}, so no earlier backup can be replayed past it. Run \
+             archive_command for each file there, or take a new base backup. Then delete that folder.";
         ServerUnread { why: String } as Cause::Unread => "{hosts}: {why}.";
         DataUnread { why: String } as Cause::Unread =>
             "The data of {hosts} cannot be read, and may be the newest: {why}.";

@@ -10,7 +10,7 @@ reasons! {
     pub enum Unsupported: rules_out {
         /// Another program, such as Patroni, is in charge.
         Managed { manager: String, managed: HostSet } =>
-            "{} is in charge of PostgreSQL on {managed}, and would work against this run. Recover with it instead",
+            "{} is in charge of PostgreSQL on {managed}, and would work against this run. Recover with it instead; for Patroni, `refloat diagnose` says how",
             manager;
     }
 }
@@ -276,5 +276,38 @@ reasons! {
         Another =>
             "it is no running primary that the last failover has given up. To give its data up anyway, run \
              postgres/rejoin with `-p discard_data=true`";
+    }
+}
+
+reasons! {
+    /// The runbook is for another setup.
+    pub enum NoPatroni: rules_out {
+        /// No server is run by Patroni.
+        NotFound => "Patroni is not in charge of these servers";
+    }
+}
+
+reasons! {
+    /// A recovery through Patroni would fail, or lose data.
+    pub enum CannotDrive {
+        /// Some servers are not run by Patroni.
+        NotManaged => "Patroni is not found there, and is in charge of the others; leave it out of `servers`";
+        /// Patroni gets no answer from its store.
+        NoStore => "Patroni gets no answer from its store; recover that first";
+        /// Patroni runs on each server.
+        AllRun => "Patroni runs on each server";
+        /// The primary is not in reach, so Patroni would promote a standby.
+        WouldPromote =>
+            "no server in reach was the primary, so Patroni would promote a standby: see postgres/patroni-failover";
+        /// Patroni might rewind the server, or promote the wrong one.
+        WouldLose => "a start of Patroni there could lose commits: see `refloat diagnose`";
+        /// Patroni is paused.
+        Paused => "Patroni is paused, so it would not start PostgreSQL: run `patronictl resume` where it runs";
+        /// Patroni is about to elect a primary.
+        Elects => "Patroni is about to elect a primary by itself; wait, and diagnose again";
+        /// The old primary is stopped, and its Patroni may start it.
+        MayStart => "it was the primary, and its Patroni runs and may start it. Wait, or stop Patroni there";
+        /// The Patroni of the primary is stopped.
+        NoLock => "Patroni does not run on the primary: see postgres/patroni-start";
     }
 }

@@ -1,0 +1,25 @@
+drill: postgres/patroni-failover
+title: The primary is lost, and both standbys lag too much for Patroni
+runbook: postgres/patroni-failover
+lab: { kit: patroni, systemd: true, hosts: { "postgres-[1:3]": { groups: [ postgres ] } } }
+params: { primary: postgres-1 }
+answers: { agree: postgres-2 }
+
+faults:
+  - drop: { from: "postgres-[2:3]", to: postgres-1, port: 5432 }
+  - run:
+      hosts: postgres-1
+      command: |
+        sql 'select pg_terminate_backend(pid) from pg_stat_replication' "insert into notes select 'only-old' from generate_series(1, 50000)"
+        position=$(sql "select pg_current_wal_lsn() - '0/0'")
+        timeout 50 sh -c "until [ \"\$(etcdctl get /service/shop/status --print-value-only | tr -cs 0-9 ' ' | cut -d' ' -f2)\" -ge $position ]; do sleep 0.5; done"
+  - power_off: postgres-1
+  - wait: { hosts: "postgres-[2:3]", timeout: 3m, until: "journalctl -u patroni | grep 'exceeds maximum replication lag'" }
+expect: { outcome: ok, changed: [ promote ], outputs: { primary: postgres-2 } }
+
+verify:
+  - { id: write, hosts: postgres-2, sudo: true, run: "sql \"insert into notes values ('new')\"" }
+  - id: arrives
+    hosts: postgres-3
+    sudo: true
+    wait: { within: 2m, until: { command: sql 'table notes', that: result.value == "new" } }

@@ -1,0 +1,27 @@
+drill: postgres/patroni-rejoin
+title: The old primary has rows of its own, and Patroni cannot make it follow
+runbook: postgres/patroni-rejoin
+lab: { kit: patroni, systemd: true, hosts: { "postgres-[1:3]": { groups: [ postgres ] } } }
+params: { server: postgres-1 }
+answers: { agree: postgres-1 }
+
+faults:
+  - drop: { from: "postgres-[2:3]", to: postgres-1, port: 5432 }
+  - run:
+      hosts: postgres-1
+      command: |
+        sql 'select pg_terminate_backend(pid) from pg_stat_replication' "insert into notes select 'only-old' from generate_series(1, 50000)"
+        position=$(sql "select pg_current_wal_lsn() - '0/0'")
+        timeout 50 sh -c "until [ \"\$(etcdctl get /service/shop/status --print-value-only | tr -cs 0-9 ' ' | cut -d' ' -f2)\" -ge $position ]; do sleep 0.5; done"
+  - stop: { hosts: postgres-1, service: patroni }
+  - heal: partitions
+  - wait:
+      hosts: postgres-2
+      timeout: 3m
+      until: patronictl -c /etc/patroni/config.yml failover --candidate postgres-2 --force; sql "insert into notes values ('new')"
+  - start: { hosts: postgres-1, service: patroni }
+expect: { outcome: ok, changed: [ aside ], outputs: { primary: postgres-2 } }
+
+verify:
+  - { id: follows, hosts: postgres-1, sudo: true, require: { command: sql 'table notes', that: result.value == "new" } }
+  - { id: kept, hosts: postgres-1, sudo: true, run: "grep -rq only-old /var/lib/postgresql/data.before-*" }

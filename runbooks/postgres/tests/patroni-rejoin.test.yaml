@@ -1,0 +1,58 @@
+test: postgres/patroni-rejoin
+inventory: { "db-[1:3]": { groups: [ postgres ] } }
+
+world:
+  "db-[1:3]":
+    commands:
+      login.sh try: { stdout: reaches=true }
+      knock.sh *: { stdout: exit=0 }
+      host.sh: {}
+      login.sh name: {}
+      names.sh *: {}
+      wal.sh -n 1 -s 0/10000000 *: { stdout: "record=lsn: 0/10000000" }
+      wal.sh -n 1 -s 0/50000000 *: { stdout: "record=lsn: 0/50000000" }
+      wal.sh -n 1 -s 0/65000000 *: { stdout: "record=lsn: 0/65000000" }
+      wal.sh -n 1 -s 0/80000000 *: { stdout: "record=lsn: 0/80000000" }
+      wal.sh -n 1 -s 0/90000000 *: { stdout: "record=lsn: 0/90000000" }
+      wal.sh -n 1 -s 0/91000000 *: { stdout: "record=lsn: 0/91000000" }
+    facts: { settings postgres: { launch: { service: pg, program: /usr/bin/postgres }, values: { folder: /srv/pg } } }
+  db-1:
+    commands:
+      files.sh: &running-primary
+        stdout: |
+          user=postgres
+          data=/srv/pg
+          has=base
+          Database system identifier=7
+          pid=10
+          listen_addresses=*
+      live.sh: { stdout: 'live={"senders": ["s"]}' }
+      wal.sh: &timeline-1-to-90-commit-80
+        stdout: |
+          scan=000000010000000000000080
+          record=lsn: 0/90000000
+          commit=lsn: 0/80000000
+  "db-[2:3]":
+    commands:
+      files.sh: &running-standby
+        stdout: |
+          user=postgres
+          data=/srv/pg
+          has=base
+          has=standby.signal
+          Database system identifier=7
+          pid=10
+          listen_addresses=*
+      live.sh: { stdout: 'live={"streaming": true}' }
+      wal.sh: &timeline-1-to-90
+        stdout: |
+          scan=000000010000000000000010
+          record=lsn: 0/90000000
+          commit=lsn: 0/10000000
+      login.sh upstream: { stdout: "name=s\nupstream=db-1\nanswers=yes" }
+
+params: { server: db-3, new_copy: true }
+
+cases:
+  - name: servers without Patroni are refused
+    expect: { outcome: refused, message: Patroni is not in charge, changed: [] }
