@@ -52,6 +52,7 @@ pub enum Way {
 
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
+#[expect(clippy::struct_excessive_bools, reason = "they are params of runbooks")]
 pub struct Params {
     pub datacenter: Option<String>,
     /// Whether hosts of other datacenters may be among the servers.

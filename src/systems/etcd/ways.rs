@@ -80,7 +80,7 @@ impl Survey<'_> {
             Way::Restore => self.restore(&context.run, &mut refuse),
             Way::Returned => {
                 let (plan, needless) = given_up::recall(self.all, &self.params.lost, &mut self.targets);
-                Outcome { needless, plan: Some(Plan::NewCluster(plan)) }
+                Outcome { needless, plan: Some(Plan::NewCluster(Box::new(plan))) }
             }
             Way::Fence => self.fence(context, earlier, &mut refuse),
         };
@@ -268,7 +268,7 @@ impl Survey<'_> {
         self.targets.given_up = those(self.all, Server::is_copy).with(&self.copies.doubtful);
         let newer = Some(self.targets.given_up.clone()).filter(|it| !it.is_empty() && !self.params.discard_data);
         Outcome::new(
-            Some(Plan::NewCluster(self.new_cluster(run, refuse))),
+            Some(Plan::NewCluster(Box::new(self.new_cluster(run, refuse)))),
             newer.map(|newer| CannotRestore::HasData { newer }),
         )
     }
@@ -279,7 +279,7 @@ impl Survey<'_> {
         let Some(Server { own: best, reading, spare_bytes, .. }) = self.named(self.advice.newest.as_slice()).pop()
         else {
             refuse.add(CannotRebuild::NoData);
-            return Plan::NewCluster(plan).into();
+            return Plan::NewCluster(Box::new(plan)).into();
         };
         let name = &reading.name;
         let newer = doubtful.with(foreign);
@@ -308,7 +308,7 @@ impl Survey<'_> {
         let spent = self.among(&self.copies.broken, |it| !it.is_copy() && it.own.disk.fenced != Some(true));
         self.targets.given_up = self.advice.force.loses.with(&newer).with(&spent);
         plan.spent = spent;
-        Plan::NewCluster(plan).into()
+        Plan::NewCluster(Box::new(plan)).into()
     }
 
     /// Decides on an old member, which was read together with one of the new cluster.

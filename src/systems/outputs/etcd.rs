@@ -37,7 +37,7 @@ pub enum Plan {
     Survey(Box<Proposed>),
     Settings { table: String },
     Replace { removed: Vec<refloat_facts::etcd::Member>, members: String },
-    NewCluster(NewCluster),
+    NewCluster(Box<NewCluster>),
     Fence { due: bool },
 }
 
@@ -128,7 +128,7 @@ pub fn examples() -> Vec<Cluster> {
         Plan::Survey(Box::new(Proposed { salvage: Some(Salvage::default()), ..Proposed::default() })),
         Plan::Settings { table: String::new() },
         Plan::Replace { removed: Vec::new(), members: String::new() },
-        Plan::NewCluster(NewCluster::default()),
+        Plan::NewCluster(Box::default()),
         Plan::Fence { due: false },
     ];
     all.map(|plan| Cluster { advice: super::full_advice(), plan: Some(plan), ..Cluster::default() }).into()
