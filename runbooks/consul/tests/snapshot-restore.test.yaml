@@ -111,6 +111,11 @@ cases:
         facts: { raft_log /kept: { damage: a page is torn } }
     expect: { outcome: refused, step: is-whole, message: a page is torn, changed: [] }
 
+  - name: a server's own data is no kept copy
+    params: { snapshot: /var/lib/consul/ }
+    world: *new
+    expect: { outcome: refused, step: is-whole, message: own data, changed: [] }
+
   - name: the servers have different versions
     params: { data_is_useless: true }
     world: { consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } }, consul-2: { commands: { consul version: { stdout: "Consul v1.9.0\n" } } } }

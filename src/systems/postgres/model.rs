@@ -325,7 +325,9 @@ pub struct Server {
     pub read_only: bool,
     pub ids_left: i64,            // until transaction IDs wrap around
     pub old_holders: Vec<String>, // they keep VACUUM from freeing IDs
-    pub unarchived: String,       // the file at which archiving fails
+    pub unarchived: String,       // the file at which archiving fails, or has stopped
+    #[serde(skip)]
+    pub archive_kept_up: bool, // any stop may leave one or two files
     pub kept_wal: Vec<String>,    // the folders in which rejoins have kept WAL that the archive lacks
     pub tablespaces: Vec<String>,
     pub lets_replicate: bool, // its pg_hba.conf lets other hosts do so

@@ -60,7 +60,7 @@ pub fn advise<'a>(view: &View<'a>) -> Advice<'a> {
     let stuck = live && (head.stalled || head.ids_left <= head.reserved_ids());
     advice.jammed = live && (head.commits_wait || view.short && !head.released && !head.local_commits);
     advice.wraps = live && head.ids_left < 100_000_000;
-    advice.unarchived = !head.unarchived.is_empty() && (live || head.disk_full);
+    advice.unarchived = !head.unarchived.is_empty() && !head.archive_kept_up && (live || head.disk_full);
     let held_up = installed.that(|it| it.disk_full || it.paused);
     let whole = view.following.0.len() + 1 == view.all.0.len() && !(held_up.some() || released || view.short);
     advice.alone = live && view.all.0.len() == 1 && head.senders.is_empty();

@@ -185,8 +185,9 @@ async fn copy(host: &Host<'_>, it: &mut Server, files: &Lines, live: &Lines, run
 fn answers(it: &mut Server, files: &Lines, live: &Lines) -> Answer<()> {
     it.read_only = files.has("default_transaction_read_only", "on");
     if !it.running {
-        let ready = files.all("ready"); // a stop leaves one or two
-        it.unarchived.extend(ready.get(2).map(|_| ready[0].trim_end_matches(".ready")));
+        let ready = files.all("ready");
+        it.unarchived.extend(ready.first().map(|name| name.trim_end_matches(".ready")));
+        it.archive_kept_up = ready.len() <= 2;
         it.idle_slots = files.all("slot");
     } else if let Some(answer) = live.get::<String>("live") {
         let mut fields: Map<String, Json> = typed(json!(it))?;
