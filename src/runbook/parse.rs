@@ -40,7 +40,7 @@ struct Fields {
     include: Option<Tree>,
     /// Names of locks; only one run at a time holds each.
     lock: Option<OneOrMany<Text<Plain>>>,
-    /// What a person can do past a point of no return. refloat then shows this, and no steps to undo by hand.
+    /// Advice for a run that is past its point of no return. It replaces the list of steps to undo by hand.
     instead_of_undo: Option<String>,
     /// Values for the whole run, set with `-p NAME=VALUE`.
     #[serde(default)]
