@@ -104,6 +104,8 @@ pub struct Patroni {
     pub scope: String,
     /// Its name as a member.
     pub name: String,
+    /// Whether its API has answered. The next two are unknown otherwise.
+    pub answers: bool,
     /// Whether no member has the lock of the leader.
     pub is_unlocked: bool,
     /// Whether it takes a new copy now.

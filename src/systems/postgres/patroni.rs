@@ -26,7 +26,7 @@ pub struct Sorted<'a> {
     to_start: Set<'a>,
     /// They cannot follow the primary with their data.
     to_rebuild: Set<'a>,
-    /// Patroni runs there, and is about to elect a primary among them.
+    /// Patroni runs there, and may be about to elect a primary among them.
     electing: Set<'a>,
     /// Patroni has refused to promote them.
     passed_over: Set<'a>,
@@ -42,7 +42,7 @@ impl<'a> Sorted<'a> {
         let fit = view.copies.and(&[&view.blank]).but(&[&unfit]);
         // a standby that starts without its primary is promoted
         let leads = head.one().running || stopped.has(head.one()) && !view.rivals.some();
-        let is_copying = |it: &Server| says(it, |own| own.is_copying);
+        let may_copy = |it: &Server| says(it, |own| own.is_copying || !own.answers && !it.manager_stopped);
         let waiting =
             view.standbys.that(|it| own.has(it) && !stopped.has(it) && !writers.some() && it.waits_for.is_none());
         let is_held = |it: &Server| it.manager_paused || says(it, |own| own.is_unlocked && own.passed_over.is_some());
@@ -50,7 +50,7 @@ impl<'a> Sorted<'a> {
         Self {
             to_start: stopped.that(|it| has_head && leads && fit.has(it)),
             to_rebuild: unfit
-                .that(|it| has_head && head.one().answers && own.has(it) && !is_copying(it))
+                .that(|it| has_head && head.one().answers && own.has(it) && !may_copy(it))
                 .but(&[&view.unproven]),
             electing: waiting.that(|_| !is_stuck),
             passed_over: waiting.that(|it| is_stuck && !it.manager_paused),
@@ -58,7 +58,9 @@ impl<'a> Sorted<'a> {
     }
 
     pub fn findings(&self, found: &mut Findings) {
-        found.add(self.electing.names(), Found::PatroniElects);
+        let silent = self.electing.that(|it| says(it, |own| !own.answers));
+        found.add(silent.names(), Found::PatroniIsSilent);
+        found.add(self.electing.but(&[&silent]).names(), Found::PatroniElects);
         let why = self.passed_over.one().patroni.as_ref().and_then(|it| it.passed_over.clone());
         found.add(self.passed_over.names(), Found::PatroniPassesOver { why: why.unwrap_or_default() });
     }

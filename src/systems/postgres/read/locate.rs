@@ -172,7 +172,8 @@ pub async fn patroni(host: &Host<'_>, it: &mut Server, machine: &Lines) -> Optio
     let status = ask_patroni::<PatroniStatus>(&api, &keys, "/patroni", &["state", "cluster_unlocked", "dcs_last_seen"]);
     let (log, members, status) =
         tokio::join!(ask_if(runs, log), ask_if(runs, patroni_members(host, &keys)), ask_if(runs, status));
-    let status = status.flatten().unwrap_or_default();
+    let status = status.flatten();
+    let (answers, status) = (status.is_some(), status.unwrap_or_default());
     let lines = log.unwrap_or_default().lines;
     it.manager_stopped = !runs && found.launch.running.is_some();
     it.hints = members.flatten().unwrap_or_default();
@@ -195,6 +196,7 @@ pub async fn patroni(host: &Host<'_>, it: &mut Server, machine: &Lines) -> Optio
         ctl: machine.get("patronictl").unwrap_or("patronictl".into()),
         scope: keys.scope,
         name: keys.name,
+        answers,
         is_unlocked: status.cluster_unlocked,
         is_copying: status.state == "creating replica",
         passed_over: passed_over.map(|line| line.rsplit("INFO: ").next().unwrap_or(line).to_owned()),

@@ -25,6 +25,8 @@ evidence! {
             "{} is in charge of PostgreSQL on {hosts}, so refloat only reads. Make any change with that program.",
             manager;
         UnderPatroni as Cause::Managed => "Patroni is in charge of PostgreSQL on {hosts}, so refloat works through it.";
+        PatroniIsSilent as Cause::Managed =>
+            "The API of Patroni on {hosts} does not answer, so it is unknown whether it will elect a primary. Read its log.";
         PatroniElects as Cause::Election =>
             "Patroni on {hosts} is about to elect a primary, once the lock of the last one has expired. Wait for that.";
         PatroniPassesOver { why: String } as Cause::CannotLead => "Patroni promotes none of {hosts}: “{why}”.";
