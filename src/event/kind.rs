@@ -62,6 +62,9 @@ pub enum EventKind {
         /// Why values in `list` are unknown, by JSON pointer. Earlier versions did not record it.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         unknown: Option<BTreeMap<String, Redacted>>,
+        /// Whether the step has `retry`, so that a failed attempt need not be its last.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        retries: bool,
     },
     /// Units are about to start. Durable before any of them touches a host.
     UnitsStarted { units: Vec<UnitStart> },

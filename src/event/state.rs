@@ -190,7 +190,7 @@ impl RunState {
             EventKind::HostUnreachable { host, reason, .. } => {
                 self.hosts.insert(host.clone(), HostStatus::Unreachable(reason.clone()));
             }
-            EventKind::StepOpened { step, phase, title, why, action, hosts, items, pass, list, unknown } => {
+            EventKind::StepOpened { step, phase, title, why, action, hosts, items, pass, list, unknown, retries } => {
                 let opened = StepState {
                     step: step.clone(),
                     phase: *phase,
@@ -200,6 +200,7 @@ impl RunState {
                     hosts: hosts.clone(),
                     host_set: hosts.iter().cloned().collect(),
                     items: *items,
+                    retries: *retries,
                     opened: at,
                     stage: Stage::Open,
                     reopened: None,

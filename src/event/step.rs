@@ -28,6 +28,8 @@ pub struct StepState {
     pub(super) host_set: HashSet<String>,
     /// The number of items of a `for_each`.
     pub items: Option<u32>,
+    /// Whether it has `retry`.
+    pub retries: bool,
     /// When it was opened last.
     pub opened: Timestamp,
     pub stage: Stage,

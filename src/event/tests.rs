@@ -103,6 +103,7 @@ fn open_step(step: &str, hosts: &[&str]) -> EventKind {
         pass: Vec::new(),
         list: None,
         unknown: None,
+        retries: false,
     }
 }
 
@@ -506,6 +507,7 @@ fn any_kind() -> impl Strategy<Value = EventKind> {
                 pass: Vec::new(),
                 list: None,
                 unknown: None,
+                retries: false,
             },
             5 => EventKind::UnitsStarted { units: vec![UnitStart::new(unit, Digest::of(name), one)] },
             6 => EventKind::CursorTaken { key, log: one, cursor: value },

@@ -74,6 +74,7 @@ impl History {
             pass: Vec::new(),
             list: None,
             unknown: None,
+            retries: false,
         });
     }
 

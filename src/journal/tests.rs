@@ -123,6 +123,7 @@ fn step(step: &str) -> EventKind {
         pass: Vec::new(),
         list: None,
         unknown: None,
+        retries: false,
     }
 }
 

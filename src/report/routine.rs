@@ -1,7 +1,7 @@
 //! Classifies routine events, and folds steps into their stage, and those of a part into its `use` step.
 
 use refloat_base::hooks::is_pause;
-use refloat_event::{EventKind, GuardVerdict, Note, Phase, RunState, SkipReason, StepOutcome};
+use refloat_event::{EventKind, GuardVerdict, Note, Outcome, Phase, RunState, SkipReason, StepOutcome};
 
 /// The level of detail while a run executes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -47,6 +47,13 @@ pub(super) fn is_routine(kind: &EventKind) -> bool {
         | EventKind::DutyClosed { .. }
         | EventKind::RunClosed(_) => false,
     }
+}
+
+/// Whether an event is a failed attempt of a step that retries. The note of the retry, or the end of the step, has the reason.
+pub(super) fn is_attempt(kind: &EventKind, state: &RunState) -> bool {
+    let EventKind::UnitEnded { key, outcome: Outcome::Failed { .. }, .. } = kind else { return false };
+    let step = state.unit(key).and_then(|unit| state.step(&unit.start.unit.step, unit.start.unit.phase));
+    step.is_some_and(|step| step.retries)
 }
 
 /// The stage under which a step is shown. An undo has none.

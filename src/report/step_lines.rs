@@ -6,7 +6,7 @@ use std::time::Duration;
 use super::events::{event_views, phase_words};
 use super::fold::LIST;
 use super::leftovers::with_leftovers;
-use super::routine::{is_inner, is_routine, shown_as, stage};
+use super::routine::{is_attempt, is_inner, is_routine, shown_as, stage};
 use super::style::between;
 use refloat_base::clock::Timestamp;
 use refloat_event::{Event, EventKind, Outcome, Phase, RunState, StepState};
@@ -37,7 +37,7 @@ impl StepLines {
         }
         let mut views = event_views(event, state).map(|view| with_leftovers(view, event, state));
         let lines: Vec<EventView> = match &event.kind {
-            kind if is_inner(kind, state) => Vec::new(),
+            kind if is_inner(kind, state) || is_attempt(kind, state) => Vec::new(),
             EventKind::StepOpened { step, phase, .. } => {
                 let now = stage(step, *phase, state).map(str::to_owned);
                 let new = now.clone().filter(|_| now != self.stage);

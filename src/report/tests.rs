@@ -99,6 +99,7 @@ fn step(step: &str, title: &str, why: Option<&str>, hosts: &[&str], phase: Phase
         pass: Vec::new(),
         list: None,
         unknown: None,
+        retries: false,
     }
 }
 

@@ -66,6 +66,7 @@ impl Duties<'_> {
                 pass: Vec::new(),
                 list: None,
                 unknown: None,
+                retries: false,
             };
             [opened, EventKind::StepClosed { step, phase, outcome, reads: RedactedJson::default() }]
         });

@@ -234,6 +234,7 @@ impl Undoer<'_> {
             pass: back.item.into_iter().collect(),
             list: None,
             unknown: None,
+            retries: false,
         };
         self.log.write([opened]).await?;
         let before = left.len();

@@ -99,6 +99,7 @@ impl Run {
             pass: at.pass.clone(),
             list,
             unknown,
+            retries: step.flow.retry.is_some(),
         };
         self.record([opened]).await.map_err(|error| here(error.into()))?;
         // the outputs of a part are the same for every host
@@ -339,7 +340,7 @@ impl Run {
         }
         let pause = retry.pause(attempt, refloat_base::ids::random());
         let words = refloat_action::seconds(pause);
-        let text = format!("attempt {attempt} of {} failed, retrying in {words}: {}", retry.attempts, stop.reason);
+        let text = format!("attempt {attempt} of {}: not yet, retrying in {words}: {}", retry.attempts, stop.reason);
         self.note(Some(step), text).await?;
         tokio::select! {
             () = tokio::time::sleep(pause) => Ok(true),

@@ -8,7 +8,7 @@ use indexmap::{IndexMap, IndexSet};
 use crate::escape::{escape, escape_lines};
 use crate::events::event_views;
 use crate::fold::{FEW, LIST, about, causes, with_ranges, without_host};
-use crate::routine::{Verbosity, is_inner, is_routine, shown_as, stage};
+use crate::routine::{Verbosity, is_attempt, is_inner, is_routine, shown_as, stage};
 use crate::style::{BOLD, DIM, Look, columns, cut, outcome_words, time_of_day, took, wrap};
 use crate::summary::output_lines;
 use refloat_base::ids::UnitKey;
@@ -122,7 +122,7 @@ impl History {
         let is_staged = |step: &str, phase| stage(step, phase, state).is_some();
         let in_part = |step: &str, phase| shown_as(step, phase, state) != step || is_staged(step, phase);
         let folded = match &event.kind {
-            kind if is_inner(kind, state) => return true,
+            kind if is_inner(kind, state) || is_attempt(kind, state) => return true,
             EventKind::StepOpened { step, phase, .. } if is_staged(step, *phase) => {
                 self.held.entry(Some(heading(step, *phase, true, state))).or_default();
                 true

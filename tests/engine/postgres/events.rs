@@ -69,6 +69,7 @@ pub async fn begin(journal: &Journal, run: &str) -> RunLog {
         pass: Vec::new(),
         list: None,
         unknown: None,
+        retries: false,
     };
     log.record(vec![step]).await.expect("recorded");
     log
