@@ -25,6 +25,8 @@ pub struct Login {
     pub shell: Option<String>,
     /// Detected on the host by default.
     pub service_manager: Option<String>,
+    /// What the inventory says about the services of the host.
+    pub services: refloat_base::service::Services,
 }
 
 impl Login {

@@ -326,6 +326,7 @@ impl Change {
     fn text(&self, first: &str) -> String {
         manager::script(
             &self.name,
+            &self.login.services,
             &format!("limit={} factor={}\n{first}{CHANGE}", limit(self.work.timeout), patience::factor()),
         )
     }
@@ -444,7 +445,7 @@ impl Ready for Change {
             }
             let mut script = Script::new(
                 "service-state",
-                manager::script(&self.name, &self.with_check(LOOK)),
+                manager::script(&self.name, &self.login.services, &self.with_check(LOOK)),
                 &[&self.name, &self.manager],
             );
             script.args.extend((self.masked == Some(true)).then(|| "masked".to_owned()));

@@ -21,6 +21,7 @@ pub mod reason;
 pub mod risk;
 pub mod sealed;
 pub mod secret;
+pub mod service;
 pub mod span;
 mod spelling;
 pub mod sync;

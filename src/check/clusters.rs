@@ -27,6 +27,16 @@ pub struct Server {
     /// The addresses of servers that serve its cluster, and are no members.
     #[serde(default)]
     pub uses: Vec<String>,
+    #[serde(default)]
+    pub service: Option<Seen>,
+}
+
+/// The service of a server that runs.
+#[derive(Clone, Debug, Deserialize)]
+pub struct Seen {
+    pub name: String,
+    #[serde(flatten)]
+    pub service: refloat_base::service::Service,
 }
 
 /// A member as a server knows it.

@@ -8,7 +8,7 @@ use futures_util::future::join_all;
 use serde::Deserialize;
 
 use super::aliases::Aliases;
-use super::clusters::{Cluster, Member, Server, clusters, merge_twins, remove_used};
+use super::clusters::{Cluster, Member, Seen, Server, clusters, merge_twins, remove_used};
 use super::diagnosis::{Diagnoser, failure, read, read_early};
 use refloat_exec::{self as exec, Cancel};
 use refloat_inventory::{self as inventory, Host, HostName};
@@ -37,6 +37,8 @@ pub struct System {
     pub expected: usize,
     /// Each host with a name, address or ID by which the cluster knows it.
     pub known_as: Vec<(String, String)>,
+    /// The hosts on which it runs, each with its service.
+    pub services: Vec<(String, Seen)>,
     /// Whether a server has told all members.
     pub is_complete: bool,
     /// Why the members may be incomplete all the same.
@@ -217,8 +219,21 @@ impl Diagnoser<'_> {
                 absent.extend(self.absent(survey, &cluster, like, &*transport).await);
                 let Cluster { hosts, expected, known_as, is_complete, .. } = cluster;
                 let (missing, is_hinted) = (Vec::new(), false);
+                let own = servers.iter().filter(|it| hosts.contains(&it.host));
+                let services = own.filter_map(|it| Some((it.host.clone(), it.service.clone()?))).collect();
                 chosen.push((
-                    System { survey, hosts, clients, missing, is_hinted, expected, known_as, is_complete, caveat },
+                    System {
+                        survey,
+                        hosts,
+                        clients,
+                        missing,
+                        is_hinted,
+                        expected,
+                        known_as,
+                        services,
+                        is_complete,
+                        caveat,
+                    },
                     among,
                     without,
                 ));

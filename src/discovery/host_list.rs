@@ -8,6 +8,7 @@ use indexmap::IndexSet;
 use serde_json::{Map, Value, json};
 
 use super::error::{Result, SourceError};
+use refloat_base::service::Services;
 use refloat_inventory::{host_name, is_name};
 use refloat_text::yaml;
 
@@ -20,11 +21,18 @@ pub fn inventory(list: &str) -> Result<String> {
     Ok(yaml::block(&json!({ "inventory": "command-line", "hosts": hosts(list)? }), 0))
 }
 
-/// An inventory file with the hosts of a list, these groups, and the other names of each host.
-pub fn with_groups(list: &str, groups: &[(&str, &[String])], known_as: impl Fn(&str) -> Vec<String>) -> Result<String> {
+/// An inventory file with the hosts of a list, these groups, and the other names and the services of each host.
+pub fn with_groups(
+    list: &str,
+    groups: &[(&str, &[String])],
+    about: impl Fn(&str) -> (Vec<String>, Services),
+) -> Result<String> {
     let mut hosts = hosts(list)?;
     for (name, host) in &mut hosts {
-        let names = known_as(name);
+        let (names, services) = about(name);
+        if !services.is_empty() {
+            host["connect"] = json!({ "services": services });
+        }
         if !names.is_empty() {
             host["vars"] = json!({ "known_as": names });
         }
@@ -48,8 +56,10 @@ pub fn extended(list: &str, more: &[String]) -> String {
             None => format!("{user}{host}"),
         }
     });
-    let all: Vec<String> = list.split(',').filter(|item| !item.is_empty()).map(str::to_owned).chain(more).collect();
-    all.join(",") + if all.len() == 1 { "," } else { "" }
+    let all: IndexSet<String> =
+        list.split(',').filter(|item| !item.is_empty()).map(str::to_owned).chain(more).collect();
+    let end = if all.len() == 1 { "," } else { "" };
+    Vec::from_iter(all).join(",") + end
 }
 
 /// A list without the hosts of these names.

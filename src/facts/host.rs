@@ -4,12 +4,18 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use refloat_base::BoxFuture;
+use refloat_base::service::Services;
 
 /// A host that runs read-only scripts.
 pub trait Host: Sync {
     /// Runs POSIX shell text with `-e`, and returns its output. Fails on an exit code other than 0, on a timeout, and
     /// on more than 16 MiB. The output is never recorded, so it may hold secrets.
     fn run<'a>(&'a self, script: &'a str, args: &'a [&'a str]) -> BoxFuture<'a, Result<Vec<u8>, Unread>>;
+
+    /// What its inventory says about its services.
+    fn services(&self) -> Services {
+        Services::new()
+    }
 
     /// The pod that this host is, as the API has it now; `None` for any other host.
     fn pod(&self, _with_log: bool) -> BoxFuture<'_, Option<Result<Pod, Unread>>> {

@@ -68,6 +68,9 @@ pub(super) fn settings(entry: &ConnectEntry, folder: &Path, diags: &Diagnostics)
         }
         put("command", words);
     }
+    for (name, text) in super::services::flat(&entry.services, diags) {
+        put(&name, text.map(|text| vec![text]));
+    }
     all.extend(privilege::settings(entry, diags));
     all
 }
@@ -130,6 +133,9 @@ pub(super) fn typed(settings: &IndexMap<String, Words>, fill: impl Fn(&Sp<String
         identity: one("identity").map(PathBuf::from),
         ssh_options: all("ssh_options"),
         service_manager: one("service_manager"),
+        services: super::services::typed(
+            settings.iter().filter_map(|(key, words)| Some((key.as_str(), words.0.first()?.as_str()))),
+        ),
         path: one("path"),
         shell: one("shell"),
         drill: one("drill").as_deref() == Some("true"),

@@ -79,6 +79,8 @@ pub(super) struct ConnectEntry {
     pub(super) ssh_options: Option<Sp<OneOrMany<Sp<String>>>>,
     /// The service manager, `systemd`, `runit` or `openrc`; default: detected.
     pub(super) service_manager: Option<Sp<String>>,
+    /// Services by name: their program and data folder, or the commands of their supervisor.
+    pub(super) services: IndexMap<Sp<String>, super::services::ServiceEntry>,
     /// The `PATH` of commands.
     pub(super) path: Option<Sp<String>>,
     /// The POSIX shell on the host.

@@ -20,6 +20,7 @@ mod range;
 mod reader;
 mod schema;
 mod selector;
+mod services;
 mod source_files;
 mod ssh_config;
 mod var;

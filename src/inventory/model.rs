@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use super::vars::Vars;
 use refloat_base::privilege::Privilege;
+use refloat_base::service::Services;
 use refloat_base::span::Span;
 use refloat_text::{Node, Sp};
 
@@ -130,6 +131,9 @@ pub struct ConnectSettings {
     pub ssh_options: Vec<String>,
     /// Which service manager runs there, when it is not to be found out.
     pub service_manager: Option<String>,
+    /// What the inventory says about services there.
+    #[serde(skip_serializing_if = "Services::is_empty")]
+    pub services: Services,
     /// The `PATH` of commands there.
     pub path: Option<String>,
     /// The shell that runs the engine's program there.

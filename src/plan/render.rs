@@ -77,6 +77,7 @@ pub fn surroundings(step: &Step, placement: &Placement, scope: &RunScope) -> Res
     if let Some(host) = scope.plan().inventory.host(&placement.executor) {
         login.shell.clone_from(&host.connect.shell);
         login.service_manager.clone_from(&host.connect.service_manager);
+        login.services.clone_from(&host.connect.services);
     }
     Ok(login)
 }

@@ -40,6 +40,16 @@ pub struct Entry {
     pub partial: bool,
     /// The addresses of servers of the same product that serve its cluster, and are no members.
     pub uses: Vec<String>,
+    /// Its service, if it runs.
+    pub service: Option<Seen>,
+}
+
+/// What a saved inventory keeps of a server that runs.
+#[derive(Clone, Debug, Default, Serialize)]
+pub struct Seen {
+    pub name: String,
+    pub program: Option<String>,
+    pub data: Option<String>,
 }
 
 /// A text that is the same only for two names of one running machine.

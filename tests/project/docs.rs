@@ -21,6 +21,7 @@ fn place(text: &str) -> Option<String> {
         ("runbook", name) => Some(format!("runbooks/{name}.yaml")),
         (kind @ ("drill" | "test" | "part"), name) => Some(format!("runbooks/{name}.{kind}.yaml")),
         ("kit", name) => Some(format!("runbooks/kits/{name}/kit.yaml")),
+        ("inventory", "supervised") => Some("supervised.yaml".to_owned()),
         ("inventory", _) => Some("inventory.yaml".to_owned()),
         _ => None,
     })

@@ -93,10 +93,10 @@ impl LinkAsker {
                 json!([api, path, headers, body, ca, cert, key, unverified, keep])
             }
         };
-        let Login { user, env, cwd, service_manager, .. } = &self.login;
+        let Login { user, env, cwd, service_manager, services, .. } = &self.login;
         let env: Vec<_> = env.iter().map(|(name, value)| (name, value.expose_secret())).collect();
         let user = manner.user.as_ref().or(user.as_ref());
-        Digest::of(json!([self.link.host(), user, env, manner.env, cwd, service_manager, asked]).to_string())
+        Digest::of(json!([self.link.host(), user, env, manner.env, cwd, service_manager, services, asked]).to_string())
     }
 
     /// The answer without its secrets, and with them.

@@ -17,7 +17,7 @@ pub(super) async fn ask(
         let status = pod.status().await.map_err(|why| ProbeError::Unasked(format!("service {name}: {why}")))?;
         return Ok(found(&name, pod::state(&status), Facts::default(), &Output::new(&[])));
     }
-    let script = manager::script(&name, "manager \"$2\" \"$1\"\nstate \"$1\"\nfacts\n");
+    let script = manager::script(&name, &login.services, "manager \"$2\" \"$1\"\nstate \"$1\"\nfacts\n");
     let manager = login.service_manager.as_deref().unwrap_or_default();
     let answer = login.script(look, probe.timeout, ("service-state", &script), &[&name, manager]).await?;
     let unasked =

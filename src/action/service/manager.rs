@@ -6,6 +6,8 @@ use std::fmt;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
+use refloat_base::service::{Commands, Services};
+
 struct Manager {
     /// Its name in the inventory.
     name: &'static str,
@@ -24,6 +26,9 @@ const MANAGERS: &[Manager] = &[
 
 /// The supervisors of containers. The name of a service chooses one, whatever manager its host has.
 const SUPERVISORS: &[(&str, &str)] = &[("engine", include_str!("engine.sh")), ("kubelet", include_str!("kubelet.sh"))];
+
+/// The supervisor of a service whose commands the inventory gives.
+const GIVEN: &[(&str, &str)] = &[("given", include_str!("given.sh"))];
 
 /// Looks up a manager; defaults to the first.
 fn named(name: &str) -> &'static Manager {
@@ -50,16 +55,29 @@ const FUNCTIONS: &str = include_str!("manager.sh");
 
 /// Prepends the manager functions to a script. The script calls `manager MANAGER SERVICE` before it uses them.
 /// Only a service with a colon in its name gets the supervisors of containers, since a host reads each byte.
-pub fn script(service: &str, text: &str) -> String {
+pub fn script(service: &str, known: &Services, text: &str) -> String {
     let managers: Vec<_> = MANAGERS.iter().map(|manager| (manager.name, manager.functions)).collect();
-    let supervisors = if service.contains(':') { SUPERVISORS } else { &[] };
+    let commands = known.get(service).and_then(|it| it.commands.as_ref());
+    let supervisors = match commands {
+        Some(_) => GIVEN,
+        None if service.contains(':') => SUPERVISORS,
+        None => &[],
+    };
     let define = |list: &str, all: &[(&str, &str)]| {
         let names = all.iter().map(|(name, _)| *name).collect::<Vec<_>>().join(" ");
         all.iter()
             .fold(format!("{list}='{names}'\n"), |text, (name, functions)| text + name + "() {\n" + functions + "}\n")
     };
     let (managers, supervisors) = (define("managers", &managers), define("supervisors", supervisors));
-    format!("{managers}{supervisors}{}{FUNCTIONS}{text}", refloat_facts::RUNSVDIRS)
+    let commands = commands.map(variables).unwrap_or_default();
+    format!("{commands}{managers}{supervisors}{}{FUNCTIONS}{text}", refloat_facts::RUNSVDIRS)
+}
+
+/// The variables of `given.sh`.
+fn variables(Commands { start, stop, pid, enable, disable, enabled, .. }: &Commands) -> String {
+    let state = [("start", start), ("stop", stop), ("pid", pid)];
+    let all = state.into_iter().chain([("enable", enable), ("disable", disable), ("enabled", enabled)]);
+    all.map(|(name, text)| format!("to_{name}='{}'", text.replace('\'', r"'\''"))).collect::<Vec<_>>().join(" ") + "\n"
 }
 
 /// The state of a service.

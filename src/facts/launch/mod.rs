@@ -5,6 +5,7 @@ mod choose;
 mod command;
 mod container;
 mod expand;
+mod known;
 mod model;
 mod mounts;
 mod process;
@@ -21,13 +22,13 @@ use super::{Host, Unread};
 
 /// Finds the servers on a host, best match first. The list is never empty: without a match, `found` is false.
 pub async fn find(host: &dyn Host, subject: &Subject) -> Vec<Launch> {
-    let pod = host.pod(false).await;
+    let (pod, services) = (host.pod(false).await, host.services());
     let found = ask::settle(host, |answers| {
         let mut found = choose::servers(answers, subject);
         match &pod {
             Some(Ok(pod)) => found = container::in_pod(answers, subject, pod, found),
             Some(Err(why)) => found.iter_mut().filter(|it| it.pid.is_none()).for_each(|it| it.fail(why.clone())),
-            None => {}
+            None => known::complete(answers, subject, &services, &mut found),
         }
         found
     });

@@ -34,7 +34,8 @@ pub struct Launch {
     pub pid: Option<u32>,
     /// The age of that process.
     pub age_seconds: Option<u64>,
-    /// `systemd`, `runit`, `openrc`, `s6`, `init`, `podman`, `docker`, `kubelet` or `kubernetes`; `None` if no service runs it.
+    /// `systemd`, `runit`, `openrc`, `s6`, `init`, `podman`, `docker`, `kubelet`, `kubernetes`, or `commands` of the
+    /// inventory; `None` if no service runs it.
     pub supervisor: Option<String>,
     /// The name of the service, without `.service`.
     pub service: Option<String>,
@@ -56,6 +57,9 @@ pub struct Launch {
     pub folder: Option<String>,
     /// The program, as the host can run it; `None` if it is not installed there.
     pub program: Option<String>,
+    /// Its data folder by the inventory, if it does not run and its host does not show how it starts.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub data: Option<String>,
     /// A file, `journal:UNIT` or `container:`.
     pub log: Option<String>,
     /// The services of the other servers that were found; an empty string for one without a service.
@@ -74,7 +78,15 @@ pub struct Launch {
 /// Stands in an argument or variable for a part that only a start can work out, such as `$(curl …)`.
 pub const UNRESOLVED: char = '\u{fffc}';
 
+/// The supervisor of a service whose commands the inventory gives.
+pub(super) const COMMANDS: &str = "commands";
+
 impl Launch {
+    /// Whether the step `service` can stop and start it on its host.
+    pub fn is_service(&self) -> bool {
+        matches!(self.supervisor.as_deref(), Some("systemd" | "runit" | "openrc" | COMMANDS))
+    }
+
     /// Keeps the first error, which tends to cause the others.
     pub(super) fn fail(&mut self, error: Unread) {
         self.error.get_or_insert(error.0);

@@ -46,7 +46,8 @@ impl Finder for Consul {
         let snapshot = Some((format!("{}/serf/local.snapshot", it.data_dir), String::new()));
         let members = configuration(&log);
         let gossip = gossip.unwrap_or_default();
-        Some(Told { id: it.node_id, address: it.rpc_address, members, gossip, snapshot, ..Told::default() })
+        let data = Some(it.data_dir);
+        Some(Told { id: it.node_id, address: it.rpc_address, members, gossip, snapshot, data, ..Told::default() })
     }
 
     async fn servers_of(own: &(Host<'_>, Vars), params: &Params) -> Vec<Member> {

@@ -112,7 +112,7 @@ impl Own<'_> {
         let Self { host, vars, settings: settings @ Settings { launch, .. }, config } = self;
         let datacenter =
             config.datacenter.clone().or(config.server.and(self.or(None, "dc1"))).map(|it| it.to_lowercase());
-        let data_dir = first([&vars.data_dir, &config.data_dir]);
+        let data_dir = first([&vars.data_dir, &config.data_dir, &launch.data]);
         let data_dir = data_dir.unwrap_or_else(|| usual(all, |it| it.config.data_dir.clone(), "/var/lib/consul"));
         let tls = |var: &Option<String>, own: &Option<String>, needed: bool| {
             var.clone().or(own.clone().filter(|_| needed && config.is_https()))

@@ -32,6 +32,7 @@ impl Finder for Etcd {
             Some(Member { id: Some(it.id), name, address: it.urls.into_iter().next()? })
         });
         let address = own.peer_url.split(',').next().unwrap_or_default().to_owned();
-        Some(Told { id: log.member, address, members: members.collect(), ..Told::default() })
+        let data = Some(own.data_dir).filter(|it| !it.is_empty());
+        Some(Told { id: log.member, address, data, members: members.collect(), ..Told::default() })
     }
 }

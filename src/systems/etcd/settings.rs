@@ -47,7 +47,7 @@ async fn unfit(
         return Some(unread(why));
     } else if launch.container.is_some() && keeper != Some("kubelet") {
         return Some(Problem::Container);
-    } else if runs && !matches!(keeper, Some("systemd" | "runit" | "openrc" | "kubelet")) {
+    } else if runs && !launch.is_service() && keeper != Some("kubelet") {
         let keeper = keeper.or(launch.parent.as_deref()).unwrap_or("no service");
         let pid = launch.pid.unwrap_or(0);
         return Some(Problem::OtherSupervisor { keeper: keeper.into(), pid });
@@ -108,10 +108,11 @@ pub(super) async fn read(host: &Host<'_>, vars: &Vars, before: Option<&OldMember
     let peer_url = format!("http://{}:2380", if is_read { "localhost" } else { host.ssh_address() });
     let quota = or(&config.quota_backend_bytes, "0").parse().ok().filter(|bytes| is_read && *bytes >= 0);
     let data_dir = earlier(before.map(|it| &it.data_dir)).or(vars.etcd_data.clone());
+    let data_dir = data_dir.or(config.data_dir.clone()).or(found.launch.data.clone());
     let mut own = Setup {
         service: launch.service.clone().or(wanted.clone()).unwrap_or_default(),
         name: vars.etcd_name.clone().unwrap_or(or(&config.name, if is_read { "default" } else { host.name })),
-        data_dir: data_dir.unwrap_or(or(&config.data_dir, if is_read { &folder } else { "" })),
+        data_dir: or(&data_dir, if is_read { &folder } else { "" }),
         wal_dir: or(&config.wal_dir, ""),
         quota: quota.map_or(-1, |bytes| if bytes == 0 { 2 << 30 } else { bytes }),
         peer_url: vars.peer_url.clone().unwrap_or(or(&config.initial_advertise_peer_urls, &peer_url)),

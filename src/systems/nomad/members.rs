@@ -84,7 +84,8 @@ impl Finder for Nomad {
         let snapshot =
             Some((format!("{}/serf/snapshot", it.data_dir), format!(".{}", region.as_deref().unwrap_or("global"))));
         let members = configuration(&it.disk);
-        Some(Told { id: it.node_id, address: it.rpc_address, members, gossip, snapshot, ..Told::default() })
+        let data = Some(it.data_dir);
+        Some(Told { id: it.node_id, address: it.rpc_address, members, gossip, snapshot, data, ..Told::default() })
     }
 
     async fn servers_of((host, vars): &(Host<'_>, Vars), _: &Params) -> Vec<Member> {

@@ -87,11 +87,12 @@ async fn read_own(host: &Host<'_>, vars: &Vars) -> Server {
         (settings, config) = host.settings(&sources).await;
     }
     settings.error.take_if(|_| !host.is_up());
-    let serves = config.server == Some(true) || is_on(&config.server_on);
+    let serves = config.server == Some(true) || is_on(&config.server_on) || settings.launch.data.is_some();
     let is_whole = settings.error.is_none();
     let mut it = Server { service, ..Server::on(host, vars.pod.clone()) };
     let region = config.region.as_deref().unwrap_or("global");
     let folder = config.server_dir.clone().or(config.data_dir.as_ref().map(|top| format!("{top}/server")));
+    let folder = folder.or(settings.launch.data.clone());
     it.own.is_server = serves && folder.is_some();
     it.own.is_client = !serves && is_whole && config.client == Some(true);
     it.own.acls = config.acls || is_on(&config.acls_on);
@@ -138,13 +139,12 @@ async fn read_own(host: &Host<'_>, vars: &Vars) -> Server {
     it
 }
 
-fn in_charge(Launch { container, running, error, supervisor, parent, .. }: &Launch) -> Option<&str> {
-    let is_service = matches!(supervisor.as_deref(), Some("systemd" | "runit" | "openrc"));
+fn in_charge(launch @ Launch { container, running, error, supervisor, parent, .. }: &Launch) -> Option<&str> {
     let other = supervisor.as_deref().or(parent.as_deref()).unwrap_or("no service manager");
     container
         .as_ref()
         .map(|_| "a container")
-        .or((*running == Some(true) && error.is_none() && !is_service).then_some(other))
+        .or((*running == Some(true) && error.is_none() && !launch.is_service()).then_some(other))
 }
 
 /// Fills in from a `usual` server what a host does not tell, and reads its Raft log.

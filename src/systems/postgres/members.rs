@@ -4,7 +4,7 @@ use super::advice::roll::{means, unmatched};
 use super::advice::set::Set;
 use super::model::{Hint, Role, Server, Source};
 use crate::address::ip;
-use crate::members::{Entry, Member};
+use crate::members::{Entry, Member, Seen};
 use crate::outputs::postgres::Members;
 use crate::words::postgres as words;
 
@@ -52,6 +52,11 @@ fn entry(it: &Server, all: &Set<'_>) -> Entry {
         members,
         hints: open.iter().filter_map(|hint| member(hint)).collect(),
         partial: !tells || is_alone || !open.is_empty(),
+        service: (it.running && it.manager.is_empty()).then(|| Seen {
+            name: it.unit.clone(),
+            program: it.bin.as_ref().map(|folder| format!("{folder}/postgres")),
+            data: Some(it.data.clone()),
+        }),
         ..Entry::default()
     }
 }

@@ -171,6 +171,12 @@ impl<'a, D> Causes<'a, D> {
     fn of_advice(&mut self) {
         let Self { product, advice, .. } = *self;
         let unread = advice.table.iter().find(|row| advice.cause(Cause::Unread).contains(&row.server));
+        // where the program is not found, its folder is a guess
+        let guessed = advice.cause(Cause::NotInstalled).only_if(!advice.cause(Cause::NoData).is_empty());
+        if !guessed.is_empty() {
+            self.explain(Cause::NoData, advice.cause(Cause::NoData));
+        }
+        self.add(guessed, General::FolderGuessed { product });
         let general = [
             General::TwoLeaders { product },
             General::NotMounted { product },

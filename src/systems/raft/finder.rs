@@ -10,11 +10,12 @@ use super::census::{self, Hinting};
 use super::hints::{Hints, Standing};
 use crate::address::{ip, place};
 use crate::host::{Host, Printed, Script, ask_if};
-use crate::members::{Entry, Member, bare, machine};
+use crate::members::{Entry, Member, Seen, bare, machine};
 use crate::refusal::Refusals;
 use crate::system::{AnySystem, Input, Names, Output, Picture, Request, System};
 use crate::text::distinct;
 use refloat_base::BoxFuture;
+use refloat_facts::launch::Launch;
 use refloat_facts::raft::RaftLog;
 use refloat_quorum::HostSet;
 
@@ -34,6 +35,8 @@ pub struct Told {
     pub gossip: Vec<(Member, Standing)>,
     /// The path of Serf's snapshot, and the ending of the names of this cluster in it.
     pub snapshot: Option<(String, String)>,
+    /// Its data folder, if it has one on the host.
+    pub data: Option<String>,
     /// See [`Entry::uses`].
     pub uses: Vec<String>,
 }
@@ -75,10 +78,18 @@ async fn read_names(host: &Host<'_>, (file, ending): &(String, String), members:
     }
 }
 
-async fn entry<S: Finder>(own: &(Host<'_>, S::Vars), params: &S::Params, mut hints: Hints) -> Option<Entry> {
+async fn entry<S: Finder>(
+    own: &(Host<'_>, S::Vars),
+    params: &S::Params,
+    launch: Launch,
+    mut hints: Hints,
+) -> Option<Entry> {
     let host = &own.0;
     let (told, machine) = tokio::join!(S::tell(own, params), machine(host));
-    let Told { id, address, mut members, gossip, snapshot, uses } = told?;
+    let Told { id, address, mut members, gossip, snapshot, data, uses } = told?;
+    let name =
+        launch.service.clone().filter(|_| launch.pid.is_some() && launch.is_service() && launch.container.is_none());
+    let service = name.map(|name| Seen { name, program: launch.program, data });
     hints.own = distinct([address].iter().chain(&hints.own));
     hints.gossip = gossip;
     let count = members.len().max(1);
@@ -112,6 +123,7 @@ async fn entry<S: Finder>(own: &(Host<'_>, S::Vars), params: &S::Params, mut hin
         expected,
         partial,
         uses,
+        service,
     })
 }
 
@@ -154,7 +166,11 @@ impl<S: Finder> System for Search<S> {
                 // with a named user, a host that refuses sudo does not fail the search of all others
                 let (settings, hints) = census::read::<S>(&own.0.as_user("root"), &own.1).await;
                 let joins = hints.joins.clone();
-                Some((own, ask_if(settings.launch.found?, entry::<S>(own, params, hints)).await, joins))
+                Some((
+                    own,
+                    ask_if(settings.launch.found?, entry::<S>(own, params, settings.launch, hints)).await,
+                    joins,
+                ))
             });
         }
         let mut clients = Vec::new();

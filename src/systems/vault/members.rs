@@ -55,6 +55,7 @@ impl Finder for Vault {
         members.extend(in_catalog(&own.0, &it).await.into_iter().flatten());
         let seal = ask_if(it.own.seal == "transit", seal::address(&own.0, &sources, &it.own.settings.launch)).await;
         let uses = seal.flatten().into_iter().collect();
-        Some(Told { members, id: it.node_id, address: it.rpc_address, uses, ..Told::default() })
+        let data = it.own.config.data_dir;
+        Some(Told { members, id: it.node_id, address: it.rpc_address, data, uses, ..Told::default() })
     }
 }

@@ -119,7 +119,8 @@ fn settle(it: &mut Server, usual: &Details) {
     let Details { ref vars, ref settings, ref config, .. } = it.own;
     let like = &usual.settings.launch;
     let first = |all: &[&Option<String>], last: &str| all.iter().find_map(|it| (*it).clone()).unwrap_or(last.into());
-    let data_dir = first(&[&vars.vault_data_dir, &config.data_dir, &usual.config.data_dir], "/opt/vault/data");
+    let folders = [&vars.vault_data_dir, &config.data_dir, &settings.launch.data, &usual.config.data_dir];
+    let data_dir = first(&folders, "/opt/vault/data");
     it.own.program = first(&[&settings.launch.program, &like.program], "vault");
     it.service = first(&[&settings.launch.service, &vars.vault_service, &like.service], "vault");
     it.service_log = Some(first(&[&vars.vault_log, &settings.launch.log], "/var/log/vault.log"));

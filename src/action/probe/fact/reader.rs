@@ -8,6 +8,7 @@ use tokio::time::Instant;
 use crate::login::{Login, Script};
 use crate::words::{clip, seconds};
 use refloat_base::BoxFuture;
+use refloat_base::service::Services;
 use refloat_facts::{Host, Pod, Unread};
 use refloat_transport::{Command, HostReader, LinkError, Run};
 
@@ -36,6 +37,10 @@ impl<'a> Reader<'a> {
 }
 
 impl Host for Reader<'_> {
+    fn services(&self) -> Services {
+        self.login.services.clone()
+    }
+
     fn pod(&self, with_log: bool) -> BoxFuture<'_, Option<Result<Pod, Unread>>> {
         Box::pin(async move {
             let pod = self.look.pod()?;

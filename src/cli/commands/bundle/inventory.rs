@@ -145,6 +145,7 @@ fn settings(host: &Host, ssh_config: Option<String>) -> Values<'static> {
         ("identity", connect.identity.as_ref().map(|file| json!(file))),
         ("ssh_options", (!options.is_empty()).then(|| json!(options))),
         ("service_manager", connect.service_manager.as_ref().map(|manager| json!(manager))),
+        ("services", (!connect.services.is_empty()).then(|| json!(connect.services))),
         ("path", connect.path.as_ref().map(|path| json!(path))),
         ("shell", connect.shell.as_ref().map(|shell| json!(shell))),
         ("drill", connect.drill.then(|| json!(true))),

@@ -17,6 +17,7 @@ use crate::ui::{files, print};
 use refloat_base::exit::Exit;
 use refloat_base::health::Health;
 use refloat_base::nearest::nearest;
+use refloat_base::service::{Service, Services};
 use refloat_check::{Diagnoser, Diagnosis, Found, NoSurvey, Start, System};
 use refloat_discovery::host_list;
 use refloat_project::{self as project, Listed, Survey};
@@ -36,12 +37,14 @@ pub struct Search<'a> {
     added: Vec<String>,
     /// The hosts that are another name of an earlier one.
     twins: Vec<String>,
+    /// Whether the user has named all servers.
+    is_told: bool,
 }
 
 impl<'a> Search<'a> {
     pub fn new(args: &'a DiagnoseArgs, common: &'a Common, handle: CancelHandle) -> Self {
         let list = if let [only] = &args.inventory[..] { host_list::of(only).map(str::to_owned) } else { None };
-        Self { args, common, handle, list, systems: Vec::new(), added: Vec::new(), twins: Vec::new() }
+        Self { args, common, handle, list, systems: Vec::new(), added: Vec::new(), twins: Vec::new(), is_told: false }
     }
 
     /// The sources of the inventory, with the members that were added.
@@ -130,6 +133,15 @@ impl<'a> Search<'a> {
         own.map(|(_, name)| name.clone()).collect::<IndexSet<_>>().into_iter().collect()
     }
 
+    /// The services that run on a host. They come from that host, so they never have commands.
+    fn services(&self, host: &str) -> Services {
+        let all = self.systems.iter().flat_map(|system| &system.services);
+        let own = all.filter(|(of, seen)| of == host && refloat_base::service::is_name(&seen.name));
+        let path = |path: &Option<String>| path.clone().filter(|it| it.starts_with('/'));
+        let kept = |it: &Service| Service { program: path(&it.program), data: path(&it.data), commands: None };
+        own.map(|(_, seen)| (seen.name.clone(), kept(&seen.service))).collect()
+    }
+
     /// Searches once, and keeps the surveys that have servers. Returns what has failed.
     async fn look(
         &mut self,
@@ -163,19 +175,21 @@ impl<'a> Search<'a> {
         Ok(agrees.then(|| host_list::extended(list, &new)))
     }
 
-    /// Asks for the members that no server knows. Returns the list with them, if the user names some.
+    /// Asks for the members that no server knows, once for all systems. Returns the list with them, if the user names some.
     async fn with_named(&mut self) -> Result<Option<String>, Exit> {
         let Some(list) = self.list.as_ref().filter(|_| terminal::is_attended(self.common)) else { return Ok(None) };
-        for system in self.systems.iter_mut().filter(|system| !system.is_complete && system.missing.is_empty()) {
+        let is_open = |system: &&mut System| !system.is_complete && system.missing.is_empty();
+        if let Some(system) = self.systems.iter_mut().find(is_open).filter(|_| !self.is_told) {
             errln!("Found {}. None of them knows all members.", escape(&system.hosts.join(", ")));
             let typed = terminal::line("Name the other servers, or type none (Enter skips): ", &self.handle).await?;
             let typed = typed.unwrap_or_default().replace(',', " ");
-            match &typed.split_whitespace().map(str::to_owned).collect::<Vec<_>>()[..] {
-                [] => {}
-                [word] if word.eq_ignore_ascii_case("none") => system.is_complete = true,
-                names => return Ok(Some(host_list::extended(list, names))),
+            let names: Vec<String> = typed.split_whitespace().map(str::to_owned).collect();
+            self.is_told = !names.is_empty();
+            if self.is_told && !matches!(&names[..], [word] if word.eq_ignore_ascii_case("none")) {
+                return Ok(Some(host_list::extended(list, &names)));
             }
         }
+        self.systems.iter_mut().filter(is_open).for_each(|system| system.is_complete = self.is_told);
         Ok(None)
     }
 
@@ -275,8 +289,10 @@ impl<'a> Search<'a> {
             .iter()
             .zip(&self.systems)
             .filter_map(|(survey, system)| Some((survey.servers()?.0, &system.hosts[..])));
-        let text = host_list::with_groups(list, &groups.collect::<Vec<_>>(), |host| self.known_as(host))
-            .or_exit(Exit::Text)?;
+        let text = host_list::with_groups(list, &groups.collect::<Vec<_>>(), |host| {
+            (self.known_as(host), self.services(host))
+        })
+        .or_exit(Exit::Text)?;
         let saved = files::create(&[(file.clone(), text.into_bytes())]);
         if saved.is_ok() {
             errln!("Saved. Next time: refloat diagnose -i {}", escape(&file.display().to_string()));

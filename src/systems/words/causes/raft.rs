@@ -84,6 +84,9 @@ evidence! {
             "{hosts} is in Raft and may still run, but the inventory lacks it. Add it to the group of servers.";
         Unread { why: String } as Cause::Unread =>
             "The Raft log of {hosts} cannot be read, and may be the newest: {why}. Repair that if you can.";
+        FolderGuessed { product: &'static Product } as Cause::Unread =>
+            "refloat finds no {product} on {hosts}, so it only guessed the data folder, and the data may be elsewhere. Start \
+             its supervisor, or describe the service in the inventory, under `connect.services`.";
         NoData { product: &'static Product } as Cause::NoData =>
             "No reachable server has usable data. Is its disk mounted? An earlier recovery keeps copies beside the \
              data, as *.fenced-RUN or *.before-RUN. If the data is gone, restore a backup with {}.",

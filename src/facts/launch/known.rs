@@ -1,0 +1,52 @@
+//! Adds what the inventory says about a service to what its host shows.
+
+use super::ask::Answers;
+use super::model::{COMMANDS, Launch, Subject};
+use super::script::Start;
+use super::service::{Role, Service};
+use refloat_base::service::{Commands, Service as Known, Services};
+
+pub(super) fn complete(answers: &Answers, subject: &Subject, services: &Services, all: &mut Vec<Launch>) {
+    let is_meant = |(name, known): &(&String, &Known)| {
+        subject.service.as_ref() == Some(name) || subject.is_program(known.program.as_deref().unwrap_or(name))
+    };
+    for (name, known) in services {
+        if let Some(stopped) = known.commands.as_ref().and_then(|it| by_commands(answers, subject, name, it)) {
+            all.retain(|it| it.pid.is_some() || it.found != Some(false) && it.service.as_ref() != Some(name));
+            match all.iter_mut().find(|it| it.pid.is_some() && it.service.as_ref().is_none_or(|own| own == name)) {
+                Some(it) => (it.supervisor, it.service, it.parent) = (stopped.supervisor, stopped.service, None),
+                None => all.insert(0, stopped),
+            }
+        } else if let Some(first) = all.first_mut().filter(|it| it.pid.is_none() && is_meant(&(name, known))) {
+            as_last_seen(answers, subject, (name, known), first);
+        }
+    }
+}
+
+/// The start by a command line, unless that is of another program.
+fn by_commands(answers: &Answers, subject: &Subject, name: &str, commands: &Commands) -> Option<Launch> {
+    let source = format!("`runs` of the service {name} in the inventory");
+    let mut start = Start::new(answers, subject, &source);
+    start.read(&source, &commands.runs);
+    let (supervisor, service) = (Some(COMMANDS.into()), Some(name.into()));
+    Some(Launch { found: Some(true), running: Some(false), supervisor, service, ..start.server? })
+}
+
+/// Fills in a server that does not run, and that its host does not show or explain.
+fn as_last_seen(answers: &Answers, subject: &Subject, (name, known): (&str, &Known), it: &mut Launch) {
+    let program = known.program.as_deref().and_then(|path| answers.ask("program", path, "")?.line("path"));
+    if it.found == Some(false) {
+        match (Service::ask(answers, name).map(|service| service.role(answers, subject)), program) {
+            (Some(Role::Starts(launch) | Role::Unclear(launch)), _) => *it = launch,
+            (_, Some(program)) => {
+                let why = format!("{program} ran as the service {name}, which no supervisor of this host shows now");
+                (it.found, it.service, it.error) = (Some(true), Some(name.into()), Some(why));
+            }
+            (_, None) => return,
+        }
+    }
+    if it.error.is_some() {
+        it.program = program.map(Into::into).or(it.program.take());
+        it.data.clone_from(&known.data);
+    }
+}
