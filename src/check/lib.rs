@@ -44,7 +44,7 @@ pub use files::{has_own, is_one, runbooks};
 pub use hooks::Hook;
 pub use invalid::InvalidRunbooks;
 pub use members::{Found, SearchError, Start, System};
-pub use next::{Offer, gist, offers};
+pub use next::{Offer, first_of_each, gist, offers, order};
 pub use open_runs::open_runs;
 pub use past::Past;
 pub use planned::{Attempt, Planned, Scope, origin};

@@ -39,6 +39,34 @@ pub fn offers(view: &DiagnosisView, away: &[String]) -> Vec<Offer> {
     duties.chain(recoveries.into_iter().map(|(_, at)| Offer::Recovery(at))).collect()
 }
 
+/// The first recovery of each service that can begin now, as positions in [`DiagnosisView::recoveries`].
+pub fn first_of_each(view: &DiagnosisView, offers: &[Offer]) -> Vec<usize> {
+    let mut surveys = IndexSet::new();
+    let is_first = |at: &usize| view.recoveries().nth(*at).is_some_and(|one| surveys.insert(&one.survey));
+    let recoveries = offers.iter().filter_map(|offer| if let Offer::Recovery(at) = offer { Some(*at) } else { None });
+    recoveries.filter(is_first).filter(|at| *at < view.recommended.len()).collect()
+}
+
+/// The whole way to full strength in words: these recoveries, the services that come later, and the hosts that are away.
+pub fn order(view: &DiagnosisView, firsts: &[usize], away: &str) -> Vec<String> {
+    let firsts: Vec<_> = firsts.iter().filter_map(|at| view.recommended.get(*at)).collect();
+    let loss = |loses: bool| if loses { "may lose data, and asks before it does" } else { "loses nothing" };
+    let mut steps: Vec<String> =
+        firsts.iter().map(|one| format!("{}: {}", one.runbook, loss(one.loses.is_some()))).collect();
+    let is_left = |it: &&Findings| it.state != Health::Healthy && firsts.iter().all(|one| one.survey != it.survey);
+    for found in view.surveys.iter().filter(is_left) {
+        let others: Vec<&str> = found.awaited(&view.surveys).map(Findings::service).collect();
+        steps.push(match &others[..] {
+            [] => format!("{}: look again", found.service()),
+            others => format!("{}: look again once {} works", found.service(), others.join(", ")),
+        });
+    }
+    if !away.is_empty() {
+        steps.push(format!("{away}: wait for them, fence what was given up, and bring each service back there"));
+    }
+    steps
+}
+
 /// The part of a diagnosis whose change ends a wait. It has no sentence, index or time.
 pub fn gist(view: &DiagnosisView, away: &[String]) -> serde_json::Value {
     let codes = |found: &Findings| found.causes.iter().map(|cause| cause.code.clone()).collect::<Vec<_>>();

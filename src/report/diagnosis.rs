@@ -47,6 +47,12 @@ pub fn diagnosis_text(view: &DiagnosisView, look: Look) -> String {
     fitting.unwrap_or(&all[0]).join("\n") + "\n"
 }
 
+/// One line for each survey, between two runs that were agreed together.
+pub fn diagnosis_brief(view: &DiagnosisView, look: Look) -> String {
+    let lines = view.surveys.iter().flat_map(|it| headline(Some(&it.survey), it.state, &it.summary, look));
+    lines.map(|line| line + "\n").collect()
+}
+
 /// The findings of a survey before a check, and the recommended command.
 pub(super) fn diagnosed_lines(found: &Diagnosed, look: Look) -> Vec<String> {
     let mut lines = headline(Some(&found.survey), found.state, &found.summary, look);
@@ -118,12 +124,15 @@ fn without_recovery(view: &DiagnosisView, look: Look) -> Vec<String> {
     let lacks = |found: &&Findings| has_fault(found.state) && view.recoveries().all(|one| one.survey != found.survey);
     let sentence = |found: &Findings| match awaited(found, view) {
         Some(others) => Some(format!("{} waits for {others}; diagnose again afterwards.", found.service())),
+        None if found.is_electing() => {
+            Some(format!("{} should elect a leader by itself; diagnose again.", found.service()))
+        }
         None => {
             view.recoveries().next().is_some().then(|| format!("No runbook fits the findings for {}.", found.service()))
         }
     };
-    let none = (view.recoveries().next().is_none() && view.duties.is_empty() && has_fault(view.state))
-        .then(|| "No runbook fits these findings.".to_owned());
+    let is_stuck = view.duties.is_empty() && has_fault(view.state) && !view.surveys.iter().any(Findings::is_electing);
+    let none = (view.recoveries().next().is_none() && is_stuck).then(|| "No runbook fits these findings.".to_owned());
     let all = none.into_iter().chain(view.surveys.iter().filter(lacks).filter_map(sentence));
     all.flat_map(|text| paragraph("", 2, &text, look)).collect()
 }

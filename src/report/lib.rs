@@ -62,7 +62,7 @@ use refloat_event::Activity;
 pub use check::{Checks, Detail, Silent, check_json};
 pub use check_files::{CheckedBook, Unchecked};
 pub use copies::copies_text;
-pub use diagnosis::{INCOMPLETE, diagnosed_text, diagnosis_cells, diagnosis_text};
+pub use diagnosis::{INCOMPLETE, diagnosed_text, diagnosis_brief, diagnosis_cells, diagnosis_text};
 pub use escape::{escape, escape_lines, in_markdown, inert};
 pub use junit::{junit, run_junit};
 pub use lines::{JsonLines, Plain};

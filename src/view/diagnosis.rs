@@ -100,6 +100,11 @@ impl Findings {
         self.state == Health::Unknown && self.hosts.is_empty() && self.causes.is_empty()
     }
 
+    /// Whether its outage should end with an election that is under way.
+    pub fn is_electing(&self) -> bool {
+        self.state == Health::Outage && self.causes.iter().any(|cause| cause.code == "election")
+    }
+
     /// The findings of the services that it waits for.
     pub fn awaited<'a>(&'a self, all: &'a [Self]) -> impl Iterator<Item = &'a Self> {
         all.iter().filter(|other| other.survey != self.survey && self.waits_for.contains(&other.survey))

@@ -40,7 +40,7 @@ fn goes_from_outage_to_full_strength() {
     terminal.answers("Type force to continue", "force");
     terminal.answers("Wait for web-2? [Y/n] ", "");
     env.write("back", "");
-    terminal.answers("Finish the duty of web/force on web-2? [y/N] ", "y");
+    terminal.shows("Next is the duty of web/force on web-2.");
     terminal.shows("Type duty to continue");
     assert!(!env.path("fenced").exists());
     found(&env, &json!({ "state": "degraded", "stopped": ["web-2"] }));
@@ -133,6 +133,68 @@ fn a_service_waits_for_its_store() {
     found(&env, &json!({}));
     terminal.types("");
     terminal.shows("Start app/start? [y/N] ");
+}
+
+/// The same outage, in which the service `app` has lost `web-2` too.
+fn two_outages() -> TestEnv {
+    let env = outage();
+    for name in ["survey", "force"] {
+        let text = env.read(&format!("runbooks/web/{name}.yaml")).replace("web/", "app/").replace("force }", "app }");
+        env.write(&format!("runbooks/app/{name}.yaml"), &text.replace("found.json", "app.json"));
+    }
+    env.write("app.json", &env.read("found.json"));
+    env
+}
+
+const ORDER: &str = "Start app/force, then web/force? A no offers them one by one. [y/N] ";
+
+#[test]
+fn one_yes_starts_the_whole_order() {
+    let env = two_outages();
+    let mut terminal = sit(&env, "");
+    terminal.shows("The order:\n  1. app/force: may lose data, and asks before it does\n  2. web/force: ");
+    terminal.shows("  3. web-2: wait for them");
+    terminal.answers(ORDER, "y");
+    env.write("app.json", &env.read("app.json").replace("outage", "healthy"));
+    terminal.answers("Type app to continue, or no to stop: ", "app");
+    assert!(terminal.prompt().unwrap().starts_with("Type force to continue"));
+}
+
+#[test]
+fn another_loss_is_a_new_offer() {
+    let env = two_outages();
+    let mut terminal = sit(&env, "");
+    terminal.answers(ORDER, "y");
+    env.write("app.json", &env.read("app.json").replace("outage", "healthy"));
+    lose(&env, &["web-1"]);
+    terminal.answers("Type app to continue, or no to stop: ", "app");
+    assert_eq!(terminal.prompt().unwrap(), "Start web/force? [y/N] ");
+}
+
+#[test]
+fn no_to_the_order_offers_each() {
+    let env = two_outages();
+    let mut terminal = sit(&env, "");
+    terminal.answers(ORDER, "n");
+    terminal.answers("Start app/force? [y/N] ", "n");
+    assert_eq!(terminal.prompt().unwrap(), "Start web/force? [y/N] ");
+}
+
+#[test]
+fn retried_attempt_is_no_failure() {
+    let env = outage();
+    let twice = format!("test -e {0} || ! touch {0}", env.path("tried").display());
+    let step = format!(
+        "  - {{ id: flaky, hosts: web-1, run: {{ command: '{twice}', idempotent: true }}, retry: {{ attempts: 2, delay: 1ms }} }}\n"
+    );
+    edit(&env, "force", "  - { id: force,", &(step + "  - { id: force,"));
+    let mut terminal = Terminal::start(env.line("diagnose -i i.yaml").env_remove("REFLOAT_EVENTS"));
+    terminal.answers("Start web/force? [y/N] ", "y");
+    found(&env, &json!({}));
+    terminal.answers("Type force", "force");
+    let screen = terminal.end().1;
+    let mut lines = screen.lines().filter(|line| line.contains("flaky"));
+    assert!(screen.contains("attempt 1 of 2: not yet") && !lines.any(|line| line.contains('✗')), "{screen}");
 }
 
 #[test]

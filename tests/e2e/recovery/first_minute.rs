@@ -164,8 +164,8 @@ fn one_sitting(kit: &str, from: &str, lost: &[&str]) -> Option<String> {
     let power = |how: &str| lost.iter().for_each(|host| fault(&lab, &format!("power-{how} {host}")));
     power("off");
     until("an outage", || look()["state"] == "outage");
-    // without the primary, refloat asks for further servers until there are none
-    let mut others = [format!("{system}-3"), "none".to_owned()].into_iter();
+    // without the primary, refloat asks for the other servers, once
+    let mut others = Some(format!("{system}-1 {system}-3"));
 
     let (mut terminal, mut are_back) = (Terminal::start(&mut user.types(&format!("diagnose {from}"))), false);
     for _ in 0..40 {
@@ -176,7 +176,7 @@ fn one_sitting(kit: &str, from: &str, lost: &[&str]) -> Option<String> {
         }
         terminal.types(&match prompt.strip_prefix("Type ") {
             Some(rest) if rest.contains(", or no to stop") => rest.split(' ').next().unwrap().to_owned(),
-            _ if prompt.starts_with("Name the other") => others.next().unwrap(),
+            _ if prompt.starts_with("Name the other") => others.take().unwrap(),
             _ if prompt.ends_with("] ") => "y".to_owned(),
             _ => secrets.next().expect("no question for a secret"),
         });
@@ -230,4 +230,107 @@ fn sitting_mends_postgres() {
 #[ignore = "needs a lab"]
 fn sitting_mends_vault() {
     one_sitting("vault", "vault-1", &["vault-2", "vault-3"]);
+}
+
+#[test]
+#[ignore = "needs a lab"]
+fn sitting_mends_the_stack() {
+    let missing = Kit::built_in("stack").missing(&machine());
+    if !(systemd() && tier("vault", if missing.is_empty() { Ok(()) } else { Err(format!("{missing:?}")) })) {
+        return;
+    }
+    let lab = TestLab::up(Spec::built_in("stack", 3));
+    let (user, mut keys) = (Newcomer { lab: &lab, env: TestEnv::new() }, lab.secrets());
+    let task = || lab.say("node-1", "pgrep -xf '/bin/sleep 777777'");
+    let power = |how: &str| ["node-2", "node-3"].map(|host| fault(&lab, &format!("power-{how} {host}")));
+    let before = task();
+    power("off");
+    until("outages", || {
+        let found = user.diagnoses("node-1 node-2 node-3 --state probe");
+        found["surveys"].as_array().unwrap().iter().all(|it| it["state"] == "outage")
+    });
+
+    let (mut terminal, mut asked) = (Terminal::start(&mut user.types("diagnose node-1")), Vec::new());
+    while let Some(prompt) = terminal.prompt().filter(|_| asked.len() < 20) {
+        if prompt.starts_with("Wait for node-2") {
+            power("on");
+        }
+        let answer = match prompt.strip_prefix("Type ") {
+            Some(rest) => rest.split(' ').next().unwrap(),
+            None if prompt.ends_with("] ") => "y",
+            None => {
+                terminal.types(&keys.next().unwrap());
+                continue;
+            }
+        };
+        terminal.types(answer);
+        asked.push(prompt);
+    }
+    let (code, screen) = terminal.end();
+    assert!(code == Some(0) && asked.len() <= 12, "{asked:#?}\n{screen}");
+    for once in ["Log in there too", "Type dc1", "Type global", "Wait for node-2", "nomad/rejoin"] {
+        assert_eq!(asked.iter().filter(|it| it.contains(once)).count(), 1, "{once}: {asked:#?}");
+    }
+    let after = user.diagnoses("-i inventory.yaml");
+    assert_eq!((&after["state"], after["hosts"].as_array().map(Vec::len)), (&"healthy".into(), Some(9)), "{after:#}");
+    assert_eq!(task(), before);
+}
+
+/// Takes Consul away from runit, so that no supervisor shows it.
+const BY_PIDFILE: &str = r#"sudo -n sh -ec 'sv -w 30 stop consul; rm -r /etc/service/consul /etc/sv/consul /etc/init.d/consul
+mv /var/lib/consul /srv/kv; mkdir /etc/boot; touch /etc/boot/consul'"#;
+
+const COMMANDS: &str = "
+connect:
+  services:
+    consul:
+      commands:
+        runs: consul agent -config-dir=/etc/consul.d -data-dir=/srv/kv
+        start: setsid consul agent -config-dir=/etc/consul.d -data-dir=/srv/kv -pid-file=/run/kv.pid >>/var/log/kv 2>&1 &
+        stop: kill -INT $(cat /run/kv.pid)
+        pid: cat /run/kv.pid
+        enable: touch /etc/boot/consul
+        disable: rm -f /etc/boot/consul
+        enabled: test -e /etc/boot/consul
+vars: { consul_log: /var/log/kv }
+";
+
+#[test]
+#[ignore = "needs a lab"]
+fn inventory_describes_a_service() {
+    if !consul() {
+        return;
+    }
+    let lab = TestLab::up(Spec::built_in("consul", 3));
+    let user = Newcomer { lab: &lab, env: TestEnv::new() };
+    until("a healthy cluster", || user.diagnoses("consul-1 --all-members")["state"] == "healthy");
+    user.types("diagnose consul-1 --all-members --save-inventory saved.yaml").capture().is(0, "Saved");
+    let saved = user.env.read("work/saved.yaml");
+    assert_eq!(saved.matches("data: /var/lib/consul").count(), 3, "{saved}");
+
+    for host in ["consul-1", "consul-2", "consul-3"] {
+        lab.say(host, BY_PIDFILE);
+    }
+    let saved = saved.replace("/var/lib/consul", "/srv/kv");
+    user.env.write("work/moved.yaml", &saved);
+    let found = user.diagnoses("-i moved.yaml");
+    assert!(found["hosts"].as_array().unwrap().iter().all(|it| it["index"].as_u64() > Some(0)), "{found:#}");
+    assert!(found["causes"].as_array().unwrap().iter().all(|it| it["code"] != "no_data"), "{found:#}");
+
+    // a forced quorum starts, stops and fences through the commands
+    user.env.write("work/inventory.yaml", &(saved + COMMANDS));
+    let mut terminal = Terminal::start(&mut user.types("diagnose -i inventory.yaml"));
+    terminal.answers("Start consul/rejoin-after-leave? [y/N] ", "y");
+    let (code, screen) = terminal.end();
+    assert_eq!(code, Some(0), "{screen}");
+    let line = "run consul/quorum-loss -i inventory.yaml -p lost=consul-2,consul-3 -p discard_data=true";
+    lab.say("consul-2", "sudo -n pkill -KILL -x consul");
+    fault(&lab, "power-off consul-3");
+    until("no leader", || api(&lab, "consul-1", "/v1/status/leader") == "");
+    let mut terminal = Terminal::start(&mut user.types(line));
+    terminal.answers("Type dc1 to continue", "dc1");
+    let (code, screen) = terminal.end();
+    assert_eq!(code, Some(0), "{screen}");
+    assert_eq!(api(&lab, "consul-1", "/v1/status/peers").as_array().map(Vec::len), Some(1));
+    assert_eq!(lab.say("consul-2", "ls /etc/boot"), "");
 }

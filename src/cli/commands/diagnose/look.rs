@@ -167,6 +167,12 @@ impl<'a> Looker<'a> {
         }
     }
 
+    /// Shows the state of each service alone.
+    pub fn show_briefly(look: &Look) {
+        print::warnings(&look.diagnosis.warnings);
+        out!("{}", report::diagnosis_brief(&look.view, print::look()));
+    }
+
     /// The exit code, with what the risks of the last look call for.
     pub fn exit(&self, look: &Look, exit: Exit) -> Exit {
         self.args.risks.judge(exit, look.view.surveys.iter().map(|one| (one.state, &one.risks)))

@@ -1,6 +1,7 @@
 //! `refloat diagnose`: reads the hosts, reports problems, and recommends recoveries. It changes nothing by itself.
 
 mod after;
+mod agreed;
 mod args;
 pub mod copies;
 mod evidence;

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use indexmap::IndexSet;
 
+use super::agreed::Agreed;
 use super::look::{Look, Looker};
 use crate::args::Params;
 use crate::commands::duty::{self, DutyArgs};
@@ -44,16 +45,20 @@ struct Sitting<'a> {
     started: Option<Box<RunArgs>>,
     /// The secrets that the person has gone without, each with its survey.
     skipped: HashSet<(String, String)>,
-    /// Whether the person has agreed to wait, and was offered nothing since.
+    /// What the person has agreed to wait for last.
+    awaited: Option<String>,
+    /// Whether the person waits, and was offered nothing since.
     waits: bool,
+    agreed: Agreed,
     /// The run that the person has agreed to take over from.
     takeover: Option<RunId>,
 }
 
 /// Goes on from the first diagnosis, which has been shown.
 pub(super) async fn stay(looker: Looker<'_>, mut look: Look) -> Exit {
+    let (skipped, agreed) = (HashSet::new(), Agreed::default());
     let mut sitting =
-        Sitting { looker, last: None, started: None, skipped: HashSet::new(), waits: false, takeover: None };
+        Sitting { looker, last: None, started: None, skipped, awaited: None, waits: false, agreed, takeover: None };
     let ended = sitting.until_whole(&mut look).await;
     look.links.close().await;
     let is_whole = ended.is_ok() && look.view.state == Health::Healthy;
@@ -79,6 +84,7 @@ impl Sitting<'_> {
                 Choice::Leave => return Ok(()),
                 Choice::LookAgain | Choice::Wait => None,
                 Choice::Run(args) => {
+                    self.agreed.has_started(look.run.clone());
                     let connected = Connected { run: look.run.clone(), links: Arc::clone(&look.links), passwords };
                     Some(run::run_connected(self.started.insert(args), common, connected).await)
                 }
@@ -88,6 +94,9 @@ impl Sitting<'_> {
             look.links.close().await;
             if let Some(Ok(exit) | Err(exit)) = ran {
                 self.last = Some(exit);
+                if exit != Exit::Ok {
+                    (self.agreed, self.awaited) = (Agreed::default(), None);
+                }
                 if exit == Exit::Refused {
                     self.forget_secrets();
                 }
@@ -100,7 +109,12 @@ impl Sitting<'_> {
             }
             errln!("");
             *look = if self.waits { self.wait(look).await? } else { self.looker.look_again(true).await? };
-            self.looker.show(look);
+            let next = check::offers(&look.view, &look.away).into_iter().next();
+            if !self.waits && next.is_some_and(|offer| self.agreed.covers(look, &offer)) {
+                Looker::show_briefly(look);
+            } else {
+                self.looker.show(look);
+            }
             self.looker.note(look).await;
         }
     }
@@ -116,15 +130,20 @@ impl Sitting<'_> {
         if !offers.is_empty() && !self.may_act(look).await? {
             offers.clear();
         }
+        if offers.first().is_some_and(|it| matches!(it, Offer::Recovery(_)) && !self.agreed.covers(look, it)) {
+            self.offer_order(look, &offers).await?;
+        }
         for offer in offers {
             self.waits = false;
+            let is_agreed = self.agreed.take(look, &offer);
             let choice = match offer {
-                Offer::Duty { run, hosts } => self.offer_duty(look, run, hosts).await?,
-                Offer::Recovery(at) => self.offer_recovery(look, at).await?,
+                Offer::Duty { run, hosts } => self.offer_duty(look, run, hosts, is_agreed).await?,
+                Offer::Recovery(at) => self.offer_recovery(look, at, is_agreed).await?,
             };
             if let Some(choice) = choice {
                 return Ok(choice);
             }
+            (self.agreed, self.awaited) = (Agreed::default(), None);
         }
         // no wait mends a mistake in the command, or brings the members that refloat may not ask
         let is_mistake =
@@ -132,9 +151,32 @@ impl Sitting<'_> {
         if look.view.state == Health::Healthy || is_mistake || !self.looker.search.has_all_members() {
             return Ok(Choice::Leave);
         }
-        let question = format!("Wait for {}?", awaited(look));
-        let waits = self.waits || agrees(&question, true, &self.looker.handle).await?;
+        let (awaited, handle) = (awaited(look), &self.looker.handle);
+        let was_asked = self.waits || self.awaited.as_ref() == Some(&awaited);
+        let waits = was_asked || agrees(&format!("Wait for {awaited}?"), true, handle).await?;
+        self.awaited = Some(awaited);
+        self.agreed.forget_recoveries();
         Ok(if waits { Choice::Wait } else { Choice::Leave })
+    }
+
+    /// Shows the whole order if several services are in trouble, and asks once for the recoveries that can begin.
+    async fn offer_order(&mut self, look: &Look, offers: &[Offer]) -> Result<(), Exit> {
+        if look.view.surveys.iter().filter(|it| it.state != Health::Healthy).count() < 2 {
+            return Ok(());
+        }
+        let mut firsts = check::first_of_each(&look.view, offers);
+        errln!("The order:");
+        for (n, step) in check::order(&look.view, &firsts, &host_list(&look.away, HOSTS)).iter().enumerate() {
+            errln!("  {}. {}", n + 1, escape(step));
+        }
+        firsts.retain(|at| !self.agreed.covers(look, &Offer::Recovery(*at)));
+        firsts.truncate(firsts.iter().take_while(|at| Agreed::may_cover(look, **at)).count());
+        let names: Vec<&str> = firsts.iter().map(|at| look.view.recommended[*at].runbook.as_str()).collect();
+        let question = format!("Start {}? A no offers them one by one.", escape(&names.join(", then ")));
+        if names.len() > 1 && agrees(&question, false, &self.looker.handle).await? {
+            self.agreed.add(look, &firsts);
+        }
+        Ok(())
     }
 
     /// Offers to take over from a run that may still be at work. A run asks by itself about one that is known to have ended.
@@ -189,14 +231,14 @@ impl Sitting<'_> {
         }
     }
 
-    async fn offer_recovery(&self, look: &Look, at: usize) -> Result<Option<Choice>, Exit> {
+    async fn offer_recovery(&self, look: &Look, at: usize, is_agreed: bool) -> Result<Option<Choice>, Exit> {
         let Some((recovery, proposed)) = look.diagnosis.recoveries().nth(at) else { return Ok(None) };
         let (book, handle, mut params) = (&recovery.book, &self.looker.handle, proposed.params.clone());
         let is_same = |run: &RunArgs| run.runbook == Some(recovery.argument().into()) && run.param.starts_with(&params);
         if self.last == Some(Exit::Ok) && self.started.as_deref().is_some_and(is_same) {
             errln!("This has just run, and the trouble is still there.");
         }
-        if !agrees(&format!("Start {}?", escape(&book.name.value)), false, handle).await? {
+        if !is_agreed && !agrees(&format!("Start {}?", escape(&book.name.value)), false, handle).await? {
             return Ok(None);
         }
         for name in &proposed.lacks {
@@ -212,12 +254,20 @@ impl Sitting<'_> {
         }))))
     }
 
-    async fn offer_duty(&self, look: &Look, run: String, hosts: IndexSet<String>) -> Result<Option<Choice>, Exit> {
+    async fn offer_duty(
+        &self,
+        look: &Look,
+        run: String,
+        hosts: IndexSet<String>,
+        is_agreed: bool,
+    ) -> Result<Option<Choice>, Exit> {
         let looker = &self.looker;
         let Some(owing) = look.past.owing.iter().find(|it| it.run().as_str() == run) else { return Ok(None) };
         let runbook = &owing.state.header().runbook;
-        let question = format!("Finish the duty of {runbook} on {}?", host_list(&hosts, HOSTS));
-        if !agrees(&escape(&question), false, &looker.handle).await? {
+        let duty = escape(&format!("the duty of {runbook} on {}", host_list(&hosts, HOSTS)));
+        if is_agreed {
+            errln!("Next is {duty}.");
+        } else if !agrees(&format!("Finish {duty}?"), false, &looker.handle).await? {
             return Ok(None);
         }
         Ok(Some(Choice::Duty(Box::new(DutyArgs {

@@ -1,0 +1,76 @@
+//! What the person has agreed to in a sitting, so that nothing is asked twice.
+
+use indexmap::IndexMap;
+
+use super::look::Look;
+use refloat_base::hooks::is_hook;
+use refloat_base::ids::RunId;
+use refloat_check::Offer;
+use refloat_runbook::Risk;
+use refloat_view::Recommendation;
+
+#[derive(Default)]
+pub(super) struct Agreed {
+    /// The recoveries of the order that have not begun.
+    recoveries: Vec<Terms>,
+    /// The runs that the person has started.
+    runs: Vec<RunId>,
+}
+
+/// A recovery as it was offered. With other params or another loss, it is a new offer.
+#[derive(PartialEq)]
+struct Terms {
+    runbook: String,
+    params: IndexMap<String, String>,
+    loses: Option<String>,
+}
+
+impl From<&Recommendation> for Terms {
+    fn from(it: &Recommendation) -> Self {
+        Self { runbook: it.runbook.clone(), params: it.params.clone(), loses: it.loses.clone() }
+    }
+}
+
+impl Agreed {
+    /// Whether a recovery may be agreed with others: it loses nothing, or asks by itself.
+    pub fn may_cover(look: &Look, at: usize) -> bool {
+        let fit = look.diagnosis.fits.get(at);
+        fit.is_some_and(|it| it.proposed.loses.is_none() || it.recovery.book.risk.value == Risk::Destructive)
+    }
+
+    pub fn add(&mut self, look: &Look, positions: &[usize]) {
+        self.recoveries.extend(positions.iter().filter_map(|at| look.view.recommended.get(*at)).map(Terms::from));
+    }
+
+    pub fn has_started(&mut self, run: RunId) {
+        self.runs.push(run);
+    }
+
+    pub fn forget_recoveries(&mut self) {
+        self.recoveries.clear();
+    }
+
+    /// Whether an offer needs no question. The duty of a destructive run has its own, unless it only lifts a pause.
+    pub fn covers(&self, look: &Look, offer: &Offer) -> bool {
+        match offer {
+            Offer::Recovery(at) => {
+                look.view.recommended.get(*at).is_some_and(|it| self.recoveries.contains(&it.into()))
+            }
+            Offer::Duty { run, hosts } => {
+                let mut duties = look.view.duties.iter().filter(|it| it.run == *run && hosts.contains(&it.host));
+                let asks = duties.any(|it| !is_hook(&it.step));
+                let mut own = look.past.owing.iter().filter(|it| self.runs.contains(it.run()));
+                asks && own.any(|it| it.run().as_str() == run && it.state.header().risk == "destructive")
+            }
+        }
+    }
+
+    /// The same, and uses the agreement to a recovery up.
+    pub fn take(&mut self, look: &Look, offer: &Offer) -> bool {
+        let covers = self.covers(look, offer);
+        if let Offer::Recovery(at) = offer {
+            self.recoveries.retain(|it| look.view.recommended.get(*at).is_none_or(|one| *it != one.into()));
+        }
+        covers
+    }
+}
