@@ -182,6 +182,19 @@ impl Server {
         ]))
     }
 
+    /// Whether Consul refuses the token with which it reads its data or takes its lock. Vault passes the status on.
+    pub fn lacks_token(&self) -> bool {
+        let locking = self.signs.exit.iter().flat_map(|exit| &exit.errors).filter(|it| it.contains("acquire lock"));
+        let mut errors = self.profile.trouble.request.iter().chain(locking);
+        let is_failing = self.is_on_consul() && self.own.request != Some(Serves::Ok) && !self.own.waits;
+        is_failing && errors.any(|it| it.contains("Unexpected response code: 403"))
+    }
+
+    /// Whether it could become active as soon as Consul gives it the lock.
+    pub fn wants_lock(&self) -> bool {
+        self.is_on_consul() && self.own.unsealed && !self.own.active && !self.own.waits && !self.lacks_token()
+    }
+
     pub fn finds_no_data(&self) -> bool {
         self.stores_elsewhere() && self.own.seal_status.initialized == Some(false)
     }

@@ -45,9 +45,14 @@ fn of_storage(causes: &mut Causes<'_, Details>) {
     if servers.iter().all(|it| it.own.seal_status.initialized == Some(false)) {
         causes.remark(Found::MayBeNew);
     }
-    if servers.iter().any(Server::is_on_consul) {
+    let refused = those(servers, Server::lacks_token);
+    if refused.is_empty() && servers.iter().any(Server::is_on_consul) {
         causes.remark(Found::CheckConsul);
     }
+    causes.add(refused, Found::TokenRefused);
+    let follows = |it: &&Server| servers.iter().any(|other| other.own.follows.as_ref() == Some(&it.rpc_address));
+    let holder = servers.iter().filter(|it| !it.own.unsealed).find(follows).map(|it| it.name.clone());
+    causes.add(those(servers, Server::wants_lock).only_if(advice.leader.is_none()), Found::WaitsForLock { holder });
     causes.add(those(servers, |it| it.own.restoring), Found::Restoring);
 }
 
@@ -189,6 +194,8 @@ pub fn judge(servers: &Servers, context: &Context, cluster: &mut Cluster) -> Fin
 
 fn proposals(servers: &Servers, advice: &Advice, survey: &Survey) -> Vec<Proposal<Way, Params>> {
     let Survey { to_unseal, to_rejoin, .. } = survey;
+    // an unseal reads the keys from Consul
+    let lacks_token = advice.leader.is_none() && servers.iter().any(Server::lacks_token);
     let can_force = !advice.force.hosts.is_empty();
     let ids = advice.gone.iter().map(|it| it.id.clone()).collect();
     let force = force::Params::advised(servers, advice);
@@ -200,7 +207,7 @@ fn proposals(servers: &Servers, advice: &Advice, survey: &Survey) -> Vec<Proposa
         Proposal::new("fence", "vault/fence-returned", Way::Returned, Params { force: returned, ..Params::default() })
             .when(has_two_sides),
         Proposal::new("start", PRODUCT.start.0, Way::Start, Params { only: to_unseal.clone(), ..Params::default() })
-            .when(!to_unseal.is_empty()),
+            .when(!to_unseal.is_empty() && !lacks_token),
         Proposal::new(
             "restart",
             "vault/rolling-restart",

@@ -87,6 +87,12 @@ pub fn etcd_replacement(at_risk: &HostSet, is_shown: bool) -> String {
 pub fn vault(servers: &vault::server::Servers, advice: &Advice) -> String {
     match advice.state {
         Health::Outage if servers.iter().any(|it| it.own.waits) => "Vault waits for Consul.".to_owned(),
+        Health::Outage if servers.iter().any(vault::server::Server::lacks_token) => {
+            "Consul refuses Vault's token.".to_owned()
+        }
+        Health::Outage if advice.leader.is_none() && servers.iter().any(vault::server::Server::wants_lock) => {
+            "Vault waits for its lock in Consul.".to_owned()
+        }
         Health::Outage
             if servers.iter().all(|it| it.profile.trouble.reply == Some(Reply::Error) && !it.own.unsealed) =>
         {

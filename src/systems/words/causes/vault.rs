@@ -18,6 +18,13 @@ evidence! {
         NoAgent as Cause::WaitsFor =>
             "Vault keeps its data in Consul, and the agent that it uses on {hosts} does not listen. Start Consul \
              there. Do not restart Vault: that seals it.";
+        TokenRefused as Cause::ErrorReply =>
+            "Consul refuses the token of Vault on {hosts}. Give that token back its policy: `write` on Vault's `path`, \
+             on the service and on sessions. A new token needs a restart, which seals Vault.";
+        WaitsForLock { holder: Option<String> } as Cause::Election =>
+            "Consul works, and Vault on {hosts} waits for its lock there{}. Consul frees a lost server's lock within \
+             about a minute. If this lasts, `consul kv get -detailed vault/core/lock` shows the session that holds it.",
+            holder.as_ref().map(|it| format!(", which {it} had last")).unwrap_or_default();
         StorageIsEmpty { storage: &'static str } as Cause::NoData =>
             "{hosts} finds no data in {storage}. Check the `path` in its settings, or restore a backup of \
              {storage}. Do not initialize a Vault that has had data.";
