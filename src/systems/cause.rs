@@ -82,6 +82,7 @@ causes! {
     Refused = "refused",
     Released = "released",
     ReplayBlocked = "replay_blocked",
+    Repmgr = "repmgr",
     RequestsFail = "requests_fail",
     RequestsHang = "requests_hang",
     RolledBack = "rolled_back",

@@ -110,6 +110,7 @@ if [ "$what" = nightly ]; then
     needs haproxy haproxy
     needs socat socat
     needs patroni patroni patronictl
+    needs postgresql-15-repmgr /usr/lib/postgresql/15/bin/repmgr
     needs python3-etcd /usr/lib/python3/dist-packages/etcd
     if am_root; then needs opendoas doas; fi
 fi

@@ -28,6 +28,38 @@ steps:
           - id: accept-fence
             title: Confirm a fence that loses writes
             confirm: { loses: outputs.now.fence.loses, message: The fence moves that data aside. Clients lose it. }
+      - id: beside
+        when: [ host.name in targets.silent, outputs.now.plan.due ]
+        gather: { has_patroni: { process: patroni, optional: true, value: not empty(result.pids) } }
+      - id: patroni
+        when: outputs.beside.has_patroni ?? false
+        steps:
+          - id: old-side       # only a primary has a WAL writer
+            gather: &role
+              leads:
+                command: systemctl status --full --lines 0 patroni || true
+                value: result.value.matches("walwriter")
+          - id: new-side
+            hosts: fresh
+            reach: best-effort
+            gather: *role
+          - id: second-primary
+            when: [ outputs.old-side.leads, targets.fresh.any(h => h.outputs.new-side.leads ?? false) ]
+            steps:
+              - id: found
+                note: Patroni runs a second primary of PostgreSQL on {{host.name}}.
+              - id: accept
+                title: Confirm the end of a second primary
+                confirm:
+                  loses: targets.silent
+                  message: The fence kills that primary, and leaves its data in place. Clients lose its own commits.
+              - id: kill
+                title: Kill Patroni and its PostgreSQL
+                why: >-
+                  Without its etcd, it would take the lock from the primary of the new cluster. After a clean stop, the
+                  old cluster would promote a standby.
+                run: { command: systemctl kill --signal KILL patroni; systemctl stop patroni, idempotent: true }
+                undo: none
       - id: fence-service
         title: Stop and disable etcd
         when: outputs.now.plan.due   # not if it has joined the new cluster since

@@ -44,6 +44,7 @@ const CAUSES: &[Cause] = &[
     Cause::Wraparound,
     Cause::ArchiveFails,
     Cause::ArchiveGap,
+    Cause::Repmgr,
     Cause::Crash,
     Cause::Election,
     Cause::CannotLead,
@@ -178,12 +179,16 @@ fn row(view: &View<'_>, it: &Server) -> Json {
 
 impl Survey {
     pub fn of(view: &View<'_>, advice: &Advice<'_>, found: &Findings, fences: Fences) -> Self {
+        let mut causes = Messages::of(found, &[CAUSES]);
+        if view.managed.any(|it| it.patroni.is_some()) {
+            causes.0.values_mut().for_each(|text| *text = words::through_patroni(text));
+        }
         Self {
             fences,
             state: advice.state,
             summary: words::summary(view, advice),
             hosts: view.up.and(&[&view.silent]).each(|it| row(view, it)),
-            causes: Messages::of(found, &[CAUSES]),
+            causes,
             primary: view.head.first_name(),
             waits_for: survey::waiting(view).1.iter().map(|store| format!("{store}/survey")).collect(),
             to_start: advice.to_start.names(),

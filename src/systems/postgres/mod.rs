@@ -7,6 +7,7 @@ mod members;
 pub mod model;
 mod patroni;
 mod read;
+mod repmgr;
 mod risks;
 pub mod survey;
 pub mod ways;

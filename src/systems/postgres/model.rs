@@ -331,6 +331,8 @@ pub struct Server {
     #[serde(skip)]
     pub archive_kept_up: bool, // any stop may leave one or two files
     pub kept_wal: Vec<String>,    // the folders in which rejoins have kept WAL that the archive lacks
+    #[serde(skip)]
+    pub repmgr: Vec<super::repmgr::Record>, // its records of all servers
     pub tablespaces: Vec<String>,
     pub lets_replicate: bool, // its pg_hba.conf lets other hosts do so
     pub slots_in_use: bool,

@@ -24,6 +24,9 @@ pub fn findings(view: &View<'_>, advice: &Advice<'_>) -> Findings {
     let mut found = Findings::default();
     let (waiting, stores) = waiting(view);
     found.add(waiting.names(), Found::WaitsForStore { store: stores.first().cloned() });
+    if view.silent.some() && !view.primaries.some() {
+        found.remark(Found::MayPromote { silent: view.silent.names() });
+    }
     of_copies(view, advice, &mut found);
     of_service(view, advice, &mut found);
     of_members(view, advice, &mut found);
@@ -266,6 +269,8 @@ fn of_members(view: &View<'_>, advice: &Advice<'_>, found: &mut Findings) {
         Found::Missing { hints: missing.iter().copied().cloned().collect(), needs_primary: advice.needs_primary },
     );
     found.add(head.names().only_if(advice.alone && missing.is_empty()), Found::Alone);
+    let repairs = super::repmgr::repairs(view);
+    found.add(HostSet::of(repairs.iter().map(|(host, _)| host.clone())), Found::RepmgrOutdated { repairs });
     found.add(dead.names(), Found::ManagerStopped);
     found.add(paused.names(), Found::ManagerPaused);
     found.add(strict.names().only_if(head.one().needed == 0), Found::PrimaryIsAsynchronous { head: head.names() });

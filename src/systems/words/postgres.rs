@@ -229,3 +229,10 @@ impl fmt::Display for Manager {
         }
     }
 }
+
+/// A text that names Patroni's form of each recovery, since the plain forms refuse there.
+pub fn through_patroni(text: &str) -> String {
+    let renamed = |text: String, name| text.replace(&format!("postgres/{name}"), &format!("postgres/patroni-{name}"));
+    let text = text.replace("stop PostgreSQL on", "stop Patroni on");
+    ["start", "failover", "rejoin"].into_iter().fold(text, renamed)
+}

@@ -15,6 +15,7 @@ macro_rules! script {
 pub const HOST: Script = script!("host.sh");
 pub const FILES: Script = script!("files.sh");
 pub const LIVE: Script = script!("live.sh");
+pub const REPMGR: Script = script!("repmgr.sh");
 pub const RISKS: Script = script!("risks.sh");
 pub const CRASHES: Script = script!("crashes.sh");
 pub const BLOCKED: Script = Script { name: "blocked.sh", text: include_str!("../../blocked.sh") };

@@ -32,6 +32,7 @@ done
 ! may_have restore_command || [ -z "$(ask restore_command)" ] || echo restore_command=set
 for it in /base /global /standby.signal /recovery.signal /backup_label .rewinding /patroni.dynamic.json \
   /postgresql-auto-failover.conf; do [ ! -e "$data$it" ] || echo "has=${it#/}"; done
+[ ! -x "$PG_BIN/repmgr" ] || echo has=repmgr
 ! grep -qsE '"pause": *true' "$data/patroni.dynamic.json" || echo patroni=paused
 hba=${PG_CONF%/*}/pg_hba.conf && { [ -e "$hba" ] || hba=$(ask hba_file); }
 awk '$1 ~ /^host/ && $2 ~ /(^|,)replication(,|$)/ && $5 != "reject" && $6 != "reject" {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde_json::{Map, Value as Json, json};
 
-use super::ask::{BLOCKED, CRASHES, FILES, HOST, LIVE, LOGIN, Lines, UNBOUND, ask};
+use super::ask::{BLOCKED, CRASHES, FILES, HOST, LIVE, LOGIN, Lines, REPMGR, UNBOUND, ask};
 use super::{hints, locate, log, wal};
 use crate::cause::Cause;
 use crate::examine::{self, Api, Observed, Signs, Subject};
@@ -93,6 +93,10 @@ pub async fn read(host: &Host<'_>, it: &mut Server, params: &Params, only_names:
     };
     answers(it, &files, &live)?;
     it.stalled |= it.hung && blocked;
+    if !only_names && it.answers && it.role == Role::Primary && files.has("has", "repmgr") {
+        let records = ask(host, it, REPMGR, &[]).await.unwrap_or_default().all("record");
+        it.repmgr = records.iter().filter_map(|record| serde_json::from_str(record).ok()).collect();
+    }
     if !only_names && !it.answers && matches!(it.role, Role::Standby | Role::Fenced) {
         let Lines(more) = ask(&host.with_env(&[("SETTINGS", Some(LIMITS))]), it, FILES, &[]).await?;
         files.0.extend(more.lines().filter(|line| line.starts_with("max_")).flat_map(|line| ["\n", line]));

@@ -14,6 +14,10 @@ evidence! {
         WaitsForStore { store: Option<String> } as Cause::WaitsFor =>
             "Patroni on {hosts} gets no answer from {}, and lets no server lead without it. Recover that first.",
             store.as_deref().unwrap_or("its store");
+        MayPromote { silent: HostSet } as Cause::WaitsFor =>
+            "Patroni then promotes a standby by itself. So first keep {} powered off or away from clients: with the old \
+             members of that store, a second primary can run there.",
+            silent;
         IfYouCannot { cause: Cause, way: Without } as *cause => "If you cannot, {}.", way;
         Salvage { reset: HostSet } as Cause::NoData =>
             "Without one, remove standby.signal on {}, start it, and save what pg_resetwal has left with pg_dump.",
@@ -37,6 +41,10 @@ evidence! {
         KeptWal { folder: String } as Cause::ArchiveGap =>
             "The archive lacks the WAL in {folder} on {hosts}, so no earlier backup can be replayed past it. Run \
              archive_command for each file there, or take a new base backup. Then delete that folder.";
+        RepmgrOutdated { repairs: Vec<(String, String)> } as Cause::Repmgr =>
+            "repmgr's records of {hosts} are outdated, so its next switchover would fail. As the owner of the data, \
+             run in this order: {}.",
+            repairs.iter().map(|(host, command)| format!("on {host}, `{command}`")).collect::<Vec<_>>().join("; ");
         ServerUnread { why: String } as Cause::Unread => "{hosts}: {why}.";
         DataUnread { why: String } as Cause::Unread =>
             "The data of {hosts} cannot be read, and may be the newest: {why}.";

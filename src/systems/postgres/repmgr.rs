@@ -1,0 +1,98 @@
+//! Compares repmgr's records with the real roles. A failover or a rejoin without repmgr leaves them outdated.
+
+use serde::Deserialize;
+
+use super::advice::view::View;
+use super::model::Server;
+
+/// A row of `repmgr.nodes`.
+#[derive(Clone, Debug, Default, Deserialize)]
+pub struct Record {
+    pub id: u32,
+    pub name: String,
+    pub kind: String,
+    pub active: bool,
+    pub upstream: Option<u32>,
+    /// The host of its `conninfo`.
+    pub host: Option<String>,
+    /// The path of its repmgr.conf.
+    pub config: String,
+    pub database: String,
+}
+
+impl Record {
+    fn is_of(&self, it: &Server) -> bool {
+        self.host.iter().chain([&self.name]).any(|name| *name == it.name || it.addresses.contains(name))
+    }
+
+    fn is_active(&self, kind: &str) -> bool {
+        self.active && self.kind == kind
+    }
+
+    fn register(&self, kind: &str) -> String {
+        format!("repmgr -f {} {kind} register --force", quoted(&self.config))
+    }
+}
+
+fn quoted(word: &str) -> String {
+    shlex::try_quote(word).unwrap_or_default().into_owned()
+}
+
+/// The commands that mend the records, in order, each with its host.
+pub fn repairs(view: &View<'_>) -> Vec<(String, String)> {
+    of(view.head.one(), &view.following.0)
+}
+
+fn of(primary: &Server, standbys: &[&Server]) -> Vec<(String, String)> {
+    let record = |it: &Server| primary.repmgr.iter().find(|record| record.is_of(it));
+    let Some(own) = record(primary) else { return Vec::new() };
+    let mut repairs = Vec::new();
+    if primary.repmgr.iter().any(|it| it.id != own.id && it.is_active("primary")) {
+        // repmgr registers no primary beside another, and unregisters none that has standbys
+        let sql = format!("update repmgr.nodes set active = false where type = 'primary' and node_id <> {}", own.id);
+        let command = format!("psql -p {} -d {} -c \"{sql}\"", primary.port, quoted(&own.database));
+        repairs.push((primary.name.clone(), command));
+    }
+    repairs.extend((!own.is_active("primary")).then(|| (primary.name.clone(), own.register("primary"))));
+    for (it, theirs) in standbys.iter().filter_map(|it| Some((it, record(it)?))) {
+        let is_misplaced = it.streams_from(primary) && theirs.upstream != Some(own.id);
+        if is_misplaced || !theirs.is_active("standby") {
+            repairs.push((it.name.clone(), format!("{} --upstream-node-id={}", theirs.register("standby"), own.id)));
+        }
+    }
+    repairs
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn record(id: u32, kind: &str, upstream: Option<u32>) -> Record {
+        let (name, config, database) = (format!("db-{id}"), "/etc/my repmgr.conf".into(), "repmgr".into());
+        Record { id, name, kind: kind.into(), active: true, upstream, host: None, config, database }
+    }
+
+    fn repairs_of(repmgr: Vec<Record>) -> Vec<String> {
+        let addresses = vec!["10.0.0.2".to_owned()];
+        let standby = Server { name: "db-3".into(), upstream: addresses.clone(), ..Server::default() };
+        let primary = Server { name: "db-2".into(), port: 5432, addresses, repmgr, ..Server::default() };
+        of(&primary, &[&standby]).into_iter().map(|(host, command)| format!("{host}: {command}")).collect()
+    }
+
+    #[test]
+    fn failover_outdates_all_records() {
+        let before = vec![record(1, "primary", None), record(2, "standby", Some(1)), record(3, "standby", Some(1))];
+        let expected = [
+            r#"db-2: psql -p 5432 -d repmgr -c "update repmgr.nodes set active = false where type = 'primary' and node_id <> 2""#,
+            "db-2: repmgr -f '/etc/my repmgr.conf' primary register --force",
+            "db-3: repmgr -f '/etc/my repmgr.conf' standby register --force --upstream-node-id=2",
+        ];
+        assert_eq!(repairs_of(before), expected);
+    }
+
+    #[test]
+    fn mended_records_need_nothing() {
+        let old = Record { active: false, ..record(1, "primary", None) };
+        assert!(repairs_of(vec![old, record(2, "primary", None), record(3, "standby", Some(2))]).is_empty());
+    }
+}
