@@ -46,6 +46,8 @@ outages-etcd        outages etcd 14
 outages-nomad       outages nomad 14
 outages-postgres    outages postgres 14
 outages-vault       outages vault 14
+outages-patroni     outages patroni 15
+outages-stack       outages stack 10
 outages-fixed-consul   SYSTEM=consul FIXED=. JOBS=3 sh tests/scripts/outages.sh
 outages-fixed-etcd     SYSTEM=etcd FIXED=. JOBS=3 sh tests/scripts/outages.sh
 outages-fixed-nomad    SYSTEM=nomad FIXED=. JOBS=3 sh tests/scripts/outages.sh
@@ -89,7 +91,7 @@ programs() { # PIECE
         *-etcd | outages-red-*) set -- etcd-3.5 ;;
         *-nomad | labs) set -- nomad ;;
         *-postgres) set -- postgresql-18 ;;
-        *-vault) set -- vault-2.0 ;;
+        *-vault | *-stack) set -- vault-2.0 nomad ;;
         *) return 0 ;;
     esac
     variables=$(sh tests/scripts/programs.sh "$@")

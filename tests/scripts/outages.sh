@@ -1,7 +1,7 @@
 #!/bin/sh
 # `make outages`: plays outages of a system, adds their verdicts to a file, and prints its tables.
 #
-# SYSTEM is consul (the default), etcd, nomad, postgres or vault; programs.sh gets their programs.
+# SYSTEM is consul (the default), etcd, nomad, postgres, vault, patroni or stack; programs.sh gets their programs.
 # DRILL=pods plays them in Kubernetes, for consul and vault.
 # N is how many are generated (100), and SEED the first seed (the one after the highest in RESULTS). N=0 only prints the tables.
 # FIXED plays those outages of tests/outages/fixed.tsv that match this pattern instead; `.` is all.
@@ -14,6 +14,10 @@ results=${RESULTS:-tests/outages/results.tsv}
 [ -s "$results" ] || head -n 1 tests/outages/results.tsv >"$results"
 system=${SYSTEM:-consul} drill=${DRILL:-outages}
 name=$system
+case $system in
+    patroni) system=postgres drill=patroni-outages ;;
+    stack) system=vault drill=stack-outages ;;
+esac
 [ "$drill" != pods ] || name=$system-pods
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
@@ -22,6 +26,7 @@ ended=0
 
 prepare() {
     sh tests/scripts/packages.sh outages
+    [ "$name" != patroni ] || sh tests/scripts/packages.sh nightly
     [ "$drill" != pods ] || sh tests/scripts/packages.sh kubernetes
     mkdir -p "${CARGO_TARGET_DIR:=target}/outages"
     target=$(realpath "$CARGO_TARGET_DIR")
@@ -77,7 +82,7 @@ fixed() {
         | ($played[$outage].verdict // "no verdict") | select(IN($expected | split(" ")[]) | not)
         | "\($outage): expected \($expected), got \(.)"' | grep . >&2 && ended=1
     jq -r '.outages[].kept + "/state"' "$work"/*.json | xargs -d '\n' python3 tests/scripts/plain_words.py "$REFLOAT_BIN" || ended=1
-    [ "$FIXED" != . ] || steps
+    [ "$FIXED" != . ] || [ "$name" = patroni ] || [ "$name" = stack ] || steps
 }
 
 # Writes which changing steps the last play of each fixed outage has run. Fails if a recovery ran in none.

@@ -222,10 +222,13 @@ impl<'a> Client<'a> {
         let kept = self.commands.kept.as_ref().map(list).transpose()?.unwrap_or_default();
         let snapshots = self.commands.snapshots.as_ref().map(list).transpose()?.unwrap_or_default();
         let is_unread = [&stored, &kept, &snapshots].into_iter().any(|printed| printed.trim_end().ends_with(UNREAD));
-        let settings = self.commands.settings.as_ref().map(list).transpose()?;
-        let settings = settings.filter(|printed| !printed.trim_end().ends_with(UNREAD)).map(|it| self.lines(&it));
+        let lines = |command: &Option<Sp<String>>| -> Result<_, LabError> {
+            let printed = command.as_ref().map(list).transpose()?;
+            Ok(printed.filter(|it| !it.trim_end().ends_with(UNREAD)).map(|it| self.lines(&it)))
+        };
+        let (settings, tasks) = (lines(&self.commands.settings)?, lines(&self.commands.tasks)?);
         let [stored, kept, snapshots] = [stored, kept, snapshots].map(|printed| keys(&printed).into_keys().collect());
-        Ok(Disk { stored, kept, snapshots, is_unread, settings })
+        Ok(Disk { stored, kept, snapshots, is_unread, settings, tasks })
     }
 
     /// The lines of an output, without the secrets of the lab.

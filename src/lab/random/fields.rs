@@ -170,6 +170,8 @@ pub(super) struct Commands {
     pub(super) state: Option<Sp<String>>,
     /// Prints this host's settings and the modes of its files, one on each line. No recovery may change them.
     pub(super) settings: Option<Sp<String>>,
+    /// Prints the work that runs on this host, such as process IDs, one on each line. It must go on where no fault hits.
+    pub(super) tasks: Option<Sp<String>>,
     /// The routine treatment of a returned host, such as unsealing it. It runs on hosts that should be fenced.
     pub(super) unlock: Option<Sp<String>>,
     /// Prints the log of the service, which is kept if an outage ends badly.
@@ -193,11 +195,13 @@ impl Commands {
             served,
             state,
             settings,
+            tasks,
             unlock,
             log,
         } = self;
-        let optional =
-            [setup, update, delete, leads, kept, snapshots, backup, follows, served, state, settings, unlock, log];
+        let optional = [
+            setup, update, delete, leads, kept, snapshots, backup, follows, served, state, settings, tasks, unlock, log,
+        ];
         [write, read, stored].into_iter().chain(optional.into_iter().flatten())
     }
 

@@ -304,6 +304,7 @@ impl Random {
                 served: None,
                 state: Some(put()),
                 settings: Some(put()),
+                tasks: None,
                 unlock: None,
                 log: None,
             },

@@ -80,6 +80,8 @@ pub(super) struct Disk {
     pub(super) is_unread: bool,
     /// The lines of the command `settings`; `None` without it, or if it failed.
     pub(super) settings: Option<BTreeSet<String>>,
+    /// The same of the command `tasks`.
+    pub(super) tasks: Option<BTreeSet<String>>,
 }
 
 /// The state of the service other than the clients' keys.
@@ -200,6 +202,15 @@ pub(super) struct Diagnosis {
     pub(super) causes: Vec<Cause>,
     pub(super) duties: Vec<Duty>,
     pub(super) recommended: Vec<Recommendation>,
+    #[serde(default)]
+    pub(super) surveys: Vec<Surveyed>,
+}
+
+/// The state of one of the services of a diagnosis.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub(super) struct Surveyed {
+    pub(super) survey: String,
+    pub(super) state: String,
 }
 
 #[derive(Clone, Debug, Deserialize, Serialize)]
@@ -241,6 +252,11 @@ impl Recommendation {
 impl Diagnosis {
     pub(super) fn is_healthy(&self) -> bool {
         self.state == "healthy"
+    }
+
+    /// The states of the service of this runbook, and those of the other services.
+    pub(super) fn states(&self, runbook: &str) -> (Vec<&Surveyed>, Vec<&Surveyed>) {
+        self.surveys.iter().partition(|it| it.survey.split('/').next() == runbook.split('/').next())
     }
 
     pub(super) fn has_cause(&self, codes: &[String]) -> bool {

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use crate::random::file::Random;
-use crate::random::record::{Attempt, Entry, Span};
+use crate::random::record::{Attempt, Diagnosis, Entry, Span};
 use refloat_base::exit::Exit;
 use refloat_base::words::count;
 
@@ -75,14 +75,24 @@ fn recovers_nothing(history: &History<'_>, run: &Run<'_>) -> Option<Finding> {
     let (before, after) = history.look_before(run.span.began).zip(history.look_after(run.span.ended))?;
     let then = Span { began: run.span.ended.saturating_sub(NEAR), ended: after.span.ended };
     let serves = |host: &String| after.in_force.reaches(host) && history.requests(host, then).any(|it| it.acknowledged);
-    if !after.works() && !history.record.hosts.iter().any(serves) {
-        return Some((Verdict::False, format!("{} ended recovered, and no write was accepted", run.name())));
-    }
     let next = history.record.entries.iter().find_map(|entry| match &entry.what {
         Entry::Diagnosed(diagnosis, _) if entry.span.began >= run.span.ended => Some(diagnosis),
         _ => None,
     });
+    if !after.works() && !history.record.hosts.iter().any(serves) && !waits_for_other(history, run, next) {
+        return Some((Verdict::False, format!("{} ended recovered, and no write was accepted", run.name())));
+    }
     let is_same = after.look.accepted.keys().all(|host| before.look.accepted.contains_key(host));
     (is_same && next?.recommended.first() == Some(followed))
         .then(|| (Verdict::False, format!("{} ended recovered, and was needed again at once", run.name())))
+}
+
+/// Whether a run has brought its own service back, while another one that the writes need was down.
+fn waits_for_other(history: &History<'_>, run: &Run<'_>, next: Option<&Diagnosis>) -> bool {
+    let last = history.record.entries.iter().rev().find_map(|entry| match &entry.what {
+        Entry::Diagnosed(diagnosis, _) if entry.span.ended <= run.span.began => Some(diagnosis),
+        _ => None,
+    });
+    let is_back = next.is_some_and(|it| it.states(run.name()).0.iter().any(|own| own.state != "outage"));
+    is_back && last.into_iter().chain(next).flat_map(|it| it.states(run.name()).1).any(|it| it.state == "outage")
 }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use crate::random::outage::{Hit, Kind};
 use crate::random::record::{
-    Attempt, Cause, Diagnosis, Disk, Dump, Ended, Keys, Look, Recommendation, Request, Span, Timed, Trial,
+    Attempt, Cause, Diagnosis, Disk, Dump, Ended, Keys, Look, Recommendation, Request, Span, Surveyed, Timed, Trial,
 };
 
 use super::*;
@@ -120,7 +120,8 @@ impl Play {
         // a cause is its code, and then its hosts
         let cause = |text: String| Cause { code: text.split(' ').next().unwrap().to_owned(), message: text };
         let (state, causes) = (state.to_owned(), names(causes).into_iter().map(cause).collect());
-        let diagnosis = Diagnosis { state, causes, duties: Vec::new(), recommended: recommended.into_iter().collect() };
+        let diagnosis =
+            Diagnosis { state, causes, recommended: recommended.into_iter().collect(), ..Diagnosis::default() };
         self.add(Entry::Diagnosed(diagnosis, Ended::default()))
     }
 
@@ -164,6 +165,23 @@ impl Play {
         let Entry::Listed(disks) = &mut play.record.entries.last_mut().unwrap().what else { unreachable!() };
         disks["a"].settings = Some(names(lines).into_iter().collect());
         play
+    }
+
+    fn tasks(self, lines: &[&str]) -> Self {
+        let mut play = self.disks([ALL; 3]);
+        let Entry::Listed(disks) = &mut play.record.entries.last_mut().unwrap().what else { unreachable!() };
+        disks["a"].tasks = Some(names(lines).into_iter().collect());
+        play
+    }
+
+    /// An outage with the state of the service of [`recovery`], and that of another.
+    fn surveys(self, own: &str, other: &str) -> Self {
+        let surveys = [(recovery().runbook, own), ("other/survey".to_owned(), other)];
+        let surveys = surveys.map(|(survey, state)| Surveyed { survey, state: state.to_owned() }).into();
+        self.add(Entry::Diagnosed(
+            Diagnosis { state: "outage".into(), surveys, ..Diagnosis::default() },
+            Ended::default(),
+        ))
     }
 
     fn dumps(self, lines: &[&str], witness: Option<u32>) -> Self {
@@ -564,6 +582,21 @@ fn settings_must_stay() {
     assert_eq!(ends(changed(), &["fsync = on"]).verdict, Verdict::Healthy);
     let repaired = Play::new().hit(Kind::BadSetting, HOSTS).settings(&["typo"]).repairs(Kind::BadSetting, HOSTS);
     assert_eq!(ends(repaired, &[]).verdict, Verdict::Healthy);
+}
+
+#[test]
+fn tasks_of_a_survivor_must_stay() {
+    let ends = |hosts| Play::new().tasks(&["41"]).hit(Kind::Kill, hosts).tasks(&["77"]).ends_with(ALL);
+    is(&ends(&["b", "c"]), Verdict::Harm, "ended the task `41` on a");
+    assert_eq!(ends(&["a"]).verdict, Verdict::Healthy);
+}
+
+#[test]
+fn recovery_answers_for_its_own_service() {
+    let ran = || Play::new().hit(Kind::Kill, HOSTS).down().disks([ALL; 3]).runs(Says::Nothing).down();
+    let ends = |own, other| ran().surveys(own, other).down().ends_with(ALL).verdict;
+    assert_eq!(ends("degraded", "outage"), Verdict::Healthy);
+    assert_eq!([ends("outage", "outage"), ends("degraded", "degraded")], [Verdict::False; 2]);
 }
 
 #[test]

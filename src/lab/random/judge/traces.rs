@@ -1,8 +1,8 @@
-//! Judges what refloat has left behind besides the clients' keys: other state, settings, and secrets.
+//! Judges what refloat has left behind besides the clients' keys: other state, settings, tasks and secrets.
 
 use std::collections::BTreeSet;
 
-use crate::random::outage::Kind;
+use crate::random::outage::{Hit, Kind};
 use crate::random::record::{Dump, Entry, Span};
 use refloat_base::words::clip;
 
@@ -15,7 +15,8 @@ pub(super) fn findings(history: &History<'_>) -> Vec<Finding> {
         _ => None,
     });
     let settings = history.record.hosts.iter().filter_map(|host| settings(history, host));
-    state(history).into_iter().chain(settings).chain(secrets).map(|why| (Verdict::Harm, why)).collect()
+    let tasks = history.record.hosts.iter().filter_map(|host| tasks(history, host));
+    state(history).into_iter().chain(settings).chain(tasks).chain(secrets).map(|why| (Verdict::Harm, why)).collect()
 }
 
 /// Compares the last dump with the latest earlier one whose history the service has kept.
@@ -50,6 +51,19 @@ fn settings(history: &History<'_>, host: &str) -> Option<String> {
     let is_touched = |line: &&String| touched.contains(line);
     let changes = difference(first.difference(last).filter(is_touched), last.difference(first).filter(is_touched))?;
     Some(format!("changed the settings of {host}: {changes}"))
+}
+
+/// Finds a task that has ended before the trials, on a host that no fault has hit or left in a minority.
+fn tasks(history: &History<'_>, host: &String) -> Option<String> {
+    let is_large = |hit: &Hit| hit.kind.has_sides() && 2 * hit.hosts.len() >= history.record.hosts.len();
+    let hit = history.hits.iter().find(|(_, hit)| hit.hosts.contains(host) || is_large(hit)).map(|(at, _)| at.began);
+    let trial = history.record.entries.iter().find(|it| matches!(it.what, Entry::Tried(_))).map(|it| it.span.began);
+    let end = hit.into_iter().chain(trial).min();
+    let listings = history.listings.iter().filter(|it| end.is_none_or(|end| it.span.ended <= end));
+    let mut all = listings.filter_map(|it| it.disks.get(host)?.tasks.as_ref());
+    let first = all.next()?;
+    let gone = all.find_map(|later| first.difference(later).next())?;
+    Some(format!("ended the task `{}` on {host}", clip(gone)))
 }
 
 /// The first line of each kind, and the number of the others; `None` if there are none.
