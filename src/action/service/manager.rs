@@ -74,8 +74,8 @@ pub fn script(service: &str, known: &Services, text: &str) -> String {
 }
 
 /// The variables of `given.sh`.
-fn variables(Commands { start, stop, pid, enable, disable, enabled, .. }: &Commands) -> String {
-    let state = [("start", start), ("stop", stop), ("pid", pid)];
+fn variables(Commands { runs, start, stop, pid, enable, disable, enabled }: &Commands) -> String {
+    let state = [("runs", runs), ("start", start), ("stop", stop), ("pid", pid)];
     let all = state.into_iter().chain([("enable", enable), ("disable", disable), ("enabled", enabled)]);
     all.map(|(name, text)| format!("to_{name}='{}'", text.replace('\'', r"'\''"))).collect::<Vec<_>>().join(" ") + "\n"
 }

@@ -4,6 +4,7 @@ use super::ask::Answers;
 use super::model::{COMMANDS, Launch, Subject};
 use super::script::Start;
 use super::service::{Role, Service};
+use crate::Unread;
 use refloat_base::service::{Commands, Service as Known, Services};
 
 pub(super) fn complete(answers: &Answers, subject: &Subject, services: &Services, all: &mut Vec<Launch>) {
@@ -17,6 +18,9 @@ pub(super) fn complete(answers: &Answers, subject: &Subject, services: &Services
                 Some(it) => (it.supervisor, it.service, it.parent) = (stopped.supervisor, stopped.service, None),
                 None => all.insert(0, stopped),
             }
+        } else if let Some(first) = all.first_mut().filter(|_| known.commands.is_some() && is_meant(&(name, known))) {
+            let program = subject.programs.join(" or ");
+            first.fail(Unread(format!("`runs` of the service {name} in the inventory does not start {program}")));
         } else if let Some(first) = all.first_mut().filter(|it| it.pid.is_none() && is_meant(&(name, known))) {
             as_last_seen(answers, subject, (name, known), first);
         }

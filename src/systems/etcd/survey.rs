@@ -4,6 +4,7 @@ use super::model::{Params, Server, Targets, Way, those};
 use super::state::anchor;
 use crate::cause::Cause;
 use crate::findings::Findings;
+use crate::members::bare;
 use crate::outputs::etcd::{self as outputs, Proposed, Salvage};
 use crate::proposal::Proposal;
 use crate::raft::causes::Causes;
@@ -246,7 +247,12 @@ impl<'a> Survey<'a> {
         let Advice { are, start, join, readdress, force, gone, .. } = advice;
         let clear = those(all, Server::is_unmanaged).with(rivals).with(&those(all, Server::is_barred)).is_empty();
         // a silent host may be a member that is gone, at an address that is not known
-        let is_sure = gone.is_empty() || self.among(&are.silent, |it| it.own.entry.is_none()).is_empty();
+        let may_be_silent = !self.among(&are.silent, |it| it.own.entry.is_none()).is_empty();
+        // a host at its address may be that member, with settings that were misread
+        let is_at =
+            |it: &Server| gone.iter().any(|old| it.own.settings.addresses.iter().any(|at| at == bare(&old.address)));
+        let is_sure =
+            gone.is_empty() || !may_be_silent && those(all, |it| it.own.entry.is_none() && is_at(it)).is_empty();
         let leads = clear && advice.leads;
         let here = led.among(&self.holders).with(broken).with(&are.alive);
         // etcd adds no member while another is away, and takes only one learner

@@ -188,7 +188,7 @@ fn judge_copy(it: &mut Server) {
     let disk = &it.disk;
     // the part of the settings that was not read may name another folder
     let error = settings.error.clone().filter(|_| vars.vault_data_dir.is_none());
-    let is_guess = vars.vault_data_dir.is_none() && config.data_dir.is_none();
+    let is_guess = vars.vault_data_dir.is_none() && config.data_dir.is_none() && settings.launch.data.is_none();
     let no_folder = is_guess.then(|| "its settings name no folder for Raft".to_owned());
     it.own.unread = match disk.state {
         state if error.is_some() && (is_guess || state != LogState::Read) => error.clone(),

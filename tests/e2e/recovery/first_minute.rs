@@ -277,8 +277,8 @@ fn sitting_mends_the_stack() {
 }
 
 /// Takes Consul away from runit, so that no supervisor shows it.
-const BY_PIDFILE: &str = r#"sudo -n sh -ec 'sv -w 30 stop consul; rm -r /etc/service/consul /etc/sv/consul /etc/init.d/consul
-mv /var/lib/consul /srv/kv; mkdir /etc/boot; touch /etc/boot/consul'"#;
+const BY_PIDFILE: &str = r"sudo -n sh -ec 'sv -w 30 stop consul; rm -r /etc/service/consul /etc/sv/consul /etc/init.d/consul
+mv /var/lib/consul /srv/kv; mkdir /etc/boot; touch /etc/boot/consul'";
 
 const COMMANDS: &str = "
 connect:
@@ -323,6 +323,10 @@ fn inventory_describes_a_service() {
     terminal.answers("Start consul/rejoin-after-leave? [y/N] ", "y");
     let (code, screen) = terminal.end();
     assert_eq!(code, Some(0), "{screen}");
+    user.env
+        .write("work/wrong.yaml", &user.env.read("work/inventory.yaml").replace("pid: cat /run/kv.pid", "pid: echo 1"));
+    let restart = user.types("run consul/rolling-restart -i wrong.yaml --yes").capture();
+    assert!(!restart.success() && !restart.all().contains("changed ("), "{restart:?}");
     let line = "run consul/quorum-loss -i inventory.yaml -p lost=consul-2,consul-3 -p discard_data=true";
     lab.say("consul-2", "sudo -n pkill -KILL -x consul");
     fault(&lab, "power-off consul-3");

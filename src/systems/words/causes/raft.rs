@@ -44,7 +44,8 @@ evidence! {
         Crash { product: &'static Product } as Cause::Crash =>
             "{product} ends with an error on {hosts}. Correct what its log names, and start it.";
         NotInstalled { product: &'static Product } as Cause::NotInstalled =>
-            "{product} is not installed on {hosts}. Install and configure it, and do not start it.";
+            "{product} is not installed on {hosts}, or has no service there. Install and configure it, and do not start \
+             it. Another supervisor needs `connect.services`.";
         Interrupted as Cause::Interrupted =>
             "A raft/peers.json waits on {hosts}, and counts at the next start. If your own run left it, resume or undo \
              that: `refloat runs`. Otherwise remove it.";

@@ -26,8 +26,8 @@ reasons! {
             "{keeper} is in charge of its process {pid}, and not systemd or runit";
         /// No service starts a member.
         NoService { name: String } =>
-            "it has no service {name} of systemd or runit that starts etcd: install or unmask it, or set \
-             etcd_service";
+            "it has no service {name} of systemd or runit that starts etcd: install or unmask it, set \
+             etcd_service, or give its commands in `connect.services`";
         /// A host has several members.
         SeveralMembers => "it has several members: name the service of one as etcd_service in the inventory";
         /// The settings of a stopped member are only known at its start.
