@@ -8,12 +8,17 @@ born() {
   set -- ${stat##*) }
   [ "${1:-Z}" = Z ] || echo "${20}"
 }
-# family PID: prints PID.BORN of a process and of all below it
+# detached PID PARENT: whether it is its parent's program in a session of its own. Such a helper keeps work alive
+detached() {
+  # shellcheck disable=SC3013
+  [ "/proc/$1/exe" -ef "/proc/$2/exe" ] && grep -qs "^NSsid:.*[[:space:]]$1\$" "/proc/$1/status"
+}
+# family PID: prints PID.BORN of a process and of all below it, except for those that are detached
 family() {
   case $1 in ''|1|*[!0-9]*) return 0;; esac
   echo "$1.$(born "$1")"
   children=$(grep -ls "^PPid:[[:space:]]*$1\$" /proc/[0-9]*/status) || :
-  for child in $children; do child=${child#/proc/}; family "${child%/status}"; done
+  for child in $children; do child=${child#/proc/}; detached "${child%/status}" "$1" || family "${child%/status}"; done
 }
 # prints the pids of those in `noted` that still run
 remaining() {
