@@ -8,6 +8,6 @@ PGDATABASE=postgres query "select datname from pg_database where datallowconn an
     export PGDATABASE
     query "select 'record=' || jsonb_build_object('id', node_id, 'name', node_name, 'kind', type, 'active', active,
       'upstream', upstream_node_id, 'host', substring(conninfo from '\mhost *= *''?([^ '']+)'), 'config', config_file,
-      'database', current_database()) from repmgr.nodes order by node_id" </dev/null 2>/dev/null && break
+      'database', current_database())::text from repmgr.nodes order by node_id" </dev/null 2>/dev/null && break
   done
 exit 0
