@@ -90,6 +90,7 @@ impl Past {
             summary: clean(&found.summary),
             causes: found.causes.iter().map(|cause| clean(&cause.message)).collect(),
             places: places.clone(),
+            before: None,
             hosts: found.hosts.iter().filter_map(|row| Some(clean(row.values().next()?.as_str()?))).collect(),
         });
         // after a run, it is news that the trouble is still there

@@ -72,9 +72,9 @@ impl Diagnoser<'_> {
                 duties.iter().any(|duty| duty.server == *name && !refloat_base::hooks::is_pause(&duty.step))
             });
             let fits: Vec<&Fit> = diagnosis.fits.iter().filter(|fit| fit.survey == index).collect();
-            let found = diagnosed(&found, &fits, !fits.is_empty(), &located);
+            let (serves, found) = (found.serves, diagnosed(&found, &fits, !fits.is_empty(), &located));
             let found = found.map(|text| Redactor::of_process().redact(text).to_string());
-            journal.add_reading(Reading { unreachable, back, ..Reading::new(&located, found, at) }).await?;
+            journal.add_reading(Reading { unreachable, back, serves, ..Reading::new(&located, found, at) }).await?;
         }
         Ok(())
     }

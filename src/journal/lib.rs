@@ -58,6 +58,7 @@ mod reserve;
 mod runs;
 mod salvage;
 pub mod space;
+mod spells;
 mod sqlite;
 mod store;
 mod transcript;
@@ -82,6 +83,7 @@ pub use postgres::{Patience, Relay, connect_options};
 pub use reading::Reading;
 pub use repair::{Repaired, Saved};
 pub use requests::{Answer, Reply, Request, Requests, Want};
+pub use spells::Spells;
 pub use store::{Batch, Done, Head, Row, Store};
 
 use files::Files;

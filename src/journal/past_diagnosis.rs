@@ -22,6 +22,9 @@ pub struct PastDiagnosis {
     pub places: Vec<String>,
     /// The servers; empty if they are not known.
     pub hosts: Vec<String>,
+    /// The last reading of the state before, if a server or a check has found the change.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub before: Option<Timestamp>,
 }
 
 /// Identifies the hosts behind the sources of an inventory: each host of a list, or else all sources together.

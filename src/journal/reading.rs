@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::past_diagnosis::{PastDiagnosis, places};
+use super::spells::Spells;
 use refloat_base::clock::Timestamp;
 use refloat_base::health::{Diagnosed, Health};
 
@@ -15,7 +16,13 @@ pub struct Reading {
     pub at: Timestamp,
     /// The first reading with this state.
     pub since: Timestamp,
+    /// The states before it, and its own.
+    #[serde(default)]
+    pub spells: Spells,
     pub found: Diagnosed,
+    /// Whether clients are shown to be served, though the state may be unknown.
+    #[serde(default)]
+    pub serves: bool,
     pub unreachable: Vec<String>,
     /// The servers that answer and have an open duty.
     pub back: Vec<String>,
@@ -26,7 +33,24 @@ pub struct Reading {
 impl Reading {
     pub fn new(inventory: &[String], found: Diagnosed, at: Timestamp) -> Self {
         let inventory = inventory.to_vec();
-        Self { inventory, at, since: at, found, unreachable: Vec::new(), back: Vec::new(), is_gone: false }
+        let (unreachable, back, spells) = Default::default();
+        Self { inventory, at, since: at, spells, found, serves: false, unreachable, back, is_gone: false }
+    }
+
+    /// A stored reading. One that cannot be decoded is unknown and overdue, so that it ends no alert.
+    pub(super) fn decode(stored: &serde_json::Value) -> Option<Self> {
+        Self::deserialize(stored).ok().or_else(|| {
+            let (inventory, survey) =
+                (Vec::deserialize(&stored["inventory"]).ok()?, stored["found"]["survey"].as_str()?);
+            Some(Self::failed(&inventory, survey, "its stored reading cannot be decoded", Timestamp(0)))
+        })
+    }
+
+    /// Its states so far. An earlier version has stored only the beginning of the last.
+    pub fn spells(&self) -> Spells {
+        let mut spells = self.spells.clone();
+        spells.add(self.since, self.found.state);
+        spells
     }
 
     /// A survey that could not run. The state is then unknown, whatever it was before.
@@ -50,7 +74,7 @@ impl Reading {
         all.iter().filter(|one| one.found.survey == survey && sources.contains(&one.inventory)).max_by_key(|one| one.at)
     }
 
-    pub(super) fn for_history(self) -> PastDiagnosis {
+    pub(super) fn for_history(self, before: Option<Timestamp>) -> PastDiagnosis {
         let Diagnosed { survey, state, summary, causes, .. } = self.found;
         PastDiagnosis {
             at: self.at,
@@ -60,6 +84,7 @@ impl Reading {
             causes,
             places: places(&self.inventory),
             hosts: Vec::new(),
+            before,
         }
     }
 }

@@ -26,16 +26,18 @@ impl Journal {
                 return Ok(());
             }
             new.since = old.as_ref().filter(|old| old.found.state == new.found.state).map_or(new.at, |old| old.since);
+            new.spells = old.as_ref().map(Reading::spells).unwrap_or_default();
+            new.spells.add(new.at, new.found.state);
             if self.swap(KIND, &key, stored.as_ref(), Some(&json!(new))).await? {
+                let before = old.as_ref().map(|old| old.at);
                 let is_news = old.map_or(Health::Healthy, |old| old.found.state) != new.found.state;
-                return if is_news { self.add_diagnoses(&[new.for_history()]).await } else { Ok(()) };
+                return if is_news { self.add_diagnoses(&[new.for_history(before)]).await } else { Ok(()) };
             }
         }
     }
 
-    /// All that can be decoded. The cluster of any other counts as never read.
     pub async fn readings(&self) -> Result<Vec<Reading>, JournalError> {
-        Ok(self.documents(KIND).await?.into_iter().filter_map(|(_, json)| serde_json::from_value(json).ok()).collect())
+        Ok(self.documents(KIND).await?.iter().filter_map(|(_, json)| Reading::decode(json)).collect())
     }
 
     pub async fn remove_reading(&self, survey: &str, inventory: &[String]) -> Result<(), JournalError> {

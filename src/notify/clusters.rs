@@ -3,7 +3,9 @@
 //! A cluster has two alerts: the page for an outage, and a warning for other trouble. So a pager closes the first when
 //! clients are served again, though servers are still missing.
 
+use std::cmp::Ordering;
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
@@ -23,6 +25,8 @@ pub struct Watched {
     /// Whether an alert fires for it.
     pub has_alert: bool,
     pub hold: Option<Hold>,
+    /// The time that a worse state must last.
+    pub lasting: Duration,
 }
 
 /// A reason to keep news back.
@@ -30,8 +34,8 @@ pub struct Watched {
 pub enum Hold {
     /// Alerts only end.
     Muted,
-    /// A run may have stopped servers for a moment, so a worse state needs a second reading.
-    Run,
+    /// The same, but an outage is sent.
+    MutedUnlessDown,
     /// The reading is too old to say anything.
     Outdated,
 }
@@ -46,6 +50,9 @@ struct Told {
     state: Option<Health>,
     /// The reading of the last message. Another controller may still have an earlier one.
     read: Timestamp,
+    /// The reading that has last ended an alert. Trouble before it does not count again.
+    #[serde(default)]
+    ended: Timestamp,
     /// Whether a survey has found an outage, and none has found its end.
     is_down: bool,
     page: Option<Message>,
@@ -79,20 +86,47 @@ impl Clusters {
 
 impl Told {
     fn waits(&self, Watched { reading, hold, .. }: &Watched, now: Timestamp) -> bool {
-        let is_worse = reading.found.state > self.state.unwrap_or(Health::Healthy);
-        (reading.at < self.read && self.read <= now)
-            || *hold == Some(Hold::Outdated)
-            || (*hold == Some(Hold::Run) && is_worse && reading.at == reading.since)
+        (reading.at < self.read && self.read <= now) || *hold == Some(Hold::Outdated)
+    }
+
+    /// Whether the state of a reading counts. A worse one must have lasted, in one piece or in several. A better one
+    /// counts at once, unless the cluster flaps.
+    fn has_lasted(&self, Watched { reading, lasting, .. }: &Watched) -> bool {
+        let (state, told) = (reading.found.state, self.state.unwrap_or(Health::Healthy));
+        let window = i64::try_from(lasting.as_millis() * 5 / 2).unwrap_or_default();
+        let from = Timestamp(reading.at.0 - window).max(self.ended.min(reading.at));
+        let spells = reading.spells().at_least(state.max(told), from, reading.at);
+        match state.cmp(&told) {
+            Ordering::Greater => spells.iter().sum::<Duration>() >= *lasting,
+            Ordering::Equal => true,
+            Ordering::Less => spells.len() < 2 || reading.at.since(reading.since) >= *lasting,
+        }
     }
 
     fn update(&mut self, cluster: &Watched, scope: &str, now: Timestamp) -> Vec<Message> {
-        let (reading, name, is_muted) = (&cluster.reading, cluster.name(), cluster.hold == Some(Hold::Muted));
+        let reading = &cluster.reading;
+        let mut messages = if self.has_lasted(cluster) { self.change(cluster, scope, now) } else { Vec::new() };
+        if !cluster.is_muted() {
+            messages
+                .extend(reading.back.iter().any(|host| !self.back.contains(host)).then(|| cluster.back(scope, now)));
+            self.back.clone_from(&reading.back);
+        }
+        if !messages.is_empty() {
+            self.read = reading.at;
+        }
+        as_one(messages.into_iter())
+    }
+
+    fn change(&mut self, cluster: &Watched, scope: &str, now: Timestamp) -> Vec<Message> {
+        let (reading, name, is_muted) = (&cluster.reading, cluster.name(), cluster.is_muted());
         let (state, mut messages) = (reading.found.state, Vec::new());
+        let may_be_down = state == Health::Unknown && !reading.serves;
         // to lose sight of an outage does not end it
-        self.is_down = state == Health::Outage || (state == Health::Unknown && self.is_down);
-        let pages = self.is_down || (state == Health::Unknown && cluster.has_alert);
+        self.is_down = state == Health::Outage || (may_be_down && self.is_down);
+        let pages = self.is_down || (may_be_down && cluster.has_alert);
         let subject = match state {
             Health::Healthy => format!("Resolved: {name} is healthy again"),
+            Health::Unknown if reading.serves => format!("Resolved: {name} serves its clients again"),
             Health::Unknown => format!("Resolved: the alert on {name} has ended, and its state is unknown"),
             _ => format!("Resolved: the outage on {name} is over, and it is degraded"),
         };
@@ -100,7 +134,7 @@ impl Told {
         {
             let text = format!("{}\nFirst seen {}.", cluster.text(), time(open.at));
             messages.push(resolved(open, &subject, &text, now));
-            self.state = None;
+            (self.state, self.ended) = (None, reading.at);
         }
         let open = if pages { &mut self.page } else { &mut self.warning };
         if state != Health::Healthy && !is_muted && (self.state != Some(state) || open.is_none()) {
@@ -113,15 +147,7 @@ impl Told {
             messages.push(new);
             self.state = Some(state);
         }
-        if !is_muted {
-            messages
-                .extend(reading.back.iter().any(|host| !self.back.contains(host)).then(|| cluster.back(scope, now)));
-            self.back.clone_from(&reading.back);
-        }
-        if !messages.is_empty() {
-            self.read = reading.at;
-        }
-        as_one(messages.into_iter())
+        messages
     }
 }
 
@@ -138,6 +164,13 @@ impl Watched {
     /// The areas of its survey and of its runbooks.
     pub(super) fn areas(&self) -> Vec<&str> {
         self.server.runbooks.iter().chain([&self.reading.found.survey]).map(|name| area(name)).collect()
+    }
+
+    fn is_muted(&self) -> bool {
+        match self.hold {
+            Some(Hold::MutedUnlessDown) => self.reading.found.state != Health::Outage,
+            hold => hold == Some(Hold::Muted),
+        }
     }
 
     fn name(&self) -> String {
@@ -177,7 +210,7 @@ impl Watched {
         let (Reading { found, at, back, .. }, Server { url, inventory, .. }) = (&self.reading, &self.server);
         let hosts = some(back.iter().cloned(), HOSTS).join(", ");
         let paragraphs = [
-            (self.has_alert && found.state == Health::Unknown)
+            (self.has_alert && found.state == Health::Unknown && !self.reading.serves)
                 .then(|| "An alert fires, and refloat cannot tell why.".to_owned()),
             (!back.is_empty()).then(|| line(&format!("Reachable, with open duties: {hosts}. Finish those first."))),
             Some(advice(found, Some(&self.server))),
@@ -199,7 +232,7 @@ mod tests {
         let mut reading = Reading::failed(&[], "db/survey", "", Timestamp(5));
         reading.found.state = state;
         let server = Server { url: String::new(), inventory: "prod".to_owned(), runbooks: Vec::new() };
-        Watched { server, reading, has_alert: false, hold: None }
+        Watched { server, reading, has_alert: false, hold: None, lasting: Duration::ZERO }
     }
 
     fn held(hold: Hold, state: Health) -> Watched {
@@ -241,10 +274,54 @@ mod tests {
     }
 
     #[test]
-    fn doubtful_readings_wait() {
-        let mut second = held(Hold::Run, Outage);
+    fn old_readings_wait() {
+        let mut second = is(Outage);
         second.reading.at = Timestamp(6);
-        let sent = news([held(Hold::Outdated, Outage), held(Hold::Run, Outage), second, is(Healthy)]);
-        assert_eq!(sent, ["", "", "+[Outage]", ""], "the last is older than the third");
+        let sent = news([held(Hold::Outdated, Outage), second, is(Healthy)]);
+        assert_eq!(sent, ["", "+[Outage]", ""], "the last is older than the second");
+    }
+
+    #[test]
+    fn mute_can_let_an_outage_through() {
+        let sent = news([Degraded, Outage, Degraded].map(|state| held(Hold::MutedUnlessDown, state)));
+        assert_eq!(sent, ["", "+[Outage]", "-[Outage]"]);
+    }
+
+    #[test]
+    fn serving_cluster_never_pages() {
+        let mut serving = Watched { has_alert: true, ..is(Unknown) };
+        serving.reading.serves = true;
+        assert_eq!(news([is(Outage), serving]), ["+[Outage]", "-[Outage]+[Unreachable]"]);
+    }
+
+    /// The alerts with their seconds, for a reading every ten: `o` is an outage, `d` is degraded, and a dot is healthy.
+    fn over_time(states: &str) -> Vec<String> {
+        let (mut told, mut last, mut sent) = (Clusters::default(), is(Healthy).reading, Vec::new());
+        for (second, letter) in (0..).step_by(10).zip(states.chars()) {
+            let state =
+                [('o', Outage), ('d', Degraded)].into_iter().find(|it| it.0 == letter).map_or(Healthy, |it| it.1);
+            last.at = Timestamp(second * 1_000);
+            if std::mem::replace(&mut last.found.state, state) != state {
+                last.since = last.at;
+            }
+            last.spells.add(last.at, state);
+            let one = Watched { reading: last.clone(), lasting: Duration::from_mins(1), ..is(state) };
+            let word = |one: &Message| format!("{second} {:?} {:?}", one.status, one.topics);
+            sent.extend(told.update(&[&one], "", last.at).iter().map(word));
+        }
+        sent
+    }
+
+    #[test]
+    fn worse_state_must_last() {
+        assert!(over_time(&".o..".repeat(10)).is_empty(), "ten elections");
+        assert_eq!(over_time(".ooooooo.o..."), ["70 Firing [Outage]", "80 Resolved [Outage]"]);
+        assert_eq!(over_time(".ddodddd."), ["70 Firing [Degraded]", "80 Resolved [Degraded]"]);
+    }
+
+    #[test]
+    fn flapping_cluster_pages_once() {
+        let sent = over_time(&(".o".repeat(20) + "......."));
+        assert_eq!(sent, ["130 Firing [Outage]", "460 Resolved [Outage]"]);
     }
 }

@@ -132,6 +132,7 @@ pub(super) fn advice(found: &Diagnosed, server: Option<&Server>) -> String {
     if server.is_some() {
         // people follow a link at once, so milder options come first
         lines.extend(found.causes.iter().take(REASONS).map(|cause| shorten(&escape(cause), SUMMARY)));
+        lines.extend(best.map(|best| shorten(&escape(&format!("Recovery: {}", best.does)), SUMMARY)));
         lines.extend(best.and_then(|best| best.loses.as_ref()).map(|loses| line(&format!("May lose: {loses}"))));
     }
     lines.extend(link);

@@ -91,6 +91,7 @@ impl Survey {
     /// The findings in its outputs. With a `failure`, or without a valid state, the state is unknown.
     pub fn findings(&self, outputs: &Value, failure: Option<&str>) -> Findings {
         let output = |name: &str| entries(outputs).find(|(key, _)| *key == name).map(|(_, value)| value);
+        let is_on = |name: &str| matches!(output(name), Some(Value::Bool(true)));
         let unknown = |why: &str| (Health::Unknown, format!("The survey {} failed: {why}", self.name));
         let word = output("state").and_then(Value::as_str).map(str::trim);
         let (state, summary) = match (failure, Health::ALL.into_iter().find(|state| word == Some(state.word()))) {
@@ -112,6 +113,7 @@ impl Survey {
             hosts: hosts.filter(|row| !row.is_empty()).collect(),
             causes: causes.collect(),
             risks: Risks::default(),
+            serves: state <= Health::Degraded || state == Health::Unknown && failure.is_none() && is_on("serves"),
             waits_for: output("waits_for").map(names).unwrap_or_default(),
         }
     }

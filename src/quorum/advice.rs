@@ -23,6 +23,8 @@ pub struct Advice {
     pub summary: String,
     /// Whether there is one leader, with enough voters to commit.
     pub leads: bool,
+    /// Whether that leader is shown to serve its clients, whatever else is unknown.
+    pub serves: bool,
     /// The leader, if there is one and it can be reached.
     pub leader: Option<String>,
     /// The server whose configuration counts: the leader, or else the one with the newest copy.

@@ -56,6 +56,7 @@ pub fn advise(cluster: &Cluster) -> Advice {
         state,
         summary: view.summary(state),
         leads: view.commits(),
+        serves: view.commits() && !view.fails_clients() && !cluster.opaque,
         leader: view.leader().map(|leader| leader.name.clone()),
         newest: kept.best.map(|best| best.name.clone()),
         majority: kept.majority(),

@@ -24,6 +24,9 @@ pub struct WatchSettings {
     trouble: Option<Sp<Dur>>,
     /// Time between surveys of the other clusters; by default only checks read them.
     healthy: Option<Sp<Dur>>,
+    /// Time that a worse state or an alarm must last before channels hear of it; by default 1m.
+    #[serde(rename = "for")]
+    lasting: Option<Sp<Dur>>,
     /// Time after which a question that still waits is sent again; by default 15m.
     remind: Option<Sp<Dur>>,
 }
@@ -35,6 +38,18 @@ impl WatchSettings {
                 diags.error("wrong-value", time.span, "expected 1s to 1d");
             }
         }
+        if let Some(time) = self.lasting.filter(|time| time.value.0 > Duration::from_hours(1)) {
+            diags.error("wrong-value", time.span, "expected 0s to 1h");
+        }
+    }
+
+    pub fn lasting(&self) -> Duration {
+        self.lasting.map_or(Duration::from_mins(1), |time| time.value.0)
+    }
+
+    /// The interval between readings while a change of state has yet to last; `None` once it has.
+    pub fn after_change(&self, lasted: Duration) -> Option<Duration> {
+        (lasted < self.lasting()).then(|| (self.lasting() / 12).max(Duration::from_secs(1)))
     }
 
     /// Trouble is never read less often than health.
@@ -84,11 +99,6 @@ impl Timing {
         // a run that moves on will soon have changed what a survey would find
         let is_moving = self.works.is_some_and(|at| now.since(at) < HEAD_START);
         self.every.is_some_and(|every| age >= if is_moving { 2 * every } else { every })
-    }
-
-    /// Whether a run may have been at work during the reading.
-    pub fn overlaps_run(&self) -> bool {
-        self.works.is_some() || self.ran > self.read
     }
 }
 

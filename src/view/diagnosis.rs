@@ -85,6 +85,9 @@ pub struct Findings {
     pub causes: Vec<Cause>,
     #[serde(flatten)]
     pub risks: Risks,
+    /// Whether clients are shown to be served. That can hold in an unknown state too.
+    #[serde(skip)]
+    pub serves: bool,
     /// The surveys of the services that must work before this one can.
     pub waits_for: Vec<String>,
 }

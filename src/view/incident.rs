@@ -38,12 +38,15 @@ pub struct OutageView {
 #[derive(Debug, Serialize)]
 pub struct IncidentEvent {
     pub at: String,
-    /// `diagnosis`, `run`, `loss` or `duty`.
+    /// `diagnosis`, `run`, `loss`, `duty`, `vote` or `note`.
     pub kind: &'static str,
     pub state: String,
     #[serde(skip)]
     pub mark: Mark,
     pub run: Option<String>,
+    /// Its service or runbook.
+    #[serde(skip)]
+    pub of: String,
     pub what: String,
     pub more: Vec<String>,
 }

@@ -84,6 +84,7 @@ fn hours(all: &[(i64, &str, &str, Health)]) -> (Vec<i64>, Option<i64>) {
             causes: Vec::new(),
             places,
             hosts,
+            before: None,
         })
     };
     let incident = Incident::around(&entry(&all[0]), all.iter().map(entry).collect());

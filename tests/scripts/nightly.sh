@@ -29,6 +29,7 @@ drifts-others       tests drifts-others
 first-check         tests first-check
 needs               tests needs
 false-alarms        python3 -B tests/scripts/false_alarms.py
+pager               cargo build --locked && python3 -B tests/scripts/pager.py "${CARGO_TARGET_DIR:-target}/debug/refloat"
 drills-consul-1     drills consul 1 4
 drills-consul-2     drills consul 2 4
 drills-consul-3     drills consul 3 4
@@ -53,6 +54,7 @@ outages-fixed-etcd     SYSTEM=etcd FIXED=. JOBS=3 sh tests/scripts/outages.sh
 outages-fixed-nomad    SYSTEM=nomad FIXED=. JOBS=3 sh tests/scripts/outages.sh
 outages-fixed-postgres SYSTEM=postgres FIXED=. JOBS=3 sh tests/scripts/outages.sh
 outages-fixed-vault    SYSTEM=vault FIXED=. JOBS=3 sh tests/scripts/outages.sh
+outages-fixed-patroni  SYSTEM=patroni FIXED=. sh tests/scripts/outages.sh
 outages-red-1       planted 1 3
 outages-red-2       planted 2 3
 outages-red-3       planted 3 3

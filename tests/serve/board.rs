@@ -54,7 +54,7 @@ fn check(server: &Server, name: &str) -> Value {
 #[test]
 fn alert_leads_to_the_filled_in_form() {
     let (settings, texts) = chat();
-    let team = Team::new(&settings);
+    let team = Team::new(&format!("{settings}\nwatch: {{ for: 0s }}\n"));
     diagnosis::write_runbooks(&team);
     // as a user may write it: only the survey knows the param
     team.write("runbooks/web/start.yaml", &team.read("runbooks/web/start.yaml").replace("rehearse:", "# rehearse:"));
@@ -91,7 +91,7 @@ fn alert_leads_to_the_filled_in_form() {
     let text = texts.find(|text| text.contains("Outage")).expect("a message");
     assert!(servers.iter().any(|either| text.contains(&format!("{}{path}#start", either.url))), "{text}");
     let shown = page(server, "ruth", "/");
-    assert!(shown.contains(&path.replace('&', "&amp;")) && shown.contains("<td>no</td>"), "{shown}");
+    assert!(shown.contains(&path.replace('&', "&amp;")) && shown.contains(r#"<tr class="dead">"#), "{shown}");
     assert!(shown.find("&lt;Down&gt;.").expect("the summary") < shown.find("Last check").expect("the runbooks"));
     assert!(!page(server, "vera", "/").contains("param.stopped"), "she may not start it");
     let form = page(server, "ruth", path);

@@ -35,8 +35,8 @@ steps:
   - { id: mend, hosts: web, run: printf healthy > ~/state, undo: none, why: a test }
 ";
 
-const QUICKLY: &str = "watch: { trouble: 1s }";
-const ALWAYS: &str = "watch: { healthy: 1s }";
+const QUICKLY: &str = "watch: { for: 0s, trouble: 1s }";
+const ALWAYS: &str = "watch: { for: 0s, healthy: 1s }";
 const CLUSTER: &str = "/cluster?inventory=production&survey=app/survey";
 
 /// The system `app` on `production` and `staging`, with a bot that hears all, and a pager for outages on `production`.
@@ -127,7 +127,7 @@ fn state_follows_the_cluster_under_one_alert() {
 
 #[test]
 fn run_at_a_terminal_renews_the_state() {
-    let (team, mut bot, mut pager) = site("watch: { trouble: 1d }");
+    let (team, mut bot, mut pager) = site("watch: { for: 0s, trouble: 1d }");
     let server = team.serve(&[]);
     set(&team, "production", "outage");
     check(&server, "production", "app/mend");
@@ -193,7 +193,7 @@ fn refusing_pager_is_an_alarm_and_pages_not_late() {
 
 #[test]
 fn alert_that_fits_nothing_is_an_alarm() {
-    let (team, _bot, mut pager) = site("watch: { healthy: 1h }");
+    let (team, _bot, mut pager) = site("watch: { for: 0s, healthy: 1h }");
     let server = team.serve(&[]);
     let is_clear = || page(&server, "vera", "/").contains("All clear");
     until("all is clear", is_clear);
@@ -204,6 +204,53 @@ fn alert_that_fits_nothing_is_an_alarm() {
     alert(&server, "resolved", "prod").refused(404, "production");
     pager.message("Resolved: The alert Few");
     assert!(is_clear());
+}
+
+#[test]
+fn stray_alert_keeps_to_its_inventory() {
+    let (team, mut bot, mut pager) = site(QUICKLY);
+    let server = team.serve(&[]);
+    let labels = json!({ "alertname": "Few", "refloat_inventory": "staging", "refloat_area": "apq" });
+    server.post("chris", "/alerts", &json!({ "status": "firing", "alerts": [{ "labels": labels }] }));
+    assert_eq!(bot.message("fits nothing")["inventory"], "staging");
+    set(&team, "production", "outage");
+    check(&server, "production", "app/mend");
+    assert_has(&pager.message("")["text"].to_string(), "Recovery: Mend it");
+}
+
+#[test]
+fn change_is_read_again_until_it_has_lasted() {
+    let (team, _bot, mut pager) = site("watch: { for: 3s, trouble: 1d }");
+    let server = team.serve(&[]);
+    set(&team, "production", "outage");
+    check(&server, "production", "app/mend");
+    pager.message("Outage");
+    assert!(team.read("production/reads").lines().count() > 1);
+}
+
+#[test]
+fn incident_has_a_page() {
+    let (team, _bot, mut pager) = site(&format!("{QUICKLY}\napprovals: [{{ areas: [app] }}]"));
+    set(&team, "production", "outage");
+    let (server, subject) = (team.serve(&[]), json!({ "runbook": "app/mend", "inventory": "production" }));
+    check(&server, "production", "app/mend");
+    pager.message("Outage");
+    assert_has(&page(&server, "vera", CLUSTER), "for under 1 min");
+    let plan = server.post("ruth", "/plans", &subject).json();
+    server.post("ruth", "/runs", &json!({ "subject": subject, "plan": plan["plan"] })).json();
+    let gate = server.wait_for("/approvals", |all| all["waiting"][0].is_object())["waiting"][0]["gate"].take();
+    let run = gate["run"].as_str().expect("an ID");
+    assert_has(&page(&server, "april", &format!("/approvals/{run}")), r#"id="lead">Mend it"#);
+    let vote = json!({ "question": gate["question"], "approved": true, "reason": "<b>go" });
+    server.post("april", &format!("/runs/{run}/votes"), &vote).json();
+    pager.message("is healthy again");
+    team.ends(0, &format!("note {run} disk-was-full"));
+    for path in [format!("/incident?run={run}"), CLUSTER.replace("/cluster", "/incident")] {
+        let shown = page(&server, "vera", &path);
+        for words in ["was without service for", "april approved app/mend: &lt;b&gt;go", "disk-was-full", "<rect"] {
+            assert_has(&shown, words);
+        }
+    }
 }
 
 #[test]
@@ -257,7 +304,7 @@ fn limits_and_mutes_keep_the_pager_quiet() {
 
 #[test]
 fn waiting_question_is_repeated() {
-    let (team, mut bot, _pager) = site("watch: { trouble: 1s, remind: 1s }\napprovals: [{ areas: [app] }]");
+    let (team, mut bot, _pager) = site("watch: { for: 0s, trouble: 1s, remind: 1s }\napprovals: [{ areas: [app] }]");
     set(&team, "production", "outage");
     let (server, subject) = (team.serve(&[]), json!({ "runbook": "app/mend", "inventory": "production" }));
     let plan = server.post("ruth", "/plans", &subject).json();
@@ -318,7 +365,7 @@ fn one_of_several_controllers_surveys() {
     );
     team.write("production/slow", "");
     let servers = [(); 3].map(|()| team.serve(&["--store", &database.url()]));
-    team.write("serve.yaml", &(team.read("serve.yaml") + "watch: { trouble: 1d, healthy: 1d }"));
+    team.write("serve.yaml", &(team.read("serve.yaml") + "watch: { for: 0s, trouble: 1d, healthy: 1d }"));
     for server in &servers {
         server.wait_for("/board", |board| {
             board["alarms"] == json!([]) && board["clusters"][1]["found"]["state"] == "healthy"

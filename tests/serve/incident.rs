@@ -87,7 +87,7 @@ fn outage_ends_while_its_host_stays_away() {
 
 #[test]
 fn degraded_is_no_outage() {
-    let (mut inbox, team, _silent) = Inbox::with_team("");
+    let (mut inbox, team, _silent) = Inbox::with_team("watch: { for: 0s }\n");
     diagnosis::write_runbooks(&team);
     let server = team.serve(&[]);
     let diagnose = || {
@@ -110,7 +110,7 @@ fn degraded_is_no_outage() {
 
 #[test]
 fn outage_is_told_before_other_checks() {
-    let (mut inbox, team, _silent) = Inbox::with_team("");
+    let (mut inbox, team, _silent) = Inbox::with_team("watch: { for: 0s }\n");
     diagnosis::write_runbooks(&team);
     let probe = "{ command: 'until [ -e ~/go ]; do sleep 0.1; done', timeout: 10m }";
     runbook(&team, "db/slow", &format!("{{ id: slow, hosts: web-1, require: {probe} }}, {QUICK}"));

@@ -18,6 +18,7 @@ fn voter_with_open_fence_is_not_healthy() {
             hosts,
             causes,
             risks: refloat::base::risk::Risks::default(),
+            serves: true,
             waits_for,
         };
         let duty = DutyView {

@@ -124,7 +124,9 @@ impl Incident {
                     }
                     (Some(at), Health::Healthy | Health::Degraded) => {
                         let (_, outage) = open.remove(at);
-                        all.push(Outage { over: outage.over.or(Some(one.at)), ..outage });
+                        // a reading may have found it down after that run
+                        let over = outage.over.filter(|over| one.before.is_none_or(|down| down <= *over));
+                        all.push(Outage { over: over.or(Some(one.at)), by_run: over.is_some(), ..outage });
                     }
                     _ => {}
                 },

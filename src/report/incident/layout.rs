@@ -15,7 +15,7 @@ fn copies(view: &IncidentView) -> impl Iterator<Item = String> {
     view.copies.iter().map(|it| format!("{}:{}", it.host, it.path))
 }
 
-fn title(view: &IncidentView) -> String {
+pub fn title(view: &IncidentView) -> String {
     let of = if view.services.is_empty() { String::new() } else { format!(" of {}", view.services.join(", ")) };
     format!("Incident{of}, {}", day(&view.began))
 }
@@ -73,12 +73,19 @@ pub fn markdown(view: &IncidentView) -> String {
 }
 
 pub fn html(view: &IncidentView) -> Markup {
+    parts::file(&title(view), &body(view, |_| html! {}))
+}
+
+/// The content of a file or a page. `link` follows the start of each run.
+pub fn body(view: &IncidentView, link: impl Fn(&str) -> Markup) -> Markup {
     let timeline = html! {
+        (super::chart::chart(view))
         dl.pairs {
             @for event in &view.timeline {
                 dt { (parts::timed(&event.at)) }
                 dd {
                     (parts::badge(event.mark, event.kind)) " " (parts::text(&event.what))
+                    @if let Some(run) = event.run.as_ref().filter(|_| event.state == "started") { (link(run)) }
                     @for words in &event.more { p.meta { (parts::text(words)) } }
                 }
             }
@@ -88,11 +95,10 @@ pub fn html(view: &IncidentView) -> Markup {
         ul { @for place in copies(view) { li { (parts::text(&place)) } } }
         p.meta { (parts::text(STILL_THERE)) }
     };
-    let body = html! {
+    html! {
         h1 { (parts::text(&title(view))) }
         @for words in &view.summary { p { (parts::text(words)) } }
         (parts::section("timeline", "Timeline", &timeline))
         @if !view.copies.is_empty() { (parts::section("copies", COPIES, &kept)) }
-    };
-    parts::file(&title(view), &body)
+    }
 }

@@ -1,5 +1,6 @@
 //! The report of an incident: the diagnoses, runs and duties that belong together, and the time without service.
 
+mod chart;
 mod copies;
 mod group;
 mod layout;
@@ -11,22 +12,58 @@ use super::style::between;
 use refloat_base::clock::{Timestamp, millis};
 use refloat_base::health::{Health, service};
 use refloat_base::ids::RunId;
-use refloat_event::{Event, EventKind, Mode, Note, Resumed, RunState};
+use refloat_event::{Event, EventKind, Mode, Note, Resumed, RunState, Vote};
 use refloat_journal::{Filter, Journal, JournalError, Listed, PastDiagnosis, places};
 use refloat_view::{IncidentCopy, IncidentEvent, IncidentView, Mark, OutageView};
 
 pub use group::{Entry, Incident, Outage};
-pub use layout::{html, markdown, text};
+pub use layout::{body, html, markdown, text, title};
+
+/// The entry whose incident is wanted.
+#[derive(Clone, Copy)]
+pub enum Anchor<'a> {
+    /// The latest trouble, or else the latest run.
+    Latest,
+    /// A run or a check.
+    Run(&'a RunId),
+    /// The last trouble that a survey had found by that time.
+    Trouble { survey: &'a str, by: Option<Timestamp> },
+}
 
 /// The incident of a run or check, or else the latest. None if the journal has no run and no trouble.
 pub async fn load(journal: &Journal, run: Option<&RunId>) -> Result<Option<IncidentView>, JournalError> {
+    load_among(journal, run.map_or(Anchor::Latest, Anchor::Run), |_| true).await
+}
+
+/// The same, of such diagnoses and runs alone.
+pub async fn load_among(
+    journal: &Journal,
+    anchor: Anchor<'_>,
+    such: impl Fn(&Entry) -> bool,
+) -> Result<Option<IncidentView>, JournalError> {
     let rows = journal.list(&Filter { drill: Some(false), ..Filter::default() }).await?;
-    let named = run.map(|run| rows.iter().find(|row| row.run == *run).cloned().and_then(entry));
-    let diagnoses = journal.diagnoses().await?.into_iter().map(Entry::Diagnosis);
-    let all: Vec<Entry> = diagnoses.chain(rows.into_iter().rev().filter_map(entry)).collect();
+    let read = journal.diagnoses().await?;
+    // a check repeats an earlier survey under its own time, so the readings of its cluster overrule it
+    let reading_for = |entry: &Entry| {
+        let Entry::Diagnosis(own) = entry else { return None };
+        let is_here =
+            |it: &PastDiagnosis| it.survey == own.survey && it.places.iter().any(|at| own.places.contains(at));
+        read.iter().rfind(|it| it.at <= own.at && is_here(it)).cloned().map(Entry::Diagnosis)
+    };
+    let named = |run: &RunId| rows.iter().find(|row| row.run == *run).cloned().and_then(entry);
+    let others = rows.iter().rev().cloned().filter_map(entry).filter(|it| reading_for(it).is_none());
+    let all: Vec<Entry> = read.iter().cloned().map(Entry::Diagnosis).chain(others).filter(&such).collect();
     let is_trouble = |it: &&Entry| matches!(it, Entry::Diagnosis(one) if one.state != Health::Healthy);
     let latest = |such: &dyn Fn(&&Entry) -> bool| all.iter().filter(such).max_by_key(|it| it.at()).cloned();
-    let anchor = named.unwrap_or_else(|| latest(&is_trouble).or_else(|| latest(&|it| matches!(it, Entry::Run(_)))));
+    let anchor = match anchor {
+        Anchor::Latest => latest(&is_trouble).or_else(|| latest(&|it| matches!(it, Entry::Run(_)))),
+        Anchor::Run(run) => named(run).map(|it| reading_for(&it).unwrap_or(it)).filter(&such),
+        Anchor::Trouble { survey, by } => latest(&|it| {
+            is_trouble(it)
+                && by.is_none_or(|by| it.at() <= by)
+                && matches!(it, Entry::Diagnosis(one) if one.survey == survey)
+        }),
+    };
     let Some(anchor) = anchor else { return Ok(None) };
     let (incident, mut timeline, mut copies) = (Incident::around(&anchor, all), Vec::new(), Vec::new());
     for entry in &incident.entries {
@@ -61,6 +98,7 @@ fn entry(row: Listed) -> Option<Entry> {
         causes: found.causes,
         places: places(&row.inventory),
         hosts: Vec::new(),
+        before: None,
     }))
 }
 
@@ -132,12 +170,13 @@ fn diagnosed(one: &PastDiagnosis) -> IncidentEvent {
         state: one.state.word().to_owned(),
         mark: one.state.into(),
         run: None,
+        of: service(&one.survey).to_owned(),
         what: format!("{}: {}. {}", service(&one.survey), one.state.word(), one.summary),
         more: one.causes.clone(),
     }
 }
 
-/// The starts and ends of a run, the losses that people accepted in it, and the ends of its duties.
+/// The starts and ends of a run, its votes, notes and accepted losses, and the ends of its duties.
 fn ran(run: &Listed, events: &[Event]) -> Vec<IncidentEvent> {
     let line = |at: Timestamp, kind, state: &str, mark, what| IncidentEvent {
         at: at.rfc3339(),
@@ -145,6 +184,7 @@ fn ran(run: &Listed, events: &[Event]) -> Vec<IncidentEvent> {
         state: state.to_owned(),
         mark,
         run: Some(run.run.to_string()),
+        of: run.runbook.clone(),
         what,
         more: Vec::new(),
     };
@@ -168,6 +208,14 @@ fn ran(run: &Listed, events: &[Event]) -> Vec<IncidentEvent> {
         }
         EventKind::Noted { note: Some(Note::LossAccepted { .. }), text, .. } => {
             Some(line(event.at, "loss", "accepted", Mark::Doubt, text.to_string()))
+        }
+        EventKind::Noted { by: Some(by), text, .. } => {
+            Some(line(event.at, "note", "noted", Mark::Fact, format!("{by} noted: {text}")))
+        }
+        EventKind::Voted(Vote { by, approved, reason, .. }) => {
+            let (state, mark) = if *approved { ("approved", Mark::Good) } else { ("refused", Mark::Bad) };
+            let reason = Some(reason.to_string()).filter(|it| !it.is_empty()).map(|it| format!(": {it}"));
+            Some(line(event.at, "vote", state, mark, format!("{by} {state} {book}{}", reason.unwrap_or_default())))
         }
         EventKind::DutyClosed { step, host, by, done: true, .. } => {
             Some(line(event.at, "duty", "done", Mark::Good, format!("{by} finished the duty {host}/{step}")))

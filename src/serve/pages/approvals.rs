@@ -15,8 +15,9 @@ use super::parts::{self, empty, prose, risk, run_link, runbook_link};
 use super::plan::plan;
 use crate::caller::Caller;
 use crate::problem::Problem;
-use crate::team::NewVote;
+use crate::team::{Cluster, NewVote};
 use refloat_base::clock::{Clock as _, SystemClock};
+use refloat_base::health::Advised;
 use refloat_base::words::count;
 use refloat_report::html::{badge, text, timed};
 use refloat_view::{ApprovalView, Mark, PendingApproval, cluster_path};
@@ -110,8 +111,8 @@ async fn page(visit @ Visit { app, caller, .. }: &Visit, id: &str, reason: &str)
     let (run, states) = (app.run(caller, id).await?, states(visit, id).await?);
     let body = match app.approval(caller, id).await {
         Ok(pending) => html! {
-            p.meta { (runbook_link(&run.runbook)) " " (risk(&pending.plan.risk)) }
-            h1 { "Approve this run?" }
+            h1 #lead { (prose(&lead(&pending.gate, &app.clusters_of(caller, &run).await?))) }
+            p.meta { "Approve this run of " (runbook_link(&run.runbook)) "? " (risk(&pending.plan.risk)) }
             (states)
             (decision(&pending, caller, reason))
             section.card { (details(&pending.gate)) }
@@ -128,6 +129,17 @@ async fn page(visit @ Visit { app, caller, .. }: &Visit, id: &str, reason: &str)
         Err(problem) => return Err(problem),
     };
     Ok(Page::new(&format!("Approval of {}", run.runbook), body).live(format!("/live/approvals/{}", run.run)))
+}
+
+/// What the run will do, in one line: by its own question, by the diagnosis that has proposed it, or by its name.
+fn lead(gate: &ApprovalView, clusters: &[Cluster]) -> String {
+    let asked = gate.own_words().lines().next().filter(|_| !gate.by_rule);
+    let is_it = |it: &&Advised| {
+        let same = |name: &String| it.params.get(name) == gate.params.get(name);
+        it.runbook == gate.runbook && it.params.keys().chain(&gate.given).all(same)
+    };
+    let advised = clusters.iter().flat_map(|one| &one.found).flat_map(|found| &found.recoveries).find(is_it);
+    asked.or(advised.map(|it| it.does.as_str())).map_or_else(|| format!("Run {}", gate.runbook), str::to_owned)
 }
 
 /// The briefing for an approver: the inventory, the loss, the changes, and the params that were given. `alone`: the page has

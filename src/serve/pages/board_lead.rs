@@ -5,7 +5,7 @@ use jiff::Timestamp;
 use maud::{Markup, html};
 
 use super::form::hidden;
-use super::grid::grid;
+use super::grid::{grid, lasting};
 use super::layout::post;
 use super::parts::{self, age, prose, run_link};
 use crate::app::App;
@@ -98,7 +98,10 @@ impl Lead<'_> {
         html! {
             section.card {
                 div.banner.(tone(mark)) {
-                    h2 { (badge(mark, &format!("{} ({})", title(found.state, inventory), service(survey)))) }
+                    h2 {
+                        (badge(mark, &format!("{} ({})", title(found.state, inventory), service(survey))))
+                        @if let Some(one) = self.board.cluster(inventory, survey) { (lasting(one, self.board.at)) }
+                    }
                     p { (text(&found.summary)) }
                     p.meta {
                         @if self.board.cluster(inventory, survey).is_some() {
@@ -175,12 +178,19 @@ impl Lead<'_> {
     }
 
     fn recovery(&self, one: &Advised, inventory: &str, is_best: bool) -> Markup {
+        let look = if one.loses.is_some() {
+            "danger"
+        } else if is_best {
+            "primary"
+        } else {
+            ""
+        };
         html! {
             div {
                 p { b { @if is_best { "Recommended: " } @else { "Otherwise: " } } (text(&one.does)) }
-                p.meta { @if let Some(loses) = &one.loses { "May lose: " (text(loses)) } @else { "Loses nothing." } }
+                @if let Some(loses) = &one.loses { p.loss { "May lose: " (text(loses)) } } @else { p.meta { "Loses nothing." } }
             }
-            (self.start(&one.runbook, inventory, &one.params, is_best))
+            (self.start(&one.runbook, inventory, &one.params, look))
         }
     }
 
@@ -194,14 +204,14 @@ impl Lead<'_> {
                 }
                 div.advice {
                     p { (text(row.title.as_deref().unwrap_or(&row.runbook))) }
-                    (self.start(&row.runbook, &row.inventory, &IndexMap::new(), true))
+                    (self.start(&row.runbook, &row.inventory, &IndexMap::new(), "primary"))
                 }
             }
         }
     }
 
     /// A link to the filled-in form, or why there is none.
-    fn start(&self, runbook: &str, inventory: &str, params: &IndexMap<String, String>, is_best: bool) -> Markup {
+    fn start(&self, runbook: &str, inventory: &str, params: &IndexMap<String, String>, look: &str) -> Markup {
         let is_same = |run: &&Listed| {
             let name = self.app.folder.inventory_name(&run.inventory);
             run.kind() == "run" && run.runbook == runbook && name.as_deref() == Some(inventory)
@@ -212,7 +222,7 @@ impl Lead<'_> {
             } @else if !self.caller.may(Role::Run, &Scope::on(runbook, inventory)) {
                 p.meta { "Starting " (text(runbook)) " needs the role " code { "run" } "." }
             } @else if self.board.rows.iter().any(|row| row.runbook == runbook) {
-                a.button.primary[is_best] href=(start_path(runbook, inventory, params)) { "Start " (text(runbook)) }
+                a.button.(look) href=(start_path(runbook, inventory, params)) { "Start " (text(runbook)) }
             } @else {
                 p.meta { "This server does not offer " (text(runbook)) "; add it to " code { "runbooks" } " in serve.yaml." }
             }
@@ -291,11 +301,21 @@ fn place(inventory: &str) -> String {
 }
 
 fn hosts(columns: &[String], rows: &[Vec<String>]) -> Markup {
+    let is_dead =
+        |(column, cell): (&String, &String)| ["reachable", "running"].contains(&column.as_str()) && cell == "no";
     html! {
         div.scroll tabindex="0" {
             table.found {
                 thead { tr { @for name in columns { th scope="col" { (text(name)) } } } }
-                tbody { @for row in rows { tr { @for cell in row { td { (text(cell)) } } } } }
+                tbody {
+                    @for row in rows {
+                        tr.dead[columns.iter().zip(row).any(is_dead)] {
+                            @for (column, cell) in columns.iter().zip(row) {
+                                td { @if is_dead((column, cell)) { (badge(Mark::Bad, cell)) } @else { (text(cell)) } }
+                            }
+                        }
+                    }
+                }
             }
         }
     }

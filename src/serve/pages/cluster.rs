@@ -14,6 +14,7 @@ use super::{grid, readiness, risks};
 use crate::caller::Role;
 use crate::problem::Problem;
 use crate::team::{Board, Cluster, NewMute};
+use refloat_base::clock::Timestamp;
 use refloat_base::health::{Health, area};
 use refloat_journal::{Filter, Listed};
 use refloat_report::html::{badge, section, text, tone};
@@ -36,13 +37,9 @@ pub(super) async fn updates(visit: Visit) -> Response {
 pub(super) async fn mute(visit: Visit) -> Result<Redirect, Page> {
     let Visit { app, caller, fields } = &visit;
     let (survey, duration) = (fields.text("survey").to_owned(), fields.text("duration").to_owned());
-    match app
-        .mute(
-            caller,
-            NewMute { inventory: fields.owned("inventory"), survey, duration, reason: fields.owned("reason") },
-        )
-        .await
-    {
+    let (inventory, reason) = (fields.owned("inventory"), fields.owned("reason"));
+    let except_outage = fields.get("except_outage").is_some();
+    match app.mute(caller, NewMute { inventory, survey, duration, reason, except_outage }).await {
         Ok(cluster) => Ok(Redirect::to(&cluster_path(&cluster.inventory, &cluster.survey))),
         Err(problem) => Err(page(&visit).await.unwrap_or_else(Page::from).refused(problem)),
     }
@@ -51,6 +48,10 @@ pub(super) async fn mute(visit: Visit) -> Result<Redirect, Page> {
 fn find<'a>(board: &'a Board, fields: &Fields) -> Result<&'a Cluster, Problem> {
     let found = board.cluster(fields.text("inventory"), fields.text("survey"));
     found.ok_or_else(|| Problem::not_found("this server has no such cluster, or you have no role for it"))
+}
+
+fn incident_path(one: &Cluster, at: Timestamp) -> String {
+    address("/incident", [("inventory", &*one.inventory), ("survey", &*one.survey), ("at", &at.0.to_string())])
 }
 
 fn names(one: &Cluster) -> Markup {
@@ -67,6 +68,7 @@ async fn page(visit: &Visit) -> Result<Page, Problem> {
         p.meta { "Its state and its checks then notify nobody. Runs and their questions are still sent." }
         label { "For" select name="duration" { (fields.options("duration", ["1h", "4h", "1d", "7d"])) } }
         label { "Reason" input name="reason" required value=(fields.text("reason")); }
+        label.tick { input type="checkbox" name="except_outage" checked; " Still send an outage" }
         button { "Mute" }
     };
     let body = html! {
@@ -93,7 +95,12 @@ async fn content(Visit { app, caller, .. }: &Visit, board: &Board, one: &Cluster
     let (changes, lead) = (app.changes(one).await?, Lead { app, caller, board, running: &running });
     let changes = html! {
         @for change in changes.iter().take(HISTORY) {
-            tr { td { (moment(change.at.into())) } td { (badge(change.state.into(), change.state.word())) } td.whole { (text(&change.summary)) } }
+            tr { td { (moment(change.at.into())) } td { (badge(change.state.into(), change.state.word())) }
+                td.whole {
+                    (text(&change.summary))
+                    @if change.state != Health::Healthy { " " a href=(incident_path(one, change.at)) { "Open the incident" } }
+                }
+            }
         }
     };
     let alerts =
@@ -120,7 +127,7 @@ fn state(lead: &Lead<'_>, one: &Cluster) -> Markup {
     html! {
         section.card #state {
             div.banner.(tone(mark)) {
-                h2 { (badge(mark, one.state().map_or("never checked", Health::word))) }
+                h2 { (badge(mark, one.state().map_or("never checked", Health::word))) (grid::lasting(one, lead.board.at)) }
                 @if let Some(reading) = &one.reading {
                     p { (text(&reading.found.summary)) }
                     p.meta {

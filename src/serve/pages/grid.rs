@@ -6,11 +6,12 @@ use indexmap::IndexSet;
 use jiff::Timestamp;
 use maud::{Markup, html};
 
-use super::parts::{age, moment};
+use super::parts::{age, moment, relative};
 use crate::team::{Board, BoardRow, Cluster};
 use refloat_base::health::{Health, service};
 use refloat_base::words::clip;
 use refloat_project as project;
+use refloat_report::ago;
 use refloat_report::html::{badge, text, tone};
 use refloat_view::{Mark, Readiness, cluster_path};
 
@@ -65,11 +66,23 @@ pub(super) fn mark(one: &Cluster) -> Mark {
     one.state().filter(|_| one.is_in_trouble() || !one.outdated).map_or(Mark::Doubt, Mark::from)
 }
 
-/// The state with its age.
+/// The time for which trouble has lasted.
+pub(super) fn lasting(one: &Cluster, now: Timestamp) -> Markup {
+    let since =
+        one.reading.as_ref().filter(|_| one.is_in_trouble() && !one.outdated).map(|it| Timestamp::from(it.since));
+    html! {
+        @if let Some(since) = since {
+            " " span.lasting { (relative(since, &format!("for {}", ago(since, now).strip_suffix(" ago").unwrap_or("under 1 min")))) }
+        }
+    }
+}
+
+/// The state, with the time that trouble has lasted, or else with the age of the reading.
 pub(super) fn state(one: &Cluster, now: Timestamp) -> Markup {
     html! {
         (badge(mark(one), one.state().map_or("never checked", Health::word)))
-        @if let Some(read) = one.read { span.meta { " · " (age(read, now)) } }
+        (lasting(one, now))
+        @if let Some(read) = one.read.filter(|_| !one.is_in_trouble() || one.outdated) { span.meta { " · " (age(read, now)) } }
         @if one.outdated { " " span.pill.doubt { "outdated" } }
     }
 }
@@ -77,7 +90,7 @@ pub(super) fn state(one: &Cluster, now: Timestamp) -> Markup {
 pub(super) fn mute(one: &Cluster) -> Markup {
     html! {
         @if let Some(mute) = &one.mute {
-            span.meta.muted { "Muted by " (text(&mute.by)) " until " (moment(mute.until)) ": " (text(&clip(&mute.reason))) }
+            span.meta.muted { "Muted by " (text(&mute.by)) " until " (moment(mute.until)) @if mute.except_outage { ", except for an outage" } ": " (text(&clip(&mute.reason))) }
         }
     }
 }

@@ -11,6 +11,7 @@ mod feed;
 mod form;
 mod grid;
 mod history;
+mod incident;
 mod job;
 mod layout;
 mod live;
@@ -44,6 +45,7 @@ pub(super) fn routes(app: &Arc<App>) -> Router {
     Router::new()
         .route("/", get(board::show))
         .route("/cluster", get(cluster::show))
+        .route("/incident", get(incident::show))
         .route("/mutes", post(cluster::mute))
         .route("/runbooks/{*name}", get(runbook::show))
         .route("/checks", post(runbook::check))

@@ -48,7 +48,10 @@ pub(super) fn rows(all: &[&BoardRow], board: &Board) -> Markup {
 
 fn readiness(last: &ReadinessRow, row: &BoardRow, board: &Board) -> Markup {
     let (changed, now) = (row.changed, board.at);
+    let is_overtaken =
+        last.state == Readiness::NotReady && board.cluster_of(row).is_some_and(|one| one.has_run_since(last.checked));
     let (mark, words) = match last.state {
+        _ if is_overtaken => (Mark::Fact, "overtaken by a run"),
         // green would pass for its answer
         Readiness::Ready if row.read_only && board.cluster_of(row).is_some_and(Cluster::is_in_trouble) => {
             (Mark::Fact, "can start")
@@ -62,7 +65,7 @@ fn readiness(last: &ReadinessRow, row: &BoardRow, board: &Board) -> Markup {
         span.meta { " · " (relative(last.checked, &ago(last.checked, now))) }
         @if last.outdated { " " span.pill.doubt { @if changed { "files changed since" } @else { "outdated" } } }
         @if let Some(risk) = last.spoiled_by() { p { (text(&risk.message)) } }
-        @if let Some(reason) = &last.reason {
+        @if let Some(reason) = last.reason.as_ref().filter(|_| !is_overtaken) {
             p.meta[last.state == Readiness::LeftOut] {
                 (text(reason)) @if last.more_reasons > 0 { span.meta { " (and " (last.more_reasons) " more)" } }
             }

@@ -121,6 +121,7 @@ fn body(frame: &Frame, caller: &Caller, typed: &Fields) -> Markup {
         (frame.live.section)
         nav.contents aria-label="More about this run" {
             a href={ "/history/compare?run=" (run) } { "Compare" }
+            a href={ "/incident?run=" (run) } { "Incident" }
             a href={ "/runs/" (run) "/log" } { "Whole log" }
             a href={ "/runs/" (run) "/report.html" } download { "Download report" }
         }

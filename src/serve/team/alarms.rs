@@ -57,7 +57,7 @@ impl Alarm {
     fn of_cluster(one: &Cluster) -> Option<Self> {
         let name = one.name();
         let (kind, subject, text) = match one.state() {
-            Some(Health::Unknown) if one.alert => (
+            Some(Health::Unknown) if one.alert && !one.reading.as_ref().is_some_and(|it| it.serves) => (
                 AlarmKind::Unreachable,
                 format!("An alert fires on {name}, and its state is unknown"),
                 "Treat it as an outage.",
@@ -78,7 +78,7 @@ impl Alarm {
 impl App {
     /// The alarms of the server, and of these clusters.
     pub(super) async fn alarms(&self, caller: &Caller, clusters: &[Cluster]) -> Result<Vec<Alarm>, Problem> {
-        let mut all = self.channel_alarms().await?;
+        let mut all = self.channel_alarms(caller).await?;
         // a stray may be meant for anybody, and its labels are not for everybody
         let sees_all = caller.may(Role::View, &Scope::everywhere());
         all.extend(self.strays().await?.into_iter().map(|stray| {
@@ -87,7 +87,10 @@ impl App {
                 if sees_all { format!("The {}", stray.cause) } else { "An alert".to_owned() }
             );
             let text = if sees_all { &stray.why } else { "Somebody with a role in all areas can see which." };
-            Alarm { dismissible: true, ..Alarm::new(AlarmKind::Alert, stray.id, About::default(), subject, text) }
+            // a wrong name may be meant for any inventory
+            let inventory = stray.inventory.filter(|name| self.folder.inventories().contains_key(name));
+            let about = About::inventory(inventory.as_deref().filter(|name| caller.knows(name)));
+            Alarm { dismissible: true, ..Alarm::new(AlarmKind::Alert, stray.id, about, subject, text) }
         }));
         let listings = self.listings.lock().clone();
         for name in self.folder.inventories().keys() {
@@ -108,12 +111,15 @@ impl App {
         Ok(all)
     }
 
-    async fn channel_alarms(&self) -> Result<Vec<Alarm>, Problem> {
+    async fn channel_alarms(&self, caller: &Caller) -> Result<Vec<Alarm>, Problem> {
         let Some(notifier) = self.channels.current() else { return Ok(Vec::new()) };
         let (inventories, areas, mut all) = (self.folder.inventories(), self.folder.offered_areas(), Vec::new());
         for name in notifier.names() {
+            let [on, within] = notifier.limits(name);
+            let inventory = if let [only] = on { Some(only.as_str()) } else { None };
+            let inventory = inventory.filter(|name| inventories.contains_key(*name) && caller.knows(name));
             let alarm = |id: String, what: &str, text: &str| {
-                let about = About { channel: Some(name.to_owned()), ..About::default() };
+                let about = About { channel: Some(name.to_owned()), ..About::inventory(inventory) };
                 Alarm::new(AlarmKind::Channel, id, about, format!("The channel `{name}` {what}"), text)
             };
             if let Some(why) = notifier.failure(&self.journal, name).await? {
@@ -124,7 +130,6 @@ impl App {
                     ..alarm(format!("channel {name}"), "fails, so somebody is not notified", &text)
                 });
             }
-            let [on, within] = notifier.limits(name);
             let unknown = on
                 .iter()
                 .filter(|one| !inventories.contains_key(*one))

@@ -60,6 +60,9 @@ pub struct Mute {
     pub reason: String,
     #[schemars(with = "String")]
     pub until: Timestamp,
+    /// Whether an outage is sent all the same.
+    #[serde(default)]
+    pub except_outage: bool,
 }
 
 /// A cluster to mute.
@@ -74,6 +77,9 @@ pub struct NewMute {
     pub duration: String,
     /// Needed unless it ends a mute.
     pub reason: Option<String>,
+    /// Whether to send an outage all the same; false by default.
+    #[serde(default)]
+    pub except_outage: bool,
 }
 
 impl Cluster {
@@ -101,6 +107,11 @@ impl Cluster {
     /// Whether it is known to be healthy, and nothing waits.
     pub fn is_fine(&self) -> bool {
         self.state() == Some(Health::Healthy) && !self.outdated && !self.alert && self.duties == 0
+    }
+
+    /// Whether a run has been at work since that time, so that a check of then says nothing about now.
+    pub fn has_run_since(&self, at: Timestamp) -> bool {
+        self.timing.works.is_some() || self.timing.ran.is_some_and(|ran| Timestamp::from(ran) > at)
     }
 
     /// `production (consul)`
@@ -132,9 +143,11 @@ impl Cluster {
         let (running, stopped): (Vec<_>, Vec<_>) = runs.partition(|(run, ..)| run.state == Listed::RUNNING);
         self.alert = asked.iter().any(|one| one.firing.is_some());
         self.duties = stopped.iter().map(|(run, ..)| run.owed().len()).sum();
+        let usual = watch.every(self.is_in_trouble() || self.alert || self.duties > 0 || !running.is_empty());
+        let lasted = self.reading.as_ref().and_then(|it| Some(it.at.since(it.spells().last_change()?)));
         self.timing = Timing {
             read: self.reading.as_ref().map(|reading| reading.at),
-            every: watch.every(self.is_in_trouble() || self.alert || self.duties > 0 || !running.is_empty()),
+            every: usual.into_iter().chain(lasted.and_then(|lasted| watch.after_change(lasted))).min(),
             ran: stopped.iter().map(|(run, ..)| run.updated).max(),
             asked: asked.iter().map(|one| clock::Timestamp(one.at.as_millisecond())).max(),
             works: running.iter().filter(|(.., waits)| !waits).map(|(run, ..)| run.updated).max(),
@@ -253,7 +266,8 @@ impl App {
             let reason =
                 check_reason(new.reason.clone())?.ok_or_else(|| Problem::invalid("give a reason for the mute"))?;
             let until = Timestamp::from(SystemClock::default().now()) + length;
-            let mute = Mute { by: caller.name.clone(), reason: Redactor::default().redact(reason).to_string(), until };
+            let reason = Redactor::default().redact(reason).to_string();
+            let mute = Mute { by: caller.name.clone(), reason, until, except_outage: new.except_outage };
             self.journal.put(&kind, &cluster.id, &serde_json::json!(mute)).await?;
             Ok(Cluster { mute: Some(mute), ..cluster })
         };

@@ -159,7 +159,13 @@ impl App {
         }
         let strays = groups.into_iter().filter_map(|(labels, alerts)| {
             let (why, id) = (self.misfit(caller, entries, labels)?, Digest::of(json!(labels).to_string()).short());
-            Some(Stray::new(id, cause(&alerts), why, &alerts.iter().map(|one| one.signal()).collect::<Vec<_>>()))
+            Some(Stray::new(
+                id,
+                cause(&alerts),
+                why,
+                labels.0,
+                &alerts.iter().map(|one| one.signal()).collect::<Vec<_>>(),
+            ))
         });
         let (strays, heard) = (strays.collect::<Vec<_>>(), alerts.iter().map(|one| one.signal().series).collect());
         self.hear_strays(&heard, &strays).await

@@ -11,6 +11,7 @@ mod dismiss;
 mod follow_up;
 mod gates;
 mod hosts;
+mod incidents;
 pub mod notices;
 mod output;
 mod reminders;

@@ -9,6 +9,7 @@ use crate::app::App;
 use crate::jobs::{FIRES_FOR, STRAY_ALERTS, Signal};
 use crate::problem::Problem;
 use refloat_base::clock::{Clock as _, SystemClock};
+use refloat_base::words::clip;
 
 /// The most pairs of wrong labels that are remembered, and the most alerts for each.
 const LABELS: usize = 10;
@@ -21,14 +22,17 @@ pub(super) struct Stray {
     /// Their names in a few words.
     pub cause: String,
     pub why: String,
+    /// The inventory that their label names.
+    #[serde(default)]
+    pub inventory: Option<String>,
     alerts: BTreeSet<String>,
     received: Timestamp,
 }
 
 impl Stray {
-    pub fn new(id: String, cause: String, why: String, alerts: &[Signal]) -> Self {
+    pub fn new(id: String, cause: String, why: String, inventory: Option<&str>, alerts: &[Signal]) -> Self {
         let alerts = alerts.iter().filter(|one| one.firing).take(ALERTS).map(|one| one.series.clone()).collect();
-        Self { id, cause, why, alerts, received: SystemClock::default().now().into() }
+        Self { id, cause, why, inventory: inventory.map(clip), alerts, received: SystemClock::default().now().into() }
     }
 }
 

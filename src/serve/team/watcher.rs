@@ -1,6 +1,6 @@
 //! Keeps the state of each cluster current, and tells the channels of its changes and of alarms.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -13,7 +13,8 @@ use crate::app::App;
 use crate::caller::Caller;
 use crate::jobs::SERVER_NOTE;
 use crate::problem::Problem;
-use refloat_base::clock::{Clock as _, SystemClock};
+use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
+use refloat_journal::Reading;
 use refloat_notify::{Hold, Notifier, Served, ServedInventory, Server, Topic, Warning, Watched};
 use refloat_report::{escape, escape_lines, readiness};
 use refloat_view::diagnoses;
@@ -37,6 +38,10 @@ pub struct Watcher {
     checked: HashSet<(String, String)>,
     /// The IDs of the clusters that were muted at the last tick.
     muted: HashSet<String>,
+    /// The time at which each alarm was first seen, by its ID.
+    raised: HashMap<String, Instant>,
+    /// The time at which the alarms were first read.
+    first_alarms: Option<Instant>,
 }
 
 impl Watcher {
@@ -55,6 +60,8 @@ impl Watcher {
             surveyor: Surveyor::default(),
             published: None,
             muted: HashSet::new(),
+            raised: HashMap::new(),
+            first_alarms: None,
             checked,
         };
         if let Some(notifier) = watcher.app.channels.current() {
@@ -98,7 +105,7 @@ impl Watcher {
         }
         let Some(notifier) = self.app.channels.current() else { return Ok(()) };
         self.publish(&notifier, &clusters).await?;
-        let watched: Vec<Watched> = clusters.iter().filter_map(|one| self.watched(one)).collect();
+        let watched: Vec<Watched> = clusters.iter().map(|one| self.watched(one)).collect();
         notifier.observe_clusters(&self.app.journal, &watched).await?;
         for one in &clusters {
             if one.mute.is_some() {
@@ -110,25 +117,37 @@ impl Watcher {
         self.raise_alarms(clusters, is_listed).await
     }
 
-    fn watched(&self, one: &Cluster) -> Option<Watched> {
-        let holds =
-            [(one.outdated, Hold::Outdated), (one.mute.is_some(), Hold::Muted), (one.timing.overlaps_run(), Hold::Run)];
-        Some(Watched {
+    /// A cluster without a reading keeps its alerts as they are.
+    fn watched(&self, one: &Cluster) -> Watched {
+        let muted = one.mute.as_ref().map(|mute| if mute.except_outage { Hold::MutedUnlessDown } else { Hold::Muted });
+        let unread = || Reading::failed(&[], &one.survey, "it was not read", Timestamp(0));
+        Watched {
             server: Server { url: self.url.clone(), inventory: one.inventory.clone(), runbooks: one.runbooks.clone() },
-            reading: one.reading.clone()?,
+            reading: one.reading.clone().unwrap_or_else(unread),
             has_alert: one.alert,
-            hold: holds.into_iter().find_map(|(applies, hold)| applies.then_some(hold)),
-        })
+            hold: if one.outdated || one.reading.is_none() { Some(Hold::Outdated) } else { muted },
+            lasting: self.app.watch().lasting(),
+        }
     }
 
     /// An unknown state during an alert is left out here: it is the page of its cluster.
-    async fn raise_alarms(&self, mut clusters: Vec<Cluster>, is_listed: bool) -> Result<(), Problem> {
+    async fn raise_alarms(&mut self, mut clusters: Vec<Cluster>, is_listed: bool) -> Result<(), Problem> {
         clusters.retain(|one| one.mute.is_none());
         let (app, has_caught_up) =
             (&self.app, is_listed && self.started.elapsed() >= GRACE * self.app.watch().trouble());
         let alarms = app.alarms(&Caller::reader(), &clusters).await?;
+        let since = |one: &Alarm| (one.id.clone(), self.raised.get(&one.id).copied().unwrap_or_else(Instant::now));
+        self.raised = alarms.iter().map(since).collect();
         for (kind, group) in AlarmKind::ALL {
+            let lasting = match kind {
+                // a channel gets a second try
+                AlarmKind::Channel => 2 * app.watch().lasting(),
+                AlarmKind::Alert => app.watch().lasting(),
+                _ => Duration::ZERO,
+            };
             let topic = match kind {
+                // an alarm from before the start would be resolved, and sent again
+                _ if self.first_alarms.get_or_insert_with(Instant::now).elapsed() < lasting => continue,
                 AlarmKind::Channel | AlarmKind::Alert => None,
                 AlarmKind::Inventory if is_listed => Some(Topic::Invalid),
                 AlarmKind::Unchecked if has_caught_up => Some(Topic::Invalid),
@@ -142,7 +161,8 @@ impl Watcher {
                 subject: escape(subject),
                 text: format!("{}\n\nThe board: {}/", escape_lines(text).join("\n"), self.url),
             };
-            let warnings = alarms.iter().filter(|one| one.kind == kind).map(warning).collect();
+            let own = alarms.iter().filter(|one| one.kind == kind && self.raised[&one.id].elapsed() >= lasting);
+            let warnings = own.map(warning).collect();
             app.channels.hold(&app.journal, &format!("{group} alarms"), warnings).await?;
         }
         Ok(())
