@@ -3,8 +3,13 @@
 use std::fmt::Write as _;
 use std::fs;
 use std::net::TcpListener;
+use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use refloat::base::clock::{SystemClock, Timestamp};
+use refloat::base::health::Health;
+use refloat::base::secret::Redactor;
+use refloat::journal::{Journal, Reading};
 use serde_json::{Value, json};
 
 use super::api::{QUICK, metrics, runbook};
@@ -226,6 +231,32 @@ fn change_is_read_again_until_it_has_lasted() {
     check(&server, "production", "app/mend");
     pager.message("Outage");
     assert!(team.read("production/reads").lines().count() > 1);
+}
+
+#[test]
+fn run_overtakes_a_failed_check() {
+    let (team, ..) = site("");
+    runbook(&team, "app/other", QUICK);
+    team.write("production/unfit", "");
+    let server = team.serve(&[]);
+    check(&server, "production", "app/mend");
+    assert_has(&page(&server, "vera", CLUSTER), "not ready");
+    team.ends(0, "run app/other -i production.yaml");
+    assert_has(&page(&server, "vera", CLUSTER), "overtaken by a run");
+}
+
+#[tokio::test]
+async fn undecodable_reading_is_unknown() {
+    let (team, clock) = (Team::bare(), Arc::new(SystemClock::default()));
+    let journal = Journal::open(&team.path("state"), clock, Redactor::default()).expect("a journal");
+    let mut reading = Reading::failed(&["prod.yaml".to_owned()], "app/survey", "", Timestamp(5));
+    reading.found.state = Health::Outage;
+    journal.add_reading(reading).await.expect("stored");
+    let (key, mut stored) = journal.documents("reading").await.expect("read").remove(0);
+    stored["found"]["state"] = json!("of a later version");
+    journal.put("reading", &key, &stored).await.expect("stored");
+    let found: Vec<_> = journal.readings().await.expect("read").iter().map(|it| (it.found.state, it.at)).collect();
+    assert_eq!(found, [(Health::Unknown, Timestamp(0))]);
 }
 
 #[test]
