@@ -484,13 +484,16 @@ fn any_unit() -> impl Strategy<Value = Unit> {
     )
 }
 
+fn foreseen(unit: Unit, forecast: Forecast) -> EventKind {
+    EventKind::UnitForeseen { unit, forecast, perhaps: None, sends: None }
+}
+
 fn any_kind() -> impl Strategy<Value = EventKind> {
     let seed = (any_text(), any_text(), any::<String>(), any::<u64>(), any_json(), any_unit(), any_outcome());
     (seed, 0..25).prop_map(|((one, two, name, n, value, unit, outcome), which)| {
         let key = unit.key();
         let list = vec![name.clone(), "other".into()];
         let maybe = n.is_multiple_of(2).then(|| one.clone());
-        let foreseen = |unit, forecast| EventKind::UnitForeseen { unit, forecast, perhaps: None, sends: None };
         match which {
             0 => opened(if n.is_multiple_of(2) { Mode::Run } else { Mode::Check }),
             1 => resumed(),
