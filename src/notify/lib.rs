@@ -37,7 +37,7 @@ pub use notifier::{Handover, Notifier};
 pub use outbox::{Delivery, Outbox};
 pub use retry::{Queued, patiently};
 pub use runs::Run;
-pub use served::{Served, ServedInventory};
+pub use served::{Requests, Served, ServedInventory};
 pub use settings::{Config, Settings};
 pub use source::{Context, SettingError, hide_secrets};
 pub use source::{Source, validate_secret};

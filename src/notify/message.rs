@@ -96,6 +96,12 @@ impl Message {
         format!("{mark} {}", self.subject)
     }
 
+    /// The text for chats, which show it below the subject: without a first line that the subject has.
+    pub(super) fn body(&self) -> &str {
+        let repeated = self.text.split_once('\n').filter(|(first, _)| self.subject.ends_with(&format!(": {first}")));
+        repeated.map_or(&self.text, |(_, rest)| rest.trim_start())
+    }
+
     /// The lines that end with a URL, each with it.
     pub(super) fn links(&self) -> impl Iterator<Item = (&str, &str)> {
         self.text.lines().filter_map(|line| Some((line, line.rsplit_once(": ").filter(|(_, url)| is_url(url))?.1)))
@@ -143,4 +149,21 @@ pub enum Status {
     Info,
     /// It only shows that the channel works, and leaves nothing open.
     Test,
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn chat_gets_the_summary_once() {
+        let body = |subject: &str| {
+            let text = "No leader.\n\nRead at 3.".to_owned();
+            Message::new(String::new(), Vec::new(), Status::Firing, subject.into(), text, Timestamp(0))
+                .body()
+                .to_owned()
+        };
+        assert_eq!(body("Outage on prod: No leader."), "Read at 3.");
+        assert_eq!(body("Outage on prod: No lea…"), "No leader.\n\nRead at 3.");
+    }
 }

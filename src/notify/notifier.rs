@@ -15,7 +15,7 @@ use super::message::{Message, Status, Topic};
 use super::outbox::{Delivery, Outbox, load, lock};
 use super::retry::patiently;
 use super::runs::{Run, Told};
-use super::served::{self, Served};
+use super::served::{self, Requests, Served};
 use super::settings::{Channel, Settings};
 use super::source::Context;
 use super::warning::{self, Warning};
@@ -29,6 +29,7 @@ const RUNS: &str = "told-runs";
 const WARNINGS: &str = "warnings";
 const CLUSTERS: &str = "told-clusters";
 const SERVED: &str = "served";
+const REQUESTS: &str = "read request";
 /// By the path of a file that has moved, the path under which its alerts are stored.
 const MOVED: &str = "first path";
 
@@ -78,11 +79,18 @@ impl Notifier {
 
     /// Queues a message for each cause that is new or gone, and returns them.
     pub async fn observe(&self, journal: &Journal, round: &Round<'_>) -> Result<Vec<Message>, JournalError> {
-        let sources = round.inventory.join("\n");
-        let first = load(journal, MOVED, &self.key(journal, MOVED, &sources).await?).await?.unwrap_or(sources);
-        let (key, controller) = (self.key(journal, ALERTS, &first).await?, &self.context.controller);
         let served = self.served(journal).await?;
         let served = served.as_ref().and_then(|served| served.inventory(&round.inventory));
+        let renamed = served.filter(|it| !it.knows(&round.inventory)).and_then(|it| it.sources.first());
+        let sources = renamed.unwrap_or(&round.inventory).join("\n");
+        let first = load(journal, MOVED, &self.key(journal, MOVED, &sources).await?).await?.unwrap_or(sources);
+        let (key, controller) = (self.key(journal, ALERTS, &first).await?, &self.context.controller);
+        if let Some(served) = served {
+            for survey in served.to_read(round) {
+                let kind = self.requests_kind(journal).await?;
+                journal.put(&kind, &Requests::key(&served.name, &survey), &serde_json::json!(round.at)).await?;
+            }
+        }
         let found = served::findings(round, served, &journal.readings().await?);
         let update = |open: &mut Vec<Alert>| {
             // two sites may have the same paths and host names, and one pager
@@ -95,6 +103,16 @@ impl Notifier {
             all
         };
         self.remember(journal, ALERTS, &key, Vec::new(), update).await
+    }
+
+    /// The clusters that checks have asked the server to read.
+    pub async fn requests(&self, journal: &Journal) -> Result<Requests, JournalError> {
+        let all = journal.documents(&self.requests_kind(journal).await?).await?.into_iter();
+        Ok(Requests(all.filter_map(|(key, at)| Some((key, serde_json::from_value(at).ok()?))).collect()))
+    }
+
+    async fn requests_kind(&self, journal: &Journal) -> Result<String, JournalError> {
+        Ok(format!("{REQUESTS} {}", self.key(journal, REQUESTS, "").await?))
     }
 
     /// Queues the changes of state. These are all clusters of the server that were ever read.

@@ -1,5 +1,6 @@
-//! The inventories and clusters that a server reports on. Checks with the same channels leave those to it. Pure.
+//! The inventories and clusters that a server reports on. Checks with the same channels leave those to it.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -9,6 +10,7 @@ use super::findings::{Check, Finding, Round};
 use super::message::Topic;
 use refloat_base::clock::Timestamp;
 use refloat_base::health::{Health, area};
+use refloat_event::Symptom;
 use refloat_journal::Reading;
 
 /// A server's note to other processes, and to itself after a move.
@@ -29,6 +31,23 @@ pub struct ServedInventory {
     /// The surveys of its clusters, and of the muted ones.
     pub surveys: Vec<String>,
     pub muted: Vec<String>,
+    /// The survey of each runbook that one of those may propose.
+    #[serde(default)]
+    pub recoveries: BTreeMap<String, String>,
+}
+
+/// The last time at which a check has asked the server to read each cluster.
+#[derive(Debug, Default)]
+pub struct Requests(pub(super) BTreeMap<String, Timestamp>);
+
+impl Requests {
+    pub(super) fn key(inventory: &str, survey: &str) -> String {
+        format!("{inventory} {survey}")
+    }
+
+    pub fn last(&self, inventory: &str, survey: &str) -> Option<Timestamp> {
+        self.0.get(&Self::key(inventory, survey)).copied()
+    }
 }
 
 impl Served {
@@ -39,8 +58,35 @@ impl Served {
         now.since(self.at) < 3 * Self::RENEWED
     }
 
+    /// The inventory that has had these sources, or that has the same files by other paths.
     pub(super) fn inventory(&self, sources: &[String]) -> Option<&ServedInventory> {
-        self.inventories.iter().find(|one| one.sources.iter().any(|own| own == sources))
+        let files = |sources: &[String]| -> Vec<PathBuf> {
+            sources.iter().map(|source| std::fs::canonicalize(source).unwrap_or_else(|_| source.into())).collect()
+        };
+        let has_files = |one: &&ServedInventory| one.sources.first().is_some_and(|own| files(own) == files(sources));
+        self.inventories.iter().find(|one| one.knows(sources)).or_else(|| self.inventories.iter().find(has_files))
+    }
+}
+
+impl ServedInventory {
+    /// Whether the server sees what is stored under these sources.
+    pub(super) fn knows(&self, sources: &[String]) -> bool {
+        self.sources.iter().any(|own| own == sources)
+    }
+
+    /// The survey that a check of a recovery went without, as with `--limit`. It must judge the check's symptom.
+    fn skipped_survey(&self, check: &Check<'_>) -> Option<&String> {
+        let has_none = check.result.as_ref().is_ok_and(|state| state.header().diagnosis.is_none());
+        self.recoveries.get(check.runbook).filter(|_| has_none)
+    }
+
+    /// The surveys that the server must run, since these checks have news and no reading that it sees.
+    pub(super) fn to_read(&self, round: &Round<'_>) -> BTreeSet<String> {
+        let has_symptom =
+            |check: &&Check<'_>| check.complete().is_some_and(|it| it.symptom() == Some(Symptom::Present));
+        let skipped = round.checks.iter().filter(has_symptom).filter_map(|check| self.skipped_survey(check).cloned());
+        let unseen = round.checks.iter().filter(|_| !self.knows(&round.inventory)).filter_map(stored);
+        skipped.chain(unseen.map(|(survey, _)| survey)).collect()
     }
 }
 
@@ -67,7 +113,9 @@ pub(super) fn findings(round: &Round<'_>, served: Option<&ServedInventory>, read
                 continue;
             }
             let has_changed = check.result.as_ref().is_ok_and(|state| reading.since > state.opened());
+            let is_left = served.is_some_and(|served| served.skipped_survey(check).is_some());
             let is_explained = |one: &Finding| match one.topic {
+                Topic::Outage if is_left => true,
                 // the survey may not look at what this runbook is for
                 Topic::Outage if own.is_none() => worst == Health::Outage,
                 _ => worst != Health::Healthy || has_changed,

@@ -37,7 +37,7 @@ fn card(message: &Message) -> Value {
     let mut title = run(&message.headline());
     title["weight"] = json!("Bolder");
     let mut body = vec![json!({ "type": "RichTextBlock", "inlines": [title] })];
-    for paragraph in message.text.split("\n\n") {
+    for paragraph in message.body().split("\n\n") {
         let spacings = std::iter::once("Medium").chain(std::iter::repeat("None"));
         let block = |(line, spacing)| json!({ "type": "RichTextBlock", "spacing": spacing, "inlines": runs(line) });
         body.extend(paragraph.lines().filter(|line| !line.is_empty()).zip(spacings).map(block));

@@ -76,7 +76,7 @@ impl Slack {
         if is_of_teams(&url) {
             return Err(UrlError::Teams.to_string().into());
         }
-        let text = in_chat(&format!("{}\n\n{}", message.headline(), message.text));
+        let text = in_chat(&format!("{}\n\n{}", message.headline(), message.body()));
         let body = json!({ "text": text, "mrkdwn": false, "unfurl_links": false, "unfurl_media": false });
         post(&url, body.to_string(), None, ca, context).await
     }

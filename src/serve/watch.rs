@@ -13,9 +13,6 @@ use refloat_text::{Dur, Sp};
 /// The time that the job of a diagnosis has to bring a reading. It may wait behind rehearsals.
 const HEAD_START: Duration = Duration::from_secs(15);
 
-/// The timeout of a survey.
-pub const SURVEY_TIMEOUT: Duration = Duration::from_mins(3);
-
 /// Intervals for surveys and reminders.
 #[derive(Clone, Copy, Debug, Default, Deserialize, JsonSchema)]
 #[schemars(deny_unknown_fields)]
@@ -29,11 +26,13 @@ pub struct WatchSettings {
     lasting: Option<Sp<Dur>>,
     /// Time after which a question that still waits is sent again; by default 15m.
     remind: Option<Sp<Dur>>,
+    /// Time after which a survey counts as failed; by default 3m.
+    timeout: Option<Sp<Dur>>,
 }
 
 impl WatchSettings {
     pub fn validate(&self, diags: &Diagnostics) {
-        for time in [self.trouble, self.healthy, self.remind].into_iter().flatten() {
+        for time in [self.trouble, self.healthy, self.remind, self.timeout].into_iter().flatten() {
             if !(Duration::from_secs(1)..=Duration::from_hours(24)).contains(&time.value.0) {
                 diags.error("wrong-value", time.span, "expected 1s to 1d");
             }
@@ -63,7 +62,11 @@ impl WatchSettings {
 
     /// The age beyond which a reading should have been replaced.
     pub fn max_age(&self, is_in_trouble: bool) -> Duration {
-        self.every(is_in_trouble).map_or(MAX_AGE, |every| 2 * every + SURVEY_TIMEOUT)
+        self.every(is_in_trouble).map_or(MAX_AGE, |every| 2 * every + self.timeout())
+    }
+
+    pub fn timeout(&self) -> Duration {
+        self.timeout.map_or(Duration::from_mins(3), |time| time.value.0)
     }
 
     pub fn remind(&self) -> Duration {

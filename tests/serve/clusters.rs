@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 use std::fs;
 use std::net::TcpListener;
+use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -145,6 +146,101 @@ fn run_at_a_terminal_renews_the_state() {
         |query: &str| page(&server, "vera", &format!("/history?{query}")).matches("type=\"checkbox\"").count();
     assert_eq!([history(""), history("inventory=production"), history("inventory=staging")], [1, 1, 0]);
     assert!(history("kind=all") > 2);
+}
+
+#[test]
+fn limited_check_leaves_its_symptom_to_the_survey() {
+    let (team, mut bot, mut pager) = site("watch: { for: 0s, trouble: 1d }");
+    team.write("runbooks/app/mend.yaml", &MEND.replace("grep -q outage", "grep -qv healthy"));
+    let server = team.serve(&[]);
+    check(&server, "production", "app/mend");
+    for (state, subject) in [("degraded", "Degraded on production (app)"), ("outage", "Outage on production (app)")] {
+        set(&team, "production", state);
+        team.ends(0, "check app/mend -i production.yaml --limit box --config serve.yaml");
+        assert_eq!(bot.about("symptom").len(), 0);
+        bot.message(subject);
+    }
+    pager.message("Outage on production (app)");
+    assert_eq!(pager.about("").len(), 1);
+}
+
+#[test]
+fn other_path_to_an_inventory_pages_once() {
+    let (team, _bot, mut pager) = site("watch: { for: 0s, trouble: 1d }");
+    symlink("production.yaml", team.path("live.yaml")).expect("a link");
+    let server = team.serve(&[]);
+    check(&server, "production", "app/mend");
+    set(&team, "production", "outage");
+    team.ends(0, "check app/mend -i live.yaml --config serve.yaml");
+    assert_eq!(pager.message("")["survey"], "app/survey");
+    assert_eq!(pager.about("").len(), 1);
+}
+
+#[test]
+fn healing_overtakes_a_symptom() {
+    let (team, ..) = site(QUICKLY);
+    runbook(&team, "app/other", &format!("{{ id: is, hosts: web, symptom: {{ path: / }} }}, {QUICK}"));
+    set(&team, "production", "outage");
+    let server = team.serve(&[]);
+    check(&server, "production", "app/mend");
+    team.ends(0, "check app/other -i production.yaml");
+    // no new check can replace that one
+    team.write("production/slow", "");
+    team.write(
+        "runbooks/app/other.yaml",
+        &team.read("runbooks/app/other.yaml").replace("path: /", "command: 'while [ -e ~/slow ]; do sleep 0.1; done'"),
+    );
+    assert!(!page(&server, "vera", CLUSTER).contains("was present"));
+    set(&team, "production", "healthy");
+    becomes(&server, "healthy");
+    assert_has(&page(&server, "vera", CLUSTER), "was present");
+}
+
+#[test]
+fn hanging_survey_is_unknown() {
+    let (team, mut bot, _pager) = site("");
+    let hangs = "; while [ -e ~/slow ]; do sleep 0.1; done; cat ~/state', timeout: 2m";
+    team.write("runbooks/app/survey.yaml", &SURVEY.replace("; cat ~/state'", hangs));
+    let server = team.serve(&[]);
+    check(&server, "production", "app/mend");
+    team.write("production/slow", "");
+    team.write("serve.yaml", &(team.read("serve.yaml") + "watch: { for: 0s, healthy: 1s, timeout: 2s }"));
+    assert_has(&bot.message("Unknown state on production")["subject"].to_string(), "it took more than 2s");
+}
+
+#[test]
+fn dynamic_inventory_is_asked_for_each_reading() {
+    let (team, mut bot, _pager) = site(ALWAYS);
+    team.write("hosts.sh", "#!/bin/sh\ncat hosts.json\n");
+    fs::set_permissions(team.path("hosts.sh"), fs::Permissions::from_mode(0o755)).expect("set");
+    let list = |name: &str| {
+        let hosts = json!({ "web": [name], "_meta": { "hostvars": { name: { "ansible_connection": "local" } } } });
+        team.write("next.json", &hosts.to_string());
+        fs::rename(team.path("next.json"), team.path("hosts.json")).expect("moved");
+    };
+    let survey = "runbook: app/survey\nrisk: read-only\napplies_to: { group: web }\ntargets: { one: web }
+steps: [{ id: see, hosts: web, gather: { state: { command: 'test {{host.name}} = new && echo outage || echo healthy' } } }]
+outputs: { state: targets.one.one.outputs.see.state, summary: targets.one.one.name }";
+    team.write("runbooks/app/survey.yaml", survey);
+    team.write("serve.yaml", &team.read("serve.yaml").replace("production.yaml", "hosts.sh"));
+    list("old");
+    let server = team.serve(&[]);
+    becomes(&server, "healthy");
+    list("new");
+    bot.message("Outage on production (app): new");
+}
+
+#[test]
+fn short_stray_alert_is_not_sent() {
+    let (team, mut bot, _pager) = site("watch: { for: 1h }");
+    let server = team.serve(&[]);
+    alert(&server, "firing", "prod").refused(404, "production");
+    // the alarm about an inventory does not wait, and comes from a later round
+    team.write("staging.yaml", "hosts: [");
+    assert_has(&bot.message("The inventory staging cannot be read")["text"].to_string(), "staging.yaml:1: ");
+    assert_eq!(bot.about("fits nothing").len(), 0);
+    team.write("serve.yaml", &team.read("serve.yaml").replace("for: 1h", "for: 1s"));
+    bot.message("fits nothing");
 }
 
 #[test]

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use refloat_base::diag::{Diagnostic, Severity};
 use refloat_base::exit::Exit;
 use refloat_base::reason::{Code, Reason};
-use refloat_base::span::Sources;
+use refloat_base::span::{Sources, Span};
 use refloat_journal::JournalError;
 use refloat_report::{Look, diagnostics, escape, escape_lines, inert};
 use refloat_serve::jobs::ErrorLine;
@@ -84,7 +84,11 @@ pub fn findings(sources: &Sources, findings: &[Diagnostic], common: &Common) -> 
         // without the lines of files, which are not for everyone who sees a job
         Output::Text if JSON_ERRORS.load(Ordering::Relaxed) => {
             let errors = findings.iter().filter(|finding| finding.severity == Severity::Error);
-            errors.for_each(|error| reason(error.reason(sources)));
+            for error in errors {
+                let place = |span: Span| format!("{}:{}: ", sources.get(span.source).name, sources.position(span).0);
+                let place = error.span.filter(|span| !span.is_nowhere()).map(place).unwrap_or_default();
+                reason(Reason { text: place + &error.message, ..error.reason(sources) });
+            }
         }
         Output::Text => {
             let color = anstream::stderr().current_choice() != anstream::ColorChoice::Never;

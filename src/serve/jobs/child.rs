@@ -22,7 +22,6 @@ use crate::channels::Channels;
 use crate::folder::Folder;
 use crate::problem::Problem;
 use crate::reload::LiveSettings;
-use crate::watch::SURVEY_TIMEOUT;
 use refloat_base::ids::RunId;
 use refloat_base::process;
 use refloat_base::reason::{Code, Reason};
@@ -177,6 +176,7 @@ impl Launcher {
         errand: Errand,
         inventory: &str,
         files: Vec<PathBuf>,
+        limit: Duration,
     ) -> Result<Vec<u8>, Problem> {
         let label = format!("the watch of {inventory}");
         let arguments = self.command_line("check", self.subject(inventory, &IndexMap::new())?, files);
@@ -184,8 +184,8 @@ impl Launcher {
         let failed = |error: io::Error| Problem::unavailable(format!("cannot run its process: {error}"));
         let mut child = self.command(arguments, "refloat serve", &assignment).spawn().map_err(failed)?;
         let (_lifeline, errors) = (child.stdin.take(), task::spawn_owned(errors(child.stderr.take(), label)));
-        let late = |_| Problem::unavailable(format!("it took more than {}", Dur(SURVEY_TIMEOUT)));
-        let output = timeout(SURVEY_TIMEOUT, child.wait_with_output()).await.map_err(late)?.map_err(failed)?;
+        let late = |_| Problem::unavailable(format!("it took more than {}", Dur(limit)));
+        let output = timeout(limit, child.wait_with_output()).await.map_err(late)?.map_err(failed)?;
         if output.status.success() {
             return Ok(output.stdout);
         }

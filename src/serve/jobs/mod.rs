@@ -214,8 +214,14 @@ impl Jobs {
     }
 
     /// Runs an errand at once, beside all jobs. Returns its output.
-    pub async fn errand(&self, errand: Errand, inventory: &str, files: Vec<PathBuf>) -> Result<Vec<u8>, Problem> {
-        self.worker.launcher.errand(errand, inventory, files).await
+    pub async fn errand(
+        &self,
+        errand: Errand,
+        inventory: &str,
+        files: Vec<PathBuf>,
+        limit: Duration,
+    ) -> Result<Vec<u8>, Problem> {
+        self.worker.launcher.errand(errand, inventory, files, limit).await
     }
 
     /// The kind under which this project stores such documents.

@@ -26,6 +26,7 @@ pub(super) fn rows(all: &[&BoardRow], board: &Board) -> Markup {
                 td data-label="Symptom" {
                     @match last.and_then(|last| last.symptom) {
                         Some("absent") => "absent",
+                        Some(symptom) if has_healed_since(row, board) => span.meta { "was " (symptom) },
                         Some(symptom) => (badge(Mark::Doubt, symptom)),
                         None => span.meta { "–" },
                     }
@@ -44,6 +45,12 @@ pub(super) fn rows(all: &[&BoardRow], board: &Board) -> Markup {
         }
     };
     table("board", &["Runbook", "Last check", "Symptom", "Last drill", "Next check"], &rows)
+}
+
+/// Whether the cluster of a runbook has become healthy after its last check.
+fn has_healed_since(row: &BoardRow, board: &Board) -> bool {
+    let reading = board.cluster_of(row).filter(|one| !one.is_in_trouble()).and_then(|one| one.reading.as_ref());
+    reading.zip(row.last.as_ref()).is_some_and(|(reading, last)| Timestamp::from(reading.since) > last.checked)
 }
 
 fn readiness(last: &ReadinessRow, row: &BoardRow, board: &Board) -> Markup {

@@ -94,8 +94,8 @@ async fn list(app: &App, inventory: &str, entries: &[Entry]) -> Result<Applicabl
         return Ok(Applicable::default());
     }
     let _turn = ROUTINE.acquire().await;
-    let printed =
-        app.jobs.errand(Errand::List, inventory, entries.iter().map(|entry| entry.file.clone()).collect()).await?;
+    let files = entries.iter().map(|entry| entry.file.clone()).collect();
+    let printed = app.jobs.errand(Errand::List, inventory, files, app.watch().timeout()).await?;
     serde_json::from_slice(&printed).map_err(|error| Problem::unavailable(format!("bug in refloat: {error}")))
 }
 
@@ -113,7 +113,8 @@ async fn read(app: &App, cluster: &Cluster) -> Result<(), Problem> {
     }
     let (at, entries) = (SystemClock::default().now(), app.folder.runbooks().await?);
     let files = entries.iter().filter(|entry| entry.surveys.contains(survey)).map(|entry| entry.file.clone()).collect();
-    if let Err(problem) = app.jobs.errand(Errand::Survey(survey.clone()), inventory, files).await {
+    if let Err(problem) = app.jobs.errand(Errand::Survey(survey.clone()), inventory, files, app.watch().timeout()).await
+    {
         let (_, sources) = app.folder.inventory(Some(inventory))?;
         return Ok(app.journal.add_reading(Reading::failed(&sources, survey, &clean(&problem), at)).await?);
     }

@@ -11,11 +11,12 @@ use super::clusters::Cluster;
 use super::surveyor::Surveyor;
 use crate::app::App;
 use crate::caller::Caller;
+use crate::folder::Entry;
 use crate::jobs::SERVER_NOTE;
 use crate::problem::Problem;
 use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
 use refloat_journal::Reading;
-use refloat_notify::{Hold, Notifier, Served, ServedInventory, Server, Topic, Warning, Watched};
+use refloat_notify::{Hold, Notifier, Requests, Served, ServedInventory, Server, Topic, Warning, Watched};
 use refloat_report::{escape, escape_lines, readiness};
 use refloat_view::diagnoses;
 
@@ -93,17 +94,23 @@ impl Watcher {
         let is_listed = self.app.is_listed();
         let (clusters, now) = (self.app.clusters(&Caller::reader()).await?, SystemClock::default().now());
         let diagnoses = if clusters.is_empty() { Vec::new() } else { self.app.journal.diagnoses().await? };
+        let notifier = self.app.channels.current();
+        let requests = match &notifier {
+            Some(notifier) => notifier.requests(&self.app.journal).await?,
+            None => Requests::default(),
+        };
         for one in &clusters {
-            // by `refloat diagnose`, which stores no reading
-            let has_news =
-                self.app.diagnoses_of(one, &diagnoses).any(|it| Some(it.at) > one.timing.read && it.at <= now);
+            // `refloat diagnose` and some checks store no reading
+            let diagnosed = self.app.diagnoses_of(one, &diagnoses).map(|it| it.at);
+            let mut news = diagnosed.chain(requests.last(&one.inventory, &one.survey));
+            let has_news = news.any(|at| Some(at) > one.timing.read && at <= now);
             let was_checked =
                 one.reading.is_none() && self.checked.contains(&(one.inventory.clone(), one.survey.clone()));
             if was_checked || has_news || one.timing.is_due(now) {
                 self.surveyor.read(&self.app, one);
             }
         }
-        let Some(notifier) = self.app.channels.current() else { return Ok(()) };
+        let Some(notifier) = notifier else { return Ok(()) };
         self.publish(&notifier, &clusters).await?;
         let watched: Vec<Watched> = clusters.iter().map(|one| self.watched(one)).collect();
         notifier.observe_clusters(&self.app.journal, &watched).await?;
@@ -171,11 +178,14 @@ impl Watcher {
     /// Tells checks which clusters this server reports on.
     async fn publish(&mut self, notifier: &Notifier, clusters: &[Cluster]) -> Result<(), Problem> {
         let App { journal, folder, jobs, .. } = &*self.app;
+        let entries = folder.runbooks().await?;
         let inventory = |name: &String| {
             let own = clusters.iter().filter(|one| one.inventory == *name);
             let muted = own.clone().filter(|one| one.mute.is_some()).map(|one| one.survey.clone()).collect();
-            let surveys = own.map(|one| one.survey.clone()).collect();
-            ServedInventory { name: name.clone(), sources: folder.recorded_as(name), surveys, muted }
+            let surveys: Vec<String> = own.map(|one| one.survey.clone()).collect();
+            let survey_of = |entry: &Entry| entry.surveys.iter().find(|survey| surveys.contains(survey)).cloned();
+            let recoveries = entries.iter().filter_map(|it| Some((it.name.clone(), survey_of(it)?))).collect();
+            ServedInventory { name: name.clone(), sources: folder.recorded_as(name), surveys, muted, recoveries }
         };
         let (at, inventories) = (SystemClock::default().now(), folder.inventories().keys().map(inventory).collect());
         let now = Served { at, file: notifier.context.file.clone(), url: self.url.clone(), inventories };
