@@ -50,10 +50,11 @@ pub(super) const ENTRY: Entry = Entry {
 };
 
 /// The fields of [`refloat_quorum::Advice`].
-const OUTPUTS: [&str; 24] = [
+const OUTPUTS: [&str; 25] = [
     "state",
     "summary",
     "leads",
+    "serves",
     "leader",
     "newest",
     "majority",

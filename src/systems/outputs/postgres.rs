@@ -130,6 +130,7 @@ pub struct Members {
 #[expect(clippy::struct_excessive_bools, reason = "they are outputs")]
 pub struct Survey {
     pub state: Health,
+    pub serves: bool,
     pub summary: String,
     pub hosts: Vec<Json>,
     pub causes: Messages,
@@ -186,6 +187,7 @@ impl Survey {
         Self {
             fences,
             state: advice.state,
+            serves: advice.serves,
             summary: words::summary(view, advice),
             hosts: view.up.and(&[&view.silent]).each(|it| row(view, it)),
             causes,

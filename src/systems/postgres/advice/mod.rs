@@ -14,6 +14,7 @@ use view::{View, lacks};
 #[expect(clippy::struct_excessive_bools, reason = "independent findings")]
 pub struct Advice<'a> {
     pub state: Health,
+    pub serves: bool, // one primary takes writes, whatever else is unknown
     pub jammed: bool, // commits wait for a standby
     pub wraps: bool,
     pub unarchived: bool,
@@ -66,12 +67,12 @@ pub fn advise<'a>(view: &View<'a>) -> Advice<'a> {
     advice.alone = live && view.all.0.len() == 1 && head.senders.is_empty();
     let lacks_server = !view.missing.is_empty() || advice.alone && (head.lets_replicate || head.slots_in_use);
     let blind = view.unread.some() || view.copies.any(|it| it.denied);
+    advice.serves =
+        writers.0.len() <= 1 && live && !(head.crowded || head.shut || head.read_only || stuck || advice.jammed);
     advice.state = match writers.0.len() {
         _ if blind || !installed.some() || view.managed.but(&[installed]).some() => Health::Unknown,
         0 if fed.some() => Health::Unknown,
-        count if count > 1 || !live || head.crowded || head.shut || head.read_only || stuck || advice.jammed => {
-            Health::Outage
-        }
+        _ if !advice.serves => Health::Outage,
         _ if whole && !(installed.any(ails) || advice.unarchived || advice.wraps || lacks_server) => Health::Healthy,
         _ => Health::Degraded,
     };
