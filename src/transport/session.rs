@@ -96,7 +96,7 @@ pub(super) struct Session {
     errors: Reader,
     nonce: String,
     number: u64,
-    /// Whether the last answer was read in full, so that another request may follow.
+    /// Whether the last answer is complete and was read in full, so that another request may follow.
     pub(super) in_step: bool,
     pub(super) hello: Hello,
     /// The lock that the runner already has open and checks by itself.
@@ -220,7 +220,8 @@ impl Session {
         let exit = exit.ok_or_else(|| LinkError::lost("unexpected reply from the host"))?;
         let timed_out = words.next() == Some("timeout");
         let (cut_stdout, cut_stderr) = (out.truncated, err.truncated);
-        self.in_step = true;
+        // a process may outlive the timeout, and print into the next answer
+        self.in_step = !timed_out;
         Ok(Answer { exit, stdout: out.bytes(), stderr: err.bytes(), timed_out, cut_stdout, cut_stderr })
     }
 

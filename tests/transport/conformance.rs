@@ -191,7 +191,20 @@ async fn timeouts(link: &dyn Link, dir: &str) {
     let ask = Ask { timeout: second * 3, ..Ask::script("echo before; sleep 1000 | cat") };
     let answer = link.ask(&ask).await.expect("an end");
     assert!(answer.timed_out && answer.exit != 0 && text(&answer.stdout) == "before\n", "{answer:?}");
-    assert_eq!(text(&link.ask(&Ask::script("echo on")).await.expect("the runner lives").stdout), "on\n");
+    assert_eq!(text(&link.ask(&Ask::script("echo on")).await.expect("the link lives").stdout), "on\n");
+    late_output(link, dir).await;
+}
+
+/// A process outlives the timeout of its request, and then prints.
+async fn late_output(link: &dyn Link, dir: &str) {
+    let late = format!(
+        "(trap '' TERM PIPE; until [ -e {dir}/go ]; do sleep 0.1 || :; done; echo late || :; : >{dir}/printed) & wait"
+    );
+    let answer = link.ask(&Ask { timeout: Duration::from_secs(1), ..Ask::script(late) }).await.expect("an end");
+    assert!(answer.timed_out, "{answer:?}");
+    // it prints during the next request, unless a slow host has killed it by now
+    let next = format!(": >{dir}/go; for _ in 1 2 3 4 5 6 7 8 9; do [ -e {dir}/printed ] || sleep 0.1; done; echo on");
+    assert_eq!(text(&link.ask(&Ask::script(next)).await.expect("the link lives").stdout), "on\n");
 }
 
 /// What prints goes on, on either stream, and what prints no more is ended with all that it has started.
