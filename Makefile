@@ -1,4 +1,4 @@
-.PHONY: help demo drills outages outages-red pods containers quorums quorums-red worlds test nightly lint install-test release-test reworded fuzz bench upgrade rebuilds picture screenshots book build static deb image
+.PHONY: help demo drills outages outages-red kills pods containers quorums quorums-red worlds test nightly lint install-test release-test reworded fuzz bench upgrade rebuilds picture screenshots book build static deb image
 
 help: ## shows this list
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' Makefile
@@ -14,6 +14,9 @@ outages: ## 100 generated outages, counted by verdict; SYSTEM= (consul), DRILL=p
 
 outages-red: ## plants harms in the runbooks, one at a time; an outage must go red for each; ONLY='NAME ...'
 	@sh tests/scripts/outages-red.sh
+
+kills: ## kills refloat, ssh and sshd's sessions at random times; REFLOAT_POINTS=N (4000), REFLOAT_SEED=
+	@REFLOAT_SEED=$${REFLOAT_SEED:-$$(date -u +%Y%m%d)0000} REFLOAT_POINTS=$${REFLOAT_POINTS:-4000} sh tests/scripts/test.sh kills-random
 
 pods: build ## outages of Consul in the pods of a real Kubernetes; needs root; ONLY='NAME ...'
 	@sh tests/scripts/packages.sh kubernetes
@@ -35,7 +38,7 @@ worlds: ## the recoveries of Consul on hosts as real fleets have them; ONLY=NAME
 test: ## every test that needs no lab, browser or download, and the demo
 	@sh tests/scripts/test.sh quick
 
-nightly: ## all tests that .ci/run leaves out, in pieces; needs root; ONLY='worlds kills-random' for some, ONLY=--list names them
+nightly: ## the regression tests that .ci/run leaves out, in pieces; needs root; ONLY='worlds kills' for some, ONLY=--list names them
 	@bash tests/scripts/nightly.sh $(ONLY)
 
 lint: ## rustfmt, shellcheck, actionlint, ruff, mypy, eslint and clippy

@@ -1,4 +1,4 @@
-//! The gate and `make nightly` together run every test and every drill.
+//! The gate, `make nightly` and `make kills` together run every test and every drill.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -33,8 +33,11 @@ fn sets() -> Vec<(String, String)> {
 #[test]
 fn every_set_of_tests_runs() {
     let pieces = pieces();
-    let runs = |set: &str| pieces.iter().any(|(_, command)| command.ends_with(&format!("tests {set}")));
-    assert_eq!(sets().into_iter().map(|(set, _)| set).filter(|set| !runs(set)).collect::<Vec<_>>(), ["gate"]);
+    let runs = |set: &str| pieces.iter().any(|(_, command)| format!("{command};").contains(&format!("tests {set};")));
+    assert_eq!(
+        sets().into_iter().map(|(set, _)| set).filter(|set| !runs(set)).collect::<Vec<_>>(),
+        ["gate", "kills-random"]
+    );
 }
 
 #[test]
@@ -65,10 +68,19 @@ fn every_system_has_drills_and_outages() {
     let systems: Vec<_> = folders.filter(|folder| folder.path().join("tests/outages.drill.yaml").exists()).collect();
     assert!(!systems.is_empty());
     for system in systems {
-        for kind in ["drills", "outages"] {
+        for kind in ["drills", "regressions"] {
             let name = format!("{kind}-{}", system.file_name().display());
             assert!(is_piece(&name), "add the piece {name} to tests/scripts/nightly.sh");
         }
+    }
+}
+
+#[test]
+fn results_name_each_piece_at_most_once() {
+    let (results, mut pieces) = (text("tests/nightly.tsv"), pieces());
+    for name in results.lines().skip(1).filter_map(|row| row.split('\t').nth(2)) {
+        let at = pieces.iter().position(|(piece, _)| piece == name);
+        pieces.remove(at.unwrap_or_else(|| panic!("{name} is no piece, or has two results")));
     }
 }
 

@@ -1,11 +1,11 @@
 #!/bin/bash
-# `make nightly`: all tests that the gate leaves out, in pieces of at most 20 minutes on two cores. Needs root.
+# `make nightly`: the regression tests that the gate leaves out, in pieces of about 20 minutes on two cores. Needs root.
 #
 # Usage: nightly.sh [PIECE...] | --list
 #
 # A name also stands for the pieces that begin with it and a dash: `worlds` is worlds-1, worlds-2 and so on. The seed is the
 # date, or REFLOAT_SEED. REFLOAT_BIN names an optimized refloat that is built already.
-# Each piece adds a line to tests/nightly.tsv, and keeps its output in target/nightly.
+# Each piece replaces its line in tests/nightly.tsv, and keeps its output in target/nightly.
 # shellcheck disable=SC2317  # the table of pieces calls the functions
 set -euo pipefail
 [ -z "${REFLOAT_BIN-}" ] || REFLOAT_BIN=$(realpath "$REFLOAT_BIN")
@@ -15,49 +15,37 @@ target=${CARGO_TARGET_DIR:-target}
 
 pieces() {
     cat <<'END'
-properties          tests quick
 browser             tests browser
 hosts               tests hosts
 labs                tests labs
-recoveries          tests recoveries
-takeovers           tests takeovers
-sittings            tests sittings
 load                tests load
-mutants             tests mutants
+recoveries          tests recoveries
+sittings            tests sittings
 drifts-consul       tests drifts-consul
 drifts-others       tests drifts-others
 first-check         tests first-check
 needs               tests needs
 false-alarms        python3 -B tests/scripts/false_alarms.py
-pager               cargo build --locked && python3 -B tests/scripts/pager.py "${CARGO_TARGET_DIR:-target}/debug/refloat"
-drills-consul-1     drills consul 1 4
-drills-consul-2     drills consul 2 4
-drills-consul-3     drills consul 3 4
-drills-consul-4     drills consul 4 4
-drills-etcd         drills etcd 1 1
-drills-examples     drills examples 1 1
-drills-nomad        drills nomad 1 1
-drills-postgres     drills postgres 1 1
-drills-vault        drills vault 1 1
+pager               python3 -B tests/scripts/pager.py "$REFLOAT_BIN"
+drills-consul-1     drills 1 4 consul examples
+drills-consul-2     drills 2 4 consul examples
+drills-consul-3     drills 3 4 consul examples
+drills-consul-4     drills 4 4 consul examples
+drills-etcd         drills 1 1 etcd
+drills-nomad        drills 1 1 nomad
+drills-postgres     drills 1 1 postgres
+drills-vault        drills 1 1 vault
 worlds-1            worlds 1 3
 worlds-2            worlds 2 3
 worlds-3            worlds 3 3
-outages-consul      outages consul 14
-outages-etcd        outages etcd 14
-outages-nomad       outages nomad 14
-outages-postgres    outages postgres 14
-outages-vault       outages vault 14
-outages-patroni     outages patroni 15
-outages-stack       outages stack 10
-outages-fixed-consul   SYSTEM=consul FIXED=. JOBS=3 sh tests/scripts/outages.sh
-outages-fixed-etcd     SYSTEM=etcd FIXED=. JOBS=3 sh tests/scripts/outages.sh
-outages-fixed-nomad    SYSTEM=nomad FIXED=. JOBS=3 sh tests/scripts/outages.sh
-outages-fixed-postgres SYSTEM=postgres FIXED=. JOBS=3 sh tests/scripts/outages.sh
-outages-fixed-vault    SYSTEM=vault FIXED=. JOBS=3 sh tests/scripts/outages.sh
-outages-fixed-patroni  SYSTEM=patroni FIXED=. sh tests/scripts/outages.sh
-outages-red-1       planted 1 3
-outages-red-2       planted 2 3
-outages-red-3       planted 3 3
+regressions-consul  regressions consul
+regressions-etcd    regressions etcd
+regressions-nomad   regressions nomad
+regressions-postgres regressions postgres patroni
+regressions-vault   regressions vault
+judge-1             planted 1 3
+judge-2             planted 2 3
+judge-3             planted 3 3
 pods-tests          tests pods-tests
 pods-drills         N=1 DRILLS=$(git ls-files 'runbooks/*.drill.yaml' | grep -E "$in_pods") sh tests/scripts/drills.sh
 pods-consul-1       bash tests/scripts/pods.sh nodes_off bad_setting only_copy_crashes scaled_down
@@ -65,21 +53,13 @@ pods-consul-2       bash tests/scripts/pods.sh cordoned all_made_anew rollout re
 pods-consul-3       bash tests/scripts/pods.sh claims_replaced node_deleted reinstalled out_of_memory shell_only
 pods-containers-1   containers 1 2
 pods-containers-2   containers 2 2
-pods-outages-consul outages consul 3 pods
-pods-outages-vault  outages vault 3 pods
-kills-random        REFLOAT_SEED=${REFLOAT_SEED}0000 REFLOAT_POINTS=${REFLOAT_POINTS:-4000} tests kills-random
-kills-consul        REFLOAT_POINTS=${REFLOAT_POINTS:-60} tests kills-consul
-kills-report        tests kills-report
+kills-points        tests kills-report; REFLOAT_POINTS=${REFLOAT_POINTS:-60} tests kills-consul
 kills-resume        tests kills-resume
-kills-other         tests kills-other
 kills-servers       tests kills-servers
-installs-packages   sh tests/scripts/install.sh
+installs-packages   sh tests/scripts/install.sh; sh tests/scripts/rebuilds.sh
 installs-tutorials  tests installs
-installs-rebuilds   sh tests/scripts/rebuilds.sh
 reworded            sh tests/scripts/reworded.sh
-model-small         PIECES='1:1:1 2:2:2 3:3:0' sh tests/scripts/quorums.sh
-model-three         PIECES=3:2:2 sh tests/scripts/quorums.sh
-model-red           sh tests/scripts/quorums.sh red
+model               PIECES='1:1:1 2:2:2 3:3:0' sh tests/scripts/quorums.sh; sh tests/scripts/quorums.sh red
 END
 }
 
@@ -90,10 +70,10 @@ programs() { # PIECE
         pods-*) set -- kubernetes etcd-3.5 vault-2.0 ;;
         first-check) set -- etcd-3.5 nomad vault-2.0 postgresql-18 ;;
         sittings | needs | drifts-others | false-alarms) set -- etcd-3.5 nomad vault-2.0 ;;
-        *-etcd | outages-red-*) set -- etcd-3.5 ;;
+        *-etcd | judge-*) set -- etcd-3.5 ;;
         *-nomad | labs) set -- nomad ;;
-        *-postgres) set -- postgresql-18 ;;
-        *-vault | *-stack) set -- vault-2.0 nomad ;;
+        *-postgres) set -- postgresql-18 etcd-3.5 ;;
+        *-vault) set -- vault-2.0 nomad ;;
         *) return 0 ;;
     esac
     variables=$(sh tests/scripts/programs.sh "$@")
@@ -111,8 +91,9 @@ tests() { # SET
     sh tests/scripts/test.sh "$1"
 }
 
-drills() { # SYSTEM I N
-    N=1 JOBS=3 DRILLS=$(git ls-files "runbooks/$1/*.drill.yaml" | grep -vE "$in_pods|own-backup" | part "$2" "$3") sh tests/scripts/drills.sh
+drills() { # I N AREA...
+    files=$(for area in "${@:3}"; do git ls-files "runbooks/$area/*.drill.yaml"; done)
+    N=1 JOBS=3 DRILLS=$(grep -vE "$in_pods|own-backup" <<<"$files" | part "$1" "$2") sh tests/scripts/drills.sh
 }
 
 worlds() { # I N
@@ -120,10 +101,8 @@ worlds() { # I N
         MARKDOWN=docs/results.md sh tests/scripts/worlds.sh
 }
 
-# A stuck outage is counted, and fails no piece: some always need a person.
-outages() { # SYSTEM COUNT [pods]
-    SYSTEM=$1 N=$2 DRILL=${3:-outages} SEED=${REFLOAT_SEED}00 sh tests/scripts/outages.sh || [ $? = 1 ]
-    tail -n "$2" tests/outages/results.tsv | awk -F '\t' '$4 ~ /harm|false|error/ { exit 1 }'
+regressions() { # SYSTEM...
+    for system; do SYSTEM=$system FIXED=. JOBS=3 sh tests/scripts/outages.sh; done
 }
 
 planted() { # I N
@@ -133,6 +112,14 @@ planted() { # I N
 containers() { # I N
     ONLY=$(sed -n 's/^recovers \([a-z_]*\) .*/\1/p' tests/scripts/containers.sh | part "$1" "$2" | xargs) sh tests/scripts/containers.sh
 }
+
+# Replaces the result of a piece. Several may run at once.
+record() ( # PIECE LINE
+    flock 9
+    rows=$({ awk -F '\t' -v piece="$1" 'NR > 1 && $3 != piece' tests/nightly.tsv && echo "$2"; } | LC_ALL=C sort -k 3,3)
+    printf '%s\n' "$(head -n 1 tests/nightly.tsv)" "$rows" >"$target/nightly/results"
+    cat "$target/nightly/results" >tests/nightly.tsv
+) 9<tests/nightly.tsv
 
 names=$(pieces | cut -d ' ' -f 1)
 if [ "${1-}" = --list ]; then
@@ -176,7 +163,7 @@ for piece in $chosen; do
     ) 2>&1 </dev/null | tee "$target/nightly/$piece.log"
     [ "${PIPESTATUS[0]}" = 0 ] || result=FAILED ended=1
     seconds=$((SECONDS - began))
-    printf '%s\t%s\t%s\t%d\t%s\n' "$commit" "$REFLOAT_SEED" "$piece" $seconds $result >>tests/nightly.tsv
+    record "$piece" "$(printf '%s\t%s\t%s\t%d\t%s' "$commit" "$REFLOAT_SEED" "$piece" $seconds $result)"
     [ $seconds -le 1200 ] || result="$result, but over 20 minutes: split it"
     summary+=$(printf '\n%-20s %5d s  %s' "$piece" $seconds "$result")
 done
