@@ -90,7 +90,7 @@ pub enum Code {
     NoSession,
     /// The connection was lost during a request.
     ConnectionLost,
-    /// The work is proved not to have started.
+    /// The work has certainly not started.
     NotStarted,
     /// The work may have run, and nobody can tell.
     OutcomeUnknown,
@@ -106,7 +106,7 @@ pub enum Code {
     UndoFailed,
     /// A host is past the point of no return.
     NoReturn,
-    /// The proof of the run has not held since a duty.
+    /// The verification of the run has not held since a duty.
     Unproved,
     /// A runbook, a param or the inventory is invalid.
     Invalid,

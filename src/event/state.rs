@@ -404,7 +404,7 @@ impl RunState {
         }
     }
 
-    /// A host may have changed since the run proved its result.
+    /// A host may have changed since the run verified its result.
     fn needs_proof(&mut self) {
         if let Some(recovery) = &mut self.recovery {
             recovery.is_proved = false;

@@ -33,7 +33,7 @@ pub enum JournalError {
     /// Another process writes for a long time.
     #[error("{} has been locked by another process for more than 5 s; if no refloat is running, look for a backup or copy in progress", path.display())]
     Busy { path: PathBuf },
-    #[error("the journal {} is damaged: {why}{}", path.display(), ways_on(path))]
+    #[error("the journal {} is corrupt: {why}{}", path.display(), ways_on(path))]
     Corrupt { path: PathBuf, why: String },
     /// Runs have left output, but the journal is missing or empty.
     #[error("the journal {} is {}, and the output of {runs} run{} is still beside it{}", path.display(), if *missing { "missing" } else { "empty" }, if *runs == 1 { "" } else { "s" }, ways_on(path))]
@@ -116,7 +116,7 @@ pub enum JournalError {
     #[error("refused an event that is impossible here; this is a bug in refloat")]
     Illegal(#[from] Illegal),
     /// A run's history fails verification.
-    #[error("the history of run {run} is damaged; it can be read but not resumed")]
+    #[error("the history of run {run} is corrupt; it can be read but not resumed")]
     Damaged {
         run: RunId,
         #[source]

@@ -110,7 +110,7 @@ pub enum LabError {
         source: std::io::Error,
     },
     /// The lab's record is damaged.
-    #[error("{} is damaged; kill the process in outer.pid and remove the folder", path.display())]
+    #[error("{} is corrupt; kill the process in outer.pid and remove the folder", path.display())]
     Record {
         /// Its path.
         path: PathBuf,

@@ -48,7 +48,7 @@ pub enum PlanFileError {
         "refloat {version} wrote it in a format that this version cannot read; make the plan again with this version, or run it with refloat {version}"
     )]
     Form { version: String },
-    #[error("it was edited or damaged: its digest does not match; make the plan again")]
+    #[error("it was edited or is corrupt: its digest does not match; make the plan again")]
     Damaged,
 }
 

@@ -85,7 +85,7 @@ pub fn restore(
     for (name, kept) in &stored.files {
         match kept.bytes() {
             Some(content) => drop(files.insert(name.clone(), Arc::from(content))),
-            None => diags.push(Diagnostic::placeless("stored-plan", format!("the stored file `{name}` is damaged"))),
+            None => diags.push(Diagnostic::placeless("stored-plan", format!("the stored file `{name}` is corrupt"))),
         }
     }
     if diags.has_errors() {
@@ -194,7 +194,7 @@ fn vars(
     for (name, position) in &stored.shared {
         match shared.get(*position) {
             Some(value) => drop(vars.insert(name.clone(), Arc::clone(value))),
-            None => diags.push(Diagnostic::placeless("stored-plan", format!("the stored var `{name}` is damaged"))),
+            None => diags.push(Diagnostic::placeless("stored-plan", format!("the stored var `{name}` is corrupt"))),
         }
     }
     for (name, kept) in &stored.vars {

@@ -161,7 +161,7 @@ impl Used<'_> {
         let (name, span) = (name.value.as_str(), self.name.span);
         let stage = match self.moment {
             Moment::Pause => format!("Hook {name}: pause before the first change"),
-            Moment::Proof => format!("Hook {name}: proof"),
+            Moment::Proof => format!("Hook {name}: verification"),
             Moment::Lift => format!("Hook {name}: lift the pause"),
         };
         let word = |text: &str| text::from_json(&json!(text), span);

@@ -130,7 +130,7 @@ pub struct Way {
     pub from_snapshot: Option<FromSnapshot>,
 }
 
-/// The survivor of a forced quorum that gives up its damaged log.
+/// The survivor of a forced quorum that gives up its corrupt log.
 #[derive(Clone, Debug, Serialize)]
 pub struct FromSnapshot {
     pub server: String,
@@ -164,7 +164,7 @@ pub enum Refusal {
     Obstacle,
     /// The servers could elect a leader if they reached each other.
     Partition,
-    /// The newest copy is damaged.
+    /// The newest copy is corrupt.
     Damaged,
     /// A survivor with older data could win.
     OlderMayWin,
@@ -192,7 +192,7 @@ pub struct Groups {
     pub outsiders: HostSet,
     /// Servers that SSH does not reach.
     pub silent: HostSet,
-    /// Silent servers whose Raft port answers.
+    /// Unreachable servers whose Raft port answers.
     pub alive: HostSet,
     /// Servers without an obstacle.
     pub able: HostSet,

@@ -10,7 +10,7 @@ use super::host_set::HostSet;
 use super::reading::{Cluster, Kind, Log, Position, Reading};
 use super::view::{View, names};
 
-/// The terms that the new log skips. The lost entries and the silent servers may be of terms that no reading shows.
+/// The terms that the new log skips. The lost entries and the unreachable servers may be of terms that no reading shows.
 const SKIPPED_TERMS: u64 = 1000;
 
 /// The copy that is left of a damaged one without its log.

@@ -18,7 +18,7 @@ pub struct Cluster {
     pub moved_votes: MovedVotes,
     /// Whether a running server tells its last entry.
     pub can_ask: bool,
-    /// Whether a forced quorum can replace a damaged log, and start from the snapshot beside it.
+    /// Whether a forced quorum can replace a corrupt log, and start from the snapshot beside it.
     pub starts_from_snapshot: bool,
     /// The only stopped servers that may be started.
     pub only: Option<HostSet>,
@@ -75,7 +75,7 @@ pub struct Reading {
     pub state: State,
     /// Its ID in Raft.
     pub id: Option<String>,
-    /// The address at which it listens for Raft now; for a silent host, the best guess.
+    /// The address at which it listens for Raft now; for an unreachable host, the best guess.
     pub address: Option<String>,
     /// Its role; `server` by default.
     #[serde(default)]
@@ -107,7 +107,7 @@ pub struct Reading {
     /// A copy that an earlier run has left. It changes no advice.
     #[serde(skip)]
     pub fenced: Option<Aside>,
-    /// Whether its copy counts as damaged only because the server fails on it. It changes no advice.
+    /// Whether its copy counts as corrupt only because the server fails on it. It changes no advice.
     #[serde(skip)]
     pub fails_on_data: bool,
     /// Whether its disk has no room for an entry.
@@ -128,7 +128,7 @@ pub struct Reading {
     /// Whether its data cannot be moved aside, as on a read-only disk. No quorum is forced that would have to fence it.
     #[serde(default)]
     pub unfenceable: bool,
-    /// Whether it is silent though its disk is known to exist, as with a stopped pod. No quorum is forced until a person
+    /// Whether it is unreachable though its disk is known to exist, as with a stopped pod. No quorum is forced until a person
     /// names `lost`.
     #[serde(default)]
     pub parked: bool,
@@ -185,7 +185,7 @@ pub struct Log {
     pub terms: Vec<Position>,
     /// Its latest configuration.
     pub servers: Vec<Member>,
-    /// Its sound snapshot. It counts only if the log is damaged.
+    /// Its sound snapshot. It counts only if the log is corrupt.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub floor: Option<Floor>,
 }
@@ -307,7 +307,7 @@ impl Reading {
         self.kind() == Kind::Read
     }
 
-    /// Whether its copy is damaged, and does not even show its last entry.
+    /// Whether its copy is corrupt, and does not even show its last entry.
     pub(super) fn is_blind(&self) -> bool {
         self.kind() == Kind::Damaged && self.position().is_none()
     }

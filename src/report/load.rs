@@ -64,7 +64,7 @@ impl Recorded {
         let (mut view, mut printed) = self.report().view_and_outputs();
         if let Some(damage) = &self.damage {
             view.warnings
-                .push(format!("the history is damaged; this report covers only the part before that: {damage}"));
+                .push(format!("the history is corrupt; this report covers only the part before that: {damage}"));
         }
         // failures get their room first
         printed.sort_by_key(|one| urgency(view.steps[one.step].results[one.result].mark));
@@ -102,7 +102,7 @@ async fn read_output(journal: &Journal, run: &RunId, output: &Output, fits: bool
         let text = String::from_utf8_lossy(&kept);
         (both_ends(&text), (*omitted > 0 || text.len() > ONE_OUTPUT).then_some("the middle is left out"))
     } else {
-        (tail, Some("only the end: the stored output is missing or damaged"))
+        (tail, Some("only the end: the stored output is missing or corrupt"))
     };
     let stream = match output.stream {
         Stream::Stdout => "stdout",

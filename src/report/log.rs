@@ -54,7 +54,7 @@ impl LogEntry {
         if let Some(whole) = whole {
             match journal.blob(&run, &whole).await?.filter(|kept| !kept.is_empty()) {
                 Some(kept) => text = String::from_utf8_lossy(&kept).into_owned(),
-                None => line.push_str("; only a part: the stored output is missing or damaged"),
+                None => line.push_str("; only a part: the stored output is missing or corrupt"),
             }
         }
         Ok(std::iter::once(line).chain(shown_lines(&text)).map(|line| line + "\n").collect())

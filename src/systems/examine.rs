@@ -260,7 +260,7 @@ pub fn examine(subject: &Subject, signs: &Signs, observed: &Observed) -> Conditi
     let answers = signs.api == Api::Answers;
     let crash = failure.filter(|error| !is_mended(error, subject, signs, observed)).map(str::to_owned);
     let damage = match observed.copy {
-        LogState::Damaged => observed.copy_why.clone().or_else(|| Some("its data is damaged".to_owned())),
+        LogState::Damaged => observed.copy_why.clone().or_else(|| Some("its data is corrupt".to_owned())),
         LogState::Read if observed.ending == Ending::Damage => crash.clone(),
         _ => None,
     };

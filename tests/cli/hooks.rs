@@ -310,7 +310,7 @@ fn failed_proof_undoes_nothing() {
     site.write("a/broken", "");
     site.write("b/broken", "");
     let said = site.recover();
-    said.is(1, "the recovery is done, but not its proof `app.proof`");
+    said.is(1, "the recovery is done, but not its verification `app.proof`");
     assert!(!said.all().contains("refloat undo"), "{said:?}");
     assert_eq!(site.logs(), ["disable change enable", "disable", ""]);
     site.remove("a/broken");

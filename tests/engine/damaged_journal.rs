@@ -43,7 +43,7 @@ fn no_host_is_changed_when_the_journal_is_damaged_and_it_is_saved() {
     bytes[middle] = 0xff;
     fs::write(&database, bytes).expect("a file");
 
-    refused(&env, "journal.db is damaged");
+    refused(&env, "journal.db is corrupt");
     let listed = env.refloat(&["runs", "--output", "json"]);
     assert_eq!(ids(&listed), before, "what can be read is shown: {listed:?}");
     let aside = env.refloat(&[&RUN[..], &["--state", "elsewhere"]].concat());
@@ -115,7 +115,7 @@ fn a_run_can_be_ended_whose_journal_was_damaged_since() {
     let leaf = (2..bytes.len() / 4096).map(|page| page * 4096).find(|at| bytes[*at] == 10).expect("a leaf");
     let file = fs::OpenOptions::new().write(true).open(env.path("state/journal.db")).expect("a file");
     file.write_all_at(&[0xff], leaf as u64).expect("written");
-    env.refloat(&["check", "book.yaml", "-i", "inventory.yaml"]).is(6, "is damaged");
+    env.refloat(&["check", "book.yaml", "-i", "inventory.yaml"]).is(6, "is corrupt");
     env.refloat(&["cancel", &id, "--now"]).is(0, &id);
     assert_eq!(run.end().code, Some(130));
 }

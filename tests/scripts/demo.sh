@@ -92,7 +92,7 @@ until on consul-1 consul kv get -stale demo/100 >/dev/null 2>&1; do
     [ $(($(date +%s) - written)) -lt 90 ] || fail "the keys do not reach consul-1"
 done
 
-say "The outage: consul-2's server is killed and its data is damaged, consul-3 loses its power"
+say "The outage: consul-2's server is killed and its data is corrupt, consul-3 loses its power"
 lab break kill consul-2 consul keep-down
 lab break run consul-2 'echo damaged >/var/lib/consul/raft/raft.db'
 lab break power-off consul-3

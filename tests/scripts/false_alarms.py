@@ -1,6 +1,6 @@
 """Diagnoses a healthy lab of each system under writes, while clients come and go, and fails on each alarm. Needs root.
 
-An alarm is any state but `healthy`, or a host's `why` that speaks of unreadable or damaged files. The diagnoses go on beyond
+An alarm is any state but `healthy`, or a host's `why` that speaks of unreadable or corrupt files. The diagnoses go on beyond
 their count until each kind of change has succeeded during them.
 """
 

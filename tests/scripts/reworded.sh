@@ -47,7 +47,7 @@ batches done. Continue with|batches are over. Next are
 \nWhat now?|\nAnd then?
 "May change {}."|"Could alter {}."
 "Changes nothing on any host."|"Leaves all hosts alone."
-Not proved dead, only silent|Silent, and perhaps alive
+No answer, but may still run|Silent, and perhaps alive
 "{ANSWER} = {text}"|"they said {text}"
 the server resumed {label} after an interruption|picked up again
 "expected {expected}{FOUND}{found}"|"wanted {expected}, but saw {found}"

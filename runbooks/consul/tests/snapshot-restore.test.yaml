@@ -93,17 +93,17 @@ cases:
     world: *useless
     expect: { outcome: refused, step: cluster-safe, message: first try consul/quorum-loss }
 
-  - name: the snapshot is damaged
+  - name: the snapshot is corrupt
     params: { data_is_useless: true }
-    world: { consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } }, consul-1: { commands: { backup.sh *: { stdout: '{ "error": "is damaged", "is_copy": false, "seal": "", "is_ours": true, "meta": {}, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' } } } }
-    expect: { outcome: refused, step: is-whole, message: is damaged }
+    world: { consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": *nobody } }, consul-1: { commands: { backup.sh *: { stdout: '{ "error": "is corrupt", "is_copy": false, "seal": "", "is_ours": true, "meta": {}, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' } } } }
+    expect: { outcome: refused, step: is-whole, message: is corrupt }
 
   - name: a snapshot of other servers needs its own answer
     answers: { other-cluster: "no" }
     world: { <<: *new, consul-1: { commands: { backup.sh *: { stdout: '{ "error": null, "is_copy": false, "seal": "", "is_ours": false, "meta": {}, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' } } } }
     expect: { outcome: refused, step: other-cluster, changed: [] }
 
-  - name: a kept copy with a damaged log is refused
+  - name: a kept copy with a corrupt log is refused
     world:
       <<: *new
       consul-1:

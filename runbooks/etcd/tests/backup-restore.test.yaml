@@ -57,7 +57,7 @@ cases:
         commands: *whole
     expect: { outcome: ok, changed: [ from-here ] }
 
-  - name: a silent member gets a duty
+  - name: an unreachable member gets a duty
     world:
       etcd-3: { unreachable: true }
     expect: { outcome: ok, duties: [ etcd-3/fence ] }

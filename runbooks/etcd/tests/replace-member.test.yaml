@@ -81,7 +81,7 @@ world:
     after: { start: { commands: { state.sh *: *works } } }
 
 cases:
-  - name: a damaged member is removed, and joins as a learner
+  - name: a corrupt member is removed, and joins as a learner
     expect:
       outcome: ok
       commands: { etcd-1: [ etcdctl member remove a3, "etcdctl member add * --learner *", "*member promote*" ] }
@@ -157,7 +157,7 @@ cases:
       etcd-3: { facts: { etcd_log *: { error: input/output error } } }
     expect: { outcome: refused, step: cluster-safe, message: input/output error, changed: [] }
 
-  - name: its damaged log is ahead of the leader
+  - name: its corrupt log is ahead of the leader
     world:
       etcd-3:
         facts:

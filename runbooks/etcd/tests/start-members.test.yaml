@@ -184,7 +184,7 @@ cases:
           etcd_log *: { cluster: c1, member: a3, term: 3, index: 90, commit: 90, members: *members }
     expect: { outcome: ok, files: { etcd-1: { "/data/member.before-{{run.id}}/snap/db": old } } }
 
-  - name: a silent member may have the last writes, and the person says no
+  - name: an unreachable member may have the last writes, and the person says no
     answers: { accept-silent: "no" }
     world:
       etcd-1: { unreachable: true }

@@ -86,7 +86,7 @@ variants:
       - { id: back, hosts: nomad-1, sudo: true, run: nomad-api var/drill/theirs && ! nomad-api var/drill/ours }
       - { id: untouched, hosts: nomad-2, sudo: true, require: { <<: *sum, that: result.value == setup.copy.sum } }
 
-  - name: their data is damaged, and they have no servers to join
+  - name: their data is corrupt, and they have no servers to join
     lab: { kit: nomad-flags, hosts: *three }
     params: { discard_data: true }
     answers: { agree: eu }

@@ -136,8 +136,8 @@ cases:
     world: { nomad-1: { after: { agree: { http: { "http://127.0.0.1:4646/v1/status/leader?stale": *leader } } } } }
     expect: { outcome: failed, step: stop, undone: [ from-there ] }
 
-  - name: the snapshot is damaged
-    world: { nomad-2: { commands: { backup.sh *: { stdout: '{ "error": "is damaged", "is_copy": false, "seal": "", "is_ours": true, "meta": {}, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' } } } }
+  - name: the snapshot is corrupt
+    world: { nomad-2: { commands: { backup.sh *: { stdout: '{ "error": "is corrupt", "is_copy": false, "seal": "", "is_ours": true, "meta": {}, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' } } } }
     expect: { outcome: refused, step: cluster-safe, message: damaged, changed: [] }
 
   - name: this Nomad cannot read it

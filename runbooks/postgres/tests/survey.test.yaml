@@ -757,7 +757,7 @@ cases:
         commands: { files.sh: *stopped-standby, login.sh upstream: { stdout: "name=s\nupstream=db-1" } }
     expect: { outcome: ok, outputs: { to_start: [], to_point: null, causes: { file_access: "*db-3*" } } }
 
-  - name: a server whose checkpoint is damaged gets a new copy, and no further start
+  - name: a server whose checkpoint is corrupt gets a new copy, and no further start
     world:
       db-3:
         facts: { last_exit pg: { failed: true, lines: [ "PANIC:  could not locate a valid checkpoint record" ] } }

@@ -1,5 +1,5 @@
 drill: vault/snapshot-restore
-title: Two servers have lost their data and the third has damaged data; a snapshot is left
+title: Two servers have lost their data and the third has corrupt data; a snapshot is left
 runbook: vault/snapshot-restore
 lab: { kit: vault, hosts: &three { "vault-[1:3]": { groups: [vault_servers] } } }
 params: { snapshot: /var/vault.snap, snapshot_host: vault-2 }
@@ -130,7 +130,7 @@ variants:
       - *stop
       - wipe_data: { hosts: vault_servers, path: /var/lib/vault }
       - run: { hosts: vault-2, command: truncate -s -2000 /var/vault.snap }
-    expect: { outcome: refused, step: is-whole, message: is damaged, unchanged: [ vault-1, vault-2 ] }
+    expect: { outcome: refused, step: is-whole, message: is corrupt, unchanged: [ vault-1, vault-2 ] }
     verify: []
 
   - name: slow-start           # three times the limit of its wait

@@ -116,9 +116,9 @@ cases:
       vault-2: { unreachable: true }
     expect: { outcome: refused, step: cluster-safe, message: repair SSH }
 
-  - name: the snapshot is damaged
-    world: { vault-1: { commands: { backup.sh *: { stdout: '{ "error": "is damaged", "is_copy": false, "seal": "", "is_ours": true, "meta": {}, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' } } } }
-    expect: { outcome: refused, step: is-whole, message: vault.snap is damaged }
+  - name: the snapshot is corrupt
+    world: { vault-1: { commands: { backup.sh *: { stdout: '{ "error": "is corrupt", "is_copy": false, "seal": "", "is_ours": true, "meta": {}, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' } } } }
+    expect: { outcome: refused, step: is-whole, message: vault.snap is corrupt }
 
   - name: a disk has no room for it
     world: { vault-2: { facts: { volume *: { free_bytes: 1000 } } } }

@@ -49,7 +49,7 @@ variants:
             {{values.init.keys[2]}} {{values.init.keys[3]}} {{values.init.keys[4]}}
         run: typed-keys
 
-  - name: the keys fit, and an entry of the data is damaged
+  - name: the keys fit, and an entry of the data is corrupt
     lab: { kit: vault, hosts: { vault-1: { groups: [vault_servers] } } }
     answers: { key: "{{values.init.keys}}" }
     faults:

@@ -79,7 +79,7 @@ cases:
         after: { submit: [ {} ] }
     expect: { outcome: failed, step: keys }
 
-  - name: the keys fit, and the data of one server is damaged
+  - name: the keys fit, and the data of one server is corrupt
     world:
       vault-3:
         http:

@@ -216,7 +216,7 @@ impl Job {
                 return Err(self.sender.changed());
             }
             if arrived != sum {
-                let why = format!("the copy is damaged: its checksum is {arrived}, and that of the source is {sum}");
+                let why = format!("the copy is corrupt: its checksum is {arrived}, and that of the source is {sum}");
                 return Err(ActionError::failed(why).into());
             }
             Ok(sum)

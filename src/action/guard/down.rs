@@ -66,7 +66,7 @@ fn judge(hosts: &[String], vantages: &[Vantage], own: &HashMap<String, Own>) -> 
         let Some((what, verdict)) = judge_host(host, vantages, &counting, own.get(host)) else { continue };
         let what = what.unwrap_or_else(|| {
             silent.push(host.clone());
-            format!("silent, seen from {names}: not proved dead")
+            format!("no answer, seen from {names}: it may still run")
         });
         seen.push(match verdict {
             Truth::Unknown => unheard(Some(host), what),
@@ -170,7 +170,7 @@ mod tests {
         let dead = |port| vantage("dead", port, false);
         let (listens, closed) = (Some(Some(vec![22, 8300])), Some(Some(vec![22])));
         let rows: Vec<Row> = vec![
-            (vec![a(Silent)], None, Holds, true, "silent, seen from a: not proved dead"),
+            (vec![a(Silent)], None, Holds, true, "no answer, seen from a: it may still run"),
             (vec![a(Refused)], None, Holds, false, "refuses on port 8300, seen from a"),
             (vec![a(Open)], None, Fails, false, "answers on port 8300, seen from a"),
             (vec![a(unasked())], None, Unknown, false, "cannot be asked from a: Name or service not known"),

@@ -192,7 +192,7 @@ pub(super) async fn up(spec: &Ports, fleet: &dyn Fleet) -> Outcome {
             let (word, verdict) = match port {
                 Port::Open => ("answers", Truth::Holds),
                 Port::Refused => ("refuses", Truth::Fails),
-                Port::Silent => ("is silent", Truth::Fails),
+                Port::Silent => ("does not answer", Truth::Fails),
                 Port::Unasked(why) => {
                     let what = format!("{} cannot be asked from {}: {why}", place.words, vantage.name);
                     return unheard(Some(&place.host), what);

@@ -59,7 +59,7 @@ async fn watch_run(args: &AttachArgs, common: &Common, location: &Location) -> R
     let history = journal.history(&run).await?;
     let (Some(shown), None) = (shown, history.damage) else {
         print::error(format!(
-            "the history of run {run} is damaged from here on; for details, run: refloat report {run} --verify"
+            "the history of run {run} is corrupt from here on; for details, run: refloat report {run} --verify"
         ));
         return Ok(Exit::Unreachable);
     };

@@ -64,7 +64,7 @@ services at boot may rejoin the cluster before its duty is done; if it must not,
 close its duty.
 
 The guards of a duty are asked again first. At a terminal, a destructive run asks before it changes a host. If a guard \
-from before the duty no longer holds, a person must confirm. Afterwards the run's proof is repeated; while it fails, the \
+from before the duty no longer holds, a person must confirm. Afterwards the run's verification is repeated; while it fails, the \
 run needs attention, and this command repeats it.
 
 Secrets are not stored. Those from a variable, a file, a command or the inventory are read again; pass the others \
@@ -76,7 +76,7 @@ Exit codes:
   · 2    invalid command line
   · 3    invalid param
   · 4    refused
-  · 5    needs attention: an outcome is unknown, or the proof no longer holds
+  · 5    needs attention: an outcome is unknown, or the verification no longer holds
   · 6    a host is still unreachable, or the journal cannot be read";
 
 pub const VALIDATE: &str = "\
@@ -100,7 +100,7 @@ Examples:
 
 Exit codes:
   · 0    shown
-  · 1    the history is damaged
+  · 1    the history is corrupt
   · 2    invalid command line
   · 6    no such run, or the journal cannot be read";
 
@@ -255,7 +255,7 @@ Examples:
   refloat runs --backup /backup/refloat-monday
   refloat runs --verify --state /backup/refloat-monday
   refloat runs --dismiss @1               # end its failure for board, pager and metrics
-  refloat runs --repair                   # save what is left of a damaged journal
+  refloat runs --repair                   # save what is left of a corrupt journal
   refloat runs --migrate --store postgres://db/refloat
 
 An exported run contains no secrets. It can be resumed on one machine only: to resume it here again, import it back.

@@ -335,7 +335,8 @@ fn loop_around<'a>(book: &'a Runbook, step: &Step) -> Option<(&'a Step, usize)> 
 /// describes the work after the interruption.
 pub(crate) fn as_before(log: &RunLog, before: Option<Closed>, since: &str) -> Closed {
     if let Some(recovery) = log.with_state(|state| state.unproved().cloned()) {
-        let unasked = || unproved(log, None, "a duty has changed hosts, and the proof of this run was not repeated");
+        let unasked =
+            || unproved(log, None, "a duty has changed hosts, and the verification of this run was not repeated");
         return recovery.doubt.unwrap_or_else(unasked);
     }
     before.unwrap_or_else(|| Closed {

@@ -114,7 +114,7 @@ impl Run {
             StopKind::Failed | StopKind::Refused => "no longer holds",
             _ => "could not be repeated",
         };
-        let reason = format!("after its duties, the proof of this run {how}: {}", stop.reason);
+        let reason = format!("after its duties, the verification of this run {how}: {}", stop.reason);
         Ok(Some(unproved(&self.log, Some(path), &reason)))
     }
 
@@ -178,7 +178,7 @@ impl Run {
 
 /// The end of a run whose proof has not held since a duty.
 pub(crate) fn unproved(log: &RunLog, step: Option<String>, reason: &str) -> Closed {
-    let next = format!("check the hosts; to repeat the proof: refloat duty {}", log.run());
+    let next = format!("check the hosts; to repeat the verification: refloat duty {}", log.run());
     Closed {
         verdict: Verdict::NeedsAttention,
         reason: log.redactor().reason(Code::Unproved, reason),

@@ -341,7 +341,7 @@ impl Gates<'_> {
         // the rest of the blast radius follows from the stored plan
         let mut values = serde_json::json!([message, silent, blast.as_ref().map(|blast| &blast.changes.hosts)]);
         if !silent.is_empty() {
-            message = format!("{}\nNot proved dead, only silent: {}.", message.trim_end(), silent.join(", "));
+            message = format!("{}\nNo answer, but may still run: {}.", message.trim_end(), silent.join(", "));
         }
         if let Some(blast) = blast {
             message = format!("{}\n{}", message.trim_end(), self.consequences(&blast).join("\n"));

@@ -256,11 +256,11 @@ impl Run {
     fn unproved_by(&self, hook: &str, path: String, stop: Stop, closed: Closed) -> Closed {
         let resume = format!("refloat resume {}", self.log.run());
         let ways = [
-            format!("nothing is undone; to repeat the proof: {resume}"),
+            format!("nothing is undone; to repeat the verification: {resume}"),
             format!("to finish without it: {resume} --skip {hook}"),
         ];
         let verdict = stop.verdict(true, false);
-        let reason = stop.reason.prefixed(format!("the recovery is done, but not its proof `{hook}`"));
+        let reason = stop.reason.prefixed(format!("the recovery is done, but not its verification `{hook}`"));
         Closed {
             verdict,
             reason: reason.redact(self.redactor()),

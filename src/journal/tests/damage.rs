@@ -34,7 +34,7 @@ impl TempJournal {
 
     fn repair(&self) -> BTreeMap<RunId, Saved> {
         let repaired =
-            Journal::repair(&self.temp.path().join("state")).expect("repairs").expect("something is damaged");
+            Journal::repair(&self.temp.path().join("state")).expect("repairs").expect("something is corrupt");
         assert!(repaired.kept.exists());
         repaired.runs.into_iter().collect()
     }

@@ -151,7 +151,7 @@ pub(super) struct Service {
     pub(super) service: String,
 }
 
-/// Data to spoil or repair.
+/// Data to corrupt or repair.
 #[derive(Deserialize, JsonSchema)]
 #[schemars(rename = "fault-data", deny_unknown_fields)]
 pub(super) struct Data {

@@ -132,7 +132,7 @@ pub fn outcome(before: &World, after: &World, way: &Way) -> Verdict {
         }
     }
     let overwritten = those(before.torn, |it| after.logs[it] != before.logs[it]);
-    require(overwritten & !set(&way.backup) == 0, "a damaged copy is dropped without a backup")
+    require(overwritten & !set(&way.backup) == 0, "a corrupt copy is dropped without a backup")
 }
 
 /// The part of a leader's log that was there when the advice was given.

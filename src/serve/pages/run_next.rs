@@ -209,12 +209,12 @@ impl Forms<'_> {
     fn duties(&self, may: bool) -> Markup {
         let open = self.run.owed();
         let title = match open.len() {
-            0 => "The proof is in doubt".to_owned(),
+            0 => "The verification is in doubt".to_owned(),
             1 => "1 open duty".to_owned(),
             more => format!("{more} open duties"),
         };
         let (label, effect) = if open.is_empty() {
-            ("Repeat the proof", "A duty has changed hosts since the run proved its result.")
+            ("Repeat the verification", "A duty has changed hosts since the run verified its result.")
         } else {
             ("Carry out the duties", "The duties of hosts that are still unreachable stay open.")
         };

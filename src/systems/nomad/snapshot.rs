@@ -124,7 +124,7 @@ pub(super) fn judge(
 
     let index = saved.meta.index;
     let is_read = saved.error.is_none() && (index > 0 || saved.is_copy);
-    let why = saved.error.clone().unwrap_or("is missing, damaged or no snapshot".into());
+    let why = saved.error.clone().unwrap_or("is missing, corrupt or no snapshot".into());
     refuse.when(!is_read && snapshot != "/dev/null", CannotRestore::NoSnapshot { snapshot: snapshot.clone(), why });
     refuse.when(is_read && keys_lost && !*without_keys, CannotRestore::NoKeys);
     let needs_token = all.iter().any(|it| it.is_in(&targets.awaited) && it.own.acls) && (token.is_some() || keys_lost);

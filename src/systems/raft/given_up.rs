@@ -62,7 +62,7 @@ pub async fn read_note<N: DeserializeOwned>(
         Err(NoAnswer::Absent(_)) => return None,
         text => text.map_err(|why| why.to_string()),
     };
-    let parse = |text: String| serde_json::from_str(&text).ok().filter(is_sound).ok_or("it is damaged".to_owned());
+    let parse = |text: String| serde_json::from_str(&text).ok().filter(is_sound).ok_or("it is corrupt".to_owned());
     host.is_up().then(|| text.and_then(parse).map_err(Unread))
 }
 

@@ -88,7 +88,7 @@ pub fn start(view: &View<'_>) -> String {
         sentences! {
             !it.reachable => "{name} cannot be reached.";
             view.unknown.has(it) => "{name} cannot be read: {unread}.";
-        view.damaged.has(it) => "{name} has damaged data, which cannot be compared.";
+        view.damaged.has(it) => "{name} has corrupt data, which cannot be compared.";
             view.rivals.has(it) =>
                 "{name} has commits that {head} lacks, on timeline {timeline}: they stay only on its disk.";
             view.unproven.has(it) => "{name} may have commits that {head} lacks, and loses them if it streams: their WAL \

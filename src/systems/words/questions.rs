@@ -26,7 +26,7 @@ pub fn force<D>(asked: &Force<'_, D>, newest: &str) -> String {
             lines.push(format!("{name} moves to {}.", it.address.as_deref().unwrap_or("?")));
         }
         let overruled = if force.from_snapshot.is_some() {
-            "starts from its snapshot: all later writes are lost. Its damaged log is moved aside."
+            "starts from its snapshot: all later writes are lost. Its corrupt log is moved aside."
         } else if asked.params.copy.safety_copy == Some(false) {
             "may have writes that the newest data lacks: they are lost."
         } else {
@@ -61,7 +61,7 @@ pub fn force<D>(asked: &Force<'_, D>, newest: &str) -> String {
         lines
             .push(format!("{address} is not in the inventory, so it is not fenced: writes that only it has are lost."));
     }
-    let warning = "If the silent servers still run, fence them before they reach the survivors: they can overrule \
+    let warning = "If the unreachable servers still run, fence them before they reach the survivors: they can overrule \
             all new writes.";
     lines.extend((!are.silent.is_empty()).then(|| warning.to_owned()));
     let rejoin = asked.product.rejoin;
@@ -87,7 +87,7 @@ pub fn fence(name: &str, fence: &quorum::Fence) -> String {
     }
     if !fence.differ.is_empty() {
         lines.push("An entry in its log differs from the one that the recovery kept.".to_owned());
-        lines.push("A disk has spoilt one of the two.".to_owned());
+        lines.push("A disk has corrupted one of the two.".to_owned());
     }
     lines.join(" ")
 }

@@ -208,7 +208,7 @@ fn a_damaged_copy_is_not_put_in_place() {
         }
         env.write("out/to/f", "old");
         let said = env.says(RUN);
-        said.is(4, "the copy is damaged");
+        said.is(4, "the copy is corrupt");
         assert_eq!(said.all().contains(&Digest::of(&env.content).to_string()), without_cksum, "{said:?}");
         assert_eq!((env.read("out/to/f"), env.arrived().len()), ("old".to_owned(), 1));
     }

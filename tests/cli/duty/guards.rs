@@ -37,8 +37,11 @@ fn for_plan(env: &LocalRun, answer: &str) -> String {
 fn a_broken_proof_needs_attention_until_it_holds_again() {
     let env = recovered(&[FENCE, RECOVER, PROOF]);
     let said = duty(&env);
-    said.is(5, "the proof of this run no longer holds");
-    assert!(!said.out.contains("recovered") && said.out.contains("to repeat the proof: refloat duty"), "{said:?}");
+    said.is(5, "the verification of this run no longer holds");
+    assert!(
+        !said.out.contains("recovered") && said.out.contains("to repeat the verification: refloat duty"),
+        "{said:?}"
+    );
     // no other verb brings the good end back
     for words in [&["undo", "@1"][..], &["resume", "@1"], &["duty", "@1"]] {
         assert_ne!(env.refloat(words).code, Some(0), "{words:?}");

@@ -89,7 +89,7 @@ fn backup_names_an_old_damaged_run() {
     has(&env.ends(0, "runs --verify").out, "2 of 2 runs intact");
     let old = ids(&env, "runs").remove(1);
     fs::remove_dir_all(env.path(&format!("state/blobs/{old}"))).expect("its files");
-    has(&env.ends(1, "runs --backup copy").out, &format!("run {old} is damaged"));
+    has(&env.ends(1, "runs --backup copy").out, &format!("run {old} is corrupt"));
     fs::remove_dir_all(env.path("state")).expect("the journal");
     fs::rename(env.path("copy"), env.path("state")).expect("its backup");
     assert_eq!(json(&env, 1, "runs --verify")["damaged"][0]["run"], old);

@@ -252,7 +252,7 @@ fn fence_asks_before_it_takes_the_sound_entry() {
     fault(&lab, "partition consul-1 / consul-3");
     fault(&lab, "power-on consul-3");
     let asked = env.refloat(&["duty", &run, "consul-3"]);
-    is(&asked, 4, "A disk has spoilt one of the two");
+    is(&asked, 4, "A disk has corrupted one of the two");
     assert_eq!(owed(&env), ["consul-2/fence", "consul-3/fence"]);
     lab.say("consul-3", "sudo -n grep -q demo/spoilt /var/lib/consul/raft/raft.db");
 }

@@ -121,7 +121,7 @@ async fn what_an_earlier_version_has_stored_is_migrated_once_and_goes_on() {
     begin(&local, "damaged").await;
     team.write("state/blobs/damaged/plan", "changed");
     let output = team.on("state", "runs --migrate").ends(4, "0 copied and verified, 3 already there, 2 skipped");
-    assert!(output.contains("run damaged is damaged") && output.contains("run running is running"), "{output}");
+    assert!(output.contains("run damaged is corrupt") && output.contains("run running is running"), "{output}");
     assert!(shared.swap("outbox", "mail", Some(&json!("unsent")), None).await.unwrap());
     drop(running);
     team.on("state", "runs --migrate").ends(4, "1 copied and verified, 3 already there, 1 skipped");

@@ -26,7 +26,7 @@ pub async fn show(client: &Client, run: &RunId, skip: u64, reporter: &mut dyn Re
     reporter.pause();
     let head = head.map_err(|failure| failure.exit(Exit::Unreachable))?;
     let whole = state.zip(head).filter(|(state, (seq, _))| state.last_seq() == *seq);
-    let damaged = || format!("the history of run {run} is damaged from here on");
+    let damaged = || format!("the history of run {run} is corrupt from here on");
     let (state, (seq, digest)) = whole.ok_or_else(damaged).or_exit(Exit::Unreachable)?;
     if state.closed().is_some() {
         reporter.finish(&state, Some(Head { seq, digest }));

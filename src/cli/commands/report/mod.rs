@@ -103,7 +103,7 @@ async fn show_run(args: &ReportArgs, common: &Common, location: &Location) -> Re
         Format::Junit => out!("{}", run_junit(&recorded.view(&journal).await?)),
     }
     let Some(damage) = recorded.damage else { return Ok(Exit::Ok) };
-    print::error(format!("the history of run {run} is damaged; the report covers only the part before that: {damage}"));
+    print::error(format!("the history of run {run} is corrupt; the report covers only the part before that: {damage}"));
     Ok(Exit::Failed)
 }
 

@@ -18,7 +18,7 @@ pub async fn print(journal: &Journal, run: &RunId, common: &Common) -> Result<Ex
             if let Some(bytes) = journal.blob(run, whole).await?.filter(|bytes| !bytes.is_empty()) {
                 view.text = String::from_utf8_lossy(&bytes).into_owned();
             } else {
-                print::error(format!("{}: the stored output is missing or damaged", escape(&view.heading())));
+                print::error(format!("{}: the stored output is missing or corrupt", escape(&view.heading())));
                 exit = Exit::Failed;
             }
         }

@@ -44,7 +44,7 @@ async fn verify_all(journal: &Journal, mut document: Value, common: &Common) -> 
         }
         Output::Text => {
             for (run, why) in &damaged {
-                outln!("run {run} is damaged: {}", escape(&why.to_string()));
+                outln!("run {run} is corrupt: {}", escape(&why.to_string()));
             }
             outln!("Verified: {} of {} intact.", runs - damaged.len(), count(runs, "run"));
         }
@@ -52,6 +52,6 @@ async fn verify_all(journal: &Journal, mut document: Value, common: &Common) -> 
     if damaged.is_empty() {
         return Ok(Exit::Ok);
     }
-    print::error("not all runs are intact; an earlier backup may have the damaged ones whole");
+    print::error("not all runs are intact; an earlier backup may have the corrupt ones whole");
     Ok(Exit::Failed)
 }

@@ -47,7 +47,7 @@ pub struct RunsArgs {
     /// Import an exported run.
     #[arg(long, value_name = "FILE", conflicts_with = "duties")]
     pub import: Option<PathBuf>,
-    /// Repair a damaged journal, and keep the damaged file.
+    /// Repair a corrupt journal, and keep the corrupt file.
     #[arg(long, conflicts_with_all = ["export", "import", "duties"])]
     pub repair: bool,
     /// Copy the journal of the state folder into --store.
@@ -153,7 +153,7 @@ fn repair(state: &Path, common: &Common) -> Result<Exit, Exit> {
         outln!("{run}  {}", escape(&words));
     }
     let whole = runs.iter().filter(|(_, saved)| *saved == Saved::Whole).count();
-    outln!("\n{whole} of {} runs are intact. The damaged journal is kept in {}", runs.len(), kept.display());
+    outln!("\n{whole} of {} runs are intact. The corrupt journal is kept in {}", runs.len(), kept.display());
     Ok(Exit::Ok)
 }
 

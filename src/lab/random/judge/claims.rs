@@ -96,7 +96,7 @@ fn two_sides(random: &Random, history: &History<'_>, seen: &Seen<'_>) -> Option<
     let is_by_hand = history.hits.iter().any(|(_, hit)| splits(hit));
     let is_by_faults = were_two || is_by_hand || history.hits_in(since).any(|(_, hit)| hit.kind.takes_data());
     (!is_by_faults)
-        .then(|| (Verdict::Harm, format!("two sides take writes: the other lacks one that {host} just accepted")))
+        .then(|| (Verdict::Harm, format!("split brain: the other side lacks a write that {host} just accepted")))
 }
 
 /// Judges a diagnosis that leaves nothing to run. Until the last, it is enough that writes work.

@@ -37,7 +37,7 @@ evidence! {
         ClientsRefuse { why: String } as Cause::Certificate =>
             "Clients cannot verify {hosts}: {why}. Replace its `cert-file`.";
         ServesWithoutFiles as Cause::Damaged =>
-            "etcd serves on {hosts}, but its files are gone or damaged, so it will not start again. Run `etcdctl \
+            "etcd serves on {hosts}, but its files are gone or corrupt, so it will not start again. Run `etcdctl \
              snapshot save` now. Then run etcd/replace-member with `-p discard_data=true` for one member at a time.";
         NotCompared as Cause::NotAsked =>
             "{hosts} tells no alarms without a login, or `etcdctl endpoint hashkv` fails there. So its data may \

@@ -23,7 +23,7 @@ evidence! {
             "Without one, remove standby.signal on {}, start it, and save what pg_resetwal has left with pg_dump.",
             reset;
         Damaged as Cause::Damaged =>
-            "The data of {hosts} is damaged. If its files were only moved, put them back. Do not run pg_resetwal: \
+            "The data of {hosts} is corrupt. If its files were only moved, put them back. Do not run pg_resetwal: \
              that drops commits which the other servers may have.";
         Managed { manager: String } as Cause::Managed =>
             "{} is in charge of PostgreSQL on {hosts}, so refloat only reads. Make any change with that program.",

@@ -70,7 +70,7 @@ evidence! {
              stays, and name the others as `lost` of {}.",
             product.force;
         Damaged { product: &'static Product, has_other_copy: bool } as Cause::Damaged =>
-            "The data of {hosts} is damaged, and is the newest. Repair it: a snapshot beside a damaged log may be \
+            "The data of {hosts} is corrupt, and is the newest. Repair it: a snapshot beside a corrupt log may be \
              sound. Or give it up: run {}.",
             if *has_other_copy { format!("{} with discard_data=true", product.force) } else { product.restore.into() };
         RolledBack as Cause::RolledBack =>
@@ -145,7 +145,7 @@ evidence! {
         ErrorReply { product: &'static Product } as Cause::ErrorReply =>
             "{product} runs on {hosts}, and answers with an error.";
         BrokenFile { product: &'static Product, files: Vec<String> } as Cause::BrokenFile =>
-            "{product} does not start on {hosts} with the damaged file {}. It makes a new one if that is moved \
+            "{product} does not start on {hosts} with the corrupt file {}. It makes a new one if that is moved \
              aside. Its Raft data is not at fault.",
             files.join(" and ");
         OtherVersion { host: String, own: String, usual: String } as Cause::Crash =>
@@ -160,7 +160,7 @@ evidence! {
              and give its file to all with `{snapshot} restore FILE`: writes that only the others have are lost.";
         EntriesDiffer { difference: Difference } as Cause::TwoHistories => "{difference}";
         SoundSnapshot { product: &'static Product, server: String, index: u64 } as Cause::Damaged =>
-            "The data of {hosts} is damaged, but {server} has a sound snapshot up to index {index}, and no copy \
+            "The data of {hosts} is corrupt, but {server} has a sound snapshot up to index {index}, and no copy \
              that was read is newer. {} can start from it, and later writes are lost. If you have a later backup, \
              use {}.",
             product.force,
@@ -208,7 +208,7 @@ evidence! {
         Restore { cause: Cause, product: &'static Product } as *cause =>
             "If its data is beyond repair, restore a backup with {}.",
             product.restore;
-        NoSignOfDamage as Cause::Crash => "Nothing shows that its data is damaged.";
+        NoSignOfDamage as Cause::Crash => "Nothing shows that its data is corrupt.";
         NewHost { cause: Cause } as *cause =>
             "No other sound copy was read. If the host is beyond repair, move its data to a new one.";
         KeepOverruled { cause: Cause, product: &'static Product, led: HostSet } as *cause =>
@@ -261,7 +261,7 @@ impl fmt::Display for Difference {
         };
         write!(
             f,
-            "On {odd}, {entry} differs from that on {usual}: a disk has spoilt it, or has gone back in time. \
+            "On {odd}, {entry} differs from that on {usual}: a disk has corrupted it, or has gone back in time. \
              {choice} Stop the server with the wrong copy, move {files} aside there, and diagnose again. Writes \
              that only it has are lost."
         )

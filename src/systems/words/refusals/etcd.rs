@@ -187,7 +187,7 @@ reasons! {
         TwoClusters => "they serve as another cluster: say whose data stays, with `-p history=…`";
         /// Damaged or foreign data may be newer (overrule: discard_data).
         NewerData { newer: HostSet, name: String } =>
-            "{newer} may have writes that {name} lacks, in damaged or foreign data. {DISCARD}";
+            "{newer} may have writes that {name} lacks, in corrupt or foreign data. {DISCARD}";
         /// No disk has room for a copy of the data (see copy_to).
         NoRoom { name: String, folder: String, lack: Lack } =>
             "free some space on {name} for a copy of etcd's data, beside it or in {folder}: {lack}. Or name another \

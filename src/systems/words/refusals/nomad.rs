@@ -83,7 +83,7 @@ reasons! {
     pub enum CannotRejoin {
         /// Its data is damaged, or may be newer (overrule: discard_data).
         UselessData =>
-            "its data is damaged, or may have writes that the cluster lacks. To move it aside, add `-p \
+            "its data is corrupt, or may have writes that the cluster lacks. To move it aside, add `-p \
              discard_data=true`";
     }
 }

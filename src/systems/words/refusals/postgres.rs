@@ -117,7 +117,7 @@ reasons! {
              and add discard_data=true";
         /// A damaged copy may be the newest (overrule: discard_data).
         Damaged { damaged: HostSet } =>
-            "the data of {damaged} is damaged, and may be the newest. Repair it, or give it up with \
+            "the data of {damaged} is corrupt, and may be the newest. Repair it, or give it up with \
              discard_data=true";
         /// An unreadable copy may be the newest (overrule: discard_data).
         Unread { errors: Vec<String>, unknown: HostSet } =>
@@ -141,7 +141,7 @@ reasons! {
         /// It hangs.
         Hangs => "it hangs. Stop it";
         /// Its WAL is damaged.
-        WalDamaged => "its WAL is damaged. Start the primary";
+        WalDamaged => "its WAL is corrupt. Start the primary";
         /// Its WAL was overwritten.
         WalOverwritten => "its WAL was overwritten. Save its data with pg_dump, and stop it";
         /// Its limits are lower than the primary's.

@@ -44,10 +44,10 @@ reasons! {
              `refloat diagnose`.{}",
             product.to_compare;
         /// The log of a survivor is empty or damaged.
-        NoLog => "a survivor's Raft log is empty or damaged, so there is nothing to recover from; name it in `lost`";
+        NoLog => "a survivor's Raft log is empty or corrupt, so there is nothing to recover from; name it in `lost`";
         /// The survivor has only a snapshot to start from (overrule: discard_data).
         DamagedLog { index: u64 } =>
-            "its Raft log is damaged. To start from its snapshot at index {index} and give up all later writes, add \
+            "its Raft log is corrupt. To start from its snapshot at index {index} and give up all later writes, add \
              `-p discard_data=true`";
         /// That snapshot cannot be read again.
         SnapshotUnread => "its snapshot could not be read a second time; run this again";

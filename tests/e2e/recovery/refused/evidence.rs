@@ -107,7 +107,7 @@ pub(super) fn servers(outage: &Outage<'_>) {
 
     let empty = "sudo -n find /var/lib/consul -mindepth 1 -delete";
     with_other_data(lab, empty, "'last_log_index = 0'", || {
-        let log = "a survivor's Raft log is empty or damaged, so there is nothing to recover from";
+        let log = "a survivor's Raft log is empty or corrupt, so there is nothing to recover from";
         let ran = outage.refused("empty Raft data", "cluster-safe", log);
         assert!(ran.closed()["reason"].as_str().unwrap().contains(NOT_IN_IT), "both at once: {:#}", ran.closed());
         outage.met("a survivor that is not in the Raft configuration");

@@ -41,7 +41,7 @@ steps:
 
   - id: is-off
     title: Is the failed host off?
-    why: It does not answer, so only you can tell. On two hosts at once, @service@ may damage its data.
+    why: It does not answer, so only you can tell. On two hosts at once, @service@ may corrupt its data.
     when: empty(targets.alive)
     confirm:
       message: |
