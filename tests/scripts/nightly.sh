@@ -117,9 +117,9 @@ containers() { # I N
 record() ( # PIECE LINE
     flock 9
     rows=$({ awk -F '\t' -v piece="$1" 'NR > 1 && $3 != piece' tests/nightly.tsv && echo "$2"; } | LC_ALL=C sort -k 3,3)
-    printf '%s\n' "$(head -n 1 tests/nightly.tsv)" "$rows" >"$target/nightly/results"
-    cat "$target/nightly/results" >tests/nightly.tsv
-) 9<tests/nightly.tsv
+    header=$(head -n 1 tests/nightly.tsv)
+    printf '%s\n' "$header" "$rows" >tests/nightly.tsv
+) 9>"$target/nightly/lock"
 
 names=$(pieces | cut -d ' ' -f 1)
 if [ "${1-}" = --list ]; then
