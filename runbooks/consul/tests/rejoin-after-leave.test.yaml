@@ -48,6 +48,31 @@ cases:
   - name: it joins the others
     expect: { outcome: ok, changed: [ start, join ], commands: { consul-3: [ "consul join 10.66.0.11:8301" ] }, outputs: { failure_tolerance: 1, next: null } }
 
+  - name: the leader forgets a server that it lists and does not reach
+    world:
+      "consul-[1:2]":
+        facts: { raft_log *: { term: 2, index: 12, terms: [ { term: 2, index: 1 } ], servers: [ *one, *two, { voter: false, id: id-3, address: "10.66.0.13:8300" } ] } }
+        commands: { "consul operator raft remove-peer *": {} }
+        http:
+          "http://127.0.0.1:8500/v1/agent/members": { json: [ { Name: consul-3, Status: 4, Tags: { id: id-3 } } ] }
+          "http://127.0.0.1:8500/v1/operator/raft/configuration": { json: { Servers: [ { ID: id-3, Address: "10.66.0.13:8300", Voter: false } ] } }
+        after:
+          remove-passed:
+            http:
+              "http://127.0.0.1:8500/v1/operator/raft/configuration":
+                json: { Servers: [ { ID: id-1, Address: "10.66.0.11:8300", Voter: true }, { ID: id-2, Address: "10.66.0.12:8300", Voter: true }, { ID: id-3, Address: "10.66.0.13:8300", Voter: true } ] }
+      consul-3: { services: { consul: running } }
+    expect: { outcome: ok, changed: [ stop-passed, remove-passed, start-later ] }
+
+  - name: a server gets its ID back from Raft
+    params: { left: consul_servers }
+    world:
+      consul_servers: { services: { consul: stopped }, http: { "http://127.0.0.1:8500/v1/status/leader": *nobody }, after: { start: { http: { "http://127.0.0.1:8500/v1/status/leader": *leader } } } }
+      consul-3:
+        files: { /var/lib/consul/node-id: "" }
+        facts: { last_exit consul: { failed: true, reason: "failed to setup node ID: uuid string is wrong length" } }
+    expect: { outcome: ok, changed: [ write-id, start ], files: { consul-3: { /var/lib/consul/node-id: id-3 } } }
+
   - name: all have left, and the others join the last one
     params: { left: consul_servers }
     world:

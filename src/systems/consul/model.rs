@@ -147,6 +147,12 @@ impl Roster {
             .flatten()
             .any(|member| member.status == 1 && member.name.as_ref() == Some(&it.own.node_name))
     }
+
+    /// Whether two living members have this ID.
+    pub fn has_twice(&self, id: &str) -> bool {
+        let has_it = |member: &&Member| member.status == 1 && member.tags.get("id").is_some_and(|own| own == id);
+        self.members.iter().flatten().filter(has_it).count() > 1
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -206,6 +212,8 @@ pub struct Details {
     /// Why it is no server of this datacenter.
     pub outsider: Option<String>,
     pub rejoin_seconds: u64,
+    /// Its ID in Raft, if it fails on an empty `node-id`.
+    pub lost_id: Option<String>,
     pub store: Option<Store>,
     pub log_level: Option<String>,
     pub node_name: String,
@@ -335,6 +343,8 @@ pub struct Targets {
     pub to_ask: HostSet,
     /// The newest copy, if it can only be read while it runs and no start can elect it.
     pub to_keep_running: HostSet,
+    /// The servers that run without a leader, although the leader lists them. Its messages go elsewhere.
+    pub to_readmit: HostSet,
     /// The servers to stop before a start or a rejoin.
     pub to_stop: HostSet,
     /// The servers that start together.

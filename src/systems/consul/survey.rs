@@ -35,7 +35,8 @@ pub(super) fn judge(servers: &Servers, params: &Params, context: &Context, clust
     let mut advice = quorum::advise(&input);
     let mut found = findings(servers, &advice, &down, found);
     let to_restart = restart::due(&PRODUCT, servers, &advice, &found);
-    let survey = Survey { repair: Repair::of(servers, input), to_restart, fences, ..sort(servers, &advice) };
+    let repair = Repair::of(servers, &those(servers, |it| it.own.lost_id.is_some()), input);
+    let survey = Survey { repair, to_restart, fences, ..sort(servers, &advice) };
     cluster.ways =
         proposal::judge(&proposals(servers, &advice, &survey), advice.state, &servers.reachable(), &mut found, |it| {
             let hosts = it.servers.as_ref().or(survey.servers.as_ref()).map(|hosts| hosts.with(&it.params.agents));
@@ -63,13 +64,9 @@ fn findings(servers: &Servers, advice: &Advice, down: &HostSet, so_far: Findings
     });
     causes.add_for_rest(Raft::DataDiffers { snapshot: "consul snapshot" });
     causes.add_for_rest(Found::IgnoresWal);
-    for it in servers.iter().filter(|it| it.has_obstacle(Cause::Crash) && it.node_id.as_deref() == Some("")) {
-        if let Some(entry) = it.log.servers.iter().find(|entry| entry.address == it.rpc_address) {
-            causes.remark(Found::EmptyId {
-                host: it.name.clone(),
-                data_dir: it.data_dir.clone(),
-                id: entry.id.clone(),
-            });
+    for it in servers.iter() {
+        if let Some(id) = it.own.lost_id.clone() {
+            causes.remark(Found::EmptyId { host: it.name.clone(), data_dir: it.data_dir.clone(), id });
         }
     }
     let unplaced = those(servers, |it| are.led.is_empty() && it.is_in(&are.moved) && it.address_guessed);

@@ -99,9 +99,22 @@ pub(super) fn start(
     // consul/failed-server-rejoin adds those without data
     let others = are.empty.with(&are.ahead).without(&start.first);
     targets.returning = left.with(&start.later).with(paused).without(&others);
+    targets.to_readmit = those(servers, |it| it.is_in(&targets.returning) && is_passed_over(it, servers));
     targets.first = start.first.with(&misplaced);
     targets.to_stop = start.stop.clone();
     targets.electors = are.electors.without(&are.silent);
+}
+
+/// Whether a server waits in vain for a leader that knows it. After another server has had its ID, the leader goes on
+/// sending its entries there.
+fn is_passed_over(it: &Server, all: &[Server]) -> bool {
+    let Some(id) = it.reading.id.as_deref() else { return false };
+    let knows_it = |other: &Server| {
+        other.log.servers.iter().any(|member| member.id == id && !member.voter)
+            || other.own.roster.as_ref().is_some_and(|roster| roster.has_twice(id))
+    };
+    let waits = it.reading.state == State::Running && it.reading.leader.is_none();
+    waits && all.iter().filter(|other| other.reading.leader.is_some()).any(knows_it)
 }
 
 pub(super) fn rejoin(

@@ -65,7 +65,7 @@ pub(super) fn judge(
     let advice = &cluster.advice;
     let mut found = findings(all, advice, params.token.is_some(), found);
     let to_restart = restart::due(&PRODUCT, all, advice, &found);
-    let survey = Survey { repair: Repair::of(all, input), to_restart, fences, ..sort(all, advice) };
+    let survey = Survey { repair: Repair::of(all, &HostSet::new(), input), to_restart, fences, ..sort(all, advice) };
     cluster.ways =
         proposal::judge(&proposals(all, advice, &survey), advice.state, &all.reachable(), &mut found, |it| {
             let mut servers = all.limited_to(it.servers.as_ref());

@@ -1,4 +1,4 @@
-//! Damaged files beside Raft, which the product makes anew. A start sets them aside.
+//! Corrupt files beside Raft. A start sets aside those that the product makes anew, and writes a lost ID back.
 
 use serde::Serialize;
 
@@ -14,13 +14,15 @@ pub struct Repair {
     /// The servers with such a file, and the files.
     pub broken: HostSet,
     pub files: Vec<String>,
+    /// The servers that get their ID back from Raft.
+    pub without_id: HostSet,
     pub loses: String,
     pub at_risk: HostSet,
 }
 
 impl Repair {
-    pub fn of<D>(servers: &RaftServers<D>, mut cluster: quorum::Cluster) -> Self {
-        let broken = those(servers, |it| !it.broken_files.is_empty() && it.has_obstacle(Cause::Crash));
+    pub fn of<D>(servers: &RaftServers<D>, without_id: &HostSet, mut cluster: quorum::Cluster) -> Self {
+        let broken = those(servers, |it| !it.broken_files.is_empty() && it.has_obstacle(Cause::Crash)).with(without_id);
         if broken.is_empty() {
             return Self::default();
         }
@@ -36,6 +38,7 @@ impl Repair {
             files: crate::text::distinct(files),
             loses: crate::words::summaries::losses(&[&start, &join]),
             at_risk: at_risk["start"].with(&at_risk["join"]),
+            without_id: without_id.among(&broken),
             broken,
         }
     }
