@@ -110,9 +110,9 @@ pub fn name_open_fences(found: &mut Findings, duties: &[DutyView]) {
         return;
     }
     let message = format!(
-        "A recovery has given up {}, which votes again and was never fenced, so old data may be in use. Finish the \
-         open duty, which changes nothing on a new pod with a new ID. If it refuses since the old servers have taken \
-         over, check that the writes since the recovery are there, and add `HOST --close --reason TEXT` to its command.",
+        "A recovery has given up {}, but never fenced the old data, which may be in use again. Finish the open duty; \
+         it leaves a server with a new ID alone. If it refuses because the old servers have taken over, check that the \
+         writes since the recovery are there. Then add `HOST --close --reason TEXT` to its command.",
         open.join(", ")
     );
     found.causes.push(Cause { code: "open_fence".to_owned(), message });

@@ -180,8 +180,8 @@ evidence! {
             unit,
             others.join(", ");
         NoData as Cause::NoData =>
-            "No reachable server has usable data. Is its disk mounted? An earlier recovery keeps copies beside the \
-             data, as *.before-RUN. If the data is gone, restore a backup.";
+            "No reachable server has usable data. Is its disk mounted? `refloat copies` lists the copies that \
+             earlier recoveries have kept. If the data is gone, restore a backup.";
         CommitsWait as Cause::CommitsWait =>
             "Commits wait, although enough standbys stream. The primary turns to the next after wal_sender_timeout.";
         Released { needed: usize, names: Vec<String> } as Cause::Released =>

@@ -89,8 +89,8 @@ evidence! {
             "refloat finds no {product} on {hosts}, so it only guessed the data folder, and the data may be elsewhere. Start \
              its supervisor, or describe the service in the inventory, under `connect.services`.";
         NoData { product: &'static Product } as Cause::NoData =>
-            "No reachable server has usable data. Is its disk mounted? An earlier recovery keeps copies beside the \
-             data, as *.fenced-RUN or *.before-RUN. If the data is gone, restore a backup with {}.",
+            "No reachable server has usable data. Is its disk mounted? `refloat copies` lists the copies that \
+             earlier recoveries have kept. If the data is gone, restore a backup with {}.",
             product.restore;
         CatchingUp as Cause::CatchingUp =>
             "The leader has not yet given a vote to {hosts} at the current address. If this lasts, read the logs.";
@@ -103,8 +103,8 @@ evidence! {
     /// A finding with evidence of its own.
     pub enum Raft(hosts) {
         NeverFenced { product: &'static Product, run: String } as Cause::OpenFence =>
-            "Run {run} has given up {hosts}, which votes again and was never fenced, so old data may be in use. If \
-             the fence refuses since the old servers have taken over, check that the writes since that run are \
+            "Run {run} has given up {hosts}, but never fenced the old data, which may be in use again. If \
+             the fence refuses because the old servers have taken over, check that the writes since that run are \
              there, and keep them: {}/fence-returned with `-p keep=true`.",
             product.force.split('/').next().unwrap_or_default();
         SilentButAnswers { product: &'static Product, answering: HostSet, in_pods: bool } as Cause::Silent =>
