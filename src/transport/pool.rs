@@ -35,6 +35,8 @@ impl Default for UserSessions {
 /// The runners of one connection, by user; `None` is the login user.
 pub(super) struct Pool {
     users: Mutex<HashMap<User, UserSessions>>,
+    /// The first runner, once a request has timed out on it. It stays open, since an SSH connection ends with it.
+    retired: Mutex<Option<Session>>,
     terms: RunnerOptions,
     pub(super) shells: Shells,
     patience: Duration,
@@ -59,9 +61,10 @@ impl Drop for Freed {
 }
 
 impl Pool {
-    pub(super) fn new(first: Session, terms: RunnerOptions, shells: Shells, patience: Duration) -> Self {
+    pub(super) fn new(mut first: Session, terms: RunnerOptions, shells: Shells, patience: Duration) -> Self {
         let boot = boot(&first);
-        let pool = Self { users: Mutex::default(), terms, shells, patience, boot };
+        first.is_first = true;
+        let pool = Self { users: Mutex::default(), retired: Mutex::default(), terms, shells, patience, boot };
         pool.users.lock().entry(None).or_default().idle.push(first);
         pool
     }
@@ -120,12 +123,14 @@ impl Pool {
         self.extra(opener.without_login().unwrap_or(opener), user).await
     }
 
-    /// Returns a runner to the pool, or ends it if its stream is out of sync.
+    /// Returns a runner to the pool, or stops using it if its stream may be out of sync.
     pub(super) fn put(&self, user: &User, lease: Lease) {
         // Release the permit only after the runner is back, so that the next waiter finds it.
         let Lease { session, _permit, _freed } = lease;
-        if session.in_step {
+        if session.in_step && !session.timed_out {
             self.users.lock().entry(user.clone()).or_default().idle.push(session);
+        } else if session.timed_out && session.is_first {
+            *self.retired.lock() = Some(session);
         }
     }
 

@@ -96,8 +96,12 @@ pub(super) struct Session {
     errors: Reader,
     nonce: String,
     number: u64,
-    /// Whether the last answer is complete and was read in full, so that another request may follow.
+    /// Whether the last answer was read in full, so that another request may follow.
     pub(super) in_step: bool,
+    /// Whether a request has timed out. A process may outlive that, and print into the next answer.
+    pub(super) timed_out: bool,
+    /// Whether the connection was made for this runner.
+    pub(super) is_first: bool,
     pub(super) hello: Hello,
     /// The lock that the runner already has open and checks by itself.
     fence: Option<String>,
@@ -150,7 +154,20 @@ impl Session {
                     return Err(NoGreeting::unfit(MIXED.to_owned()));
                 }
                 let (fence, ahead) = (None, None);
-                Ok(Self { input, output, errors, nonce, number: 0, in_step: true, hello, fence, ahead, _guard: guard })
+                Ok(Self {
+                    input,
+                    output,
+                    errors,
+                    nonce,
+                    number: 0,
+                    in_step: true,
+                    timed_out: false,
+                    is_first: false,
+                    hello,
+                    fence,
+                    ahead,
+                    _guard: guard,
+                })
             }
             Ok(Some(Err(reason))) => Err(NoGreeting::unfit(reason)),
             hello => {
@@ -220,8 +237,7 @@ impl Session {
         let exit = exit.ok_or_else(|| LinkError::lost("unexpected reply from the host"))?;
         let timed_out = words.next() == Some("timeout");
         let (cut_stdout, cut_stderr) = (out.truncated, err.truncated);
-        // a process may outlive the timeout, and print into the next answer
-        self.in_step = !timed_out;
+        (self.in_step, self.timed_out) = (true, timed_out);
         Ok(Answer { exit, stdout: out.bytes(), stderr: err.bytes(), timed_out, cut_stdout, cut_stderr })
     }
 
