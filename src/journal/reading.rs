@@ -50,6 +50,7 @@ impl Reading {
     pub fn spells(&self) -> Spells {
         let mut spells = self.spells.clone();
         spells.add(self.since, self.found.state);
+        spells.add(self.at, self.found.state);
         spells
     }
 

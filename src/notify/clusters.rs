@@ -50,7 +50,7 @@ struct Told {
     state: Option<Health>,
     /// The reading of the last message. Another controller may still have an earlier one.
     read: Timestamp,
-    /// The reading that has last ended an alert. Trouble before it does not count again.
+    /// The reading that has last ended an alert, or the last change under a mute. Trouble before it does not count again.
     #[serde(default)]
     ended: Timestamp,
     /// Whether a survey has found an outage, and none has found its end.
@@ -95,7 +95,7 @@ impl Told {
         let (state, told) = (reading.found.state, self.state.unwrap_or(Health::Healthy));
         let window = i64::try_from(lasting.as_millis() * 5 / 2).unwrap_or_default();
         let from = Timestamp(reading.at.0 - window).max(self.ended.min(reading.at));
-        let spells = reading.spells().at_least(state.max(told), from, reading.at);
+        let spells = reading.spells().at_least(state.max(told), [from, reading.at], *lasting / 3);
         match state.cmp(&told) {
             Ordering::Greater => spells.iter().sum::<Duration>() >= *lasting,
             Ordering::Equal => true,
@@ -105,6 +105,9 @@ impl Told {
 
     fn update(&mut self, cluster: &Watched, scope: &str, now: Timestamp) -> Vec<Message> {
         let reading = &cluster.reading;
+        if cluster.hold == Some(Hold::Muted) && self.state.is_none() {
+            self.ended = self.ended.max(reading.since);
+        }
         let mut messages = if self.has_lasted(cluster) { self.change(cluster, scope, now) } else { Vec::new() };
         if !cluster.is_muted() {
             messages
@@ -295,17 +298,22 @@ mod tests {
     }
 
     /// The alerts with their seconds, for a reading every ten: `o` is an outage, `d` is degraded, and a dot is healthy.
+    /// `O` and a colon are the same under a mute. A space is no reading.
     fn over_time(states: &str) -> Vec<String> {
         let (mut told, mut last, mut sent) = (Clusters::default(), is(Healthy).reading, Vec::new());
-        for (second, letter) in (0..).step_by(10).zip(states.chars()) {
-            let state =
-                [('o', Outage), ('d', Degraded)].into_iter().find(|it| it.0 == letter).map_or(Healthy, |it| it.1);
+        for (second, letter) in (0..).step_by(10).zip(states.chars()).filter(|it| it.1 != ' ') {
+            let state = match letter {
+                'o' | 'O' => Outage,
+                'd' => Degraded,
+                _ => Healthy,
+            };
+            let hold = matches!(letter, 'O' | ':').then_some(Hold::Muted);
             last.at = Timestamp(second * 1_000);
             if std::mem::replace(&mut last.found.state, state) != state {
                 last.since = last.at;
             }
             last.spells.add(last.at, state);
-            let one = Watched { reading: last.clone(), lasting: Duration::from_mins(1), ..is(state) };
+            let one = Watched { reading: last.clone(), hold, lasting: Duration::from_mins(1), ..is(state) };
             let word = |one: &Message| format!("{second} {:?} {:?}", one.status, one.topics);
             sent.extend(told.update(&[&one], "", last.at).iter().map(word));
         }
@@ -317,6 +325,17 @@ mod tests {
         assert!(over_time(&".o..".repeat(10)).is_empty(), "ten elections");
         assert_eq!(over_time(".ooooooo.o..."), ["70 Firing [Outage]", "80 Resolved [Outage]"]);
         assert_eq!(over_time(".ddodddd."), ["70 Firing [Degraded]", "80 Resolved [Degraded]"]);
+    }
+
+    #[test]
+    fn time_without_readings_is_no_outage() {
+        assert!(over_time(".o       .oo.").is_empty());
+    }
+
+    #[test]
+    fn muted_outage_counts_only_while_it_lasts() {
+        assert!(over_time(":OOOOOOO:.oo.").is_empty());
+        assert_eq!(over_time(":OOOOOOOo"), ["80 Firing [Outage]"]);
     }
 
     #[test]
