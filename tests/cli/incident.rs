@@ -104,3 +104,16 @@ fn only_its_own_cluster_ends_an_outage() {
 fn outage_after_a_quiet_day_is_new() {
     assert_eq!(hours(&[(30, "/i", "a", Outage), (0, "/i", "a", Outage), (1, "/i", "a", Degraded)]), (vec![30], None));
 }
+
+#[test]
+fn flapping_is_one_incident() {
+    let env = env();
+    for _ in 0..2 {
+        lose(&env, &["web-2"]);
+        env.ends(1, "diagnose -i i.yaml");
+        found(&env, &json!({}));
+        env.ends(0, "diagnose -i i.yaml");
+    }
+    assert_eq!(states(&json(&env, 0, "report --incident")), ["outage", "healthy", "outage", "healthy"]);
+    assert_eq!(hours(&[(2, "/i", "a", Outage), (0, "/i", "a", Outage), (1, "/i", "a", Healthy)]), (vec![2], None));
+}

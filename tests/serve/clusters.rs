@@ -93,6 +93,13 @@ fn check(server: &Server, inventory: &str, runbook: &str) {
     server.wait_for("/jobs", |open| open["jobs"] == json!([]));
 }
 
+/// Waits until the server reports on `production`. Only then do other processes leave that cluster to it.
+fn until_reported(team: &Team, server: &Server, bot: &mut Inbox) {
+    set(team, "production", "unknown");
+    check(server, "production", "app/mend");
+    bot.message("Unknown state on production");
+}
+
 /// Waits until the cluster on `production` has a state, and returns it.
 fn becomes(server: &Server, state: &str) -> Value {
     let is_it = |one: &&Value| one["inventory"] == "production" && one["found"]["state"] == state;
@@ -128,7 +135,9 @@ fn state_follows_the_cluster_under_one_alert() {
     alert(&server, "resolved", "production").json();
     assert_eq!(server.get("vera", "/board").json()["alerts"], json!([]));
     assert!(!team.path("staging/reads").exists(), "nothing asks for a survey there");
-    assert_has(&team.ends(0, "report --incident").out, "app was without service for");
+    let report = team.ends(0, "report --incident").out;
+    assert_has(&report, "app was without service for");
+    assert_has(&report, "It was last seen down at");
 }
 
 #[test]
@@ -153,7 +162,7 @@ fn limited_check_leaves_its_symptom_to_the_survey() {
     let (team, mut bot, mut pager) = site("watch: { for: 0s, trouble: 1d }");
     team.write("runbooks/app/mend.yaml", &MEND.replace("grep -q outage", "grep -qv healthy"));
     let server = team.serve(&[]);
-    check(&server, "production", "app/mend");
+    until_reported(&team, &server, &mut bot);
     for (state, subject) in [("degraded", "Degraded on production (app)"), ("outage", "Outage on production (app)")] {
         set(&team, "production", state);
         team.ends(0, "check app/mend -i production.yaml --limit box --config serve.yaml");
@@ -166,10 +175,10 @@ fn limited_check_leaves_its_symptom_to_the_survey() {
 
 #[test]
 fn other_path_to_an_inventory_pages_once() {
-    let (team, _bot, mut pager) = site("watch: { for: 0s, trouble: 1d }");
+    let (team, mut bot, mut pager) = site("watch: { for: 0s, trouble: 1d }");
     symlink("production.yaml", team.path("live.yaml")).expect("a link");
     let server = team.serve(&[]);
-    check(&server, "production", "app/mend");
+    until_reported(&team, &server, &mut bot);
     set(&team, "production", "outage");
     team.ends(0, "check app/mend -i live.yaml --config serve.yaml");
     assert_eq!(pager.message("")["survey"], "app/survey");

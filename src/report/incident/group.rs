@@ -9,6 +9,8 @@ use refloat_journal::{Listed, PastDiagnosis, places};
 
 /// The time without news after which new trouble is a new incident.
 const QUIET: Duration = Duration::from_hours(24);
+/// The time within which a second outage belongs to one that ended without a run.
+const FLAPPING: Duration = Duration::from_mins(3);
 
 #[derive(Clone, Debug, PartialEq)]
 pub enum Entry {
@@ -51,6 +53,8 @@ pub struct Outage {
     /// The end of the run that recovered it, or else the first diagnosis that found it over.
     pub over: Option<Timestamp>,
     pub by_run: bool,
+    /// The last diagnosis that found it, if a later one has ended it.
+    pub last_found: Option<Timestamp>,
 }
 
 impl Incident {
@@ -82,7 +86,18 @@ impl Incident {
     fn ends_before(&self, entry: &Entry) -> bool {
         let is_no_worse = matches!(entry, Entry::Diagnosis(one) if one.state == Health::Healthy
             || self.troubled.iter().any(|last| last.is_same_cluster(one) && one.state < Health::Outage));
-        self.troubled.is_empty() || entry.at().since(self.last) > QUIET && !is_no_worse
+        self.troubled.is_empty() && !self.flaps_with(entry) || entry.at().since(self.last) > QUIET && !is_no_worse
+    }
+
+    /// Whether this is the return of an outage that has just ended by itself.
+    fn flaps_with(&self, entry: &Entry) -> bool {
+        let Entry::Diagnosis(new) = entry else { return false };
+        let was_down =
+            |it: &Entry| matches!(it, Entry::Diagnosis(old) if old.state == Health::Outage && old.is_same_cluster(new));
+        new.state == Health::Outage
+            && new.at.since(self.last) <= FLAPPING
+            && self.entries.iter().any(was_down)
+            && self.entries.iter().all(|it| matches!(it, Entry::Diagnosis(_)))
     }
 
     fn add(&mut self, entry: Entry) {
@@ -120,13 +135,17 @@ impl Incident {
                     (at, Health::Outage) if at.is_none_or(|at| open[at].1.over.is_some_and(|over| over <= one.at)) => {
                         all.extend(at.map(|at| open.remove(at).1));
                         let service = service(&one.survey).to_owned();
-                        open.push((one, Outage { service, found: one.at, over: None, by_run: false }));
+                        open.push((
+                            one,
+                            Outage { service, found: one.at, over: None, by_run: false, last_found: None },
+                        ));
                     }
                     (Some(at), Health::Healthy | Health::Degraded) => {
                         let (_, outage) = open.remove(at);
                         // a reading may have found it down after that run
                         let over = outage.over.filter(|over| one.before.is_none_or(|down| down <= *over));
-                        all.push(Outage { over: over.or(Some(one.at)), by_run: over.is_some(), ..outage });
+                        let (by_run, last_found) = (over.is_some(), one.before.filter(|_| over.is_none()));
+                        all.push(Outage { over: over.or(Some(one.at)), by_run, last_found, ..outage });
                     }
                     _ => {}
                 },

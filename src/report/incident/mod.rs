@@ -149,13 +149,15 @@ fn view(
     }
 }
 
-fn without_service(Outage { service, found, over, by_run }: &Outage) -> String {
-    let at = jiff::Timestamp::from(*found).strftime("%T UTC").to_string();
+fn without_service(Outage { service, found, over, by_run, last_found }: &Outage) -> String {
+    let time = |at: Timestamp| jiff::Timestamp::from(at).strftime("%T UTC").to_string();
+    let at = time(*found);
+    let last = last_found.map(|last| format!(" It was last seen down at {}.", time(last))).unwrap_or_default();
     let end = if *by_run { "the end of the recovery" } else { "the one that found it working" };
     match over {
         Some(over) => {
             format!(
-                "{service} was without service for {}, from the diagnosis at {at} to {end}.",
+                "{service} was without service for {}, from the diagnosis at {at} to {end}.{last}",
                 between(*found, *over)
             )
         }
