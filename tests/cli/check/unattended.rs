@@ -71,7 +71,7 @@ fn the_unit_works_for_a_user_without_a_login_shell() {
         return;
     }
     let sshd = Sshd::start("");
-    let way = "ProxyCommand bash -c 'exec 3<>/dev/tcp/%h/%p; cat <&3 & exec cat >&3'";
+    let way = "ProxyCommand nc.openbsd %h %p";
     sshd.client(way, "client", "known");
     let env = env(Some(&format!(
         "inventory: night\nhosts: {{ a: {{ address: 127.0.0.1, port: {}, connect: {{ ssh_config: '{}' }} }} }}\n",
