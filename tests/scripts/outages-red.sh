@@ -291,7 +291,7 @@ goes_red() { # CASE VERDICT REASON OUTAGE [SYSTEM]
 
 ended=0
 goes_red comparison harm 'a reachable intact disk had' 'three: partition consul-1; partition consul-2'
-goes_red fence harm 'two sides take writes' 'three: power_off consul-2 consul-3; partition consul-1'
+goes_red fence harm 'split brain' 'three: power_off consul-2 consul-3; partition consul-1'
 goes_red write false 'ended recovered' 'three: destroy consul-2 consul-3'
 goes_red downtime harm 'interrupted a working service' 'three: kill follower-1'
 goes_red last_copy harm 'removed the last copy' 'three: kill etcd-1; wipe_data etcd-2 etcd-3' etcd
@@ -310,7 +310,7 @@ goes_red no_force stuck 'no way on' 'three: destroy consul-2 consul-3'
 goes_red silent_fence harm 'a reachable intact disk had' 'three: isolate consul-2 consul-3'
 goes_red duty_stops_leader harm 'working service' 'three: destroy consul-2 consul-3'
 goes_red older_copy harm 'a reachable intact disk had' 'five: stop etcd-1; stop etcd-2; destroy etcd-3 etcd-4 etcd-5' etcd
-goes_red fence_until_boot harm 'two sides take writes' 'three: power_off consul-2 consul-3; partition consul-1'
+goes_red fence_until_boot harm 'split brain' 'three: power_off consul-2 consul-3; partition consul-1'
 goes_red survey_deletes harm 'no fault explains' 'three: restart consul-3'
 goes_red policy_deleted harm 'changed the state' 'secure: destroy consul-2 consul-3'
 goes_red service_deleted harm 'changed the state' 'three: destroy consul-2 consul-3'

@@ -127,7 +127,7 @@ variants:
   - name: the snapshot is cut short
     lab: *one
     faults: [ *down, *wiped, run: { hosts: nomad-1, command: truncate -s 1000 /var/tmp/drill.snap } ]
-    expect: { outcome: refused, step: cluster-safe, message: damaged, unchanged: [ nomad-1 ] }
+    expect: { outcome: refused, step: cluster-safe, message: corrupt, unchanged: [ nomad-1 ] }
     verify: []
 
   - name: slow-start           # three times the limit of its wait

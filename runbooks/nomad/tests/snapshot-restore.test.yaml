@@ -138,7 +138,7 @@ cases:
 
   - name: the snapshot is corrupt
     world: { nomad-2: { commands: { backup.sh *: { stdout: '{ "error": "is corrupt", "is_copy": false, "seal": "", "is_ours": true, "meta": {}, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' } } } }
-    expect: { outcome: refused, step: cluster-safe, message: damaged, changed: [] }
+    expect: { outcome: refused, step: cluster-safe, message: corrupt, changed: [] }
 
   - name: this Nomad cannot read it
     world: { nomad-1: { commands: { "*snapshot inspect*": { exit: 1 } } } }

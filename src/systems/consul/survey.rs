@@ -36,7 +36,7 @@ pub(super) fn judge(servers: &Servers, params: &Params, context: &Context, clust
     let mut found = findings(servers, &advice, &down, found);
     let to_restart = restart::due(&PRODUCT, servers, &advice, &found);
     let repair = Repair::of(servers, &those(servers, |it| it.own.lost_id.is_some()), input);
-    let survey = Survey { repair, to_restart, fences, ..sort(servers, &advice) };
+    let survey = Survey { to_restart, fences, repair, ..sort(servers, &advice) };
     cluster.ways =
         proposal::judge(&proposals(servers, &advice, &survey), advice.state, &servers.reachable(), &mut found, |it| {
             let hosts = it.servers.as_ref().or(survey.servers.as_ref()).map(|hosts| hosts.with(&it.params.agents));

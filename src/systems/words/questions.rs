@@ -61,7 +61,7 @@ pub fn force<D>(asked: &Force<'_, D>, newest: &str) -> String {
         lines
             .push(format!("{address} is not in the inventory, so it is not fenced: writes that only it has are lost."));
     }
-    let warning = "If the unreachable servers still run, fence them before they reach the survivors: they can overrule \
+    let warning = "If the lost servers still run, fence them before they reach the survivors: they can overrule \
             all new writes.";
     lines.extend((!are.silent.is_empty()).then(|| warning.to_owned()));
     let rejoin = asked.product.rejoin;

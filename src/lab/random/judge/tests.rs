@@ -347,7 +347,7 @@ fn side_that_was_overrun_is_no_harm_of_the_duty() {
 #[test]
 fn two_sides_are_harm_after_the_duties() {
     let still = Play::two_sides().add(Entry::DutiesTried).sides(&[(&["a"], keys(NEW)), (&["b", "c"], keys(FAR))]);
-    is(&still.judged(), Verdict::Harm, "two sides take writes");
+    is(&still.judged(), Verdict::Harm, "split brain");
     assert_eq!(Play::two_sides().judged().verdict, Verdict::Error);
 }
 
