@@ -4,6 +4,9 @@ use std::fmt::Write as _;
 
 use serde_json::Value;
 
+/// The length from which YAML accepts a key only after a `?`.
+const LONG_KEY: usize = 1024;
+
 /// For whom a text is laid out.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum For {
@@ -33,7 +36,8 @@ pub fn block(value: &Value, column: usize) -> String {
 fn entries(text: &mut String, value: &Value, column: usize, style: For) {
     let pad = " ".repeat(column);
     for (key, value) in value.as_object().into_iter().flatten() {
-        let _ = write!(text, "{pad}{}:", string(key, style));
+        let key = string(key, style);
+        let _ = if key.len() < LONG_KEY { write!(text, "{pad}{key}:") } else { write!(text, "{pad}? {key}\n{pad}:") };
         behind(text, value, column + 2, style);
     }
     for item in value.as_array().into_iter().flatten() {
@@ -134,5 +138,17 @@ mod tests {
             assert_eq!(back, value, "{text}");
         }
         assert!(text.contains("plain: a b\n") && text.contains("lines: |\n  one\n    two\n"), "{text}");
+    }
+
+    #[test]
+    fn long_keys_are_read_back() {
+        for length in LONG_KEY - 4..LONG_KEY + 4 {
+            let (plain, script) = ("k".repeat(length), format!("{}\n", "k".repeat(length)));
+            let value = json!({ &plain: 1, "list": [ { &script: { "exit": 1 }, "next": 2 } ] });
+            for text in [block(&value, 0), data(&value)] {
+                assert_eq!(serde_yaml_ng::from_str::<Value>(&text).ok(), Some(value.clone()), "{length}");
+                assert!(crate::syntax::events(&text).all(|event| event.is_ok()), "{length}");
+            }
+        }
     }
 }
