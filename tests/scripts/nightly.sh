@@ -69,7 +69,7 @@ programs() { # PIECE
         hosts) set -- openssh uutils sudo-rs-0.2.8 sudo-rs-0.2.15 ;;
         pods-*) set -- kubernetes etcd-3.5 vault-2.0 ;;
         first-check) set -- etcd-3.5 nomad vault-2.0 postgresql-18 ;;
-        sittings | needs | drifts-others | false-alarms) set -- etcd-3.5 nomad vault-2.0 ;;
+        recoveries | sittings | needs | drifts-others | false-alarms) set -- etcd-3.5 nomad vault-2.0 ;;
         *-etcd | judge-*) set -- etcd-3.5 ;;
         *-nomad | labs) set -- nomad ;;
         *-postgres) set -- postgresql-18 etcd-3.5 ;;

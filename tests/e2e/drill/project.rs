@@ -51,9 +51,8 @@ fn without_fencing_there_are_two_leaders_and_the_drill_is_red() {
     let (said, seen) =
         range.drill(&format!("runbooks/consul/tests/{FILE}"), "a fenced majority that returns elects no leader");
     assert_eq!((said.code, &seen["verdict"]), (Some(1), &json!("recovered")), "{said:?}");
-    // the dry run while all is well has said so already: nothing would see to it that the lost ones are down
+    // a check cannot tell: its lost servers are only imagined, and a guard that wants them down holds only in an outage
     let unmet = words(&seen["unmet"]);
-    let [night, .., after] = &unmet[..] else { panic!("{unmet:#?}") };
-    assert!(night.starts_with("the check before the faults was not ready: lost-is-down: "), "{night}");
+    let [after] = &unmet[..] else { panic!("{unmet:#?}") };
     assert!(after.starts_with("verify: step `no-second-leader`") && after.contains("8300"), "{after}");
 }

@@ -25,7 +25,7 @@ steps:
   - id: mend
     hosts: web
     sudo: true
-    run: rm /var/lib/broken
+    run: { command: rm /var/lib/broken, provides: [ /var/lib/late ] }
   - id: late
     hosts: web
     require: { path: /var/lib/late }

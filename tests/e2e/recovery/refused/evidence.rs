@@ -74,7 +74,7 @@ pub(super) fn files(outage: &Outage<'_>) {
 /// There is no room for what the recovery writes.
 pub(super) fn disks(outage: &Outage<'_>) {
     fault(outage.env.lab, "fill-disk consul-2 /var/lib/consul");
-    let ran = outage.refused("a full disk", "cluster-safe", "not enough disk space for the backup");
+    let ran = outage.refused("a full disk", "cluster-safe", "not enough disk space in /var/lib/consul");
     let reason = ran.closed()["reason"].as_str().expect("a reason");
     assert!(reason.contains("consul-2: not enough") && !reason.contains("consul-1"), "{reason}");
     fault(outage.env.lab, "free-disk consul-2 /var/lib/consul");
