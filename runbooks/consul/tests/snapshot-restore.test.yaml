@@ -89,6 +89,10 @@ cases:
     params: { beside_leader: false, data_is_useless: true }
     expect: { outcome: refused, step: nobody-leads, message: there is still a leader }
 
+  - name: a working cluster is not sent to a forced quorum
+    params: { beside_leader: false }
+    expect: { outcome: refused, step: cluster-safe, message: there is still a leader }
+
   - name: a server has data, and nobody said that it is of no use
     world: *useless
     expect: { outcome: refused, step: cluster-safe, message: first try consul/quorum-loss }

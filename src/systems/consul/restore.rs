@@ -52,6 +52,9 @@ pub(super) fn plan(
         Some(_) if !params.data_is_useless => {
             refusals.add(if are_two { CannotRestore::TwoLeaders } else { CannotRestore::Barred });
         }
+        None if !params.data_is_useless && servers.iter().any(|it| leader_of(it).is_some()) => {
+            refusals.add(CannotRestore::HasLeader);
+        }
         _ => can_empty(servers, params, refusals),
     }
     refusals.append(&joins.refusals);

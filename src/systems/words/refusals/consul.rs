@@ -136,6 +136,8 @@ reasons! {
             "a server still has data, or its folder is not known; that data may be newer than the snapshot: start \
              the servers with consul/rejoin-after-leave, or first try consul/quorum-loss. If the data is certain to \
              be unusable, add `-p data_is_useless=true`";
+        /// The servers have a leader, and `beside_leader` is false.
+        HasLeader => "there is still a leader. To replace its data, leave out `-p beside_leader=false`";
         /// The servers follow several leaders (overrule: data_is_useless).
         TwoLeaders =>
             "the servers follow different leaders: see `refloat diagnose`. To stop all of them and move their data \
