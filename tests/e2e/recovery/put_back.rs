@@ -1,4 +1,4 @@
-//! A Consul recovery that fails halfway: everything is undone or, if that is impossible, both offered options work.
+//! A Consul recovery that fails halfway: everything is undone or, if that is impossible, the old data is kept and a new run works.
 
 use refloat::lab::Spec;
 use serde_json::Value;
@@ -94,7 +94,7 @@ fn consul_cannot_parse_the_file_and_everything_is_put_back() {
     let ran = outage.run();
     ran.ended(1, "recover/start", "recovery failed to parse peers.json");
     assert_eq!(ran.closed()["verdict"], "failed");
-    assert_eq!(undone(&ran), ["recover/start", "recover/peers", "recover/stop"]);
+    assert_eq!(undone(&ran), ["recover/start", "recover/given-up", "recover/peers", "recover/stop"]);
     assert!(ran.events("log_matched").all(|event| event["no_return"] == false));
     for (host, before) in SURVIVORS.iter().zip(&before) {
         until("Consul answers again", || api(&lab, host, "/v1/status/leader") == "");
@@ -110,7 +110,7 @@ fn consul_cannot_parse_the_file_and_everything_is_put_back() {
 }
 
 /// One has taken the file in, the other cannot read it.
-fn one_is_past(outage: &Outage<'_>) -> Ran {
+fn one_is_past(outage: &Outage<'_>) {
     let lab = outage.env.lab;
     lab.say("consul-2", SPOILS);
     let ran = outage.run();
@@ -124,10 +124,13 @@ fn one_is_past(outage: &Outage<'_>) -> Ran {
     assert_eq!(lab.say("consul-2", "sudo -n stat -c %s /var/lib/consul/raft/peers.json"), "7");
     let next = next(&ran);
     assert!(next.iter().any(|line| line.starts_with("fix the cause, then: refloat resume")), "{next:#?}");
-    assert!(next.iter().any(|line| line.starts_with("to undo by hand")), "{next:#?}");
+    assert!(next.iter().any(|line| line.contains("`refloat copies`")), "{next:#?}");
     let shown = &ran.said.out;
-    assert!(shown.contains("fix the cause, then") && shown.contains("to undo by hand"), "{shown}");
-    ran
+    assert!(shown.contains("fix the cause, then") && shown.contains("refloat copies"), "{shown}");
+    let copies = outage.env.refloat(&["copies", "-i", &outage.inventory, "--output", "json"]);
+    let listed: Value = serde_json::from_str(&copies.out).unwrap_or_else(|_| panic!("{copies:?}"));
+    let kept = listed["services"][0]["copies"].as_array().unwrap();
+    assert!(SURVIVORS.iter().all(|host| kept.iter().any(|copy| copy["host"] == *host)), "{listed:#}");
 }
 
 #[test]
@@ -146,53 +149,5 @@ fn past_the_point_of_no_return_one_can_go_on() {
     assert_eq!(ran.said.code, Some(0), "{}\n{}", ran.said.out, ran.said.err);
     for host in SURVIVORS {
         assert_eq!(lab.say(host, "consul kv get demo/old"), "from before");
-    }
-}
-
-#[test]
-#[ignore = "needs a lab"]
-fn past_the_point_of_no_return_one_can_go_back_by_hand() {
-    if !consul() {
-        return;
-    }
-    let lab = TestLab::up(Spec::built_in("consul", 4));
-    let outage = Outage::new(&lab);
-    let before = SURVIVORS.map(|host| outage.state(host));
-    let ran = one_is_past(&outage);
-    let next = next(&ran);
-    let at = next.iter().position(|line| line.starts_with("to undo by hand")).unwrap();
-    // word for word, as a person would
-    let mut done = Vec::new();
-    for line in next[at + 1..].iter().filter_map(|line| line.strip_prefix("  on ")) {
-        let (host, what) = line.split_once(": ").unwrap();
-        let (what, step) = what.rsplit_once("  (").unwrap();
-        let command = match what {
-            "stop the service consul, it was stopped" | "restore the service consul to what it was" => {
-                "sudo -n sv -w 20 stop consul".to_owned()
-            }
-            "start the service consul, it was running" => "sudo -n sv -w 3 start consul".to_owned(),
-            file => {
-                let kept = file.split_once(" from ").and_then(|(_, rest)| rest.split_once("/was; "));
-                let (kept, rest) = kept.unwrap_or_else(|| panic!("nobody knows what to do with {file:?}"));
-                assert!(rest.contains("exists and is empty, delete /var/lib/consul/raft/peers.json; "), "{file:?}");
-                format!("sudo -n sh -c 'test -z \"$(ls -A {kept})\" && rm -f /var/lib/consul/raft/peers.json'")
-            }
-        };
-        // runit loses a start that comes in the pause after an exit
-        eprintln!(
-            "{:?} {:?}",
-            lab.try_say(host, "sudo -n sh -c \"ls -laR ~root/.refloat; ls -la /var/lib/consul/raft\""),
-            command
-        );
-        until(&command, || lab.try_say(host, &command).0 == Some(0));
-        done.push(format!("{step} {host}"));
-    }
-    let steps = ["recover/start)", "recover/peers)", "recover/stop)"];
-    let expected: Vec<String> = steps.iter().flat_map(|step| SURVIVORS.map(|host| format!("{step} {host}"))).collect();
-    assert_eq!(done, expected);
-    lab.say("consul-2", SPARES);
-    // the services run and the file is gone, as it was before
-    for (host, before) in SURVIVORS.iter().zip(&before) {
-        until("it is as it was", || outage.state(host) == *before);
     }
 }
