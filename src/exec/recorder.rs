@@ -17,6 +17,8 @@ pub(super) fn hear(log: &RunLog) -> Recorder {
     let log = log.clone();
     Arc::new(move |host: &str, request: Request<'_>| {
         let told = match request {
+            // its content is a stream, and stays out of the transcript
+            Request::Ask(ask) if ask.call == "download" && !ask.secret => json!({ "call": ask.call, "argv": ask.argv }),
             Request::Ask(_) | Request::Dial(_) => return,
             Request::Answer(ask, answer) if ask.call == "variables" => {
                 let printed = String::from_utf8_lossy(&answer.stdout);

@@ -112,7 +112,18 @@ impl Recorded<'_> {
     }
 
     fn is_manual(&self, path: &str) -> bool {
-        self.plan.runbook.all_steps().iter().any(|step| step.path == path && step.body.key() == "manual")
+        self.has_action(path, "manual")
+    }
+
+    fn has_action(&self, path: &str, key: &str) -> bool {
+        self.plan.runbook.all_steps().iter().any(|step| step.path == path && step.body.key() == key)
+    }
+
+    /// Whether a download from this host failed. The transcript has only its request, which shows no file then.
+    fn has_failed_download(&self, host: &str) -> bool {
+        self.state.units().filter(|unit| has_failed(unit)).any(|unit| {
+            unit.start.unit.on.as_deref() == Some(host) && self.has_action(&unit.start.unit.step, "download")
+        })
     }
 
     /// The id of a step, or its path if another step has the same id.
@@ -161,6 +172,9 @@ impl Recorded<'_> {
                 after = Some(self.name(step));
             }
             let (host, told) = (line["host"].as_str().unwrap_or_default(), &line["told"]);
+            if told["call"] == "download" && self.has_failed_download(host) {
+                continue;
+            }
             let unit = serde_json::from_value(told["unit"].clone()).ok().and_then(|key| self.state.unit(&key));
             world.tell(host, told, unit, after.as_ref());
             let Some(unit) = unit.map(|unit| &unit.start.unit) else { continue };
@@ -192,13 +206,11 @@ impl Recorded<'_> {
     /// Whether a script of refloat failed there, and no attempt succeeded.
     fn has_failed_there(&self, unit: &UnitState) -> bool {
         let first = Unit { attempt: 1, ..unit.start.unit.clone() };
-        let failed =
-            |unit: &UnitState| matches!(unit.end.as_ref().map(|end| &end.outcome), Some(Outcome::Failed { .. }));
         let key = unit.start.key.to_string();
         let own =
             |line: &Value| line["told"]["unit"] == *key && line["told"]["call"] != "" && !has_worked(&line["told"]);
         unit.start.unit.phase == Phase::Apply
-            && self.state.last_attempt(&first).is_some_and(failed)
+            && self.state.last_attempt(&first).is_some_and(has_failed)
             && self.heard.iter().any(own)
     }
 
@@ -210,6 +222,10 @@ impl Recorded<'_> {
         let began = since.and_then(|since| steps.iter().find(|step| step.id.value == since.value));
         began.map_or_else(|| watching.to_owned(), |step| step.path.clone())
     }
+}
+
+fn has_failed(unit: &UnitState) -> bool {
+    matches!(unit.end.as_ref().map(|end| &end.outcome), Some(Outcome::Failed { .. }))
 }
 
 /// Whether the work of a unit has ended well on its host. Of a request, the response decides later.

@@ -264,6 +264,11 @@ impl Seen {
             "copy-commit" if verb.starts_with("changed") => {
                 self.made.insert(arg(0).to_owned(), arg(10).parse().unwrap_or(0));
             }
+            "download" if !self.made.contains_key(arg(0)) => {
+                if self.last.get(&("files", arg(0).to_owned())).is_none_or(Value::is_null) {
+                    self.set(after, "files", arg(0), "".into());
+                }
+            }
             "file-remove" if verb == "changed" => self.was("files", arg(0), "".into()),
             "directory" if matches!(verb, "change" | "remove") || verb == "same" && arg(2) != "absent" => {
                 let whose = if verb == "same" { [arg(3), arg(4), arg(5)] } else { [""; 3] };

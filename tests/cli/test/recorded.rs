@@ -88,6 +88,22 @@ steps:
 }
 
 #[test]
+fn download_is_replayed_with_its_outcome() {
+    for (code, name) in [(0, "packed"), (1, "missing")] {
+        let (head, _) = BOOK.split_once("  - id: work").expect("the last step");
+        let (env, run) = ends(
+            code,
+            &format!(
+                "{head}  - {{ id: pack, hosts: a-1, why: A test., run: 'sh -c \"touch {{{{params.place}}}}/packed\"', undo: none }}
+  - {{ id: keep, hosts: a-1, download: {{ path: '{{{{params.place}}}}/{name}', as: kept }} }}
+"
+            ),
+        );
+        env.ends(0, &format!("test --from {run}"));
+    }
+}
+
+#[test]
 fn an_edit_that_matters_is_reported_and_one_that_does_not_is_not() {
     let (env, run) = ran();
     let again = format!("test --from {run}");
@@ -110,5 +126,5 @@ fn a_run_that_was_exported_is_tried_on_another_machine() {
     env.ends(0, &format!("runs --export {run} {file}"));
     let other = TestEnv::with_runbook(BOOK);
     other.ends(0, &format!("runs --import {file}"));
-    assert!(other.ends(0, &format!("test r.yaml --from {run}")).out.contains("behaves as in run"));
+    assert!(other.ends(0, &format!("test --from {run}")).out.contains("behaves as in run"));
 }
