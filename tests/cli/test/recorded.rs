@@ -89,17 +89,18 @@ steps:
 
 #[test]
 fn download_is_replayed_with_its_outcome() {
-    for (code, name) in [(0, "packed"), (1, "missing")] {
-        let (head, _) = BOOK.split_once("  - id: work").expect("the last step");
-        let (env, run) = ends(
-            code,
-            &format!(
-                "{head}  - {{ id: pack, hosts: a-1, why: A test., run: 'sh -c \"touch {{{{params.place}}}}/packed\"', undo: none }}
-  - {{ id: keep, hosts: a-1, download: {{ path: '{{{{params.place}}}}/{name}', as: kept }} }}
-"
-            ),
-        );
-        env.ends(0, &format!("test --from {run}"));
+    let book = r#"
+runbook: test/recorded
+risk: reversible
+params: { place: { type: path } }
+steps:
+  - { id: sure, confirm: { message: "Really?", type: "now" } }
+  - { id: pack, hosts: a-1, why: It is a test., run: "touch {{params.place}}/packed {{params.place}}/gone; rm {{params.place}}/gone", undo: none }
+  - { id: keep, hosts: a-1, download: { path: "{{params.place}}/NAME", as: kept } }
+"#;
+    for (code, name) in [(0, "packed"), (1, "gone")] {
+        let (env, run) = ends(code, &book.replace("NAME", name));
+        assert!(env.ends(0, &format!("test --from {run}")).out.contains("behaves as in run"));
     }
 }
 

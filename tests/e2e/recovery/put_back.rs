@@ -130,7 +130,7 @@ fn one_is_past(outage: &Outage<'_>) {
     let copies = outage.env.refloat(&["copies", "-i", &outage.inventory, "--output", "json"]);
     let listed: Value = serde_json::from_str(&copies.out).unwrap_or_else(|_| panic!("{copies:?}"));
     let kept = listed["services"][0]["copies"].as_array().unwrap();
-    assert!(SURVIVORS.iter().all(|host| kept.iter().any(|copy| copy["host"] == *host)), "{listed:#}");
+    assert!(kept.iter().any(|copy| copy["run"] == ran.report["run"]), "{listed:#}");
 }
 
 #[test]
