@@ -171,6 +171,11 @@ impl<'a> World<'a> {
 }
 
 impl Seen {
+    /// Whether a step has written this file, or the last look has found it.
+    fn has_file(&self, path: &str) -> bool {
+        self.made.contains_key(path) || self.last.get(&("files", path.to_owned())).is_some_and(|file| !file.is_null())
+    }
+
     /// Adds what a `copy` has found of a file to what is known of it. Its content is never recorded.
     fn copied(&mut self, after: Option<&String>, path: &str, found: &Value) {
         let mut file = match self.last.get(&("files", path.to_owned())) {
@@ -264,11 +269,7 @@ impl Seen {
             "copy-commit" if verb.starts_with("changed") => {
                 self.made.insert(arg(0).to_owned(), arg(10).parse().unwrap_or(0));
             }
-            "download" if !self.made.contains_key(arg(0)) => {
-                if self.last.get(&("files", arg(0).to_owned())).is_none_or(Value::is_null) {
-                    self.set(after, "files", arg(0), "".into());
-                }
-            }
+            "download" if !self.has_file(arg(0)) => self.set(after, "files", arg(0), "".into()),
             "file-remove" if verb == "changed" => self.was("files", arg(0), "".into()),
             "directory" if matches!(verb, "change" | "remove") || verb == "same" && arg(2) != "absent" => {
                 let whose = if verb == "same" { [arg(3), arg(4), arg(5)] } else { [""; 3] };
