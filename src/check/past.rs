@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use super::failed::recent;
-use refloat_base::clock::Timestamp;
+use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
 use refloat_base::health::Health;
 use refloat_base::ids::RunId;
 use refloat_base::reason::Code;
@@ -82,9 +82,11 @@ impl Past {
         at: Timestamp,
     ) -> Result<(), Box<dyn Error>> {
         let places: Vec<String> = inventories.iter().copied().flat_map(places_of).collect();
+        let ended = SystemClock::default().now();
         // a survey that has failed says nothing about the cluster
         let all = all.iter().filter(|found| !found.has_failed()).map(|found| PastDiagnosis {
             at,
+            ended: Some(ended),
             survey: found.survey.clone(),
             state: found.state,
             summary: clean(&found.summary),

@@ -14,6 +14,9 @@ const AGAIN: Duration = Duration::from_hours(12);
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PastDiagnosis {
     pub at: Timestamp,
+    /// The end of the survey, if `at` is its start.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ended: Option<Timestamp>,
     pub survey: String,
     pub state: Health,
     pub summary: String,

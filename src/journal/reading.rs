@@ -75,10 +75,11 @@ impl Reading {
         all.iter().filter(|one| one.found.survey == survey && sources.contains(&one.inventory)).max_by_key(|one| one.at)
     }
 
-    pub(super) fn for_history(self, before: Option<Timestamp>) -> PastDiagnosis {
+    pub(super) fn for_history(self, before: Option<Timestamp>, ended: Timestamp) -> PastDiagnosis {
         let Diagnosed { survey, state, summary, causes, .. } = self.found;
         PastDiagnosis {
             at: self.at,
+            ended: Some(ended),
             survey,
             state,
             summary,

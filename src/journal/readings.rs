@@ -31,7 +31,10 @@ impl Journal {
             if self.swap(KIND, &key, stored.as_ref(), Some(&json!(new))).await? {
                 let before = old.as_ref().map(|old| old.at);
                 let is_news = old.map_or(Health::Healthy, |old| old.found.state) != new.found.state;
-                return if is_news { self.add_diagnoses(&[new.for_history(before)]).await } else { Ok(()) };
+                if is_news {
+                    self.add_diagnoses(&[new.for_history(before, self.clock.now())]).await?;
+                }
+                return Ok(());
             }
         }
     }

@@ -1,8 +1,11 @@
 //! `refloat report --incident`.
 
-use refloat::base::clock::Timestamp;
+use std::sync::Arc;
+
+use refloat::base::clock::{SystemClock, Timestamp};
 use refloat::base::health::Health::{self, Degraded, Healthy, Outage, Unknown};
-use refloat::journal::{PastDiagnosis, places};
+use refloat::base::secret::Redactor;
+use refloat::journal::{Filter, Journal, PastDiagnosis, Reading, places};
 use refloat::report::incident::{Entry, Incident};
 use serde_json::{Value, json};
 
@@ -57,6 +60,23 @@ fn a_check_counts_as_a_diagnosis() {
     assert_eq!(states(&json(&env, 0, "report --incident")), ["outage", "started", "recovered", "outage"]);
 }
 
+#[tokio::test]
+async fn slow_reading_keeps_the_run_in_its_incident() {
+    let env = env();
+    env.ends(0, START);
+    let journal = Journal::open(&env.path("state"), Arc::new(SystemClock::default()), Redactor::default()).unwrap();
+    let run = journal.list(&Filter::default()).await.unwrap().remove(0);
+    // both began before the run, and end now
+    for (millis_before, state) in [(9000, Outage), (1, Healthy)] {
+        let mut reading = Reading::failed(&run.inventory, "web/survey", "", Timestamp(run.opened.0 - millis_before));
+        reading.found.state = state;
+        journal.add_reading(reading).await.unwrap();
+    }
+    let incident = json(&env, 0, &format!("report {} --incident", run.run));
+    assert_eq!(states(&incident), ["outage", "started", "recovered", "healthy"]);
+    assert_eq!(incident["outages"][0]["over"], incident["timeline"][2]["at"]);
+}
+
 #[test]
 fn text_of_a_survey_stays_text() {
     let env = env();
@@ -78,6 +98,7 @@ fn hours(all: &[(i64, &str, &str, Health)]) -> (Vec<i64>, Option<i64>) {
         let (survey, summary, hosts) = ("web/survey".to_owned(), String::new(), vec![host.to_owned()]);
         Entry::Diagnosis(PastDiagnosis {
             at: Timestamp(hour * HOUR),
+            ended: None,
             survey,
             state,
             summary,

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use refloat_base::clock::Timestamp;
 use refloat_base::health::{Health, service};
+use refloat_event::Mode;
 use refloat_journal::{Listed, PastDiagnosis, places};
 
 /// The time without news after which new trouble is a new incident.
@@ -32,6 +33,20 @@ impl Entry {
             Self::Run(run) => places(&run.inventory),
         }
     }
+}
+
+/// The diagnoses in their order. If a run starts during a survey, good news may be its work, and counts from the survey's end.
+pub(super) fn dated(mut all: Vec<PastDiagnosis>, rows: &[Listed]) -> Vec<PastDiagnosis> {
+    let runs: Vec<&Listed> = rows.iter().filter(|row| row.mode == Mode::Run).collect();
+    for one in all.iter_mut().filter(|one| matches!(one.state, Health::Healthy | Health::Degraded)) {
+        let Some(ended) = one.ended else { continue };
+        let is_here = |run: &Listed| places(&run.inventory).iter().any(|place| one.places.contains(place));
+        if runs.iter().any(|run| (one.at..=ended).contains(&run.opened) && is_here(run)) {
+            one.at = ended;
+        }
+    }
+    all.sort_by_key(|one| one.at);
+    all
 }
 
 /// From the first diagnosis of trouble until each troubled cluster is healthy again. A run outside of that stands alone.

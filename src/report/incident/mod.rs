@@ -42,7 +42,7 @@ pub async fn load_among(
     such: impl Fn(&Entry) -> bool,
 ) -> Result<Option<IncidentView>, JournalError> {
     let rows = journal.list(&Filter { drill: Some(false), ..Filter::default() }).await?;
-    let read = journal.diagnoses().await?;
+    let read = group::dated(journal.diagnoses().await?, &rows);
     // a check repeats an earlier survey under its own time, so the readings of its cluster overrule it
     let reading_for = |entry: &Entry| {
         let Entry::Diagnosis(own) = entry else { return None };
@@ -92,6 +92,7 @@ fn entry(row: Listed) -> Option<Entry> {
     let found = row.check?.diagnosis?;
     Some(Entry::Diagnosis(PastDiagnosis {
         at: row.opened,
+        ended: None,
         survey: found.survey,
         state: found.state,
         summary: found.summary,
