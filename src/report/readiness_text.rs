@@ -11,6 +11,9 @@ use super::style::{BOLD, DIM, Look, cut, took};
 use refloat_base::health::area;
 use refloat_view::{LastDrill, Mark, Readiness, ReadinessRow, ReadinessView, diagnoses, host_list};
 
+/// The most rows that leave room for the rest on a screen of 24 lines.
+const ROWS: usize = 14;
+
 /// One table for each inventory.
 pub fn readiness_text(view: &ReadinessView, look: Look) -> String {
     let inventories = view.runbooks.chunk_by(|one, other| one.inventory == other.inventory);
@@ -22,9 +25,12 @@ fn inventory(all: &[ReadinessRow], now: Timestamp, look: Look) -> Vec<String> {
     // problems last, where a full screen still shows them
     rows.sort_by_key(|row| (row.mark() == Mark::Bad, row.mark() != Mark::Good, row.reason.clone()));
     let newest = all.iter().map(|row| row.checked).max().unwrap_or(now);
+    let is_long = rows.len() > ROWS;
+    let (folded, rows): (Vec<_>, Vec<_>) = rows.into_iter().partition(|row| is_long && is_only_ready(row, newest));
     let checked = ago(newest, now);
     let mut lines = vec![format!("{} · checked {checked}", look.paint(BOLD, &escape(&all[0].inventory.join(", "))))];
     lines.extend(diagnoses(all).into_iter().flat_map(|(_, found)| diagnosed_lines(found, look)));
+    lines.extend(ready_lines(&folded).iter().map(|line| look.marked(Mark::Good, &escape(line))));
     let (head, table) = table(&rows, now, look.width);
     lines.extend((!rows.is_empty()).then(|| look.paint(DIM, &head)));
     let rows: Vec<_> = rows.into_iter().zip(table).collect();
@@ -42,7 +48,7 @@ fn inventory(all: &[ReadinessRow], now: Timestamp, look: Look) -> Vec<String> {
             let own = ago(row.checked, now);
             if row.outdated {
                 lines.push(format!("    {}", look.mark(Mark::Doubt, &format!("outdated: checked {own}"))));
-            } else if newest.duration_since(row.checked).as_hours() > 0 {
+            } else if is_older(row, newest) {
                 lines.push(look.paint(DIM, &format!("    checked {own}")));
             }
         }
@@ -54,6 +60,29 @@ fn inventory(all: &[ReadinessRow], now: Timestamp, look: Look) -> Vec<String> {
     lines.extend(left_out_lines(&left_out, all).iter().map(|line| look.marked(Mark::Skip, &escape(line))));
     lines.push(summary(all));
     lines
+}
+
+fn is_older(row: &ReadinessRow, newest: Timestamp) -> bool {
+    newest.duration_since(row.checked).as_hours() > 0
+}
+
+/// Whether a row has nothing to show but that the runbook is ready.
+fn is_only_ready(row: &ReadinessRow, newest: Timestamp) -> bool {
+    row.mark() == Mark::Good && row.symptom.is_none() && row.drill.is_none() && !is_older(row, newest)
+}
+
+/// A line for each area, with the names of its runbooks.
+fn ready_lines(ready: &[&ReadinessRow]) -> Vec<String> {
+    let mut by_area: IndexMap<&str, Vec<&str>> = IndexMap::new();
+    for row in ready {
+        let (area, name) = row.runbook.split_once('/').unwrap_or(("", &row.runbook));
+        by_area.entry(area).or_default().push(name);
+    }
+    let line = |(area, names): (&&str, &Vec<&str>)| match *area {
+        "" => format!("ready: {}", names.join(", ")),
+        area => format!("ready in {area}: {}", names.join(", ")),
+    };
+    by_area.iter().map(line).collect()
 }
 
 /// A line for each reason. The systems of which nothing applies share one.

@@ -46,6 +46,25 @@ fn a_check_ends_with_a_table_that_readiness_shows_again() {
 }
 
 #[test]
+fn long_table_folds_what_is_only_ready() {
+    let env = env();
+    let steps = |step: &str| format!("risk: read-only\nsteps: [{{ id: is, hosts: a-1, {step}: {{ path: /none }} }}]");
+    env.write("runbooks/well.yaml", &format!("runbook: t/well\n{}", steps("symptom")));
+    env.write("runbooks/bad.yaml", &format!("runbook: t/bad\n{}", steps("require")));
+    has(&env.ends(1, CHECK).out, "✓ t/one ready -");
+    for number in 10..22 {
+        book(&env, &format!("n{number}"), "");
+    }
+    let shown = env.ends(1, CHECK).out;
+    for part in
+        ["✓ ready in t: n10, n11,", "n21, one", "✓ t/well ready absent", "✗ t/bad not ready", "14 ready, 1 not"]
+    {
+        has(&shown, part);
+    }
+    assert!(!shown.contains("✓ t/n10"), "{shown}");
+}
+
+#[test]
 fn since_is_the_first_check_after_the_last_change() {
     let env = env();
     let check = |code: i32| {
