@@ -14,7 +14,7 @@ use super::recording::Recording;
 
 /// The system and the recording of the diagnosis on each page.
 const SHOWN: [(&str, &str, &str); 6] = [
-    ("docs/consul.md", "consul", "lost-quorum"),
+    ("docs/consul.md", "consul", "two-gone"),
     ("docs/diagnose.md", "consul", "crash-loop"),
     ("docs/etcd.md", "etcd", "lost"),
     ("docs/nomad.md", "nomad", "stopped"),
