@@ -56,8 +56,7 @@ fn long_table_folds_what_is_only_ready() {
         book(&env, &format!("n{number}"), "");
     }
     let shown = env.ends(1, CHECK).out;
-    for part in
-        ["✓ ready in t: n10, n11,", "n21, one", "✓ t/well ready absent", "✗ t/bad not ready", "14 ready, 1 not"]
+    for part in ["✓ ready in t: n10, n11,", "n21, one", "✓ t/well ready absent", "✗ t/bad not ready", "14 ready, 1 not"]
     {
         has(&shown, part);
     }
