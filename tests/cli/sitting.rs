@@ -212,6 +212,8 @@ fn a_run_that_stopped_halfway_is_resumed() {
     terminal.shows("Type yes");
     terminal.signal(Signal::HUP);
     assert_eq!(terminal.end().0, Some(75));
+    let unattended = env.ends(1, "diagnose -i i.yaml");
+    assert!(unattended.err.contains("to finish it first: refloat resume "), "{unattended:?}");
     let mut terminal = sit(&env, "");
     terminal.answers("Resume web/force? [y/N] ", "y");
     found(&env, &json!({}));

@@ -17,9 +17,11 @@ use crate::ui::signals::CancelHandle;
 use crate::ui::terminal::is_attended;
 use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
 use refloat_base::exit::Exit;
+use refloat_base::health::Health;
 use refloat_base::ids::RunId;
 use refloat_check::{self as check, Diagnoser, Diagnosis, Past};
 use refloat_controller as controller;
+use refloat_journal::Listed;
 use refloat_project::Survey;
 use refloat_report::{self as report, escape};
 use refloat_transport::passwords::Passwords;
@@ -171,6 +173,11 @@ impl<'a> Looker<'a> {
     pub fn show_briefly(look: &Look) {
         print::warnings(&look.diagnosis.warnings);
         out!("{}", report::diagnosis_brief(&look.view, print::look()));
+    }
+
+    /// The run that has left a cluster in trouble halfway. A new run may not fit its hosts.
+    pub fn halfway<'l>(&self, look: &'l Look) -> Option<&'l Listed> {
+        look.past.halfway(&self.search.inventory()).filter(|_| look.view.state != Health::Healthy)
     }
 
     /// The exit code, with what the risks of the last look call for.

@@ -42,7 +42,16 @@ pub fn run(args: &DiagnoseArgs, common: &Common) -> Result<Exit, Exit> {
         match first_look(&mut looker, diagnoser, (run, links)).await {
             Ok(look) if args.try_write => Box::pin(write::try_each(&looker, &look)).await,
             Ok(look) if terminal::is_attended(common) => Box::pin(sitting::stay(looker, look)).await,
-            Ok(look) => looker.exit(&look, if look.view.state == Health::Healthy { Exit::Ok } else { Exit::Failed }),
+            Ok(look) => {
+                if let Some(run) = looker.halfway(&look) {
+                    let retry = if run.is_cut_off() { "" } else { " --retry-failed" };
+                    let (id, state) = (&run.run, &run.state);
+                    print::warnings(&[format!(
+                        "run {id} has stopped halfway ({state}); to finish it first: refloat resume {id}{retry}"
+                    )]);
+                }
+                looker.exit(&look, if look.view.state == Health::Healthy { Exit::Ok } else { Exit::Failed })
+            }
             Err(exit) => exit,
         }
     })

@@ -281,10 +281,8 @@ impl Sitting<'_> {
         }))))
     }
 
-    /// A new run may not fit the hosts that an earlier one has left halfway.
     async fn offer_resume(&self, look: &Look) -> Result<Option<Choice>, Exit> {
-        let run = look.past.halfway(&self.looker.search.inventory()).filter(|_| look.view.state != Health::Healthy);
-        let Some(run) = run else { return Ok(None) };
+        let Some(run) = self.looker.halfway(look) else { return Ok(None) };
         errln!("Run {} has stopped halfway ({}).", run.run, run.state);
         let resumes = agrees(&format!("Resume {}?", escape(&run.runbook)), false, &self.looker.handle).await?;
         Ok(resumes.then(|| {
