@@ -64,11 +64,13 @@ pub(super) fn plan(
 
 /// Refuses unless all servers can be stopped, and can start without their data.
 fn can_empty(servers: &[Server], params: &Params, refusals: &mut Refusals) {
+    let read = |is: &dyn Fn(&Server) -> bool| those(servers, |it| it.is_up && is(it));
+    refusals.on(those(servers, |it| !it.is_up), CannotRestore::Unreachable);
     refusals.on(those(servers, |it| it.running && !it.own.has_folder), CannotRestore::NoFolder);
     refusals.on(those(servers, |it| it.running && it.own.told_leader.is_none()), Mute::NoAnswer);
-    refusals.on(those(servers, |it| it.own.datacenter.is_none()), NoDatacenter::NotTold);
-    refusals.on(those(servers, |it| it.own.version.is_none()), CannotRestore::NotInstalled);
-    refusals.on(those(servers, |it| !params.data_is_useless && it.has_data != Some(false)), CannotRestore::HasData);
+    refusals.on(read(&|it| it.own.datacenter.is_none()), NoDatacenter::NotTold);
+    refusals.on(read(&|it| it.own.version.is_none()), CannotRestore::NotInstalled);
+    refusals.on(read(&|it| !params.data_is_useless && it.has_data != Some(false)), CannotRestore::HasData);
     let bootstrapping = those(servers, |it| it.own.bootstraps);
     refusals.on(bootstrapping.get(1..).unwrap_or_default(), WouldLead::Bootstraps);
     let needed = |it: &Server| it.own.bootstrap_expect.unwrap_or(0).max(if it.own.bootstraps { 1 } else { 2 });

@@ -185,6 +185,13 @@ fn restore_names_a_left_out_host() {
 }
 
 #[test]
+fn restore_claims_nothing_of_an_unreachable_host() {
+    let refusals = recorded("two-gone").output(Some("restore"), json!({ "data_is_useless": true })).refusals;
+    let said: Vec<String> = refusals.iter().map(ToString::to_string).collect();
+    assert!(matches!(&said[..], [one] if one.starts_with("consul-2, consul-3: it cannot be reached")), "{said:?}");
+}
+
+#[test]
 fn stats_need_a_whole_position() {
     let log = "last_log_index = 3\nlast_log_term = 1\n";
     let stats = Stats::parse(&format!("{log}last_snapshot_index = 9\nlast_snapshot_term = 2")).unwrap();

@@ -149,6 +149,8 @@ reasons! {
              moves their data aside";
         /// The data of a running server is not found.
         NoFolder => "Consul runs, but its data was not found: set `data_dir: …` in the inventory";
+        /// A server cannot be reached, and none leads.
+        Unreachable => "it cannot be reached, and its data could overrule the snapshot: bring the host back, or replace it";
         /// Consul is not installed.
         NotInstalled => "`consul version` fails: install Consul there";
         /// The settings expect more servers than are named.
