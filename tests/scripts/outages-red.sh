@@ -186,7 +186,7 @@ always_healthy() { survey_says healthy; }
 always_outage() { survey_says outage; }
 
 no_force() {
-    edit "$book" sed 's/^  when: \[ found.force,/& empty(found.lost),/'
+    edit "$book" sed 's/^  when: \[ found.ways.force.recommended,/& empty(found.lost),/'
 }
 
 silent_fence() {
