@@ -19,6 +19,7 @@ verb() { lab run -- env ${as:+"KUBECONFIG=$as"} "$refloat" --state "$work/state"
 
 fail() {
     tail -n 40 "$said"
+    [ ! -s "$work/followed" ] || { echo 'It followed:' && cat "$work/followed" && diagnose && cat "$said"; }
     kube get pods -o wide
     echo "FAILED: $*"
     exit 1
