@@ -112,6 +112,7 @@ impl System for Consul {
                 let addresses = servers.iter().map(|it| &it.rpc_address);
                 answers.joins = seed::joins::<Self>(request.hosts.iter().zip(addresses).collect()).await;
                 answers.is_barred = restore::is_barred(&hosts, &servers, params).await;
+                answers.crashing = restore::crashing(&hosts, &servers).await;
             }
             _ => {}
         }

@@ -24,6 +24,8 @@ pub struct Answers {
     pub joins: seed::Joins,
     /// Whether the leader would refuse the token for a snapshot.
     pub is_barred: bool,
+    /// The servers that crash at each start. Only a restore asks.
+    pub crashing: HostSet,
     pub unhealthy: Option<NeedsItsVote>,
     /// The reasons that only a question of the way itself shows.
     pub refusals: Refusals,

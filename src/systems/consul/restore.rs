@@ -1,9 +1,14 @@
 //! Plans a restore: through the leader if there is one that accepts the token, and otherwise on emptied servers.
 
+use futures_util::future::join_all;
+use refloat_quorum::HostSet;
+
 use super::model::{Params, Server, Servers, Targets};
 use super::plan::Answers;
 use super::token;
 use crate::address::split_place;
+use crate::examine::Subject;
+use crate::fact::LastExitOf;
 use crate::host::Host;
 use crate::raft::seed::{self, Joins, Seed};
 use crate::raft::those;
@@ -14,6 +19,10 @@ use crate::words::refusals::consul::{CannotRestore, Mute, NoDatacenter, WouldLea
 
 fn leader_of(it: &Server) -> Option<&String> {
     it.own.told_leader.as_ref().filter(|at| !at.is_empty())
+}
+
+fn is_mute(it: &Server) -> bool {
+    it.running && it.own.told_leader.is_none()
 }
 
 /// The leader, or else a server that follows it.
@@ -30,9 +39,19 @@ pub(super) async fn is_barred(hosts: &[Host<'_>], servers: &[Server], params: &P
     }
 }
 
+/// The servers that run and do not tell their leader, since their service restarts them after each crash.
+pub(super) async fn crashing(hosts: &[Host<'_>], servers: &[Server]) -> HostSet {
+    let mute = hosts.iter().zip(servers).filter(|(_, it)| is_mute(it)).map(|(host, it)| async move {
+        let Subject { service, log, .. } = it.subject();
+        let exit = host.fact(LastExitOf { service: &service, log: log.as_deref() }).await;
+        (exit.failed == Some(true)).then_some(&it.name)
+    });
+    join_all(mute.collect::<Vec<_>>()).await.into_iter().flatten().collect()
+}
+
 pub(super) fn plan(
     servers: &Servers,
-    Answers { joins, is_barred, .. }: &Answers,
+    Answers { joins, is_barred, crashing, .. }: &Answers,
     params: &Params,
     context: &Context,
     targets: &mut Targets,
@@ -55,7 +74,7 @@ pub(super) fn plan(
         None if !params.data_is_useless && servers.iter().any(|it| leader_of(it).is_some()) => {
             refusals.add(CannotRestore::HasLeader);
         }
-        _ => can_empty(servers, params, refusals),
+        _ => can_empty(servers, crashing, params, refusals),
     }
     refusals.append(&joins.refusals);
     targets.restore = seed::Targets::emptying(servers.names(), leading.is_some());
@@ -63,11 +82,11 @@ pub(super) fn plan(
 }
 
 /// Refuses unless all servers can be stopped, and can start without their data.
-fn can_empty(servers: &[Server], params: &Params, refusals: &mut Refusals) {
+fn can_empty(servers: &[Server], crashing: &HostSet, params: &Params, refusals: &mut Refusals) {
     let read = |is: &dyn Fn(&Server) -> bool| those(servers, |it| it.is_up && is(it));
     refusals.on(those(servers, |it| !it.is_up), CannotRestore::Unreachable);
     refusals.on(those(servers, |it| it.running && !it.own.has_folder), CannotRestore::NoFolder);
-    refusals.on(those(servers, |it| it.running && it.own.told_leader.is_none()), Mute::NoAnswer);
+    refusals.on(those(servers, is_mute).without(crashing), Mute::NoAnswer);
     refusals.on(read(&|it| it.own.datacenter.is_none()), NoDatacenter::NotTold);
     refusals.on(read(&|it| it.own.version.is_none()), CannotRestore::NotInstalled);
     refusals.on(read(&|it| !params.data_is_useless && it.has_data != Some(false)), CannotRestore::HasData);

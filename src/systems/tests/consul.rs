@@ -192,6 +192,18 @@ fn restore_claims_nothing_of_an_unreachable_host() {
 }
 
 #[test]
+fn restore_stops_a_server_that_keeps_crashing() {
+    let refuses = |has_crashed: bool| {
+        let restarted = recorded("crash-loop")
+            .change("consul-3", r#"{"service":"consul"}"#, |it| it["state"] = "running".into())
+            .change("consul-3", "last_exit", |it| it["failed"] = has_crashed.into());
+        let output = restarted.output(Some("restore"), json!({ "beside_leader": false, "data_is_useless": true }));
+        output.refusals.iter().any(|it| it.to_string().contains("whether it has a leader"))
+    };
+    assert_eq!([true, false].map(refuses), [false, true]);
+}
+
+#[test]
 fn stats_need_a_whole_position() {
     let log = "last_log_index = 3\nlast_log_term = 1\n";
     let stats = Stats::parse(&format!("{log}last_snapshot_index = 9\nlast_snapshot_term = 2")).unwrap();
