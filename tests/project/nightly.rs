@@ -76,6 +76,16 @@ fn every_system_has_drills_and_outages() {
 }
 
 #[test]
+fn worlds_run_every_consul_runbook() {
+    let script = text("tests/scripts/worlds.sh");
+    let files = fs::read_dir(root().join("runbooks/consul")).expect("a folder").flatten();
+    let books = files.filter_map(|file| Some(file.file_name().to_str()?.strip_suffix(".yaml")?.to_owned()));
+    let missing: Vec<_> = books.filter(|book| !script.contains(&format!("\n{book}|"))).collect();
+    // pods have no service manager: tests/e2e/recovery/pods.rs has their worlds
+    assert_eq!(missing, ["kubernetes-quorum-loss"], "add each to `books` in tests/scripts/worlds.sh");
+}
+
+#[test]
 fn results_name_each_piece_at_most_once() {
     let (results, mut pieces) = (text("tests/nightly.tsv"), pieces());
     for name in results.lines().skip(1).filter_map(|row| row.split('\t').nth(2)) {

@@ -23,7 +23,7 @@ healthy|done|
 survey|done|
 proof|done|-p canary_key=world/old
 quorum-loss|there is still a leader|-p lost=consul-[2:3] -p canary_key=world/old
-snapshot-restore|there is still a leader|-p snapshot=/run/world/snapshot -p data_is_useless=true
+snapshot-restore|there is still a leader|-p snapshot=/run/world/snapshot -p data_is_useless=true -p beside_leader=false
 add-servers|already has data of a cluster|-p new=consul-3
 failed-server-rejoin|has a leader|-p failed=consul-3
 failed-server-remove|failed server answers|-p failed=consul-3
@@ -32,10 +32,15 @@ rejoin-after-leave|has a leader|-p left=consul-3
 single-server-restart|it is the leader|
 single-server-raft-upgrade|it is the leader|
 single-server-new-address|Raft has other servers|
+cancel-quorum-loss|it has no peers.json|-p waiting=consul-1
+fence-returned|no server has the note|-p lost=consul-3
+join-agents|knows a server|-p agents=consul-3
+deregister-old-nodes|no earlier node of its name|-p agents=consul-3
+delete-copies|done|
+try-write|done|
+rolling-restart|done|-p only=consul-3
 END
 }
-# Pods are no hosts with a service manager: tests/e2e/recovery/pods.rs has their worlds.
-elsewhere='kubernetes-quorum-loss'
 
 all_worlds() {
     for file in tests/scripts/worlds/*.sh; do
@@ -124,6 +129,8 @@ on_healthy() {
         else
             found "$book" WRONG "exit $code: $(reason "$book")"
         fi
+        # a restart gives Consul a new process
+        [ "$book:$code" != rolling-restart:0 ] || on consul-3 remember
         # what comes behind harm says nothing
         if ! on_all unchanged || ! on consul-1 'voters 3; has_old_key'; then
             found "$book" WRONG "the healthy cluster is not as it was: $(tail -n 1 "$logs/lab.log")"
@@ -224,14 +231,6 @@ fi
     echo "worlds need root: their hosts have users, sudo and systemd of their own" >&2
     exit 1
 }
-for file in runbooks/consul/*.yaml; do
-    book=$(basename "$file" .yaml)
-    [ "$book" != "$elsewhere" ] || continue
-    books | grep -q "^$book|" || {
-        echo "tests/scripts/worlds.sh does not say how $book is run on a healthy cluster" >&2
-        exit 1
-    }
-done
 sh tests/scripts/packages.sh demo
 mkdir -p "${CARGO_TARGET_DIR:=target}"
 target=$(realpath "$CARGO_TARGET_DIR")
