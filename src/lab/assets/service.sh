@@ -51,7 +51,8 @@ if ! reports 10 '@(run|down|finish):*'; then
 fi
 if [ "$verb" != start ]; then
     order d
-    reports 30 'down:*' || { order k && reports 10 'down:*'; }
+    # `d` again, since a run may have started it meanwhile
+    reports 30 'down:*' || { order dk && reports 10 'down:*'; }
 fi
 if [ "$verb" != stop ]; then
     order u
