@@ -91,6 +91,19 @@ cases:
           login.sh upstream: { stdout: "" }
     expect: { outcome: ok, outputs: { state: degraded, to_rebuild: db-3 } }
 
+  - name: a standby without data borrows the login of another
+    world:
+      db-3:
+        commands: &lacks-login
+          files.sh: *stopped-blank
+          login.sh upstream: { stdout: "" }
+          login.sh try: { stdout: refusal=no password }
+    expect: { outcome: ok, outputs: { state: degraded, to_rebuild: db-3, needs_password: false } }
+
+  - name: no server has the password any more
+    world: { "db-[2:3]": { commands: *lacks-login } }
+    expect: { outcome: ok, outputs: { to_rebuild: null, needs_password: true, causes: { login: "*no password" } } }
+
   - name: the primary is stopped
     world:
       db-1:

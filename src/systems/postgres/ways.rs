@@ -214,11 +214,6 @@ pub fn fence(back: &Server, now: &Set<'_>, new: &Server, found: &mut Cluster) ->
     refuse
 }
 
-/// The server whose `primary_conninfo` this one takes, if it has none.
-pub fn donor<'a>(view: &View<'a>, server: &Server) -> Set<'a> {
-    view.copies.that(|it| server.standby_name.is_empty() && !it.standby_name.is_empty()).best(|it| it.streaming)
-}
-
 /// The mildest way to make a server a standby, and whether that keeps a second copy of its data.
 fn way_back(view: &View<'_>, it: &Server, params: &Params) -> (WayBack, bool) {
     let fits = view.copies.but(&[&view.outrun, &view.unlike, &view.unproven, &view.overwritten]).has(it);
@@ -252,7 +247,7 @@ pub fn rejoin(view: &View<'_>, params: &Params, run: &str, found: &mut Cluster, 
     let free = free.min_by_key(|name| (![&lower, &snake].contains(name), **name == primary.standby_name));
     let gets_slot =
         it.slot.is_empty() && it.standby_name.is_empty() && (primary.slots_in_use || !primary.slot.is_empty());
-    targets.donor = donor(view, it).first_name();
+    targets.donor = view.donor(it).first_name();
     let plan = Rejoin {
         by,
         sets_aside,

@@ -87,9 +87,8 @@ pub fn advise<'a>(view: &View<'a>) -> Advice<'a> {
 
     let may_act = !blind && !view.managed.some();
     advice.out = installed.that(|_| live).but(&[&view.head, &view.following, &view.holding, &view.foreign]);
-    // a server without a primary_conninfo gets another's
-    advice.locked_out =
-        advice.out.that(|it| !it.route.cut && it.route.refusal.is_some() && !it.standby_name.is_empty());
+    // a diagnosis does not try the login of a donor
+    advice.locked_out = advice.out.that(|it| !it.route.cut && it.route.refusal.is_some() && !view.donor(it).some());
     let fit = advice.out.that(|it| !(it.route.cut || it.stalled || it.disk_read_only) && it.unmounted.is_empty());
     let failing = view.in_line.that(|it| it.failure == Some(Failure::Data));
     let failing = failing.and(&[&view.stopped.that(|it| it.failure == Some(Failure::Unclear))]);

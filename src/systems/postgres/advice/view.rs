@@ -229,6 +229,11 @@ impl<'a> View<'a> {
         self.missing.iter().any(|hint| hint.source == Source::Synchronous)
     }
 
+    /// The server whose `primary_conninfo` this one takes, if it has none.
+    pub fn donor(&self, server: &Server) -> Set<'a> {
+        self.copies.that(|it| server.standby_name.is_empty() && !it.standby_name.is_empty()).best(|it| it.streaming)
+    }
+
     /// The first reason why a standby could not lead.
     pub fn obstacle(&self, it: &Server) -> Option<CannotLead> {
         let all = [

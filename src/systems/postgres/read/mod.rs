@@ -139,7 +139,7 @@ impl Peers<'_> {
                 new.route = self.route(it, view.newest.one(), None).await?;
             }
             Some(Way::Rejoin) if self.params.server.contains(&it.name) && view.installed.has(it) && head.answers => {
-                new.route = self.route(it, head, ways::donor(view, it).0.pop()).await?;
+                new.route = self.route(it, head, view.donor(it).0.pop()).await?;
             }
             _ => {}
         }

@@ -103,7 +103,7 @@ evidence! {
         Cut { head: HostSet } as Cause::Partition =>
             "{hosts} cannot connect to {head}. Repair the network, the firewall or listen_addresses.";
         LockedOut { are_in_line: bool, error: String } as Cause::Login =>
-            "The primary does not let {hosts} replicate. If the password has changed, export \
+            "The primary does not let {hosts} replicate. If the password has changed or is missing, export \
              POSTGRES_REPLICATION_PASSWORD and run postgres/rejoin for each{}. Otherwise repair pg_hba.conf or TLS. \
              The error: {}",
             if *are_in_line { ": that loses nothing" } else { "" },
