@@ -39,6 +39,11 @@ cases:
     world: { consul-2: { after: { start: { http: { "http://127.0.0.1:8500/v1/catalog/node/refloat?consistent": { status: 500 } } } } } }
     expect: { outcome: failed, step: is-back, unchanged: [ consul-1, consul-3 ] }
 
+  - name: the named server cannot be reached
+    params: { only: consul-3 }
+    world: { consul-3: { unreachable: true } }
+    expect: { outcome: refused, step: cluster, message: makes this host unreachable, changed: [] }
+
   - name: the quorum needs it
     params: { only: consul-2 }
     world: { consul-3: { unreachable: true } }

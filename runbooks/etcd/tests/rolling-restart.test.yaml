@@ -66,6 +66,11 @@ cases:
     world: { etcd-2: { after: { start: { commands: { etcdctl get refloat/canary: { exit: 1 } } } } } }
     expect: { outcome: failed, step: is-back, unchanged: [ etcd-1, etcd-3 ] }
 
+  - name: the named server cannot be reached
+    params: { only: etcd-3 }
+    world: { etcd-3: { unreachable: true } }
+    expect: { outcome: refused, step: cluster, message: makes this host unreachable, changed: [] }
+
   - name: the quorum needs it
     params: { only: etcd-2 }
     world: { etcd-3: { unreachable: true } }

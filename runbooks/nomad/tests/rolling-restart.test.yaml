@@ -54,6 +54,11 @@ cases:
     world: { nomad-2: { after: { start: { http: { "http://127.0.0.1:4646/v1/status/leader?stale": { json: "" } } } } } }
     expect: { outcome: failed, step: is-back, unchanged: [ nomad-1, nomad-3 ] }
 
+  - name: the named server cannot be reached
+    params: { only: nomad-3 }
+    world: { nomad-3: { unreachable: true } }
+    expect: { outcome: refused, step: cluster, message: makes this host unreachable, changed: [] }
+
   - name: the quorum needs it
     params: { only: nomad-2 }
     world: { nomad-3: { unreachable: true } }

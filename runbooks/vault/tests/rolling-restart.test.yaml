@@ -61,6 +61,11 @@ cases:
     answers: { holders: "no" }
     expect: { outcome: refused, step: holders, changed: [] }
 
+  - name: the named server cannot be reached
+    params: { only: vault-3 }
+    world: { vault-3: { unreachable: true } }
+    expect: { outcome: refused, step: cluster, message: makes this host unreachable, changed: [] }
+
   - name: the quorum needs it
     params: { only: vault-2 }
     world: { vault-3: { unreachable: true } }

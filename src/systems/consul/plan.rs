@@ -90,6 +90,7 @@ pub(super) fn plan(
             found.advice = quorum::advise(&cluster(servers));
             let only = restart::chosen(&params.only, context);
             targets.restart = restart::plan(&PRODUCT, servers, &found.advice, &only, &mut refusals);
+            needs.clone_from(&params.only);
         }
         Some(Way::Remove) => guards::remove(servers, params, &targets, &mut found, &mut refusals),
         Some(Way::Restore) => {

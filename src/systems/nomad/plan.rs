@@ -162,7 +162,7 @@ pub(super) fn plan(
     found.safety_copies = answers.sizes.plan(all, &work, &targets.force.to_back_up, &mut refusals);
     found.forced.kib = answers.sizes.kib(targets.force.newest.as_ref());
     found.client = outputs::client(all.named(targets.guide.as_ref()));
-    let needs = targets.awaited.only_if(way == Some(Way::Force));
+    let needs = targets.awaited.only_if(way == Some(Way::Force)).with(&params.only.only_if(way == Some(Way::Restart)));
     Picture { servers: Vec::new(), cluster: found, targets, refusals, needs, may_pass: false }
 }
 
