@@ -6,7 +6,7 @@ world:
   consul_servers:
     services: { consul: running }
     http: { "http://127.0.0.1:8500/v1/status/leader": { json: "10.66.0.11:8300" } }
-    commands: { "consul kv put refloat/try-write *": {} }
+    commands: { "true": {}, "consul kv put refloat/try-write *": {} }
 
 cases:
   - name: one server writes, while another is silent
@@ -20,3 +20,7 @@ cases:
   - name: nobody leads
     world: { consul_servers: { http: { "http://127.0.0.1:8500/v1/status/leader": { json: "" } } } }
     expect: { outcome: refused, step: leads }
+
+  - name: no server can be reached
+    world: { all: { unreachable: true } }
+    expect: { outcome: refused, message: makes this host unreachable }

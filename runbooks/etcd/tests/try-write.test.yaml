@@ -8,6 +8,7 @@ inventory:
 world:
   etcd:
     commands:
+      "true": {}
       tools.sh *: { stdout: "path=/usr/bin\nversion=3.5.16\nmanifest=" }
       state.sh *:
         stdout: >-
@@ -56,3 +57,7 @@ cases:
   - name: the write fails
     world: { etcd: { commands: { etcdctl put refloat/try-write *: { exit: 1 } } } }
     expect: { outcome: failed, step: write }
+
+  - name: no server can be reached
+    world: { all: { unreachable: true } }
+    expect: { outcome: refused, message: makes this host unreachable }

@@ -4,7 +4,7 @@ inventory: { "db-[1:2]": { groups: [ postgres ] } }
 world:
   "db-[1:2]":
     facts: { settings postgres: { launch: { service: pg, program: /usr/bin/postgres }, values: { folder: /srv/pg } } }
-    commands: { host.sh: {}, login.sh name: {}, wal.sh -n 1 -s 0/90000000 *: { stdout: "record=lsn: 0/90000000" } }
+    commands: { "true": {}, host.sh: {}, login.sh name: {}, wal.sh -n 1 -s 0/90000000 *: { stdout: "record=lsn: 0/90000000" } }
   db-1:
     services: { pg: running }
     commands:
@@ -31,3 +31,7 @@ cases:
   - name: no primary is in reach
     world: { db-1: { unreachable: true } }
     expect: { outcome: refused, step: leads }
+
+  - name: no server can be reached
+    world: { all: { unreachable: true } }
+    expect: { outcome: refused, message: makes this host unreachable }

@@ -21,6 +21,7 @@ world:
           - { id: v2, address: "10.0.0.2:8201", voter: true }
           - { id: v3, address: "10.0.0.3:8201", voter: true }
     commands:
+      "true": {}
       "*/node-id *": { stdout: "" }
       reach.sh *: { stdout: '{ "open": [], "silent": [], "not_down": [] }' }
       resolve.sh *: { stdout: address host short ip own }
@@ -54,3 +55,7 @@ cases:
   - name: no server is active
     world: { vault-1: { unreachable: true } }
     expect: { outcome: refused, step: leads }
+
+  - name: no server can be reached
+    world: { all: { unreachable: true } }
+    expect: { outcome: refused, message: makes this host unreachable }
