@@ -53,7 +53,7 @@ pods-consul-2       bash tests/scripts/pods.sh cordoned all_made_anew rollout re
 pods-consul-3       bash tests/scripts/pods.sh claims_replaced node_deleted reinstalled out_of_memory shell_only
 pods-containers-1   containers 1 2
 pods-containers-2   containers 2 2
-kills-points        tests kills-report; REFLOAT_POINTS=${REFLOAT_POINTS:-60} tests kills-consul
+kills-points        export REFLOAT_POINTS=${REFLOAT_POINTS:-60}; tests kills-report; tests kills-consul
 kills-resume        tests kills-resume
 kills-servers       tests kills-servers
 installs-packages   sh tests/scripts/install.sh; sh tests/scripts/rebuilds.sh

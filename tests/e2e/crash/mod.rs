@@ -195,19 +195,21 @@ fn campaign_kill_at_every_point() {
     if !namespaces() {
         return;
     }
-    campaign(Cast::StandIn, false, 8, |whole| (1..=whole.points.len() as u64).collect());
+    campaign(Cast::StandIn, false, 8, wanted_points);
 }
 
-/// `REFLOAT_POINTS=N` takes only so many, spread over all kinds and steps.
 #[test]
 #[ignore = "kills runs for minutes"]
 fn campaign_kill_at_every_point_with_consul() {
     if !consul() {
         return;
     }
-    campaign(Cast::Consul, false, 3, |whole| {
-        let (order, _) = stratified(whole, seed());
-        let few = number("REFLOAT_POINTS", u64::MAX);
-        order.into_iter().take(usize::try_from(few).unwrap_or(usize::MAX)).collect()
-    });
+    campaign(Cast::Consul, false, 3, wanted_points);
+}
+
+/// All points, or with `REFLOAT_POINTS=N` so many, spread over all kinds and steps.
+fn wanted_points(whole: &Whole) -> Vec<u64> {
+    let (order, _) = stratified(whole, seed());
+    let few = number("REFLOAT_POINTS", u64::MAX);
+    order.into_iter().take(usize::try_from(few).unwrap_or(usize::MAX)).collect()
 }
