@@ -333,8 +333,10 @@ impl Stage {
 
     /// Takes the locks away that dead runs have kept; the hosts that had one.
     pub fn unlock(&self) -> usize {
-        let homes = SURVIVORS.iter().chain(&LOST).map(|host| self.disks.join(host).join("home/ops"));
-        homes.filter(|home| fs::remove_file(home.join(".refloat/lock")).is_ok()).count()
+        let remove = |host: &str, home| fs::remove_file(self.disks.join(host).join(home).join(".refloat/lock")).is_ok();
+        // a recovery takes root's lock too
+        let removed = SURVIVORS.iter().chain(&LOST).map(|host| ["home/ops", "root"].map(|home| remove(host, home)));
+        removed.filter(|locks| locks.contains(&true)).count()
     }
 
     /// What is left of dead runs' connections: the folders of their sockets.
