@@ -241,9 +241,12 @@ async fn count(members: &Members, amount: Amount, fleet: &dyn Fleet, counted: &m
     };
     let until = each.iter().flatten().filter(|_| verdict == Truth::Unknown).find_map(|seen| seen.until.clone());
     let unheard = verdict == Truth::Unknown && until.is_none();
+    // only the count decides, but a host that could not be asked keeps its verdict, and gives its own reason
+    let stands_alone = |seen: &Seen| seen.verdict == verdict && seen.unheard;
     // explain the count by the hosts that pass if there are too many, else by the others
     let too_many = amount.is_exceeded_by(holding, hosts.len());
-    let explain = each.iter().flatten().filter(|seen| (seen.verdict == Truth::Holds) == too_many);
+    let explain =
+        each.iter().flatten().filter(|seen| (seen.verdict == Truth::Holds) == too_many && !stands_alone(seen));
     let what = match verdict {
         Truth::Holds => What::from(format!("{holding} of {} hosts, expected {amount}", hosts.len())),
         Truth::Fails | Truth::Unknown => {
@@ -257,8 +260,7 @@ async fn count(members: &Members, amount: Amount, fleet: &dyn Fleet, counted: &m
         }
     };
     let mut seen = vec![Seen { unheard, ..Seen::new(None, what, verdict).until(until) }];
-    // only the count decides; unheard hosts keep their verdict to explain an unknown count
-    let explains = |s: &Seen| if s.verdict == verdict && s.unheard { verdict } else { Truth::Holds };
+    let explains = |s: &Seen| if stands_alone(s) { verdict } else { Truth::Holds };
     seen.extend(each.into_iter().flatten().map(|s| Seen { verdict: explains(&s), until: None, ..s }));
     Ok(seen)
 }

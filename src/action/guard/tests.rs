@@ -195,3 +195,10 @@ fn nothing_is_ignored() {
         assert!(wrong.len() == 1 && wrong[0].starts_with(code), "{yaml}: {wrong:?}");
     }
 }
+
+#[tokio::test]
+async fn unknown_count_gives_its_cause_once() {
+    let judgement = judged("{ count: { hosts: n1, port: 80, exactly: 0 } }").await;
+    let said = sentence(judgement.seen.iter().filter(|seen| seen.verdict != Truth::Holds));
+    assert_eq!(said.matches("n1:").count(), 1, "{said}");
+}
