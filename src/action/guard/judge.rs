@@ -3,7 +3,7 @@
 use futures_util::future::join_all;
 
 use crate::fleet::{Fleet, Placement};
-use crate::probe::{Found, Lack, Probe, ProbeError};
+use crate::probe::{Found, Lack, Probe, ProbeError, Readers};
 use crate::words::clip;
 use refloat_template::{EvalError, Expr, Value};
 
@@ -127,12 +127,12 @@ fn place(probe: &Probe, fleet: &dyn Fleet, placement: &Placement) -> Result<Plac
     Ok(Placement { subject: placement.subject.clone(), executor: on })
 }
 
-/// Asks a probe at `placement`, or from the host in its `from`. `readers` are the expressions that will read its result.
+/// Asks a probe at `placement`, or from the host in its `from`.
 pub async fn ask(
     probe: &Probe,
     fleet: &dyn Fleet,
     placement: &Placement,
-    readers: &[Expr],
+    readers: Readers<'_>,
 ) -> Result<Found, ProbeError> {
     let placement = place(probe, fleet, placement)?;
     let link = fleet.link(&placement.executor)?;
@@ -163,7 +163,7 @@ async fn here(probe: &Probe, that: &[Expr], fleet: &dyn Fleet, placement: &Place
     let asked = place(probe, fleet, placement).unwrap_or_else(|_| placement.clone());
     let from = |what: String| if asked.is_elsewhere() { format!("{what} (from {})", asked.executor) } else { what };
     let seen = |what, verdict| vec![Seen::new(Some(host), from(what), verdict)];
-    let answer = ask(probe, fleet, placement, that).await;
+    let answer = ask(probe, fleet, placement, Readers::Only(that)).await;
     let doubt = answer.as_ref().ok().and_then(|found| probe.doubt(found, that));
     let brief = answer.as_ref().map_or_else(|error| Some(error.brief()), Found::brief);
     let judged: Vec<Seen> = match answer {
@@ -273,10 +273,11 @@ async fn compare(members: &Members, value: &Expr, equal: bool, fleet: &dyn Fleet
     let name = value.name(&*fleet.scope(hosts.first().map(String::as_str), None));
     let expected =
         if equal { format!("the same {name} on all hosts") } else { format!("a different {name} on each host") };
+    let readers = Readers::Only(std::slice::from_ref(value));
     let values = join_all(hosts.iter().map(|host| async move {
         let result = match &members.probe {
             None => None,
-            Some(probe) => match ask(probe, fleet, &Placement::at(host.as_str()), std::slice::from_ref(value)).await {
+            Some(probe) => match ask(probe, fleet, &Placement::at(host.as_str()), readers).await {
                 Ok(found) if probe.accepts(&found) => Some(found.result),
                 Ok(found) => return Err((found.seen.clone(), of_answer(probe, &found), found.brief(), None)),
                 Err(error) => {

@@ -7,7 +7,7 @@ use serde_json::{Value as Json, json};
 
 use super::once::{Answers, Once};
 use crate::login::Login;
-use crate::probe::{Lack, Probe, ProbeError};
+use crate::probe::{Lack, Probe, ProbeError, Readers};
 use crate::reach::{self, Files, Product, Sending, To, Why};
 use crate::script_file::NAMED;
 use crate::words::seconds;
@@ -142,7 +142,7 @@ impl LinkAsker {
                 let once = Once { host: self.link.look(), answers: &self.setup };
                 let is_setup = ["settings", "launch", "certificate"].iter().any(|key| written.get(key).is_some());
                 let host = if is_setup && manner.user.is_none() && manner.env.is_empty() { &once } else { once.host };
-                return Ok(probe.ask(host, &login, &texts, &[]).await?.result);
+                return Ok(probe.ask(host, &login, &texts, Readers::Only(&[])).await?.result);
             }
             Question::Http(request) => return self.request(request, &login, manner).await,
             Question::Script(script, words) => (format!("{NAMED}{}\n{}", script.name, script.text), words),

@@ -17,6 +17,7 @@ mod path;
 mod port;
 mod process;
 mod read;
+mod readers;
 mod service;
 mod tabular;
 mod valid;
@@ -26,6 +27,7 @@ pub(crate) use model::{CommandFields, Fields, KINDS, RequestFields};
 pub use model::{PROBE_KEYS, Probe, ProbeKind};
 pub(crate) use parse::WORDS as PARSE_WORDS;
 pub use parse::{Parse, ParseError};
+pub use readers::Readers;
 pub(crate) use valid::{decode_port, port as valid_port};
 
 use crate::simulated::Simulated;
@@ -35,21 +37,20 @@ use refloat_transport::HostReader;
 use super::Login;
 
 impl Probe {
-    /// Asks the host as `login`. `readers` are the expressions that will read the result. Without an answer, `optional`
-    /// gives fields instead of an error: null if the subject is absent, unknown if it could not be asked. A failed link
-    /// is always an error.
+    /// Asks the host as `login`. Without an answer, `optional` gives fields instead of an error: null if the subject is
+    /// absent, unknown if it could not be asked. A failed link is always an error.
     pub async fn ask(
         &self,
         look: &dyn HostReader,
         login: &Login,
         scope: &dyn Scope,
-        readers: &[Expr],
+        readers: Readers<'_>,
     ) -> Result<Found, ProbeError> {
         let asking = answer::Asking { probe: self, look, login, scope };
         let found = match &self.kind {
             ProbeKind::Command(command) => command::ask(command, asking).await,
             ProbeKind::Read(path) => read::ask(path, asking).await,
-            ProbeKind::Path(path) => path::ask(path, asking).await,
+            ProbeKind::Path(path) => path::ask(path, readers.want("sha256"), asking).await,
             ProbeKind::Http(request) => http::ask(request, asking).await,
             ProbeKind::Port(address) => port::ask(address, asking).await,
             ProbeKind::Service(name) => service::ask(name, asking).await,
@@ -57,6 +58,7 @@ impl Probe {
             ProbeKind::Disk(path) => disk::ask(path, asking).await,
             ProbeKind::Fact(fact) => Box::pin(fact::ask(fact, asking)).await,
         };
+        let readers = readers.expressions();
         let judged = || readers.iter().any(|reader| self.kind.judges(reader));
         let error = match found {
             Ok(mut found @ Found { lack: Some(lack), .. }) if !judged() => {
@@ -100,6 +102,11 @@ impl Probe {
     /// Whether the result counts as an answer.
     pub fn accepts(&self, found: &Found) -> bool {
         found.success || self.optional && found.lack != Some(Lack::Unasked)
+    }
+
+    /// The readers of a result that `gather` keeps.
+    pub fn gathered(&self) -> Readers<'_> {
+        if self.value.is_some() { Readers::Only(self.value.as_slice()) } else { Readers::Any }
     }
 
     /// Whether `gather` keeps the result. A `value` that reads the status or exit code accepts any, unless `ok_status`

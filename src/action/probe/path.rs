@@ -1,4 +1,4 @@
-//! The `path` probe: the metadata of a path. It opens only regular files, for their digest.
+//! The `path` probe: the metadata of a path. It reads a file only if its digest is wanted, since the file may be huge.
 
 use std::sync::Arc;
 
@@ -16,11 +16,12 @@ if none "$1"; then echo absent; exit 0; fi
 stat -c '%F|%s|%a|%U|%G|%Y' -- "$1"
 date +%s
 readlink -- "$1" || echo
-if [ -f "$1" ] && [ ! -L "$1" ] && [ -r "$1" ]; then sha256sum <"$1"; else echo; fi
+"#;
+const DIGEST: &str = r#"if [ -f "$1" ] && [ ! -L "$1" ] && [ -r "$1" ]; then sha256sum <"$1"; else echo; fi
 "#;
 
-pub(super) async fn ask(path: &Text<Plain>, asking: Asking<'_>) -> Result<Found, ProbeError> {
-    let script = format!("{NONE_AT}{SCRIPT}");
+pub(super) async fn ask(path: &Text<Plain>, wants_digest: bool, asking: Asking<'_>) -> Result<Found, ProbeError> {
+    let script = format!("{NONE_AT}{SCRIPT}{}", if wants_digest { DIGEST } else { "" });
     let (path, answer) = answer::about(path, super::valid::path, ("path", &script), asking).await?;
     let output = Output::new(&answer.stdout);
     let text = output.text();

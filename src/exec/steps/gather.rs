@@ -154,7 +154,7 @@ impl Surface<'_> {
     }
 
     pub(crate) async fn value(&self, name: &str, probe: &Probe, placement: &Placement) -> Result<Value, ProbeError> {
-        let found = guard::ask(probe, self, placement, probe.value.as_slice()).await?;
+        let found = guard::ask(probe, self, placement, probe.gathered()).await?;
         if !probe.keeps(&found) {
             return Err(found.into_error(Lack::Absent));
         }

@@ -264,7 +264,7 @@ async fn undo(ready: &dyn Ready, link: &Counting, unit: &str) -> String {
 
 async fn ask(question: &str, link: &Counting, login: &Login) -> String {
     let probe = Probe::decode(&tree(question), &Diagnostics::new()).expect("a probe");
-    match probe.ask(link, login, &World::new(), probe.value.as_slice()).await {
+    match probe.ask(link, login, &World::new(), probe.gathered()).await {
         Ok(found) => format!("{} {}", found.success, same_for_all(found.result.to_json())),
         Err(error) => format!("not asked: {error}"),
     }

@@ -4,4 +4,5 @@ mod folded;
 mod from;
 mod limit;
 mod optional;
+mod path_digest;
 mod step;
