@@ -162,6 +162,8 @@ fn colleague_fences_and_deletes_copies() {
     let run = ben.json("copies")["services"][0]["copies"][0]["run"].as_str().expect("a backup").to_owned();
     let delete = ["consul/delete-copies", "-p", &format!("delete={run}")];
     ben.runs(&delete, "delete").is(4, "not healthy");
+    ana.says(&["copies", "--delete", "@1"]).is(4, "not healthy");
+    ben.says(&["copies", "--delete", &run[..8]]).is(4, "not healthy");
     let archive = format!("consul-1:/var/lib/consul.before-{run}.tar.gz");
     ana.env.refloat(&["report", "--incident", &run]).is(0, &archive);
     let undo = ana.env.refloat(&["undo", &run]);

@@ -1,5 +1,6 @@
 //! `refloat copies`: lists the copies of data that recoveries have kept on the servers, and deletes chosen ones.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
@@ -7,11 +8,13 @@ use clap::Args;
 use super::args::DiagnoseArgs;
 use super::look::Looker;
 use crate::args::{Common, Output, Params};
+use crate::runtime;
 use crate::ui::passwords::PasswordArgs;
 use crate::ui::progress::Progress;
 use crate::ui::{help_text, print};
 use refloat_base::exit::Exit;
 use refloat_check::copies_runbook;
+use refloat_journal::Journal;
 use refloat_project::{self as project, Listed};
 use refloat_report::{copies_text, escape};
 use refloat_view::{KeptCopies, KeptCopy};
@@ -57,6 +60,7 @@ pub fn run(args: &CopiesArgs, common: &Common) -> Result<Exit, Exit> {
         ..DiagnoseArgs::of(args.inventory.clone(), args.param.clone())
     };
     servers.find_inventory(common)?;
+    let names = args.delete.iter().map(|name| from_journal(name, common)).collect::<Result<Vec<_>, _>>()?;
     super::with_servers(&servers, common, async |looker, mut diagnoser, (_, links)| {
         let progress = Progress::show("Looking for kept copies");
         let all = diagnoser.copies(&looker.surveys, links.clone(), &looker.handle.cancel).await;
@@ -64,8 +68,8 @@ pub fn run(args: &CopiesArgs, common: &Common) -> Result<Exit, Exit> {
         if looker.handle.is_cancelled() {
             return Exit::Cancelled;
         }
-        if !args.delete.is_empty() {
-            return Box::pin(delete(&looker, &all, &args.delete)).await;
+        if !names.is_empty() {
+            return Box::pin(delete(&looker, &all, &names)).await;
         }
         match common.output {
             Output::Json => print::json(&serde_json::json!({ "services": all })),
@@ -76,17 +80,39 @@ pub fn run(args: &CopiesArgs, common: &Common) -> Result<Exit, Exit> {
     })
 }
 
-async fn delete(looker: &Looker<'_>, all: &[KeptCopies], names: &[String]) -> Exit {
-    let is_named = |copy: &KeptCopy, name: &String| copy.run == *name || copy.place() == *name;
-    let unknown = names.iter().find(|name| !all.iter().flat_map(|it| &it.copies).any(|copy| is_named(copy, name)));
-    if let Some(name) = unknown {
-        print::warnings(&all.iter().flat_map(|it| it.unread.clone()).collect::<Vec<_>>());
-        print::error(format!(
-            "`{}` is no kept copy, and no run that has one; list them without --delete",
-            escape(name)
-        ));
-        return Exit::Usage;
+/// Replaces `@N` with the ID of that run. Other names need no journal, since a colleague's run may have kept the copy.
+fn from_journal(name: &str, common: &Common) -> Result<String, Exit> {
+    if !name.starts_with('@') {
+        return Ok(name.to_owned());
     }
+    runtime::with_journal(common, async |location| Ok(Journal::read_at(location)?.find(name).await?.to_string()))
+}
+
+/// Completes the beginning of a run's ID. A copy's `HOST:PATH` stays as it is.
+fn full_name(copies: &[&KeptCopy], name: &str) -> Result<String, String> {
+    if copies.iter().any(|copy| copy.run == name || copy.place() == name) {
+        return Ok(name.to_owned());
+    }
+    let start = name.to_lowercase();
+    let runs = copies.iter().map(|copy| copy.run.as_str()).filter(|run| !start.is_empty() && run.starts_with(&start));
+    match &Vec::from_iter(runs.collect::<BTreeSet<_>>())[..] {
+        [] => Err(format!("`{name}` is no kept copy, and no run that has one; list them without --delete")),
+        [run] => Ok((*run).to_owned()),
+        runs => Err(format!("`{name}` is the beginning of several runs; name one of {}", runs.join(", "))),
+    }
+}
+
+async fn delete(looker: &Looker<'_>, all: &[KeptCopies], names: &[String]) -> Exit {
+    let kept: Vec<&KeptCopy> = all.iter().flat_map(|it| &it.copies).collect();
+    let names = match names.iter().map(|name| full_name(&kept, name)).collect::<Result<Vec<_>, _>>() {
+        Ok(names) => names,
+        Err(why) => {
+            print::warnings(&all.iter().flat_map(|it| it.unread.clone()).collect::<Vec<_>>());
+            print::error(escape(&why));
+            return Exit::Usage;
+        }
+    };
+    let is_named = |copy: &KeptCopy, name: &String| copy.run == *name || copy.place() == *name;
     for (survey, KeptCopies { service, copies, .. }) in looker.surveys.iter().zip(all) {
         let chosen = names.iter().filter(|name| copies.iter().any(|copy| is_named(copy, name)));
         let (chosen, runbook) = (chosen.map(String::as_str).collect::<Vec<_>>(), copies_runbook(service));
@@ -99,4 +125,35 @@ async fn delete(looker: &Looker<'_>, all: &[KeptCopies], names: &[String]) -> Ex
         }
     }
     Exit::Ok
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn named(name: &str) -> Result<String, String> {
+        let copy = |host: &str, run: &str| KeptCopy {
+            host: host.to_owned(),
+            path: format!("/raft.fenced-{run}"),
+            date: String::new(),
+            size_bytes: None,
+            index: None,
+            run: run.to_owned(),
+        };
+        full_name(&[&copy("a", "01mb1x"), &copy("b", "01mb1x"), &copy("b", "01mb2y")], name)
+    }
+
+    #[test]
+    fn beginning_of_an_id_names_its_run() {
+        assert_eq!(["01mb1", "01MB1", "01mb1x"].map(|name| named(name).unwrap()), ["01mb1x"; 3]);
+        assert!(named("01mb").unwrap_err().ends_with("name one of 01mb1x, 01mb2y"));
+    }
+
+    #[test]
+    fn place_must_be_whole() {
+        assert_eq!(named("a:/raft.fenced-01mb1x").unwrap(), "a:/raft.fenced-01mb1x");
+        for name in ["a:/raft", ""] {
+            assert!(named(name).unwrap_err().contains("is no kept copy"), "{name}");
+        }
+    }
 }
