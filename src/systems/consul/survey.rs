@@ -208,7 +208,7 @@ fn proposals(servers: &Servers, advice: &Advice, survey: &Survey) -> Vec<Proposa
         Proposal::new("readdress", "consul/single-server-new-address", Way::Change, Params::default()).when(*misplaced),
         Proposal::new("wait", "consul/proof", Way::Settings, Params::default())
             .among(Some(advice.are.led.clone()))
-            .when(only_votes_lack),
+            .when(only_votes_lack && survey.fences.due.is_empty()),
         Proposal::new("add", "consul/add-servers", Way::Add, Params { new: new.clone(), ..Params::default() })
             .when(!new.is_empty()),
         rejoin("rejoin", one_by_one, false),

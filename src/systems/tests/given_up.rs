@@ -33,6 +33,19 @@ fn unfenced_voter_is_not_healthy() {
 }
 
 #[test]
+fn nobody_waits_for_the_vote_of_an_unfenced_server() {
+    let waits = |mut recording: Recording| {
+        for host in recording.hosts() {
+            let demote = |text: &str| text.replace("Voter ID:ea90", "Nonvoter ID:ea90");
+            recording =
+                recording.change(&host, "raft.sh", |it| it["stdout"] = demote(it["stdout"].as_str().unwrap()).into());
+        }
+        recording.survey()["ways"]["wait"]["recommended"] == true
+    };
+    assert_eq!([Recording::of("consul", "healthy"), noted("consul").0].map(waits), [true, false]);
+}
+
+#[test]
 fn later_run_settles_the_fence() {
     let (recording, back) = noted("consul");
     let joined = |run: &str| recording.clone().like(&back, "refloat-joined", &json!({ "value": run })).survey();
