@@ -108,7 +108,8 @@ evidence! {
              there, and keep them: {}/fence-returned with `-p keep=true`.",
             product.force.split('/').next().unwrap_or_default();
         SilentButAnswers { product: &'static Product, answering: HostSet, in_pods: bool } as Cause::Silent =>
-            "{hosts} cannot be reached, but {product} answers on {answering}: repair {} there.",
+            "{hosts} cannot be reached, but {product} answers on {answering}. If it has just booted, diagnose again; \
+             otherwise repair {} there.",
             if *in_pods { "`kubectl exec`" } else { "SSH" };
         SilentAndUntried as Cause::Silent => "{hosts} cannot be reached.";
         SilentFormerMember as Cause::Silent =>
