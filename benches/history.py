@@ -17,6 +17,8 @@ from collections.abc import Iterator
 from contextlib import closing
 from pathlib import Path
 
+from bundle import Bundle, export
+
 ALL = "runs -n 100000000"
 COMMANDS = ["runs", ALL, f"{ALL} --output json", "runs --search absent", "runs --chart", "readiness"]
 COMMANDS += ["runs --status failed", "runs --duties"]
@@ -49,28 +51,34 @@ def digest(*parts: str) -> str:
     return hashlib.sha256(b"".join(len(part).to_bytes(8, "big") + part for part in map(str.encode, parts))).hexdigest()
 
 
-def copies(originals: list[tuple[str, list[str]]], count: int) -> Iterator[tuple[str, int, str, str]]:
+def copies(originals: list[Bundle], count: int) -> Iterator[tuple[str, int, str, str]]:
     for n in range(count):
-        (original, events), run = originals[n % 10 == 0], f"{n:026}"
+        original, run = originals[n % 10 == 0], f"{n:026}"
         head = digest("refloat run", run)
-        for seq, event in enumerate(events, 1):
-            text = event.replace(original, run).replace("bench/history", f"bench/history-{n // 10 % 20}")
+        for seq, event in enumerate(original.events, 1):
+            text = event.replace(original.run, run).replace("bench/history", f"bench/history-{n // 10 % 20}")
             head = digest(head, text)
             yield run, seq, text, head
 
 
-def fill(program: Path, folder: Path, count: int, length: int = 10) -> float:
-    """Makes a journal of runs with `length` steps, and returns the milliseconds of indexing it."""
+def check_and_run(program: Path, folder: Path, length: int) -> list[Bundle]:
     steps = [{"id": f"step-{n}", "hosts": "here", "require": {"path": "/"}} for n in range(length)]
     (folder / "r.yaml").write_text(f"runbook: bench/history\nrisk: read-only\nsteps: {json.dumps(steps)}\n")
     (folder / "i.yaml").write_text("inventory: bench\nhosts: { here: { connect: { via: local } } }\n")
     for verb in ["check", "run"]:
         refloat(program, folder, f"{verb} r.yaml -i i.yaml")
+    return [export(program, folder, run) for run in ["@2", "@1"]]
+
+
+def fill(program: Path, folder: Path, count: int, length: int = 10) -> float:
+    """Makes a journal of runs with `length` steps, and returns the milliseconds of indexing it."""
+    return add_copies(program, folder, check_and_run(program, folder, length), count)
+
+
+def add_copies(program: Path, folder: Path, originals: list[Bundle], count: int) -> float:
+    """Fills the journal up to `count` runs, and returns the milliseconds of indexing it."""
     with closing(sqlite3.connect(folder / "state/journal.db")) as db:
-        originals: dict[str, list[str]] = {}
-        for run, event in db.execute("SELECT run, json FROM events ORDER BY run, seq"):
-            originals.setdefault(run, []).append(event)
-        db.executemany("INSERT INTO events VALUES (?, ?, ?, ?)", copies(list(originals.items()), count - 2))
+        db.executemany("INSERT INTO events VALUES (?, ?, ?, ?)", copies(originals, count - 2))
         db.commit()
         millis = refloat(program, folder, ALL)
         assert db.execute("SELECT count(*) FROM runs").fetchone() == (count,), "not all runs were listed"
@@ -86,11 +94,13 @@ def sqlite(program: Path, folder: Path, count: int) -> dict[str, float]:
 
 
 def postgresql(program: Path, folder: Path, count: int) -> dict[str, float]:
-    fill(program, folder, SEED + 2)
-    blobs = folder / "state/blobs"
-    originals = sorted(blobs.iterdir())
+    originals = check_and_run(program, folder, 10)
+    add_copies(program, folder, originals, SEED + 2)
     for n in range(SEED):
-        shutil.copytree(originals[n % 10 == 0], blobs / f"{n:026}")
+        blobs = folder / f"state/blobs/{n:026}"
+        blobs.mkdir(0o700)
+        for name, content in originals[n % 10 == 0].files.items():
+            (blobs / name).write_bytes(content)
     programs = max(Path("/usr/lib/postgresql").glob("*/bin/initdb")).parent
     user = "nobody" if os.geteuid() == 0 else None
     with tempfile.TemporaryDirectory() as data:

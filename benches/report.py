@@ -17,6 +17,8 @@ from contextlib import closing
 from pathlib import Path
 from typing import Any, BinaryIO
 
+from bundle import export
+
 Json = dict[str, Any]
 RUN = "01bench"
 
@@ -56,8 +58,7 @@ def step_events(shape: str, step: str, hosts: list[str], batch: int, output: Bin
     yield {"event": "step_closed", **place, "outcome": "ok"}
 
 
-def events(shape: str, hosts: list[str], steps: list[str], opened: Json, blobs: Path) -> Iterator[Json]:
-    plan = json.loads((blobs / opened["run"] / "plan").read_text())
+def events(shape: str, hosts: list[str], steps: list[str], opened: Json, plan: Json, blobs: Path) -> Iterator[Json]:
     plan["hosts"] = dict.fromkeys(hosts, plan["hosts"]["here"])
     (blobs / RUN).mkdir()
     with (blobs / RUN / "plan").open("wb") as file:
@@ -77,11 +78,12 @@ def make(refloat: Path, folder: Path, shape: str, hosts: int, steps: int) -> Non
     (folder / "i.yaml").write_text("{ inventory: bench, hosts: { here: { connect: { via: local } } } }")
     (folder / "r.yaml").write_text("{ runbook: bench/report, risk: read-only, steps: [{ id: a, hosts: here, note: a }] }")
     measure(refloat, folder, "run", "r.yaml", "-i", "i.yaml")
+    real = export(refloat, folder, "@1")
+    opened, plan = json.loads(real.events[0]), json.loads(real.files["plan"])
     with closing(sqlite3.connect(folder / "state/journal.db")) as journal, journal:
-        opened = json.loads(journal.execute("SELECT json FROM events WHERE seq = 1").fetchone()[0])
         names = [f"node-{n}" for n in range(hosts)], [f"step-{n}" for n in range(steps)]
         head = digest("refloat run", RUN)
-        for seq, event in enumerate(events(shape, *names, opened, folder / "state/blobs"), 1):
+        for seq, event in enumerate(events(shape, *names, opened, plan, folder / "state/blobs"), 1):
             text = json.dumps({**event, "seq": seq, "at": opened["at"] + seq})
             head = digest(head, text)
             journal.execute("INSERT INTO events (run, seq, json, head) VALUES (?, ?, ?, ?)", (RUN, seq, text, head))

@@ -1,4 +1,4 @@
-//! The demo, as a test of the pool.
+//! The demo and the benchmarks, as tests of the pool.
 
 use std::fs;
 use std::os::unix::fs::chown;
@@ -66,5 +66,18 @@ fn nobody_gets_namespaces() -> bool {
 fn two_demos_leave_nothing() {
     if consul() {
         passes(script("demo-twice.sh").env("REFLOAT_BIN", TestEnv::bin()));
+    }
+}
+
+/// These benchmarks write into the journal themselves, so a change to its format can break them.
+#[test]
+fn benches_fill_a_journal() {
+    for (bench, smallest) in [
+        ("report.py", &["--sizes", "2x2", "--formats", "text"][..]),
+        ("history.py", &["sqlite", "30"]),
+        ("serve.py", &["--watchers", "--runs", "30"]),
+    ] {
+        let mut python = Command::new("python3");
+        passes(python.arg("-B").arg(root().join("benches").join(bench)).arg(TestEnv::bin()).args(smallest));
     }
 }

@@ -9,9 +9,9 @@ profile=${PROFILE:-dist}
 cd "$(dirname "$0")/../.."
 PATH=$PATH:${CARGO_HOME:-$HOME/.cargo}/bin
 sh tests/scripts/packages.sh bench
-copy() { python3 benches/copy_file.py "${CARGO_TARGET_DIR:-target}/$profile/refloat" --rounds "${ROUNDS:-5}"; }
+copy() { python3 -B benches/copy_file.py "${CARGO_TARGET_DIR:-target}/$profile/refloat" --rounds "${ROUNDS:-5}"; }
 clusters() { python3 -B benches/clusters.py "${CARGO_TARGET_DIR:-target}/$profile/refloat"; }
-outage() { python3 benches/outage.py "${CARGO_TARGET_DIR:-target}/$profile/refloat" --rounds "${ROUNDS:-5}"; }
+outage() { python3 -B benches/outage.py "${CARGO_TARGET_DIR:-target}/$profile/refloat" --rounds "${ROUNDS:-5}"; }
 diagnose() { with_programs diagnose; }
 large() { with_programs large; }
 diagnose_large() {
@@ -40,7 +40,7 @@ if [ ! -x target/peers/bin/pyinfra ] || [ ! -x target/peers/bin/ansible-playbook
 fi
 # nothing is built while it measures
 cargo bench --profile "$profile" --locked --bench side_by_side --no-run
-[ -n "${ONLY-}" ] || python3 benches/report.py "${CARGO_TARGET_DIR:-target}/$profile/refloat"
+[ -n "${ONLY-}" ] || python3 -B benches/report.py "${CARGO_TARGET_DIR:-target}/$profile/refloat"
 [ -n "${ONLY-}" ] || outage
 [ -n "${ONLY-}" ] || diagnose
 [ -n "${ONLY-}" ] || large
@@ -48,6 +48,6 @@ cargo bench --profile "$profile" --locked --bench side_by_side --no-run
 [ -n "${ONLY-}" ] || copy
 [ -n "${ONLY-}" ] || clusters
 cargo bench --profile "$profile" --locked --bench side_by_side -- --rounds "${ROUNDS:-5}" ${ONLY:+--only "$ONLY"} ${WHO:+--who "$WHO"}
-python3 benches/history.py "${CARGO_TARGET_DIR:-target}/$profile/refloat"
+python3 -B benches/history.py "${CARGO_TARGET_DIR:-target}/$profile/refloat"
 python3 -B benches/serve.py "${CARGO_TARGET_DIR:-target}/$profile/refloat"
 exec sh benches/instructions.sh "${CARGO_TARGET_DIR:-target}/$profile/refloat"
