@@ -1,4 +1,7 @@
-"""Times `diagnose` on three real servers of each system: while they are healthy, and while one of them hangs."""
+"""Times `diagnose` on three real servers of each system: while they are healthy, and while one of them hangs.
+
+It also times one `check` of all runbooks on the healthy servers.
+"""
 
 import argparse
 import json
@@ -32,6 +35,13 @@ def median(lab: Lab, rounds: int, state: str, cause: str | None = None) -> float
     raise SystemExit(f"diagnose says {found} {causes}, and not {state}")
 
 
+def check(lab: Lab) -> float:
+    """Returns the seconds of a check that is green."""
+    began = time.monotonic()
+    lab.inside("check", "-i", lab.inventory)
+    return time.monotonic() - began
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("refloat", type=Path, help="the binary")
@@ -43,6 +53,7 @@ def main() -> None:
         with cluster(args.refloat.resolve(), system) as lab:
             took = median(lab, args.rounds, "healthy")
             row(f"{system}: healthy", took, "", f"{HEALTHY_LIMIT} s", met=took <= HEALTHY_LIMIT)
+            print(f"{system + ': check':30}{check(lab):8.1f}", flush=True)
             lab.lab("ssh", f"{system}-3", f"sudo -n pkill -STOP -x {system}")
             took = median(lab, args.rounds, "degraded", "no_answer")
             compared = f"connect timeout {took - CONNECT_TIMEOUT:+.1f} s"
