@@ -46,7 +46,7 @@ fn built_in_runbooks_stay_checked_under_any_group() {
     check(&["consul/quorum-loss"]).is(0, "ready: yes");
     env.write("here/runbooks/site/room.yaml", &ROOM.replace("NAME", "room"));
     let beside_own = check(&[]);
-    for name in ["site/room", "consul/quorum-loss"] {
+    for name in ["ready in site: room", "consul/quorum-loss"] {
         beside_own.is(0, name);
     }
 
