@@ -1,4 +1,4 @@
-//! What will read the result of a probe.
+//! The readers of a probe's result. A probe skips costly fields that none of them uses.
 
 use refloat_template::{Expr, Reference};
 
