@@ -1,4 +1,4 @@
-//! The script that reads a backup of Consul, Nomad or Vault.
+//! The scripts that read and unpack a backup of Consul, Nomad or Vault.
 
 use std::process::Command;
 
@@ -39,4 +39,24 @@ fn other_product_is_refused() {
 fn seal_is_read() {
     let (product, state, more) = SNAPSHOTS[2];
     assert_eq!(reading(state, more, product)["seal"], json!("transit"));
+}
+
+#[test]
+fn unpacked_snapshot_has_the_usual_checksum() {
+    // the second checksum begins with a zero byte; without xz, the shell works it out
+    for (state, crc) in [("123456789", "mV3Ju98ZOfo="), ("268", "AEm/GTwW6t8=")] {
+        for xz in ["", "xz() { false; }"] {
+            let env = TestEnv::new();
+            env.write("meta.json", r#"{"Index":7}"#);
+            env.write("state.bin", state);
+            let make = r#"sha256sum meta.json state.bin >SHA256SUMS; tar -czf snap meta.json state.bin SHA256SUMS
+                eval "$1"; script=$2; set -- "$PWD/snap" "$PWD" "$(id -un)" id {}; . "$script"
+                cat raft/snapshots/*/meta.json"#;
+            let script = concat!(env!("CARGO_MANIFEST_DIR"), "/runbooks/raft/scripts/unpack.sh");
+            let mut shell = Command::new("sh");
+            shell.args(["-ec", make, "sh", xz, script]).current_dir(env.path(""));
+            let meta: Value = serde_json::from_str(&shell.capture().out).unwrap();
+            assert_eq!(json!([meta["CRC"], meta["Index"]]), json!([crc, 8]), "{state:?} {xz}");
+        }
+    }
 }

@@ -63,6 +63,37 @@ cases:
       outcome: ok
       files: { consul-3: { /var/lib/consul/raft/raft.db: null, "/var/lib/consul/raft.useless-{{run.id}}/raft.db": x, /var/lib/consul/serf/local.keyring: key } }
 
+  - name: the notes of the old history go
+    params: { data_is_useless: true }
+    world:
+      <<: *useless
+      consul-2: &noted
+        files: &notes
+          /var/lib/consul.last-entry.json: '{ "term": 7, "index": 90 }'
+          /var/lib/consul.given-up.json: '{ "run": "01mbd1ayd3a1sv1tmjs5xte9mx", "kept": "id-2", "entry": { "term": 7, "index": 90 }, "checksums": [], "lost": [ "id-3" ] }'
+      consul-3: { files: { /var/lib/consul/node-id: id-3 } }
+    expect:
+      outcome: ok
+      files:
+        consul-2: { /var/lib/consul.last-entry.json: null, /var/lib/consul.given-up.json: null }
+        consul-3: { /var/lib/consul/refloat-joined: "{{run.id}}\n" }
+
+  - name: an undo puts the notes back
+    params: { data_is_useless: true }
+    world: { <<: *useless, consul-1: { commands: { "*raft.seed*": { exit: 1 } } }, consul-2: *noted }
+    expect: { outcome: failed, step: restore, undone: [ forget-entry, still-given-up ], files: { consul-2: *notes } }
+
+  - name: a server that is still away stays given up
+    answers: { agree: replace }
+    world: { consul-2: *noted, consul-3: { unreachable: true } }
+    expect:
+      outcome: ok
+      files:
+        consul-1:
+          /var/lib/consul.given-up.json:
+            json: { run: 01mbd1ayd3a1sv1tmjs5xte9mx, kept: id-2, entry: { term: 7, index: 90 }, checksums: [], lost: [ id-3 ] }
+        consul-2: { /var/lib/consul.last-entry.json: null }
+
   - name: nightly check of a datacenter that is well has nothing to recover
     mode: check
     params: { snapshot: /dev/null, data_is_useless: true, beside_leader: false }

@@ -58,6 +58,10 @@ world:
       settings *: { launch: *stopped, values: &two { <<: *one, gossip: "10.0.0.2" } }
 
 cases:
+  - name: the note of the old history goes
+    world: { nomad-2: { files: { /d.last-entry.json: '{ "term": 7, "index": 90 }' } } }
+    expect: { outcome: ok, files: { nomad-2: { /d.last-entry.json: null } } }
+
   - name: all servers are empty
     expect:
       outcome: ok

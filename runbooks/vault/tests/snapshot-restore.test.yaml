@@ -62,6 +62,11 @@ cases:
   - name: one server gets the snapshot, and the other joins
     expect: { outcome: ok, changed: [ restore, join/start ], duties: [], outputs: { servers: [ vault-1, vault-2 ], index: 50 } }
 
+  - name: the note of the old history goes, also from a server that is fenced
+    world: { vault_servers: { files: { /data.last-entry.json: '{ "term": 7, "index": 90 }' } } }
+    params: { lost: vault-2 }
+    expect: { outcome: ok, files: { vault-1: &no-note { /data.last-entry.json: null }, vault-2: *no-note } }
+
   - name: damaged data stays beside the new
     world: { vault-2: { facts: { raft_log *: { damage: vault.db is not a database } } } }
     params: { lost: vault-2 }

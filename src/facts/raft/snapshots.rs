@@ -49,7 +49,25 @@ struct Meta {
     configuration_index: u64,
     size: u64,
     #[serde(rename = "CRC")]
-    crc: String,
+    crc: Checksum,
+}
+
+/// Raft writes its checksum in Base64, and also reads a list of bytes. `seed.sh` writes that.
+#[derive(Deserialize)]
+#[serde(untagged)]
+enum Checksum {
+    Base64(String),
+    Bytes(Vec<u8>),
+}
+
+impl Checksum {
+    fn fits(&self, state: &[u8]) -> bool {
+        let sum = CRC.checksum(state).to_be_bytes();
+        match self {
+            Self::Base64(text) => *text == BASE64_STANDARD.encode(sum),
+            Self::Bytes(bytes) => *bytes == sum,
+        }
+    }
 }
 
 #[derive(Default, Deserialize)]
@@ -120,8 +138,8 @@ async fn snapshot(disk: &dyn Disk, folder: &str) -> Result<(Option<Applied>, Opt
         // Only a small state is worth fetching.
         Some(size) if size > MAX_RANGE as u64 => None,
         Some(_) => {
-            let sum = CRC.checksum(&disk.read(&state, 0, MAX_RANGE).await?);
-            (BASE64_STANDARD.encode(sum.to_be_bytes()) != meta.crc).then(|| format!("{state} has a wrong checksum"))
+            let fits = meta.crc.fits(&disk.read(&state, 0, MAX_RANGE).await?);
+            (!fits).then(|| format!("{state} has a wrong checksum"))
         }
     };
     let members = meta.configuration.servers.into_iter().flatten();

@@ -84,7 +84,7 @@ impl System for Consul {
             Some(Way::Answer) => state::read_answer(&hosts, &mut servers, context).await,
             _ => sequence::read(request, &hosts, &mut servers).await,
         }
-        if matches!(way, None | Some(Way::Returned | Way::Force)) {
+        if matches!(way, None | Some(Way::Returned | Way::Force | Way::Restore)) {
             given_up::read(&hosts, &mut servers).await;
         }
         if matches!(way, Some(Way::Change | Way::Start | Way::Rejoin | Way::Force)) {

@@ -96,6 +96,7 @@ pub(super) fn plan(
         Some(Way::Restore) => {
             found.seed = restore::plan(servers, answers, params, context, &mut targets, &mut refusals);
             needs.clone_from(&targets.restore.restored);
+            found.forced.note = given_up::after_restore(servers, &needs);
         }
         Some(Way::Ask) => ways::ask(servers, params, &mut found, &mut targets),
         Some(Way::Answer) => found.answer = servers.named(context.subject.as_ref()).map(|it| it.reading.clone()),

@@ -81,7 +81,9 @@ impl System for Nomad {
         if !matches!(way, Some(Way::Settings | Way::Start)) {
             sequence::read(request, &hosts, &mut servers).await;
         }
-        ask_if(matches!(way, None | Some(Way::Returned | Way::Force)), given_up::read(&hosts, &mut servers)).await;
+        if matches!(way, None | Some(Way::Returned | Way::Force | Way::Restore)) {
+            given_up::read(&hosts, &mut servers).await;
+        }
         ask_if(way.is_none(), workload::read(&hosts, &mut servers)).await;
         let may_stop = matches!(way, Some(Way::Remove | Way::Force | Way::Fence | Way::Restore));
         ask_if(may_stop, workload::read_work(&hosts, &mut servers)).await;

@@ -141,6 +141,7 @@ pub(super) fn plan(
                 with_data = plan.restore();
                 plan.refuse.append(&answers.joins.refusals);
             }
+            found.forced.note = given_up::after_restore(all, &plan.targets.restore.restored);
             found.more = answers
                 .left
                 .as_ref()

@@ -147,6 +147,16 @@ impl Note {
     }
 }
 
+/// The note that a restore leaves. The `restored` servers are members of its history, and the others stay given up.
+pub fn after_restore<D>(servers: &[RaftServer<D>], restored: &HostSet) -> Note {
+    let is_restored = |id: &String| {
+        servers.iter().any(|it| it.is_in(restored) && [&it.id, &it.node_id].iter().any(|own| own.as_ref() == Some(id)))
+    };
+    let mut note = latest(servers).cloned().unwrap_or_default();
+    note.lost.retain(|id| !is_restored(id));
+    note
+}
+
 /// Gives the outputs that a late fence reads of its recovery. It is `needed` if the servers `lost` are those of the note.
 pub fn recall<D>(servers: &[RaftServer<D>], lost: &HostSet) -> (Forced, Targets) {
     let mut needless = Refusals::default();

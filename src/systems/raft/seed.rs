@@ -41,7 +41,7 @@ impl Targets {
     }
 }
 
-/// The arguments of seed.sh, and a line for the question.
+/// The arguments of unpack.sh, and a line for the question.
 #[derive(Default, Serialize)]
 pub struct Seed {
     pub node_id: String,

@@ -88,3 +88,15 @@ fn waiting_peers_json_gives_nobody_up() {
     let seen = |it: &Recording| json!([fences(&it.survey())["run"], fences(&it.survey())["waiting"]]);
     assert_eq!([seen(&noted), seen(&waits)], [json!([RUN, []]), json!([null, ["nomad-2"]])]);
 }
+
+#[test]
+fn restore_gives_up_only_those_that_stay_away() {
+    let params = json!({ "beside_leader": true, "token": "any" });
+    for system in ["consul", "nomad", "vault"] {
+        let (recording, back) = noted(system);
+        let id = recording.survey()["each"][&back]["reading"]["id"].take();
+        let lost = |it: Recording| it.inspect(Some("restore"), params.clone())["forced"]["note"]["lost"].take();
+        assert_eq!(lost(recording.clone()), json!([]), "{system}");
+        assert_eq!(lost(recording.silent(&back)), json!([id]), "{system}");
+    }
+}

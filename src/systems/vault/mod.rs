@@ -61,7 +61,7 @@ impl System for Vault {
         if *way != Some(Way::Settings) {
             sequence::read(request, &hosts, &mut servers).await;
         }
-        if matches!(way, None | Some(Way::Returned | Way::Force))
+        if matches!(way, None | Some(Way::Returned | Way::Force | Way::Restore))
             && !servers.iter().any(server::Server::stores_elsewhere)
         {
             given_up::read(&hosts, &mut servers).await;

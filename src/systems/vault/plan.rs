@@ -73,7 +73,10 @@ pub(super) fn plan(
     match way {
         None | Some(Way::Settings) => {}
         Some(Way::Force) => plan.force(&answers.force, &context.run),
-        Some(Way::Restore) => plan.restore(answers.is_copy),
+        Some(Way::Restore) => {
+            plan.restore(answers.is_copy);
+            plan.found.forced.note = given_up::after_restore(servers, &plan.targets.restore.restored);
+        }
         Some(Way::Returned) => {
             plan.found.advice.lost.clone_from(&params.force.lost);
             (plan.found.forced, plan.targets.force) = given_up::recall(servers, &params.force.lost);

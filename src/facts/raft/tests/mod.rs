@@ -139,6 +139,18 @@ fn blank_log_leaves_the_snapshot() {
 }
 
 #[test]
+fn snapshot_checksum_has_two_forms() {
+    let state = |crc: serde_json::Value| {
+        let meta = serde_json::json!({ "Version": 1, "Index": 9, "Term": 1, "Size": 9, "CRC": crc });
+        let disk = with(Memory::default(), "/data/raft/snapshots/1-9-1/meta.json", meta.to_string());
+        log(&with(disk, "/data/raft/snapshots/1-9-1/state.bin", "123456789")).state
+    };
+    let bytes = 0x995d_c9bb_df19_39fa_u64.to_be_bytes();
+    assert_eq!([state("mV3Ju98ZOfo=".into()), state(bytes.into())], [Read, Read]);
+    assert_eq!([state("AAAAAAAAAAA=".into()), state([0; 8].into())], [Damaged, Damaged]);
+}
+
+#[test]
 fn checksums_show_a_changed_command() {
     let sums = |id, data: &[u8]| {
         let pairs = vec![entry(1, 5, &config(id)), entry(2, 0, data), entry(3, 0, b"last")];
