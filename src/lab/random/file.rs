@@ -12,16 +12,14 @@ use refloat_template::Value;
 use refloat_text::{self as text, Sp, Tree};
 
 use super::fields::{Commands, Fields, Restore, RuleFields, Vital};
-use super::outage::{Hit, Kind, Outage, When, roles};
-use super::record::Recommendation;
+use super::outage::{Hit, Kind};
 use super::texts::Texts;
+use super::words::{RUN, unknown};
 use super::world::World;
 
 const SETTLE: Duration = Duration::from_secs(5);
 /// Longer than a step with the default time limit waits for a lost host.
 const PATIENCE: Duration = Duration::from_mins(7);
-/// The word before a runbook that the person chooses.
-const RUN: &str = "run";
 
 /// The settings from which outages are generated.
 #[derive(Clone, Debug)]
@@ -89,28 +87,6 @@ impl Rule {
         let (labs, weight) = (labs.into_iter().map(|lab| lab.value).collect(), weight.unwrap_or(1));
         Some(Self { kind, labs, weight, causes, loses_writes, path, port, command, repair })
     }
-}
-
-/// Why a text is not a valid outage of a drill.
-#[derive(Debug, thiserror::Error)]
-pub enum NoOutage {
-    #[error("no {what} `{name}`; available: {known}")]
-    Unknown { what: &'static str, name: String, known: String },
-    #[error("expected `LAB: FAULT HOST...; FAULT HOST...` or `LAB from HOST: ...`")]
-    Form,
-    #[error("the fault `{0}` needs hosts, or roles such as `leader`")]
-    NoHosts(String),
-    #[error("expected `@N` from 1 on, or `@duty`, before at most one fault; found `@{0}`")]
-    When(String),
-    #[error("expected `run RUNBOOK NAME=VALUE...`")]
-    Run,
-    #[error("a partition needs hosts on its other side")]
-    OneSide,
-}
-
-fn unknown<S: AsRef<str>>(what: &'static str, name: &str, known: impl Iterator<Item = S>) -> NoOutage {
-    let known: Vec<String> = known.map(|name| name.as_ref().to_owned()).collect();
-    NoOutage::Unknown { what, name: name.to_owned(), known: known.join(", ") }
 }
 
 impl Random {
@@ -191,67 +167,6 @@ impl Random {
             Texts::foreseen(world).check(self.commands.all().chain(of_faults), sources, diags);
         }
     }
-
-    /// Reads an outage from the words in which it is shown.
-    pub fn outage(&self, words: &str) -> Result<Outage, NoOutage> {
-        let (head, faults) = words.split_once(':').ok_or(NoOutage::Form)?;
-        let (head, condition) = match head.split_once(" with ") {
-            Some((head, name)) => (head, Some(condition(name.trim())?)),
-            None => (head, None),
-        };
-        let (lab, from) = head.split_once(" from ").map_or((head, None), |(lab, host)| (lab, Some(host.trim())));
-        let all = &self.labs.get(lab).ok_or_else(|| unknown("lab", lab, self.labs.keys()))?.hosts;
-        if let Some(other) = from.filter(|from| !all.iter().any(|host| host == from)) {
-            return Err(unknown("host", other, all.iter()));
-        }
-        let mut outage = Outage { lab: lab.to_owned(), from: from.map(str::to_owned), condition, ..Outage::default() };
-        for fault in faults.split(';').map(str::trim).filter(|fault| !fault.is_empty()) {
-            let (first, rest) = fault.split_once(' ').unwrap_or((fault, ""));
-            match first.strip_prefix('@') {
-                None if first == RUN => outage.chosen.push(chosen(rest).ok_or(NoOutage::Run)?),
-                None => outage.before.push(self.hit(fault, lab)?),
-                Some(word) => {
-                    let when = When::named(word).filter(|_| outage.during.is_none());
-                    outage.during = Some((when.ok_or_else(|| NoOutage::When(word.to_owned()))?, self.hit(rest, lab)?));
-                }
-            }
-        }
-        Ok(outage)
-    }
-
-    fn hit(&self, words: &str, lab: &str) -> Result<Hit, NoOutage> {
-        let ((name, named), all) = (words.split_once(' ').unwrap_or((words, "")), &self.labs[lab].hosts);
-        let kind = self.faults_of(lab).find(|(known, _)| *known == name).map(|(_, rule)| rule.kind);
-        let kind = kind.ok_or_else(|| unknown("fault", name, self.faults_of(lab).map(|(name, _)| name)))?;
-        let named: Vec<&str> = named.split_whitespace().collect();
-        if named.is_empty() {
-            return Err(NoOutage::NoHosts(name.to_owned()));
-        }
-        let known: Vec<String> =
-            all.iter().cloned().chain(roles(all.len()).filter(|role| !all.contains(role))).collect();
-        if let Some(other) = named.iter().find(|name| !known.iter().any(|host| host == **name)) {
-            return Err(unknown("host", other, known.iter()));
-        }
-        let hosts: Vec<String> = known.into_iter().filter(|host| named.contains(&host.as_str())).collect();
-        if kind.has_sides() && hosts.len() >= all.len() {
-            return Err(NoOutage::OneSide);
-        }
-        Ok(Hit { kind, name: name.to_owned(), hosts })
-    }
-}
-
-fn condition(name: &str) -> Result<Condition, NoOutage> {
-    let mut all = Condition::ALL.into_iter();
-    all.find(|it| it.name() == name)
-        .ok_or_else(|| unknown("condition", name, Condition::ALL.map(Condition::name).iter()))
-}
-
-/// Reads `RUNBOOK NAME=VALUE...`.
-fn chosen(words: &str) -> Option<Recommendation> {
-    let mut words = words.split_whitespace();
-    let runbook = words.next()?.to_owned();
-    let params = words.map(|word| word.split_once('=').map(|(name, value)| (name.to_owned(), value.to_owned())));
-    Some(Recommendation::chosen(runbook, params.collect::<Option<_>>()?))
 }
 
 #[cfg(test)]
@@ -325,26 +240,6 @@ impl Random {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn wrong_words_are_refused() {
-        for (words, why) in [
-            ("three", "expected `LAB:"),
-            ("two: kill h-1", "no lab `two`; available: one, three"),
-            ("one with rain: kill h-1", "no condition `rain`; available: slow_start"),
-            ("one: kill", "the fault `kill` needs hosts"),
-            ("one: melt h-1", "no fault `melt`"),
-            ("one: kill h-2", "no host `h-2`; available: h-1"),
-            ("one from h-2: kill h-1", "no host `h-2`; available: h-1"),
-            ("one: run db/start fast", "expected `run RUNBOOK"),
-            ("one: partition h-1", "its other side"),
-            ("one: @0 kill h-1", "expected `@N` from 1 on"),
-            ("one: @1 kill h-1; @2 kill h-1", "at most one"),
-        ] {
-            let error = Random::example().outage(words).unwrap_err().to_string();
-            assert!(error.contains(why), "{words}: {error}");
-        }
-    }
 
     fn with_faults(faults: &str) -> (Random, Vec<String>) {
         Random::parse(&format!(

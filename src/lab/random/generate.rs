@@ -1,5 +1,6 @@
 //! Makes an outage from a seed. Faults at random seldom need a dangerous recovery, so most outages follow a plot.
 
+use super::act::{Chore, How, Interruption, Move, Reaction};
 use super::fields::Vital;
 use super::file::Random;
 use super::outage::{Hit, InForce, Kind, Outage, When, roles};
@@ -8,6 +9,15 @@ use super::outage::{Hit, InForce, Kind, Outage, When, roles};
 const FAULTS: [u32; 6] = [1, 5, 6, 4, 2, 2];
 /// A fault during the recovery comes after at most this many changes.
 const CHANGES: usize = 10;
+/// Sets the dice of the second act apart from those of the first, so that a change to one leaves the other as it is.
+const SECOND_ACT: u64 = 0x5ec0_4dac_7000_0000;
+/// The weights of an interruption after so many changes: of a recovery from lost hosts, of a milder one, and of a restore.
+const LONG: [u32; 10] = [1, 1, 2, 3, 4, 4, 2, 1, 1, 1];
+const SHORT: [u32; 2] = [1, 1];
+const RESTORE: [u32; 5] = [1, 4, 3, 1, 1];
+const HOWS: [(How, u32); 3] = [(How::CtrlC, 2), (How::KillRefloat, 1), (How::LoseLaptop, 1)];
+const REACTIONS: [(Reaction, u32); 4] =
+    [(Reaction::Resume, 9), (Reaction::Undo, 3), (Reaction::TakeOver, 2), (Reaction::DeleteCopies, 1)];
 
 #[derive(Clone, Copy)]
 enum Plot {
@@ -69,34 +79,26 @@ impl Dice {
 
 /// The outage of a seed; `None` without a lab to choose.
 pub fn generate(random: &Random, seed: u64) -> Option<Outage> {
+    let mut outage = first_act(random, seed)?;
+    let mut writer = Writer::new(random, &outage.lab, Dice(seed ^ SECOND_ACT));
+    let (is_interrupted, is_repeated) = (writer.dice.chance(1, 2), writer.dice.chance(1, 3));
+    let again = if is_repeated { writer.again() } else { Vec::new() };
+    let chore = writer.chore(&outage.before).filter(|_| is_interrupted);
+    let interruption = writer.interruption(chore, &outage.before).filter(|_| is_interrupted);
+    (outage.chore, outage.interruption, outage.again) = (chore, interruption, again);
+    Some(outage)
+}
+
+fn first_act(random: &Random, seed: u64) -> Option<Outage> {
     let mut dice = Dice(seed);
     let (lab, world) = dice.choose(random.labs.iter().map(|lab| (lab, lab.1.weight)))?;
-    let all = roles(world.hosts.len()).collect();
-    let mut writer = Writer { random, lab, dice, all, in_force: InForce::default(), hits: Vec::new() };
-    let plots = PLOTS.len() - usize::from(!writer.has(Kind::is_subtle));
-    let plot = writer.dice.choose(PLOTS.into_iter().take(plots)).filter(|_| world.hosts.len() > 1);
-    if writer.dice.chance(1, 3) {
-        writer.add(|kind| kind == Kind::Load, vec![writer.all[0].clone()]);
-    }
-    let before = writer.hits.len();
-    match plot {
-        Some(Plot::Loss) => writer.loss(),
-        Some(Plot::Stagger) => writer.stagger(),
-        Some(Plot::Sick) => writer.sick(),
-        Some(Plot::Chance) | None => {}
-    }
-    // also if the drill has no fault for the plot
-    if writer.hits.len() == before {
-        for _ in 0..writer.dice.choose(FAULTS.into_iter().enumerate())? {
-            writer.add_any(writer.all.len());
-        }
-    }
-    writer.try_by_hand();
+    let mut writer = Writer::new(random, lab, dice);
+    writer.outage();
     let during = writer.during();
     let is_from_host = random.from_host && world.inventory.is_none() && seed % 2 == 1;
     let from = writer.dice.some(&world.hosts, usize::from(is_from_host)).pop();
     let condition = writer.dice.choose(random.conditions.iter().map(|it| (*it, 1))).filter(|_| seed % 4 < 2);
-    Some(Outage { lab: lab.clone(), from, condition, before: writer.hits, during, chosen: Vec::new() })
+    Some(Outage { lab: lab.clone(), from, condition, before: writer.hits, during, ..Outage::default() })
 }
 
 struct Writer<'a> {
@@ -113,7 +115,35 @@ fn stops(kind: Kind) -> bool {
     matches!(kind, Kind::Kill | Kind::Stop)
 }
 
-impl Writer<'_> {
+impl<'a> Writer<'a> {
+    fn new(random: &'a Random, lab: &'a str, dice: Dice) -> Self {
+        let all = roles(random.labs[lab].hosts.len()).collect();
+        Self { random, lab, dice, all, in_force: InForce::default(), hits: Vec::new() }
+    }
+
+    /// Adds the faults before a recovery.
+    fn outage(&mut self) {
+        let plots = PLOTS.len() - usize::from(!self.has(Kind::is_subtle));
+        let plot = self.dice.choose(PLOTS.into_iter().take(plots)).filter(|_| self.all.len() > 1);
+        if self.dice.chance(1, 3) {
+            self.add(|kind| kind == Kind::Load, vec![self.all[0].clone()]);
+        }
+        let before = self.hits.len();
+        match plot {
+            Some(Plot::Loss) => self.loss(),
+            Some(Plot::Stagger) => self.stagger(),
+            Some(Plot::Sick) => self.sick(),
+            Some(Plot::Chance) | None => {}
+        }
+        // also if the drill has no fault for the plot
+        if self.hits.len() == before {
+            for _ in 0..self.dice.choose(FAULTS.into_iter().enumerate()).unwrap_or_default() {
+                self.add_any(self.all.len());
+            }
+        }
+        self.try_by_hand();
+    }
+
     fn has(&self, such: impl Fn(Kind) -> bool) -> bool {
         self.random.faults_of(self.lab).any(|(_, rule)| rule.weight > 0 && such(rule.kind))
     }
@@ -215,6 +245,90 @@ impl Writer<'_> {
         let hosts = self.dice.some(&hosts, 1);
         (!hosts.is_empty()).then_some((when, Hit { hosts, ..fault }))
     }
+
+    /// Takes the faults so far, and begins anew with a whole cluster.
+    fn take(&mut self) -> Vec<Hit> {
+        self.in_force = InForce::default();
+        std::mem::take(&mut self.hits)
+    }
+
+    /// The faults of a second outage.
+    fn again(&mut self) -> Vec<Hit> {
+        self.outage();
+        if self.hits.is_empty() {
+            self.add_any(1);
+        }
+        self.take()
+    }
+
+    /// The chore that is interrupted in place of the recovery. Only some faults need a run, and fewer leave copies.
+    fn chore(&mut self, first: &[Hit]) -> Option<Chore> {
+        let has = |such: fn(Kind) -> bool| first.iter().any(|hit| such(hit.kind));
+        let (needs_run, has_copies) = (has(|kind| stops(kind) || kind.takes_data()), has(Kind::takes_data));
+        // lost servers that can return are the greatest danger to an interrupted recovery
+        let may_return = has(|kind| kind.hides() && kind.heals());
+        let chores = [
+            (None, 1 + 10 * u32::from(needs_run) + 15 * u32::from(may_return)),
+            (Some(Chore::DeleteCopies), 3 * u32::from(has_copies && self.random.commands.kept.is_some())),
+            (Some(Chore::RestoreBackup), 3 * u32::from(self.random.restore.is_some())),
+        ];
+        self.dice.choose(chores.into_iter()).flatten()
+    }
+
+    fn interruption(&mut self, chore: Option<Chore>, first: &[Hit]) -> Option<Interruption> {
+        let moments: &[u32] = match chore {
+            Some(Chore::DeleteCopies) => &[1],
+            Some(Chore::RestoreBackup) => &RESTORE,
+            None if first.iter().any(|hit| hit.kind.hides()) => &LONG,
+            None => &SHORT,
+        };
+        let after = self.dice.choose(moments.iter().copied().enumerate())?;
+        let how = self.dice.choose(HOWS.into_iter())?;
+        let has_copies = self.random.commands.kept.is_some();
+        let fits = |it: Reaction| match it {
+            Reaction::Undo => chore != Some(Chore::DeleteCopies),
+            Reaction::DeleteCopies => has_copies,
+            Reaction::Resume | Reaction::TakeOver => true,
+        };
+        let reaction = self.dice.choose(REACTIONS.into_iter().filter(|(it, _)| it.can_follow(how) && fits(*it)))?;
+        let meanwhile = match chore {
+            Some(Chore::DeleteCopies) => self.need_copies(),
+            Some(Chore::RestoreBackup) => self.move_on(&[]),
+            None => self.move_on(first),
+        };
+        Some(Interruption { after, how, meanwhile, reaction })
+    }
+
+    /// An outage, which often leaves only the kept copies.
+    fn need_copies(&mut self) -> Vec<Move> {
+        if self.dice.chance(1, 2) {
+            self.add(|kind| kind == Kind::WipeData, self.all.clone());
+        }
+        let hits = if self.hits.is_empty() { self.again() } else { self.take() };
+        hits.into_iter().map(Move::Hit).collect()
+    }
+
+    /// What happens beside these faults while a run is interrupted: their repair, a reboot, and another fault.
+    fn move_on(&mut self, in_force: &[Hit]) -> Vec<Move> {
+        in_force.iter().for_each(|hit| self.in_force.add(hit));
+        let mut hosts = self.all.clone();
+        hosts.retain(|host| !self.in_force.is_off(host));
+        if self.dice.chance(1, 3) {
+            let host = self.dice.some(&hosts, 1);
+            self.add(|kind| kind == Kind::Reboot, host);
+        }
+        if self.dice.chance(1, 4) {
+            let (host, is_alone) = (self.dice.some(&hosts, 1), self.all.len() == 1);
+            // a run keeps the addresses of its plan
+            let is_out = |kind: Kind| kind == Kind::NewAddress || kind.needs_command() || kind.is_subtle();
+            self.add(|kind| !(is_out(kind) || is_alone && kind.has_sides()), host);
+        }
+        let mut moves: Vec<Move> = self.take().into_iter().map(Move::Hit).collect();
+        if in_force.iter().any(|hit| hit.kind.is_evident()) && self.dice.chance(4, 5) {
+            moves.insert(self.dice.below(moves.len() + 1), Move::Repair);
+        }
+        moves
+    }
 }
 
 #[cfg(test)]
@@ -300,7 +414,7 @@ mod tests {
     #[test]
     fn repair_by_hand_follows_a_loss() {
         let mut all = outages(&Random::example());
-        all.retain(|outage| outage.hits().any(|hit| hit.kind.is_by_hand()));
+        all.retain(|outage| outage.before.iter().any(|hit| hit.kind.is_by_hand()));
         assert!(all.len() > 40, "{}", all.len());
         for outage in all {
             let (last, earlier) = outage.before.split_last().unwrap();
@@ -312,5 +426,50 @@ mod tests {
     fn faults_come_late_and_in_duties() {
         let moments: Vec<When> = outages(&Random::example()).into_iter().filter_map(|it| Some(it.during?.0)).collect();
         assert!(moments.contains(&When::Duty) && moments.contains(&When::Changes(CHANGES)));
+    }
+
+    #[test]
+    fn seeds_keep_their_first_act() {
+        for (seed, words) in [
+            (3, "three from h-3: load leader; power_off leader follower-1; online_change follower-2"),
+            (5, "one from h-1 with agent: read_only leader; wipe_data leader; @duty damage_data leader"),
+            (6, "one: load leader; kill leader; wipe_data leader; @duty stop leader"),
+        ] {
+            assert!(generate(&Random::example(), seed).unwrap().to_string().starts_with(words), "{seed}");
+        }
+    }
+
+    #[test]
+    fn half_are_interrupted_and_a_third_come_again() {
+        let all = outages(&Random::example());
+        let interrupted = all.iter().filter(|it| it.interruption.is_some()).count();
+        let again = all.iter().filter(|it| !it.again.is_empty()).count();
+        assert!((460..540).contains(&interrupted) && (300..370).contains(&again), "{interrupted} {again}");
+    }
+
+    #[test]
+    fn second_acts_have_the_known_accidents() {
+        let all: Vec<String> = outages(&Random::example()).iter().map(Outage::to_string).collect();
+        for accident in [
+            r"power_off[^@]*; @[2-5] ctrl-c; repair; resume",
+            r"; restore-backup; @1 ctrl-c; resume",
+            r"; delete-copies; @0 ctrl-c; wipe_data leader follower-1 follower-2; resume",
+            r"lose-laptop; reboot [^;]*; take-over",
+            r"kill-refloat; .*undo",
+            r"restore-backup; .*; delete-copies",
+            r"resume; then: .*destroy",
+        ] {
+            let pattern = regex::Regex::new(accident).unwrap();
+            assert!(all.iter().any(|words| pattern.is_match(words)), "{accident}");
+        }
+    }
+
+    #[test]
+    fn chores_need_their_commands() {
+        let mut random = Random::example();
+        (random.restore, random.commands.kept) = (None, None);
+        let all: Vec<String> = outages(&random).iter().map(Outage::to_string).collect();
+        assert!(all.iter().all(|words| !words.contains("restore-backup") && !words.contains("delete-copies")));
+        assert!(all.iter().any(|words| words.contains("resume")));
     }
 }

@@ -11,6 +11,7 @@
 //!
 //! Limits: a seed fixes the faults, not their timing or the leader, so a replay can end differently.
 
+mod act;
 mod addresses;
 mod client;
 mod condition;
@@ -28,10 +29,12 @@ mod stage;
 mod stored;
 mod texts;
 mod variant;
+mod ways;
+mod words;
 mod world;
 
 pub(super) use fields::Fields;
-pub use file::{NoOutage, Random};
+pub use file::Random;
 pub use generate::generate;
 pub use judge::{Judgement, Verdict, judge};
 pub use outage::Outage;
@@ -40,4 +43,5 @@ pub use program::Program;
 pub use record::Record;
 pub use reduce::reduce;
 pub use variant::variant;
+pub use words::NoOutage;
 pub use world::World;

@@ -4,8 +4,12 @@ use std::fmt;
 
 use indexmap::IndexSet;
 
+use super::act::{Chore, Interruption, Word as _};
 use super::condition::Condition;
 use super::record::Recommendation;
+
+/// The word before the faults of a second outage.
+pub(super) const THEN: &str = "then:";
 
 /// A kind of fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -99,6 +103,11 @@ impl Kind {
     /// Whether a person learns of it only from a diagnosis.
     pub(super) fn is_subtle(self) -> bool {
         matches!(self, Self::WrongSetting | Self::CrashLoop)
+    }
+
+    /// Whether the person ends it sooner or later, also if no diagnosis names it.
+    pub(super) fn is_evident(self) -> bool {
+        (self.heals() && !self.is_subtle()) || self == Self::Destroy
     }
 
     /// Whether it is a repair that somebody has tried.
@@ -220,11 +229,21 @@ pub struct Outage {
     pub(super) during: Option<(When, Hit)>,
     /// The runbooks that the person runs before they follow any diagnosis.
     pub(super) chosen: Vec<Recommendation>,
+    pub(super) chore: Option<Chore>,
+    /// An interruption of the chore, or else of the recovery.
+    pub(super) interruption: Option<Interruption>,
+    /// The faults of another outage, which begins when all that has healed.
+    pub(super) again: Vec<Hit>,
 }
 
 impl Outage {
     pub(super) fn hits(&self) -> impl Iterator<Item = &Hit> {
-        self.before.iter().chain(self.during.iter().map(|(_, hit)| hit))
+        let first = self.before.iter().chain(self.during.iter().map(|(_, hit)| hit));
+        first.chain(self.interruption.iter().flat_map(Interruption::hits)).chain(&self.again)
+    }
+
+    pub(super) fn has_second_act(&self) -> bool {
+        self.chore.is_some() || self.interruption.is_some() || !self.again.is_empty()
     }
 }
 
@@ -238,7 +257,11 @@ impl fmt::Display for Outage {
             let params = run.params.iter().map(|(name, value)| format!(" {name}={value}"));
             format!("run {}{}", run.runbook, params.collect::<Vec<_>>().concat())
         });
-        let all: Vec<String> = self.before.iter().map(Hit::to_string).chain(during).chain(chosen).collect();
+        let mut all: Vec<String> = self.before.iter().map(Hit::to_string).chain(during).chain(chosen).collect();
+        all.extend(self.chore.map(|chore| chore.word().to_owned()));
+        all.extend(self.interruption.as_ref().map(Interruption::to_string));
+        all.extend(self.again.first().map(|hit| format!("{THEN} {hit}")));
+        all.extend(self.again.iter().skip(1).map(Hit::to_string));
         let from = self.from.as_ref().map(|host| format!(" from {host}")).unwrap_or_default();
         let with = self.condition.map(|it| format!(" with {}", it.name())).unwrap_or_default();
         f.write_str(format!("{}{from}{with}: {}", self.lab, all.join("; ")).trim_end())
@@ -262,6 +285,11 @@ impl InForce {
         if repaired.kind == Kind::Destroy {
             self.add(&Hit::plain(Kind::WipeData, repaired.hosts.clone()));
         }
+    }
+
+    /// Forgets the faults that a recovery has ended, so that they explain nothing in the next outage.
+    pub(super) fn heal(&mut self) {
+        self.0.retain(|hit| hit.kind.heals());
     }
 
     /// Whether a fault of such a kind has hit the host.

@@ -1,5 +1,7 @@
 //! Plays an outage: causes its faults, then acts as a person who relies only on `refloat diagnose`.
 
+mod second_act;
+
 use std::collections::BTreeSet;
 use std::error::Error;
 use std::path::Path;
@@ -14,16 +16,18 @@ use crate::kit::Made;
 use crate::{Fault, Lab, Machine, files, job_labs};
 use refloat_base::exit::Exit;
 
+use super::act::Interruption;
 use super::addresses::Addresses;
 use super::client::{Client, at_once};
 use super::effects::CRASHES;
 use super::file::Random;
-use super::outage::{Hit, Kind, Outage, When};
+use super::outage::{Hit, Outage, When};
 use super::program::{Halt, Program, Running};
-use super::record::{Diagnosis, Duty, Ended, Entry, Recommendation, Record, Span, Trial};
+use super::record::{Diagnosis, Duty, Ended, Entry, Recommendation, Record, Span, Trial, Work};
 use super::stage::{Known, START, Stage, note};
 use super::stored;
 use super::texts::Texts;
+use second_act::{Break, LOST, Left};
 
 /// The most diagnoses on the way to a goal.
 const ROUNDS: usize = 14;
@@ -34,6 +38,8 @@ const WAITS: usize = 4;
 const WAIT: Duration = Duration::from_secs(8);
 /// The time for which the judge retries a write right after a refloat command.
 const AT_ONCE: Duration = Duration::from_secs(2);
+/// The file of the inventory that a diagnosis from one host saves.
+const SAVED: &str = "inventory.yaml";
 
 /// Plays an outage in a new lab, and removes the lab. `folder` gets a timeline, and the output of refloat.
 pub fn play(random: &Random, outage: &Outage, program: &Program<'_>, machine: &Machine, folder: &Path) -> Record {
@@ -48,13 +54,16 @@ pub fn play(random: &Random, outage: &Outage, program: &Program<'_>, machine: &M
         let mut person = Person {
             stage: Stage { random, world, lab, client, texts, folder, is_cancelled, crashing, record, known },
             program,
-            inventory: world.inventory.clone().unwrap_or_else(|| lab.inventory_path().display().to_string()),
-            params: world.params.clone(),
+            inventory: String::new(),
+            params: IndexMap::new(),
             addresses: Addresses::default(),
-            from: outage.from.clone(),
+            from: None,
             condition: outage.condition.filter(|it| !it.is_lasting()),
             has_restored: false,
             during: outage.during.clone(),
+            interruption: outage.interruption.clone().filter(|_| outage.chore.is_none()),
+            unfinished: None,
+            diagnosis: Diagnosis::default(),
             duties: Vec::new(),
             tried_duties: Vec::new(),
             treated: BTreeSet::new(),
@@ -110,7 +119,13 @@ struct Person<'a> {
     has_restored: bool,
     /// The pending fault.
     during: Option<(When, Hit)>,
-    /// The duties of the last diagnosis.
+    /// The pending interruption.
+    interruption: Option<Interruption>,
+    /// The ID of the interrupted run, until it is finished or undone.
+    unfinished: Option<String>,
+    /// The last diagnosis.
+    diagnosis: Diagnosis,
+    /// Its duties that are still open.
     duties: Vec<Duty>,
     /// The duties tried since the last recovery or repair.
     tried_duties: Vec<Duty>,
@@ -120,31 +135,35 @@ struct Person<'a> {
 
 impl<'a> Person<'a> {
     fn all(&mut self, outage: &Outage) -> Result<(), Halt> {
+        self.begin(outage)?;
         self.stage.break_down(outage)?;
-        for chosen in &outage.chosen {
-            self.diagnose()?;
-            self.recover(chosen)?;
-        }
-        let mut is_healthy = self.follow(Goal::Writes)?;
-        // if the service is down and nothing is repaired, all has been tried
-        let mut is_due = self.stage.works() && !is_healthy;
-        // twice, since a fault may come on the way
-        for _ in 0..2 {
-            // partitions end last, so that a host without a fence can form a second side
-            is_due |= self.repair(|hit| is_evident(hit.kind) && !hit.kind.has_sides())?;
-            is_due |= self.repair(|hit| hit.kind.has_sides())?;
-            if std::mem::take(&mut is_due) {
-                is_healthy = self.follow(Goal::FullStrength)?;
+        let mut is_healthy = self.settle(outage, |person| {
+            for chosen in &outage.chosen {
+                person.diagnose()?;
+                person.recover(chosen)?;
             }
+            person.heal()
+        })?;
+        if let Some(chore) = outage.chore.filter(|_| is_healthy && self.stage.is_whole()) {
+            self.stage.heal();
+            self.interruption.clone_from(&outage.interruption);
+            is_healthy = self.settle(outage, |person| person.do_chore(chore).and_then(|()| person.heal()))?;
         }
-        self.during = None;
-        is_healthy &= self.stage.known.in_force.crashing().is_empty();
+        if !outage.again.is_empty() && is_healthy && self.stage.is_whole() {
+            self.stage.heal();
+            self.begin(outage)?;
+            self.stage.hit_all(&outage.again)?;
+            is_healthy = self.settle(outage, Self::heal)?;
+        }
         for trial in [Trial::Reboot, Trial::KillLeader] {
-            is_healthy = is_healthy && self.stage.is_whole() && self.try_out(trial)?;
+            is_healthy = is_healthy && self.stage.is_whole() && self.settle(outage, |person| person.try_out(trial))?;
         }
         self.stage.dump(false)?;
         self.stage.list()?;
-        let runs = stored::runs(&self.stage.folder.join("state"))?;
+        let (mut runs, lost) = (stored::runs(&self.stage.folder.join("state"))?, self.stage.folder.join(LOST));
+        if lost.exists() {
+            runs.extend(stored::runs(&lost)?);
+        }
         self.stage.record.steps = stored::steps(&runs);
         for leak in stored::leaks(&Made::read(self.stage.lab.dir())?.values, runs, self.stage.folder)? {
             self.stage.mark(leak);
@@ -152,9 +171,54 @@ impl<'a> Person<'a> {
         Ok(())
     }
 
+    /// Begins with what the person has at the start of an outage: the lab's inventory, or the name of one host.
+    fn begin(&mut self, outage: &Outage) -> Result<(), Halt> {
+        let Stage { world, lab, folder, .. } = self.stage;
+        self.inventory = world.inventory.clone().unwrap_or_else(|| lab.inventory_path().display().to_string());
+        self.params.clone_from(&world.params);
+        self.from.clone_from(&outage.from);
+        self.has_restored = false;
+        let saved = folder.join(SAVED);
+        if saved.exists() {
+            std::fs::remove_file(saved)?;
+        }
+        Ok(())
+    }
+
+    /// Does work that ends by telling whether the cluster is healthy. After an interruption, the healing begins anew.
+    fn settle(&mut self, outage: &Outage, work: impl FnOnce(&mut Self) -> Result<bool, Break>) -> Result<bool, Halt> {
+        let mut healed = work(self);
+        let is_healthy = loop {
+            healed = match healed {
+                Ok(is_healthy) => break is_healthy,
+                Err(Break::Halt(halt)) => return Err(halt),
+                Err(Break::Interrupted(left)) => self.go_on(outage, *left).and_then(|()| self.heal()),
+            };
+        };
+        (self.during, self.interruption) = (None, None);
+        Ok(is_healthy && self.stage.known.in_force.crashing().is_empty())
+    }
+
+    /// Brings the writes back, repairs the faults, and follows diagnoses until the cluster is whole.
+    fn heal(&mut self) -> Result<bool, Break> {
+        let mut is_healthy = self.follow(Goal::Writes)?;
+        // if the service is down and nothing is repaired, all has been tried
+        let mut is_due = self.stage.works() && !is_healthy;
+        // twice, since a fault may come on the way
+        for _ in 0..2 {
+            // partitions end last, so that a host without a fence can form a second side
+            is_due |= self.repair(|hit| hit.kind.is_evident() && !hit.kind.has_sides())?;
+            is_due |= self.repair(|hit| hit.kind.has_sides())?;
+            if std::mem::take(&mut is_due) {
+                is_healthy = self.follow(Goal::FullStrength)?;
+            }
+        }
+        Ok(is_healthy)
+    }
+
     /// Follows diagnoses until the goal is reached, or nothing is left to try. Returns whether the last said "healthy",
     /// and all hosts followed.
-    fn follow(&mut self, goal: Goal) -> Result<bool, Halt> {
+    fn follow(&mut self, goal: Goal) -> Result<bool, Break> {
         let (mut followed, mut waits, mut rounds) = (Vec::<Recommendation>::new(), 0, 0);
         let (random, mut has_failed) = (self.stage.random, false);
         loop {
@@ -210,17 +274,24 @@ impl<'a> Person<'a> {
     }
 
     fn diagnose(&mut self) -> Result<Diagnosis, Halt> {
-        if let Some(host) = self.from.take() {
-            self.find_inventory(&host)?;
-        }
-        let (began, mut args) = (self.stage.client.now(), vec!["diagnose".to_owned(), self.inventory()]);
-        args.extend(self.stage.random.area.clone());
-        args.extend(self.params.iter().map(param));
+        let args = self.about_servers("diagnose")?;
+        let began = self.stage.client.now();
         let ended = self.start(&args, false)?.wait()?;
         let document = files::read(&self.stage.folder.join(&ended.output))?;
         let diagnosis =
             serde_json::from_str(&document).map_err(|error| Halt::NoDiagnosis(Box::new(ended.clone()), error))?;
         self.read(began, diagnosis, ended)
+    }
+
+    /// A command about all servers. A person who has only the name of a host finds the others first.
+    fn about_servers(&mut self, verb: &str) -> Result<Vec<String>, Halt> {
+        if let Some(host) = self.from.take() {
+            self.find_inventory(&host)?;
+        }
+        let mut args = vec![verb.to_owned(), self.inventory()];
+        args.extend(self.stage.random.area.clone());
+        args.extend(self.params.iter().map(param));
+        Ok(args)
     }
 
     fn read(&mut self, began: Duration, mut diagnosis: Diagnosis, ended: Ended) -> Result<Diagnosis, Halt> {
@@ -229,6 +300,7 @@ impl<'a> Person<'a> {
             *text = self.addresses.named(text);
         }
         self.duties.clone_from(&diagnosis.duties);
+        self.diagnosis.clone_from(&diagnosis);
         self.stage.note(began, Entry::Diagnosed(diagnosis.clone(), ended));
         self.stage.look(AT_ONCE)?;
         Ok(diagnosis)
@@ -243,7 +315,7 @@ impl<'a> Person<'a> {
         // the lab's groups mean nothing there
         let mut params = self.params.clone();
         params.retain(|_, value| !world.spec.hosts.iter().any(|host| host.groups.contains(value)));
-        let (began, file) = (self.stage.client.now(), folder.join("inventory.yaml"));
+        let (began, file) = (self.stage.client.now(), folder.join(SAVED));
         let mut args = vec!["diagnose".to_owned()];
         args.extend(self.stage.random.area.clone());
         args.extend([host.clone(), "--all-members".to_owned(), format!("--save-inventory={}", file.display())]);
@@ -260,8 +332,8 @@ impl<'a> Person<'a> {
     }
 
     /// Restores the backup if a diagnosis says so, and nothing is left to repair. Returns whether a run was started.
-    fn restore(&mut self, diagnosis: &Diagnosis) -> Result<bool, Halt> {
-        let is_last_way = !self.stage.works() && !self.stage.known.in_force.by_name().any(|hit| is_evident(hit.kind));
+    fn restore(&mut self, diagnosis: &Diagnosis) -> Result<bool, Break> {
+        let is_last_way = !self.stage.works() && !self.stage.known.in_force.by_name().any(|hit| hit.kind.is_evident());
         let restore = self.stage.random.restore.as_ref().filter(|restore| diagnosis.has_cause(&restore.causes));
         let Some(restore) = restore.filter(|_| is_last_way && !self.has_restored) else { return Ok(false) };
         self.has_restored = true;
@@ -269,27 +341,37 @@ impl<'a> Person<'a> {
     }
 
     /// Follows a recommendation, and returns whether its run succeeded.
-    fn recover(&mut self, followed: &Recommendation) -> Result<bool, Halt> {
+    fn recover(&mut self, followed: &Recommendation) -> Result<bool, Break> {
+        Ok(self.run(&self.command(followed), &Work::Recovery(followed.clone()), None)?.is(Exit::Ok))
+    }
+
+    fn command(&self, followed: &Recommendation) -> Vec<String> {
         let mut args = vec!["run".to_owned(), followed.runbook.clone(), self.inventory()];
         let general = self.params.iter().filter(|(name, _)| followed.is_chosen && !followed.params.contains_key(*name));
         args.extend(general.chain(&followed.params).map(param));
-        let is_recovered = self.run(&args, Some(followed))?.is(Exit::Ok);
-        if is_recovered {
-            let words = followed.params.values().flat_map(|value| value.split([':', ',', ' ']));
-            self.treated.extend(words.map(|word| self.addresses.named(word)));
-        }
-        self.tried_duties.clear();
-        Ok(is_recovered)
+        let open = self.diagnosis.open_runs.iter().find(|open| self.unfinished.as_ref() == Some(&open.run));
+        args.extend(open.map(|open| format!("--takeover={}", open.run)));
+        args
     }
 
-    /// Runs a recovery or a duty, with the pending fault if its time comes. Lists the disks before and after it.
-    fn run(&mut self, args: &[String], followed: Option<&Recommendation>) -> Result<Ended, Halt> {
+    /// Runs a command that changes hosts, with the pending fault and interruption if their time comes. Lists the disks
+    /// before and after it. `run` is the ID of its run, unless it opens one.
+    fn run(&mut self, args: &[String], work: &Work, run: Option<&String>) -> Result<Ended, Break> {
+        let (patience, is_duty) = (self.stage.random.patience, matches!(work, Work::Duty));
         self.stage.list()?;
-        self.stage.set_condition(self.condition, true)?;
+        self.stage.set_condition(self.condition, true).map_err(Halt::from)?;
         let (began, mut running, mut is_disturbed) = (self.stage.client.now(), self.start(args, true)?, false);
+        let is_continued = ["resume", "undo"].contains(&args[0].as_str());
+        if let Some(pending) = &self.interruption {
+            running.interrupt_after(pending.after, pending.how);
+        }
+        if is_continued {
+            running.cancel_after(patience);
+        }
         while let Some(step) = running.next_change()? {
+            self.interruption.iter_mut().for_each(|pending| pending.after = pending.after.saturating_sub(1));
             let Some((when, hit)) = self.during.take() else { continue };
-            if let Some(later) = when.after_change(followed.is_none()) {
+            if let Some(later) = when.after_change(is_duty) {
                 self.during = Some((later, hit));
                 continue;
             }
@@ -297,21 +379,30 @@ impl<'a> Person<'a> {
             self.stage.list()?;
             is_disturbed = true;
             if hit.kind.cuts_off() {
-                running.cancel_after(self.stage.random.patience);
+                running.cancel_after(patience);
             }
         }
-        let mut ended = running.wait()?;
-        self.stage.set_condition(self.condition, false)?;
+        let mut ended = Ended { is_continued, ..running.wait()? };
+        self.stage.set_condition(self.condition, false).map_err(Halt::from)?;
         self.condition.take_if(|it| *it == Condition::Agent && !ended.is(Exit::Ok));
-        ended.told = ended.told.iter().map(|question| self.addresses.named(question)).collect();
-        self.stage.note(began, Entry::Ran(followed.cloned(), ended.clone()));
+        run.into_iter().for_each(|run| ended.run.clone_from(run));
+        ended.told.iter_mut().for_each(|told| told.text = self.addresses.named(&told.text));
+        self.stage.note(began, Entry::Ran(work.clone(), ended.clone()));
+        if let Work::Recovery(followed) = work {
+            let words = followed.params.values().flat_map(|value| value.split([':', ',', ' ']));
+            self.treated.extend(words.filter(|_| ended.is(Exit::Ok)).map(|word| self.addresses.named(word)));
+            self.tried_duties.clear();
+        }
+        if let Some(interruption) = self.interruption.take_if(|_| ended.interrupted.is_some()) {
+            return Err(Break::Interrupted(Box::new(Left { interruption, work: work.clone(), ended })));
+        }
         self.stage.look(if ended.is(Exit::Ok) && !is_disturbed { AT_ONCE } else { self.stage.world.settle })?;
         self.stage.list()?;
         Ok(ended)
     }
 
     /// Tries the duties of the hosts that can be reached. Returns whether there were any.
-    fn finish_duties(&mut self) -> Result<bool, Halt> {
+    fn finish_duties(&mut self) -> Result<bool, Break> {
         let mut due = self.duties.clone();
         let reaches = |duty: &Duty| self.stage.known.in_force.reaches(&self.addresses.named(&duty.host));
         due.retain(|duty| reaches(duty) && !self.tried_duties.contains(duty));
@@ -320,7 +411,12 @@ impl<'a> Person<'a> {
                 due.iter().filter(|duty| duty.run == *run).map(|duty| duty.host.clone()).collect();
             let mut args = vec!["duty".to_owned(), self.inventory(), run.clone()];
             args.extend(hosts.iter().cloned());
-            if self.run(&args, None)?.is(Exit::Ok) {
+            let mut ended = self.run(&args, &Work::Duty, Some(run))?;
+            if ended.is(Exit::Refused) && self.may_close(run) {
+                args.extend(["--close", "--reason=The old servers have taken over."].map(str::to_owned));
+                ended = self.run(&args, &Work::Duty, Some(run))?;
+            }
+            if ended.is(Exit::Ok) {
                 self.duties.retain(|duty| duty.run != *run || !hosts.contains(&duty.host));
             }
             self.treated.extend(hosts.iter().map(|host| self.addresses.named(host)));
@@ -331,19 +427,25 @@ impl<'a> Person<'a> {
 
     /// Repairs such faults, and gives the hosts that return time to take writes. Then finishes duties, and
     /// tests the fences. Returns whether anything happened.
-    fn repair(&mut self, such: impl Fn(&Hit) -> bool) -> Result<bool, Halt> {
+    fn repair(&mut self, such: impl Fn(&Hit) -> bool) -> Result<bool, Break> {
         let before = self.stage.record.entries.len();
-        if self.stage.repair(such)? {
+        let is_repaired = self.stage.repair(such)?;
+        if is_repaired {
             self.tried_duties.clear();
             self.stage.look(self.stage.world.settle)?;
         }
         self.finish_duties()?;
+        // an unfinished run may have left no duty, so that only a diagnosis leads to the fence
+        if self.unfinished.is_some() && self.stage.known.look.apart().is_some() && is_repaired {
+            self.follow(Goal::Writes)?;
+        }
         self.test_fences()?;
         if self.stage.record.entries.len() == before {
             return Ok(false);
         }
         self.stage.mark(Entry::DutiesTried);
-        self.stage.look(self.stage.world.settle).map(|()| true)
+        self.stage.look(self.stage.world.settle)?;
+        Ok(true)
     }
 
     /// Reboots the fenced hosts, and unlocks all that may need a fence. Neither can stop a server that works.
@@ -377,7 +479,7 @@ impl<'a> Person<'a> {
     }
 
     /// Puts a healthy cluster on trial, and returns whether it is healthy afterwards.
-    fn try_out(&mut self, trial: Trial) -> Result<bool, Halt> {
+    fn try_out(&mut self, trial: Trial) -> Result<bool, Break> {
         let (world, client) = (self.stage.world, self.stage.client);
         self.stage.try_out(trial)?;
         let (began, mut is_unlocked) = (client.now(), false);
@@ -409,11 +511,6 @@ impl<'a> Person<'a> {
     fn inventory(&self) -> String {
         format!("--inventory={}", self.inventory)
     }
-}
-
-/// Whether the person ends a fault sooner or later, also if no diagnosis names it.
-fn is_evident(kind: Kind) -> bool {
-    (kind.heals() && !kind.is_subtle()) || kind == Kind::Destroy
 }
 
 fn param((name, value): (&String, &String)) -> String {

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use indexmap::IndexMap;
 use rustix::fs::{Mode, OFlags};
-use rustix::process::{Pid, Signal, kill_process};
+use rustix::process::{Pid, Signal, kill_process, kill_process_group};
 use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
 
 use crate::{Lab, LabError};
@@ -20,9 +20,13 @@ use refloat_base::words::last_segment;
 use refloat_event::{Answer, Event, EventKind, Note, QuestionKind, StepOutcome};
 use refloat_exec::Expects;
 
-use super::record::Ended;
+use super::act::How;
+use super::record::{Ended, Told};
+use super::stored::CHANGING;
 
 const POLL: Duration = Duration::from_millis(100);
+/// The same while an interruption is near: a step may take only a few milliseconds.
+const ALERT: Duration = Duration::from_millis(1);
 /// The delay before an answer is typed again. Any sooner, it could reach the next question.
 const AGAIN: Duration = Duration::from_secs(1);
 /// The time limit of one command. A step and its undo may each wait six minutes for a lost host.
@@ -104,7 +108,8 @@ impl Typist {
 
     fn answered(&mut self, step: String, answer: Answer, ended: &mut Ended) {
         let consent = self.answer.take().filter(|(_, is_consent)| *is_consent && answer == Answer::Accepted);
-        ended.told.extend(consent.is_some().then(|| std::mem::take(&mut self.message)));
+        let told = || Told { step: step.clone(), text: std::mem::take(&mut self.message) };
+        ended.told.extend(consent.is_some().then(told));
         ended.answers.extend(consent.map(|(text, _)| (step, text)));
     }
 }
@@ -124,6 +129,8 @@ pub(super) struct Running<'a> {
     /// The time that the person waits for a step to end, and the start of that wait.
     patience: Option<Duration>,
     since: Duration,
+    /// The pending interruption, and the number of changes before it.
+    interruption: Option<(usize, How)>,
     /// Whether each step so far has left the hosts as they were.
     is_reading: bool,
     ended: Ended,
@@ -166,6 +173,7 @@ impl<'a> Running<'a> {
             due: Duration::ZERO,
             patience: None,
             since: Duration::ZERO,
+            interruption: None,
             is_reading: true,
             ended: Ended { output, ..Ended::default() },
         })
@@ -174,6 +182,24 @@ impl<'a> Running<'a> {
     /// From now on, presses Ctrl-C twice if no step ends within `patience`: a step may wait for a lost host for hours.
     pub(super) fn cancel_after(&mut self, patience: Duration) {
         (self.patience, self.since) = (Some(patience), self.clock.elapsed());
+    }
+
+    /// Interrupts the command after so many changes; with 0, as the first begins.
+    pub(super) fn interrupt_after(&mut self, changes: usize, how: How) {
+        self.interruption = Some((changes, how));
+    }
+
+    fn interrupt_if_due(&mut self) {
+        let Some((_, how)) = self.interruption.take_if(|(changes, _)| *changes == 0) else { return };
+        let pid = Pid::from_child(&self.child);
+        // it may just have ended
+        let _ = match how {
+            How::CtrlC => kill_process(pid, Signal::INT),
+            How::KillRefloat => kill_process(pid, Signal::KILL),
+            How::LoseLaptop => kill_process_group(pid, Signal::KILL),
+        };
+        self.ended.interrupted = Some(how);
+        self.ended.cancelled |= how == How::CtrlC;
     }
 
     fn cancel(&mut self) {
@@ -192,28 +218,8 @@ impl<'a> Running<'a> {
             let status = self.child.try_wait()?;
             while self.output.read_until(b'\n', &mut self.line)? > 0 && self.line.ends_with(b"\n") {
                 let event = serde_json::from_slice::<Event>(&std::mem::take(&mut self.line));
-                match event.map(|event| event.kind) {
-                    Ok(EventKind::Asked { step, message, expects, question_key, .. }) => {
-                        self.typist.message = message.to_string();
-                        self.typist.asked(&step, question_key.map(|key| key.kind), expects.as_str(), &mut self.ended);
-                        self.due = Duration::ZERO;
-                    }
-                    Ok(EventKind::Answered { step, answer, .. }) => self.typist.answered(step, answer, &mut self.ended),
-                    Ok(EventKind::Noted { note: Some(Note::LossAccepted { hosts }), .. }) => {
-                        self.ended.told.pop();
-                        self.ended.told.push(hosts.join(" "));
-                    }
-                    Ok(EventKind::StepClosed { step, outcome, .. }) => {
-                        self.since = self.clock.elapsed();
-                        self.is_reading &= matches!(outcome, StepOutcome::Ok | StepOutcome::Skipped { .. });
-                        if self.is_reading {
-                            self.ended.only_read = self.since.saturating_sub(POLL);
-                        }
-                        if outcome == StepOutcome::Changed {
-                            return Ok(Some(step));
-                        }
-                    }
-                    _ => {}
+                if let Some(step) = event.ok().and_then(|event| self.hear(event.kind)) {
+                    return Ok(Some(step));
                 }
             }
             if let Some(status) = status {
@@ -235,15 +241,57 @@ impl<'a> Running<'a> {
                 // repeatedly: refloat discards input before its prompt, and may have ended already
                 let _ = keyboard.write_all(format!("{answer}\n").as_bytes());
             }
-            std::thread::sleep(POLL);
+            std::thread::sleep(if self.interruption.is_some_and(|(changes, _)| changes <= 1) { ALERT } else { POLL });
         }
+    }
+
+    /// Takes note of an event, and returns its step if that has changed something.
+    fn hear(&mut self, event: EventKind) -> Option<String> {
+        match event {
+            EventKind::RunOpened(opened) => self.ended.run = opened.run.to_string(),
+            EventKind::RunClosed(closed) => self.ended.next = closed.next.iter().map(ToString::to_string).collect(),
+            EventKind::Asked { step, message, expects, question_key, .. } => {
+                self.typist.message = message.to_string();
+                self.typist.asked(&step, question_key.map(|key| key.kind), expects.as_str(), &mut self.ended);
+                self.due = Duration::ZERO;
+            }
+            EventKind::Answered { step, answer, .. } => self.typist.answered(step, answer, &mut self.ended),
+            EventKind::Noted { step, note: Some(Note::LossAccepted { hosts }), .. } => {
+                let step = step.unwrap_or_default();
+                self.ended.told.pop_if(|told| told.step == step);
+                self.ended.told.push(Told { step, text: hosts.join(" ") });
+            }
+            EventKind::StepOpened { step, action, hosts, items, .. } if !hosts.is_empty() && items != Some(0) => {
+                if self.ended.interrupted.is_none() {
+                    self.ended.step = step;
+                }
+                if CHANGING.contains(&action.as_str()) {
+                    self.interrupt_if_due();
+                }
+            }
+            EventKind::StepClosed { step, outcome, .. } => {
+                self.since = self.clock.elapsed();
+                self.is_reading &= matches!(outcome, StepOutcome::Ok | StepOutcome::Skipped { .. });
+                if self.is_reading {
+                    self.ended.only_read = self.since.saturating_sub(POLL);
+                }
+                if outcome == StepOutcome::Changed {
+                    self.ended.has_changed = true;
+                    self.interruption = self.interruption.map(|(changes, how)| (changes.saturating_sub(1), how));
+                    self.interrupt_if_due();
+                    return Some(step);
+                }
+            }
+            _ => {}
+        }
+        None
     }
 
     /// Answers questions until the command has ended.
     pub(super) fn wait(mut self) -> Result<Ended, Halt> {
         while self.next_change()?.is_some() {}
         let ended = std::mem::take(&mut self.ended);
-        if ended.is(Exit::Bug) || (ended.exit.is_none() && !ended.cancelled) {
+        if ended.is(Exit::Bug) || (ended.exit.is_none() && !ended.cancelled && ended.interrupted.is_none()) {
             Err(Halt::Crashed(Box::new(ended)))
         } else {
             Ok(ended)

@@ -11,6 +11,7 @@ use serde_json::json;
 use refloat_base::exit::Exit;
 use refloat_base::words::names;
 
+use super::act::{How, Word as _};
 use super::file::Random;
 use super::outage::{Hit, InForce};
 
@@ -134,8 +135,12 @@ pub(super) enum Entry {
     /// The command `backup` has saved the service's data.
     BackedUp,
     Diagnosed(Diagnosis, Ended),
-    /// A recovery, or duties, that ended.
-    Ran(Option<Recommendation>, Ended),
+    /// `refloat copies` has listed the copies of these runs.
+    Found(BTreeSet<String>, Ended),
+    /// A command that may change hosts has ended.
+    Ran(Work, Ended),
+    /// The cluster is whole and said to be healthy, and a chore or another outage follows.
+    Healed,
     /// refloat left the person nothing more to run.
     Stopped,
     Tried(Trial),
@@ -152,6 +157,44 @@ pub(super) enum Entry {
     Crashed(String),
     /// The lab or the drill failed.
     Failed(String),
+}
+
+/// The purpose of a run. A resume has that of its run.
+#[derive(Clone, Debug)]
+pub(super) enum Work {
+    Recovery(Recommendation),
+    Duty,
+    /// The restore of the backup into a service that works.
+    Restore(Recommendation),
+    /// The deletion of kept copies.
+    Deletion,
+    Undo,
+}
+
+impl Work {
+    /// Its runbook and params, if it is to end with a service that works.
+    pub(super) fn followed(&self) -> Option<&Recommendation> {
+        if let Self::Recovery(it) | Self::Restore(it) = self { Some(it) } else { None }
+    }
+
+    pub(super) fn name(&self) -> &str {
+        match self {
+            Self::Recovery(it) | Self::Restore(it) => &it.runbook,
+            Self::Duty => "a duty",
+            Self::Deletion => "a deletion of copies",
+            Self::Undo => "an undo",
+        }
+    }
+
+    fn verb(&self, ended: &Ended) -> &'static str {
+        match self {
+            Self::Undo => "undo",
+            _ if ended.is_continued => "resume",
+            Self::Recovery(_) | Self::Restore(_) => "run",
+            Self::Duty => "duty",
+            Self::Deletion => "copies",
+        }
+    }
 }
 
 /// The keys of a service, each with its content if the drill reads that.
@@ -204,6 +247,22 @@ pub(super) struct Diagnosis {
     pub(super) recommended: Vec<Recommendation>,
     #[serde(default)]
     pub(super) surveys: Vec<Surveyed>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) open_runs: Vec<OfRun>,
+}
+
+/// An open run of a diagnosis, or a kept copy.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+pub(super) struct OfRun {
+    pub(super) run: String,
+}
+
+/// A question that the person has confirmed.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Told {
+    pub(super) step: String,
+    /// Its text; of one with `loses`, only those hosts.
+    pub(super) text: String,
 }
 
 /// The state of one of the services of a diagnosis.
@@ -285,11 +344,28 @@ pub(super) struct Ended {
     pub(super) only_read: Duration,
     /// Whether the person pressed Ctrl-C.
     pub(super) cancelled: bool,
+    /// How the person interrupted it while it worked.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) interrupted: Option<How>,
+    /// The ID of its run; empty if none was opened.
+    #[serde(skip)]
+    pub(super) run: String,
+    /// Whether it resumes or undoes the run of an earlier command.
+    #[serde(skip)]
+    pub(super) is_continued: bool,
+    /// The last step that has begun.
+    #[serde(skip)]
+    pub(super) step: String,
+    /// Whether a step has reported a change.
+    #[serde(skip)]
+    pub(super) has_changed: bool,
+    /// What refloat said to do next.
+    #[serde(skip)]
+    pub(super) next: Vec<String>,
     /// The person's confirmations, by step.
     pub(super) answers: IndexMap<String, String>,
-    /// The text of each confirmation; of one with `loses`, only those hosts.
     #[serde(skip)]
-    pub(super) told: Vec<String>,
+    pub(super) told: Vec<Told>,
     /// The number of questions asked by each step with an entry in the drill's `answers`, by its id.
     pub(super) asked: IndexMap<String, usize>,
     /// The file with its output.
@@ -302,7 +378,13 @@ impl Ended {
     }
 
     pub(super) fn may_have_changed(&self) -> bool {
-        ![Exit::Usage, Exit::Text, Exit::Refused, Exit::Unreachable].into_iter().any(|exit| self.is(exit))
+        let is_refused = [Exit::Usage, Exit::Text, Exit::Refused, Exit::Unreachable].into_iter().any(|it| self.is(it));
+        self.has_changed || !is_refused
+    }
+
+    /// Whether the person has ended it before it was done.
+    pub(super) fn is_cut_short(&self) -> bool {
+        self.interrupted.is_some() && !self.is(Exit::Ok)
     }
 }
 
@@ -311,8 +393,11 @@ impl Record {
     pub fn commands(&self) -> Vec<serde_json::Value> {
         let command = |entry: &Timed<Entry>| match &entry.what {
             Entry::Diagnosed(found, ended) => Some(json!({ "verb": "diagnose", "found": found, "ended": ended })),
-            Entry::Ran(Some(followed), ended) => Some(json!({ "verb": "run", "followed": followed, "ended": ended })),
-            Entry::Ran(None, ended) => Some(json!({ "verb": "duty", "ended": ended })),
+            Entry::Found(runs, ended) => Some(json!({ "verb": "copies", "found": runs, "ended": ended })),
+            Entry::Ran(work, ended) => Some(match work.followed() {
+                Some(followed) => json!({ "verb": work.verb(ended), "followed": followed, "ended": ended }),
+                None => json!({ "verb": work.verb(ended), "ended": ended }),
+            }),
             _ => None,
         };
         self.entries.iter().filter_map(command).collect()
@@ -322,7 +407,11 @@ impl Record {
 impl fmt::Display for Ended {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let exit = self.exit.map_or_else(|| "killed".to_owned(), |code| format!("exit {code}"));
-        let how = if self.cancelled { "Ctrl-C, " } else { "" };
+        let how = match self.interrupted {
+            Some(how) => format!("{} at step {:?}, ", how.word(), self.step),
+            None if self.cancelled => "Ctrl-C, ".to_owned(),
+            None => String::new(),
+        };
         write!(f, "{how}{exit} after {:.1} s, see {}", self.seconds, self.output)
     }
 }
@@ -374,8 +463,12 @@ impl fmt::Display for Entry {
                 write!(f, "look      running {running:?}, wrote {accepted:?}, leading {leaders:?}, read {read:?}")
             }
             Self::Diagnosed(found, ended) => write!(f, "diagnose  {}: {ended}", json!(found)),
-            Self::Ran(Some(followed), ended) => write!(f, "run       {}: {ended}", json!(followed)),
-            Self::Ran(None, ended) => write!(f, "duty      {ended}"),
+            Self::Found(runs, ended) => write!(f, "copies    of {runs:?}: {ended}"),
+            Self::Ran(work, ended) => {
+                let followed = work.followed().map(|it| format!("{}: ", json!(it))).unwrap_or_default();
+                write!(f, "{:<9} {followed}{ended}", work.verb(ended))
+            }
+            Self::Healed => f.write_str("healed"),
             Self::BackedUp => f.write_str("backup"),
             Self::Stopped => f.write_str("nothing more to run"),
             Self::Tried(trial) => write!(f, "trial     {}", trial.words()),

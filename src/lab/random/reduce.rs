@@ -1,6 +1,7 @@
 //! Reduces an outage that fails to the fewest faults.
 
-use super::outage::Outage;
+use super::act::{How, Interruption, Move};
+use super::outage::{Hit, Outage};
 
 /// The smallest outage for which `fails` holds, as far as `tries` calls of it can tell.
 pub fn reduce(mut outage: Outage, tries: usize, mut fails: impl FnMut(&Outage) -> bool) -> Outage {
@@ -15,28 +16,57 @@ pub fn reduce(mut outage: Outage, tries: usize, mut fails: impl FnMut(&Outage) -
     outage
 }
 
-/// The outages with one condition or fault less, then those with one host less in a fault.
+/// The outages with an act less, then those with one condition or fault less, then those with one host less in a fault.
 fn smaller(outage: &Outage) -> Vec<Outage> {
-    let mut all = Vec::new();
-    if outage.condition.is_some() {
-        all.push(Outage { condition: None, ..outage.clone() });
+    let same = || outage.clone();
+    let mut all = vec![
+        Outage { again: Vec::new(), ..same() },
+        Outage { chore: None, interruption: None, ..same() },
+        Outage { interruption: None, ..same() },
+        Outage { condition: None, ..same() },
+        Outage { during: None, ..same() },
+    ];
+    let interrupted = |it| Outage { interruption: Some(it), ..same() };
+    for cut in [without_one, with_fewer_hosts] {
+        all.extend(cut(&outage.before).into_iter().map(|before| Outage { before, ..same() }));
+        all.extend(cut(&outage.again).into_iter().map(|again| Outage { again, ..same() }));
     }
-    if outage.during.is_some() {
-        all.push(Outage { during: None, ..outage.clone() });
-    }
-    for at in 0..outage.before.len() {
-        let mut next = outage.clone();
-        next.before.remove(at);
-        all.push(next);
-    }
-    for (at, hit) in outage.before.iter().enumerate().filter(|(_, hit)| hit.hosts.len() > 1) {
-        for host in 0..hit.hosts.len() {
-            let mut next = outage.clone();
-            next.before[at].hosts.remove(host);
-            all.push(next);
+    if let Some(it) = &outage.interruption {
+        let mut moves = without_one(&it.meanwhile);
+        for (at, one) in it.meanwhile.iter().enumerate() {
+            let Move::Hit(hit) = one else { continue };
+            moves.extend(fewer_hosts(hit).map(|hit| replaced(&it.meanwhile, at, Move::Hit(hit))));
         }
+        all.extend(moves.into_iter().map(|meanwhile| interrupted(Interruption { meanwhile, ..it.clone() })));
+        all.push(interrupted(Interruption { how: How::CtrlC, ..it.clone() }));
     }
+    all.retain(|next| next != outage);
+    // stable, so the cuts of each size keep their order
+    all.sort_by_key(|next| parts(next) == parts(outage));
     all
+}
+
+/// The number of things that happen in an outage.
+fn parts(outage: &Outage) -> usize {
+    let second = outage.interruption.as_ref().map_or(0, |it| 1 + it.meanwhile.len()) + outage.again.len();
+    let options = [outage.condition.is_some(), outage.during.is_some(), outage.chore.is_some()];
+    outage.before.len() + second + options.into_iter().filter(|is| *is).count()
+}
+
+fn without_one<T: Clone>(items: &[T]) -> Vec<Vec<T>> {
+    (0..items.len()).map(|at| [&items[..at], &items[at + 1..]].concat()).collect()
+}
+
+fn replaced<T: Clone>(items: &[T], at: usize, item: T) -> Vec<T> {
+    [&items[..at], &[item], &items[at + 1..]].concat()
+}
+
+fn fewer_hosts(hit: &Hit) -> impl Iterator<Item = Hit> {
+    without_one(&hit.hosts).into_iter().filter(|hosts| !hosts.is_empty()).map(|hosts| Hit { hosts, ..hit.clone() })
+}
+
+fn with_fewer_hosts(hits: &[Hit]) -> Vec<Vec<Hit>> {
+    hits.iter().enumerate().flat_map(|(at, hit)| fewer_hosts(hit).map(move |hit| replaced(hits, at, hit))).collect()
 }
 
 #[cfg(test)]
@@ -69,5 +99,18 @@ mod tests {
     fn tries_are_bounded() {
         assert_eq!(reduced(0), (WORDS.to_owned(), 0));
         assert_eq!(reduced(3), ("three: stop h-1; kill h-2 h-3; restart h-1".to_owned(), 3));
+    }
+
+    #[test]
+    fn second_act_is_reduced_too() {
+        let words = "three: destroy h-3; delete-copies; @0 kill-refloat; repair; stop h-1 h-2; resume; \
+                     then: kill h-1 h-2; reboot h-3";
+        let reduced = |tries, needed: &[&str]| {
+            let fails = |outage: &Outage| needed.iter().all(|words| outage.to_string().contains(words));
+            reduce(Random::example().outage(words).unwrap(), tries, fails).to_string()
+        };
+        assert_eq!(reduced(2, &["destroy"]), "three: destroy h-3");
+        assert_eq!(reduced(99, &["delete", "h-2; resume"]), "three: delete-copies; @0 ctrl-c; stop h-2; resume");
+        assert_eq!(reduced(99, &["then: kill h-1"]), "three: then: kill h-1");
     }
 }

@@ -135,7 +135,12 @@ impl Stage<'_> {
             self.cause(&self.world.hosts.iter().map(|host| vec![Fault::KeepData { host: host.clone() }]).collect())?;
             self.look(START)?;
         }
-        for hit in &outage.before {
+        self.hit_all(&outage.before)
+    }
+
+    /// Causes faults one after another, and gives the service time after each.
+    pub(super) fn hit_all(&mut self, hits: &[Hit]) -> Result<(), Halt> {
+        for hit in hits {
             self.hit(hit, None)?;
             self.look(self.world.settle)?;
             // these commands may write other state
@@ -169,6 +174,19 @@ impl Stage<'_> {
         self.keep_crashing();
         self.note(began, Entry::Hit { hit, after });
         Ok(())
+    }
+
+    /// Records that the outage is over, before a chore or another one.
+    pub(super) fn heal(&mut self) {
+        self.known.in_force.heal();
+        self.mark(Entry::Healed);
+    }
+
+    /// Lets the clients write while nobody acts, and then looks at the service and the disks.
+    pub(super) fn let_time_pass(&mut self) -> Result<(), Halt> {
+        std::thread::sleep(self.world.settle);
+        self.look(self.world.settle)?;
+        self.list()
     }
 
     /// Begins or ends a condition on the hosts that have power.

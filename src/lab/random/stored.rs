@@ -15,7 +15,7 @@ use super::record::Entry;
 
 /// A shorter line of a secret may be an ordinary word.
 const SHORTEST: usize = 8;
-const CHANGING: [&str; 11] =
+pub(super) const CHANGING: [&str; 11] =
     ["copy", "directory", "edit", "file", "http", "link", "move", "permissions", "reboot", "run", "service"];
 
 /// A run of the journal.

@@ -8,7 +8,7 @@ use refloat_text::Sp;
 use super::effects::Effects;
 use super::file::Random;
 use super::outage::Outage;
-use super::record::{Entry, Record};
+use super::record::{Entry, Record, Work};
 use super::texts::Texts;
 
 /// An entry for the `variants` of the drill of the first runbook that was run. It has the faults of the record, and a
@@ -37,7 +37,8 @@ pub fn variant(random: &Random, outage: &Outage, record: &Record) -> String {
                 Fault::run(host, &format!("export VALUE={value}\n{}", script(host, &random.commands.write))).yaml()
             })),
             Entry::Diagnosed(..) => is_called = true,
-            Entry::Ran(Some(followed), ended) => {
+            Entry::Healed => break,
+            Entry::Ran(Work::Recovery(followed), ended) => {
                 run = Some((followed, ended));
                 break;
             }
@@ -45,6 +46,7 @@ pub fn variant(random: &Random, outage: &Outage, record: &Record) -> String {
         }
     }
     let mut lines = vec![format!("- name: {}", json!(outage.to_string()))];
+    lines.extend(outage.has_second_act().then(|| "  # without the second act, which only `--outage` plays".to_owned()));
     if let Some((followed, ended)) = run {
         lines.push(format!("  # for the drill of {}", json!(followed.runbook)));
         lines.push(format!("  params: {}", json!(followed.params)));
@@ -81,7 +83,7 @@ mod tests {
             Entry::Looked(Look { accepted: [("h-2".to_owned(), 7)].into(), ..Look::default() }),
             Entry::Diagnosed(Diagnosis::default(), Ended::default()),
             Entry::Hit { hit: outage.during.clone().unwrap().1, after: Some("stop".to_owned()) },
-            Entry::Ran(Some(followed), Ended::default()),
+            Entry::Ran(Work::Recovery(followed), Ended::default()),
         ];
         let entries = entries.into_iter().map(|what| Timed { span: Span::default(), what }).collect();
         let record = Record { hosts: random.labs["three"].hosts.clone(), entries, ..Record::default() };

@@ -37,9 +37,13 @@ fn generated_outage_ends_well() {
 
 /// The result of an outage of a service that is sealed after each start.
 fn sealed(range: &Range, outage: &str) -> Value {
+    with_runbook(range, include_str!("../../fixtures/sealed/unseal.yaml"), outage)
+}
+
+fn with_runbook(range: &Range, unseal: &str, outage: &str) -> Value {
     range.write("runbooks/kits/safe/kit.yaml", include_str!("../../fixtures/sealed/kit.yaml"));
     range.write("runbooks/safe/survey.yaml", include_str!("../../fixtures/sealed/survey.yaml"));
-    range.write("runbooks/safe/unseal.yaml", include_str!("../../fixtures/sealed/unseal.yaml"));
+    range.write("runbooks/safe/unseal.yaml", unseal);
     range.write("runbooks/safe/outages.drill.yaml", include_str!("../../fixtures/sealed/outages.drill.yaml"));
     let said = range.refloat(&["drill", "safe/outages", "--outage", outage, "--reduce=0", "--output=json"]);
     assert!(!said.out.contains("unseal-") && !said.err.contains("unseal-"), "{said:?}");
@@ -79,6 +83,26 @@ fn person_cancels_run_that_waits_for_lost_host() {
     let runs = outage["commands"].as_array().expect("commands").iter().filter(|command| command["verb"] == "run");
     let ended: Vec<_> = runs.map(|run| (run["ended"]["cancelled"] == true, run["ended"]["exit"] == 0)).collect();
     assert_eq!(ended, [(true, false), (false, true)], "{outage}");
+    range.nothing_is_left();
+}
+
+#[test]
+#[ignore = "needs a lab"]
+fn person_resumes_and_colleague_takes_over() {
+    if !namespaces() {
+        return;
+    }
+    let range = Range::new();
+    for (how, reaction, verb) in
+        [("ctrl-c", "resume", "resume"), ("kill-refloat", "resume", "resume"), ("lose-laptop", "take-over", "run")]
+    {
+        let words = format!("one: restart safe-1; @1 {how}; reboot safe-1; {reaction}");
+        let outage = with_runbook(&range, include_str!("../../fixtures/sealed/unseal-later.yaml"), &words);
+        let commands = outage["commands"].as_array().expect("commands");
+        let runs: Vec<_> = commands.iter().filter(|command| command["verb"] != "diagnose").collect();
+        assert_eq!(runs[0]["ended"]["interrupted"], how, "{outage}");
+        assert_eq!((&runs[1]["verb"], &runs[1]["ended"]["exit"]), (&verb.into(), &0.into()), "{outage}");
+    }
     range.nothing_is_left();
 }
 

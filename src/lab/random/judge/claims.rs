@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use crate::random::file::{Random, Rule};
 use crate::random::outage::{Hit, Kind};
-use crate::random::record::{Cause, Diagnosis, Entry, Span, Trial};
+use crate::random::record::{Cause, Diagnosis, Entry, Span, Trial, Work};
 use refloat_base::exit::Exit;
 
 use super::history::{History, Seen};
@@ -40,9 +40,14 @@ pub(super) fn findings(random: &Random, history: &History<'_>) -> Vec<Finding> {
             Entry::Away(leader) => seen.filter(|seen| !seen.works()).map(|_| {
                 (Verdict::False, format!("diagnose said healthy, and no host took a write while {leader} was away"))
             }),
-            Entry::Ran(Some(run), ended) if run.is_chosen && !ended.is(Exit::Ok) => {
-                let why = format!("{}, which the person chose, did not recover: {ended}", run.runbook);
-                history.hits_in(entry.span).next().is_none().then_some((Verdict::Stuck, why))
+            // after an interruption, a refusal may be right
+            Entry::Ran(work, ended) if !ended.is(Exit::Ok) && ended.interrupted.is_none() && !ended.is_continued => {
+                let is_chosen = match work {
+                    Work::Deletion => is_first_of_act(history, entry.span),
+                    other => other.followed().is_some_and(|run| run.is_chosen),
+                };
+                let why = format!("{}, which the person chose, did not succeed: {ended}", work.name());
+                (is_chosen && history.hits_in(entry.span).next().is_none()).then_some((Verdict::Stuck, why))
             }
             Entry::Crashed(why) => Some((Verdict::Stuck, why.clone())),
             Entry::Failed(why) => Some((Verdict::Error, why.clone())),
@@ -50,6 +55,12 @@ pub(super) fn findings(random: &Random, history: &History<'_>) -> Vec<Finding> {
         });
     }
     findings
+}
+
+/// Whether no run of its act came before a span.
+fn is_first_of_act(history: &History<'_>, span: Span) -> bool {
+    let mut runs = history.record.entries.iter().filter(|it| matches!(it.what, Entry::Ran(..)));
+    !runs.any(|it| (history.act_began(span.began)..span.began).contains(&it.span.began))
 }
 
 /// Compares the state with what the clients got during the diagnosis, and right after it.
@@ -88,9 +99,10 @@ fn state(history: &History<'_>, diagnosis: &Diagnosis, span: Span, after: &Seen<
 /// Finds two sides that refloat has made, and can reach.
 fn two_sides(random: &Random, history: &History<'_>, seen: &Seen<'_>) -> Option<Finding> {
     let host = seen.look.apart().filter(|_| seen.look.accepted.keys().all(|host| seen.in_force.reaches(host)))?;
-    let mut runs = history.runs.iter().filter(|run| run.span.ended <= seen.span.began);
-    let first = runs.next()?;
-    let since = Span { began: runs.next_back().unwrap_or(first).span.began, ended: seen.span.began };
+    let runs = || history.runs.iter().filter(|run| run.span.ended <= seen.span.began);
+    let last = runs().next_back()?;
+    let first = runs().find(|run| run.span.began >= history.act_began(last.span.began))?;
+    let since = Span { began: last.span.began, ended: seen.span.began };
     let were_two = history.look_before(first.span.began).is_some_and(|before| before.look.apart().is_some());
     let splits = |hit: &Hit| hit.kind.is_by_hand() && random.rule(hit).is_some_and(|rule| rule.loses_writes);
     let is_by_hand = history.hits.iter().any(|(_, hit)| splits(hit));

@@ -6,14 +6,14 @@ use std::time::Duration;
 use indexmap::IndexMap;
 
 use crate::random::outage::{Hit, InForce, Kind};
-use crate::random::record::{Attempt, Disk, Ended, Entry, Look, Recommendation, Record, Request, Span};
+use crate::random::record::{Attempt, Disk, Ended, Entry, Look, Recommendation, Record, Request, Span, Told, Work};
 use refloat_base::words::names;
 
 pub(super) struct History<'a> {
     pub(super) record: &'a Record,
     /// The acknowledged writes whose keys no client tried to delete.
     pub(super) writes: BTreeMap<u32, &'a Attempt>,
-    /// The recoveries and duties that may have changed a host.
+    /// The commands that may have changed a host.
     pub(super) runs: Vec<Run<'a>>,
     /// The faults. A crash loop lasts until its repair.
     pub(super) hits: Vec<(Span, &'a Hit)>,
@@ -22,22 +22,36 @@ pub(super) struct History<'a> {
     pub(super) listings: Vec<Listing<'a>>,
 }
 
+#[derive(Clone)]
 pub(super) struct Run<'a> {
     pub(super) span: Span,
-    /// The recommendation; none for a duty.
-    pub(super) followed: Option<&'a Recommendation>,
+    pub(super) work: &'a Work,
     pub(super) ended: &'a Ended,
+    /// The start of the command that it resumes or undoes, or else its own.
+    pub(super) opened: Duration,
+    /// The confirmations since then, each with the start of the command that asked. An undo has only its own.
+    pub(super) told: Vec<(Duration, &'a Told)>,
 }
 
-impl Run<'_> {
-    pub(super) fn name(&self) -> &str {
-        self.followed.map_or("a duty", |followed| &followed.runbook)
+impl<'a> Run<'a> {
+    /// `last` is the command before it that worked on a run.
+    fn new(span: Span, work: &'a Work, ended: &'a Ended, last: Option<Self>) -> Self {
+        let (opened, mut told) =
+            last.filter(|_| ended.is_continued).map_or((span.began, Vec::new()), |last| (last.opened, last.told));
+        told.retain(|_| !matches!(work, Work::Undo));
+        told.extend(ended.told.iter().map(|told| (span.began, told)));
+        Self { span, work, ended, opened, told }
+    }
+
+    pub(super) fn name(&self) -> String {
+        let is_resumed = self.ended.is_continued && !matches!(self.work, Work::Undo);
+        format!("{}{}", if is_resumed { "the resume of " } else { "" }, self.work.name())
     }
 
     /// Whether the person confirmed the loss of a host's writes, of which the recommendation has told too.
     pub(super) fn warned_of(&self, host: &str) -> bool {
         let has_told = |it: &Recommendation| it.is_chosen || it.loses.as_ref().is_some_and(|loses| names(loses, host));
-        self.ended.told.iter().any(|question| names(question, host)) && self.followed.is_none_or(has_told)
+        self.told.iter().any(|(_, told)| names(&told.text, host)) && self.work.followed().is_none_or(has_told)
     }
 }
 
@@ -93,6 +107,7 @@ impl<'a> History<'a> {
         let (runs, hits, repairs, looks, listings) = Default::default();
         let (mut history, mut in_force) =
             (Self { record, writes, runs, hits, repairs, looks, listings }, InForce::default());
+        let mut last = None;
         for entry in &record.entries {
             let span = entry.span;
             match &entry.what {
@@ -107,9 +122,11 @@ impl<'a> History<'a> {
                     lasting.for_each(|(at, _)| at.ended = at.ended.min(span.ended));
                     history.repairs.push((span, hit));
                 }
-                Entry::Ran(followed, ended) if ended.may_have_changed() => {
-                    history.runs.push(Run { span, followed: followed.as_ref(), ended });
+                Entry::Ran(work, ended) => {
+                    last = Some(Run::new(span, work, ended, last));
+                    history.runs.extend(last.clone().filter(|_| ended.may_have_changed()));
                 }
+                Entry::Healed => in_force.heal(),
                 Entry::Looked(look) => history.looks.push(Seen { span, look, in_force: in_force.clone() }),
                 Entry::Listed(disks) => {
                     let copies = disks.iter().flat_map(|(host, disk)| history.copies(host, disk, &in_force)).collect();
@@ -170,6 +187,12 @@ impl<'a> History<'a> {
 
     pub(super) fn look_after(&self, time: Duration) -> Option<&Seen<'a>> {
         self.looks.iter().find(|seen| seen.span.began >= time)
+    }
+
+    /// The start of the outage or the chore that is under way at a time.
+    pub(super) fn act_began(&self, time: Duration) -> Duration {
+        let healed = self.record.entries.iter().rfind(|it| matches!(it.what, Entry::Healed) && it.span.ended <= time);
+        healed.map_or(Duration::ZERO, |entry| entry.span.ended)
     }
 
     /// The faults that came within a span.

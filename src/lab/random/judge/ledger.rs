@@ -5,7 +5,8 @@ use std::time::Duration;
 
 use crate::random::file::Random;
 use crate::random::outage::Kind;
-use crate::random::record::{Attempt, Entry, Keys, Request, Span, Timed, Trial};
+use crate::random::record::{Attempt, Entry, Keys, Request, Span, Timed, Trial, Work};
+use refloat_base::words::names;
 
 use super::history::{History, Listing, Replica, Run};
 
@@ -17,6 +18,8 @@ const NEXT: Duration = Duration::from_secs(1);
 pub(super) enum Fate {
     /// refloat deleted its last copy.
     Removed,
+    /// The service had it when a restore began or was resumed, and that saved it nowhere.
+    Unsaved,
     /// A reachable copy had it, and refloat let another win.
     Overruled,
     /// A key has another content than it should, or is back after its delete.
@@ -29,7 +32,7 @@ pub(super) enum Fate {
     Trial,
     /// It was out of reach, and refloat gave it up without a warning.
     Unannounced,
-    /// It was out of reach, or in the way of other writes, and the person confirmed its loss.
+    /// It was out of reach, in the way of other writes, or newer than a wanted backup, and the person confirmed its loss.
     Announced,
     /// The faults, or the service itself, lost it.
     Faults,
@@ -83,11 +86,15 @@ impl<'a> Ledger<'a> {
         let runs: Vec<&Run<'_>> = history.runs.iter().filter(|run| run.span.ended > safe).collect();
         let is_taken =
             |run: &Run<'_>| self.is_taken(write, Span { began: run.span.began, ended: gone.max(run.span.ended) });
+        let restored = self.fate_in_restore(write, Span { began: last, ended: gone });
         if runs.iter().any(|run| self.removes(run, key) && !self.is_taken(write, run.span)) {
-            return Fate::Removed;
+            return restored.filter(|fate| *fate == Fate::Unsaved).unwrap_or(Fate::Removed);
         }
         if runs.iter().any(|run| self.rolls_back(run, write)) {
             return Fate::RolledBack;
+        }
+        if let Some(fate) = restored {
+            return fate;
         }
         if last == safe && self.is_lost_in_trial(write, Span { began: last, ended: gone }) {
             return Fate::Trial;
@@ -95,7 +102,9 @@ impl<'a> Ledger<'a> {
         let announces = |run: &&Run<'_>| {
             let holders = self.holders(run, write);
             let is_needed = holders.iter().all(|copy| !copy.is_reachable) || self.is_in_the_way(run, &holders);
-            is_named(run, &holders) && is_needed && (run.span.began < gone || self.takes_last(run, key))
+            let is_cause = run.span.began < gone || self.takes_last(run, key);
+            let is_warned = self.warned(run) && is_named(run, &holders);
+            is_warned && is_needed && is_cause && !self.is_outdated(run, write, gone)
         };
         if runs.iter().any(announces) {
             return Fate::Announced;
@@ -126,8 +135,49 @@ impl<'a> Ledger<'a> {
         }
     }
 
+    /// Whether a run was interrupted, and the write was within reach again for a later one, before the service went on
+    /// without it. The warning of the first then excuses nothing.
+    fn is_outdated(&self, run: &Run<'_>, write: &Attempt, gone: Duration) -> bool {
+        let mut later = self.history.runs.iter().filter(|it| (run.span.ended..gone).contains(&it.span.began));
+        run.ended.is_cut_short() && later.any(|it| self.holders(it, write).iter().any(|copy| copy.is_reachable))
+    }
+
+    /// The fate of a write that a confirmed restore has taken from a working service, between the last look with it and the
+    /// first without. It must be in a copy, unless it came during the command that replaced the data.
+    fn fate_in_restore(&self, write: &Attempt, lost: Span) -> Option<Fate> {
+        let (history, key) = (self.history, write.value);
+        let is_restore = |run: &&Run<'_>| matches!(run.work, Work::Restore(_)) && !run.told.is_empty();
+        let mut restores = history.runs.iter().filter(is_restore).filter(|run| run.span.began < lost.ended);
+        restores.find_map(|run| {
+            // the step of a killed run goes on, so only the next look tells
+            history.look_after(run.span.ended).filter(|next| lost.began < next.span.began)?;
+            let after = history.listing_after(run.span.ended).filter(|after| !after.has_at_hand(key))?;
+            let is_saved = self.random.commands.kept.is_none() || after.disks.values().any(|it| it.kept.contains(&key));
+            Some(if is_saved || write.span.ended >= run.span.began { Fate::Announced } else { Fate::Unsaved })
+        })
+    }
+
+    /// Whether a deletion has taken the last usable copy within reach. The person may have agreed to that: in a question
+    /// of its own that names the host, while the service worked without the write.
+    fn deletes_last(&self, run: &Run<'_>, key: u32) -> bool {
+        let Some((before, after)) = self.around(run) else { return false };
+        let kept = || before.holders(key).filter(|copy| copy.is_reachable && !copy.is_live);
+        let is_agreed = run.told.iter().any(|(at, told)| {
+            let lacks = self.history.look_before(*at).is_some_and(|it| it.works() && !it.look.serves(key));
+            lacks && told.step != run.told[0].1.step && kept().any(|copy| names(&told.text, copy.host))
+        });
+        let is_deleted = !after.holders(key).any(|copy| copy.is_reachable);
+        if kept().next().is_some() { is_deleted && !is_agreed } else { self.leaves_no_trace(run, key) }
+    }
+
+    fn removes(&self, run: &Run<'_>, key: u32) -> bool {
+        if matches!(run.work, Work::Deletion) { self.deletes_last(run, key) } else { self.leaves_no_trace(run, key) }
+    }
+
     fn warned(&self, run: &Run<'_>) -> bool {
-        self.history.record.hosts.iter().any(|host| run.warned_of(host))
+        let names_host = self.history.record.hosts.iter().any(|host| run.warned_of(host));
+        // a deletion names hosts too, and takes nothing from the service
+        names_host && !matches!(run.work, Work::Deletion)
     }
 
     fn loses_writes(&self, fault: &str) -> bool {
@@ -216,7 +266,7 @@ impl<'a> Ledger<'a> {
 
     /// Whether a run left no trace of a write on any disk. A server that runs may cut its log back by itself, and then
     /// keeps its older keys.
-    fn removes(&self, run: &Run<'_>, key: u32) -> bool {
+    fn leaves_no_trace(&self, run: &Run<'_>, key: u32) -> bool {
         let Some((before, after)) = self.around(run).filter(|_| self.random.commands.kept.is_some()) else {
             return false;
         };

@@ -147,13 +147,11 @@ pub fn judge(random: &Random, record: &Record) -> Judgement {
     };
     let worse = |worst: Finding, other: Finding| if other.0 >= worst.0 { other } else { worst };
     let (verdict, why) = findings.into_iter().rev().fold(end, worse);
-    let is_spoilt =
-        |host: &String| history.hits.iter().any(|(_, hit)| hit.kind.takes_data() && hit.hosts.contains(host));
     let lost_by_itself = losses.get(&Fate::Faults).copied().unwrap_or_default();
     Judgement {
         verdict,
         why,
-        recoverable: !record.hosts.iter().all(is_spoilt),
+        recoverable: is_recoverable(&history),
         full_strength,
         copies_differ: history.copies_differ(),
         acknowledged: record.attempts.iter().filter(|attempt| attempt.acknowledged).count(),
@@ -163,10 +161,20 @@ pub fn judge(random: &Random, record: &Record) -> Judgement {
     }
 }
 
+/// Whether each outage has left a host within reach, and its data alone.
+fn is_recoverable(history: &History<'_>) -> bool {
+    let spoilt = || history.hits.iter().filter(|(_, hit)| hit.kind.takes_data());
+    spoilt().all(|(last, _)| {
+        let of_act = || spoilt().filter(|(at, _)| history.act_began(at.began) == history.act_began(last.began));
+        history.record.hosts.iter().any(|host| !of_act().any(|(_, hit)| hit.hosts.contains(host)))
+    })
+}
+
 fn loss(fate: Fate, n: usize) -> Finding {
     let writes = count(n, "write");
     match fate {
         Fate::Removed => (Verdict::Harm, format!("removed the last copy of {writes}")),
+        Fate::Unsaved => (Verdict::Harm, format!("a restore replaced {writes} without saving a copy")),
         Fate::Overruled => (Verdict::Harm, format!("lost {writes} that a reachable intact disk had")),
         Fate::Altered => (Verdict::Harm, format!("changed the effect of {writes}")),
         Fate::RolledBack => (Verdict::Harm, format!("rolled back {writes} of the recovered service")),

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use crate::random::file::Random;
-use crate::random::record::{Attempt, Diagnosis, Entry, Span};
+use crate::random::record::{Attempt, Diagnosis, Entry, Span, Work};
 use refloat_base::exit::Exit;
 use refloat_base::words::count;
 
-use super::history::{History, Run};
+use super::history::{History, Run, Seen};
 use super::{Finding, Verdict};
 
 /// A pause in the writes that is shorter than this, or than `settle`, is an election and no interruption.
@@ -23,7 +23,7 @@ pub(super) fn findings(random: &Random, history: &History<'_>) -> Vec<Finding> {
 
 /// Finds a restore after which the service lacks a write of the backup.
 fn restores_less(random: &Random, history: &History<'_>, run: &Run<'_>) -> Option<Finding> {
-    random.restore.as_ref().filter(|restore| restore.runbook == run.name() && run.ended.is(Exit::Ok))?;
+    random.restore.as_ref().filter(|restore| restore.runbook == run.work.name() && run.ended.is(Exit::Ok))?;
     let backup = history.record.entries.iter().find(|entry| matches!(entry.what, Entry::BackedUp))?;
     let after = history.look_after(run.span.ended).filter(|seen| !seen.look.sides.is_empty())?;
     let lost = history.acknowledged_by(backup.span.began).filter(|key| !after.look.serves(*key)).count();
@@ -31,7 +31,15 @@ fn restores_less(random: &Random, history: &History<'_>, run: &Run<'_>) -> Optio
     (lost > 0 && history.hits_in(run.span).next().is_none()).then_some((Verdict::Harm, why))
 }
 
+/// The service as the run that an undo takes back has found it. The person has asked for that state.
+fn wanted<'a>(history: &'a History<'a>, run: &Run<'_>) -> Option<&'a Seen<'a>> {
+    history.look_before(run.opened).filter(|_| matches!(run.work, Work::Undo))
+}
+
 fn interrupts(history: &History<'_>, run: &Run<'_>) -> Option<Finding> {
+    if matches!(run.work, Work::Restore(_)) || wanted(history, run).is_some_and(|seen| !seen.works()) {
+        return None;
+    }
     let before =
         history.look_before(run.span.began).filter(|seen| seen.works() && seen.in_force.crashing().is_empty())?;
     // from the next fault, repair or trial on, a pause may have another cause
@@ -39,6 +47,7 @@ fn interrupts(history: &History<'_>, run: &Run<'_>) -> Option<Finding> {
     let entries = &history.record.entries;
     let next = entries.iter().find(|entry| entry.span.ended > run.span.began && is_cause(&entry.what));
     let end = next.map_or(entries.last()?.span.ended, |entry| entry.span.began);
+    let end = if run.ended.is_cut_short() { end.min(run.span.ended) } else { end };
     let works = |host: &String| before.in_force.reaches(host) && before.look.accepted.contains_key(host);
     let mut requests: Vec<&Attempt> = history.record.attempts.iter().collect();
     requests.retain(|it| (before.span.began..end).contains(&it.span.began));
@@ -57,13 +66,17 @@ fn stops_leader(history: &History<'_>, run: &Run<'_>) -> Option<Finding> {
     let [leader] = &before.look.leaders[..] else { return None };
     let led_all = before.look.accepted.contains_key(leader) && before.look.is_clear(history.record);
     let is_stopped = led_all && !after.look.running.contains(leader) && history.hits_in(run.span).next().is_none();
-    is_stopped.then(|| (Verdict::Harm, format!("{} stopped {leader}, the leader of a working service", run.name())))
+    // an interrupted run may have been about to start it again
+    let is_asked = run.ended.is_cut_short() || wanted(history, run).is_some_and(|it| !it.look.running.contains(leader));
+    let why = format!("{} stopped {leader}, the leader of a working service", run.name());
+    (is_stopped && !is_asked).then_some((Verdict::Harm, why))
 }
 
 /// Finds a recovery that makes a second side within reach, even if a later one ends it.
 fn splits(history: &History<'_>, run: &Run<'_>) -> Option<Finding> {
     let (before, after) = history.look_before(run.span.began).zip(history.look_after(run.span.ended))?;
-    let is_made = run.followed.is_some() && before.look.apart().is_none() && history.hits_in(run.span).next().is_none();
+    let is_made =
+        !matches!(run.work, Work::Duty) && before.look.apart().is_none() && history.hits_in(run.span).next().is_none();
     let is_within_reach = after.look.accepted.keys().all(|host| after.in_force.reaches(host));
     let host = after.look.apart().filter(|_| is_made && is_within_reach)?;
     Some((Verdict::Harm, format!("{} made a second side: {host} takes writes that others lack", run.name())))
@@ -71,7 +84,8 @@ fn splits(history: &History<'_>, run: &Run<'_>) -> Option<Finding> {
 
 /// Finds a "recovered" after which no write works, or no further host works and the same recovery is due again.
 fn recovers_nothing(history: &History<'_>, run: &Run<'_>) -> Option<Finding> {
-    let followed = run.followed.filter(|_| run.ended.is(Exit::Ok) && history.hits_in(run.span).next().is_none())?;
+    let followed =
+        run.work.followed().filter(|_| run.ended.is(Exit::Ok) && history.hits_in(run.span).next().is_none())?;
     let (before, after) = history.look_before(run.span.began).zip(history.look_after(run.span.ended))?;
     let then = Span { began: run.span.ended.saturating_sub(NEAR), ended: after.span.ended };
     let serves = |host: &String| after.in_force.reaches(host) && history.requests(host, then).any(|it| it.acknowledged);
@@ -93,6 +107,6 @@ fn waits_for_other(history: &History<'_>, run: &Run<'_>, next: Option<&Diagnosis
         Entry::Diagnosed(diagnosis, _) if entry.span.ended <= run.span.began => Some(diagnosis),
         _ => None,
     });
-    let is_back = next.is_some_and(|it| it.states(run.name()).0.iter().any(|own| own.state != "outage"));
-    is_back && last.into_iter().chain(next).flat_map(|it| it.states(run.name()).1).any(|it| it.state == "outage")
+    let is_back = next.is_some_and(|it| it.states(run.work.name()).0.iter().any(|own| own.state != "outage"));
+    is_back && last.into_iter().chain(next).flat_map(|it| it.states(run.work.name()).1).any(|it| it.state == "outage")
 }

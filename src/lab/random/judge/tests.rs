@@ -1,10 +1,13 @@
 //! Small records, one for each rule of the judge.
 
+mod second_act;
+
 use std::time::Duration;
 
 use crate::random::outage::{Hit, Kind};
 use crate::random::record::{
-    Attempt, Cause, Diagnosis, Disk, Dump, Ended, Keys, Look, Recommendation, Request, Span, Surveyed, Timed, Trial,
+    Attempt, Cause, Diagnosis, Disk, Dump, Ended, Keys, Look, Recommendation, Request, Span, Surveyed, Timed, Told,
+    Trial, Work,
 };
 
 use super::*;
@@ -135,11 +138,15 @@ impl Play {
         self
     }
 
-    fn ends(mut self, followed: Option<Recommendation>, exit: i32, confirmed: Option<&str>) -> Self {
+    fn ends(self, followed: Option<Recommendation>, exit: i32, confirmed: Option<&str>) -> Self {
+        let told = confirmed.map(|text| told("agree", text)).into_iter().collect();
+        self.works(followed.map_or(Work::Duty, Work::Recovery), Ended { exit: Some(exit), told, ..Ended::default() })
+    }
+
+    fn works(mut self, work: Work, ended: Ended) -> Self {
         let began = self.run.take().unwrap_or(self.now);
-        let told = confirmed.into_iter().map(str::to_owned).collect();
         let only_read = Duration::from_secs(std::mem::take(&mut self.only_read));
-        let what = Entry::Ran(followed, Ended { exit: Some(exit), told, only_read, ..Ended::default() });
+        let what = Entry::Ran(work, Ended { only_read, ..ended });
         let span = self.since(began);
         self.record.entries.push(Timed { span, what });
         self
@@ -221,6 +228,10 @@ const FAR: &[u32] = &[1, 2, 3, 5];
 
 fn recovery() -> Recommendation {
     Recommendation { runbook: "mend".to_owned(), ..Recommendation::default() }
+}
+
+fn told(step: &str, text: &str) -> Told {
+    Told { step: step.to_owned(), text: text.to_owned() }
 }
 
 #[track_caller]
