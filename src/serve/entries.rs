@@ -19,6 +19,9 @@ use refloat_text::{self as text, built_in};
 /// A runbook is reread after this time anyway: a new template may have replaced a built-in one.
 const TRUSTED: Duration = Duration::from_mins(1);
 
+/// The areas of the built-in runbooks that only teach. They lack the safety of a recovery, and escape the rules for its area.
+const EXAMPLES: [&str; 2] = ["examples", "web"];
+
 /// A runbook, valid or not.
 #[derive(Clone, Debug)]
 pub struct Entry {
@@ -77,9 +80,10 @@ pub fn entries(named: &[PathBuf]) -> Vec<Entry> {
     by_name(files(named).iter().map(|file| Entry::of(file)).collect())
 }
 
-/// By default those of the folder `runbooks`, or the built-in ones if it has none.
+/// By default those of the folder `runbooks`, or if it has none, the built-in ones but for the examples.
 fn files(named: &[PathBuf]) -> Vec<PathBuf> {
-    static BUILT_IN: LazyLock<Vec<PathBuf>> = LazyLock::new(|| project::built_in_files().collect());
+    static BUILT_IN: LazyLock<Vec<PathBuf>> =
+        LazyLock::new(|| project::built_in_files().filter(|file| !is_example(file)).collect());
     let files = project::files_of(FileKind::Runbook, named, &Diagnostics::new());
     if files.is_empty() && named.is_empty() {
         return BUILT_IN.clone();
@@ -90,7 +94,14 @@ fn files(named: &[PathBuf]) -> Vec<PathBuf> {
 /// The runbooks of an area, such as `consul`. A file, folder or runbook of that name comes first.
 pub(super) fn of_area(named: &Path) -> Option<Vec<PathBuf>> {
     let is_free = !named.exists() && !text::is_file(&project::find(named, ".yaml"));
-    Some(project::area_files(named.to_str().filter(|_| is_free)?)).filter(|files| !files.is_empty())
+    let files = project::area_files(named.to_str().filter(|_| is_free)?);
+    // a team that names an area of its own does not mean the examples in it
+    let (examples, others) = files.into_iter().partition(|file| is_example(file));
+    [others, examples].into_iter().find(|files: &Vec<PathBuf>| !files.is_empty())
+}
+
+fn is_example(file: &Path) -> bool {
+    built_in::is_below(file) && EXAMPLES.contains(&area(&project::runbook_name(file)))
 }
 
 fn by_name(mut all: Vec<Entry>) -> Vec<Entry> {

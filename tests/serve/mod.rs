@@ -6,6 +6,7 @@ mod api_routes;
 mod board;
 mod browser;
 mod clusters;
+mod examples;
 mod follow_ups;
 mod gates;
 mod incident;
