@@ -8,4 +8,5 @@ mod forms;
 mod generated;
 mod nightly;
 mod readme;
+mod recipes;
 mod words;

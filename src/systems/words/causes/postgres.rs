@@ -43,7 +43,7 @@ evidence! {
              archive_command for each file there, or take a new base backup. Then delete that folder.";
         RepmgrOutdated { repairs: Vec<(String, String)> } as Cause::Repmgr =>
             "repmgr's records of {hosts} are outdated, so its next switchover would fail. As the owner of the data, \
-             run in this order: {}.",
+             run in this order, and stop if one fails: {}.",
             repairs.iter().map(|(host, command)| format!("on {host}, `{command}`")).collect::<Vec<_>>().join("; ");
         ServerUnread { why: String } as Cause::Unread => "{hosts}: {why}.";
         DataUnread { why: String } as Cause::Unread =>
