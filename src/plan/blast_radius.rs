@@ -122,7 +122,7 @@ impl Walk<'_> {
             self.blast.for_good.push(step.path.clone());
             self.blast.for_good_words.extend((!idle).then(|| step.title.as_ref().unwrap_or(&step.path).clone()));
         }
-        self.blast.no_return_words.extend(no_return_words(step, stage).filter(|_| !idle));
+        add_point(&mut self.blast.no_return_words, no_return_words(step, stage).filter(|_| !idle));
         let told =
             |guard: &Guard| guard.message.as_ref().map_or_else(|| guard.sentence(), |text| text.source().value.clone());
         let guards = step.no_return.iter().map(|guard| (step.path.clone(), told(guard)));
@@ -135,6 +135,14 @@ impl Walk<'_> {
             };
             self.blast.no_return.push((step.path.clone(), line.clone()));
         }
+    }
+}
+
+/// Adds a point of no return, in place of an earlier one that it repeats.
+pub(super) fn add_point(points: &mut Vec<String>, words: Option<String>) {
+    if let Some(words) = words {
+        points.retain(|earlier| *earlier != words && !words.starts_with(&format!("{earlier}, or ")));
+        points.push(words);
     }
 }
 
@@ -151,7 +159,9 @@ pub(super) fn no_return_words(step: &Step, stage: Option<&str>) -> Option<String
         Pattern::Matches(_) => None,
     });
     // any one of them rules out an undo, so list all or none
-    let plain: Option<Vec<String>> = messages.chain(lines).map(|words| words.filter(|w| !w.contains("{{"))).collect();
+    let mut plain: Option<Vec<String>> =
+        messages.chain(lines).map(|words| words.filter(|w| !w.contains("{{"))).collect();
+    plain.iter_mut().for_each(Vec::dedup);
     Some(match plain {
         Some(all) if stage.is_some() => all.join(", or "),
         Some(all) => format!("{} ({})", all.join(", or "), step.path),

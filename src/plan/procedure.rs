@@ -4,7 +4,7 @@ use std::collections::{HashMap, HashSet};
 
 use indexmap::{IndexMap, IndexSet};
 
-use super::blast_radius::{can_be_undone, no_return_words};
+use super::blast_radius::{add_point, can_be_undone, no_return_words};
 use super::render::sketch;
 use refloat_action::guard::Guard;
 use refloat_action::inspect::Inspect;
@@ -34,7 +34,7 @@ pub fn procedure(book: &Runbook, views: &[StepView]) -> Vec<StageView> {
         stage.guards.extend(guards(step));
         let reasons = step.inspection().map(Inspect::reasons).unwrap_or_default();
         stage.refusals.extend(reasons.into_iter().filter(|reason| listed.insert(*reason)));
-        stage.no_return.extend(no_return_words(step, title));
+        add_point(&mut stage.no_return, no_return_words(step, title));
         stages.push(stage);
     }
     stages

@@ -34,3 +34,24 @@ cases:
   - name: a server that may be reading it keeps it
     world: { consul-1: { files: *waits } }
     expect: { outcome: refused, step: has-not-begun, changed: [] }
+
+  - name: a draft goes with its note
+    world:
+      consul-1:
+        files: { /var/lib/consul/raft/peers.draft: "[]", /var/lib/consul.given-up.json: "{}" }
+        services: { consul: stopped }
+    expect: &clean
+      outcome: ok
+      files:
+        consul-1: { /var/lib/consul/raft/peers.json: null, /var/lib/consul/raft/peers.draft: null, /var/lib/consul.given-up.json: null }
+
+  - name: so does a peers.json beside a draft
+    world:
+      consul-1:
+        files: { <<: *waits, /var/lib/consul/raft/peers.draft: "[]", /var/lib/consul.given-up.json: "{}" }
+        services: { consul: stopped }
+    expect: *clean
+
+  - name: a note that counts stays
+    world: { consul-1: { files: { /var/lib/consul.given-up.json: "{}" }, services: { consul: stopped } } }
+    expect: { outcome: refused, step: has-not-begun, changed: [] }

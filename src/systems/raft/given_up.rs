@@ -32,6 +32,8 @@ pub struct Note {
 pub struct Kept {
     /// `None` if it has no note.
     note: Option<Result<Note, Unread>>,
+    /// Whether the peers.json of that note is still a draft.
+    is_drafted: bool,
     /// If it was given up: the latest run that has set its data aside or has made it a member, from that recovery on.
     settled_by: Option<Answer<Option<String>>>,
 }
@@ -44,7 +46,7 @@ pub struct Fences {
     pub due: HostSet,
     /// Those that a later run has fenced, or has made members again.
     pub done: HostSet,
-    /// The survivors on which a forced quorum has not begun: they are stopped, and its peers.json waits.
+    /// The survivors on which a forced quorum has not begun: they are stopped, and its peers.json or the draft of that waits.
     pub waiting: HostSet,
 }
 
@@ -80,6 +82,13 @@ async fn read_settled(host: &Host<'_>, data_dir: &str, raft_dir: &str, since: &s
 pub async fn read<D: Send + Sync>(hosts: &[Host<'_>], servers: &mut [RaftServer<D>]) {
     let notes = hosts.iter().zip(servers.iter_mut()).map(|(host, it)| async move {
         it.given_up.note = read_note(host, &it.copies_at(), |note: &Note| RunId::parse(&note.run).is_some()).await;
+        if it.given_up.note.is_some() {
+            match host.read(&format!("{}/peers.draft", it.raft_dir)).await {
+                Ok(_) => it.given_up.is_drafted = true,
+                Err(NoAnswer::Absent(_)) => {}
+                Err(why) => it.given_up.note = Some(Err(Unread(why.to_string()))),
+            }
+        }
     });
     join_all(notes.collect::<Vec<_>>()).await;
     let Some(Note { run, lost, .. }) = &latest(servers).cloned() else { return };
@@ -97,7 +106,11 @@ fn latest<D>(servers: &[RaftServer<D>]) -> Option<&Note> {
 
 /// A server's note, once it has read the peers.json of that run.
 fn in_force<D>(it: &RaftServer<D>) -> Option<&Note> {
-    it.given_up.note.as_ref()?.as_ref().ok().filter(|_| it.has_peers_json != Some(true))
+    it.given_up.note.as_ref()?.as_ref().ok().filter(|_| !is_pending(it))
+}
+
+fn is_pending<D>(it: &RaftServer<D>) -> bool {
+    it.given_up.is_drafted || it.has_peers_json == Some(true)
 }
 
 /// Whether a survivor knows a leader, without which no server is fenced.
@@ -113,7 +126,7 @@ pub fn unread<D>(servers: &[RaftServer<D>]) -> impl Iterator<Item = (&String, &S
 impl Fences {
     /// A server that has not answered whether it was fenced counts as due.
     pub fn of<D>(servers: &[RaftServer<D>]) -> Self {
-        let is_noted = |it: &RaftServer<D>| it.given_up.note.is_some() && it.has_peers_json == Some(true);
+        let is_noted = |it: &RaftServer<D>| it.given_up.note.is_some() && is_pending(it);
         let waiting = those(servers, |it| is_noted(it) && it.state == State::Stopped);
         let Some(Note { run, .. }) = latest(servers) else { return Self { waiting, ..Self::default() } };
         let is_open = |it: &RaftServer<D>| matches!(it.given_up.settled_by, Some(Ok(None) | Err(_)));

@@ -87,6 +87,13 @@ fn waiting_peers_json_gives_nobody_up() {
     let waits = noted.clone().change("nomad-2", "peers.json", |it| *it = json!({ "exists": true }));
     let seen = |it: &Recording| json!([fences(&it.survey())["run"], fences(&it.survey())["waiting"]]);
     assert_eq!([seen(&noted), seen(&waits)], [json!([RUN, []]), json!([null, ["nomad-2"]])]);
+    assert_eq!(seen(&noted.like("nomad-2", "peers.draft", &json!({ "value": "[]" }))), seen(&waits));
+}
+
+#[test]
+fn note_beside_a_draft_fences_nobody() {
+    let found = noted("consul").0.like("consul-1", "peers.draft", &json!({ "value": "[]" })).survey();
+    assert_eq!(json!([found["state"], fences(&found)["due"]]), json!(["healthy", []]));
 }
 
 #[test]

@@ -33,7 +33,9 @@ impl Asker for Playing<'_> {
             Some(line) => Ok(line["answer"].clone()),
             // a recording has no digests, so all servers agree unless a test adds some
             None if question.to_string().starts_with("keys.sh") => Ok(json!({ "exit": 0, "stdout": "", "stderr": "" })),
-            None if question.to_string().contains(".given-up.json") => Err(NoAnswer::Absent("no such file".into())),
+            None if [".given-up.json", "/peers.draft"].iter().any(|file| question.to_string().contains(file)) => {
+                Err(NoAnswer::Absent("no such file".into()))
+            }
             None if question.to_string().starts_with("copies.sh") => {
                 Ok(json!({ "exit": 0, "stdout": "", "stderr": "" }))
             }

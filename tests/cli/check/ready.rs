@@ -101,7 +101,7 @@ fn a_healthy_datacenter_is_ready_and_whatever_a_run_would_miss_is_named() {
         ));
     }
     let wanted = format!("+[\n+  {}\n+]", peers.join(",\n+  "));
-    let written = of(&check, "recover/peers");
+    let written = of(&check, "recover/draft");
     assert_eq!(
         written.iter().map(|(host, _)| *host).collect::<Vec<_>>(),
         ["consul-1", "consul-2", "consul-3"],

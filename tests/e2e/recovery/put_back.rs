@@ -94,7 +94,7 @@ fn consul_cannot_parse_the_file_and_everything_is_put_back() {
     let ran = outage.run();
     ran.ended(1, "recover/start", "recovery failed to parse peers.json");
     assert_eq!(ran.closed()["verdict"], "failed");
-    assert_eq!(undone(&ran), ["recover/start", "recover/given-up", "recover/peers", "recover/stop"]);
+    assert_eq!(undone(&ran), ["recover/start", "recover/peers", "recover/given-up", "recover/draft", "recover/stop"]);
     assert!(ran.events("log_matched").all(|event| event["no_return"] == false));
     for (host, before) in SURVIVORS.iter().zip(&before) {
         until("Consul answers again", || api(&lab, host, "/v1/status/leader") == "");
