@@ -72,6 +72,7 @@ pub use ended::{ActionError, Applied, Printed};
 pub use http::SENT as REQUEST_SENT;
 pub use leaf::{Action, Cx, Effect, Holes, Logs, Ready};
 pub use login::{Login, Script};
+pub use r#move::moved;
 pub use output::Output;
 pub use programs::Programs;
 pub use script_file::{MAX_SCRIPT_FILE, ScriptFile, Shebang, Source, typed};

@@ -176,9 +176,17 @@ impl Rename {
     }
 }
 
+/// What separates the two paths in the summary of a move.
+const ARROW: &str = " → ";
+
+/// The old and the new path of a move that has started, from its summary.
+pub fn moved(summary: &str) -> Option<(&str, &str)> {
+    summary.split_once(ARROW)
+}
+
 impl Ready for Rename {
     fn summary(&self) -> String {
-        format!("{} → {}", self.from, self.to)
+        [&*self.from, &self.to].join(ARROW)
     }
 
     fn sends(&self) -> Vec<String> {

@@ -9,10 +9,9 @@ use super::diagnosis::Diagnosis;
 use super::failed::is_same;
 use refloat_base::health::Health;
 use refloat_base::secret::Redacted;
-use refloat_event::Verdict;
 use refloat_exec as exec;
 use refloat_inventory::Inventory;
-use refloat_journal::{RunStatus, RunSummary};
+use refloat_journal::RunSummary;
 use refloat_template::Value;
 use refloat_transport::destination::Destination;
 use refloat_view::{Cause, CommandLine, DutyView, Findings};
@@ -20,12 +19,12 @@ use refloat_view::{Cause, CommandLine, DutyView, Findings};
 /// The most hosts that are looked up in the SSH settings, each with a process of its own.
 const BY_SSH: usize = 32;
 
-/// The open duties on the hosts of an inventory, without those of drills and of runs that ended before their first change.
+/// The duties that are owed to the hosts of an inventory, without those of drills.
 pub async fn duties(runs: &[RunSummary], inventory: &Inventory, paths: &[PathBuf]) -> Vec<DutyView> {
     let mut all = Vec::new();
     // a run may have known a host by its address
     let has_others =
-        runs.iter().flat_map(|run| run.state.open_duties()).any(|duty| inventory.host(&duty.host).is_none());
+        runs.iter().flat_map(|run| run.state.owed_duties()).any(|duty| inventory.host(&duty.host).is_none());
     let known = inventory.hosts().filter(|_| has_others).enumerate().map(|(n, host)| async move {
         let address = exec::address(&host.name, Some(host));
         let by_ssh = if n < BY_SSH { Destination::of(&address).await.host } else { None };
@@ -33,10 +32,7 @@ pub async fn duties(runs: &[RunSummary], inventory: &Inventory, paths: &[PathBuf
     });
     let known = join_all(known).await;
     let now = |name: &String| inventory.host(name).or(known.iter().find(|it| it.1.contains(name)).map(|it| it.0));
-    let counts = |run: &&RunSummary| {
-        !run.state.header().drill && !matches!(run.status, RunStatus::Closed(Verdict::Refused | Verdict::Unreachable))
-    };
-    for summary in runs.iter().filter(counts) {
+    for summary in runs.iter().filter(|run| !run.state.header().drill) {
         let run = summary.run().to_string();
         let mut command = CommandLine::default().with(&["refloat", "duty", &run]);
         // its hosts may have moved since
@@ -45,7 +41,7 @@ pub async fn duties(runs: &[RunSummary], inventory: &Inventory, paths: &[PathBuf
                 command = command.with(&["-i", &path.display().to_string()]);
             }
         }
-        let open = summary.state.open_duties().filter_map(|duty| Some((duty, now(&duty.host)?)));
+        let open = summary.state.owed_duties().filter_map(|duty| Some((duty, now(&duty.host)?)));
         all.extend(open.map(|(duty, now)| DutyView {
             server: now.name.to_string(),
             run: run.clone(),

@@ -1,4 +1,4 @@
-//! Finds the runs that lock the hosts of a diagnosis. It needs no journal.
+//! Finds the runs that lock the hosts of a diagnosis, or have stopped halfway there. It needs no journal.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -8,8 +8,8 @@ use indexmap::{IndexMap, IndexSet};
 
 use refloat_base::ids::RunId;
 use refloat_exec::Record;
-use refloat_transport::{Link, Locks};
-use refloat_view::OpenRun;
+use refloat_transport::{Link, Locks, RunRecord};
+use refloat_view::{OpenRun, PauseView};
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -18,26 +18,72 @@ pub async fn open_runs(links: &[Arc<dyn Link>]) -> (Vec<OpenRun>, Option<String>
     let read = async |link: &Arc<dyn Link>| tokio::time::timeout(TIMEOUT, link.locks()).await.ok()?.ok();
     let all: Vec<_> = links.iter().map(|link| link.host()).zip(join_all(links.iter().map(read)).await).collect();
     let mute: Vec<&str> = all.iter().filter(|(_, locks)| locks.is_none()).map(|(host, _)| *host).collect();
-    let warning = (!mute.is_empty()).then(|| format!("cannot tell whether a run has locked {}", mute.join(", ")));
+    let warning = (!mute.is_empty()).then(|| format!("cannot tell whether a run is open on {}", mute.join(", ")));
     (merge(all.into_iter().filter_map(|(host, locks)| Some((host, locks?)))), warning)
 }
 
+/// The runs that lock a host come first, and then the newest.
 fn merge<'a>(hosts: impl Iterator<Item = (&'a str, Locks)>) -> Vec<OpenRun> {
     let mut all: IndexMap<String, OpenRun> = IndexMap::new();
     for (host, locks) in hosts {
-        for (holder, text) in locks.holders.into_iter().filter(|(holder, _)| RunId::parse(&holder.run).is_some()) {
-            let new = || OpenRun { run: holder.run.clone(), owner: holder.owner, ..OpenRun::default() };
-            let it = all.entry(holder.run.clone()).or_insert_with(new);
+        for holder in &locks.holders {
+            let it = on(&mut all, &holder.run, host);
+            (it.stopped, it.owner) = (false, holder.owner.clone());
             it.age_seconds = it.age_seconds.max(holder.since.map(|since| since.as_secs()));
-            if it.hosts.last().is_none_or(|last| last != host) {
-                it.hosts.push(host.to_owned());
-            }
-            let Record { runbook, stage, owed, given_up, backed_up } = Record::parse(&text);
-            if it.runbook.is_none() && !runbook.is_empty() {
-                (it.runbook, it.stage, it.backed_up) = (Some(runbook), stage, backed_up);
-                it.given_up = owed.into_iter().chain(given_up).collect::<IndexSet<_>>().into_iter().collect();
+        }
+        for kept in locks.records.iter().filter(|kept| Record::parse(kept).is_open()) {
+            let (heir, record) = (heir(kept, &locks), Record::parse(kept));
+            let it = on(&mut all, heir, host);
+            add_leftovers(it, &record, host);
+            if heir == kept.run && it.runbook.is_none() && !record.runbook.is_empty() {
+                describe(it, record);
             }
         }
     }
-    all.into_values().collect()
+    let mut all: Vec<OpenRun> = all.into_values().filter(|it| RunId::parse(&it.run).is_some()).collect();
+    all.sort_by(|one, other| (one.stopped, &other.run).cmp(&(other.stopped, &one.run)));
+    all
+}
+
+/// The entry of a run that is open on this host.
+fn on<'a>(all: &'a mut IndexMap<String, OpenRun>, run: &str, host: &str) -> &'a mut OpenRun {
+    let new = || OpenRun { run: run.to_owned(), stopped: true, ..OpenRun::default() };
+    let it = all.entry(run.to_owned()).or_insert_with(new);
+    add(&mut it.hosts, host.to_owned());
+    it
+}
+
+fn add<T: PartialEq>(list: &mut Vec<T>, item: T) {
+    if !list.contains(&item) {
+        list.push(item);
+    }
+}
+
+/// The run that answers for a record now: the last unfinished one among those that have taken it over, or else its own.
+fn heir<'a>(mut kept: &'a RunRecord, locks: &'a Locks) -> &'a str {
+    for _ in &locks.records {
+        let is_next = |it: &&RunRecord| kept.successor.as_ref() == Some(&it.run) && Record::parse(it).closed.is_none();
+        let Some(next) = locks.records.iter().find(is_next) else { break };
+        kept = next;
+    }
+    &kept.run
+}
+
+fn add_leftovers(it: &mut OpenRun, record: &Record, host: &str) {
+    for path in &record.set_aside {
+        add(&mut it.set_aside, format!("{host}:{path}"));
+    }
+    for pause in &record.paused {
+        let (hook, host, lift) = (pause.hook.clone(), pause.host(host).to_owned(), pause.lift.clone());
+        add(&mut it.paused, PauseView { hook, host, lift });
+    }
+}
+
+fn describe(it: &mut OpenRun, record: Record) {
+    let Record { runbook, owner, stage, owed, given_up, backed_up, closed, .. } = record;
+    (it.runbook, it.stage, it.backed_up, it.closed) = (Some(runbook), stage, backed_up, closed);
+    it.given_up = owed.into_iter().chain(given_up).collect::<IndexSet<_>>().into_iter().collect();
+    if it.owner.is_empty() {
+        it.owner = owner.unwrap_or_default();
+    }
 }

@@ -54,7 +54,7 @@ fn note_code(by: Option<&str>, text: &str) -> Option<Note> {
     }
     let (head, rest) = text.split_once(": ")?;
     if let Some(run) = head.strip_prefix("taken over from run ") {
-        return Some(Note::TakenOver { run: run.to_owned() });
+        return Some(Note::TakenOver { run: run.to_owned(), pauses: Vec::new() });
     }
     if let Some(host) = head.strip_prefix("left out, ") {
         return Some(Note::HostSkipped { host: host.to_owned(), reason: part(rest) });

@@ -35,7 +35,7 @@ pub use dry_run::{BlockedStep, Change, Obstacle, Symptom, WORDING};
 pub use findings::{Gap, SymptomHosts, Unchecked};
 pub use illegal::Illegal;
 pub use kind::{Answer, Event, EventKind, GuardVerdict, Outputs};
-pub use note::{Note, RoundEnd, Shown};
+pub use note::{InheritedPause, Note, RoundEnd, Shown};
 pub use outcome::{Forecast, Outcome, SkipReason, StepOutcome};
 pub use question::Question;
 pub use question_key::{QuestionKey, QuestionKind};

@@ -21,8 +21,14 @@ pub enum Note {
     HostSkipped { host: String, reason: Redacted },
     /// The last lines that a failed watch saw on a host.
     LogTail { host: String, lines: Redacted },
-    /// The run took over the hosts of another.
-    TakenOver { run: String },
+    /// The run took over the hosts of another, or has finished in its place and inherits its `pauses`.
+    TakenOver {
+        run: String,
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        pauses: Vec<InheritedPause>,
+    },
+    /// An undo has left only what does no harm, such as backups. So the run owes nothing until it is resumed.
+    WhollyUndone,
     /// These hosts were silent when the run took its locks, so they have no records until it reaches them.
     NotLocked { hosts: Vec<String> },
     /// These hosts have deleted what they kept for an undo, on request.
@@ -43,6 +49,16 @@ pub enum Note {
     Symptom(SymptomHosts),
     /// The steps that a check could not look at, among so many that change hosts.
     Unchecked { steps: Vec<Unchecked>, changing: usize },
+}
+
+/// A pause of another run, which this one must end.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct InheritedPause {
+    /// The step that pauses, such as `puppet.pause`.
+    pub step: String,
+    pub host: String,
+    /// Whether the other run has stopped or fenced that host.
+    pub stopped: bool,
 }
 
 /// The result of the guards of a `repeat` after a round.

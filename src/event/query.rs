@@ -3,6 +3,7 @@
 use indexmap::IndexMap;
 
 use super::approval::Vote;
+use super::note::InheritedPause;
 use super::question::Question;
 use super::records::{Duty, HostStatus, Left, Matched, Recovery};
 use super::run::{Closed, Opened, Resumed};
@@ -117,9 +118,36 @@ impl RunState {
         self.duties.iter().filter(|duty| duty.end.is_none())
     }
 
-    /// Its open duties, unless it ended before its first change: then it owes nothing.
+    /// The open duties that count now. The others count again once a resume changes a host.
     pub fn owed_duties(&self) -> impl Iterator<Item = &Duty> {
-        self.open_duties().filter(|_| self.closed().is_none_or(|(_, closed)| closed.verdict.may_owe()))
+        let (may_owe, owes_work) = (self.may_owe(), self.owes_work());
+        self.open_duties().filter(move |duty| owes_work || may_owe && refloat_base::hooks::is_hook(&duty.step))
+    }
+
+    /// Whether its duties count, besides those of hooks: it has finished, or has changed something.
+    pub fn owes_work(&self) -> bool {
+        self.may_owe() && (self.recovery.is_some() || self.leaves_changes())
+    }
+
+    fn may_owe(&self) -> bool {
+        self.closed().is_none_or(|(_, closed)| closed.verdict.may_owe())
+    }
+
+    /// Whether a change of the recovery may be in effect. An unknown outcome counts, and so does work by hand.
+    pub fn leaves_changes(&self) -> bool {
+        let by_hand = |step: &StepState| {
+            step.action == "manual" && !refloat_base::hooks::is_hook(&step.step) && self.has_asked(&step.step)
+        };
+        !self.wholly_undone && (self.possible_changes().next().is_some() || self.steps().any(by_hand))
+    }
+
+    /// The units of the recovery that may have changed a host, and were not undone.
+    pub fn possible_changes(&self) -> impl Iterator<Item = &UnitState> {
+        self.units().filter(|unit| {
+            let of = &unit.start.unit;
+            let reads = || self.step(&of.step, of.phase).is_some_and(|it| matches!(&*it.action, "gather" | "inspect"));
+            of.phase == Phase::Apply && unit.is_change() && !reads() && !self.is_undone(of)
+        })
     }
 
     /// The hosts that failed and were left behind, in order, without those that were retried since.
@@ -174,6 +202,11 @@ impl RunState {
     /// Whether it has taken over hosts of another run.
     pub fn has_taken_over(&self, run: &RunId) -> bool {
         self.over.contains(run.as_str())
+    }
+
+    /// The pauses that it has inherited, each with the run that began it.
+    pub fn inherited_pauses(&self) -> &[(String, InheritedPause)] {
+        &self.inherited
     }
 
     /// The time and result of the run's end. None: it is still running, or was cut off.

@@ -30,7 +30,7 @@ use super::approval::Vote;
 use super::findings::{SymptomHosts, Unchecked};
 use super::illegal::Illegal;
 use super::kind::{Event, EventKind};
-use super::note::Note;
+use super::note::{InheritedPause, Note};
 use super::outcome::{Forecast, Outcome, StepOutcome};
 use super::question::Question;
 use super::records::{Duty, DutyEnd, Foreseen, HostStatus, Left, Matched, Recovery};
@@ -84,6 +84,10 @@ pub struct RunState {
     pub(super) undone: bool,
     /// The runs whose hosts it has taken over.
     pub(super) over: IndexSet<String>,
+    /// The pauses that it has inherited, each with the run that began it.
+    pub(super) inherited: Vec<(String, InheritedPause)>,
+    /// Whether it has noted [`Note::WhollyUndone`], and was not resumed since.
+    pub(super) wholly_undone: bool,
     /// The hosts that were silent when it took its locks.
     pub(super) not_locked: IndexSet<String>,
     /// The hosts that have deleted what they kept for an undo.
@@ -133,6 +137,8 @@ impl RunState {
             ended: None,
             undone: false,
             over: IndexSet::new(),
+            inherited: Vec::new(),
+            wholly_undone: false,
             not_locked: IndexSet::new(),
             discarded: IndexSet::new(),
             given_up: IndexSet::new(),
@@ -326,7 +332,11 @@ impl RunState {
                 match note {
                     Some(Note::Symptom(hosts)) => self.symptoms.extend(step.clone().map(|step| (step, hosts.clone()))),
                     Some(Note::Unchecked { steps, changing }) => self.unchecked = (steps.clone(), *changing),
-                    Some(Note::TakenOver { run }) => self.over.extend([run.clone()]),
+                    Some(Note::TakenOver { run, pauses }) => {
+                        self.over.insert(run.clone());
+                        self.inherited.extend(pauses.iter().map(|pause| (run.clone(), pause.clone())));
+                    }
+                    Some(Note::WhollyUndone) => self.wholly_undone = true,
                     Some(Note::NotLocked { hosts }) => self.not_locked.extend(hosts.iter().cloned()),
                     Some(Note::Discarded { hosts }) => self.discarded.extend(hosts.iter().cloned()),
                     Some(Note::LossAccepted { hosts }) => self.given_up.extend(hosts.iter().cloned()),
@@ -413,6 +423,7 @@ impl RunState {
 
     fn resume(&mut self, at: Timestamp, resumed: &Resumed) {
         self.closed = None;
+        self.wholly_undone &= resumed.verb != Resumed::RESUME;
         for step in self.steps.values_mut().filter(|step| step.stage.is_open()) {
             step.stage = Stage::Interrupted;
         }

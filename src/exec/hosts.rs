@@ -46,9 +46,10 @@ pub(super) struct Hosts {
     pub(super) locked: OnceCell<()>,
     /// Whether locking has started, so that some hosts may be locked.
     pub(super) asked_to_lock: AtomicBool,
-    /// Whether the lock is shared with other logins, and the record that the hosts have got.
+    /// Whether the lock is shared with other logins.
     pub(super) shares_lock: AtomicBool,
-    pub(super) record: Mutex<String>,
+    /// The record that each host has got.
+    pub(super) records: Mutex<BTreeMap<String, crate::Record>>,
     /// A permit for each of the [`READERS`].
     pub(super) readers: Semaphore,
     /// Ports that did not answer.

@@ -44,6 +44,7 @@ pub use engine::{
 pub use gates::approval_socket;
 pub use hook::{Hook, Idle};
 pub use hosts::address;
+pub use locks::close::Closing;
 pub use locks::record::Record;
 pub use operator::{
     AnswerError, Asking, Ballot, Call, Calls, Expects, NoApprovers, Operator, Person, Question, Reply, VoteError,

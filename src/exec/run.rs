@@ -118,7 +118,7 @@ impl Run {
             locked: tokio::sync::OnceCell::new(),
             asked_to_lock: std::sync::atomic::AtomicBool::new(false),
             shares_lock: std::sync::atomic::AtomicBool::new(false),
-            record: Mutex::default(),
+            records: Mutex::default(),
             readers: tokio::sync::Semaphore::new(hosts::READERS),
             inspected: Mutex::default(),
             destinations: Mutex::default(),

@@ -189,7 +189,7 @@ impl Listed {
     pub fn of(state: &RunState) -> Self {
         let (header, closed) = (state.header(), state.closed().map(|(_, closed)| closed));
         let (origin, reason) = (header.origin.as_ref(), header.reason.as_ref().map(ToString::to_string));
-        let duties = state.open_duties().map(|duty| OpenDuty {
+        let duties = state.owed_duties().map(|duty| OpenDuty {
             step: duty.step.clone(),
             host: duty.host.clone(),
             reason: duty.reason.to_string(),
@@ -258,9 +258,11 @@ impl Listed {
         self.has_succeeded() && !self.undone && self.runbook == earlier.runbook && !differs
     }
 
-    /// Its open duties, unless it ended before its first change: then it owes nothing.
+    /// The duties that count. The row of an earlier version also lists those of a run that stopped before its first change.
     pub fn owed(&self) -> &[OpenDuty] {
-        if self.verdict.is_none_or(Verdict::may_owe) { &self.duties } else { &[] }
+        let is_paused = self.duties.iter().any(|duty| refloat_base::hooks::is_hook(&duty.step));
+        let never_began = self.untouched && self.verdict == Some(Verdict::Cancelled) && !is_paused;
+        if self.verdict.is_none_or(Verdict::may_owe) && !never_began { &self.duties } else { &[] }
     }
 
     /// When it ended, without duties that were finished later; else the time of its last event.

@@ -12,7 +12,7 @@ const DUTY_OPENED: &str = "\"event\":\"duty_opened\"";
 impl Journal {
     /// The runs that still owe something to a host, newest first, at most `limit`.
     pub async fn owing(&self, limit: usize) -> Result<Vec<RunSummary>, JournalError> {
-        self.having(DUTY_OPENED, limit, |run| run.state.open_duties().next().is_some()).await
+        self.having(DUTY_OPENED, limit, |run| run.state.owed_duties().next().is_some()).await
     }
 
     /// The runs with duties that are open or replaced, newest first.

@@ -171,16 +171,36 @@ fn duty(duties: &[DutyView], look: Look) -> Vec<String> {
 
 fn open_run(it: &OpenRun, look: Look) -> Vec<String> {
     let list = |hosts: &[String]| names(&hosts.iter().map(String::as_str).collect::<Vec<_>>());
-    let age = it
-        .age_seconds
-        .map_or("since before a restart".to_owned(), |age| format!("for {} min", age.div_ceil(60).max(1)));
-    let what = it.runbook.as_deref().unwrap_or("A run");
-    let mut text = vec![format!("{what} of {} has locked {} {age}.", it.owner, list(&it.hosts))];
-    text.extend(it.stage.as_ref().map(|stage| format!("Its stage: {stage}.")));
-    text.extend((!it.given_up.is_empty()).then(|| format!("It has given up {}.", list(&it.given_up))));
-    text.extend((!it.backed_up.is_empty()).then(|| format!("It keeps a copy on {}.", list(&it.backed_up))));
-    text.push(format!("It may still be at work. To take over, add `--takeover {}` to your run.", it.run));
-    labelled("Open run:", &look.paint(BOLD, "Open run:"), &text.join(" "), look)
+    let (run, hosts, what) = (&it.run, list(&it.hosts), it.runbook.as_deref().unwrap_or("A run"));
+    let whose = if it.owner.is_empty() { what.to_owned() } else { format!("{what} of {}", it.owner) };
+    let mut text = vec![match (&it.closed, it.age_seconds) {
+        (Some(why), _) if it.stopped => format!("{whose} is over: {why}."),
+        _ if it.stopped => format!("{whose} has stopped halfway on {hosts}."),
+        (_, Some(age)) => format!("{whose} has locked {hosts} for {} min.", age.div_ceil(60).max(1)),
+        (_, None) => format!("{whose} has locked {hosts} since before a restart."),
+    }];
+    if it.closed.is_none() {
+        text.extend(it.stage.as_ref().map(|stage| format!("Its stage: {stage}.")));
+        text.extend((!it.given_up.is_empty()).then(|| format!("It has given up {}.", list(&it.given_up))));
+        text.extend((!it.backed_up.is_empty()).then(|| format!("It keeps a copy on {}.", list(&it.backed_up))));
+    }
+    text.extend((!it.set_aside.is_empty()).then(|| format!("It has set data aside: {}.", list(&it.set_aside))));
+    let mut hooks: IndexMap<_, Vec<&str>> = IndexMap::new();
+    for pause in &it.paused {
+        hooks.entry((&pause.hook, &pause.lift)).or_default().push(&pause.host);
+    }
+    for ((hook, lift), hosts) in hooks {
+        text.push(format!("It has paused `{hook}` on {}; {lift} ends that.", names(&hosts)));
+    }
+    let take_over = format!("To take over, add `--takeover {run}` to your run.");
+    text.push(match (it.stopped, &it.closed) {
+        (false, _) => format!("It may still be at work. {take_over}"),
+        (true, None) => format!("Its owner can resume or undo it. {take_over} If nothing is left to do:"),
+        (true, Some(_)) => "Afterwards:".to_owned(),
+    });
+    let mut lines = labelled("Open run:", &look.paint(BOLD, "Open run:"), &text.join(" "), look);
+    lines.extend(command(&it.close, look).into_iter().filter(|_| it.stopped));
+    lines
 }
 
 fn paused(pauses: &[&DutyView], look: Look) -> Vec<String> {

@@ -61,7 +61,9 @@ impl Summary {
         let name = |row: &HostView| format!("{} on {}", row.step, row.host.as_deref().unwrap_or_default());
         let unknown =
             of(HostState::MayHaveRun).map(|row| format!("{} may have run; its outcome is unknown", name(row)));
+        let owes_work = state.owes_work();
         let duties = of(HostState::Duty).filter(|row| view.owes && row.outcome == "open");
+        let duties = duties.filter(|row| owes_work || refloat_base::hooks::is_hook(&row.step));
         let duties = duties.map(|row| match row.what.lines().next().filter(|_| !is_brief) {
             Some(why) => format!("{}: {why}", name(row)),
             None => name(row),

@@ -14,7 +14,7 @@
 //!   OVER is the run whose lock may be taken over, or `-`; `+` is like `-`
 //!   but refused at once unless the disk has room. Only a `lock` may be followed by another request in the same write
 //! - `cancel Q KEY GRACE`, `fence Q KEY`, `state Q KEY`
-//! - `forget Q [TOKEN]`, `leave Q [TOKEN]`, `hold Q [TOKEN]`, `reap Q [TOKEN]`: these also free the lock of TOKEN
+//! - `forget Q [TOKEN]`, `leave|hold|halt Q [TOKEN]`, `reap Q [TOKEN]`: these also free the lock of TOKEN
 //!
 //! Frames come from its stdout, each as one write of at most 4,000 bytes that begins with the nonce `N`:
 //! - `N K …` the greeting, or `N O SYSTEM` if the host is not Linux · `N S Q LEN` + cursors

@@ -66,7 +66,7 @@ pub use error::LinkError;
 pub use host_reader::{Answer, Command, Dialed, HostReader, Port};
 pub use host_writer::HostWriter;
 pub use link::{Bulk, Claims, Facts, Link, Notice, Record, Tail};
-pub use lock::{Holder, Locked, Locks, Ticket};
+pub use lock::{Holder, Locked, Locks, RunRecord, Ticket};
 pub use log::{Cursor, LogSource};
 pub use pod::{Pod, PodError, PodStatus, Run, is_down as is_node_down};
 pub use quote::{MAX_SCRIPT, MAX_STDIN};

@@ -6,7 +6,7 @@ use tokio::sync::oneshot;
 
 use super::LinkError;
 use super::host_reader::{Answer, Command, HostReader};
-use super::lock::{Locked, Locks, Ticket};
+use super::lock::{Locked, Locks, RunRecord, Ticket};
 use super::work::{Done, Started, Work};
 use refloat_base::BoxFuture;
 use refloat_base::ids::UnitKey;
@@ -38,6 +38,8 @@ pub enum Claims {
     Leave,
     /// Like `Leave`, but no other run removes the backups.
     Hold,
+    /// Like `Hold`, and the run's record stays too, since the run is unfinished.
+    Halt,
     /// Removes the claims and frees the lock: all outcomes are known and durable.
     Remove,
 }
@@ -154,12 +156,12 @@ pub trait Link: HostReader {
     /// Makes the lock one for all logins: from now on, it is also root's. It stays the login's alone if root is out of reach.
     fn share_lock(&self) {}
 
-    /// Keeps a text beside the shared lock, for as long as the run has records on the host.
-    fn leave_record<'a>(&'a self, _text: &'a str) -> BoxFuture<'a, Result<(), LinkError>> {
+    /// Writes the record of this run beside the shared lock, or replaces the record `of` any run. It is on disk afterwards.
+    fn leave_record<'a>(&'a self, _of: Option<&'a RunRecord>, _text: &'a str) -> BoxFuture<'a, Result<(), LinkError>> {
         Box::pin(async { Ok(()) })
     }
 
-    /// Reads the login's lock, and the shared one if this link has become root.
+    /// Reads the login's lock, and the shared one and the records if this link has become root.
     fn locks(&self) -> BoxFuture<'_, Result<Locks, LinkError>> {
         Box::pin(async { Ok(Locks::default()) })
     }

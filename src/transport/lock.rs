@@ -45,12 +45,23 @@ pub struct Holder {
     pub since: Option<Duration>,
 }
 
-/// The locks on a host.
+/// The locks and records on a host.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Locks {
-    /// Each with the text that it has given to [`super::Link::leave_record`], if any.
-    pub holders: Vec<(Holder, String)>,
+    pub holders: Vec<Holder>,
+    pub records: Vec<RunRecord>,
     /// The run that has taken the host over from ours.
+    pub successor: Option<String>,
+}
+
+/// The text that a run has given to [`super::Link::leave_record`].
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct RunRecord {
+    pub run: String,
+    /// The folder of that run on the host.
+    pub folder: String,
+    pub text: String,
+    /// The run that has taken the host over from it.
     pub successor: Option<String>,
 }
 

@@ -21,7 +21,7 @@ use tokio::time::Instant;
 use super::host_reader::{Answer, Command, Dialed, HostReader, Port};
 use super::knocks::{Debts, Knocks};
 use super::link::{Bulk, Claims, Facts, Link, Notice, Record, Tail, Tell};
-use super::lock::{Locked, Locks, Ticket};
+use super::lock::{Locked, Locks, RunRecord, Ticket};
 use super::outage::{HostConnection, State};
 use super::work::{Done, Started, Work};
 use super::{HostAddr, LinkError, Pod, Transport, Via, ports};
@@ -337,10 +337,10 @@ impl Link for ReconnectingLink {
         self.line.share_lock();
     }
 
-    fn leave_record<'a>(&'a self, text: &'a str) -> BoxFuture<'a, Result<(), LinkError>> {
+    fn leave_record<'a>(&'a self, of: Option<&'a RunRecord>, text: &'a str) -> BoxFuture<'a, Result<(), LinkError>> {
         Box::pin(async move {
             match self.line.state() {
-                State::Up(link) => link.leave_record(text).await,
+                State::Up(link) => link.leave_record(of, text).await,
                 State::Down(outage) => Err(LinkError::lost(outage.to_string())),
             }
         })

@@ -8,7 +8,7 @@ use tokio::sync::oneshot;
 use super::LinkError;
 use super::host_reader::{Answer, Command, Dialed, HostReader, Port};
 use super::link::{Bulk, Claims, Facts, Link, Record, Tail, Tell};
-use super::lock::{Locked, Locks, Ticket};
+use super::lock::{Locked, Locks, RunRecord, Ticket};
 use super::ports;
 use super::work::{Done, Started, Work};
 use refloat_base::BoxFuture;
@@ -167,8 +167,8 @@ impl Link for RecordingLink {
         self.link.share_lock();
     }
 
-    fn leave_record<'a>(&'a self, text: &'a str) -> BoxFuture<'a, Result<(), LinkError>> {
-        self.link.leave_record(text)
+    fn leave_record<'a>(&'a self, of: Option<&'a RunRecord>, text: &'a str) -> BoxFuture<'a, Result<(), LinkError>> {
+        self.link.leave_record(of, text)
     }
 
     fn locks(&self) -> BoxFuture<'_, Result<Locks, LinkError>> {

@@ -16,7 +16,7 @@ use super::channel::Opener;
 use super::frame::{Frame, WorkExit};
 use super::host_reader::{Answer, Command, Dialed, HostReader};
 use super::link::{Bulk, Claims, Facts, Link, Record, Tail};
-use super::lock::{self, Locked, Locks, Ticket};
+use super::lock::{self, Locked, Locks, RunRecord, Ticket};
 use super::log;
 use super::pool::Pool;
 use super::ports::Forbidden;
@@ -390,6 +390,7 @@ impl RunnerLink {
             Claims::Free => ("forget", owners.clone()),
             Claims::Leave => ("leave", workers.into_iter().collect()),
             Claims::Hold => ("hold", workers.into_iter().collect()),
+            Claims::Halt => ("halt", workers.into_iter().collect()),
             Claims::Remove => ("reap", workers.into_iter().collect()),
         };
         let mut heard = true;
@@ -501,8 +502,8 @@ impl Link for RunnerLink {
         self.shares_lock.store(true, Ordering::SeqCst);
     }
 
-    fn leave_record<'a>(&'a self, text: &'a str) -> BoxFuture<'a, Result<(), LinkError>> {
-        trace::request(&self.name, ("lock", "record"), Box::pin(self.do_leave_record(text)), |()| "done".to_owned())
+    fn leave_record<'a>(&'a self, of: Option<&'a RunRecord>, text: &'a str) -> BoxFuture<'a, Result<(), LinkError>> {
+        trace::request(&self.name, ("lock", "record"), Box::pin(self.do_leave_record(of, text)), |()| "done".to_owned())
     }
 
     fn locks(&self) -> BoxFuture<'_, Result<Locks, LinkError>> {

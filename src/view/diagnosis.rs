@@ -21,7 +21,7 @@ pub struct DiagnosisView {
     #[serde(flatten)]
     pub risks: Risks,
     pub duties: Vec<DutyView>,
-    /// The runs that lock these hosts, whoever has started them.
+    /// The runs that lock these hosts or have stopped halfway there, whoever has started them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub open_runs: Vec<OpenRun>,
     /// By survey, and of each the mildest recovery first.
@@ -57,20 +57,40 @@ impl DiagnosisView {
     }
 }
 
-/// A run that locks hosts, as they describe it.
+/// A run that locks hosts or has stopped halfway, as they describe it.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct OpenRun {
     pub run: String,
     /// Its user and machine.
     pub owner: String,
-    /// `None` if its hosts have restarted since.
+    /// The age of its locks; `None` if it has none, or its hosts have restarted since.
     pub age_seconds: Option<u64>,
+    /// Whether it has ended, and locks no host.
+    pub stopped: bool,
     pub hosts: Vec<String>,
     /// This and the rest come from its record, which only a run with a shared lock leaves.
     pub runbook: Option<String>,
     pub stage: Option<String>,
     pub given_up: Vec<String>,
     pub backed_up: Vec<String>,
+    /// `HOST:PATH` of the data that it has moved away. This and the pauses include those of the runs that it has taken over.
+    pub set_aside: Vec<String>,
+    pub paused: Vec<PauseView>,
+    /// Why nothing but its pauses is left.
+    #[serde(skip)]
+    pub closed: Option<String>,
+    /// The command that closes its record.
+    #[serde(skip)]
+    pub close: CommandLine,
+}
+
+/// The pause of a hook that an open run has in effect.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct PauseView {
+    pub hook: String,
+    pub host: String,
+    /// The runbook that ends it.
+    pub lift: String,
 }
 
 /// The findings of one survey.

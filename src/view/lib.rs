@@ -30,7 +30,9 @@ pub use address::{EMPTY_FIELD, PARAM_FIELD, cluster_path, runbook_path, start_pa
 pub use approval::{ApprovalView, PendingApproval};
 pub use chain::Because;
 pub use copies::{KeptCopies, KeptCopy};
-pub use diagnosis::{Cause, CommandLine, DiagnosisView, DutyView, FailedRun, Findings, OpenRun, Recommendation};
+pub use diagnosis::{
+    Cause, CommandLine, DiagnosisView, DutyView, FailedRun, Findings, OpenRun, PauseView, Recommendation,
+};
 pub use hosts::host_list;
 pub use incident::{IncidentCopy, IncidentEvent, IncidentView, OutageView};
 pub use mark::Mark;

@@ -3,9 +3,9 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use clap::Args;
+use clap::{ArgGroup, Args};
 
-use super::runs;
+use super::{record, runs};
 use crate::args::{Common, Output, Params, load, params, stored, value_at_plan};
 use crate::runtime::{self, Stop};
 use crate::ui::execute::{self, Answers};
@@ -13,6 +13,7 @@ use crate::ui::passwords::PasswordArgs;
 use crate::ui::signals::CancelHandle;
 use crate::ui::{help_text, operator, print};
 use refloat_base::exit::Exit;
+use refloat_base::hooks::is_hook;
 use refloat_base::ids::RunId;
 use refloat_event::{Duty, Verdict};
 use refloat_exec::{Engine, Served, StoredRun};
@@ -25,6 +26,7 @@ use refloat_view::DutyView;
 
 #[derive(Args, Debug, Default)]
 #[command(after_help = help_text::DUTY, mut_arg("param", params::of_secrets))]
+#[command(group = ArgGroup::new("closed").args(["duties", "inventory"]).multiple(true))]
 pub struct DutyArgs {
     /// ID or number of a run, such as `@2`; without it, list the duties of all runs.
     #[arg(value_name = "RUN")]
@@ -43,8 +45,8 @@ pub struct DutyArgs {
     /// Confirm without a terminal, as `duty@PLAN`; repeatable for further questions.
     #[arg(long, value_name = "VALUE@PLAN", value_parser = value_at_plan, allow_hyphen_values = true)]
     pub confirm: Vec<(String, String)>,
-    /// Close the duties without doing anything on the hosts.
-    #[arg(long, requires_all = ["duties", "reason"])]
+    /// Close the duties without doing them; with -i and no DUTY, close the run's record on the hosts.
+    #[arg(long, requires_all = ["closed", "reason"])]
     pub close: bool,
     /// Reason to record in the report.
     #[arg(long, value_name = "TEXT")]
@@ -56,6 +58,9 @@ pub struct DutyArgs {
 pub fn run(args: &DutyArgs, common: &Common) -> Result<Exit, Exit> {
     if args.run.is_none() {
         return runs::duties(common);
+    }
+    if args.close && args.duties.is_empty() {
+        return runtime::block_on_hosts(record::close(args, common))?;
     }
     runtime::block_on_hosts(run_with(args, common, None))?
 }
@@ -105,6 +110,14 @@ async fn finish_duties(
         run.duties(&args.duties)?
     };
     let (id, reason) = (run.id.clone(), args.reason.as_deref());
+    let owes_work = args.close || run.state.owes_work();
+    if duties.extract_if(.., |duty| !owes_work && !is_hook(&duty.step)).count() > 0 {
+        let line = format!("Run {id} has left no change, so it owes no work until it is resumed.");
+        match common.output {
+            Output::Text => outln!("{line}"),
+            Output::Json => errln!("{line}"),
+        }
+    }
     // a pause stays unless it is named
     let stays: Vec<Duty> =
         duties.extract_if(.., |duty| duty.is_pause() && !args.close && !args.duties.contains(&duty.name())).collect();

@@ -18,6 +18,7 @@ mod new;
 pub(super) mod notify;
 mod plan;
 mod readiness;
+mod record;
 pub mod remote;
 mod report;
 mod resume;

@@ -58,6 +58,7 @@ Examples:
   refloat duty @1 consul-3    # finish it on one host
   refloat duty @1 -i inventory.yaml    # a host has a new address
   refloat duty @1 consul-3/fence --close --reason 'disk was shredded'
+  refloat duty RUN -i inventory.yaml --close --reason 'mended by hand'    # an open run of the diagnosis
 
 A step with `reach: later` skips an unreachable host and leaves its work as a duty of the run. A host that starts its \
 services at boot may rejoin the cluster before its duty is done; if it must not, isolate it first. If a host was rebuilt, \

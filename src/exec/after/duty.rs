@@ -103,7 +103,7 @@ pub async fn serve_duties(setup: Setup, service: Service) -> Result<(Vec<(Duty, 
         Ok((closed, _)) => log.with_state(|state| hosts::claims(state, closed.verdict, changed)),
     };
     // release before the last event: it notes the hosts that stay locked
-    let result = match run.locks().release(claims).await.and(ended) {
+    let result = match run.locks().release(claims, false).await.and(ended) {
         Ok((closed, served)) => run.record([EventKind::RunClosed(Box::new(closed))]).await.map(|()| served),
         Err(error) => Err(error),
     };

@@ -7,7 +7,7 @@
 use crate::after::duty::record_duties;
 use refloat_base::ids::RunId;
 use refloat_base::secret::Redactor;
-use refloat_event::{Duty, EventKind, HeldLocks, Opened, Resumed, RunState, Verdict};
+use refloat_event::{Duty, EventKind, HeldLocks, Opened, Resumed, RunState};
 use refloat_journal::{Journal, JournalError};
 use refloat_runbook::Risk;
 
@@ -83,9 +83,6 @@ pub(super) async fn update(
 /// enough, even if it is about this one: a server that was removed from its cluster must still be fenced.
 fn replaces(later: &RunState, duty: &Duty) -> bool {
     let has_changed = || later.standing().any(|unit| unit.start.unit.on.as_deref() == Some(duty.host.as_str()));
-    // a run that ended before its first change owes nothing
-    let never_began =
-        later.closed().is_some_and(|(_, end)| matches!(end.verdict, Verdict::Refused | Verdict::Unreachable));
-    let owes = || !never_began && !later.was_undone() && later.own_duties().any(|own| own.host == duty.host);
+    let owes = || later.owes_work() && !later.was_undone() && later.own_duties().any(|own| own.host == duty.host);
     duty.since.is_none_or(|since| later.opened() >= since) && (has_changed() || owes())
 }

@@ -4,12 +4,9 @@
 
 use std::fmt::Write as _;
 use std::sync::atomic::Ordering;
-use std::time::Duration;
 
 use futures_util::future::join_all;
-use tokio::time::timeout;
 
-use super::record::Record;
 use crate::hosts::Hosts;
 use crate::operator::prompts::Prompts;
 use crate::preflight::Preflight;
@@ -17,13 +14,11 @@ use crate::walk::halt::{Halt, Stop, StopKind};
 use crate::walk::place::Place;
 use refloat_base::ids::RunId;
 use refloat_base::reason::Code;
-use refloat_event::{Note, Phase, RunState, UnitState, Verdict};
+use refloat_event::{HostStatus, Note, Phase, RunState, UnitState, Verdict};
+use refloat_inventory::HostName;
 use refloat_journal::{JournalError, RunLog};
 use refloat_plan::Plan;
 use refloat_transport::{Claims, Holder, Link, LinkError, Locked, Locks, Ticket};
-
-/// The longest wait for a host to keep the record.
-const RECORD: Duration = Duration::from_secs(3);
 
 /// Decides the cleanup of a run's claims and backups on its hosts, given its verdict.
 pub(crate) fn claims(state: &RunState, verdict: Verdict, changed: bool) -> Claims {
@@ -46,6 +41,13 @@ pub(crate) fn claims(state: &RunState, verdict: Verdict, changed: bool) -> Claim
     }
 }
 
+/// The hosts that may have the record of a run.
+pub(crate) fn with_record<'a>(plan: &Plan, state: &'a RunState) -> impl Iterator<Item = HostName> + use<'a> {
+    let shares = super::runbook::has_lock(plan);
+    let reached = state.hosts().iter().filter(move |(_, it)| shares && matches!(it, HostStatus::Reached(_)));
+    reached.map(|(host, _)| host.as_str().into())
+}
+
 /// Takes and frees the locks of the hosts.
 pub(crate) struct HostLocks<'a> {
     pub(crate) plan: &'a Plan,
@@ -59,33 +61,21 @@ impl HostLocks<'_> {
     /// Locks every inventory host that the run has reached, once. A host that does not answer now is locked before its first
     /// claim.
     pub(crate) async fn acquire(&self, at: &Place, step: &str) -> Result<(), Halt> {
-        self.hosts.locked.get_or_try_init(|| self.lock_all(at, step)).await?;
-        if self.is_shared() {
-            self.leave_record(step).await;
-        }
-        Ok(())
+        self.hosts.locked.get_or_try_init(|| self.lock_all(at, step)).await.copied()
     }
 
-    fn is_shared(&self) -> bool {
+    pub(super) fn is_shared(&self) -> bool {
         self.hosts.shares_lock.load(Ordering::SeqCst)
     }
 
     /// The links of the hosts to lock.
-    fn links(&self) -> Vec<&dyn Link> {
+    pub(super) fn links(&self) -> Vec<&dyn Link> {
         self.hosts
             .links
             .iter()
             .filter(|(name, _)| self.is_lockable(name))
             .filter_map(|(_, it)| it.as_deref().ok())
             .collect()
-    }
-
-    /// Tells the hosts how far the run is, if that has changed. A host that fails to keep it holds nothing up.
-    async fn leave_record(&self, step: &str) {
-        let text = self.log.with_state(|state| Record::of(state, step, self.hosts.links.keys())).text();
-        if std::mem::replace(&mut *self.hosts.record.lock(), text.clone()) != text {
-            join_all(self.links().into_iter().map(|link| timeout(RECORD, link.leave_record(&text)))).await;
-        }
     }
 
     /// Refuses to resume or undo a run from which another has taken over, also after that one has ended. Its duties still count.
@@ -174,16 +164,19 @@ impl HostLocks<'_> {
                 );
             }
             self.log
-                .write([Note::TakenOver { run: run.clone() }.in_step(None, self.log.redactor().redact(text))])
+                .write([Note::TakenOver { run: run.clone(), pauses: Vec::new() }
+                    .in_step(None, self.log.redactor().redact(text))])
                 .await?;
         }
         Ok(held)
     }
 
     /// Closes the connections and frees the locks, unless work of the run may still execute on a host.
-    pub(crate) async fn release(&self, claims: Claims) -> Result<(), JournalError> {
+    /// `is_over` says that this process has finished or undone the run, so that its record goes.
+    pub(crate) async fn release(&self, claims: Claims, is_over: bool) -> Result<(), JournalError> {
         // once the run is lost, the locks and claims are those of its successor
         self.log.confirm().await?;
+        let claims = self.settle_record(claims, is_over).await;
         let open: Vec<_> = self.hosts.links.values().filter_map(|link| link.as_ref().ok()).collect();
         // an earlier process may hold the lock, even if this one had nothing left to change
         for link in &open {

@@ -1,8 +1,8 @@
 //! Tells from the journal which hosts must stay paused, and which a run has brought back. Pure.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
-use indexmap::IndexMap;
+use indexmap::{IndexMap, IndexSet};
 
 use crate::walk::place::is_within;
 use refloat_base::hooks::{self, Moment};
@@ -61,6 +61,35 @@ fn in_service(book: &Runbook, state: &RunState, is_finished: bool) -> IndexMap<S
     work(book, state).filter_map(decides).collect()
 }
 
+/// The hosts that the run has taken out of service, or has inherited so and has not brought back.
+pub(crate) fn stopped(book: &Runbook, state: &RunState, is_finished: bool) -> IndexSet<String> {
+    let inherited = state.inherited_pauses().iter().filter(|(_, pause)| pause.stopped);
+    let mut all: IndexMap<String, bool> = inherited.map(|(_, pause)| (pause.host.clone(), false)).collect();
+    all.extend(in_service(book, state, is_finished));
+    all.into_iter().filter(|(_, runs)| !runs).map(|(host, _)| host).collect()
+}
+
+/// Whether an undo has left changes, and all of them are backups, notes in files, or steps that it has passed.
+pub(super) fn is_wholly_undone(book: &Runbook, state: &RunState) -> bool {
+    let is_left = |(step, unit): (&Step, &UnitState)| {
+        let is_harmless = || !step.backed_up.is_empty() || step.body.key() == "file" || is_passed(state, unit);
+        unit.is_unresolved() || unit.may_have_had_an_effect() && !(matches!(step.undo, Undo::None) && is_harmless())
+    };
+    state.units().any(|unit| !unit.is_of_hook() && state.is_undone(&unit.start.unit))
+        && state.no_return().is_empty()
+        && state.recovery().is_none()
+        && state.possible_changes().next().is_some()
+        && !work(book, state).any(is_left)
+}
+
+/// Whether an undo has gone back past a unit, to an earlier one of its host.
+fn is_passed(state: &RunState, unit: &UnitState) -> bool {
+    let mut here = state.units().filter(|other| other.start.unit.host() == unit.start.unit.host());
+    let earlier = here.by_ref().take_while(|other| other.start.key != unit.start.key);
+    let earlier: HashSet<_> = earlier.map(|other| other.start.unit.done()).collect();
+    here.any(|later| later.start.unit.phase == Phase::Undo && earlier.contains(&later.start.unit.done()))
+}
+
 /// Whether a step with `undo: none` leaves nothing half done: a backup, a note in a file, or a step that an undo has passed.
 fn is_harmless(book: &Runbook, state: &RunState, step: &Step, unit: &UnitState) -> bool {
     let host = unit.start.unit.host();
@@ -84,10 +113,8 @@ pub(super) fn held(book: &Runbook, state: &RunState, is_finished: bool) -> Index
     let open = state.open_units().filter(|unit| !is_lift(unit));
     let half = changed.map(|(_, unit)| unit).chain(open);
     let mut held: IndexMap<_, _> = half.map(|unit| (unit.start.unit.host().to_owned(), Hold::HalfChanged)).collect();
-    let stopped = in_service(book, state, is_finished).into_iter().filter(|(_, runs)| !runs);
-    held.extend(stopped.map(|(host, _)| (host, Hold::Fenced)));
-    // a run that ended before its first change owes nothing
-    if is_finished || work(book, state).any(|(_, unit)| unit.may_have_had_an_effect()) {
+    held.extend(stopped(book, state, is_finished).into_iter().map(|host| (host, Hold::Fenced)));
+    if is_finished || state.leaves_changes() {
         let owed = state.open_duties().filter(|duty| !hooks::is_hook(&duty.step));
         held.extend(owed.map(|duty| (duty.host.clone(), Hold::Owed)));
     }
@@ -101,8 +128,12 @@ pub(super) fn brought_back(book: &Runbook, state: &RunState) -> Vec<String> {
     back.map(|(host, _)| host).collect()
 }
 
-/// Whether a pause may have had an effect for a host. One that found nothing to do is somebody else's to lift.
-pub(super) fn was_paused(state: &RunState, pause: &Step, host: &str) -> bool {
+/// Whether a pause may have had an effect for a host. One that found nothing to do is somebody else's to lift, unless the
+/// run has inherited it.
+pub(crate) fn was_paused(state: &RunState, pause: &Step, host: &str) -> bool {
+    if state.inherited_pauses().iter().any(|(_, it)| it.step == pause.path && it.host == host) {
+        return true;
+    }
     let Some(known) = state.step(&pause.path, Phase::Apply) else { return false };
     let is_its_host = |host: &str| known.hosts.iter().any(|own| own == host);
     if pause.hosts.is_some() && !is_its_host(host) {

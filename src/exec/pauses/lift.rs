@@ -105,7 +105,7 @@ impl Run {
             return Ok(Vec::new());
         }
         let state = self.log.state();
-        let others = match self.neighbours.pauses(state.header(), &back).await {
+        let mut others = match self.neighbours.pauses(state.header(), &back).await {
             // this run has nothing to lift, and the other runs keep their duties
             Err(error) if book.hooks.is_empty() => {
                 tracing::warn!("cannot read the duties of other runs: {error}");
@@ -114,6 +114,11 @@ impl Run {
             others => others?,
         };
         let held = holds::held(book, &state, has_recovered || holds::has_finished(book, &state));
+        for other in others.iter_mut().filter(|other| !held.contains_key(&other.duty.host)) {
+            let OtherPause { run, duty, is_back } = other;
+            let mut inherited = state.inherited_pauses().iter();
+            *is_back |= inherited.any(|(of, it)| of == run.as_str() && it.step == duty.step && it.host == duty.host);
+        }
         let ending = Ending { held, others: &others, asked };
         let (mut taken, mut failed) = (Vec::new(), Vec::new());
         for lift in book.hooks_at(Moment::Lift) {

@@ -7,7 +7,7 @@
 //! A paused host has an open duty from the start of its pause, so the journal knows of it whatever ends the process.
 
 pub(crate) mod duties;
-mod holds;
+pub(crate) mod holds;
 mod lift;
 
 use std::collections::HashMap;
@@ -19,7 +19,7 @@ use crate::walk::place::{Place, Redo, is_within};
 use crate::walk::when::{self, When};
 use refloat_base::hooks::{self, Moment};
 use refloat_base::reason::Code;
-use refloat_event::{Closed, EventKind, Phase, RunState, Verdict};
+use refloat_event::{Closed, EventKind, Note, Phase, RunState, Verdict};
 use refloat_inventory::HostName;
 use refloat_journal::JournalError;
 use refloat_plan::{self as plan, Items};
@@ -224,6 +224,12 @@ impl Run {
             return Ok(closed);
         }
         let is_finished = closed.verdict == Verdict::Recovered;
+        if is_finished {
+            self.locks().inherit().await?;
+        } else if self.log.with_state(|state| holds::is_wholly_undone(&self.plan.runbook, state)) {
+            let text = self.redactor().redact("only backups and notes are left of the run's changes");
+            self.record([Note::WhollyUndone.in_step(None, text)]).await?;
+        }
         if is_finished && let Some((hook, Setback { path, stop, .. })) = self.run_proofs(at).await? {
             closed = self.unproved_by(&hook, path, stop, closed);
         }

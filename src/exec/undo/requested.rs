@@ -78,7 +78,7 @@ pub async fn undo_run(setup: Setup, before: Option<Closed>) -> Result<Undone, Br
     let mut hosts: IndexSet<HostName> = needed(&plan, &backs, asking, &at.scope).into_iter().collect();
     if !backs.is_empty() {
         let paused = state.open_duties().filter(|duty| is_hook(&duty.step)).map(|duty| duty.host.as_str().into());
-        hosts.extend(paused.chain(run.hosts_for_hooks(&at)));
+        hosts.extend(paused.chain(run.hosts_for_hooks(&at)).chain(hosts::with_record(&plan, &state)));
     }
     let hosts = Vec::from_iter(hosts);
     run.connect(&at, &hosts).await.map_err(|error| Broken { error, changed: false })?;
@@ -108,7 +108,7 @@ pub async fn undo_run(setup: Setup, before: Option<Closed>) -> Result<Undone, Br
         Ok((_, Undone::Whole)) => Claims::Remove,
         Ok((closed, _)) => run.log.with_state(|state| hosts::claims(state, closed.verdict, true)),
     };
-    let result = match run.locks().release(claims).await.and(ended) {
+    let result = match run.locks().release(claims, claims == Claims::Remove).await.and(ended) {
         Ok((closed, undone)) => run.record([EventKind::RunClosed(Box::new(closed))]).await.map(|()| undone),
         Err(error) => Err(error),
     };
@@ -131,7 +131,7 @@ pub async fn discard(setup: Setup, before: Option<Closed>) -> Result<Undone, Bro
         Err(Halt::Stop(_)) => missed.extend(hosts.iter().map(ToString::to_string)),
         Err(Halt::Journal(error)) => return Err(broken(error)),
     }
-    run.locks().release(Claims::Remove).await.map_err(broken)?;
+    run.locks().release(Claims::Remove, true).await.map_err(broken)?;
     let hosts: Vec<String> = hosts.iter().map(ToString::to_string).filter(|host| !missed.contains(host)).collect();
     let text = log.redactor().redact(format!("deleted what was kept for an undo on {}", hosts.join(", ")));
     let note = (!hosts.is_empty()).then(|| Note::Discarded { hosts }.in_step(None, text));

@@ -104,6 +104,9 @@ impl<'a> Units<'a> {
         }
         let new = starts.iter().zip(&before).filter(|(_, before)| before.is_none()).map(|(start, _)| start.clone());
         let mut new = self.log.start(new.collect()).await?.into_iter().peekable();
+        if step.changes_hosts() && !starts.is_empty() {
+            self.locks.leave_record(&step.path).await;
+        }
         let mut permits = Vec::new();
         for start in &starts {
             let permit = match new.next_if(|permit: &Permit| *permit.key() == start.key) {

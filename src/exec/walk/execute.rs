@@ -63,9 +63,10 @@ pub async fn execute(setup: Setup) -> Result<Closed, Broken> {
         Err(_) => Claims::Keep,
         Ok(closed) => run.log.with_state(|state| hosts::claims(state, closed.verdict, changed)),
     };
+    let is_finished = ended.as_ref().is_ok_and(|closed| closed.verdict == Verdict::Recovered);
     // release before the last event: all outcomes are recorded, and a closed run gets no cleanup
     let left = match run.driver.claims(claims) {
-        Some(claims) => run.locks().release(claims).await,
+        Some(claims) => run.locks().release(claims, is_finished).await,
         None => Ok(()),
     };
     let result = match left.and(ended) {

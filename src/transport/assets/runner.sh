@@ -68,7 +68,7 @@ rf_loop() {
       { rf_section "$_a2" && rf_end; } || rf_bad
       rf_lock;;
     forget) rf_end || rf_bad; rf_forget; rf_free; echo "$_N D $_q";;   # forget Q [TOKEN]
-    leave|hold) rf_end || rf_bad; rf_forget; rf_leave; echo "$_N D $_q";;   # leave|hold Q [TOKEN]
+    leave|hold|halt) rf_end || rf_bad; rf_forget; rf_leave; echo "$_N D $_q";;   # leave|hold|halt Q [TOKEN]
     reap) rf_end || rf_bad; rf_forget; rf_reap; echo "$_N D $_q";;     # reap Q [TOKEN]
     *) rf_bad;;
     esac
@@ -463,8 +463,9 @@ rf_reap() {
 }
 
 # a run is over that has acted here: its records go, and what the run before it has kept. What it has kept itself of what
-# was there before stays, for an undo. What a failed run holds, only that run removes
+# was there before stays, for an undo. What a failed run holds, only that run removes. `halt` keeps record.json
 rf_leave() {
+  _rec=over; [ "$_op" != halt ] || [ ! -f "$_r/record.json" ] || _rec=record.json
   set +f; set -- "$_r"/*; set -f
   if [ -L "$_root" ] || [ -L "$_r" ] || [ ! -O "$_r" ] || [ ! -e "$1" ]; then rf_reap; return; fi
   rf_mine || ! rf_resumed || return
@@ -472,16 +473,16 @@ rf_leave() {
   for _f in "$_root"/*/over; do [ ! -e "$_f" ] || [ "$_f" = "$_r/over" ] || [ -s "$_f" ] || { rf_purge "${_f%/over}"; rm -rf -- "${_f%/over}"; }; done
   set +f
   set -- "$_r"/*.kept; set -f
-  if [ ! -e "$1" ]; then rf_reap; return; fi
+  if [ ! -e "$1" ] && [ "$_rec" = over ]; then rf_reap; return; fi
   set +f; set -- "$_r"/*; set -f
   # a step has two or more records, and a run may have thousands of steps
-  if [ $# -gt 200 ]; then find "$_r/." ! -name . -prune ! -name '*.kept' -exec rm -rf -- {} +; set --; fi
-  for _f do shift; case $_f in *.kept|"$_r/over") ;; *) set -- "$@" "$_f";; esac; done
+  if [ $# -gt 200 ]; then find "$_r/." ! -name . -prune ! -name '*.kept' ! -name "$_rec" -exec rm -rf -- {} +; set --; fi
+  for _f do shift; case $_f in *.kept|"$_r/over"|"$_r/$_rec") ;; *) set -- "$@" "$_f";; esac; done
   ! rf_mine || set -- "$@" "$_root/lock"
   # a disk may have no inode for the mark until the records are gone
   true >>"$_r/over"
   [ $# = 0 ] || rm -rf -- "$@"
-  if [ "$_op" = hold ]; then echo held >|"$_r/over" || rm -f -- "$_r/over"; else true >|"$_r/over"; fi
+  if [ "$_op" != leave ]; then echo held >|"$_r/over" || rm -f -- "$_r/over"; else true >|"$_r/over"; fi
   _ready=
 }
 

@@ -8,11 +8,16 @@ use std::time::Duration;
 use super::RunnerLink;
 use crate::LinkError;
 use crate::host_reader::{Answer, Command};
-use crate::lock::{self, Holder, Locked, Locks, Ticket};
+use crate::lock::{self, Holder, Locked, Locks, RunRecord, Ticket};
 use crate::quote::word;
 use crate::session;
 
 const READ: &str = include_str!("../assets/locks.sh");
+
+/// Writes the file `$f` in the folder `$d`, so that it outlasts a loss of power. A full disk leaves the file as it was.
+const WRITE: &str = r#"umask 077
+cat >"$f~" && mv -f "$f~" "$f" || { rm -f "$f~"; exit 1; }
+sync -- "$f" "$d" "${d%/*}" 2>/dev/null || :"#;
 
 impl RunnerLink {
     /// Root, unless the login user is that or stands in for it.
@@ -52,8 +57,13 @@ impl RunnerLink {
             }
             (_, shared) => shared,
         };
-        if let Locked::Over { run, .. } = &locked {
-            self.write_shared(&format!("{folder}/{run}/taken.kept"), self.pool.run()).await?;
+        if let Some(run) = ticket.over.as_ref().filter(|_| !matches!(locked, Locked::Held(_))) {
+            // a run that has stopped holds no lock, and may have left its record
+            let (other, own) = (word(&format!("{folder}/{run}")), word(&format!("{folder}/{}", self.pool.run())));
+            let is_open = if matches!(locked, Locked::Over { .. }) { "true" } else { r#"[ -f "$d/record.json" ]"# };
+            let script = format!("d={other}; {is_open} || exit 0; rm -f {own}/taken.kept; f=$d/taken.kept; {WRITE}");
+            // a full disk must not keep a run from taking over
+            self.write_shared(script, self.pool.run()).await?;
         }
         Ok(locked)
     }
@@ -72,16 +82,24 @@ impl RunnerLink {
         Ok(String::new())
     }
 
-    pub(super) async fn do_leave_record(&self, text: &str) -> Result<(), LinkError> {
-        let Some(folder) = self.shared_folder().await? else { return Ok(()) };
-        self.write_shared(&format!("{folder}/{}/record.json", self.pool.run()), text).await
+    pub(super) async fn do_leave_record(&self, of: Option<&RunRecord>, text: &str) -> Result<(), LinkError> {
+        let folder = match (of, self.shared_folder().await?) {
+            (Some(of), _) => of.folder.clone(),
+            (None, Some(folder)) => format!("{folder}/{}", self.pool.run()),
+            (None, None) => return Ok(()),
+        };
+        let answer = self.write_shared(format!("d={}; f=$d/record.json; {WRITE}", word(&folder)), text).await?;
+        if answer.exit == 0 {
+            return Ok(());
+        }
+        let why = String::from_utf8_lossy(&answer.stderr);
+        Err(LinkError::NotStarted { reason: format!("the record cannot be written: {}", why.trim()) })
     }
 
-    /// Writes a line as root. A full disk leaves the file as it was, and is no error.
-    async fn write_shared(&self, file: &str, line: &str) -> Result<(), LinkError> {
-        let script = format!(r#"umask 077; f={}; cat >"$f~" && mv -f "$f~" "$f" || rm -f "$f~""#, word(file));
+    /// Gives a line to a script of root.
+    async fn write_shared(&self, script: String, line: &str) -> Result<Answer, LinkError> {
         let stdin = format!("{line}\n").into_bytes();
-        self.do_ask(&Command { script, stdin, user: self.root_user(), ..Command::default() }).await.map(drop)
+        self.do_ask(&Command { script, stdin, user: self.root_user(), ..Command::default() }).await
     }
 
     pub(super) async fn do_locks(&self) -> Result<Locks, LinkError> {
@@ -99,13 +117,22 @@ fn parse(answer: &Answer) -> Result<Locks, LinkError> {
         return Err(LinkError::Unknown { reason: "its locks cannot be read".into(), begun: false, restarted: false });
     }
     let (mut locks, text) = (Locks::default(), String::from_utf8_lossy(&answer.stdout));
+    let mut folder = "";
     for (kind, rest) in text.lines().filter_map(|line| line.split_once(' ')) {
         match (kind, &rest.splitn(3, ' ').collect::<Vec<_>>()[..]) {
             ("lock", [run, age, owner]) => {
                 let since = age.parse().ok().map(Duration::from_secs);
-                locks.holders.push((Holder { run: (*run).into(), owner: (*owner).into(), since }, String::new()));
+                locks.holders.push(Holder { run: (*run).into(), owner: (*owner).into(), since });
             }
-            ("record", _) => locks.holders.last_mut().into_iter().for_each(|(_, record)| rest.clone_into(record)),
+            ("in", _) => folder = rest,
+            ("record", [by, ..]) if locks.records.iter().all(|known| known.folder != folder) => {
+                locks.records.push(RunRecord {
+                    run: folder.rsplit('/').next().unwrap_or_default().to_owned(),
+                    folder: folder.to_owned(),
+                    text: rest[by.len()..].trim().to_owned(),
+                    successor: (*by != "-").then(|| (*by).to_owned()),
+                });
+            }
             ("taken", [run]) => locks.successor = Some((*run).to_owned()),
             _ => {}
         }

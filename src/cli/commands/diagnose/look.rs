@@ -143,7 +143,12 @@ impl<'a> Looker<'a> {
         diagnosis.leave_to(&duties);
         let mut reached = links.links();
         reached.retain(|link| diagnoser.inventory.host(link.host()).is_some());
-        let (open_runs, unread) = check::open_runs(&reached).await;
+        let (mut open_runs, unread) = check::open_runs(&reached).await;
+        for it in &mut open_runs {
+            let close = CommandLine::default().with(&["refloat", "duty", &it.run]);
+            let close = sources.iter().fold(close, |close, source| close.with(&["-i", source]));
+            it.close = self.with_options(close.with(&["--close", "--reason", "TEXT"]));
+        }
         diagnosis.warnings.extend(unread);
         let mut view = DiagnosisView { open_runs, ..diagnosis.view(&sources, duties, self.is_complete) };
         for (one, fit) in view.recommended.iter_mut().zip(&diagnosis.fits) {

@@ -15,7 +15,7 @@ use crate::commands::run::{self, Connected, RunArgs};
 use crate::ui::operator::Lines;
 use crate::ui::terminal::{agrees, value};
 use refloat_base::exit::Exit;
-use refloat_base::health::Health;
+use refloat_base::health::{Health, area};
 use refloat_base::ids::RunId;
 use refloat_check::{self as check, Offer};
 use refloat_controller as controller;
@@ -181,7 +181,8 @@ impl Sitting<'_> {
 
     /// Offers to take over from a run that may still be at work. A run asks by itself about one that is known to have ended.
     async fn may_act(&mut self, look: &Look) -> Result<bool, Exit> {
-        let open = look.view.open_runs.iter().filter_map(|it| Some((RunId::parse(&it.run)?, &it.owner)));
+        let open = look.view.open_runs.iter().filter(|it| !it.stopped);
+        let open = open.filter_map(|it| Some((RunId::parse(&it.run)?, &it.owner)));
         let Some((run, owner)) = open.into_iter().find(|(run, _)| !look.past.has_ended(run)) else {
             self.takeover = None;
             return Ok(true);
@@ -238,6 +239,10 @@ impl Sitting<'_> {
         if self.last == Some(Exit::Ok) && self.started.as_deref().is_some_and(is_same) {
             errln!("This has just run, and the trouble is still there.");
         }
+        let stopped = stopped_run(look, &book.name.value).filter(|_| self.takeover.is_none());
+        if let Some(run) = &stopped {
+            errln!("This takes over from run {run}.");
+        }
         if !is_agreed && !agrees(&format!("Start {}?", escape(&book.name.value)), false, handle).await? {
             return Ok(None);
         }
@@ -249,7 +254,7 @@ impl Sitting<'_> {
             runbook: Some(recovery.argument().into()),
             inventory: self.looker.search.inventory(),
             param: params.into_iter().collect(),
-            takeover: self.takeover.clone(),
+            takeover: self.takeover.clone().or(stopped),
             ..RunArgs::default()
         }))))
     }
@@ -325,6 +330,12 @@ impl Sitting<'_> {
             look.links.close().await;
         }
     }
+}
+
+/// The newest run of the same system that has stopped halfway, unless a lock must be taken over.
+fn stopped_run(look: &Look, runbook: &str) -> Option<RunId> {
+    let mut all = look.view.open_runs.iter().take_while(|it| it.stopped);
+    RunId::parse(&all.find(|it| it.runbook.as_deref().map(area) == Some(area(runbook)))?.run)
 }
 
 fn awaited(look: &Look) -> String {

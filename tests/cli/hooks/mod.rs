@@ -1,5 +1,7 @@
 //! Hooks of `refloat.yaml` pause hosts around a recovery, and add proofs.
 
+mod records;
+
 use std::fmt::Write as _;
 use std::fs;
 

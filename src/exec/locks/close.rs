@@ -1,0 +1,45 @@
+//! Closes the record of a run on a host for a person, who needs no journal of that run.
+
+use super::record::Record;
+use refloat_base::ids::RunId;
+use refloat_transport::{Claims, Link, LinkError, Locked, Ticket};
+
+/// A person's request to close the record of a run.
+pub struct Closing<'a> {
+    pub run: &'a RunId,
+    /// The ID with which the links were made.
+    pub own: &'a RunId,
+    /// The person and their machine.
+    pub by: &'a str,
+    pub reason: &'a str,
+}
+
+impl Closing<'_> {
+    /// Closes the record, frees the run's lock, and ends the link. Returns how many steps of the run still execute there;
+    /// `None` if the host has neither.
+    pub async fn on(&self, link: &dyn Link) -> Result<Option<u64>, LinkError> {
+        let closed = self.close(link).await;
+        link.finish(Claims::Remove).await;
+        closed
+    }
+
+    async fn close(&self, link: &dyn Link) -> Result<Option<u64>, LinkError> {
+        let root = link.become_user("root").await.inspect(|()| link.share_lock());
+        let (locks, run, mut found) = (link.locks().await?, self.run.as_str(), None);
+        if locks.holders.iter().any(|holder| holder.run == run) {
+            let ticket = Ticket { token: format!("{}.1", self.own), owner: self.by.into(), over: Some(run.into()) };
+            found = Some(match link.lock(&ticket).await? {
+                Locked::Held(holder) => return Err(LinkError::NotStarted { reason: holder.to_string() }),
+                Locked::Over { running, .. } => running,
+                Locked::Taken => 0,
+            });
+        }
+        for kept in locks.records.iter().filter(|it| it.run == run && Record::parse(it).is_open()) {
+            let closed = Some(format!("closed by {}: {}", self.by, self.reason));
+            link.leave_record(Some(kept), &Record { closed, paused: Vec::new(), ..Record::parse(kept) }.text()).await?;
+            found.get_or_insert(0);
+        }
+        // only root sees a record
+        if found.is_none() { root.map(|()| None) } else { Ok(found) }
+    }
+}
