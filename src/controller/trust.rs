@@ -19,7 +19,8 @@ const STICKY: u32 = 0o1000;
 pub enum Untrusted {
     #[error("{path} belongs to another user (uid {uid}); {consequence}")]
     Owner { path: PathBuf, uid: u32, consequence: &'static str },
-    #[error("{path} is writable by {who}; {consequence}. To fix it, run: chmod {fix} {path}")]
+    #[error("{path} is writable by {who}; {consequence}. To fix it, run: chmod {fix} {}",
+        shlex::try_quote(&path.to_string_lossy()).unwrap_or_default())]
     Writable { path: PathBuf, who: &'static str, fix: &'static str, consequence: &'static str },
 }
 

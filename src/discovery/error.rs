@@ -1,7 +1,7 @@
 //! Errors of dynamic inventories.
 
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitStatus;
 
 use refloat_base::process::ProgramError;
@@ -36,9 +36,9 @@ pub enum SourceError {
     While(String, Box<Self>),
     #[error("{0} did not print a JSON object: {1}")]
     NotAnObject(&'static str, serde_json::Error),
-    #[error("the program has Windows line ends or a byte-order mark; run: dos2unix {0}")]
+    #[error("the program has Windows line ends or a byte-order mark; run: dos2unix {}", quoted(.0))]
     WindowsText(PathBuf),
-    #[error("the program is not executable; run: chmod +x {0}")]
+    #[error("the program is not executable; run: chmod +x {}", quoted(.0))]
     NotExecutable(PathBuf),
     #[error("an inventory plugin needs ansible-inventory, which is not in PATH; install ansible-core")]
     NoAnsible,
@@ -89,4 +89,8 @@ impl SourceError {
     pub fn during(self, attempt: impl Into<String>) -> Self {
         Self::While(attempt.into(), Box::new(self))
     }
+}
+
+fn quoted(path: &Path) -> String {
+    shlex::try_quote(&path.to_string_lossy()).unwrap_or_default().into_owned()
 }

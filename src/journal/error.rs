@@ -12,7 +12,8 @@ use refloat_event::Illegal;
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum JournalError {
     /// Others could read the history, or write it.
-    #[error("{} is open to other users (mode {mode:03o}); to close it: chmod {wanted:o} {}", path.display(), path.display())]
+    #[error("{} is open to other users (mode {mode:03o}); to close it: chmod {wanted:o} {}", path.display(),
+        shlex::try_quote(&path.to_string_lossy()).unwrap_or_default())]
     Wide { path: PathBuf, mode: u32, wanted: u32 },
     /// Another user could replace the history.
     #[error("{} belongs to another user (uid {owner}); choose a state folder of your own with --state", path.display())]

@@ -106,3 +106,21 @@ fn journal_is_replaced_only_by_a_whole_copy() {
         assert!(picture(&env, ".local").contains("/journal:today"));
     }
 }
+
+#[test]
+fn printed_repairs_quote_their_paths() {
+    let env = TestEnv::with_runbook("runbook: test/wipe\nrisk: destructive\nsteps: [{ id: say, note: hello }]\n");
+    env.write("my book.yaml", &env.read("r.yaml"));
+    env.chmod("my book.yaml", 0o666);
+    env.write("my hosts", "#!/bin/sh\n");
+    env.mkdir("my state");
+    env.chmod("my state", 0o777);
+    for (words, end) in [
+        (&["run", "my book.yaml", "-i", "i.yaml"][..], "my book.yaml'"),
+        (&["hosts", "-i", "my hosts"], "my hosts'"),
+        (&["runs", "--state", "my state"], "my state'"),
+    ] {
+        let said = env.refloat(words).all();
+        assert!(said.split_once("chmod ").is_some_and(|(_, command)| command.contains(end)), "{said}");
+    }
+}

@@ -254,7 +254,7 @@ impl Bundle {
                 "Its refloat needs the C library of this system or a newer one. For any Linux, give a static build with --binary."
             );
         }
-        outln!("To use it: tar xzf {shown} && cd {TOP} && cat README");
+        outln!("To use it: tar xzf {} && cd {TOP} && cat README", shlex::try_quote(&shown).unwrap_or_default());
     }
 
     fn json(&self, file: &Path) -> serde_json::Value {
