@@ -23,3 +23,24 @@ verify:
     hosts: postgres-3
     sudo: true
     wait: { within: 2m, until: { command: sql 'table notes', that: result.value == "new" } }
+
+variants:
+  - name: Patroni is paused, the primary is lost, and the standby with the last row is stopped
+    faults:
+      - run: { hosts: postgres-1, command: patronictl -c /etc/patroni/config.yml pause --wait }
+      - drop: { from: postgres-3, to: postgres-1, port: 5432 }
+      - run:
+          hosts: postgres-1
+          command: |
+            sql "select pg_terminate_backend(pid, 9000) from pg_stat_replication where application_name = 'postgres-3'"
+            sql "insert into notes values ('last')"
+      - wait: { hosts: postgres-2, until: "sql 'table notes' | grep last" }
+      - power_off: postgres-1
+      - run: { hosts: postgres-2, command: runuser -u postgres -- /usr/lib/postgresql/15/bin/pg_ctl -D /var/lib/postgresql/data stop }
+      - wait: { hosts: postgres-2, timeout: 3m, until: 'etcdctl put ready yes && test -z "$(etcdctl get /service/shop/leader)"' }
+    expect: { outcome: ok, changed: [ wake, promote ], outputs: { primary: postgres-2 } }
+    verify:
+      - id: arrives
+        hosts: postgres-3
+        sudo: true
+        wait: { within: 2m, until: { command: sql 'table notes', that: result.value == "last" } }

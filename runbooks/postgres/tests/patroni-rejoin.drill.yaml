@@ -25,3 +25,27 @@ expect: { outcome: ok, changed: [ aside ], outputs: { primary: postgres-2 } }
 verify:
   - { id: follows, hosts: postgres-1, sudo: true, require: { command: sql 'table notes', that: result.value == "new" } }
   - { id: kept, hosts: postgres-1, sudo: true, run: "grep -rq only-old /var/lib/postgresql/data.before-*" }
+
+variants:
+  - name: Patroni is paused, and a standby that was promoted by hand has taken a row
+    faults:
+      - run: { hosts: postgres-1, command: patronictl -c /etc/patroni/config.yml pause --wait }
+      - wait: { hosts: postgres-2, until: "sql 'table notes'" }
+      - run: { hosts: postgres-2, command: "sql 'select pg_promote(true, 100)' \"insert into notes values ('by-hand')\"" }
+    expect: { outcome: ok, changed: [ stop-server, aside, reinit ], outputs: { primary: postgres-2 } }
+    verify:
+      - { id: resume, hosts: postgres-2, sudo: true, run: patronictl -c /etc/patroni/config.yml resume --wait }
+      - { id: write, hosts: postgres-2, sudo: true, run: "sql \"insert into notes values ('new')\"" }
+      - id: follows
+        hosts: postgres-1
+        sudo: true
+        wait: { within: 1m, until: { command: sql 'table notes', parse: lines, that: 'result.value == ["by-hand", "new"]' } }
+      - { id: kept, hosts: postgres-1, sudo: true, run: "test -s /var/lib/postgresql/data.before-*/global/pg_control" }
+
+  - name: Patroni is paused, and the named primary is the one with that row
+    params: { server: postgres-2 }
+    faults:
+      - run: { hosts: postgres-1, command: patronictl -c /etc/patroni/config.yml pause --wait }
+      - run: { hosts: postgres-2, command: "sql 'select pg_promote(true, 100)' 'create table more ()'" }
+    expect: { outcome: refused, step: cluster-safe, message: discard_data }
+    verify: []

@@ -13,3 +13,25 @@ verify:
     hosts: postgres
     sudo: true
     wait: { within: 1m, until: { command: sql 'table notes', that: result.value == "last" } }
+
+variants:
+  - name: Patroni is paused, and the primary is reset with a row that no standby has
+    faults:
+      - run: { hosts: postgres-1, command: patronictl -c /etc/patroni/config.yml pause --wait }
+      - run: { hosts: postgres-3, command: runuser -u postgres -- /usr/lib/postgresql/15/bin/pg_ctl -D /var/lib/postgresql/data stop }
+      - drop: { from: postgres-2, to: postgres-1, port: 5432 }
+      - run:
+          hosts: postgres-1
+          command: sql 'select pg_terminate_backend(pid, 9000) from pg_stat_replication' "insert into notes values ('last')"
+      - power_off: postgres-1
+      - heal: partitions
+      - power_on: postgres-1
+      - wait: { hosts: postgres-1, timeout: 3m, until: "journalctl -b -u patroni | grep 'PAUSE: postgres is not running'" }
+    expect: { outcome: ok, changed: [ wake-primary, wake-standbys ], outputs: { primary: postgres-1, started: [ postgres-1, postgres-3 ] } }
+    verify:
+      - { id: resume, hosts: postgres-2, sudo: true, run: patronictl -c /etc/patroni/config.yml resume --wait }
+      - { id: write, hosts: postgres-1, sudo: true, run: "sql \"insert into notes values ('new')\"" }
+      - id: all-have-both
+        hosts: postgres
+        sudo: true
+        wait: { within: 1m, until: { command: sql 'table notes', parse: lines, that: 'result.value == ["last", "new"]' } }

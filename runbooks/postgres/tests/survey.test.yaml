@@ -605,7 +605,7 @@ cases:
           files.sh: { stdout: "data=/srv/pg\nuser=postgres\nhas=base\nDatabase system identifier=7\npid=10\npatroni=paused" }
     expect:
       outcome: ok
-      outputs: { state: degraded, causes: { manager_stopped: "*db-1*", manager_paused: "*patronictl resume*" } }
+      outputs: { state: degraded, causes: { manager_stopped: "*db-1*", manager_paused: "*Do not resume*" } }
 
   - name: a primary that lets others replicate has no standby
     params: { servers: db-1 }

@@ -6,6 +6,7 @@ pub mod given_up;
 mod members;
 pub mod model;
 mod patroni;
+pub mod pause;
 mod read;
 mod repmgr;
 mod risks;

@@ -32,7 +32,7 @@ pub enum Way {
     Fence,
     /// Finds out whether a failover has given up the primaries `server`, for a fence by another run.
     Returned,
-    /// Starts Patroni where it is stopped, first on the primary.
+    /// Starts Patroni where it is stopped, and in a pause PostgreSQL, first on the primary.
     PatroniStart,
     /// Chooses the standby that Patroni is told to promote. The runbook itself must ask whether a primary runs.
     PatroniFailover,
@@ -104,10 +104,12 @@ pub struct Patroni {
     pub scope: String,
     /// Its name as a member.
     pub name: String,
-    /// Whether its API has answered. The next two are unknown otherwise.
+    /// Whether its API has answered. `is_unlocked` and `is_copying` are unknown otherwise.
     pub answers: bool,
     /// Whether no member has the lock of the leader.
     pub is_unlocked: bool,
+    /// The member that has the lock, if the API has named one.
+    pub leader: Option<String>,
     /// Whether it takes a new copy now.
     pub is_copying: bool,
     /// The line of its log that says why it does not promote this server.

@@ -4,7 +4,7 @@ use super::advice::Advice;
 use super::advice::set::Set;
 use super::advice::view::View;
 use super::model::{Params, Patroni, Role, Server, Targets, Way};
-use super::ways;
+use super::{pause, ways};
 use crate::findings::Findings;
 use crate::outputs::postgres::{Cluster, Patronized};
 use crate::proposal::Proposal;
@@ -20,9 +20,19 @@ fn says(it: &Server, holds: impl Fn(&Patroni) -> bool) -> bool {
     it.patroni.as_ref().is_some_and(holds)
 }
 
+/// Whether PostgreSQL or its Patroni is stopped, and stays so.
+fn rests(it: &Server) -> bool {
+    it.manager_stopped || it.manager_paused && !it.running
+}
+
+/// Whether it is a second primary that only a pause lets run, and that has no commit of its own so far.
+fn gives_way(view: &View<'_>, it: &Server) -> bool {
+    it.manager_paused && view.writers.but(&[&view.head, &view.rivals, &view.ahead]).has(it)
+}
+
 /// The servers, sorted by what Patroni does about them.
 pub struct Sorted<'a> {
-    /// Patroni is stopped there, and its start loses nothing.
+    /// They rest, and their start loses nothing.
     to_start: Set<'a>,
     /// They cannot follow the primary with their data.
     to_rebuild: Set<'a>,
@@ -37,20 +47,26 @@ impl<'a> Sorted<'a> {
         let View { head, writers, ahead, installed, .. } = view;
         let own = installed.that(|it| it.patroni.is_some());
         let stopped = own.that(|it| it.manager_stopped);
-        let has_head = head.some() && writers.0.len() < 2 && !ahead.some() && !view.fed.some() && !head.one().disk_full;
-        let unfit = view.diverged.and(&[&view.outrun, &view.damaged]).but(&[head]);
-        let fit = view.copies.and(&[&view.blank]).but(&[&unfit]);
-        // a standby that starts without its primary is promoted
-        let leads = head.one().running || stopped.has(head.one()) && !view.rivals.some();
+        let is_newest = head.some() && !ahead.some() && !view.fed.some() && !head.one().disk_full;
+        let has_head = is_newest && writers.0.len() < 2;
+        // a paused Patroni takes no copy by itself, and would start a former primary as a second one
+        let unfit = view.diverged.and(&[&view.outrun, &view.damaged, &view.blank.that(|it| it.manager_paused)]);
+        let unfit = unfit.but(&[head]);
+        let former = view.primaries.that(|it| it.manager_paused).but(&[head]);
+        let fit = view.copies.and(&[&view.blank]).but(&[&unfit, &former]);
+        // a standby that starts without its primary is promoted, and only a pause keeps a stopped rival as it is
+        let leads = head.one().running || rests(head.one()) && !view.rivals.any(|it| it.running || !it.manager_paused);
+        let second = writers.that(|it| is_newest && !view.rivals.some() && gives_way(view, it));
         let may_copy = |it: &Server| says(it, |own| own.is_copying || !own.answers && !it.manager_stopped);
         let waiting =
             view.standbys.that(|it| own.has(it) && !stopped.has(it) && !writers.some() && it.waits_for.is_none());
         let is_held = |it: &Server| it.manager_paused || says(it, |own| own.is_unlocked && own.passed_over.is_some());
         let is_stuck = !waiting.any(|it| !is_held(it));
         Self {
-            to_start: stopped.that(|it| has_head && leads && fit.has(it)),
-            to_rebuild: unfit
-                .that(|it| has_head && head.one().answers && own.has(it) && !may_copy(it))
+            to_start: own.that(|it| rests(it) && has_head && leads && fit.has(it)),
+            to_rebuild: second
+                .and(&[&unfit.that(|_| has_head)])
+                .that(|it| head.one().answers && own.has(it) && !may_copy(it))
                 .but(&[&view.unproven]),
             electing: waiting.that(|_| !is_stuck),
             passed_over: waiting.that(|it| is_stuck && !it.manager_paused),
@@ -71,7 +87,7 @@ impl<'a> Sorted<'a> {
         Patronized {
             to_start: self.to_start.names(),
             to_rebuild: self.to_rebuild.first_name(),
-            own_writes: view.own_writes.and(&[&view.damaged, &view.outrun]).has(first),
+            own_writes: view.own_writes.and(&[&view.damaged, &view.outrun, &view.writers]).has(first),
             promote: view.newest.first_name(),
         }
     }
@@ -82,9 +98,11 @@ impl<'a> Sorted<'a> {
             Params { primary: advice.failed.names(), discard_data: view.damaged.some(), ..Params::default() };
         let is_stuck = advice.needs_primary && view.newest.one().patroni.is_some() && !self.electing.some();
         let has_store = !view.managed.any(|it| it.waits_for.is_some());
+        // between two histories, a person chooses
+        let takes_sides = !view.head.one().running && view.rivals.some();
         vec![
             Proposal::new("patroni_start", "postgres/patroni-start", Way::PatroniStart, Params::default())
-                .when(has_store && self.to_start.some()),
+                .when(has_store && self.to_start.some() && !takes_sides),
             Proposal::new("patroni_rejoin", "postgres/patroni-rejoin", Way::PatroniRejoin, rejoin)
                 .when(has_store && self.to_rebuild.some()),
             Proposal::new("patroni_failover", "postgres/patroni-failover", Way::PatroniFailover, failover)
@@ -113,7 +131,7 @@ pub fn in_charge(view: &View<'_>) -> Refusals {
 
 pub fn start(view: &View<'_>, found: &mut Cluster, targets: &mut Targets) -> Refusals {
     let View { head, ahead, fed, .. } = view;
-    let stopped = view.managed.that(|it| it.manager_stopped);
+    let stopped = view.managed.that(rests);
     let Sorted { to_start, .. } = Sorted::of(view);
     targets.to_start = to_start.names();
     found.needless.when(!stopped.some(), CannotDrive::AllRun);
@@ -123,7 +141,9 @@ pub fn start(view: &View<'_>, found: &mut Cluster, targets: &mut Targets) -> Ref
     refuse.when(ahead.some(), CannotStart::NewerData { ahead: ahead.names(), head: head.names() });
     refuse.when(head.one().disk_full, CannotStart::DiskFull { head: head.names() });
     refuse.when(!head.one().running && fed.some(), CannotStart::OtherPrimary { fed: fed.names() });
-    refuse.on(to_start.that(|it| it.manager_paused && !it.running).names(), CannotDrive::Paused);
+    // a paused Patroni starts a primary whoever has the lock
+    let is_woken = head.any(|it| it.manager_paused && !it.running && !pause::has_lock(view, it));
+    refuse.extend(pause::lock_holder(view).filter(|_| is_woken).map(|name| CannotDrive::Locked { name: name.into() }));
     refuse.on(stopped.names().only_if(refuse.is_empty() && !to_start.some()), CannotDrive::WouldLose);
     refuse
 }
@@ -131,12 +151,12 @@ pub fn start(view: &View<'_>, found: &mut Cluster, targets: &mut Targets) -> Ref
 pub fn failover(view: &View<'_>, params: &Params, found: &mut Cluster, targets: &mut Targets) -> Refusals {
     let mut refuse = ways::failover(view, params, found, targets);
     found.question = words::patroni_failover(view);
-    targets.to_start = view.newest.that(|it| it.manager_stopped).names();
+    targets.to_start = view.newest.that(rests).names();
     let electing = Sorted::of(view).electing;
     refuse.on(electing.names(), CannotDrive::Elects);
     // refloat cannot fence a primary that Patroni starts
-    let rests = view.primaries.that(|it| !it.running && !it.manager_stopped && !it.crashed && !view.writers.some());
-    refuse.on(rests.names(), CannotDrive::MayStart);
+    let starting = view.primaries.that(|it| !it.running && !rests(it) && !it.crashed && !view.writers.some());
+    refuse.on(starting.names(), CannotDrive::MayStart);
     found.needless.when(view.writers.some(), CannotFailOver::PrimaryAnswers { fed: view.writers.names() });
     refuse
 }
@@ -159,15 +179,16 @@ pub fn rejoin(view: &View<'_>, params: &Params, run: &str, found: &mut Cluster) 
         CannotRejoin::Unread { name: name.clone(), unread: it.unread.clone() },
     );
     refuse.when(!head.one().answers, CannotRejoin::NoPrimary);
+    // it can still take a commit, so that needs the copy
+    let may_stop = gives_way(view, it) && params.safety_copy != Some(false);
     refuse.when(
-        keeps && writers.and(&[ahead, &view.foreign]).has(it),
+        keeps && !may_stop && writers.and(&[ahead, &view.foreign]).has(it),
         CannotRejoin::HasOwnData { name: name.clone(), head: head.names() },
     );
     refuse.when(keeps && ahead.some(), CannotRejoin::NewerData { ahead: ahead.names(), head: head.names() });
     refuse
         .when(it.disk_full || head.one().disk_full, CannotRejoin::DiskFull { name: name.clone(), head: head.names() });
     refuse.when(it.disk_read_only, CannotRejoin::DiskReadOnly { name: name.clone() });
-    refuse.on(head.that(|it| it.manager_paused).names(), CannotDrive::Paused);
     refuse.on(head.that(|it| it.manager_stopped).names(), CannotDrive::NoLock);
     refuse
 }

@@ -4,6 +4,7 @@ use super::advice::Advice;
 use super::advice::set::Set;
 use super::advice::view::{View, lacks, mark_error};
 use super::model::{Blocker, Failure, Params, Role, Server, Way};
+use super::pause::Resume;
 use crate::cause::Cause;
 use crate::findings::Findings;
 use crate::proposal::Proposal;
@@ -272,7 +273,7 @@ fn of_members(view: &View<'_>, advice: &Advice<'_>, found: &mut Findings) {
     let repairs = super::repmgr::repairs(view);
     found.add(HostSet::of(repairs.iter().map(|(host, _)| host.clone())), Found::RepmgrOutdated { repairs });
     found.add(dead.names(), Found::ManagerStopped);
-    found.add(paused.names(), Found::ManagerPaused);
+    found.add(paused.names(), Found::ManagerPaused { resume: Resume::of(view) });
     found.add(strict.names().only_if(head.one().needed == 0), Found::PrimaryIsAsynchronous { head: head.names() });
     found.add(lax.names().only_if(head.one().needed > 0), Found::StandbyIsAsynchronous);
 }

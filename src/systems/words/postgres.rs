@@ -170,9 +170,12 @@ pub fn patroni_failover(view: &View<'_>) -> String {
 pub fn patroni_rejoin(view: &View<'_>, it: &Server, params: &Params, run: &str) -> String {
     let (name, head) = (&it.name, &view.head);
     let kept = params.copy_to.clone().unwrap_or_else(|| format!("{}.before-{run}", it.data));
+    let deletes = params.safety_copy == Some(false);
     let lines = sentences! {
         true => "Patroni on {name} is stopped, and then gives it a new copy of {head}.";
-        it.role != Role::Blank => "Commits that only it has leave the cluster. Its old data is kept in {kept}.";
+        view.writers.has(it) => "{name} runs as a primary: its clients must move to {head}.";
+        it.role != Role::Blank && !deletes => "Commits that only it has leave the cluster. Its old data is kept in {kept}.";
+        it.role != Role::Blank && deletes => "No copy of its old data is kept: commits that only it has are lost for good.";
         view.uncompared.has(it) => "It cannot be compared with {head}. If that was reset or restored, stop here.";
     };
     lines.join("\n")

@@ -49,6 +49,7 @@ struct PatroniCluster {
 struct PatroniMember {
     name: Option<String>,
     host: Option<String>,
+    role: Option<String>,
 }
 
 /// A round of Patroni with its default `loop_wait`, and a retry.
@@ -149,10 +150,8 @@ async fn ask_patroni<T: DeserializeOwned>(host: &Host<'_>, keys: &PatroniKeys, p
 }
 
 /// The members that Patroni's API lists. It lists none without its store, and forgets a dead one within a minute.
-async fn patroni_members(host: &Host<'_>, keys: &PatroniKeys) -> Option<Vec<Hint>> {
-    let PatroniCluster { members } = ask_patroni(&host.within(1), keys, "/cluster", &["members"]).await?;
-    let hint = |it: PatroniMember| Some(Hint { name: it.name?, ..hints::at(Source::Patroni, &it.host?) });
-    Some(members.into_iter().filter_map(hint).collect())
+async fn patroni_members(host: &Host<'_>, keys: &PatroniKeys) -> Option<Vec<PatroniMember>> {
+    ask_patroni(&host.within(1), keys, "/cluster", &["members"]).await.map(|PatroniCluster { members }| members)
 }
 
 /// Takes the cluster that Patroni's settings name, if there is one.
@@ -176,7 +175,10 @@ pub async fn patroni(host: &Host<'_>, it: &mut Server, machine: &Lines) -> Optio
     let (answers, status) = (status.is_some(), status.unwrap_or_default());
     let lines = log.unwrap_or_default().lines;
     it.manager_stopped = !runs && found.launch.running.is_some();
-    it.hints = members.flatten().unwrap_or_default();
+    let members = members.flatten().unwrap_or_default();
+    let leader = members.iter().find(|it| it.role.as_deref() == Some("leader")).and_then(|it| it.name.clone());
+    let hint = |it: PatroniMember| Some(Hint { name: it.name?, ..hints::at(Source::Patroni, &it.host?) });
+    it.hints = members.into_iter().filter_map(hint).collect();
     // a store that runs on this server is likely to run on the others
     let store = keys.etcd.iter().flat_map(|list| list.split(',')).map(|place| split_place(place.trim()).0);
     if store.clone().any(|address| it.own.iter().any(|own| own == address)) {
@@ -198,6 +200,7 @@ pub async fn patroni(host: &Host<'_>, it: &mut Server, machine: &Lines) -> Optio
         name: keys.name,
         answers,
         is_unlocked: status.cluster_unlocked,
+        leader,
         is_copying: status.state == "creating replica",
         passed_over: passed_over.map(|line| line.rsplit("INFO: ").next().unwrap_or(line).to_owned()),
     });

@@ -14,7 +14,7 @@ use futures_util::future::join_all;
 use super::advice::advise;
 use super::advice::view::{View, sample};
 use super::model::{Params, Route, Server, Source, Vars, Way};
-use super::ways;
+use super::{pause, ways};
 use crate::address::ip;
 use crate::examine::Subject;
 use crate::host::{Answer, Host, NoAnswer, ask_if};
@@ -55,6 +55,7 @@ pub async fn all(hosts: &[(Host<'_>, Vars)], params: &Params, way: Option<Way>) 
         if let Some(Err(why)) = read { unasked(&it, &why) } else { it }
     });
     let mut servers = join_all(read).await;
+    pause::share(&mut servers);
     // a silent host may have left its old address to another
     let taken: Vec<String> = servers.iter().flat_map(|it| it.own.clone()).collect();
     for ((host, _), it) in hosts.iter().zip(&mut servers).filter(|(_, it)| !it.reachable) {

@@ -4,6 +4,7 @@ use std::fmt;
 
 use crate::cause::Cause;
 use crate::postgres::model::{Hint, LockQueue, Server};
+use crate::postgres::pause::Resume;
 use crate::words::postgres as words;
 use crate::words::refusals::postgres::CannotLead;
 use refloat_quorum::HostSet;
@@ -213,14 +214,48 @@ evidence! {
         ManagerStopped as Cause::ManagerStopped =>
             "Patroni does not run on {hosts}, so it neither promotes nor demotes PostgreSQL there. Start it; if \
              that fails, its log says why.";
-        ManagerPaused as Cause::ManagerPaused =>
-            "Patroni is paused, so it neither fails over nor starts PostgreSQL. End that with `patronictl resume`.";
+        ManagerPaused { resume: Resume } as Cause::ManagerPaused =>
+            "Patroni is paused, so it neither fails over nor starts PostgreSQL. {resume}";
         PrimaryIsAsynchronous { head: HostSet } as Cause::Asynchronous =>
             "Commits on {head} wait for no standby, although {hosts} has synchronous_standby_names. If they should \
              wait, set that on {head} too.";
         StandbyIsAsynchronous as Cause::Asynchronous =>
             "{hosts} has no synchronous_standby_names, so commits would wait for no standby after a failover. Set \
              it there too.";
+    }
+}
+
+impl fmt::Display for Resume {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Promotes { newer } => write!(
+                f,
+                "Do not resume it yet: it may promote a standby{}. First run postgres/start, or if the primary is \
+                 lost, postgres/failover: both compare the copies.",
+                if newer.is_empty() { String::new() } else { format!(", and drop the commits that only {newer} has") }
+            ),
+            Self::Demotes { writers } => write!(
+                f,
+                "Do not resume it yet: {writers} is not shown to have its lock, and may be demoted and rewound. Check \
+                 that Patroni runs there and that its API answers, and diagnose again."
+            ),
+            Self::Rewinds { leader, others } => write!(
+                f,
+                "Do not resume it yet: {leader} has its lock, so it may rewind {others}, and drop the commits that \
+                 are only there. First run postgres/rejoin for the side that must give way: that keeps a copy."
+            ),
+            Self::MayRewind { leader, others } => write!(
+                f,
+                "{leader} has its lock, but {others} cannot be compared with it. After a resume, Patroni may drop the \
+                 commits that are only there. Unless that data is gone for good, first bring it back or set it \
+                 aside, and diagnose again."
+            ),
+            Self::LosesNothing { leader } => write!(
+                f,
+                "{leader} has its lock, and no other server has commits of its own. So if the pause is no longer \
+                 needed, `patronictl resume` loses nothing now."
+            ),
+        }
     }
 }
 

@@ -294,15 +294,17 @@ reasons! {
         NotManaged => "Patroni is not found there, and is in charge of the others; leave it out of `servers`";
         /// Patroni gets no answer from its store.
         NoStore => "Patroni gets no answer from its store; recover that first";
-        /// Patroni runs on each server.
-        AllRun => "Patroni runs on each server";
+        /// Patroni runs on each server, and no pause keeps PostgreSQL stopped.
+        AllRun => "Patroni runs on each server, and no pause keeps PostgreSQL stopped";
         /// The primary is not in reach, so Patroni would promote a standby.
         WouldPromote =>
             "no server in reach was the primary, so Patroni would promote a standby: see postgres/patroni-failover";
         /// Patroni might rewind the server, or promote the wrong one.
-        WouldLose => "a start of Patroni there could lose commits: see `refloat diagnose`";
-        /// Patroni is paused.
-        Paused => "Patroni is paused, so it would not start PostgreSQL: run `patronictl resume` where it runs";
+        WouldLose => "a start there could lose commits: see `refloat diagnose`";
+        /// Patroni is paused, and another member has its lock.
+        Locked { name: String } =>
+            "{name} has Patroni's lock, and may be a primary. Bring it back or add it to the servers. If it is down, \
+             the lock expires: diagnose again";
         /// Patroni is about to elect a primary.
         Elects => "Patroni is about to elect a primary by itself; wait, and diagnose again";
         /// The old primary is stopped, and its Patroni may start it.
