@@ -46,6 +46,22 @@ variants:
       - wait: *queue
     verify: [ *arrived ]
 
+  - name: the blocker sends its next statement while the question is open
+    faults:
+      - run:
+          hosts: postgres-1
+          command: |
+            mkfifo /run/next
+            systemd-run sh -c '(echo "begin; lock notes;"; cat /run/next; sleep 600) | runuser -u postgres psql'
+      - wait: *idle
+      - run: *clients
+      - wait: *queue
+      - { before: cancel, run: { hosts: postgres-1, command: "echo 'select 42;' >/run/next" } }
+      - before: cancel
+        wait: { hosts: postgres-1, until: sql 'select query from pg_stat_activity' | grep 'select 42' }
+    expect: { outcome: failed, step: freed }
+    verify: []
+
   - name: clients stand in line for one row
     faults:
       - run: { hosts: postgres-1, command: sql 'insert into notes values (0)' }

@@ -20,7 +20,7 @@ world:
       wal.sh: { stdout: "scan=000000010000000000000080\nrecord=lsn: 0/90000000\ncommit=lsn: 0/80000000" }
       live.sh: { stdout: 'live={"lock_queue": {"sessions": 9, "seconds": 40, "blocker": {"pid": 77, "began": "5.25"}}}' }
       "* cancel *": { stdout: "true" }
-      "* blocks *": { stdout: "false" }
+      "* blocks 77": { stdout: "false" }
   db-2: { unreachable: true }
 
 cases:
@@ -41,5 +41,5 @@ cases:
     expect: { outcome: refused, step: agree, changed: [] }
 
   - name: the query does not end
-    world: { db-1: { commands: { "* blocks *": { stdout: "true" } } } }
+    world: { db-1: { commands: { "* blocks 77": { stdout: "true" } } } }
     expect: { outcome: failed, step: freed }

@@ -14,6 +14,7 @@ world:
       "* catch_up *": { stdout: "true" }
       "* commit": { stdout: "true" }
       "* copy": {}
+      "* kept": { stdout: "true" }
       "* checkpoint": { stdout: "true" }
       "* slots db_1": {}
       "* standby ''": {}
@@ -82,8 +83,12 @@ cases:
       outcome: ok
       changed: [ fence, rewind, repoint, start, writable ]
       skipped: [ copy ]
-      commands: { db-1: [ "* rewind true" ] }
+      commands: { db-1: [ "* rewind true", "* catch_up '2566914048 2'" ] }
       outputs: { primary: db-2, by: a rewind }
+
+  - name: the copy of its commits is gone in the end
+    world: { db-1: { commands: { "* kept": { stdout: "false" } } } }
+    expect: { outcome: failed, step: kept }
 
   - name: a rewind that fails leads to a new copy
     world: { db-1: { commands: { "* rewind true": { stdout: "false" } } } }

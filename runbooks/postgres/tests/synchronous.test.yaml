@@ -11,6 +11,7 @@ world:
       control.sh leads: { stdout: "true" }
       "* release": {}
       "* require": {}
+      "* confirms *": { stdout: "true" }
       "* commit": { stdout: "true" }
       files.sh:
         stdout: |
@@ -49,6 +50,10 @@ cases:
               listen_addresses=*
           live.sh: { stdout: 'live={"senders": ["s"]}' }
     expect: { outcome: ok, commands: { db-1: [ "* require" ] } }
+
+  - name: the setting does not come into force
+    world: { db-1: { commands: { "* confirms *": { stdout: "false" } } } }
+    expect: { outcome: failed, step: in-force }
 
   - name: it is not required while it is missing
     params: { required: true }

@@ -20,7 +20,7 @@ use super::system::{Context, Picture, Request, System};
 use super::words::postgres as words;
 use super::words::refusals::postgres::{
     CannotCancel, CannotChange, CannotDrive, CannotFailOver, CannotLead, CannotPromote, CannotRejoin, CannotRestart,
-    CannotRetire, CannotStart, CannotSwitch, NoFailover, NoLogin, NoPatroni, NotGivenUp, Unread, Unsupported,
+    CannotRetire, CannotStart, CannotSwitch, FellShort, NoFailover, NoLogin, NoPatroni, NotGivenUp, Unread, Unsupported,
 };
 use advice::view::View;
 use model::{Earlier, Params, Server, Targets, Vars, Way};
@@ -99,7 +99,7 @@ impl System for Postgres {
             Way::Members => return Vec::new(),
             Way::Read => return vec![Unread::ALL],
             Way::Promote => return vec![CannotPromote::ALL, NoFailover::ALL],
-            Way::Promoted => return vec![Unread::ALL, NoFailover::ALL],
+            Way::Promoted => return vec![Unread::ALL, FellShort::ALL, NoFailover::ALL],
             Way::Fence => return vec![CannotRetire::ALL, NoFailover::ALL],
             Way::Returned => return vec![NotGivenUp::ALL],
             Way::PatroniStart => return under_patroni(&[CannotStart::ALL]),
@@ -161,7 +161,7 @@ fn plan(
             let release = !new.released && new.needed > new.confirming(&now.senders);
             cluster.primary = now.clone();
             cluster.plan = Some(Plan::Promoted { served, release });
-            ways::problems(&view.all.that(|it| it.unasked || it.timeline == 0))
+            ways::promoted(&view.all, new)
         }
         Some(Way::Fence) => {
             let back = view.all.that(|it| context.subject.as_ref() == Some(&it.name));

@@ -24,9 +24,9 @@ pub enum Way {
     Rejoin,
     /// Chooses the standby to promote. The runbook itself must ask whether a primary runs.
     Failover,
-    /// With `again`: refuses if another standby has more by now, or the old primary answers.
+    /// With `again`: refuses if the standby has less by now, another has more, or the old primary answers.
     Promote,
-    /// With `again`: refuses if the new primary cannot be read.
+    /// With `again`: refuses if the new primary cannot be read, or lacks WAL that it had when it was chosen.
     Promoted,
     /// With `again`, in a duty: refuses if the returned server may be the only primary, or have the best copy.
     Fence,

@@ -9,7 +9,7 @@ use crate::refusal::Refusals;
 use crate::words::postgres as words;
 use crate::words::refusals::postgres::{
     CannotCancel, CannotChange, CannotFailOver, CannotPromote, CannotRejoin, CannotRestart, CannotRetire, CannotStart,
-    CannotSwitch, NoLogin, Unread, Unsupported,
+    CannotSwitch, FellShort, NoLogin, Unread, Unsupported,
 };
 
 fn problem(it: &Server) -> String {
@@ -185,8 +185,24 @@ pub fn promote(now: &Set<'_>, before: &View<'_>) -> Refusals {
     let now = now.that(|_| !before.writers.some() && !unread.some());
     let mut refuse = Refusals::default();
     refuse.when(unread.some(), CannotPromote::Unread { problems: problems(&unread) });
+    refuse.when(
+        now.has(new) && (new.timeline, new.last_record) < (chosen.timeline, chosen.last_record),
+        CannotPromote::HasLess { name: new.name.clone() },
+    );
     refuse.when(now.any(|it| has_more(it) && !stray.contains(&it.name)), CannotPromote::AnotherIsNewer);
     refuse.when(now.any(|it| it.upstream_answers && direct.contains(&it.name)), CannotPromote::PrimaryIsBack);
+    refuse
+}
+
+/// Checks that the new primary has replayed all the WAL for which it was chosen.
+pub fn promoted(now: &Set<'_>, chosen: &Server) -> Refusals {
+    let mut refuse = problems(&now.that(|it| it.unasked || it.timeline == 0));
+    // its own writes say nothing about that, so the end of the old timeline counts
+    let is_short = |it: &Server| left_at(it, chosen).unwrap_or(it.last_record + 1) <= chosen.last_record;
+    refuse.when(
+        refuse.is_empty() && now.any(|it| it.name == chosen.name && is_short(it)),
+        FellShort::Wal { name: chosen.name.clone(), position: chosen.lsn.clone().unwrap_or_default() },
+    );
     refuse
 }
 

@@ -126,7 +126,7 @@ pub fn failover(view: &View<'_>, old: &Set<'_>, reset: &Set<'_>, followers: &Set
     let is_whole = |it: &Server| head.has(it) && !view.ahead.some() && !view.rivals.some();
     let losses = |it @ Server { name, unread, timeline, .. }: &Server| {
         sentences! {
-            newest.has(it) => "Promote {name} ({}): no standby in reach has more WAL.", it.unit;
+            newest.has(it) => "Promote {name} ({}), at {}: no standby in reach has more WAL.", it.unit, it.lsn.as_deref().unwrap_or("?");
         newest.has(it) && !it.committed.is_empty() => "Its last commit is of {}.", it.committed.split('.').next().unwrap_or_default().to_owned() + " UTC";
         newest.has(it) && (it.apply_delay > 0 || it.paused) => "It holds changes back, and will apply them all.";
         newest.has(it) && (it.blocked || it.crowded) => "Its clients are in the way, so it is restarted first.";

@@ -159,10 +159,23 @@ reasons! {
     pub enum CannotPromote {
         /// The standbys cannot be compared again.
         Unread { problems: Refusals } => "the standbys cannot be compared again. {}", in_one_line(problems);
+        /// The standby has less WAL than when it was chosen.
+        HasLess { name: String } => "{name} has less WAL than when it was chosen. Run `refloat diagnose` again";
         /// Another standby has received more by now.
         AnotherIsNewer => "another standby has received more by now. Run postgres/failover again";
         /// The old primary answers again.
         PrimaryIsBack => "the old primary answers again";
+    }
+}
+
+reasons! {
+    /// A promotion has lost more than was agreed.
+    pub enum FellShort {
+        /// The new primary has left the old timeline too early.
+        Wal { name: String, position: String } =>
+            "{name} was promoted before it had replayed its WAL up to {position}, as with a recovery target or a \
+             corrupt record. Keep clients away from it, and copy its pg_wal now, which may still have those commits. \
+             Then see `refloat diagnose`";
     }
 }
 
