@@ -17,7 +17,8 @@ fn recipe(page: &str, words: &str) -> String {
 fn paste(env: &TestEnv, recipe: &str) -> String {
     env.write("pasted", &format!("PATH=$HOME/bin:$PATH\ncd live\n{recipe}echo \"still in $PWD\"\n"));
     let mut shell = env.program("sh", &["pasted"]);
-    let said = shell.env("HOME", env.path("")).env("TMPDIR", env.path("clones")).env("COPY", env.path("kept")).capture();
+    let said =
+        shell.env("HOME", env.path("")).env("TMPDIR", env.path("clones")).env("COPY", env.path("kept")).capture();
     assert!(said.out.ends_with("/live\n"), "{}", said.all());
     said.all()
 }
@@ -115,12 +116,14 @@ fn printed_repairs_quote_their_paths() {
     env.write("my hosts", "#!/bin/sh\n");
     env.mkdir("my state");
     env.chmod("my state", 0o777);
-    for (words, end) in [
-        (&["run", "my book.yaml", "-i", "i.yaml"][..], "my book.yaml'"),
-        (&["hosts", "-i", "my hosts"], "my hosts'"),
-        (&["runs", "--state", "my state"], "my state'"),
-    ] {
-        let said = env.refloat(words).all();
-        assert!(said.split_once("chmod ").is_some_and(|(_, command)| command.contains(end)), "{said}");
+    let lines: [&[&str]; 3] = [
+        &["run", "my book.yaml", "-i", "i.yaml"],
+        &["hosts", "-i", "my hosts"],
+        &["run", "r.yaml", "-i", "i.yaml", "--state", "my state"],
+    ];
+    for words in lines {
+        let said = env.program(TestEnv::bin(), words).capture().all();
+        let path = said.split_once("chmod ").and_then(|(_, rest)| rest.split_whitespace().nth(1));
+        assert!(path.is_some_and(|path| path.starts_with('\'')), "{said}");
     }
 }

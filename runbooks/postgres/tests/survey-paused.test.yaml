@@ -158,6 +158,19 @@ cases:
       outcome: ok
       outputs: { causes: { manager_paused: "*loses nothing*" }, patroni: { to_start: [], to_rebuild: null } }
 
+  - name: without a pause, a stop of the hanging primary would be a failover
+    world:
+      db-1:
+        commands:
+          live.sh: { stdout: exit=124 }
+          files.sh: { stdout: "user=postgres\ndata=/srv/pg\nhas=base\nDatabase system identifier=7\npid=10" }
+      "db-[2:3]": { unreachable: true }
+    expect: { outcome: ok, outputs: { causes: { no_answer: "*stop or kill*Before you stop the primary*patronictl pause*" } } }
+
+  - name: a lost server may be a former primary
+    world: { db-1: { unreachable: true }, db-2: *promoted }
+    expect: { outcome: ok, outputs: { causes: { silent: "*db-1*keep Patroni from starting there*" } } }
+
   - name: only a stopped Patroni remembers a pause
     world:
       db-1:

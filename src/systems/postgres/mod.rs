@@ -20,7 +20,8 @@ use super::system::{Context, Picture, Request, System};
 use super::words::postgres as words;
 use super::words::refusals::postgres::{
     CannotCancel, CannotChange, CannotDrive, CannotFailOver, CannotLead, CannotPromote, CannotRejoin, CannotRestart,
-    CannotRetire, CannotStart, CannotSwitch, FellShort, NoFailover, NoLogin, NoPatroni, NotGivenUp, Unread, Unsupported,
+    CannotRetire, CannotStart, CannotSwitch, FellShort, NoFailover, NoLogin, NoPatroni, NotGivenUp, Unread,
+    Unsupported,
 };
 use advice::view::View;
 use model::{Earlier, Params, Server, Targets, Vars, Way};

@@ -29,14 +29,26 @@ pub fn has_lock(view: &View<'_>, it: &Server) -> bool {
 #[derive(Debug)]
 pub enum Resume {
     /// No primary runs. The standbys lack commits of `newer`.
-    Promotes { newer: HostSet },
+    Promotes {
+        newer: HostSet,
+    },
     /// These primaries run, and none is shown to have the lock.
-    Demotes { writers: HostSet },
+    Demotes {
+        writers: HostSet,
+    },
     /// The `others` have or can take commits that the leader lacks.
-    Rewinds { leader: HostSet, others: HostSet },
+    Rewinds {
+        leader: HostSet,
+        others: HostSet,
+    },
     /// The `others` cannot be compared with the leader.
-    MayRewind { leader: HostSet, others: HostSet },
-    LosesNothing { leader: HostSet },
+    MayRewind {
+        leader: HostSet,
+        others: HostSet,
+    },
+    LosesNothing {
+        leader: HostSet,
+    },
 }
 
 impl Resume {

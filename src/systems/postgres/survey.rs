@@ -148,6 +148,8 @@ fn of_copies(view: &View<'_>, Advice { out, locked_out, .. }: &Advice<'_>, found
     );
     if connected(view).some() {
         found.add(silent.names(), Found::SilentButConnected { connected: connected(view).names(), head: head.names() });
+    } else if driven.some() && head.one().timeline > 1 {
+        found.add(silent.names(), Found::MayBeRewound);
     } else {
         found.add(silent.names(), Found::Silent { has_primary: view.primaries.some() });
     }
@@ -316,6 +318,14 @@ fn ways_on(view: &View<'_>, advice: &Advice<'_>, found: &mut Findings) {
         (Cause::CannotLead, newest.clone()),
         (Cause::Crash, newest.that(|_| !head.some())),
     ];
+    // the advice for these causes may be to stop it
+    for cause in [Cause::NewerData, Cause::TwoHistories, Cause::NoAnswer, Cause::RequestsHang] {
+        let is_meant =
+            matches!(cause, Cause::NewerData | Cause::TwoHistories) || found.hosts(cause).overlaps(&head.names());
+        if is_meant && head.any(|it| it.running && it.patroni.is_some() && !it.manager_paused && !it.manager_stopped) {
+            found.remark(Found::StopFailsOver { cause });
+        }
+    }
     if view.managed.some() {
         return;
     }

@@ -23,9 +23,9 @@ evidence! {
              `advertise-client-urls`, and the firewall for that port.";
         TwoHistories { newest: String } as Cause::TwoHistories =>
             "{hosts} and {newest} have different histories, and each may have writes that the other lacks. Finish \
-             any open duty. Otherwise decide whose data stays, and stop etcd on the other side. Then run \
-             etcd/replace-member if there is a leader, or else etcd/quorum-loss-restore, with `-p history=HOST -p \
-             discard_data=true`.";
+             any open duty. Otherwise compare what clients have written to each, and decide whose data stays. Stop \
+             etcd on the other side, and keep its data. Then run etcd/replace-member if there is a leader, or else etcd/quorum-loss-restore, \
+             with `-p history=HOST -p discard_data=true`.";
         FromDatabase { name: String, index: u64, file: String } as Cause::Damaged =>
             "To start from the sound database of {name} at index {index}, stop the service there, and run \
              etcd/backup-restore with `-p backup_host={name} -p backup={file} -p skip_hash_check=true -p \

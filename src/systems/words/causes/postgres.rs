@@ -21,15 +21,21 @@ evidence! {
             silent;
         IfYouCannot { cause: Cause, way: Without } as *cause => "If you cannot, {}.", way;
         Salvage { reset: HostSet } as Cause::NoData =>
-            "Without one, remove standby.signal on {}, start it, and save what pg_resetwal has left with pg_dump.",
+            "Without one, copy the data folder of {} elsewhere. Then remove standby.signal there, start it, and save \
+             what pg_resetwal has left with pg_dump.",
             reset;
         Damaged as Cause::Damaged =>
             "The data of {hosts} is corrupt. If its files were only moved, put them back. Do not run pg_resetwal: \
              that drops commits which the other servers may have.";
         Managed { manager: String } as Cause::Managed =>
-            "{} is in charge of PostgreSQL on {hosts}, so refloat only reads. Make any change with that program.",
+            "{} is in charge of PostgreSQL on {hosts}, so refloat only reads. Make any change with that program. \
+             Before it promotes or rebuilds a server, compare the timelines and positions, and copy the data of each \
+             server that is ahead.",
             manager;
         UnderPatroni as Cause::Managed => "Patroni is in charge of PostgreSQL on {hosts}, so refloat works through it.";
+        StopFailsOver { cause: Cause } as *cause =>
+            "Before you stop the primary, run `patronictl pause --wait`. Otherwise Patroni promotes a standby, and may \
+             drop the commits that it lacks.";
         PatroniIsSilent as Cause::Managed =>
             "The API of Patroni on {hosts} does not answer, so it is unknown whether it will elect a primary. Read its log.";
         PatroniElects as Cause::Election =>
@@ -98,6 +104,10 @@ evidence! {
             "{hosts} cannot be reached. If you can, bring {} back: that loses nothing{}.",
             if hosts.len() == 1 { "it" } else { "them" },
             if *has_primary { ", unless a failover has left an open duty there" } else { "" };
+        MayBeRewound as Cause::Silent =>
+            "{hosts} cannot be reached. If it was the primary, Patroni may drop the commits that only it has when it \
+             returns: to keep them, keep Patroni from starting there, and diagnose again. Bringing a standby back \
+             loses nothing.";
         FedByStranger as Cause::Unlisted =>
             "The server that {hosts} streams from answers, but refloat cannot ask it. Repair SSH there, or add it \
              to the group postgres.";
@@ -155,7 +165,7 @@ evidence! {
              database. A failover does not help.",
             left,
             reserved / 1_000_000,
-            holders.iter().flat_map(|it| ["End or drop ", it, ". "]).collect::<String>();
+            holders.iter().flat_map(|it| ["End or drop ", it, ", once its owner agrees to lose what it holds. "]).collect::<String>();
         ArchiveFails { file: String } as Cause::ArchiveFails =>
             "{hosts} has not archived its WAL from {} on, and keeps it until the disk is full. Repair \
              archive_command: its log has the error.",
@@ -197,7 +207,9 @@ evidence! {
             "Replay is paused on {hosts}. It needs the primary's {}: set that, and restart it. \
              pg_wal_replay_resume() would shut it down.",
             settings.join(", ");
-        Paused as Cause::Paused => "Replay is paused on {hosts}. Run pg_wal_replay_resume() to let it go on.";
+        Paused as Cause::Paused =>
+            "Replay is paused on {hosts}. If that keeps data from a mistake on the primary, save it with pg_dump \
+             first. Run pg_wal_replay_resume() to let it go on.";
         ReplayBlocked as Cause::ReplayBlocked =>
             "A query holds up the replay on {hosts}, so clients read old data there. End it, or lower \
              max_standby_streaming_delay.";
@@ -212,8 +224,9 @@ evidence! {
             if *needs_primary { "run postgres/failover with discard_data=true" } else { "remove it there" };
         Alone as Cause::Missing => "No standby streams from {hosts}. If it should have any, name them too.";
         ManagerStopped as Cause::ManagerStopped =>
-            "Patroni does not run on {hosts}, so it neither promotes nor demotes PostgreSQL there. Start it; if \
-             that fails, its log says why.";
+            "Patroni does not run on {hosts}, so it neither promotes nor demotes PostgreSQL there. A start by hand \
+             may promote a standby or rewind this server: postgres/start compares the copies first. If a start has \
+             failed, Patroni's log says why.";
         ManagerPaused { resume: Resume } as Cause::ManagerPaused =>
             "Patroni is paused, so it neither fails over nor starts PostgreSQL. {resume}";
         PrimaryIsAsynchronous { head: HostSet } as Cause::Asynchronous =>
@@ -280,7 +293,7 @@ impl fmt::Display for Without {
             Self::NewDisk(name) => {
                 write!(f, "give {name} a sound disk, and run postgres/rejoin with discard_data=true")
             }
-            Self::Replace(name) => write!(f, "replace {name}, and run postgres/rejoin"),
+            Self::Replace(name) => write!(f, "replace {name}, keep its old disk, and run postgres/rejoin"),
             Self::MoveData(name) => write!(f, "move the data of {name} to a sound host, or restore a backup"),
             Self::FailOver(name) => {
                 write!(f, "keep PostgreSQL stopped on {name}, and run postgres/failover with primary={name}")

@@ -15,7 +15,9 @@ evidence! {
     /// A cause of the advice about which no more is known.
     pub enum General(hosts) {
         TwoLeaders { product: &'static Product } as Cause::TwoLeaders =>
-            "Both {} lead and take writes. Decide which side keeps its data, and stop {product} on the other.",
+            "Both {} lead and take writes. Decide which side keeps its data by what clients have written there, and not \
+             by its index. Back both up, and stop {product} on the other. Keep it stopped, with its data, and diagnose \
+             again.",
             hosts.join(" and ");
         Silent as Cause::Silent =>
             "{hosts} cannot be reached. If you can, bring {} back: that loses nothing.",
@@ -52,14 +54,15 @@ evidence! {
         NoAnswer { product: &'static Product } as Cause::NoAnswer =>
             "{product} runs on {hosts} and does not answer. Check the address of its API, or restart it.";
         RequestsHang { product: &'static Product } as Cause::RequestsHang =>
-            "Requests to {hosts} get no answer. If all do so, the leader's disk may hang: check it, and stop \
-             {product} there so that another server leads.";
+            "Requests to {hosts} get no answer. If all do so, the leader's disk may hang: check it. If the others \
+             are a majority, stop {product} there so that another server leads.";
         RequestsFail as Cause::RequestsFail => "Requests to {hosts} fail. Read the log there.";
         NotAsked as Cause::NotAsked =>
             "refloat could not send a client's request to {hosts}, so it cannot tell whether clients are served.";
         Diverged { product: &'static Product } as Cause::Diverged =>
-            "The data of {hosts} differs from that of the others, so answers depend on the server. Decide which is \
-             right, and replace the other with {} and discard_data=true.",
+            "The data of {hosts} differs from that of the others, so answers depend on the server. Compare what \
+             each answers, and decide which is right. Replace the other with {} and discard_data=true, which sets \
+             its data aside.",
             product.rejoin;
         NewerData { product: &'static Product } as Cause::NewerData =>
             "{hosts} may have writes that the cluster lacks, and must not start with them. To give them up, run {} \
@@ -75,7 +78,8 @@ evidence! {
             if *has_other_copy { format!("{} with discard_data=true", product.force) } else { product.restore.into() };
         RolledBack as Cause::RolledBack =>
             "{hosts} has lost writes since a recovery read its data. That run may have kept them beside the data, \
-             there as *.before-RUN or elsewhere as *.fenced-RUN: put the newest copy back. To give them up, delete \
+             there as *.before-RUN or elsewhere as *.fenced-RUN. `refloat copies` shows the index of each: stop the \
+             server, move its present data aside, and put the newest copy back. To give them up, delete \
              *.last-entry.json beside the data folder.";
         UnreadNote as Cause::UnreadNote =>
             "The file *.last-entry.json beside the data folder of {hosts} cannot be read, so a disk that has gone \
@@ -169,14 +173,14 @@ evidence! {
         SearchFailed { host: String, why: String } as Cause::NoData => "{host}: {why}.";
         FencedCopy { product: &'static Product, index: u64, files: Vec<String>, ending: String } as Cause::RolledBack =>
             "No data in use is sound, but {hosts} has a sound copy up to index {index} from an earlier recovery. To \
-             go on with it, stop {product} there, put {}, likewise any node-id{ending}, enable its service, and \
-             diagnose again. If your own backup is newer, restore that with {}.",
+             go on with it, stop {product} there, and copy its data folder elsewhere. Then put {}, likewise any \
+             node-id{ending}, enable its service, and diagnose again. If your own backup is newer, restore that with {}.",
             files.iter().map(|file| format!("{file}{ending} in place of {file}")).collect::<Vec<_>>().join(" and "),
             product.restore;
         KeptBackup { product: &'static Product, file: String, data_dir: String } as Cause::RolledBack =>
             "No data in use is sound, but {hosts} has a backup of its data from an earlier recovery. To go on with \
-             it, stop {product} there, put the files of {file} in place of those in {data_dir}, enable its service, \
-             and diagnose again. If your own backup is newer, restore that with {}.",
+             it, stop {product} there, and copy {data_dir} elsewhere. Then put the files of {file} in place of those \
+             in {data_dir}, enable its service, and diagnose again. If your own backup is newer, restore that with {}.",
             product.restore;
     }
 }
@@ -196,9 +200,13 @@ evidence! {
 evidence! {
     /// A remark on another way on.
     pub enum WayOn(hosts) {
-        EmptyVolume { cause: Cause } as *cause => "If the volume is lost, mount an empty one and diagnose again.";
+        EmptyVolume { cause: Cause } as *cause =>
+            "If the volume is lost, keep the server stopped, since it would vote without its data. Then mount an empty \
+             one and diagnose again.";
         LargerVolume as Cause::DiskFull => "If you cannot, move that folder to a larger volume.";
-        OneSide as Cause::Partition => "If you cannot, shut down the hosts of one side and diagnose again.";
+        OneSide as Cause::Partition =>
+            "If you cannot, shut down the hosts of one side and diagnose again. Let the side with a leader run, or else \
+             the one with the highest index, and keep the disks of the other.";
         NoMajority as Cause::Diverged => "No majority agrees, so the leader's data may be the wrong one.";
         Rejoin { cause: Cause, product: &'static Product } as *cause =>
             "If its data is beyond repair, copy the leader's data: run {} with discard_data=true.",

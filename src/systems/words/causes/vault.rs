@@ -26,8 +26,9 @@ evidence! {
              about a minute. If this lasts, `consul kv get -detailed vault/core/lock` shows the session that holds it.",
             holder.as_ref().map(|it| format!(", which {it} had last")).unwrap_or_default();
         StorageIsEmpty { storage: &'static str } as Cause::NoData =>
-            "{hosts} finds no data in {storage}. Check the `path` in its settings, or restore a backup of \
-             {storage}. Do not initialize a Vault that has had data.";
+            "{hosts} finds no data in {storage}. Check the `path` in its settings. If the data is gone, restore a \
+             backup of {storage}, but first save what else is there: a restore replaces that too. Do not \
+             initialize a Vault that has had data.";
         CheckConsul as Cause::ErrorReply =>
             "It keeps its data in Consul: check that its `path` there still has the data, and that Consul takes \
              its token. Do not restart or initialize Vault until then.";
@@ -38,8 +39,9 @@ evidence! {
             "A restore has not ended on {hosts}, so Vault there may be empty, with keys that nobody has. Resume or \
              undo that run: `refloat runs`. Or run vault/snapshot-restore again, with discard_data=true.";
         TwoClusters { active: HostSet } as Cause::TwoLeaders =>
-            "There are two clusters, and {active} can take writes. Finish the open duties at once, or decide whose \
-             data stays and stop Vault on the other side.";
+            "There are two clusters, and {active} can take writes. Finish the open duties at once. Without any, \
+             compare what clients have written to each, and decide whose data stays. Stop Vault on the other side, and \
+             keep its data.";
         OldClusterServes { active: HostSet, new: HostSet, old: HostSet } as Cause::TwoLeaders =>
             "There are two clusters. The old one serves from {active}, and may have overwritten writes of the \
              recovered one. To keep the old one, close the open duties, stop Vault on {new}, and move vault.db and \

@@ -38,7 +38,8 @@ reasons! {
         NotMounted { path: String } =>
             "{path} is not mounted, and may have its data: mount it, or take it out of fstab or its mount unit";
         /// A data folder is a link to nothing.
-        BrokenLink { path: String } => "{path} is a link to nothing, and may lead to its data: repair it, or delete it";
+        BrokenLink { path: String } =>
+            "{path} is a link to nothing, and may lead to its data: repair it, or delete it if that data is gone";
     }
 }
 

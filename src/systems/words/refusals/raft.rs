@@ -147,7 +147,9 @@ reasons! {
         /// The cluster has fewer than three voters.
         TooFew { voters: usize } => "a restart stops a cluster of {voters}; if you accept that, restart it by hand";
         /// The servers are pods.
-        InPods => "it is a pod; delete the pods one by one, the leader last";
+        InPods =>
+            "it is a pod; if each has its data on a persistent volume, delete the pods one by one, the leader last, and \
+             wait each time until `refloat diagnose` says healthy";
     }
 }
 
