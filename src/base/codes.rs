@@ -81,6 +81,7 @@ pub const CODES: &[Code] = &[
     warning("inventory-ignored", "a part of an inventory has no effect"),
     error("inventory-unreadable", "the inventory cannot be read"),
     error("inventory-unsupported", "a runbook needs a part of an inventory that refloat cannot use"),
+    warning("irreversible-unguarded", "a destructive runbook has no guard before a change that cannot be undone"),
     warning("items-before-batches", "`for_each` beside `rolling` takes each item through all batches"),
     error("jinja-block", "a block of Jinja reads a value of the runbook"),
     warning("jinja-text", "a text has a block of Jinja, which is not evaluated"),

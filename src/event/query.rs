@@ -60,6 +60,11 @@ impl RunState {
         self.units.get(key)
     }
 
+    /// The number of units that were started before this one.
+    pub fn place_of(&self, key: &UnitKey) -> Option<usize> {
+        self.units.get_index_of(key)
+    }
+
     /// The units that were started and have no outcome: they may have run.
     pub fn open_units(&self) -> impl Iterator<Item = &UnitState> {
         self.open.iter().map(|&place| &self.units[place])
@@ -67,6 +72,11 @@ impl RunState {
 
     pub fn hosts(&self) -> &IndexMap<String, HostStatus> {
         &self.hosts
+    }
+
+    /// The hosts that any process of the run could not reach.
+    pub fn ever_unreachable(&self) -> impl Iterator<Item = &str> {
+        self.ever_unreachable.iter().map(String::as_str)
     }
 
     /// The targets that were picked: their hosts and why.

@@ -23,6 +23,8 @@ pub enum QuestionKind {
     Takeover,
     /// Whether a wait without progress goes on.
     Wait,
+    /// Whether a run goes on although what allowed its next change has changed.
+    Recheck,
     /// A kind of a later version.
     #[serde(other)]
     Other,

@@ -29,7 +29,7 @@ use indexmap::{IndexMap, IndexSet};
 use super::approval::Vote;
 use super::findings::{SymptomHosts, Unchecked};
 use super::illegal::Illegal;
-use super::kind::{Event, EventKind};
+use super::kind::{Event, EventKind, GuardVerdict};
 use super::note::{InheritedPause, Note};
 use super::outcome::{Forecast, Outcome, StepOutcome};
 use super::question::Question;
@@ -62,6 +62,8 @@ pub struct RunState {
     /// The steps that a dry run could not look at, and the number of its changing steps.
     pub(super) unchecked: (Vec<Unchecked>, usize),
     pub(super) hosts: IndexMap<String, HostStatus>,
+    /// The hosts that any process of the run could not reach.
+    pub(super) ever_unreachable: IndexSet<String>,
     pub(super) targets: IndexMap<String, (Vec<String>, Redacted)>,
     pub(super) questions: Vec<Question>,
     /// The steps that have asked, also if no answer came.
@@ -122,6 +124,7 @@ impl RunState {
             symptoms: Vec::new(),
             unchecked: (Vec::new(), 0),
             hosts: IndexMap::new(),
+            ever_unreachable: IndexSet::new(),
             targets: IndexMap::new(),
             questions: Vec::new(),
             askers: BTreeSet::new(),
@@ -195,6 +198,7 @@ impl RunState {
             }
             EventKind::HostUnreachable { host, reason, .. } => {
                 self.hosts.insert(host.clone(), HostStatus::Unreachable(reason.clone()));
+                self.ever_unreachable.insert(host.clone());
             }
             EventKind::StepOpened { step, phase, title, why, action, hosts, items, pass, list, unknown, retries } => {
                 let opened = StepState {
@@ -221,6 +225,7 @@ impl RunState {
                     hosts: hosts.clone(),
                     list: list.clone(),
                     unknown: unknown.clone(),
+                    units_before: self.units.len(),
                     ..Opening::default()
                 };
                 self.open_step(opened, opening)?;
@@ -270,10 +275,15 @@ impl RunState {
                 let (perhaps, sends) = (perhaps.clone(), sends.clone());
                 self.forecasts.push(Foreseen { unit, forecast, perhaps, sends });
             }
-            EventKind::GuardJudged { step, silent, .. } => {
+            EventKind::GuardJudged { step, silent, guard, host, verdict, seen, values, .. } => {
                 self.known(step)?;
+                let judges =
+                    self.step(step, Phase::Apply).is_some_and(|it| ["require", "symptom"].contains(&&*it.action));
                 if let Some(opening) = self.open_now(step) {
                     opening.silent.extend(silent.iter().cloned());
+                    if judges && *verdict == GuardVerdict::Holds {
+                        opening.seen.insert((guard.clone(), host.clone()), values.as_ref().unwrap_or(seen).clone());
+                    }
                 }
             }
             EventKind::TargetPicked { name, hosts, why, reads: _ } => {

@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
+use indexmap::IndexMap;
+
 use refloat_base::clock::Timestamp;
 use refloat_base::ids::UnitKey;
 use refloat_base::secret::{Redacted, RedactedJson};
@@ -61,6 +63,8 @@ pub struct Opening {
     pub unknown: Option<BTreeMap<String, Redacted>>,
     /// None: it is open, or was interrupted.
     pub outcome: Option<StepOutcome>,
+    /// The number of units that the run had started when it was last opened.
+    pub units_before: usize,
     /// The units started in it, in order.
     pub units: Vec<UnitKey>,
     /// The targets that were picked in it.
@@ -72,6 +76,8 @@ pub struct Opening {
     pub silent: Vec<String>,
     /// The log lines that matched in it.
     pub matched: Vec<Matched>,
+    /// The observations for which the guards of a `require` or `symptom` have held, by guard and host.
+    pub seen: IndexMap<(Redacted, Option<String>), Redacted>,
 }
 
 impl StepState {
@@ -100,6 +106,7 @@ impl StepState {
         if let Some(before) = before {
             self.current = before;
             self.openings[before].outcome = None;
+            self.openings[before].units_before = new.units_before;
         } else {
             self.current = self.openings.len();
             here.push(self.current);

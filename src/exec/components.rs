@@ -45,13 +45,13 @@ impl Run {
         let Self { log, cancel, .. } = self;
         let (operator, memory, silent) = (&*self.operator, self.memory.as_ref(), &self.progress.silent);
         let (guards, preflight, approvals) = (self.guards(), self.preflight(), self.approvals());
-        Gates { log, operator, cancel, memory, silent, guards, preflight, approvals }
+        Gates { log, operator, cancel, memory, silent, gaps: &self.progress.gaps, guards, preflight, approvals }
     }
 
     pub(super) fn prompts(&self) -> Prompts<'_> {
         let Self { log, cancel, .. } = self;
         let (operator, asking, memory) = (&*self.operator, self.asking, self.memory.as_ref());
-        Prompts { log, operator, asking, cancel, memory, silences: &self.hosts.silences }
+        Prompts { log, operator, asking, cancel, memory, silences: &self.hosts.silences, gaps: &self.progress.gaps }
     }
 
     pub(super) fn undoer(&self) -> Undoer<'_> {

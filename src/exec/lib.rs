@@ -24,6 +24,7 @@ mod locks;
 mod operator;
 mod pauses;
 mod preflight;
+mod recheck;
 mod recorder;
 mod resume;
 mod run;

@@ -73,6 +73,10 @@ impl Answers {
 }
 
 impl Operator for Answers {
+    fn is_simulated(&self) -> bool {
+        true
+    }
+
     fn attends(&self, step: &str) -> bool {
         self.given.contains_key(step)
     }

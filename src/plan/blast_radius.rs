@@ -7,7 +7,7 @@ use indexmap::IndexMap;
 
 use refloat_action::guard::Guard;
 use refloat_inventory::Selector;
-use refloat_runbook::{Body, OnFailure, Pattern, Step, Undo};
+use refloat_runbook::{Body, OnFailure, Pattern, Step};
 
 use super::RunScope;
 use super::target_resolver::{RunTargets, TargetResolver};
@@ -118,7 +118,7 @@ impl Walk<'_> {
                 None => drop(self.blast.looks_at.later.insert(targets.later(source))),
             }
         }
-        if changes && !can_be_undone(step) {
+        if changes && !step.can_be_undone() {
             self.blast.for_good.push(step.path.clone());
             self.blast.for_good_words.extend((!idle).then(|| step.title.as_ref().unwrap_or(&step.path).clone()));
         }
@@ -167,11 +167,6 @@ pub(super) fn no_return_words(step: &Step, stage: Option<&str>) -> Option<String
         Some(all) => format!("{} ({})", all.join(", or "), step.path),
         None => format!("{} takes effect", stage.map_or_else(|| step.path.clone(), |stage| format!("\"{stage}\""))),
     })
-}
-
-pub(super) fn can_be_undone(step: &Step) -> bool {
-    let itself = || matches!(&step.body, Body::Action(action) if action.undoes_itself());
-    matches!(step.undo, Undo::List(_)) && (!step.undo.has_auto() || itself())
 }
 
 /// Whether a failure leads to an undo, automatically or after a prompt.

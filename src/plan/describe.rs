@@ -9,7 +9,7 @@ use refloat_runbook::{Body, Gate, OnFailure, Param, Risk, Runbook, Step, ValueTy
 use refloat_template::Value;
 use refloat_view::{Named, RunbookView};
 
-use super::blast_radius::{asks_for_undo, blast_radius, can_be_undone};
+use super::blast_radius::{asks_for_undo, blast_radius};
 use super::part::default_hosts;
 use super::target_resolver::{TargetResolver, names};
 
@@ -119,7 +119,7 @@ fn undo(book: &Runbook) -> Vec<String> {
     for (scope, on_failure) in groups.chain([("", book.on_failure)]).filter(|(_, then)| asks_for_undo(*then)) {
         let within = |step: &&Step| {
             let inside = |rest: &str| scope.is_empty() || rest.is_empty() || rest.starts_with('/');
-            can_be_undone(step) && step.path.strip_prefix(scope).is_some_and(inside)
+            step.can_be_undone() && step.path.strip_prefix(scope).is_some_and(inside)
         };
         let (mut undone, rest): (Vec<&Step>, Vec<&Step>) = left.into_iter().partition(within);
         left = rest;
@@ -131,7 +131,7 @@ fn undo(book: &Runbook) -> Vec<String> {
         let how = if on_failure == OnFailure::Ask { "you are asked whether to undo" } else { "this is undone" };
         words.push(format!("When {scope} fails, {how}, newest first: {}.", list(&undone)));
     }
-    let (kept, for_good): (Vec<&Step>, Vec<&Step>) = left.into_iter().partition(|step| can_be_undone(step));
+    let (kept, for_good): (Vec<&Step>, Vec<&Step>) = left.into_iter().partition(|step| step.can_be_undone());
     // its author has said that such steps need none
     let lack = if book.risk.value == Risk::Reversible { "Without an undo" } else { "Cannot be undone" };
     for (said, steps) in [("Not undone when a later step fails", kept), (lack, for_good)] {

@@ -4,7 +4,7 @@ use std::collections::{HashMap, HashSet};
 
 use indexmap::{IndexMap, IndexSet};
 
-use super::blast_radius::{add_point, can_be_undone, no_return_words};
+use super::blast_radius::{add_point, no_return_words};
 use super::render::sketch;
 use refloat_action::guard::Guard;
 use refloat_action::inspect::Inspect;
@@ -69,7 +69,7 @@ fn changes(step: &Step, view: &StepView, around: &[&Step], is_conditional: bool)
         is_duty: around.iter().any(|it| it.is_late()),
         is_conditional,
         user: user.clone(),
-        has_undo: can_be_undone(step) || step.is_undone_by_itself(),
+        has_undo: step.can_be_undone() || step.is_undone_by_itself(),
         how: how.iter().flatten().cloned().collect(),
         title: step.title.clone(),
         what,

@@ -81,6 +81,16 @@ fn put(list: &mut Vec<Value>, at: u32, value: Value) {
     list[at] = value;
 }
 
+/// Replaces the ID of a run in all strings of a value, unless it has a `+` there already.
+fn with_id(value: &Value, former: &str, id: &str) -> Value {
+    match value {
+        Value::Str(text) if !text.contains(&format!("{former}+")) => Value::str(text.replace(former, id)),
+        Value::List(list) => list.iter().map(|item| with_id(item, former, id)).collect(),
+        Value::Map(map) => Value::map(map.iter().map(|(key, item)| (key.clone(), with_id(item, former, id)))),
+        other => other.clone(),
+    }
+}
+
 /// The current item of each host. Lists may differ between hosts.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Items {
@@ -131,6 +141,8 @@ pub struct RunScope {
     /// The current part's params and targets.
     pub(super) given: Option<Arc<Part>>,
     items: Option<Items>,
+    /// The ID of the run before [`RunScope::renamed`].
+    former_id: Option<Arc<str>>,
 }
 
 /// A clone copies the state, so later changes are not shared.
@@ -155,6 +167,7 @@ impl RunScope {
             book: None,
             given: None,
             items: None,
+            former_id: None,
         }
     }
 
@@ -170,7 +183,21 @@ impl RunScope {
             book: self.book.clone(),
             given: self.given.clone(),
             items: self.items.clone(),
+            former_id: self.former_id.clone(),
         }
+    }
+
+    /// A scope in which the ID of the run ends with so many `+`, also in the outputs of earlier steps.
+    pub fn renamed(&self, marks: usize) -> Self {
+        let run = RunFacts { id: format!("{}{}", self.run.id, "+".repeat(marks)), ..RunFacts::clone(&self.run) };
+        Self { run: Arc::new(run), former_id: Some(self.run.id.as_str().into()), ..self.same() }
+    }
+
+    /// Replaces the results of a step by those in another scope.
+    pub fn adopt(&self, other: &Self, step: &str) {
+        let name = self.qualified(step);
+        let results = other.lock().results.get(&name).cloned().unwrap_or_default();
+        self.lock().results.insert(name, results);
     }
 
     /// A scope for these items; `None` outside a `for_each`.
@@ -407,9 +434,13 @@ impl RunScope {
             return Value::unasked(&**why);
         }
         let Some(outputs) = outputs else { return self.nothing(&known, step) };
-        match name {
+        let value = match name {
             Some(name) => outputs.get(name).cloned().unwrap_or(Value::Null),
             None => Value::map(outputs.clone()),
+        };
+        match &self.former_id {
+            Some(former) => with_id(&value, former, &self.run.id),
+            None => value,
         }
     }
 

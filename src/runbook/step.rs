@@ -76,7 +76,7 @@ pub(super) struct Fields {
     /// step has started. If they hold or are unknown, nothing is undone.
     #[schemars(with = "Option<refloat_action::schema::Guards>")]
     no_return: Option<Tree>,
-    /// Guards that hold on a host where this step has kept a copy of the data. A run that follows a way of `quorum` needs them.
+    /// Guards that hold on a host where this step has kept a copy of the data. A resumed run makes that copy again, and a run that follows a way of `quorum` needs it.
     #[schemars(with = "Option<refloat_action::schema::Guards>")]
     backed_up: Option<Tree>,
     /// How to undo the step: `auto`, `again`, `none`, or a list of actions. In a list, `auto` undoes what the step did.

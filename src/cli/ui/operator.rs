@@ -17,6 +17,7 @@ use refloat_base::BoxFuture;
 use refloat_base::exit::Exit;
 use refloat_base::ids::RunId;
 use refloat_controller as controller;
+use refloat_event::QuestionKind;
 use refloat_exec::approval_socket;
 use refloat_exec::{Calls, CancelLevel, Canceller, Expects, Operator, Question, Reply};
 use refloat_plan::Plan;
@@ -72,6 +73,17 @@ impl TerminalOperator {
         }
     }
 
+    /// The place of the `--confirm` that is meant for a question. A recheck takes only its own word, never an earlier answer.
+    fn place_of_given(&self, question: &Question) -> Option<usize> {
+        let is_meant = |text: &String| question.kind != QuestionKind::Recheck || question.expects.accepts(text).is_ok();
+        lock(&self.given).iter().position(is_meant)
+    }
+
+    fn take_given(&self, question: &Question) -> Option<String> {
+        let place = self.place_of_given(question)?;
+        lock(&self.given).remove(place)
+    }
+
     /// The answer, if it needs no terminal.
     fn unattended(&self, question: &Question) -> Option<Reply> {
         let by = |how: &str| format!("{} ({how})", controller::operator());
@@ -79,12 +91,14 @@ impl TerminalOperator {
             // `--confirm` answers only the questions of the runbook
             return if has_terminal() { None } else { Some(Reply::Nobody("no terminal to ask at".to_owned())) };
         }
-        if let Some(text) = lock(&self.given).pop_front() {
+        if let Some(text) = self.take_given(question) {
             return Some(Reply::Typed { text, by: by("--confirm") });
         }
         let terminal = has_terminal();
         match &question.expects {
-            Expects::Consent(text) if self.yes => Some(Reply::Typed { text: text.clone(), by: by("--yes") }),
+            Expects::Consent(text) if self.yes && question.kind != QuestionKind::Recheck => {
+                Some(Reply::Typed { text: text.clone(), by: by("--yes") })
+            }
             Expects::Answer { default: Some(text), .. } if self.yes || (self.defaults && !terminal) => {
                 Some(Reply::Typed { text: text.clone(), by: by("the default") })
             }
@@ -113,7 +127,13 @@ impl Operator for TerminalOperator {
     }
 
     fn has_answer(&self, question: &Question) -> bool {
-        matches!(question.expects, Expects::Consent(_)) && (self.yes || !lock(&self.given).is_empty())
+        match &question.expects {
+            Expects::Way { .. } => false,
+            _ if self.place_of_given(question).is_some() => true,
+            Expects::Consent(_) => self.yes && question.kind != QuestionKind::Recheck,
+            Expects::Answer { default, .. } => default.is_some() && (self.yes || self.defaults && !has_terminal()),
+            Expects::Deed => false,
+        }
     }
 
     fn approvers<'a>(&'a self, _step: &'a str, approvers: &'a Approvers) -> Calls<'a> {

@@ -25,6 +25,7 @@ use super::cancel::Cancel;
 use super::guards::{Guards, NOT_SHOWN};
 use super::operator::{Expects, Operator, Question, Reply};
 use super::preflight::Preflight;
+use super::recheck::gaps::{Awaited, Gaps};
 use super::resume::memory::{Memory, last_units};
 use super::resume::outputs;
 use super::steps::controller::set_outputs;
@@ -69,6 +70,7 @@ pub(super) struct Gates<'a> {
     pub(super) cancel: &'a Cancel,
     pub(super) memory: Option<&'a Memory>,
     pub(super) silent: &'a HostSet,
+    pub(super) gaps: &'a Gaps,
     pub(super) guards: Guards<'a>,
     pub(super) preflight: Preflight<'a>,
     pub(super) approvals: Approvals<'a>,
@@ -110,17 +112,13 @@ impl Gates<'_> {
             let (asked, answer) =
                 (question.stored(&at.pass, self.log.redactor()), value.is_some().then_some(text.as_str()));
             let request = Request { step, approvers, hosts, asked, answer, value: value.as_ref(), deadline };
-            let approved = self.approvals.collect(at, &request).await;
-            self.guards.hosts.silences.forget();
-            approved?;
+            self.approve(at, &request).await?;
         }
         self.record_answer(at, step, hosts, &text, value).await?;
         // `question` has evaluated the same
         let lost = given_up(at, gate, hosts).unwrap_or_default();
-        if !itself && !lost.is_empty() {
-            let text =
-                self.log.redactor().redact(format!("agreed to lose writes that only {} may have", lost.join(", ")));
-            self.log.write([Note::LossAccepted { hosts: lost }.in_step(Some(&step.path), text)]).await?;
+        if !itself {
+            self.note_loss(step, lost).await?;
         }
         if !itself && !step.done_when.is_empty() {
             self.guards.wait_until_done(at, step, hosts).await?;
@@ -152,9 +150,42 @@ impl Gates<'_> {
         let asked = question.stored(&at.pass, self.log.redactor());
         let request =
             Request { step, approvers: &approvers, hosts: &[], asked, answer: None, value: None, deadline: None };
-        let approved = self.approvals.collect(at, &request).await;
+        self.approve(at, &request).await
+    }
+
+    async fn approve(&self, at: &Place, request: &Request<'_>) -> Result<(), Halt> {
+        let began = tokio::time::Instant::now();
+        let approved = self.approvals.collect(at, request).await;
         self.guards.hosts.silences.forget();
+        if !self.operator.is_simulated() {
+            self.gaps.waited(Awaited::Decision, began, self.log);
+        }
         approved
+    }
+
+    /// Asks a confirmation again, and its approvers too. A yes gives up the writes of `lost` as well.
+    pub(super) async fn confirm_again(
+        &self,
+        at: &Place,
+        gate: &Gate,
+        question: &Question,
+        step: &Step,
+        lost: Vec<String>,
+    ) -> Result<(), Halt> {
+        self.confirm(at, question, step).await?;
+        if let Some(approvers) = gate.approvers.as_deref().or(self.required().as_ref()) {
+            let asked = question.stored(&at.pass, self.log.redactor());
+            let deadline = gate.deadline.and_then(|deadline| tokio::time::Instant::now().checked_add(deadline));
+            self.approve(at, &Request { step, approvers, hosts: &[], asked, answer: None, value: None, deadline })
+                .await?;
+        }
+        self.note_loss(step, lost).await
+    }
+
+    async fn note_loss(&self, step: &Step, hosts: Vec<String>) -> Result<(), Halt> {
+        let text = self.log.redactor().redact(format!("agreed to lose writes that only {} may have", hosts.join(", ")));
+        let note = (!hosts.is_empty()).then(|| Note::LossAccepted { hosts }.in_step(Some(&step.path), text));
+        Ok(self.log.write(note).await?)
     }
 
     fn consequences(&self, blast: &BlastRadius) -> Vec<String> {
@@ -225,7 +256,12 @@ impl Gates<'_> {
             if self.operator.has_answer(question) {
                 return reply.await;
             }
-            links.silences.watch_during(|vantage| Some(links.link(vantage)?.look()), reply).await
+            let began = tokio::time::Instant::now();
+            let reply = links.silences.watch_during(|vantage| Some(links.link(vantage)?.look()), reply).await;
+            if !self.operator.is_simulated() {
+                self.gaps.waited(gate.map_or(Awaited::Decision, |gate| Awaited::at(gate, step)), began, self.log);
+            }
+            reply
         };
         let opened = tokio::select! {
             opened = reply => opened?,
@@ -368,7 +404,7 @@ impl Gates<'_> {
 }
 
 /// The hosts whose writes a confirmation about these hosts gives up.
-fn given_up(at: &Place, gate: &Gate, hosts: &[String]) -> Result<Vec<String>, EvalError> {
+pub(super) fn given_up(at: &Place, gate: &Gate, hosts: &[String]) -> Result<Vec<String>, EvalError> {
     let places = hosts.iter().map(|host| Some(host.as_str())).chain(hosts.is_empty().then_some(None));
     let mut all = IndexSet::new();
     for (loses, host) in places.filter_map(|host| Some((gate.loses.as_ref()?, host))) {

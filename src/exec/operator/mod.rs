@@ -183,6 +183,11 @@ pub trait Operator: Send + Sync {
         false
     }
 
+    /// Whether a test or a drill plays the person, so that no time passes at a question.
+    fn is_simulated(&self) -> bool {
+        false
+    }
+
     /// Receives the calls of a gate's approvers about one question, until the stream is dropped. Implementations must
     /// authenticate callers, and forward ballots only from approvers.
     fn approvers<'a>(&'a self, step: &'a str, approvers: &'a Approvers) -> Calls<'a>;

@@ -6,8 +6,10 @@ use std::collections::BTreeSet;
 
 use indexmap::IndexMap;
 use serde_json::json;
+use tokio::time::Instant;
 
 use crate::cancel::{Cancel, CancelLevel};
+use crate::recheck::gaps::{Awaited, Gaps};
 use crate::resume::memory::Memory;
 use crate::units::Attempt;
 use crate::walk::halt::{Halt, Stop, StopKind};
@@ -49,6 +51,7 @@ pub(crate) struct Prompts<'a> {
     pub(crate) cancel: &'a Cancel,
     pub(crate) memory: Option<&'a Memory>,
     pub(crate) silences: &'a Silences,
+    pub(crate) gaps: &'a Gaps,
 }
 
 impl Prompts<'_> {
@@ -125,6 +128,7 @@ impl Prompts<'_> {
     /// Asks whether to run, skip or stop, and records the answer. The inner error names the user who chose to stop.
     async fn ask_way(&self, at: &Place, question: &Question) -> Result<Result<Way, String>, Halt> {
         self.log.write([question.stored(&at.pass, self.log.redactor()).into()]).await?;
+        let began = Instant::now();
         let reply = tokio::select! {
             reply = self.operator.ask(question) => reply,
             () = self.cancel.reached(CancelLevel::NoNewWork) => {
@@ -132,6 +136,7 @@ impl Prompts<'_> {
             }
         };
         self.silences.forget();
+        self.gaps.waited(Awaited::Task, began, self.log);
         let (text, by) = match reply {
             Reply::Typed { text, by } => (text, by),
             Reply::Nobody(why) => (why, "nobody".to_owned()),
@@ -189,11 +194,13 @@ impl Prompts<'_> {
             _ => {}
         }
         self.log.write([due.into()]).await?;
+        let began = Instant::now();
         let reply = tokio::select! {
             reply = self.operator.ask(&question) => reply,
             () = self.cancel.reached(CancelLevel::NoNewWork) => Reply::Nobody("cancelled at the question".to_owned()),
         };
         self.silences.forget();
+        self.gaps.waited(Awaited::Task, began, self.log);
         let (answer, by, text) = match reply {
             Reply::Typed { text, by } if question.expects.accepts(&text).is_ok() => (Answer::Accepted, by, text),
             Reply::Typed { text, by } => (Answer::Refused, by, text),

@@ -193,6 +193,10 @@ impl Operator for Remote {
         !self.served && self.local.is_present()
     }
 
+    fn is_simulated(&self) -> bool {
+        !self.served && self.local.is_simulated()
+    }
+
     fn attends(&self, step: &str) -> bool {
         !self.served && self.local.attends(step)
     }

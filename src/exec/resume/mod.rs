@@ -1,7 +1,6 @@
 //! Rebuilds the state of a run from its journal, for `resume`, `undo` and `duty`.
 
 pub(super) mod memory;
-mod outage;
 pub(super) mod outputs;
 mod reentry;
 pub(super) mod replay;

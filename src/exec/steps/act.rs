@@ -29,6 +29,7 @@ impl Run {
     ) -> Result<Ended, Halt> {
         let placements = at.placements(step, &hosts)?;
         let Turns { fresh, asked, changed, mut failed } = self.turns(at, step, placements, action.effect()).await?;
+        let at = &self.named_for(at, step, fresh.iter().chain(&asked));
         // judge `done_when` only on hosts where the step has not started
         let begun = |host: &String| !fresh.iter().any(|attempt| attempt.placement.subject == *host);
         let (begun, new): (Vec<String>, Vec<String>) = hosts.into_iter().partition(begun);
@@ -123,7 +124,7 @@ impl Run {
         Ok(if changed { Ended::Changed } else { ended })
     }
 
-    /// Checks the advice, locks the hosts and rechecks `still` and the stops.
+    /// Judges what has aged, checks the advice, locks the hosts and rechecks `still` and the stops.
     /// Returns whether each `asked` attempt has started on its host.
     async fn before_it_acts(
         &self,
@@ -134,21 +135,28 @@ impl Run {
         asked: &[Attempt],
     ) -> Result<Vec<bool>, Halt> {
         let acts = !fresh.is_empty() || !asked.is_empty();
+        let hosts: Vec<String> = fresh.iter().chain(asked).map(|it| it.placement.subject.clone()).collect();
         if acts && action.effect() != Effect::Reads {
-            let hosts: Vec<String> = fresh.iter().chain(asked).map(|it| it.placement.subject.clone()).collect();
-            Box::pin(self.require_outage(at, step)).await?;
+            // before the lock, so that a refused run takes no host over
+            if asked.is_empty() {
+                Box::pin(self.recheck(at, step, &hosts, &[])).await?;
+            }
             Box::pin(self.guards().keep_advice(at, step, &hosts)).await?;
             self.locks().acquire(at, &step.path).await?;
             self.units().check_marked_attempts(at, step, fresh).await?;
         }
         // skip the guards if every attempt has started: they might see its effect
         let claimed = self.units().claimed(at, step, asked).await;
+        let unclaimed = || asked.iter().zip(&claimed).filter(|(_, claimed)| !**claimed).map(|(attempt, _)| attempt);
         if !fresh.is_empty() || claimed.contains(&false) {
+            if !asked.is_empty() && action.effect() != Effect::Reads {
+                let unstarted: Vec<_> = unclaimed().map(|attempt| attempt.unit.key()).collect();
+                Box::pin(self.recheck(at, step, &hosts, &unstarted)).await?;
+            }
             self.guards().recheck_still(at, step).await?;
         }
         if action.effect() != Effect::Reads {
-            let unclaimed = asked.iter().zip(&claimed).filter(|(_, claimed)| !**claimed).map(|(attempt, _)| attempt);
-            let hosts: Vec<&str> = fresh.iter().chain(unclaimed).map(|it| it.placement.executor.as_str()).collect();
+            let hosts: Vec<&str> = fresh.iter().chain(unclaimed()).map(|it| it.placement.executor.as_str()).collect();
             Box::pin(self.guards().require_stopped(at, step, &hosts)).await?;
         }
         Ok(claimed)

@@ -7,6 +7,8 @@ use indexmap::IndexMap;
 use crate::cancel::CancelLevel;
 use crate::operator::{Expects, Question};
 use crate::preflight::privilege::Denied;
+use crate::recheck::gaps::Awaited;
+use crate::resume::memory::last_units;
 use crate::resume::outputs;
 use crate::run::Run;
 use crate::walk::Wanted;
@@ -17,7 +19,7 @@ use crate::walk::place::Place;
 use crate::walk::when;
 use refloat_base::BoxFuture;
 use refloat_base::reason::Reason;
-use refloat_event::{Closed, EventKind, Note, QuestionKind};
+use refloat_event::{Closed, EventKind, Note, QuestionKind, RunState};
 use refloat_runbook::{Body, Reach, Step};
 use refloat_template::UnknownReason;
 use refloat_transport::Claims;
@@ -40,6 +42,11 @@ impl Driver for Live {
 
     fn begin<'a>(&'a self, run: &'a Run, at: &'a Place, step: &'a Step) -> BoxFuture<'a, Result<(), Halt>> {
         Box::pin(async move {
+            // a `set` or an `inspect` that is opened again keeps the values of its unit
+            let has_values = |state: &RunState| !last_units(state, at, step, &[]).is_empty();
+            if !matches!(step.body, Body::Controller(_)) || !run.log.with_state(has_values) {
+                run.progress.gaps.runs(&step.path);
+            }
             run.note_pause(at, step).await?;
             run.mark_logs(at, step).await
         })
@@ -72,7 +79,12 @@ impl Driver for Live {
                 Body::Gate(gate) if let Some(skip) = run.gates().waived(at, gate, step) => {
                     return Ok(Ended::Skipped(skip));
                 }
-                Body::Gate(gate) => run.gates().pass(at, gate, step, &hosts).await,
+                Body::Gate(gate) => {
+                    if Awaited::at(gate, step) == Awaited::Decision {
+                        Box::pin(run.judge_before_question(at, step)).await?;
+                    }
+                    run.gates().pass(at, gate, step, &hosts).await
+                }
                 Body::Controller(action) => run.controller(at, &**action, step, &hosts).await,
                 Body::Use(_) | Body::Group(_) => Ok(()),
             }
@@ -105,7 +117,13 @@ impl Driver for Live {
     }
 
     fn still<'a>(&'a self, run: &'a Run, at: &'a Place, step: &'a Step) -> BoxFuture<'a, Result<(), Halt>> {
-        Box::pin(async move { run.guards().recheck_still(at, step).await })
+        Box::pin(async move {
+            // the group's own changes may have broken its guards; the recheck before its next change tells
+            if run.memory.is_some() && !at.late && run.is_careful(step) && run.has_begun(at, step) {
+                return Ok(());
+            }
+            run.guards().recheck_still(at, step).await
+        })
     }
 
     fn follow_up<'a>(

@@ -49,6 +49,8 @@ pub(crate) struct Redo {
     pub(crate) units: HashMap<Unit, u32>,
     /// Attempts that failed in an earlier process.
     pub(crate) failed: HashSet<UnitKey>,
+    /// Whether a recheck repeats a backup.
+    pub(crate) saves: bool,
 }
 
 impl Place {
@@ -147,6 +149,13 @@ impl Place {
 
     pub(crate) fn without(&self, hosts: impl IntoIterator<Item = String>) -> Self {
         Self { excluded: Arc::new(self.excluded.iter().cloned().chain(hosts).collect()), ..self.same() }
+    }
+
+    /// Returns to an earlier step, in its pass and for these of its hosts.
+    pub(crate) fn back_at(&self, step: &Step, pass: &[u32], hosts: &[&str]) -> Self {
+        let all = step.hosts.as_ref().and_then(|selector| self.scope.subjects(selector).ok()).unwrap_or_default();
+        let excluded = Arc::new(all.into_iter().filter(|host| !hosts.contains(&host.as_str())).collect());
+        Self { excluded, groups: Vec::new(), ..self.in_pass(pass.to_vec()) }
     }
 
     pub(crate) fn doing_again(&self, redo: Redo) -> Self {

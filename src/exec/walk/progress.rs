@@ -25,8 +25,9 @@ pub(crate) struct Progress {
     pub(crate) silent: HostSet,
     /// Hosts that no longer have the backups of this run.
     pub(crate) bare: HostSet,
-    /// Whether this process has found that the outage of a resumed run goes on.
-    pub(crate) saw_outage: Mutex<bool>,
+    pub(crate) gaps: crate::recheck::gaps::Gaps,
+    /// Held during a recheck, so that parallel branches wait for its result.
+    pub(crate) rechecking: tokio::sync::Mutex<()>,
     pub(crate) paused: crate::pauses::Tried,
     pub(crate) loops: Loops,
     pub(crate) services: Services,

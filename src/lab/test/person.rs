@@ -14,6 +14,10 @@ pub(super) struct Person {
 }
 
 impl Operator for Person {
+    fn is_simulated(&self) -> bool {
+        true
+    }
+
     fn attends(&self, step: &str) -> bool {
         self.answers.attends(step)
     }

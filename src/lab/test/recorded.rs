@@ -96,8 +96,12 @@ impl Recorded<'_> {
 
     fn answers(&self) -> Value {
         // a test is asked only the questions of its runbook
-        let is_own =
-            |key: &QuestionKey| !matches!(key.kind, QuestionKind::Step | QuestionKind::Takeover | QuestionKind::Wait);
+        let is_own = |key: &QuestionKey| {
+            !matches!(
+                key.kind,
+                QuestionKind::Step | QuestionKind::Takeover | QuestionKind::Wait | QuestionKind::Recheck
+            )
+        };
         let asked = self.state.questions().iter().filter(|asked| asked.key.as_ref().is_none_or(is_own));
         let mut all: IndexMap<String, Vec<&str>> = IndexMap::new();
         for (step, text) in asked.filter_map(|asked| Some((&asked.step, asked.accepted()?.1))) {

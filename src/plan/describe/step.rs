@@ -12,7 +12,6 @@ use refloat_runbook::{
 use refloat_template::{Expr, Value};
 use refloat_view::{Line, StepView};
 
-use super::super::blast_radius::can_be_undone;
 use super::super::target_resolver::TargetResolver;
 
 /// Describes steps depth-first, including those of parts. `around` has the parent's number and the enclosing group;
@@ -321,7 +320,7 @@ fn undo(step: &Step, lines: &mut Vec<Line>) {
                 }
             }
         }
-        _ if can_be_undone(step) => lines.push(say("Can be undone: restores what was there before.")),
+        _ if step.can_be_undone() => lines.push(say("Can be undone: restores what was there before.")),
         _ => lines.push(say("Has no undo.")),
     }
 }

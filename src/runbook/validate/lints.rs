@@ -33,6 +33,7 @@ pub(super) fn check(runbook: &Runbook, part: bool, sources: &Sources, diags: &Di
     if runbook.risk.value == Risk::Destructive && !part && !diags.has_errors() {
         lints.unguarded(runbook);
         lints.late_unguarded(runbook);
+        lints.irreversible_unguarded(runbook);
     }
 }
 
@@ -268,6 +269,25 @@ impl Lints<'_> {
                     .label("by then the host may have rejoined")
                     .help("make it a group whose first step is a `require` that asks whether it is still safe");
             }
+        }
+    }
+
+    /// A resumed run judges the guards before an irreversible change again. Without any, it cannot see that the world has moved on.
+    fn irreversible_unguarded(&self, runbook: &Runbook) {
+        let is_duty = |step: &Step| step.is_late() || runbook.around(step).iter().any(|group| group.is_late());
+        let Some(first) = runbook.all_steps().into_iter().find(|step| step.is_irreversible() && !is_duty(step)) else {
+            return;
+        };
+        let mut before = runbook
+            .leading_to(first)
+            .into_iter()
+            .chain(first.and_inside().into_iter().take_while(|it| !it.changes_hosts()));
+        if !before.any(|step| !step.own_guards().is_empty()) {
+            let message = format!("`{}` cannot be undone, and no guard comes before it", first.id.value);
+            self.diags
+                .warning("irreversible-unguarded", first.id.span, message)
+                .label("a resumed run has nothing to check here")
+                .help("add a `require` or `symptom` step that asks whether the change is still safe");
         }
     }
 

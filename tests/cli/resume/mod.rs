@@ -3,6 +3,7 @@
 mod after_undo;
 mod groups;
 mod others;
+mod recheck;
 mod unknown_steps;
 
 use std::fs;

@@ -371,7 +371,7 @@ impl Fact {
     }
 
     /// The text that names it, in messages and in tests. A decoded fact has one.
-    pub(crate) fn subject(&self) -> Option<&Text<Plain>> {
+    pub fn subject(&self) -> Option<&Text<Plain>> {
         match self {
             Self::Launch(LaunchFields { program, .. }) => program.first(),
             Self::Settings(settings) => settings.program.first(),

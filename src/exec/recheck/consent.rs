@@ -1,0 +1,131 @@
+//! Decides whether an earlier yes still covers the loss.
+//!
+//! It does not if `loses` has other hosts, or if the question would now say more than other figures.
+
+use indexmap::IndexSet;
+
+use super::Recheck;
+use super::grounds::Ground;
+use super::verdict::{Finding, Loss};
+use crate::gates::given_up;
+use crate::walk::place::Place;
+use crate::walk::when;
+use refloat_inventory::HostName;
+use refloat_plan::View;
+use refloat_runbook::{Gate, Step, Wants};
+use refloat_template::{EvalError, Text};
+
+/// A confirmation as it reads at some time.
+#[derive(Default)]
+struct Terms {
+    /// Empty if it is not asked.
+    message: String,
+    word: String,
+    loses: Vec<String>,
+}
+
+impl Terms {
+    /// The terms at a place. `picked` is the same place with the targets that go with its readings.
+    fn of(at: &Place, picked: &Place, gate: &Gate, step: &Step, hosts: &[String]) -> Result<Self, EvalError> {
+        let applies = |host: Option<&str>| when::holds(at, step, host).unwrap_or(true);
+        let hosts: Vec<String> = hosts.iter().filter(|host| applies(Some(host))).cloned().collect();
+        if if step.hosts.is_some() { hosts.is_empty() } else { !applies(None) } {
+            return Ok(Self::default());
+        }
+        let render = |text: &Text| refloat_action::known(text.render(&View::new(&at.scope, None, None))?.told());
+        let word = if let Wants::Consent(Some(word)) = &gate.wants { render(word)? } else { "yes".to_owned() };
+        Ok(Self { message: render(&gate.message)?, word, loses: given_up(picked, gate, &hosts)? })
+    }
+
+    /// Its lines and its word without their figures.
+    fn gist(&self, is_host: &dyn Fn(&str) -> bool) -> IndexSet<String> {
+        let lines = self.message.lines().map(|line| without_figures(line, is_host));
+        lines.chain([self.word.clone()]).filter(|line| !line.is_empty()).collect()
+    }
+}
+
+/// Drops counts, sizes, times and positions from a line, each with its unit. They change with every write.
+fn without_figures(line: &str, is_host: &dyn Fn(&str) -> bool) -> String {
+    let is_figure = |word: &str| word.starts_with(|c: char| c.is_ascii_digit()) && !is_host(word);
+    let (mut kept, mut has_unit) = (Vec::new(), false);
+    for written in line.split_whitespace() {
+        let word = written.trim_matches(|c: char| !c.is_alphanumeric());
+        let is_unit = has_unit && word.chars().all(char::is_alphabetic) && !is_host(word);
+        has_unit = is_figure(word) && written.ends_with(word);
+        if !is_figure(word) && !is_unit {
+            kept.push(word);
+        }
+    }
+    kept.join(" ")
+}
+
+impl<'a> Recheck<'a> {
+    pub(super) fn judge_consent(&self, ground: &Ground<'a>, gate: &'a Gate) -> Option<Finding<'a>> {
+        let (step, run) = (ground.step, self.run);
+        if step.flow.has_items() || run.gates().waived(&ground.at, gate, step).is_some() {
+            return None;
+        }
+        let changes = self.changes_since_read(ground);
+        let (has_outrun, renewed) = (self.has_outrun_advice(ground, &changes), self.renewed(ground));
+        let before = Terms::of(&ground.at, &ground.at, gate, step, &ground.hosts).ok()?;
+        let now = match Terms::of(&renewed, &self.picked_again(ground, &renewed), gate, step, &ground.hosts) {
+            Ok(now) => now,
+            Err(_) if has_outrun || before.message.is_empty() => return None,
+            Err(why) => Terms {
+                message: format!("{}\nrefloat cannot tell whether this is still so: {why}", before.message.trim_end()),
+                word: before.word.clone(),
+                loses: Vec::new(),
+            },
+        };
+        // advice on a way that has begun counts the hosts that the run has stopped or emptied
+        let is_ours = |host: &String| has_outrun && changes.iter().any(|change| change.is_on(host));
+        let is_agreed = |host: &String| before.loses.contains(host) || run.log.with_state(|it| it.accepts_loss(host));
+        let hosts: Vec<String> = now.loses.iter().filter(|host| !is_agreed(host) && !is_ours(host)).cloned().collect();
+        let is_host = |word: &str| run.plan.inventory.host(word).is_some();
+        let agreed = before.gist(&is_host);
+        let news = now.gist(&is_host).into_iter().filter(|line| !has_outrun && !agreed.contains(line));
+        let keys = news.chain(hosts.iter().cloned()).map(|news| format!("{}: {news}", step.path));
+        let keys: Vec<String> = keys.filter(|key| !run.progress.gaps.is_settled(key)).collect();
+        (!keys.is_empty())
+            .then(|| Finding::Loss(Loss { step, gate, keys, message: now.message, word: now.word, hosts }))
+    }
+
+    /// A renewed place in which the picks that a ground reads are made again.
+    fn picked_again(&self, ground: &Ground<'_>, renewed: &Place) -> Place {
+        let at = renewed.with(renewed.scope.clone());
+        for pick in ground.sources.iter().flat_map(|step| step.picks()) {
+            if let Ok((hosts, _)) = self.run.choose(&at, pick) {
+                at.scope.pick(&pick.name.value, hosts.into_iter().map(HostName::from).collect());
+            }
+        }
+        at
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_figures_are_dropped() {
+        let gist = |line| without_figures(line, &|word| ["10.0.0.1", "10.0.0.2", "a", "b"].contains(&word));
+        let same = [
+            ("Now: index 12. Keys: 3.", "Now: index 4711. Keys: 20."),
+            ("Its last commit was 59 s ago, at 0/904B90.", "Its last commit was 2 minutes ago, at 1/A0."),
+            ("db-1 loses 1 row (900 kB)", "db-1 loses 7 rows (1.2 MB)"),
+        ];
+        let other = [
+            ("db-1 is lost", "db-2 is lost"),
+            ("10.0.0.1 is lost", "10.0.0.2 is lost"),
+            ("lost: 1 a", "lost: 1 b"),
+            ("Index 3. Kept", "Index 3. Lost"),
+            ("It has no newer data.", "It has newer data."),
+        ];
+        for (before, now) in same {
+            assert_eq!(gist(before), gist(now));
+        }
+        for (before, now) in other {
+            assert_ne!(gist(before), gist(now));
+        }
+    }
+}

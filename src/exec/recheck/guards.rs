@@ -1,0 +1,192 @@
+//! Judges earlier guards again. One with a probe asks anew, and compares with the recorded values. Any other gets new readings.
+
+use futures_util::future::join_all;
+
+use super::Recheck;
+use super::blame::{Blame, Change, describe};
+use super::grounds::{Ground, opening};
+use super::verdict::{Doubt, Finding};
+use crate::guards::{failures, no_longer_holds, unmet_code};
+use crate::resume::outputs::HIDDEN;
+use crate::walk::halt::Halt;
+use crate::walk::place::Place;
+use crate::walk::{hosts_with, when};
+use refloat_action::guard::{Guard, GuardKind, Judgement, Truth};
+use refloat_event::Phase;
+use refloat_runbook::{Body, Judge, Reach, Step, is_live};
+
+/// A judgement, with its guard and the place at which it was made.
+struct Judged<'a> {
+    guard: &'a Guard,
+    at: Place,
+    judgement: Judgement,
+}
+
+impl Judged<'_> {
+    /// The hosts that speak against the guard; `None` stands for all together.
+    fn against(&self) -> Vec<Option<&str>> {
+        let seen = self.judgement.seen.iter().filter(|seen| seen.verdict != Truth::Holds);
+        let hosts: Vec<_> = seen.map(|seen| seen.host.as_deref()).collect();
+        if hosts.is_empty() { vec![None] } else { hosts }
+    }
+
+    /// Names the failure on a host, regardless of its values.
+    fn key(&self, step: &Step, host: Option<&str>) -> String {
+        serde_json::json!([step.path, self.judgement.guard, self.at.scope.index(), host]).to_string()
+    }
+}
+
+impl<'a> Recheck<'a> {
+    pub(super) async fn judge_guards(&self, ground: &Ground<'a>) -> Result<Vec<Finding<'a>>, Halt> {
+        let (step, gaps) = (ground.step, &self.run.progress.gaps);
+        let is_due = |guard: &Guard| if is_live(guard) { !ground.age.is_zero() } else { !ground.aged.is_empty() };
+        let (held, broken): (Vec<_>, Vec<_>) =
+            self.judge_each(ground, &is_due).await?.into_iter().partition(|it| it.judgement.verdict == Truth::Holds);
+        let mut findings = vec![Finding::Held(held.into_iter().map(|it| it.judgement).collect())];
+        let is_still = self.names_in_still(self.step, step);
+        for judged in broken {
+            let changes = self.changes_since_held(ground, judged.guard);
+            let mut hosts = judged.against();
+            hosts.retain(|host| is_still || !gaps.is_settled(&judged.key(step, *host)));
+            let blame = hosts.iter().map(|host| self.blame(ground, &judged, *host, &changes)).max();
+            let keys = hosts.iter().map(|host| judged.key(step, *host)).collect();
+            findings.extend(match blame {
+                Some(blame) if is_still && (blame != Blame::Own || is_live(judged.guard)) => {
+                    Some(Finding::Broken(step, judged.judgement))
+                }
+                Some(Blame::Others) => Some(Finding::Broken(step, judged.judgement)),
+                // a wait is for a passing state
+                Some(Blame::Unclear) if !matches!(step.body, Body::Wait(_)) => {
+                    Some(Finding::Doubt(Doubt { keys, text: self.both_readings(ground, &judged.judgement, &changes) }))
+                }
+                _ => None,
+            });
+        }
+        Ok(findings)
+    }
+
+    /// Settles the guards that are broken before a question. The others are known to hold up to it. An inspection takes too long
+    /// for this.
+    pub(super) async fn note_broken_guards(&self) -> Result<(), Halt> {
+        let gaps = &self.run.progress.gaps;
+        let mut grounds = self.grounds();
+        grounds.retain(|ground| !ground.step.own_guards().is_empty() && !self.has_aged(ground));
+        for ground in grounds.iter_mut().filter(|ground| !ground.inspects()) {
+            ground.aged = self.readings(&ground.sources, &ground.pass);
+        }
+        grounds.retain(|ground| !self.changes_since_read(ground).is_empty());
+        gaps.forget_readings();
+        self.read_again(&grounds).await?;
+        for ground in &grounds {
+            let judged = self.judge_each(ground, &|guard| is_live(guard) || !ground.inspects()).await?;
+            for broken in judged.iter().filter(|it| it.judgement.verdict != Truth::Holds) {
+                gaps.settle(broken.against().into_iter().map(|host| broken.key(ground.step, host)));
+            }
+            gaps.judge_before(&ground.step.path, &self.step.path);
+        }
+        Ok(())
+    }
+
+    /// Judges some guards of a ground, for each of its items.
+    async fn judge_each(
+        &self,
+        ground: &Ground<'a>,
+        is_due: &(dyn Fn(&Guard) -> bool + Sync),
+    ) -> Result<Vec<Judged<'a>>, Halt> {
+        let (step, renewed) = (ground.step, self.renewed(ground));
+        let mut asked = Vec::new();
+        for guard in step.own_guards().iter().filter(|guard| is_due(guard)) {
+            let at = if is_live(guard) { &ground.at } else { &renewed };
+            if step.flow.for_each.is_none() {
+                asked.push((guard, at.same(), ground.hosts.clone()));
+                continue;
+            }
+            for items in (0..).map_while(|index| self.run.progress.loops.items_of(step, Some(index))) {
+                let hosts = hosts_with(step, &ground.hosts, &items);
+                asked.push((guard, at.of_item(items), hosts));
+            }
+        }
+        let all = join_all(asked.into_iter().map(|(guard, at, hosts)| self.judge_one(ground, guard, at, hosts))).await;
+        Ok(all.into_iter().collect::<Result<Vec<_>, _>>()?.into_iter().flatten().collect())
+    }
+
+    async fn judge_one(
+        &self,
+        ground: &Ground<'a>,
+        guard: &'a Guard,
+        at: Place,
+        mut hosts: Vec<String>,
+    ) -> Result<Vec<Judged<'a>>, Halt> {
+        let (step, guards) = (ground.step, self.run.guards());
+        // a `when` that has become unknown is no reason to leave the guard out
+        let applies = |host: Option<&str>| when::holds(&at, step, host).unwrap_or(true);
+        let must_answer = step.reach == Reach::Required && !matches!(step.body, Body::Judge(Judge::Symptom, _));
+        hosts.retain(|host| applies(Some(host)) && (must_answer || self.run.hosts.link(host).is_some()));
+        if if step.hosts.is_some() { hosts.is_empty() } else { !applies(None) } {
+            return Ok(Vec::new());
+        }
+        let one = std::slice::from_ref(guard);
+        // `within` would wait in vain for a guard that the run has broken itself
+        let judgements = if self.changes_since_held(ground, guard).is_empty() {
+            guards.judge(&at, one, step, &hosts).await?
+        } else {
+            guards.judge_once(&at, one, step, &hosts).await?
+        };
+        Ok(judgements.into_iter().map(|judgement| Judged { guard, at: at.same(), judgement }).collect())
+    }
+
+    pub(super) fn names_in_still(&self, step: &Step, guard: &Step) -> bool {
+        step.still.iter().any(|id| self.book_of(step).step(&id.value).is_some_and(|named| named.path == guard.path))
+    }
+
+    /// The changes since a guard was last seen to hold: in its own step, by a `still`, or before a question.
+    fn changes_since_held(&self, ground: &Ground<'_>, guard: &Guard) -> Vec<Change<'a>> {
+        let first = if is_live(guard) { ground.step } else { ground.aged.first().unwrap_or(&ground.step) };
+        let has_asked = |step: &&&Step| {
+            let has_acted = |state: &_| !super::blame::hosts_done(state, self.at, step).is_empty();
+            is_live(guard) && self.names_in_still(step, ground.step) && self.run.log.with_state(has_acted)
+        };
+        let still = self.all[..self.position(&self.step.path)].iter().filter(has_asked).map(|step| step.path.clone());
+        let gate =
+            self.run.progress.gaps.judged_before(&ground.step.path).filter(|_| is_live(guard) || !ground.inspects());
+        let judged = still.chain(gate).chain([first.path.clone()]);
+        self.changes(judged.map(|path| self.position(&path)).max().unwrap_or_default(), &ground.pass)
+    }
+
+    fn blame(&self, ground: &Ground<'_>, judged: &Judged<'_>, host: Option<&str>, changes: &[Change<'_>]) -> Blame {
+        let lacks_secret = judged.judgement.seen.iter().any(|seen| seen.what.to_string().contains(HIDDEN));
+        match (&judged.guard.kind, judged.guard.probe()) {
+            _ if lacks_secret && self.run.is_careful(self.step) => Blame::Unclear,
+            (_, Some(probe)) => self.blame_probe(&judged.at, probe, host, changes),
+            (GuardKind::Down(_), _) if judged.judgement.verdict == Truth::Fails => self.blame_open_port(host, changes),
+            (GuardKind::Down(_) | GuardKind::Up(_), _) if changes.is_empty() => Blame::Others,
+            (GuardKind::Down(_) | GuardKind::Up(_), _) => Blame::Unclear,
+            _ => self.blame_readings(ground, host, changes),
+        }
+    }
+
+    /// Shows what a guard saw when it held, what it sees now, and what the run has done in between.
+    fn both_readings(&self, ground: &Ground<'_>, now: &Judgement, changes: &[Change<'_>]) -> String {
+        let (step, run) = (ground.step, self.run);
+        let then = run.log.with_state(|state| {
+            let is_against = |host: &Option<String>| {
+                now.seen.iter().any(|seen| seen.verdict != Truth::Holds && (seen.host == *host || seen.host.is_none()))
+            };
+            let guard = run.redactor().redact(&now.guard);
+            let seen =
+                opening(state, self.at, step)?.seen.iter().filter(|((of, host), _)| *of == guard && is_against(host));
+            let seen =
+                seen.map(|((_, host), seen)| host.as_ref().map_or(seen.to_string(), |it| format!("{it}: {seen}")));
+            let seen = Some(seen.collect::<Vec<_>>().join("; ")).filter(|seen| !seen.is_empty());
+            let opened = state.step(&step.path, Phase::Apply)?.opened.rfc3339();
+            Some(format!("{} [seen at {opened}]", seen.as_deref().unwrap_or("it held")))
+        });
+        let why = failures(std::slice::from_ref(now), unmet_code(step), run.clock.now()).unwrap_or_default();
+        let own = if changes.is_empty() { "nothing".to_owned() } else { describe(changes) };
+        format!(
+            "It is unclear whether this run is the reason why {}.\n  Before: {}\n  Now: {why}\n  This run has done since: {own}",
+            no_longer_holds(step),
+            then.unwrap_or_default(),
+        )
+    }
+}

@@ -1,0 +1,124 @@
+//! Repeats readings in scopes of their own, so that the run keeps its recorded values.
+
+use futures_util::future::join_all;
+use indexmap::IndexMap;
+
+use super::Recheck;
+use super::grounds::{Ground, opening};
+use crate::resume::outputs;
+use crate::steps::inspect::Given;
+use crate::walk::halt::{Halt, Stop, StopKind};
+use crate::walk::place::Place;
+use crate::walk::when;
+use refloat_action::inspect::Inspect;
+use refloat_action::probe::Probe;
+use refloat_plan::View;
+use refloat_runbook::{Body, Step};
+use refloat_template::Value;
+
+impl Recheck<'_> {
+    /// Repeats the aged readings of these grounds, all at once, and each once after a gap.
+    pub(super) async fn read_again(&self, grounds: &[Ground<'_>]) -> Result<(), Halt> {
+        let gaps = &self.run.progress.gaps;
+        let aged = grounds.iter().flat_map(|ground| &ground.aged).filter(|step| gaps.reading(&step.path).is_none());
+        let due: IndexMap<&str, &Step> = aged.map(|step| (step.path.as_str(), *step)).collect();
+        for read in join_all(due.values().map(|step| self.read(step))).await {
+            read?;
+        }
+        Ok(())
+    }
+
+    async fn read(&self, step: &Step) -> Result<(), Stop> {
+        let at = &self.at.with(self.at.scope.around(&step.path).clone());
+        let places = self.places(at, step);
+        match (&step.body, step.inspection()) {
+            (Body::Gather(probes), _) => {
+                let hosts = places.iter().flatten().map(|host| self.gather(at, probes, step, host));
+                self.run.cancel.unless_stopped(join_all(hosts)).await?;
+            }
+            (_, Some(inspect)) => {
+                for host in &places {
+                    self.inspect(at, inspect, step, host.as_deref()).await?;
+                }
+            }
+            _ => {}
+        }
+        self.run.progress.gaps.keep_reading(&step.path, at.scope.same());
+        Ok(())
+    }
+
+    /// The hosts for which an earlier step runs at this place; `None` stands for a step without hosts.
+    fn places(&self, at: &Place, step: &Step) -> Vec<Option<String>> {
+        let opened = self.run.log.with_state(|state| Some(opening(state, self.at, step)?.hosts.clone()));
+        let all = match opened.filter(|_| self.run.skips.reason(step).is_none()) {
+            None => Vec::new(),
+            Some(_) if step.hosts.is_none() => vec![None],
+            Some(hosts) => hosts.into_iter().map(Some).collect(),
+        };
+        all.into_iter().filter(|host| when::holds(at, step, host.as_deref()).unwrap_or(false)).collect()
+    }
+
+    async fn gather(&self, at: &Place, probes: &IndexMap<String, Probe>, step: &Step, host: &String) {
+        let placements = at.placements(step, std::slice::from_ref(host)).unwrap_or_default();
+        let Some(placement) = placements.first() else { return };
+        let surface = &self.run.guards().surface(at, step);
+        let values = probes.iter().map(|(name, probe)| async move {
+            let unknown = |error| Value::unasked(surface.failure(probe, &error, host).text);
+            (name, surface.value(name, probe, placement).await.unwrap_or_else(unknown))
+        });
+        let values = join_all(values).await;
+        at.scope.outcome(&step.id.value, host, "ok");
+        for (name, value) in values {
+            outputs::found(self.run.redactor(), at, step, host, name, value);
+        }
+    }
+
+    async fn inspect(&self, at: &Place, inspect: &Inspect, step: &Step, host: Option<&str>) -> Result<(), Stop> {
+        let found = match Given::of(at, inspect, host) {
+            Ok(given) => self.run.inspect(at, inspect, step, given).await,
+            Err(error) => Err(Stop::bad_expression(error.to_string())),
+        };
+        match found {
+            Err(stop) if stop.kind == StopKind::Cancelled => return Err(stop),
+            found => keep(at, step, host, found.map(|found| found.outcome.outputs).map_err(|stop| stop.reason.text)),
+        }
+        Ok(())
+    }
+
+    /// The place of a ground with the new readings, and with the values that follow from them. The targets stay.
+    pub(super) fn renewed(&self, ground: &Ground<'_>) -> Place {
+        let at = ground.at.with(ground.at.scope.clone());
+        let (mut is_renewed, gaps) = (false, &self.run.progress.gaps);
+        for step in &ground.sources {
+            let is_aged = ground.aged.iter().any(|aged| aged.path == step.path);
+            match &step.body {
+                _ if let Some(read) = gaps.reading(&step.path).filter(|_| is_aged) => {
+                    at.scope.adopt(&read, &step.id.value);
+                    is_renewed = true;
+                }
+                Body::Controller(action) if is_renewed && !step.is_reading() && !step.flow.has_items() => {
+                    for host in self.places(&at, step) {
+                        let made = action.render(&View::new(&at.scope, host.as_deref(), None));
+                        keep(&at, step, host.as_deref(), made.map(|it| it.outputs).map_err(|why| why.to_string()));
+                    }
+                }
+                _ => {}
+            }
+        }
+        at
+    }
+}
+
+/// Sets the outputs of a step on a host, or the reason why they are unknown.
+fn keep(at: &Place, step: &Step, host: Option<&str>, outputs: Result<IndexMap<String, Value>, String>) {
+    let (id, host) = (&step.id.value, host.unwrap_or_default());
+    match outputs {
+        Ok(outputs) => {
+            at.scope.outcome(id, host, "ok");
+            for (name, value) in outputs {
+                at.scope.output(id, host, &name, &if step.sensitive { value.concealed() } else { value });
+            }
+        }
+        Err(why) => at.scope.lose(id, host, &why),
+    }
+}

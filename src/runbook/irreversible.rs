@@ -1,0 +1,139 @@
+//! Finds the changes that cannot be undone, and the earlier steps that allow them.
+
+use indexmap::IndexSet;
+
+use super::{Body, Gate, Runbook, Step, Undo, Wants};
+use refloat_action::guard::Guard;
+use refloat_action::probe::ProbeKind;
+use refloat_base::hooks::is_hook;
+use refloat_template::AnyText;
+
+impl Step {
+    /// Whether an undo takes its change back.
+    pub fn can_be_undone(&self) -> bool {
+        let itself = || matches!(&self.body, Body::Action(action) if action.undoes_itself());
+        matches!(self.undo, Undo::List(_)) && (!self.undo.has_auto() || itself())
+    }
+
+    /// Whether it has a point of no return, by guards or by a log line.
+    pub fn has_no_return(&self) -> bool {
+        let mut entries = self.watch.iter().flat_map(|watch| watch.expect.iter().chain(&watch.never));
+        !self.no_return.is_empty() || entries.any(|entry| entry.no_return)
+    }
+
+    /// Whether it makes a change that cannot be undone.
+    pub fn is_irreversible(&self) -> bool {
+        !is_hook(&self.path) && (self.has_no_return() || self.changes_hosts() && !self.can_be_undone())
+    }
+
+    /// Whether it reads the hosts for later steps.
+    pub fn is_reading(&self) -> bool {
+        matches!(self.body, Body::Gather(_)) || self.inspection().is_some()
+    }
+
+    /// Whether it is a `confirm`.
+    pub fn is_confirmation(&self) -> bool {
+        matches!(self.body, Body::Gate(Gate { wants: Wants::Consent(_), .. }))
+    }
+
+    /// Whether the steps inside it run several times, or for hosts that come back later.
+    fn keeps_to_itself(&self) -> bool {
+        self.flow.has_items() || self.flow.rolling.is_some() || self.is_late()
+    }
+}
+
+impl Runbook {
+    /// Whether a change that cannot be undone may come with this step or after it. If the runbook marks none, any may be one.
+    pub fn has_irreversible_from(&self, step: &Step) -> bool {
+        if !self.all_steps().into_iter().any(Step::is_irreversible) {
+            return true;
+        }
+        let outermost = self.around(step).into_iter().find(|group| group.keeps_to_itself() || group.has_no_return());
+        let first = &outermost.unwrap_or(step).path;
+        self.all_steps().into_iter().skip_while(|other| other.path != *first).any(Step::is_irreversible)
+    }
+
+    /// The steps that come before a step on its way: none of another loop, duty or hook.
+    pub fn leading_to(&self, step: &Step) -> Vec<&Step> {
+        let all = self.all_steps();
+        let is_apart = |group: &&&Step| group.keeps_to_itself() && !group.encloses(&step.path);
+        let apart: Vec<&Step> = all.iter().filter(is_apart).copied().collect();
+        let earlier = all.into_iter().take_while(|other| other.path != step.path);
+        earlier
+            .filter(|other| !is_hook(&other.path) && !apart.iter().any(|group| group.encloses(&other.path)))
+            .collect()
+    }
+
+    /// Whether a step can allow a later change: a guard, a confirmation, a choice of hosts or a backup.
+    pub fn is_ground(&self, step: &Step) -> bool {
+        match &step.body {
+            Body::Judge(..) | Body::Wait(_) => true,
+            // the refusal of an inspection speaks for the hosts that it picks
+            Body::Pick(_) => self.inspection_of(step, "-hosts").is_none(),
+            _ => step.is_confirmation() || self.is_backup(step),
+        }
+    }
+
+    /// The inspection that has added this step, whose ID has this suffix.
+    pub fn inspection_of(&self, step: &Step, suffix: &str) -> Option<&Step> {
+        let path = step.path.strip_suffix(suffix)?;
+        self.all_steps().into_iter().find(|other| other.path == path && other.inspection().is_some())
+    }
+
+    /// Whether a step copies data, so that its copy can become old. A move takes the data itself.
+    ///
+    /// Restores in stored plans have no `backed_up`. There, the file that a step writes is in the `no_return` of the next.
+    pub fn is_backup(&self, step: &Step) -> bool {
+        let Body::Action(action) = &step.body else { return false };
+        if !step.backed_up.is_empty() {
+            return step.changes_hosts() && action.key() != "move";
+        }
+        let next = self.all_steps().into_iter().skip_while(|other| other.path != step.path).nth(1);
+        let mut paths = next.into_iter().flat_map(|next| &next.no_return).filter_map(|guard| {
+            let ProbeKind::Path(path) = &guard.probe()?.kind else { return None };
+            Some(path.source().value.as_str()).filter(|path| path.contains("run.id"))
+        });
+        let writes = |path: &str| {
+            let mut found = false;
+            action.texts(&mut |text| found |= text.source().value.contains(path));
+            found
+        };
+        matches!(step.undo, Undo::None) && paths.any(writes)
+    }
+
+    /// The steps of this runbook that some texts read, also through `set` and `pick`, in the order in which they run.
+    /// Of the targets, only `picked` count.
+    pub fn sources<'a>(&'a self, texts: &[&'a dyn AnyText], picked: &[&str]) -> Vec<&'a Step> {
+        let own = self.own_steps();
+        let mut ids: IndexSet<&str> = texts.iter().flat_map(|text| outputs_in(*text)).collect();
+        let picks = |step: &&&Step| step.picks().iter().any(|pick| picked.contains(&pick.name.value.as_str()));
+        ids.extend(own.iter().filter(picks).map(|step| step.id.value.as_str()));
+        let mut found = Vec::new();
+        for step in own.into_iter().rev() {
+            if !ids.contains(step.id.value.as_str()) {
+                continue;
+            }
+            let mut read = |text: &'a dyn AnyText| ids.extend(outputs_in(text));
+            match &step.body {
+                _ if step.is_reading() => {}
+                Body::Controller(action) => action.texts(&mut read),
+                Body::Pick(picks) => picks.iter().for_each(|pick| pick.texts(&mut read)),
+                _ => continue,
+            }
+            found.push(step);
+        }
+        found.reverse();
+        found
+    }
+}
+
+/// The IDs of the steps whose outputs a text reads, also as those of a target's hosts.
+fn outputs_in(text: &dyn AnyText) -> impl Iterator<Item = &str> {
+    let pairs = text.references().iter().flat_map(|reference| reference.path.windows(2));
+    pairs.filter(|pair| pair[0] == "outputs").map(|pair| pair[1].as_str())
+}
+
+/// Whether a guard asks a host itself, and does not only read what earlier steps have found.
+pub fn is_live(guard: &Guard) -> bool {
+    guard.observes() != refloat_action::check::Observes::Nothing
+}

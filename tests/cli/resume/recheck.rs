@@ -1,0 +1,335 @@
+//! A destructive run judges again what has allowed a change: after a resume, and after a question that stayed open.
+
+use std::fs;
+
+use crate::cli::undo::restarts;
+use crate::support::terminal::Terminal;
+use crate::support::{CommandOutput, TestEnv};
+
+const RUN: &str = "run r.yaml -i i.yaml";
+const HEALTHY: &str = "{ id: healthy, require: { path: HERE/healthy } }";
+const SEE: &str = "{ id: see, gather: { role: { read: HERE/role } } }";
+const STANDBY: &str = "{ id: standby, require: { that: outputs.see.role == 'standby' } }";
+const AGREE: &str = "{ id: agree, confirm: { message: Wipe it? } }";
+const WRITE: &str = "{ id: write, file: { path: HERE/cert, content: new } }";
+const COMMAND: &str = "{ id: command, run: 'true', undo: none }";
+const STOP: &str = "{ id: stop, service: { name: web, state: stopped, check_stopped: true, check_start: false } }";
+const SAVE: &str =
+    "{ id: save, run: 'cp HERE/data HERE/copy-{{run.id}}', backed_up: { path: 'HERE/copy-{{run.id}}' }, undo: none }";
+const HALTS: &str = "{ id: halts, require: { path: HERE/go } }";
+const WIPE: &str = "{ id: wipe, run: rm HERE/data, undo: none }";
+
+/// A destructive runbook with these steps, for a healthy standby that has data.
+fn env(steps: &[&str]) -> TestEnv {
+    let env = restarts::env(&steps.join(", "));
+    env.write("r.yaml", &env.read("r.yaml").replace("reversible", "destructive"));
+    for (name, text) in [("healthy", ""), ("role", "standby"), ("data", "old")] {
+        env.write(name, text);
+    }
+    env
+}
+
+/// The option with which refloat says that its question can be answered.
+fn answer(said: &CommandOutput) -> String {
+    let all = said.all();
+    let (_, rest) = all.split_once("--confirm '").unwrap_or_else(|| panic!("no question: {all}"));
+    format!("--confirm {}", rest.split('\'').next().unwrap_or_default())
+}
+
+/// Runs up to the step `halts`, with a yes to a question, and lets a resume pass that step. Returns the yes.
+fn halt(env: &TestEnv) -> String {
+    let asks = env.read("r.yaml").contains("id: agree");
+    let yes = if asks { format!(" {}", answer(&env.ends(4, RUN))) } else { String::new() };
+    env.ends(1, &format!("{RUN}{yes}")).is(1, "halts");
+    env.write("go", "");
+    yes
+}
+
+fn halted(steps: &[&str]) -> TestEnv {
+    let env = env(steps);
+    halt(&env);
+    env
+}
+
+fn remove(env: &TestEnv, name: &str) {
+    fs::remove_file(env.path(name)).expect("a file");
+}
+
+fn is_wiped(env: &TestEnv) -> bool {
+    !env.path("data").exists()
+}
+
+/// The contents of the copies, oldest first.
+fn copies(env: &TestEnv) -> Vec<String> {
+    let names = fs::read_dir(env.root()).expect("a folder").flatten().map(|it| it.file_name().display().to_string());
+    let mut names: Vec<String> = names.filter(|name| name.starts_with("copy")).collect();
+    names.sort();
+    names.iter().map(|name| env.read(name)).collect()
+}
+
+/// Starts a run at a terminal, and waits for its question.
+fn asking(env: &TestEnv) -> Terminal {
+    let mut run = Terminal::start(&mut env.line(RUN));
+    run.shows("Type yes to continue");
+    run
+}
+
+#[test]
+fn resume_goes_on_while_all_holds() {
+    let env = halted(&[HEALTHY, SEE, STANDBY, AGREE, WRITE, COMMAND, HALTS, WIPE]);
+    env.ends(0, "resume");
+    assert!(is_wiped(&env));
+}
+
+#[test]
+fn broken_guard_refuses_with_ways_on() {
+    let env = halted(&[HEALTHY, WRITE, HALTS, WIPE]);
+    remove(&env, "healthy");
+    let said = env.ends(1, "resume");
+    for words in ["`healthy` no longer holds", "to take back \"write\" on a: refloat undo", "--skip healthy"] {
+        said.is(1, words);
+    }
+    assert!(!is_wiped(&env));
+    env.ends(0, "resume --skip healthy");
+    assert!(is_wiped(&env));
+}
+
+#[test]
+fn any_change_counts_if_none_is_marked() {
+    let env = halted(&[HEALTHY, WRITE, HALTS, "{ id: start, service: { name: web, state: restarted } }"]);
+    remove(&env, "healthy");
+    env.ends(1, "resume").is(1, "--skip healthy");
+}
+
+#[test]
+fn guard_gets_a_new_reading() {
+    let set = "{ id: role, set: { is_standby: \"{{outputs.see.role == 'standby'}}\" } }";
+    let derived = "{ id: standby, require: { that: outputs.role.is_standby } }";
+    // the last guard runs in the resume itself, on the old reading
+    for steps in [&[SEE, STANDBY, WRITE, HALTS][..], &[SEE, set, derived, WRITE, HALTS], &[SEE, WRITE, HALTS, STANDBY]]
+    {
+        let env = halted(&[steps, &[WIPE]].concat());
+        env.write("role", "primary");
+        env.ends(1, "resume").is(1, "`standby` no longer holds");
+        assert!(!is_wiped(&env));
+    }
+}
+
+#[test]
+fn probe_is_compared_with_the_recorded_value() {
+    let same = "{ id: same, require: { read: HERE/role, that: result.value == outputs.see.role } }";
+    let env = halted(&[SEE, same, WRITE, HALTS, WIPE]);
+    env.write("role", "primary");
+    env.ends(1, "resume").is(1, "`same` no longer holds");
+}
+
+#[test]
+fn unanswered_guard_refuses() {
+    let env = halted(&[SEE, STANDBY, WRITE, HALTS, WIPE]);
+    remove(&env, "role");
+    env.ends(1, "resume").is(1, "`standby` no longer holds");
+}
+
+#[test]
+fn own_change_is_no_reason_to_refuse() {
+    let runs = "{ id: runs, require: { service: web } }";
+    let aside = "{ id: aside, move: { from: HERE/healthy, to: HERE/aside } }";
+    let promote = "{ id: promote, file: { path: HERE/role, content: primary } }";
+    for steps in [&[runs, STOP][..], &[HEALTHY, aside], &[SEE, STANDBY, promote]] {
+        let env = halted(&[steps, &[HALTS, WIPE]].concat());
+        env.ends(0, "resume");
+        assert!(is_wiped(&env));
+    }
+}
+
+#[test]
+fn unclear_cause_shows_both_readings_and_asks() {
+    let live = "{ id: standby, require: { read: HERE/role, that: result.value == 'standby' } }";
+    let env = env(&[live, AGREE, COMMAND, HALTS, WIPE]);
+    let yes = halt(&env);
+    env.write("role", "primary");
+    let said = env.ends(1, &format!("resume --yes{yes}"));
+    let line = |lead: &str| said.all().lines().find(|line| line.contains(lead)).map(str::to_owned).unwrap_or_default();
+    assert!(line("Before:").contains("standby") && line("Now:").contains("primary"), "{said:?}");
+    assert!(line("has done since").contains("\"command\" on a") && !is_wiped(&env), "{said:?}");
+    env.ends(0, &format!("resume{yes} {}", answer(&said)));
+    assert!(is_wiped(&env));
+}
+
+#[test]
+fn group_that_broke_its_own_still_asks() {
+    let breaks = "{ id: breaks, run: rm HERE/healthy, undo: none }";
+    let env = halted(&[HEALTHY, &format!("{{ id: all, still: healthy, steps: [ {breaks}, {HALTS}, {WIPE} ] }}")]);
+    let said = env.ends(1, "resume");
+    env.ends(0, &format!("resume {}", answer(&said)));
+}
+
+#[test]
+fn still_narrows_the_blame() {
+    let checked = "{ id: write, still: healthy, file: { path: HERE/cert, content: new } }";
+    let env = halted(&[HEALTHY, COMMAND, checked, HALTS, WIPE]);
+    remove(&env, "healthy");
+    env.ends(1, "resume").is(1, "--skip healthy");
+}
+
+#[test]
+fn guards_end_at_a_point_of_no_return() {
+    let start = "{ id: start, run: 'true', undo: none, no_return: { path: HERE/taken } }";
+    for (is_past, code) in [(true, 0), (false, 1)] {
+        let env = halted(&[HEALTHY, start, HALTS, WIPE]);
+        env.write(if is_past { "taken" } else { "other" }, "");
+        remove(&env, "healthy");
+        env.ends(code, "resume");
+        assert_eq!(is_wiped(&env), is_past);
+    }
+}
+
+#[test]
+fn rest_of_a_loop_is_guarded() {
+    let delete = "{ id: delete, for_each: [ one, data ], run: 'rm HERE/{{item}}; [ -e HERE/go ]', undo: none }";
+    let env = env(&[HEALTHY, delete]);
+    env.write("one", "");
+    env.ends(1, RUN);
+    env.write("go", "");
+    env.write("one", "");
+    remove(&env, "healthy");
+    env.ends(1, "resume --retry-failed").is(1, "`healthy` no longer holds");
+    assert!(!is_wiped(&env));
+}
+
+#[test]
+fn cleanup_runs_after_a_refusal() {
+    let unlock = "{ id: unlock, run: echo x >>HERE/unlocked, undo: none }";
+    let env = halted(&[HEALTHY, WRITE, HALTS, &format!("{{ id: all, steps: [ {WIPE} ], always: [ {unlock} ] }}")]);
+    remove(&env, "healthy");
+    env.ends(1, "resume");
+    assert_eq!((is_wiped(&env), env.read("unlocked")), (false, "x\n".to_owned()));
+}
+
+#[test]
+fn outdated_choice_asks() {
+    let pick = "{ id: pick, pick: { spare: { from: a, where: outputs.see.role == 'standby' } } }";
+    let on_spare = "{ id: wipe, hosts: spare, run: rm HERE/data, undo: none }";
+    let when = "{ id: wipe, when: outputs.see.role == 'standby', run: rm HERE/data, undo: none }";
+    let items = "{ id: wipe, for_each: '[outputs.see.role]', run: 'rm HERE/data; : {{item}}', undo: none }";
+    for steps in [&[pick, WRITE, HALTS, on_spare][..], &[WRITE, HALTS, when], &[WRITE, HALTS, items]] {
+        let env = halted(&[&[SEE], steps].concat());
+        env.write("role", "primary");
+        let said = env.ends(1, "resume");
+        assert!(!is_wiped(&env), "{said:?}");
+        env.ends(0, &format!("resume {}", answer(&said)));
+    }
+}
+
+#[test]
+fn old_backup_is_made_again_beside_the_first() {
+    let env = halted(&[HEALTHY, SAVE, HALTS, WIPE]);
+    env.write("data", "new");
+    env.ends(0, "resume");
+    assert_eq!((copies(&env), is_wiped(&env)), (vec!["old".to_owned(), "new".to_owned()], true));
+}
+
+#[test]
+fn backup_of_a_stored_restore_is_made_again() {
+    let save = "{ id: save, run: 'cp HERE/data HERE/copy-{{run.id}}', undo: none }";
+    let replace =
+        "{ id: replace, run: 'rm HERE/go HERE/data', undo: none, no_return: { path: 'HERE/copy-{{run.id}}' } }";
+    let env = env(&[HEALTHY, save, replace]);
+    env.ends(1, RUN);
+    env.write("go", "");
+    env.write("data", "new");
+    env.ends(0, "resume --retry-failed");
+    assert_eq!(copies(&env), ["old", "new"]);
+}
+
+#[test]
+fn failed_second_backup_keeps_the_first() {
+    let env = halted(&[HEALTHY, &format!("{{ id: all, steps: [ {SAVE} ] }}"), HALTS, WIPE]);
+    remove(&env, "data");
+    env.ends(1, "resume").is(1, "cannot save the data again");
+    env.write("data", "new");
+    env.ends(1, "resume");
+    env.ends(0, "resume --retry-failed");
+    assert_eq!(copies(&env), ["old", "new"]);
+}
+
+#[test]
+fn backup_of_a_stopped_service_is_made_once() {
+    let env = halted(&[HEALTHY, STOP, SAVE, HALTS, WIPE]);
+    env.ends(0, "resume");
+    assert_eq!(copies(&env), ["old"]);
+}
+
+#[test]
+fn backup_is_made_again_after_an_undo_has_started_the_service() {
+    let env =
+        halted(&[HEALTHY, &format!("{{ id: all, on_failure: undo, steps: [ {STOP}, {SAVE}, {HALTS}, {WIPE} ] }}")]);
+    env.write("data", "new");
+    env.ends(0, "resume --retry-failed");
+    assert_eq!(copies(&env), ["old", "new"]);
+}
+
+#[test]
+fn backup_with_a_fixed_name_asks() {
+    let env = halted(&[HEALTHY, &SAVE.replace("-{{run.id}}", ""), HALTS, WIPE]);
+    env.write("data", "new");
+    env.ends(1, "resume").is(1, "lacks all writes since");
+    assert_eq!((copies(&env), is_wiped(&env)), (vec!["old".to_owned()], false));
+}
+
+#[test]
+fn greater_loss_asks_again() {
+    let by_hosts =
+        "{ id: agree, confirm: { message: Wipe it?, loses: \"['a'] if outputs.see.role != 'standby' else []\" } }";
+    let by_words = "{ id: agree, confirm: { message: 'Wipe the {{outputs.see.role}}?' } }";
+    let second = format!("{AGREE}, {{ id: sure, when: outputs.see.role != 'standby', confirm: {{ message: Sure? }} }}");
+    for (gates, words) in [(by_hosts, "only a may have"), (by_words, "Wipe the primary?"), (&second, "Sure?")] {
+        let env = env(&[HEALTHY, SEE, gates, COMMAND, HALTS, WIPE]);
+        let yes = halt(&env);
+        env.write("role", "primary");
+        let said = env.ends(1, &format!("resume{yes}"));
+        assert!(said.all().contains(words) && !is_wiped(&env), "{said:?}");
+        env.ends(0, &format!("resume {}", answer(&said)));
+    }
+}
+
+#[test]
+fn further_writes_ask_nothing() {
+    let agree = "{ id: agree, confirm: { message: 'Rows: {{outputs.see.role}}.', loses: \"['a']\" } }";
+    let env = env(&[HEALTHY, SEE, agree, COMMAND, HALTS, WIPE]);
+    env.write("role", "7");
+    halt(&env);
+    env.write("role", "4711");
+    env.ends(0, "resume");
+}
+
+#[test]
+fn guard_is_judged_after_an_open_question() {
+    for steps in [&[SEE, STANDBY][..], &[SEE, STANDBY, COMMAND]] {
+        let env = env(&[steps, &[AGREE, WIPE]].concat());
+        let mut run = asking(&env);
+        env.write("role", "primary");
+        run.types("yes");
+        let (_, screen) = run.end();
+        assert!(screen.contains("`standby` no longer holds") && !is_wiped(&env), "{screen}");
+    }
+}
+
+#[test]
+fn guard_broken_before_the_question_asks_nothing() {
+    let env = env(&[HEALTHY, "{ id: breaks, run: rm HERE/healthy, undo: none }", AGREE, WIPE]);
+    let mut run = asking(&env);
+    run.types("yes");
+    let (code, screen) = run.end();
+    assert!(code == Some(0) && is_wiped(&env), "{screen}");
+}
+
+#[test]
+fn backup_is_made_again_after_an_open_question() {
+    let env = env(&[HEALTHY, SAVE, AGREE, WIPE]);
+    let mut run = asking(&env);
+    env.write("data", "new");
+    run.types("yes");
+    let (code, screen) = run.end();
+    assert_eq!((code, copies(&env)), (Some(0), vec!["old".to_owned(), "new".to_owned()]), "{screen}");
+}
