@@ -4,4 +4,5 @@ pub(super) mod memory;
 pub(super) mod outputs;
 mod reentry;
 pub(super) mod replay;
+mod retry;
 pub(super) mod sensitive;

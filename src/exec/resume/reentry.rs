@@ -1,4 +1,4 @@
-//! Decides which finished steps of a group a resumed run must do again: after the group's `always`, or after its undo.
+//! Decides which finished steps of a group a resumed run must do again: after the group's `always`, or [its undo](super::retry).
 //!
 //! Both follow from the order of the units in the journal, so they also hold if the retry itself is interrupted.
 
@@ -6,18 +6,19 @@ use indexmap::IndexSet;
 
 use super::memory::Memory;
 use crate::after::next::has_to_retry;
+use crate::operator::prompts::on_failure;
 use crate::run::Run;
 use crate::walk::halt::{Stop, StopKind};
 use crate::walk::place::{Place, Redo, is_within};
 use refloat_action::Effect;
 use refloat_base::reason::Code;
 use refloat_event::{Phase, RunState, UnitState};
-use refloat_runbook::{Body, OnFailure, Step};
+use refloat_runbook::{Body, Step};
 
 /// A unit that was to change a host, with its step.
-type Work<'a> = (&'a Step, &'a UnitState);
+pub(super) type Work<'a> = (&'a Step, &'a UnitState);
 
-fn effect(step: &Step) -> Effect {
+pub(super) fn effect(step: &Step) -> Effect {
     if let Body::Action(action) = &step.body { action.effect() } else { Effect::Reads }
 }
 
@@ -25,10 +26,10 @@ fn ended_well(unit: &UnitState) -> bool {
     unit.end.as_ref().is_some_and(|end| end.outcome.is_good())
 }
 
-/// The last attempts in a group for one item and batch, oldest first.
-fn work_in<'a>(state: &'a RunState, at: &Place, group: &'a Step) -> Vec<Work<'a>> {
+/// The last attempts in some steps for one item and batch, oldest first.
+pub(super) fn work_in<'a>(state: &'a RunState, at: &Place, within: &'a [Step]) -> Vec<Work<'a>> {
     let mut steps = std::collections::HashMap::new();
-    for step in group.and_inside().into_iter().filter(|step| effect(step) != Effect::Reads) {
+    for step in within.iter().flat_map(Step::and_inside).filter(|step| effect(step) != Effect::Reads) {
         let openings = state.step(&step.path, Phase::Apply).into_iter().flat_map(|known| &known.openings);
         let here = openings.filter(|opening| opening.pass.starts_with(&at.pass));
         steps.extend(here.flat_map(|opening| &opening.units).map(|key| (key, step)));
@@ -40,11 +41,11 @@ fn work_in<'a>(state: &'a RunState, at: &Place, group: &'a Step) -> Vec<Work<'a>
 }
 
 impl Redo {
-    fn add_units<'a>(&mut self, work: impl Iterator<Item = &'a Work<'a>>) {
+    pub(super) fn add_units<'a>(&mut self, work: impl Iterator<Item = &'a Work<'a>>) {
         self.units.extend(work.map(|(_, unit)| (unit.start.unit.done(), unit.start.unit.attempt)));
     }
 
-    fn add_steps<'a>(&mut self, steps: impl Iterator<Item = &'a Step>) {
+    pub(super) fn add_steps<'a>(&mut self, steps: impl Iterator<Item = &'a Step>) {
         self.steps.extend(steps.map(|step| step.path.clone()));
     }
 }
@@ -53,8 +54,8 @@ impl Run {
     /// Returns the place from which the steps of a group run, or refuses to enter it again.
     pub(crate) fn reenter(&self, at: &Place, group: &Step) -> Result<Place, Stop> {
         let Some(memory) = &self.memory else { return Ok(at.same()) };
-        let (work, mut redo) = (work_in(&memory.state, at, group), Redo::clone(&at.redo));
-        after_undo(memory, group, &work, &mut redo);
+        let at = &self.retrying(at, on_failure(group), group.members(), group.hosts.is_some());
+        let (work, mut redo) = (work_in(&memory.state, at, std::slice::from_ref(group)), Redo::clone(&at.redo));
         self.after_always(memory, at, group, &work, &mut redo)?;
         Ok(at.doing_again(redo))
     }
@@ -126,26 +127,5 @@ impl Run {
         let inside = group.members().iter().flat_map(Step::and_inside);
         redo.add_steps(inside.filter(|step| step.and_inside().into_iter().any(repeats)));
         Ok(())
-    }
-}
-
-/// An undo also takes away what a step has found in place, such as a running service. So the steps are judged anew, from the last
-/// one on whose change, answer or choice still stands.
-fn after_undo(Memory { state, again }: &Memory, group: &Step, work: &[Work<'_>], redo: &mut Redo) {
-    let undoes = group.on_failure.as_ref().is_some_and(|it| matches!(it.value, OnFailure::Undo | OnFailure::Ask));
-    if !undoes || !again.goes_on() || !state.undone_units().any(|unit| is_within(&unit.step, &group.path)) {
-        return;
-    }
-    let stands = |step: &Step| match step.body {
-        Body::Gate(_) | Body::Pick(_) => !step.sensitive && state.step(&step.path, Phase::Apply).is_some(),
-        _ => work.iter().any(|(of, unit)| {
-            of.path == step.path && unit.may_have_had_an_effect() && !state.is_undone(&unit.start.unit)
-        }),
-    };
-    for member in group.members().iter().rev().take_while(|member| !member.and_inside().into_iter().any(stands)) {
-        redo.add_steps(member.and_inside().into_iter());
-        let is_harmless =
-            |(step, _): &&Work<'_>| is_within(&step.path, &member.path) && effect(step) == Effect::Idempotent;
-        redo.add_units(work.iter().filter(is_harmless));
     }
 }

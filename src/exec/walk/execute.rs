@@ -108,7 +108,8 @@ impl Run {
             Err(Halt::Stop(stop)) => return Ok(self.stopped(at, "", &stop).await),
             Err(Halt::Journal(error)) => return Err(error),
         }
-        let ended = self.steps(at, &self.plan.runbook.steps).await;
+        let book = &self.plan.runbook;
+        let ended = self.steps(&self.retrying(at, Some(book.on_failure), &book.steps, false), &book.steps).await;
         let went_on = std::mem::take(&mut *self.progress.went_on.lock());
         let ended = match (ended, Stop::after_all(went_on)) {
             (Ok(()), Some((path, stop))) => Err((path, stop.into())),

@@ -5,6 +5,7 @@
 
 use indexmap::IndexMap;
 
+use crate::operator::prompts::on_failure;
 use crate::resume::outputs;
 use crate::run::Run;
 use refloat_base::reason::Code;
@@ -97,7 +98,8 @@ impl Run {
         };
         at.scope.begin(&step.path, uses.hosts.map(|_| open.clone())).map_err(|why| failed(why.to_string()))?;
         let at = at.inside(Group::default()).without(done.iter().cloned());
-        self.steps(&at.with(at.scope.inside(&step.path)), uses.steps()).await?;
+        let inside = self.retrying(&at.with(at.scope.inside(&step.path)), on_failure(step), uses.steps(), false);
+        self.steps(&inside, uses.steps()).await?;
         at.scope.end(&step.path, &step.id.value).map_err(|why| failed(why.to_string()))?;
         self.after_last(&at, step, &done, &open).await.map_err(here)?;
         Ok(Ended::Ok)

@@ -4,6 +4,7 @@ mod after_undo;
 mod groups;
 mod others;
 mod recheck;
+mod retry;
 mod unknown_steps;
 
 use std::fs;
