@@ -75,6 +75,11 @@ impl Refusals {
         Self(self.iter().filter(|it| holds(&*it.reason)).cloned().collect())
     }
 
+    /// Those that are about one of these hosts.
+    pub fn among(&self, hosts: &[String]) -> Self {
+        Self(self.iter().filter(|it| !it.hosts.among(hosts).is_empty()).cloned().collect())
+    }
+
     pub fn hosts(&self) -> HostSet {
         self.iter().flat_map(|it| &it.hosts).collect()
     }

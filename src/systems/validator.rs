@@ -1,62 +1,104 @@
-//! A product's own check of its settings, such as `consul validate`. The risk `start_would_fail` and the guard of a restart read it.
+//! A product's own check of its settings, such as `consul validate`. Its failure counts, unless our call explains it.
 
 use std::path::Path;
 
-use futures_util::future::join_all;
+use serde_json::{Value as Json, json};
 
-use crate::host::{Answer, Host, Printed};
-use crate::refusal::Refusals;
+use crate::host::{Answer, Host, Printed, Script};
 use crate::text::mentions;
-use crate::words::refusals::raft::CannotRoll;
 use refloat_facts::settings::Settings;
 
+/// Runs a command with the first argument as its input.
+const FED: Script = Script { name: "fed.sh", text: r#"input=$1 && shift && printf %s "$input" | "$@""# };
+/// The errors of a program that is too old for our call.
+const UNKNOWN_CALL: [&str; 3] = ["Usage: ", "usage: ", "flag provided but not defined"];
+
+/// How a product checks its settings.
+pub struct Command {
+    pub subcommand: &'static [&'static str],
+    /// The words of a rejection. They count even if a wrapper has lost the exit code.
+    pub rejects: &'static str,
+    /// The option that names the format of all files, if it skips a file without a suffix otherwise.
+    pub format_option: Option<&'static str>,
+}
+
+/// A setting that a start may get as a flag. A validator takes only files.
+pub struct Flag {
+    /// Its dotted path in a file.
+    pub key: &'static str,
+    /// Its value at the start, from any source.
+    pub value: Option<Json>,
+    /// Parts of the errors that its absence causes.
+    pub errors: &'static [&'static str],
+}
+
 pub struct Validator {
+    /// Such as `consul validate`.
+    pub name: String,
     words: Vec<String>,
-    /// Parts of the errors that count. It lacks the flags of a start, so others may be false.
-    errors: &'static [&'static str],
-    /// The mistake that refloat's own parser has found.
-    malformed: Option<String>,
+    /// The flags of the start, as one more file.
+    input: Option<String>,
+    rejects: &'static str,
+    /// Parts of the errors that come from our call.
+    excuses: Vec<&'static str>,
 }
 
 impl Validator {
-    /// The subcommand, for the files and folders that the server was started with.
-    pub fn of(settings: &Settings, subcommand: &[&str], errors: &'static [&'static str]) -> Option<Self> {
-        let Settings { launch, files, folders, defaults, malformed, malformed_file, .. } = settings;
+    /// The command, for the files and folders that the server was started with.
+    pub fn of(settings: &Settings, command: &Command, flags: &[Flag]) -> Option<Self> {
+        let Settings { launch, files, folders, defaults, malformed_file, error, .. } = settings;
         let is_apart = |file: &&String| !folders.iter().any(|folder| Path::new(file).starts_with(folder));
-        let places: Vec<&String> = folders.iter().chain(files.iter().chain(malformed_file).filter(is_apart)).collect();
+        let apart = files.iter().chain(malformed_file).filter(is_apart);
+        let places: Vec<String> = folders.iter().chain(apart).cloned().collect();
         let program = launch.program.as_deref().filter(|_| !defaults && !places.is_empty())?;
-        let words = [program].into_iter().chain(subcommand.iter().copied()).chain(places.into_iter().map(|it| &**it));
-        Some(Self { words: words.map(Into::into).collect(), errors, malformed: malformed.clone() })
+
+        // a validator stops at its first error, so a missing flag would hide the others
+        let (input, arguments) = as_file(settings, flags).zip(with_input(settings, command)).unzip();
+        let called = [program].into_iter().chain(command.subcommand.iter().copied()).map(str::to_owned);
+        let unread = error.iter().map(|_| "permission denied");
+        let given = flags.iter().filter(|it| it.value.is_some() || error.is_some());
+        Some(Self {
+            name: format!("{} {}", program.rsplit('/').next().unwrap_or(program), command.subcommand.join(" ")),
+            words: called.chain(arguments.unwrap_or(places)).collect(),
+            input,
+            rejects: command.rejects,
+            excuses: given.flat_map(|it| it.errors).copied().chain(unread).chain(UNKNOWN_CALL).collect(),
+        })
     }
 
     pub async fn ask(&self, host: &Host<'_>) -> Answer<Printed> {
-        host.program(&self.words.iter().map(String::as_str).collect::<Vec<_>>()).await
+        let words: Vec<&str> = self.input.iter().chain(&self.words).map(String::as_str).collect();
+        if self.input.is_some() { host.script(FED, &words).await } else { host.program(&words).await }
     }
 
-    /// The mistake that would fail the next start. The product's own verdict counts more than that of our parser.
-    pub fn mistake(&self, Printed { exit, stdout, stderr }: &Printed) -> Option<String> {
-        let said = format!("{stderr} {stdout}");
-        mentions(&said, self.errors).then_some(said).or(self.malformed.clone().filter(|_| *exit != 0))
-    }
-
-    pub async fn finds_mistake(&self, host: &Host<'_>) -> Answer<bool> {
-        Ok(self.mistake(&self.ask(host).await?).is_some())
+    /// The error with which it rejects the settings. The shell ends with 126 or 127 if it cannot run the program.
+    pub fn rejection(&self, Printed { exit, stdout, stderr }: &Printed) -> Option<String> {
+        let lines = stderr.lines().chain(stdout.lines()).filter(|line| !line.starts_with("WARNING"));
+        let said = Some(lines.collect::<Vec<_>>().join("\n")).filter(|said| !said.trim().is_empty());
+        let said = said.unwrap_or_else(|| format!("exit {exit}"));
+        let has_failed = !matches!(exit, 0 | 126 | 127) || said.contains(self.rejects);
+        (has_failed && !mentions(&said, &self.excuses)).then_some(said)
     }
 }
 
-/// Refuses a restart of the servers whose settings have a mistake, or cannot be checked.
-pub async fn refusals<'a>(servers: impl Iterator<Item = (&'a Host<'a>, Option<Validator>)>) -> Refusals {
-    let each = servers.filter(|(host, _)| host.is_up()).map(|(host, validator)| async move {
-        let validator = validator?;
-        let reason = match validator.ask(host).await {
-            Ok(printed) => CannotRoll::InvalidSettings { error: validator.mistake(&printed)? },
-            Err(why) => CannotRoll::NotValidated { why },
-        };
-        Some((host.name, reason))
-    });
-    let mut all = Refusals::default();
-    for (name, reason) in join_all(each.collect::<Vec<_>>()).await.into_iter().flatten() {
-        all.of_host(name, Some(reason));
+/// The flags that no file sets, in JSON. The parsers of HCL read that too.
+fn as_file(settings: &Settings, flags: &[Flag]) -> Option<String> {
+    let mut file = json!({});
+    for Flag { key, value, .. } in flags.iter().filter(|it| !settings.outline.contains_key(it.key)) {
+        if let Some(value) = value {
+            *key.split('.').fold(&mut file, |block, name| &mut block[name]) = value.clone();
+        }
     }
-    all
+    (file != json!({})).then(|| file.to_string())
+}
+
+/// The arguments that add the input to the files. That needs all their names, and perhaps one format.
+fn with_input(Settings { files, error, .. }: &Settings, command: &Command) -> Option<Vec<String>> {
+    let is_of_all =
+        |format: &&str| files.iter().all(|file| Path::new(file).extension().is_some_and(|it| it == *format));
+    let format = match command.format_option {
+        Some(option) => Some(format!("{option}={}", ["hcl", "json"].into_iter().find(is_of_all)?)),
+        None => None,
+    };
+    error.is_none().then(|| format.into_iter().chain(files.iter().cloned()).chain(["/dev/stdin".to_owned()]).collect())
 }

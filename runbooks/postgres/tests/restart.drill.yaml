@@ -20,5 +20,5 @@ variants:
     faults:
       - run: *late
       - run: { hosts: postgres-1, command: echo 'host all all nonsense' >>/etc/postgresql/15/main/pg_hba.conf }
-    expect: { outcome: refused, step: same-settings }
+    expect: { outcome: refused, step: cluster-safe, message: pg_hba.conf }
     verify: [ { id: serves, hosts: postgres-1, sudo: true, run: sql 'select 1' } ]

@@ -57,6 +57,9 @@ crate::settings! {
         rpc_cert: Option<String> = paths ["tls.internal_rpc.cert_file", "tls.defaults.cert_file", "cert_file"],
         rpc_key: Option<String> = paths ["tls.internal_rpc.key_file", "tls.defaults.key_file", "key_file"],
         rpc_ca: Option<String> = paths ["tls.internal_rpc.ca_file", "tls.defaults.ca_file", "ca_file"],
+        grpc_cert: Option<String> = paths "tls.grpc.cert_file",
+        grpc_key: Option<String> = paths "tls.grpc.key_file",
+        grpc_ca: Option<String> = paths "tls.grpc.ca_file",
         encrypt: Option<String> = secrets ["-encrypt", "encrypt"],
         // tokens; the names before Consul 1.11 count too
         usual: Option<String> = secrets ["acl.tokens.default", "acl_token"],

@@ -131,7 +131,7 @@ fn crashes(server: &Server) -> bool {
     server.reading.state == State::Stopped && server.cause.is_some()
 }
 
-/// Refuses unless each server can be stopped, and each survivor would start again and read peers.json.
+/// Refuses unless each server can be stopped, and each survivor would read peers.json.
 pub(super) async fn can_restart(hosts: &[Host<'_>], servers: &[Server], params: &Params) -> Refusals {
     let all = hosts.iter().zip(servers).filter(|(host, _)| host.is_up()).map(|(host, server)| async move {
         let mut against = Refusals::default();
@@ -156,13 +156,6 @@ pub(super) async fn can_restart(hosts: &[Host<'_>], servers: &[Server], params: 
             }
             Err(why) if survives => refuse(CannotRestart::Unknown { what: "peers.info is there", why }),
             _ => {}
-        }
-        if let Some(validator) = server.own.validator().filter(|_| survives && server.running) {
-            match validator.finds_mistake(host).await {
-                Ok(false) => {}
-                Ok(true) => refuse(CannotRestart::InvalidSettings),
-                Err(why) => refuse(CannotRestart::Unknown { what: "it would start again", why }),
-            }
         }
         against
     });

@@ -22,12 +22,11 @@ pub use model::{Params, Server, Targets, Vars, Way};
 pub use state::ending;
 
 use super::cause::Cause;
-use super::host::Host;
+use super::host::{Host, ask_if};
 use super::outputs::consul::{self as outputs, Cluster, Each};
 use super::raft::earlier::Earlier;
-use super::raft::{fence, force, given_up, restart, safety_copy, seed, sequence};
+use super::raft::{fence, force, given_up, safety_copy, seed, sequence};
 use super::system::{Picture, Request, System};
-use super::validator;
 use super::words::refusals::consul::NotRead;
 use model::{Details, Servers};
 
@@ -87,9 +86,12 @@ impl System for Consul {
         if matches!(way, None | Some(Way::Returned | Way::Force | Way::Restore)) {
             given_up::read(&hosts, &mut servers).await;
         }
-        if matches!(way, Some(Way::Change | Way::Start | Way::Rejoin | Way::Force)) {
-            answers.sizes = safety_copy::read(&hosts, &servers, &params.force.copy, *way == Some(Way::Force)).await;
-        }
+        let sizes = ask_if(
+            matches!(way, Some(Way::Change | Way::Start | Way::Rejoin | Way::Force)),
+            safety_copy::read(&hosts, &servers, &params.force.copy, *way == Some(Way::Force)),
+        );
+        let (sizes, next_start) = tokio::join!(sizes, risks::can_stop(request, &servers));
+        (answers.sizes, answers.next_start) = (sizes.unwrap_or_default(), next_start);
         match way {
             None => clients::read(&hosts, &mut servers).await,
             Some(Way::Force) => {
@@ -97,11 +99,6 @@ impl System for Consul {
                 let shared = force::read(&hosts, &servers, &advice, &params.force);
                 (answers.force, answers.refusals) = tokio::join!(shared, guards::can_restart(&hosts, &servers, params));
                 clients::read_work(&hosts, &mut servers, &params.force.lost).await;
-            }
-            Some(Way::Restart) => {
-                let only = restart::chosen(&params.only, context);
-                let chosen = hosts.iter().zip(servers.iter()).filter(|(_, it)| only.is_empty() || it.is_in(&only));
-                answers.refusals = validator::refusals(chosen.map(|(host, it)| (host, it.own.validator()))).await;
             }
             Some(Way::Fence) => {
                 answers.fence = fence::read(&hosts, &servers, context.subject.as_ref(), earlier.newest()).await;

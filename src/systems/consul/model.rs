@@ -5,7 +5,6 @@ use serde::{Deserialize, Serialize};
 use super::config::Config;
 use crate::host::Host;
 use crate::raft::{Pod, Product, RaftServer, RaftServers, force, restart, seed, those};
-use crate::validator::Validator;
 use refloat_facts::settings::Settings;
 use refloat_quorum::{self as quorum, HostSet, MovedVotes, Reading};
 
@@ -65,6 +64,8 @@ pub struct Params {
     pub data_is_useless: bool,
     /// Whether a restore may replace the data of a cluster that has a leader.
     pub beside_leader: bool,
+    /// Whether to stop a server although it seems unable to start again.
+    pub skip_settings_check: bool,
     pub changed: HostSet,
     pub new: HostSet,
     pub agents: HostSet,
@@ -291,13 +292,6 @@ pub struct Details {
     /// `None` unless it knows a leader, and was asked.
     #[serde(skip)]
     pub roster: Option<Roster>,
-}
-
-impl Details {
-    pub fn validator(&self) -> Option<Validator> {
-        let errors = &["invalid config key", "Error parsing", "failed to parse", "has invalid key"];
-        Validator::of(&self.settings, &["validate"], errors)
-    }
 }
 
 impl Server {

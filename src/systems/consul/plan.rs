@@ -12,7 +12,9 @@ use crate::words::refusals::consul::{
     CannotAdd, CannotChange, CannotJoin, CannotRejoin, CannotRemove, CannotRestart, CannotRestore, CannotStart, Mute,
     NoDatacenter, NoLogin, NoMembers, NotRead, WouldLead, WrongCluster,
 };
-use crate::words::refusals::raft::{CannotEnter, CannotFence, NeedsItsVote, NoRoom, NotGivenUp, Stranger};
+use crate::words::refusals::raft::{
+    CannotEnter, CannotFence, NeedsItsVote, NoRoom, NotGivenUp, Stranger, WouldNotStart,
+};
 use refloat_quorum::{self as quorum, HostSet};
 
 /// The answers that only the run of a way asks for.
@@ -27,6 +29,8 @@ pub struct Answers {
     /// The servers that crash at each start. Only a restore asks.
     pub crashing: HostSet,
     pub unhealthy: Option<NeedsItsVote>,
+    /// The reasons against a stop of the servers.
+    pub next_start: Refusals,
     /// The reasons that only a question of the way itself shows.
     pub refusals: Refusals,
 }
@@ -37,14 +41,22 @@ pub(super) fn reasons(way: Way) -> Vec<&'static [&'static str]> {
         Way::Start => return vec![CannotStart::ALL, NoDatacenter::ALL, NoRoom::ALL, NotRead::ALL],
         Way::Fence => return vec![NeedsItsVote::ALL, CannotFence::ALL],
         Way::Settings | Way::Ask => vec![CannotChange::ALL],
-        Way::Change => vec![CannotChange::ALL, NoRoom::ALL],
+        Way::Change => vec![CannotChange::ALL, NoRoom::ALL, WouldNotStart::ALL],
         Way::Add => vec![CannotAdd::ALL, WouldLead::ALL, CannotChange::ALL, NoDatacenter::ALL],
         Way::Join => vec![CannotJoin::ALL],
         Way::Returned => vec![NotGivenUp::ALL],
         Way::Restart => restart::REASONS.into(),
         Way::Remove => vec![CannotRemove::ALL, NoMembers::ALL, NoDatacenter::ALL],
         Way::Restore => {
-            vec![CannotRestore::ALL, Stranger::ALL, WouldLead::ALL, Mute::ALL, CannotChange::ALL, NoDatacenter::ALL]
+            vec![
+                CannotRestore::ALL,
+                Stranger::ALL,
+                WouldLead::ALL,
+                Mute::ALL,
+                CannotChange::ALL,
+                NoDatacenter::ALL,
+                WouldNotStart::ALL,
+            ]
         }
         Way::Rejoin => vec![
             CannotRejoin::ALL,
@@ -140,6 +152,10 @@ pub(super) fn plan(
         }
     }
     refusals.append(&answers.refusals);
+    // a restore through the leader stops nobody
+    if targets.restore.leading.is_none() {
+        refusals.append(&answers.next_start);
+    }
     let work =
         safety_copy::Work { product: &PRODUCT, params: &params.force.copy, restarted: &restarted, run: &context.run };
     found.safety_copies = answers.sizes.plan(servers, &work, &targets.force.to_back_up, &mut refusals);

@@ -1,14 +1,40 @@
 //! The risks of Consul.
 
 use super::Consul;
-use super::model::{PRODUCT, Server, Servers};
+use super::model::{Details, PRODUCT, Server, Servers, Way};
 use crate::host::Host;
 use crate::raft::compare::digest;
+use crate::raft::restart;
+use crate::refusal::Refusals;
 use crate::risks::backups::Places;
 use crate::risks::certificates::TlsFiles;
 use crate::risks::cluster::{self, Compared, VERSION};
-use crate::risks::{self, Risks};
+use crate::risks::{self, Risks, next_start};
 use crate::system::Request;
+use crate::validator::{Command, Flag, Validator};
+
+fn validator(Details { settings, config, .. }: &Details) -> Option<Validator> {
+    let address = config.address.as_deref().filter(|it| !["0.0.0.0", "::", "[::]"].contains(it));
+    let flags = [
+        Flag { key: "data_dir", value: config.data_dir.clone().map(Into::into), errors: &["data_dir cannot be empty"] },
+        Flag {
+            key: "server",
+            value: config.server.filter(|is_on| *is_on).map(Into::into),
+            errors: &["requires 'server = true'", "only be used on a server", "for client agents"],
+        },
+        Flag {
+            key: "bind_addr",
+            value: address.map(Into::into),
+            errors: &["private IPv4 address", "public IPv6 address", "Advertise address cannot be"],
+        },
+    ];
+    let command = Command {
+        subcommand: &["validate"],
+        rejects: "Config validation failed",
+        format_option: Some("-config-format"),
+    };
+    Validator::of(settings, &command, &flags)
+}
 
 fn describe<'a>(host: &Host<'a>, it: &Server) -> risks::Server<'a> {
     let (own, config) = (&it.own, &it.own.config);
@@ -33,11 +59,26 @@ fn describe<'a>(host: &Host<'a>, it: &Server) -> risks::Server<'a> {
         tls: vec![
             TlsFiles::of([&config.rpc_cert, &config.rpc_key, &config.rpc_ca]),
             TlsFiles::of([&config.cert, &config.key, &config.ca]),
+            TlsFiles::of([&config.grpc_cert, &config.grpc_key, &config.grpc_ca]),
         ],
-        validator: own.validator(),
+        other_files: Vec::from_iter(config.ca_path.clone()),
+        validator: validator(own),
         compared: compared.into_iter().flatten().filter(|_| it.is_up).collect(),
         ..risks::Server::new(host, &own.settings)
     }
+}
+
+/// Refuses to stop the servers of a way that would not start again.
+pub(super) async fn can_stop(request: &Request<'_, Consul>, all: &Servers) -> Refusals {
+    let Request { hosts, way, params, context, .. } = request;
+    if params.skip_settings_check || !matches!(way, Some(Way::Change | Way::Restart | Way::Force | Way::Restore)) {
+        return Refusals::default();
+    }
+    let only = (*way == Some(Way::Restart)).then_some(&params.only);
+    let is_meant =
+        |it: &Server| it.own.outsider.is_none() && restart::may_restart(&it.name, only, &params.force.lost, context);
+    let meant = hosts.iter().zip(all.iter()).filter(|(_, it)| is_meant(it));
+    next_start::refusals(meant.map(|((host, _), it)| describe(host, it)).collect()).await
 }
 
 pub(super) async fn read(request: &Request<'_, Consul>, all: &Servers) -> Risks {

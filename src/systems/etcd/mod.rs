@@ -25,7 +25,7 @@ use super::words::refusals::etcd::{
     CannotChange, CannotCompact, CannotForm, CannotRebuild, CannotReplace, CannotRestore, CannotRetire, CannotStart,
     DiskFull, NoLogin, Problem, Unsupported,
 };
-use super::words::refusals::raft::{CannotEnter, Incomplete, NeedsItsVote, NotGivenUp};
+use super::words::refusals::raft::{CannotEnter, Incomplete, NeedsItsVote, NotGivenUp, WouldNotStart};
 use super::words::summaries::{self, Checked};
 use earlier::Earlier;
 use model::{Server, Setup, Way};
@@ -50,7 +50,7 @@ impl System for Etcd {
     type Params = model::Params;
     type Vars = model::Vars;
     type Earlier = Earlier;
-    type Read = (Vec<Server>, Gaps);
+    type Read = (Vec<Server>, Gaps, Refusals);
     type Server = Setup;
     type Cluster = Cluster;
     type Targets = model::Targets;
@@ -61,20 +61,21 @@ impl System for Etcd {
             .map(|(host, vars)| settings::read(host, vars, earlier.as_ref().and_then(|it| it.each.get(host.name))));
         let mut all = join_all(each).await;
         if *way == Some(Way::Settings) {
-            return (all, Gaps::default());
+            return (all, Gaps::default(), Refusals::default());
         }
         state::read(hosts, &mut all, params, *way).await;
         let hosts: Vec<_> = hosts.iter().map(|(host, _)| host.clone()).collect();
         if matches!(way, None | Some(Way::Returned)) {
             given_up::read(&hosts, &mut all).await;
         }
-        let gaps = census::gaps(request, &hosts, all.iter().map(|it| &it.reading).collect()).await;
-        (all, gaps)
+        let gaps = census::gaps(request, &hosts, all.iter().map(|it| &it.reading).collect());
+        let (gaps, next_start) = tokio::join!(gaps, risks::can_stop(request, &all));
+        (all, gaps, next_start)
     }
 
     fn judge(
         Request { way, params, context, earlier, .. }: &Request<'_, Self>,
-        (all, gaps): Self::Read,
+        (all, gaps, next_start): Self::Read,
     ) -> Picture<Self> {
         let none = Earlier::default();
         let earlier = earlier.as_ref().unwrap_or(&none);
@@ -86,6 +87,7 @@ impl System for Etcd {
             (ways::Outcome { needless: cluster.needless, plan: cluster.plan }, refusals) =
                 survey.plan(*way, context, earlier);
         }
+        refusals.append(&next_start);
         let mut found = survey.findings();
         if way.is_none() {
             let guards = |way, params: &model::Params| {
@@ -131,7 +133,7 @@ impl System for Etcd {
         }
     }
 
-    async fn risks(request: &Request<'_, Self>, (all, _): &Self::Read) -> super::system::Outlook {
+    async fn risks(request: &Request<'_, Self>, (all, ..): &Self::Read) -> super::system::Outlook {
         super::outputs::risks::output(&risks::read(request, all).await)
     }
 
@@ -144,8 +146,17 @@ impl System for Etcd {
             Way::Restart => restart::REASONS.into(),
             Way::Replace => vec![CannotReplace::ALL, DiskFull::ALL, CannotEnter::ALL],
             Way::Compact => vec![CannotCompact::ALL],
-            Way::Force => vec![CannotRebuild::ALL, CannotForm::ALL, DiskFull::ALL, Incomplete::ALL, CannotEnter::ALL],
-            Way::Restore => vec![CannotRestore::ALL, CannotForm::ALL, Incomplete::ALL, CannotEnter::ALL],
+            Way::Force => vec![
+                CannotRebuild::ALL,
+                CannotForm::ALL,
+                DiskFull::ALL,
+                Incomplete::ALL,
+                CannotEnter::ALL,
+                WouldNotStart::ALL,
+            ],
+            Way::Restore => {
+                vec![CannotRestore::ALL, CannotForm::ALL, Incomplete::ALL, CannotEnter::ALL, WouldNotStart::ALL]
+            }
         };
         [own, vec![NoLogin::ALL, CannotChange::ALL, Problem::ALL, Unsupported::ALL]].concat()
     }

@@ -48,6 +48,8 @@ pub struct Params {
     pub remove: HostSet,
     pub lost: HostSet,
     pub discard_data: bool,
+    /// Whether to stop a server although it seems unable to start again.
+    pub skip_settings_check: bool,
     pub safety_copy: Option<bool>,
     pub copy_to: Option<String>,
 }

@@ -4,14 +4,16 @@ use futures_util::future::join_all;
 
 use super::Etcd;
 use super::config::Config;
-use super::model::Server;
+use super::model::{Server, Way};
 use super::survey::PRODUCT;
 use crate::host::{Host, ask_if};
+use crate::raft::restart;
+use crate::refusal::Refusals;
 use crate::risks::backups::Places;
 use crate::risks::certificates::TlsFiles;
 use crate::risks::cluster::{self, Compared, VERSION};
 use crate::risks::server::SECONDS;
-use crate::risks::{self, Code, Risks};
+use crate::risks::{self, Code, Risks, next_start};
 use crate::system::Request;
 use crate::words::risks::{Found, Unchecked, percent};
 use refloat_facts::settings::Settings;
@@ -33,24 +35,30 @@ fn numbers(config: &Config) -> [(&'static str, &str); 4] {
 }
 
 /// The settings of its next start. Flags and variables of a process may be older than its service's files.
-async fn next_start(host: &Host<'_>, it: &Server) -> Option<(Settings, Config)> {
+async fn next_settings(host: &Host<'_>, it: &Server) -> Option<(Settings, Config)> {
     let launch = &it.found.launch;
     let is_service = launch.running == Some(true) && launch.service.is_some() && launch.container.is_none();
     ask_if(is_service, Config::read_next(&host.within(SECONDS), launch.service.as_deref())).await
+}
+
+fn tls(config: &Config) -> Vec<TlsFiles> {
+    vec![
+        TlsFiles::of([&config.cert_file, &config.key_file, &config.trusted_ca_file]),
+        TlsFiles::of([&config.peer_cert_file, &config.peer_key_file, &config.peer_trusted_ca_file]),
+        TlsFiles::of([&config.peer_client_cert_file, &config.peer_client_key_file, &None]),
+    ]
 }
 
 fn describe<'a>(host: &Host<'a>, it: &Server, next: Option<&(Settings, Config)>) -> risks::Server<'a> {
     let config = &it.config;
     let version = it.own.settings.version.iter().map(|version| Compared::next(VERSION, version));
     let now = numbers(config).map(|(name, value)| Compared::now(name, value));
-    let later = next.filter(|(found, _)| found.error.is_none()).into_iter().flat_map(|(_, next)| numbers(next));
+    let coming = next.filter(|(found, _)| found.error.is_none()).map(|(_, next)| next);
+    let later = coming.into_iter().flat_map(numbers);
     let mut server = risks::Server {
         data: Some((it.own.data_dir.clone(), it.own.settings.volume.clone())),
-        tls: vec![
-            TlsFiles::of([&config.cert_file, &config.key_file, &config.trusted_ca_file]),
-            TlsFiles::of([&config.peer_cert_file, &config.peer_key_file, &config.peer_trusted_ca_file]),
-            TlsFiles::of([&config.peer_client_cert_file, &config.peer_client_key_file, &None]),
-        ],
+        tls: tls(config),
+        mistake: coming.and_then(|next| obstacle(it, next)),
         compared: version.chain(now).chain(later.map(|(name, value)| Compared::next(name, value))).collect(),
         ..risks::Server::new(host, &it.found)
     };
@@ -97,22 +105,36 @@ fn backups<'a>(request: &Request<'a, Etcd>) -> Places<'a> {
     Places::at(request, &vars.collect::<Vec<_>>(), Some(PRODUCT.restore))
 }
 
+/// Refuses to stop the members of a way that would not start again.
+pub(super) async fn can_stop(request: &Request<'_, Etcd>, all: &[Server]) -> Refusals {
+    let Request { hosts, way, params, context, .. } = request;
+    if params.skip_settings_check || !matches!(way, Some(Way::Restart | Way::Force | Way::Restore)) {
+        return Refusals::default();
+    }
+    let only = (*way == Some(Way::Restart)).then_some(&params.only);
+    let is_meant = |it: &Server| {
+        it.reading.role != Role::Outsider && restart::may_restart(&it.reading.name, only, &params.lost, context)
+    };
+    let meant = hosts.iter().zip(all).filter(|(_, it)| is_meant(it));
+    let each = meant.map(|((host, _), it)| async move {
+        let next = next_settings(host, it).await;
+        // a restart may be meant to replace the files that are in use
+        let coming = next.as_ref().filter(|(found, _)| found.error.is_none()).map_or(&it.config, |(_, next)| next);
+        risks::Server { tls: tls(coming), ..describe(host, it, next.as_ref()) }
+    });
+    next_start::refusals(join_all(each.collect::<Vec<_>>()).await).await
+}
+
 pub(super) async fn read(request: &Request<'_, Etcd>, all: &[Server]) -> Risks {
     let own = request.hosts.iter().map(|(host, _)| host).zip(all);
     let own: Vec<_> = own.filter(|(_, it)| it.reading.role != Role::Outsider).collect();
-    let next = join_all(own.iter().map(|(host, it)| next_start(host, it)).collect::<Vec<_>>()).await;
+    let next = join_all(own.iter().map(|(host, it)| next_settings(host, it)).collect::<Vec<_>>()).await;
     let servers: Vec<_> = own.iter().zip(&next).map(|((host, it), next)| describe(host, it, next.as_ref())).collect();
     let mut risks = risks::read(&servers, &backups(request), &request.context).await;
     for (((host, it), server), next) in own.iter().zip(&servers).zip(&next) {
         quota(it, server, &mut risks);
-        match next {
-            Some((Settings { error: None, .. }, next)) if let Some(found) = obstacle(it, next) => {
-                risks.add([host.name], found);
-            }
-            Some((Settings { error: Some(why), malformed: None, .. }, _)) => {
-                risks.doubt(&[Code::StartWouldFail], [host.name], &Unchecked::Failed(why.clone()));
-            }
-            _ => {}
+        if let Some((Settings { error: Some(why), malformed: None, .. }, _)) = next {
+            risks.doubt(&[Code::StartWouldFail], [host.name], &Unchecked::Failed(why.clone()));
         }
     }
     cluster::voters(&own.iter().map(|(_, it)| &it.reading).collect::<Vec<_>>(), &mut risks);

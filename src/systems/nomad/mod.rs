@@ -19,9 +19,8 @@ use super::cause::Cause;
 use super::host::{Host, Script, ask_if};
 use super::outputs::nomad::{self as outputs, Cluster, Each};
 use super::raft::earlier::Earlier;
-use super::raft::{fence, force, given_up, restart, safety_copy, seed, sequence};
+use super::raft::{fence, force, given_up, safety_copy, seed, sequence};
 use super::system::{Picture, Request, System};
-use super::validator;
 use super::words::tables;
 use model::{Params, Server, Servers, Targets, Vars, Way};
 use refloat_quorum::State;
@@ -105,19 +104,14 @@ impl System for Nomad {
                 let leaves = |at: &str| servers.named(context.subject.as_ref()).is_some_and(|it| it.rpc_address == at);
                 answers.unhealthy = fence::unhealthy(&hosts, "nomad", leaves, earlier.newest()).await;
             }
-            Some(way) => {
-                let restarts = matches!(way, Way::Readdress | Way::Force);
-                join_all(each.map(|(host, it)| prepare(host, it, params, restarts)).collect::<Vec<_>>()).await;
+            Some(_) => {
+                join_all(each.map(|(host, it)| prepare(host, it, params)).collect::<Vec<_>>()).await;
             }
         }
         if matches!(way, Some(Way::Start | Way::Rejoin | Way::Readdress | Way::Force)) {
             answers.sizes = safety_copy::read(&hosts, &servers, &params.force.copy, *way == Some(Way::Force)).await;
         }
-        if *way == Some(Way::Restart) {
-            let only = restart::chosen(&params.only, context);
-            let chosen = hosts.iter().zip(servers.iter()).filter(|(_, it)| only.is_empty() || it.is_in(&only));
-            answers.invalid = validator::refusals(chosen.map(|(host, it)| (host, it.own.validator()))).await;
-        }
+        answers.next_start = risks::can_stop(request, &servers).await;
         if *way == Some(Way::Force) {
             answers.force = force::read(&hosts, &servers, &plan::advise_force(&servers, params), &params.force).await;
         }
@@ -158,11 +152,8 @@ fn client<'a>(host: &Host<'a>, it: &Server, params: &Params) -> Host<'a> {
 }
 
 /// Asks what only a change needs. Without a leader, only the files can tell whether the token will work.
-async fn prepare(host: &Host<'_>, it: &mut Server, params: &Params, restarts: bool) {
+async fn prepare(host: &Host<'_>, it: &mut Server, params: &Params) {
     it.own.lacks_peers_info = !host.path(&format!("{}/peers.info", it.raft_dir)).await.is_ok_and(|file| file.exists);
-    if let Some(validator) = it.own.validator().filter(|_| restarts && it.running) {
-        it.own.has_mistake = Some(validator.finds_mistake(host).await);
-    }
     it.own.knows_token = match it.reading.leader {
         _ if params.token.is_none() || !it.own.acls => None,
         Some(_) => host.get("nomad", "/v1/operator/raft/configuration?stale").await.ok().map(|it| it.status != 403),

@@ -2,9 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::host::Answer;
 use crate::raft::{Pod, Product, RaftServer, RaftServers, force, restart, seed};
-use crate::validator::Validator;
 use refloat_facts::launch::Launch;
 use refloat_facts::settings::Settings;
 use refloat_quorum::{HostSet, Log};
@@ -62,6 +60,8 @@ pub struct Params {
     /// The output of snapshot.sh for that file.
     pub saved: super::snapshot::Saved,
     pub without_keys: bool,
+    /// Whether to stop a server although it seems unable to start again.
+    pub skip_settings_check: bool,
     /// Whether a restore may replace the data of a cluster that has a leader.
     pub beside_leader: bool,
     #[serde(flatten)]
@@ -170,20 +170,11 @@ pub struct Details {
     /// Whether a run has looked for peers.info, and not found it.
     #[serde(skip)]
     pub lacks_peers_info: bool,
-    /// Whether `nomad config validate` finds a mistake, if a run has asked it.
-    #[serde(skip)]
-    pub has_mistake: Option<Answer<bool>>,
     #[serde(skip)]
     pub knows_token: Option<bool>,
     /// Its process or service, unless that is shown to be no server.
     #[serde(skip)]
     pub launch: Launch,
-}
-
-impl Details {
-    pub fn validator(&self) -> Option<Validator> {
-        Validator::of(&self.settings, &["config", "validate"], &["Error loading", "Invalid encryption key"])
-    }
 }
 
 #[derive(Default, Serialize)]

@@ -13,7 +13,9 @@ use crate::words::refusals::nomad::{
     CannotAdd, CannotChange, CannotJoin, CannotLeave, CannotRejoin, CannotRemove, CannotRestart, CannotRestore,
     CannotRun, CannotStart, NoLeader, NoLogin, Partition, Unplaced, Unsupported, WrongCluster,
 };
-use crate::words::refusals::raft::{CannotEnter, CannotFence, NeedsItsVote, NoRoom, NotGivenUp, Stranger};
+use crate::words::refusals::raft::{
+    CannotEnter, CannotFence, NeedsItsVote, NoRoom, NotGivenUp, Stranger, WouldNotStart,
+};
 use refloat_quorum::{self as quorum, Advice, HostSet};
 
 /// The answers that only the run of a way asks for.
@@ -25,8 +27,8 @@ pub struct Answers {
     pub joins: seed::Joins,
     pub unhealthy: Option<NeedsItsVote>,
     pub left: Option<Vec<snapshot::Left>>,
-    /// The mistakes in the settings of servers that are to be restarted.
-    pub invalid: Refusals,
+    /// The reasons against a stop of the servers.
+    pub next_start: Refusals,
 }
 
 pub(super) fn reasons(way: Way) -> Vec<&'static [&'static str]> {
@@ -41,11 +43,21 @@ pub(super) fn reasons(way: Way) -> Vec<&'static [&'static str]> {
         Way::Rejoin => [[NoLeader::ALL, CannotRejoin::ALL, CannotEnter::ALL, NoRoom::ALL], joining].concat(),
         Way::Restart => [&restart::REASONS[..], &[NoLogin::ALL]].concat(),
         Way::Remove => vec![NoLeader::ALL, CannotRemove::ALL, NoLogin::ALL],
-        Way::Readdress => vec![CannotRun::ALL, CannotRestart::ALL, Unplaced::ALL, NoRoom::ALL, NoLogin::ALL],
+        Way::Readdress => {
+            vec![CannotRun::ALL, CannotRestart::ALL, Unplaced::ALL, NoRoom::ALL, NoLogin::ALL, WouldNotStart::ALL]
+        }
         Way::Force => [&force::REASONS[..], &[CannotRun::ALL, CannotRestart::ALL, NoLogin::ALL]].concat(),
         Way::Fence => vec![NeedsItsVote::ALL, CannotFence::ALL, CannotLeave::ALL],
         Way::Restore => {
-            vec![CannotRestore::ALL, Stranger::ALL, CannotRun::ALL, Unplaced::ALL, Partition::ALL, CannotEnter::ALL]
+            vec![
+                CannotRestore::ALL,
+                Stranger::ALL,
+                CannotRun::ALL,
+                Unplaced::ALL,
+                Partition::ALL,
+                CannotEnter::ALL,
+                WouldNotStart::ALL,
+            ]
         }
     };
     [own, vec![CannotChange::ALL, Unsupported::ALL]].concat()
@@ -151,12 +163,15 @@ pub(super) fn plan(
             let only = restart::chosen(&params.only, context);
             plan.targets.restart = restart::plan(&PRODUCT, all, advice, &only, &mut plan.refuse);
             plan.targets.awaited = plan.targets.restart.all();
-            plan.refuse.append(&answers.invalid);
         }
         Some(way) => found.more = plan.mild(way, paused),
     }
 
     let Plan { targets, refuse: mut refusals, .. } = plan;
+    // a restore through the leader stops nobody
+    if targets.restore.leading.is_none() {
+        refusals.append(&answers.next_start.among(&targets.awaited));
+    }
     let restarted = targets.awaited.only_if(matches!(way, Some(Way::Readdress | Way::Force)));
     let work =
         safety_copy::Work { product: &PRODUCT, params: &params.force.copy, restarted: &restarted, run: &context.run };

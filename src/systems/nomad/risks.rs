@@ -3,16 +3,19 @@
 use futures_util::future::join_all;
 
 use super::Nomad;
-use super::model::{Details, PRODUCT, Server, Servers};
+use super::model::{Details, PRODUCT, Server, Servers, Way};
 use super::settings::is_on;
 use crate::host::{Host, Printed};
 use crate::raft::compare::digest;
+use crate::raft::restart;
+use crate::refusal::Refusals;
 use crate::risks::backups::Places;
 use crate::risks::certificates::TlsFiles;
 use crate::risks::cluster::{self, Compared, VERSION};
 use crate::risks::server::SECONDS;
-use crate::risks::{self, Risks};
+use crate::risks::{self, Risks, next_start};
 use crate::system::Request;
+use crate::validator::{Command, Flag, Validator};
 
 /// The version of its program. Its API tells that of the process only with a token.
 pub(super) async fn version(host: &Host<'_>, it: &Server) -> Option<String> {
@@ -21,9 +24,36 @@ pub(super) async fn version(host: &Host<'_>, it: &Server) -> Option<String> {
     Some(said.strip_prefix("Nomad v")?.split_whitespace().next()?.to_owned())
 }
 
-async fn describe<'a>(host: &Host<'a>, it: &Server) -> risks::Server<'a> {
-    let Details { settings, config, acls, bootstraps, .. } = &it.own;
+fn validator(Details { settings, config, .. }: &Details) -> Option<Validator> {
+    let flags = [
+        Flag {
+            key: "data_dir",
+            value: config.data_dir.clone().map(Into::into),
+            errors: &[r#"Must specify "data_dir""#],
+        },
+        Flag {
+            key: "server.enabled",
+            value: config.server.filter(|is_on| *is_on).map(Into::into),
+            errors: &["Must specify either server", "requires server mode"],
+        },
+    ];
+    let command = Command { subcommand: &["config", "validate"], rejects: "Error loading", format_option: None };
+    Validator::of(settings, &command, &flags)
+}
+
+/// A server, as far as its next start depends on it.
+fn startable<'a>(host: &Host<'a>, it: &Server) -> risks::Server<'a> {
+    let Details { settings, config, .. } = &it.own;
     let has_tls = is_on(&config.https_on) || is_on(&config.tls_rpc_on);
+    risks::Server {
+        tls: Vec::from_iter(has_tls.then(|| TlsFiles::of([&config.cert, &config.key, &config.ca]))),
+        validator: validator(&it.own),
+        ..risks::Server::new(host, settings)
+    }
+}
+
+async fn describe<'a>(host: &Host<'a>, it: &Server) -> risks::Server<'a> {
+    let Details { config, acls, bootstraps, .. } = &it.own;
     let compared = [
         version(host, it).await.map(|version| Compared::next(VERSION, version)),
         Some(Compared::next("acl.enabled", acls.to_string())),
@@ -33,11 +63,21 @@ async fn describe<'a>(host: &Host<'a>, it: &Server) -> risks::Server<'a> {
     ];
     risks::Server {
         data: Some((it.data_dir.clone(), it.volume.clone())),
-        tls: Vec::from_iter(has_tls.then(|| TlsFiles::of([&config.cert, &config.key, &config.ca]))),
-        validator: it.own.validator(),
         compared: compared.into_iter().flatten().collect(),
-        ..risks::Server::new(host, settings)
+        ..startable(host, it)
     }
+}
+
+/// Refuses to stop the servers of a way that would not start again.
+pub(super) async fn can_stop(request: &Request<'_, Nomad>, all: &Servers) -> Refusals {
+    let Request { hosts, way, params, context, .. } = request;
+    if params.skip_settings_check || !matches!(way, Some(Way::Restart | Way::Readdress | Way::Force | Way::Restore)) {
+        return Refusals::default();
+    }
+    let only = (*way == Some(Way::Restart)).then_some(&params.only);
+    let is_meant = |it: &Server| !it.own.is_client && restart::may_restart(&it.name, only, &params.force.lost, context);
+    let meant = hosts.iter().zip(all.iter()).filter(|(_, it)| is_meant(it));
+    next_start::refusals(meant.map(|((host, _), it)| startable(host, it)).collect()).await
 }
 
 pub(super) async fn read(request: &Request<'_, Nomad>, all: &Servers) -> Risks {

@@ -36,11 +36,7 @@ fn cannot_read_peers(it: &Server) -> Option<CannotRestart> {
         (!has_copy(it) && it.log.floor.is_none() || it.id.is_none(), CannotRestart::NoData),
         (it.own.lacks_peers_info, CannotRestart::NoPeersInfo),
     ];
-    faults.into_iter().find_map(|(holds, reason)| holds.then_some(reason)).or(match &it.own.has_mistake {
-        Some(Ok(true)) => Some(CannotRestart::InvalidSettings),
-        Some(Err(why)) => Some(CannotRestart::NotValidated { why: why.clone() }),
-        Some(Ok(false)) | None => None,
-    })
+    faults.into_iter().find_map(|(holds, reason)| holds.then_some(reason))
 }
 
 fn has_copy(Server { reading: it, .. }: &Server) -> bool {

@@ -23,6 +23,7 @@ use super::words::refusals::postgres::{
     CannotRetire, CannotStart, CannotSwitch, FellShort, NoFailover, NoLogin, NoPatroni, NotGivenUp, Unread,
     Unsupported,
 };
+use super::words::refusals::raft::WouldNotStart;
 use advice::view::View;
 use model::{Earlier, Params, Server, Targets, Vars, Way};
 use refloat_quorum::HostSet;
@@ -63,6 +64,7 @@ impl System for Postgres {
         if matches!(request.way, None | Some(Way::Returned)) {
             given_up::read(&request.hosts, &mut servers).await;
         }
+        risks::can_stop(request, &mut servers).await;
         servers
     }
 
@@ -107,11 +109,11 @@ impl System for Postgres {
             Way::PatroniFailover => return under_patroni(&[CannotFailOver::ALL, CannotLead::ALL]),
             Way::PatroniRejoin => return under_patroni(&[CannotRejoin::ALL]),
             Way::Cancel => return vec![CannotCancel::ALL],
-            Way::Restart => vec![CannotRestart::ALL],
+            Way::Restart => vec![CannotRestart::ALL, WouldNotStart::ALL],
             Way::Start => vec![CannotStart::ALL],
             Way::Synchronous => vec![CannotSwitch::ALL],
             Way::Rejoin => vec![CannotRejoin::ALL, NoLogin::ALL],
-            Way::Failover => vec![CannotFailOver::ALL, CannotLead::ALL],
+            Way::Failover => vec![CannotFailOver::ALL, CannotLead::ALL, WouldNotStart::ALL],
         };
         [own, vec![Unsupported::ALL, Unread::ALL, CannotChange::ALL]].concat()
     }
@@ -143,7 +145,7 @@ fn plan(
     let mut targets = Targets { up, silent, installed, copies, leader, to_start, ..Targets::default() };
     // while a primary works, any standby may become the newest
     let is_rehearsed = context.is_check && (view.writers.some() || view.fed.some());
-    let refusals = match way {
+    let mut refusals = match way {
         None => Refusals::default(),
         Some(Way::Members) => {
             cluster.members = Some(members::outputs(&view.all));
@@ -192,6 +194,8 @@ fn plan(
             refusals
         }
     };
+    let restarted = targets.to_restart.with(targets.candidate.as_slice());
+    servers.iter().for_each(|it| refusals.append(&it.next_start.among(&restarted)));
     let needs = match way {
         Some(Way::Promote | Way::Promoted) => view.all.names(),
         Some(Way::Failover) if is_rehearsed => view.all.names().without(&params.primary),

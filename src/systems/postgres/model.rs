@@ -51,6 +51,7 @@ pub struct Params {
     pub conninfo: Option<String>,
     pub discard_data: bool,
     pub new_copy: bool,
+    pub skip_settings_check: bool,
     pub safety_copy: Option<bool>,
     pub copy_to: Option<String>,
     pub required: bool,
@@ -352,6 +353,9 @@ pub struct Server {
     pub malformed: Option<String>, // the place of a mistake in its settings
     #[serde(skip)]
     pub volume: Volume,
+
+    #[serde(skip)]
+    pub next_start: crate::refusal::Refusals, // the reasons against a restart, if its way may need one
 }
 
 impl Server {

@@ -3,7 +3,7 @@
 use futures_util::future::join_all;
 
 use super::Postgres;
-use super::model::{Role, Server};
+use super::model::{Role, Server, Way};
 use super::read::ask::{Lines, RISKS, ask};
 use super::read::server::LIMITS;
 use crate::host::Host;
@@ -11,7 +11,7 @@ use crate::risks::backups::Places;
 use crate::risks::certificates::TlsFiles;
 use crate::risks::cluster::{Compared, VERSION};
 use crate::risks::server::SECONDS;
-use crate::risks::{self, Code, Risks};
+use crate::risks::{self, Code, Risks, next_start};
 use crate::system::Request;
 use crate::words::risks::{Found, Unchecked};
 use refloat_facts::settings::Settings;
@@ -77,6 +77,21 @@ fn of_wal(it: &Server, said: &Said, has_peers: bool, risks: &mut Risks) {
     if has_peers && !it.rewindable {
         risks.add(name, Found::NoRewind);
     }
+}
+
+/// Asks the servers that a way may restart whether they would start again.
+pub(super) async fn can_stop(Request { hosts, way, params, .. }: &Request<'_, Postgres>, all: &mut [Server]) {
+    let may_restart = |it: &Server| match way {
+        Some(Way::Restart) => !it.unbound.is_empty(),
+        Some(Way::Failover) => it.blocked || it.crowded,
+        _ => false,
+    };
+    let meant = hosts.iter().zip(all).filter(|(_, it)| !params.skip_settings_check && may_restart(it));
+    let each = meant.map(|((host, _), it)| async move {
+        let described = describe(host, it, &said(host, it).await);
+        it.next_start = next_start::refusals(vec![described]).await;
+    });
+    join_all(each.collect::<Vec<_>>()).await;
 }
 
 pub(super) async fn read(request: &Request<'_, Postgres>, all: &[Server]) -> Risks {

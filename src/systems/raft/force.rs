@@ -12,7 +12,7 @@ use crate::cause::Cause;
 use crate::host::Host;
 use crate::refusal::Refusals;
 use crate::words::questions;
-use crate::words::refusals::raft::{CannotEnter, CannotForce, Incomplete, NeedsNoForce, NoRoom};
+use crate::words::refusals::raft::{CannotEnter, CannotForce, Incomplete, NeedsNoForce, NoRoom, WouldNotStart};
 use refloat_facts::raft::RaftLog;
 use refloat_quorum::{self as quorum, Advice, FromSnapshot, HostSet, Member, Refusal, Role, State};
 
@@ -176,7 +176,8 @@ pub struct Force<'a, D> {
 }
 
 /// The reasons for which every forced quorum may be refused.
-pub const REASONS: [&[&str]; 5] = [NeedsNoForce::ALL, CannotForce::ALL, Incomplete::ALL, CannotEnter::ALL, NoRoom::ALL];
+pub const REASONS: [&[&str]; 6] =
+    [NeedsNoForce::ALL, CannotForce::ALL, Incomplete::ALL, CannotEnter::ALL, NoRoom::ALL, WouldNotStart::ALL];
 
 impl<D> Force<'_, D> {
     pub fn judge(&self, read: &Read, refusals: &mut Refusals) -> (Forced, Targets) {

@@ -8,13 +8,13 @@ use crate::findings::Findings;
 use crate::refusal::Refusals;
 use crate::system::Context;
 use crate::trouble::VAGUE;
-use crate::words::refusals::raft::{CannotRoll, NeverRolls};
+use crate::words::refusals::raft::{CannotRoll, NeverRolls, WouldNotStart};
 use refloat_quorum::{Advice, HostSet, Kind, Role, Serves, State};
 
 /// The age below which a server without an answer may still be starting.
 const START_SECONDS: u64 = 600;
 
-pub const REASONS: [&[&str]; 2] = [CannotRoll::ALL, NeverRolls::ALL];
+pub const REASONS: [&[&str]; 3] = [CannotRoll::ALL, NeverRolls::ALL, WouldNotStart::ALL];
 
 /// The servers of a restart, in its order.
 #[derive(Clone, Debug, Default, Serialize)]
@@ -112,4 +112,11 @@ pub fn due<D>(product: &'static Product, servers: &[RaftServer<D>], advice: &Adv
 /// The servers that an inspection is about: its own host in a step on each server, or else those that were named.
 pub fn chosen(only: &HostSet, context: &Context) -> HostSet {
     context.subject.as_ref().map_or_else(|| only.clone(), |host| HostSet::of([host]))
+}
+
+/// Whether a way may stop this server and start it again. That is each but the `lost`, or for a restart the chosen.
+pub fn may_restart(name: &str, only: Option<&HostSet>, lost: &HostSet, context: &Context) -> bool {
+    let chosen = only.map(|only| chosen(only, context)).unwrap_or_default();
+    let has = |hosts: &HostSet| hosts.iter().any(|it| it == name);
+    !has(lost) && (chosen.is_empty() || has(&chosen))
 }

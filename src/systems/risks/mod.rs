@@ -7,6 +7,7 @@ pub mod backups;
 pub mod certificates;
 pub mod cluster;
 mod copies;
+pub mod next_start;
 pub mod server;
 
 use futures_util::future::join_all;

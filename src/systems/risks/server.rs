@@ -1,12 +1,13 @@
 //! The risks of one server: its certificates, its disk, and its next start.
 
-use futures_util::future::{OptionFuture, join_all};
+use futures_util::future::join_all;
 
 use super::certificates::{self, TlsFiles};
 use super::cluster::Compared;
+use super::next_start::{self, NextStart};
 use super::{Code, Risks};
 use crate::examine;
-use crate::host::{Answer, Host, Printed, Script, Service, ask_if};
+use crate::host::{Answer, Host, Service, ask_if};
 use crate::text::distinct;
 use crate::validator::Validator;
 use crate::words::risks::{Found, Unchecked};
@@ -18,7 +19,6 @@ use refloat_facts::volume::Volume;
 const LOW_PERCENT: u64 = 10;
 /// The time limit of each question. A risk must not hold up the diagnosis of a host that hangs.
 pub const SECONDS: u64 = 5;
-const ABSENT: Script = Script { name: "absent.sh", text: include_str!("absent.sh") };
 
 /// A server, as the survey has read it.
 pub struct Server<'a> {
@@ -28,11 +28,15 @@ pub struct Server<'a> {
     pub unread: Option<String>,
     /// The mistake that keeps a file of its settings from being parsed.
     pub malformed: Option<String>,
+    /// A value with which it would not start, if its product has no validator.
+    pub mistake: Option<Found>,
     /// The services that start it at boot; none if another program does.
     pub services: Vec<String>,
     /// The folder of its data, with its volume.
     pub data: Option<(String, Volume)>,
     pub tls: Vec<TlsFiles>,
+    /// The other files and folders without which it does not start.
+    pub other_files: Vec<String>,
     /// The certificate that it serves, which may be older than its file.
     pub served: Option<Certificate>,
     pub validator: Option<Validator>,
@@ -52,7 +56,9 @@ impl<'a> Server<'a> {
             malformed: settings.malformed.clone(),
             services: Vec::from_iter(launch.service.clone().filter(|_| boots)),
             data: None,
+            mistake: None,
             tls: Vec::new(),
+            other_files: Vec::new(),
             served: None,
             validator: None,
             compared: Vec::new(),
@@ -71,8 +77,7 @@ pub struct Answers {
     /// By file.
     pub certificates: Vec<(String, Certificate)>,
     services: Vec<Answer<Service>>,
-    absent: Option<Answer<String>>,
-    validated: Option<Answer<Printed>>,
+    next_start: NextStart,
 }
 
 /// Only a server that runs is asked about its next start. One that is stopped may be fenced, and has its causes.
@@ -86,15 +91,12 @@ pub(super) async fn read(it: &Server<'_>) -> Answers {
         (file, found)
     };
     let certificates = distinct(it.tls.iter().flat_map(|tls| [&tls.cert, &tls.ca]).flatten());
-    let files = distinct(it.tls.iter().flat_map(|tls| [&tls.cert, &tls.key, &tls.ca]).flatten());
-    let files: Vec<&str> = files.iter().map(String::as_str).collect();
-    let (certificates, services, absent, validated) = tokio::join!(
+    let (certificates, services, next_start) = tokio::join!(
         join_all(certificates.into_iter().map(certificate).collect::<Vec<_>>()),
         join_all(it.services.iter().filter(|_| it.runs).map(|name| host.service(name)).collect::<Vec<_>>()),
-        ask_if(it.runs && !files.is_empty(), host.script(ABSENT, &files)),
-        OptionFuture::from(it.validator.as_ref().filter(|_| it.runs).map(|validator| validator.ask(host))),
+        ask_if(it.runs, next_start::ask(host, it)),
     );
-    Answers { certificates, services, absent: absent.map(|it| it.and_then(Printed::text)), validated }
+    Answers { certificates, services, next_start: next_start.unwrap_or_default() }
 }
 
 pub(super) fn judge(it: &Server<'_>, answers: &Answers, risks: &mut Risks) {
@@ -107,9 +109,13 @@ pub(super) fn judge(it: &Server<'_>, answers: &Answers, risks: &mut Risks) {
         let why = it.doubt().unwrap_or(Unchecked::Stopped);
         return risks.doubt(&[Code::StartWouldFail, Code::NotEnabled], name, &why);
     }
-    match next_start(it, answers) {
-        Ok(found) => found.into_iter().for_each(|found| risks.add(name, found)),
-        Err(why) => risks.doubt(&[Code::StartWouldFail], name, &why),
+    match (&answers.next_start, it.doubt()) {
+        (NextStart::Fails(found), _) => risks.add(name, found.clone()),
+        (NextStart::Unanswered(why) | NextStart::Unchecked(why), _) => {
+            risks.doubt(&[Code::StartWouldFail], name, &why.into());
+        }
+        (NextStart::NoObstacle, Some(why)) => risks.doubt(&[Code::StartWouldFail], name, &why),
+        (NextStart::NoObstacle, None) => {}
     }
     for (service, answer) in it.services.iter().zip(&answers.services) {
         match answer.as_ref().map(|it| it.enabled) {
@@ -134,27 +140,4 @@ fn disk(it: &Server<'_>, folder: &str, volume: &Volume, risks: &mut Risks) {
     if let Some(free) = volume.free_inodes_percent.filter(|free| *free <= LOW_PERCENT) {
         risks.add(name, Found::FewInodes { folder: folder.to_owned(), used: 100 - free });
     }
-}
-
-/// The first obstacle to its next start.
-fn next_start(it: &Server<'_>, answers: &Answers) -> Result<Option<Found>, Unchecked> {
-    let printed = answers.validated.as_ref().and_then(|answer| answer.as_ref().ok());
-    let invalid = match it.validator.as_ref().zip(printed) {
-        Some((validator, printed)) => validator.mistake(printed),
-        None => it.malformed.clone(),
-    };
-    let absent = answers.absent.iter().flatten().flat_map(|files| files.lines()).next();
-    let found = invalid.map(|error| Found::InvalidSettings { error });
-    if let found @ Some(_) = found.or(absent.map(|file| Found::FileMissing { file: file.to_owned() })) {
-        return Ok(found);
-    }
-    if let Some(Err(why)) = &answers.validated {
-        return Err(why.into());
-    }
-    if let Some(Err(why)) = &answers.absent {
-        return Err(why.into());
-    }
-    // 1 is its verdict; another code is that of the shell, or of a crash
-    let broken = printed.filter(|it| it.exit > 1).and_then(|it| it.clone().text().err());
-    broken.as_ref().map(Into::into).or(it.doubt()).map_or(Ok(None), Err)
 }

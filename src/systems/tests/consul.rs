@@ -76,6 +76,8 @@ fn force_needs_a_fence_that_can_work() {
     assert_eq!(read_only.survey()["force"]["refused"], "obstacle");
 }
 
+const VALIDATE: &str = r#"fed.sh {"data_dir":"/var/lib/consul","server":true,"bind_addr":"10.66.0.11"} /opt/lab/bin/consul validate -config-format=hcl /etc/consul.d/10-server.hcl /dev/stdin"#;
+
 #[test]
 fn force_is_refused_without_each_answer() {
     let room = json!({ "free_bytes": 1 << 30 });
@@ -85,7 +87,7 @@ fn force_is_refused_without_each_answer() {
         (r#"{"disk":"/var/lib/consul"}"#, room.clone()),
         (r#"{"disk":"/var/lib"}"#, room),
         (r#"{"path":"/var/lib/consul/raft/peers.info"}"#, json!({ "exists": true })),
-        ("/opt/lab/bin/consul validate /etc/consul.d", printed("Configuration is valid!")),
+        (VALIDATE, printed("Configuration is valid!")),
     ];
     let whole = answers.iter().fold(recorded("lost-quorum"), |all, (asked, answer)| all.add("consul-1", asked, answer));
     let force = |it: &Recording| it.inspect(Some("force"), json!({ "lost": ["consul-2", "consul-3"] }));
@@ -186,7 +188,8 @@ fn restore_names_a_left_out_host() {
 
 #[test]
 fn restore_claims_nothing_of_an_unreachable_host() {
-    let refusals = recorded("two-gone").output(Some("restore"), json!({ "data_is_useless": true })).refusals;
+    let refusals =
+        recorded("two-gone").ready_for_run().output(Some("restore"), json!({ "data_is_useless": true })).refusals;
     let said: Vec<String> = refusals.iter().map(ToString::to_string).collect();
     assert!(matches!(&said[..], [one] if one.starts_with("consul-2, consul-3: it cannot be reached")), "{said:?}");
 }
@@ -294,15 +297,4 @@ fn stopped_server_with_a_template_has_not_moved() {
     assert_eq!(all.survey()["each"]["consul-3"]["serf_address"], "10.66.5.3:8301");
     let alone = all.without("consul-1").without("consul-2");
     assert!(alone.inspect(Some("restore"), json!({}))["seed"].to_string().contains("10.66.5.3:8300"));
-}
-
-#[test]
-fn force_needs_settings_that_parse() {
-    let failed = json!({ "exit": 1, "stdout": "", "stderr": "Config validation failed: At 9:1: expected: IDENT" });
-    let recording = recorded("lost-quorum").like("consul-1", " validate ", &failed).ready_for_run();
-    let force =
-        |it: Recording| it.inspect(Some("force"), json!({ "lost": ["consul-2", "consul-3"] }))["refusal"].take();
-    assert_eq!(force(recording.clone()), "");
-    let malformed = recording.change("consul-1", "settings", |it| it["malformed"] = "line 9: expected a key".into());
-    assert!(has(&force(malformed), "would not start again"));
 }

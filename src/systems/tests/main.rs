@@ -9,6 +9,7 @@ mod etcd;
 mod examine;
 mod given_up;
 mod machines;
+mod next_start;
 mod nomad;
 mod pods;
 mod postgres;

@@ -57,17 +57,6 @@ fn unknown_id_refuses() {
 }
 
 #[test]
-fn force_needs_valid_settings() {
-    let force = |answer: Json| {
-        let recording = nomad("healthy").like("nomad-1", " validate ", &answer).ready_for_run();
-        recording.inspect(Some("force"), json!({ "lost": ["nomad-2", "nomad-3"] }))["refusal"].to_string()
-    };
-    let printed = |exit: u8, text: &str| json!({ "exit": exit, "stdout": "", "stderr": text });
-    assert!(force(printed(1, "Error loading server.hcl: unexpected keys log_levle")).contains("would not start again"));
-    assert!(!force(printed(1, "Must specify either server, client or dev mode")).contains("start again"));
-}
-
-#[test]
 fn stop_names_the_allocations() {
     let all = json!([{ "JobID": "web", "NodeID": "n2" }, { "JobID": "web", "NodeID": "n2" }, { "JobID": "db", "NodeID": "n1" }]);
     let both = nomad("healthy").change("nomad-2", "settings", |it| it["values"]["client"] = true.into()).like(

@@ -169,6 +169,7 @@ impl Recording {
             ("/var/tmp", room),
             ("peers.info", json!({ "exists": true })),
             (" validate ", printed("")),
+            ("absent.sh", printed("")),
             ("snapshot restore --help", printed("--data-dir")),
             ("names.sh", printed("")),
             ("login.sh", printed("")),

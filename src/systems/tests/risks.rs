@@ -190,13 +190,12 @@ fn quota_fills() {
 }
 
 #[test]
-fn validators_count_only_what_they_cannot_read() {
+fn validator_is_quoted() {
     let says = |system: &str, error: &str| {
         sound(system).like(&format!("{system}-1"), " validate ", &json!({ "exit": 1, "stdout": "", "stderr": error }))
     };
     let typo = "Config validation failed: failed to parse a.hcl: 1 error occurred:\n\t* invalid config key log_levle\n";
-    let invalid =
-        "start_would_fail consul-1: The settings are invalid: failed to parse a.hcl: invalid config key log_levle.";
+    let invalid = "start_would_fail consul-1: `consul validate` rejects the settings: failed to parse a.hcl: invalid config key log_levle.";
     assert_only(&says("consul", typo), invalid);
     assert_only(&says("nomad", "Error loading a.hcl: unexpected keys x"), "start_would_fail nomad-1");
     assert_eq!(lines(&says("consul", "Config validation failed: data_dir cannot be empty"), "message"), [""; 0]);

@@ -60,7 +60,7 @@ fn timeouts_hide_nothing() {
 #[test]
 fn timeouts_refuse_a_restore() {
     let params = json!({ "lost": lost()["lost"], "discard_data": true });
-    assert_eq!(vault("lost").inspect(Some("restore"), params.clone())["refusal"], "");
+    assert_eq!(vault("lost").ready_for_run().inspect(Some("restore"), params.clone())["refusal"], "");
     for (asked, words) in [("resolve.sh", "resolving failed"), ("reach.sh", "repair SSH")] {
         let late = vault("lost").change("vault-1", asked, |it| *it = Json::Null);
         assert_refused(&late.inspect(Some("restore"), params.clone()), words);

@@ -24,7 +24,8 @@ settings! {
             "switches": ["ha_enabled"],
             "paths": ["tls_cert_file", "tls_key_file"] },
         seals: Vec<Seal> = blocks { "at": "seal.*", "switches": ["disabled"] },
-        listeners: Vec<Listener> = blocks { "at": "listener.tcp", "paths": ["tls_cert_file", "tls_key_file"],
+        listeners: Vec<Listener> = blocks { "at": "listener.tcp",
+            "paths": ["tls_cert_file", "tls_key_file", "tls_client_ca_file"],
             "keys": ["address", "role", "proxy_protocol_behavior", "x_forwarded_for_hop_skips"],
             "switches": ["tls_disable", "tls_require_and_verify_client_cert", "redact_addresses",
                 "x_forwarded_for_reject_not_present"] },
@@ -73,6 +74,8 @@ pub struct Listener {
     pub tls_require_and_verify_client_cert: bool,
     pub redact_addresses: Option<bool>,
     pub tls_cert_file: Option<String>,
+    #[serde(skip_serializing)]
+    pub tls_client_ca_file: Option<String>,
     pub tls_key_file: Option<String>,
 }
 

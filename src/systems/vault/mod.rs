@@ -86,6 +86,7 @@ impl System for Vault {
         if matches!(way, Some(Way::Start | Way::Readdress | Way::Force)) {
             answers.sizes = safety_copy::read(&hosts, &servers, &params.force.copy, *way != Some(Way::Start)).await;
         }
+        answers.next_start = risks::can_stop(request, &servers).await;
         (servers, answers)
     }
 

@@ -51,6 +51,8 @@ pub struct Params {
     pub restored: SnapshotMeta,
     /// Whether a restore may replace the data of a cluster that has an active server.
     pub beside_leader: bool,
+    /// Whether to stop a server although it seems unable to start again.
+    pub skip_settings_check: bool,
     pub token: Option<String>,
     pub snapshot: String,
     pub snapshot_host: HostSet,

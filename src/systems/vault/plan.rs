@@ -9,7 +9,7 @@ use crate::raft::earlier::Earlier;
 use crate::raft::{fence, force, given_up, restart, safety_copy};
 use crate::refusal::Refusals;
 use crate::system::{Context, Picture};
-use crate::words::refusals::raft::{CannotEnter, CannotFence, NeedsItsVote, NoRoom, NotGivenUp};
+use crate::words::refusals::raft::{CannotEnter, CannotFence, NeedsItsVote, NoRoom, NotGivenUp, WouldNotStart};
 use crate::words::refusals::vault::{
     CannotGiveUp, CannotRejoin, CannotRemove, CannotRestart, CannotRestore, CannotStart, Migrating, NeedsNoJoin,
     NeedsNoMove, NoCopy, OutOfReach, Unsupported, WouldLead,
@@ -25,6 +25,8 @@ pub struct Answers {
     pub fence: fence::Read,
     /// Whether the source of a restore is a kept copy, which no running Vault takes.
     pub is_copy: bool,
+    /// The reasons against a stop of the servers.
+    pub next_start: Refusals,
 }
 
 pub(super) fn reasons(way: Way) -> Vec<&'static [&'static str]> {
@@ -34,12 +36,19 @@ pub(super) fn reasons(way: Way) -> Vec<&'static [&'static str]> {
         Way::Returned => vec![NotGivenUp::ALL],
         Way::Start => vec![CannotStart::ALL, NoRoom::ALL],
         Way::Restart => [&restart::REASONS[..], &[CannotRestart::ALL]].concat(),
-        Way::Readdress => vec![NeedsNoMove::ALL, CannotRestart::ALL, NoRoom::ALL],
+        Way::Readdress => vec![NeedsNoMove::ALL, CannotRestart::ALL, NoRoom::ALL, WouldNotStart::ALL],
         Way::Rejoin => vec![NeedsNoJoin::ALL, CannotRejoin::ALL, CannotRestart::ALL, CannotEnter::ALL, WouldLead::ALL],
         Way::Remove => vec![CannotRemove::ALL],
         Way::Force => [&force::REASONS[..], &[CannotGiveUp::ALL, CannotRestart::ALL, NoCopy::ALL]].concat(),
         Way::Restore => {
-            vec![CannotRestore::ALL, CannotGiveUp::ALL, CannotRestart::ALL, CannotEnter::ALL, WouldLead::ALL]
+            vec![
+                CannotRestore::ALL,
+                CannotGiveUp::ALL,
+                CannotRestart::ALL,
+                CannotEnter::ALL,
+                WouldLead::ALL,
+                WouldNotStart::ALL,
+            ]
         }
     };
     [own, vec![Unsupported::ALL, Migrating::ALL]].concat()
@@ -90,6 +99,7 @@ pub(super) fn plan(
         Some(Way::Remove) => plan.remove(),
     }
     let ways::Plan { mut found, targets, mut refusals, .. } = plan;
+    refusals.append(&answers.next_start.among(&targets.waking.with(&targets.restore.restored)));
     let restarted = targets.waking.only_if(!matches!(way, Some(Way::Start | Way::Restart)));
     let work =
         safety_copy::Work { product: &PRODUCT, params: &params.force.copy, restarted: &restarted, run: &context.run };

@@ -1,19 +1,22 @@
 //! The risks of Vault.
 
 use super::Vault;
-use super::model::PRODUCT;
+use super::model::{PRODUCT, Way};
 use super::server::{Details, Server, Servers};
 use crate::host::Host;
+use crate::raft::restart;
+use crate::refusal::Refusals;
 use crate::risks::backups::Places;
 use crate::risks::certificates::TlsFiles;
 use crate::risks::cluster::{self, Compared, VERSION};
-use crate::risks::{self, Risks};
+use crate::risks::{self, Risks, next_start};
 use crate::system::Request;
 
 /// Vault has no check of its settings that leaves its storage alone.
 fn describe<'a>(host: &Host<'a>, it: &Server) -> risks::Server<'a> {
     let Details { settings, config, seal_status, storage, tls, .. } = &it.own;
     let listeners = config.listeners.iter().filter(|it| !it.tls_disable);
+    let other_files = listeners.clone().filter_map(|it| it.tls_client_ca_file.clone()).collect();
     let listeners = listeners.map(|it| TlsFiles::of([&it.tls_cert_file, &it.tls_key_file, &config.join_ca]));
     let join = TlsFiles::of([&config.join_cert, &config.join_key, &config.join_ca]);
     let compared = [
@@ -24,10 +27,23 @@ fn describe<'a>(host: &Host<'a>, it: &Server) -> risks::Server<'a> {
     risks::Server {
         data: (!it.stores_elsewhere()).then(|| (it.data_dir.clone(), it.volume.clone())),
         tls: listeners.chain(config.join_cert.as_ref().map(|_| join)).collect(),
+        other_files,
         served: Some(tls.own.clone()),
         compared: compared.into_iter().flatten().collect(),
         ..risks::Server::new(host, settings)
     }
+}
+
+/// Refuses to stop the servers of a way that would not start again.
+pub(super) async fn can_stop(request: &Request<'_, Vault>, all: &Servers) -> Refusals {
+    let Request { hosts, way, params, context, .. } = request;
+    if params.skip_settings_check || !matches!(way, Some(Way::Restart | Way::Readdress | Way::Force | Way::Restore)) {
+        return Refusals::default();
+    }
+    let only = (*way == Some(Way::Restart)).then_some(&params.only);
+    let is_meant = |it: &Server| !it.own.client && restart::may_restart(&it.name, only, &params.force.lost, context);
+    let meant = hosts.iter().zip(all.iter()).filter(|(_, it)| is_meant(it));
+    next_start::refusals(meant.map(|((host, _), it)| describe(host, it)).collect()).await
 }
 
 pub(super) async fn read(request: &Request<'_, Vault>, all: &Servers) -> Risks {

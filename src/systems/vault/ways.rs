@@ -11,7 +11,6 @@ use crate::raft::force::LastEntry;
 use crate::raft::{compare, fence, force, restart, seed, those};
 use crate::refusal::{Reason, Refusals};
 use crate::system::Context;
-use crate::words::refusals::raft::CannotRoll;
 use crate::words::refusals::vault::{
     CannotGiveUp, CannotRejoin, CannotRemove, CannotRestart, CannotRestore, CannotStart, Migrating, NeedsNoJoin,
     NeedsNoMove, NoCopy, OutOfReach, Unsupported, WouldLead,
@@ -95,9 +94,7 @@ impl Plan<'_> {
     pub fn roll(&mut self, context: &Context) {
         let only = restart::chosen(&self.params.only, context);
         self.targets.restart = restart::plan(&PRODUCT, self.servers, self.advice, &only, &mut self.refusals);
-        let all = self.targets.restart.all();
-        self.restart(&all);
-        self.explain(&all, |it| it.own.settings.malformed.as_ref(), |error| CannotRoll::InvalidSettings { error });
+        self.restart(&self.targets.restart.all());
     }
 
     pub fn start(&mut self) {

@@ -30,7 +30,7 @@ impl fmt::Display for Ending {
     }
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub enum Found {
     Certificate {
         file: String,
@@ -61,6 +61,11 @@ pub enum Found {
         held: u64,
     },
     InvalidSettings {
+        error: String,
+    },
+    /// The product's own validator says so.
+    Rejected {
+        by: String,
         error: String,
     },
     FileMissing {
@@ -126,6 +131,7 @@ impl Found {
             Self::Quota { .. } => Code::QuotaNearlyFull,
             Self::Slot { .. } => Code::SlotHoldsWal,
             Self::InvalidSettings { .. }
+            | Self::Rejected { .. }
             | Self::FileMissing { .. }
             | Self::OtherFolder { .. }
             | Self::NoNumber { .. }
@@ -157,6 +163,7 @@ impl Found {
             }
             Self::Slot { slot, held } => format!("The inactive slot {slot} holds {} of WAL.", bytes(*held)),
             Self::InvalidSettings { error } => format!("The settings are invalid: {}.", line(error)),
+            Self::Rejected { by, error } => format!("`{by}` rejects the settings: {}.", line(error)),
             Self::FileMissing { file } => format!("The settings name {file}, which does not exist."),
             Self::OtherFolder { now, next } => format!("The next start takes its data from {next}, not from {now}."),
             Self::NoNumber { name, value } => format!("The next start has {name}={value}, which is no number."),
@@ -198,6 +205,7 @@ impl Found {
             Self::Quota { .. } => "Compact the history and defragment each member, or raise quota-backend-bytes.",
             Self::Slot { .. } => "Start its reader, or drop it with pg_drop_replication_slot.",
             Self::InvalidSettings { .. }
+            | Self::Rejected { .. }
             | Self::OtherFolder { .. }
             | Self::NoNumber { .. }
             | Self::ShortElection { .. } => "Correct that before the next restart.",

@@ -167,10 +167,7 @@ reasons! {
         Unmanaged => "a Consul runs outside the service manager, so `stop` would not stop it";
         /// A survivor lacks peers.info, and would ignore peers.json.
         NoPeersInfo => "peers.info is missing, so Consul would delete peers.json without reading it";
-        /// The settings of a survivor would fail its start.
-        InvalidSettings =>
-            "its settings have changed, and it would not start again; correct what `consul validate` says";
-        /// Its processes, its peers.info or its settings cannot be checked.
+        /// Its processes or its peers.info cannot be checked.
         Unknown { what: &'static str, why: NoAnswer } => "cannot tell whether {what}: {why}";
         /// A survivor has no Raft log.
         NoStore => "a survivor has neither raft.db nor raft/wal";

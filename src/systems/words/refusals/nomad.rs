@@ -34,11 +34,6 @@ reasons! {
         NoAnswer => "Nomad runs and does not say whether it has a leader; check `nomad_addr`, or stop it there";
         /// The settings of a survivor cannot be read.
         SettingsUnread => "its settings cannot be read, so it may not start again";
-        /// The settings of a survivor would fail its start.
-        InvalidSettings =>
-            "its settings have changed, and it would not start again; correct what `nomad config validate` says";
-        /// The settings of a survivor cannot be checked.
-        NotValidated { why: NoAnswer } => "cannot tell whether it would start again: {why}";
         /// A survivor has no usable data or no node-id.
         NoData => "a survivor has no usable data or no node-id; name it in `lost`";
         /// A survivor lacks peers.info, and would ignore peers.json.

@@ -4,6 +4,7 @@ use crate::host::NoAnswer;
 use crate::raft::Product;
 use crate::raft::safety_copy::Lack;
 use crate::words::questions::FENCE;
+use crate::words::risks::Found;
 use refloat_quorum::HostSet;
 
 reasons! {
@@ -134,10 +135,21 @@ reasons! {
         PeersFile => "a raft/peers.json waits, and the restart would force a quorum; see `refloat diagnose`";
         /// There are two leaders.
         TwoLeaders => "there are two leaders; see `refloat diagnose`";
-        /// The settings of a server have a mistake.
-        InvalidSettings { error: String } => "it would not start with its settings: {}", error.trim();
+    }
+}
+
+/// The way on for a person who knows better than the check of the settings.
+const SKIP_CHECK: &str = "add `-p skip_settings_check=true`";
+
+reasons! {
+    /// A server that the way stops would not start again.
+    pub enum WouldNotStart {
+        /// The settings of a server are invalid, or name a file that is gone.
+        Obstacle { found: Found } =>
+            "it would not start again. {} Correct that; if you know that it starts, {SKIP_CHECK}", found.message();
         /// The settings of a server cannot be checked.
-        NotValidated { why: NoAnswer } => "cannot tell whether it would start again: {why}";
+        Unanswered { why: NoAnswer } =>
+            "cannot tell whether it would start again: {why}. If you know that it does, {SKIP_CHECK}";
     }
 }
 

@@ -1,0 +1,73 @@
+//! Whether a server that runs would start again. That is the risk `start_would_fail`, and a guard of each way that stops it.
+
+use futures_util::future::{OptionFuture, join_all};
+
+use super::Server;
+use crate::host::{Answer, Host, NoAnswer, Printed, Script, ask_if};
+use crate::refusal::Refusals;
+use crate::text::distinct;
+use crate::words::refusals::raft::WouldNotStart;
+use crate::words::risks::Found;
+
+const ABSENT: Script = Script { name: "absent.sh", text: include_str!("absent.sh") };
+/// The time limit of a guard's questions.
+const GUARD_SECONDS: u64 = 60;
+
+#[derive(Default)]
+pub enum NextStart {
+    #[default]
+    NoObstacle,
+    /// The first obstacle.
+    Fails(Found),
+    /// The host has not answered.
+    Unanswered(NoAnswer),
+    /// A check has failed for a reason of ours.
+    Unchecked(NoAnswer),
+}
+
+pub(super) async fn ask(host: &Host<'_>, it: &Server<'_>) -> NextStart {
+    let tls = it.tls.iter().flat_map(|tls| [&tls.cert, &tls.key, &tls.ca]).flatten();
+    let files = distinct(tls.chain(&it.other_files));
+    let files: Vec<&str> = files.iter().map(String::as_str).collect();
+    let (validated, absent) = tokio::join!(
+        OptionFuture::from(it.validator.as_ref().map(|validator| validator.ask(host))),
+        ask_if(!files.is_empty(), host.script(ABSENT, &files)),
+    );
+    judge(it, validated, absent)
+}
+
+fn judge(it: &Server<'_>, validated: Option<Answer<Printed>>, absent: Option<Answer<Printed>>) -> NextStart {
+    let verdict = it.validator.as_ref().zip(validated.iter().flatten().next());
+    let rejected = verdict.and_then(|(validator, printed)| {
+        Some(Found::Rejected { by: validator.name.clone(), error: validator.rejection(printed)? })
+    });
+    // the product's own verdict counts more than that of our parser
+    let is_accepted = verdict.is_some_and(|(_, printed)| printed.exit == 0);
+    let malformed = it.malformed.clone().filter(|_| !is_accepted).map(|error| Found::InvalidSettings { error });
+    let gone = absent.iter().flatten().filter(|it| it.exit == 0).flat_map(|it| it.stdout.lines()).next();
+    let gone = gone.map(|file| Found::FileMissing { file: file.to_owned() });
+    if let Some(found) = rejected.or(malformed).or(gone).or(it.mistake.clone()) {
+        return NextStart::Fails(found);
+    }
+    match validated.into_iter().chain(absent).collect::<Answer<Vec<Printed>>>() {
+        Ok(all) => all.into_iter().find_map(|it| it.text().err()).map_or(NextStart::NoObstacle, NextStart::Unchecked),
+        Err(why) => NextStart::Unanswered(why),
+    }
+}
+
+/// Refuses a stop of those of these servers that run, and would not start again.
+pub async fn refusals(servers: Vec<Server<'_>>) -> Refusals {
+    let each = servers.iter().filter(|it| it.host.is_up() && it.runs).map(|it| async move {
+        let reason = match ask(&it.host.within(GUARD_SECONDS), it).await {
+            NextStart::Fails(found) => Some(WouldNotStart::Obstacle { found }),
+            NextStart::Unanswered(why) => Some(WouldNotStart::Unanswered { why }),
+            NextStart::NoObstacle | NextStart::Unchecked(_) => None,
+        };
+        (it.host.name, reason)
+    });
+    let mut all = Refusals::default();
+    for (name, reason) in join_all(each.collect::<Vec<_>>()).await {
+        all.of_host(name, reason);
+    }
+    all
+}
