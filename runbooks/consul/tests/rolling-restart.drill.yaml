@@ -15,3 +15,29 @@ verify:
     run: |
       new=$(pgrep -x consul)
       [ "$new" != "$(cat /var/tmp/old-process)" ]
+
+variants:
+  - name: the units have Type=notify, and no list of servers to join
+    lab: { kit: consul, systemd: true, hosts: { "consul-[1:3]": { groups: [consul_servers] } } }
+    faults:
+      - run:
+          hosts: consul_servers
+          command: |
+            mkdir -p /etc/systemd/system/consul.service.d
+            printf '[Service]\nType=notify\nKillSignal=SIGTERM\n' >/etc/systemd/system/consul.service.d/notify.conf
+            systemctl daemon-reload
+            sed -i /^retry_join/d /etc/consul.d/10-server.hcl
+    expect: { outcome: ok, changed: [ join ] }
+    verify: [ { id: is-ready, hosts: consul_servers, require: { command: systemctl is-active consul } } ]
+
+  - name: consul validate finds an error behind that of a missing flag
+    lab: &plain { kit: consul, hosts: { "consul-[1:3]": { groups: [consul_servers] } } }
+    faults: [ run: { hosts: consul-2, command: "echo 'encrypt = \"no key\"' >/etc/consul.d/30-new.hcl" } ]
+    expect: { outcome: refused, step: cluster-safe, message: encrypt has invalid key, changed: [] }
+    verify: []
+
+  - name: a CA file is gone
+    lab: *plain
+    faults: [ run: { hosts: consul-2, command: "echo 'ca_file = \"/etc/gone.pem\"' >/etc/consul.d/30-new.hcl" } ]
+    expect: { outcome: refused, step: cluster-safe, message: /etc/gone.pem, changed: [] }
+    verify: []

@@ -35,6 +35,18 @@ cases:
   - name: all three restart
     expect: { outcome: ok, changed: [ stop, start ], outputs: { restarted: [ consul-2, consul-3, consul-1 ] } }
 
+  - name: a unit of Type=notify is ready only after a join
+    params: { only: consul-2 }
+    world:
+      consul-2:
+        commands: { consul join *: {} }
+        after: { start: &unready { services: { consul: stopped } }, join: { services: { consul: running } } }
+    expect: { outcome: ok, changed: [ join ] }
+
+  - name: the others wait for a unit that stays unready
+    world: { consul-2: { commands: { consul join *: {} }, after: { start: *unready } } }
+    expect: { outcome: failed, step: is-ready, unchanged: [ consul-1, consul-3 ] }
+
   - name: the leader waits for a server that does not come back
     world: { consul-2: { after: { start: { http: { "http://127.0.0.1:8500/v1/catalog/node/refloat?consistent": { status: 500 } } } } } }
     expect: { outcome: failed, step: is-back, unchanged: [ consul-1, consul-3 ] }

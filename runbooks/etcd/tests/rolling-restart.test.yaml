@@ -62,6 +62,10 @@ cases:
   - name: all three restart
     expect: { outcome: ok, changed: [ stop, start, write ] }
 
+  - name: the others wait for a unit that stays unready
+    world: { etcd-2: { after: { start: { services: { etcd: stopped } } } } }
+    expect: { outcome: failed, step: is-ready, unchanged: [ etcd-1, etcd-3 ] }
+
   - name: the leader waits for a member that does not come back
     world: { etcd-2: { after: { start: { commands: { etcdctl get refloat/canary: { exit: 1 } } } } } }
     expect: { outcome: failed, step: is-back, unchanged: [ etcd-1, etcd-3 ] }

@@ -15,3 +15,10 @@ verify:
     run: |
       new=$(pgrep -x nomad)
       [ "$new" != "$(cat /var/tmp/old-process)" ]
+
+variants:
+  - name: nomad config validate finds an error behind that of a missing flag
+    lab: { kit: nomad-flags, hosts: { "nomad-[1:3]": { groups: [nomad_servers] } } }
+    faults: [ run: { hosts: nomad-2, command: "sed -i 's|^{$|{ \"plugin_dir\": \"plugins\",|' /etc/scheduler.json" } ]
+    expect: { outcome: refused, step: cluster-safe, message: must be given as an absolute path, changed: [] }
+    verify: []

@@ -50,6 +50,10 @@ cases:
   - name: all three restart
     expect: { outcome: ok, changed: [ stop, start, canary ] }
 
+  - name: the others wait for a unit that stays unready
+    world: { nomad-2: { after: { start: { services: { nomad: stopped } } } } }
+    expect: { outcome: failed, step: is-ready, unchanged: [ nomad-1, nomad-3 ] }
+
   - name: the leader waits for a server that does not come back
     world: { nomad-2: { after: { start: { http: { "http://127.0.0.1:4646/v1/status/leader?stale": { json: "" } } } } } }
     expect: { outcome: failed, step: is-back, unchanged: [ nomad-1, nomad-3 ] }

@@ -50,6 +50,10 @@ cases:
   - name: all three restart, with keys that are typed once
     expect: { outcome: ok, changed: [ stop, start, submit ] }
 
+  - name: the others wait for a unit that stays unready
+    world: { vault-2: { after: { start: { services: { vault: stopped } } } } }
+    expect: { outcome: failed, step: is-ready, unchanged: [ vault-1, vault-3 ] }
+
   - name: wrong keys cost one standby
     world:
       vault-2:
