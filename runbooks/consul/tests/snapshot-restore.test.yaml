@@ -42,6 +42,8 @@ world:                         # three new machines; the snapshot was copied to 
       backup.sh *: { stdout: '{ "error": null, "is_copy": false, "seal": "", "is_ours": true, "meta": {}, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' }
       contents.sh *: { stdout: '{ "datacenter": "dc1", "keys": 3, "has_key": true, "has_token": true }' }
       "*chmod 600*": {}
+      tar -xzOf - meta.json *: { stdout: '{ "Index": 20 }' }
+      "keys=$(consul kv get *": { stdout: "3" }
       consul snapshot restore *: {}
       du *: { stdout: "64" }
       rm *: {}
@@ -62,6 +64,18 @@ cases:
     expect:
       outcome: ok
       files: { consul-3: { /var/lib/consul/raft/raft.db: null, "/var/lib/consul/raft.useless-{{run.id}}/raft.db": x, /var/lib/consul/serf/local.keyring: key } }
+
+  - name: another snapshot has taken the place of the file
+    world: { <<: *new, consul-1: { commands: { tar -xzOf - meta.json *: { stdout: '{ "Index": 7 }' } } } }
+    expect: { outcome: failed, step: same-backup, message: has changed since it was read }
+
+  - name: the cluster lacks the index of the backup
+    world: { <<: *new, consul-1: { after: { lead: { facts: { raft_log *: { term: 2, index: 9, applied: 0 } } } } } }
+    expect: { outcome: failed, step: has-backup, message: has index 20 }
+
+  - name: the cluster has none of its keys
+    world: { <<: *new, consul-1: { commands: { "keys=$(consul kv get *": { stdout: "0" } } } }
+    expect: { outcome: failed, step: has-keys, message: none of the 3 keys }
 
   - name: the notes of the old history go
     params: { data_is_useless: true }

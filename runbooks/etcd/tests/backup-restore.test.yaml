@@ -24,7 +24,10 @@ world:
       "* restore '--name=*": { files: { "/data/member.new-{{run.id}}/snap/db": new } }
       rm *: {}
       etcdctl get refloat/canary: {}
+      "*snapshot status*": { stdout: '{ "revision": 50 }' }
+      etcdctl get refloat/canary -w json: { stdout: '{ "header": { "revision": 1000000053 } }' }
       etcdctl put *: {}
+      backup.sh /data/snapshot-*: { stdout: '{ "index": 9 }' }
       etcdctl del *: {}
       etcdctl get refloat/canary/*: { stdout: "{{run.id}}" }
       etcdctl member list -w json:
@@ -56,6 +59,14 @@ cases:
         files: { /srv/etcd.db: snapshot }
         commands: *whole
     expect: { outcome: ok, changed: [ from-here ] }
+
+  - name: the new cluster lacks the revision of the snapshot
+    world: { etcd: { commands: { etcdctl get refloat/canary -w json: { stdout: '{ "header": { "revision": 53 } }' } } } }
+    expect: { outcome: failed, step: has-snapshot }
+
+  - name: another backup has taken the place of the file
+    world: { etcd-2: { commands: { backup.sh /data/snapshot-*: { stdout: '{ "index": 7 }' } } } }
+    expect: { outcome: failed, step: same-backup, files: { etcd-2: { /data/member/snap/db: old } } }
 
   - name: an unreachable member gets a duty
     world:

@@ -24,6 +24,8 @@ world:
       "* restore '--name=*": { files: { "/data/member.new-{{run.id}}/snap/db": new } }
       rm *: {}
       etcdctl get refloat/canary: {}
+      "*snapshot status*": { stdout: '{ "revision": 50 }' }
+      etcdctl get refloat/canary -w json: { stdout: '{ "header": { "revision": 1000000053 } }' }
       etcdctl put *: {}
       etcdctl del *: {}
       etcdctl get refloat/canary/*: { stdout: "{{run.id}}" }
@@ -317,3 +319,15 @@ cases:
               - { id: b1, name: etcd-4, urls: [ "http://10.0.0.4:2380" ], learner: false }
               - { id: b2, name: etcd-5, urls: [ "http://10.0.0.5:2380" ], learner: false }
     expect: { outcome: ok, outputs: { source: etcd-1, members: [ etcd-1, etcd-2 ] }, unchanged: [ etcd-4 ] }
+
+  - name: the new cluster lacks the revision of the snapshot
+    world: { etcd: { commands: { etcdctl get refloat/canary -w json: { stdout: '{ "header": { "revision": 53 } }' } } } }
+    expect: { outcome: failed, step: has-snapshot }
+
+  - name: the newest copy is replaced by a longer one of another cluster
+    world: { etcd-1: { after: { agree: { facts: { etcd_log *: { <<: *disk-1, cluster: c2, term: 3, index: 90 } } } } } }
+    expect: { outcome: failed, step: still-newest }
+
+  - name: it is replaced by a shorter one of a later term
+    world: { etcd-1: { after: { agree: { facts: { etcd_log *: { <<: *disk-1, term: 3, index: 9 } } } } } }
+    expect: { outcome: failed, step: still-newest }

@@ -249,3 +249,7 @@ cases:
               - { id: b1, name: etcd-1, urls: [ "http://10.0.0.1:2380" ], learner: false }
               - { id: b4, name: etcd-4, urls: [ "http://10.0.0.4:2380" ], learner: false }
     expect: { outcome: ok, changed: [ start ], unchanged: [ etcd-4 ] }
+
+  - name: a log shrinks before the start
+    world: { etcd-3: { after: { follow: { facts: { etcd_log *: { cluster: c1, term: 2, index: 9 } } } } } }
+    expect: { outcome: refused, step: not-shrunk, changed: [] }

@@ -20,6 +20,7 @@ world:
       "*server join*": {}
       "*.undone-*": {}
       "*chmod 600*": {}
+      tar -xzOf - meta.json *: { stdout: '{ "Index": 20 }' }
       "*snapshot restore*": {}
       backup.sh *: { stdout: '{ "error": null, "is_copy": false, "seal": "", "is_ours": true, "meta": { "ID": "2-20-1700000000000", "Index": 20 }, "index": 20, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' }
       snapshot.sh *: &holds
@@ -61,6 +62,10 @@ cases:
   - name: the note of the old history goes
     world: { nomad-2: { files: { /d.last-entry.json: '{ "term": 7, "index": 90 }' } } }
     expect: { outcome: ok, files: { nomad-2: { /d.last-entry.json: null } } }
+
+  - name: another snapshot has taken the place of the file
+    world: { nomad-1: { commands: { tar -xzOf - meta.json *: { stdout: '{ "Index": 7 }' } } } }
+    expect: { outcome: failed, step: same-backup, message: has changed since it was read }
 
   - name: all servers are empty
     expect:

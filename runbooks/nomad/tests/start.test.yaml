@@ -117,6 +117,7 @@ cases:
   - name: the leader was elected with a wiped server, so its data is kept
     world:
       nomad-1:
+        facts: { raft_log *: { term: 3, index: 25, servers: *servers } }
         commands:
           raft.sh:
             stdout: |
@@ -134,6 +135,17 @@ cases:
             launch: { running: false, supervisor: systemd, program: nomad }
             values: { server: true, server_dir: /d, region: eu, gossip: "10.0.0.3" }
     expect: { outcome: ok, changed: [ backup, start ] }
+
+  - name: its log shrinks before the start
+    world:
+      nomad-2:
+        facts: { raft_log *: { term: 2, index: 20, terms: [ { term: 2, index: 1 } ], servers: *servers } }
+        after: { follow: { facts: { raft_log *: { term: 2, index: 9, servers: *servers } } } }
+    expect: { outcome: refused, step: not-shrunk, changed: [] }
+
+  - name: an older copy has won the election
+    world: { nomad_servers: { after: { canary: { facts: { raft_log *: { term: 3, index: 30, terms: [ { term: 3, index: 18 } ] } } } } } }
+    expect: { outcome: failed, step: has-newest, message: up to index 20 }
 
   - name: it runs
     params: { stopped: nomad-1 }
@@ -255,6 +267,7 @@ cases:
       "nomad-[1:3]":
         commands: { "*refloat-copy.json*": { files: { "/d.before-{{run.id}}/raft": backup } } }
       nomad-1:
+        facts: { raft_log *: { term: 2, index: 25, servers: *servers } }
         commands:
           raft.sh:
             stdout: |

@@ -27,6 +27,7 @@ world:
       backup.sh *: { stdout: '{ "error": null, "is_copy": false, "seal": "shamir", "is_ours": true, "meta": { "Index": 20, "Size": 900, "Configuration": { "Servers": [{ "ID": "v1", "Address": "a:1"}]}}, "index": 50, "log": "", "state": "", "bytes": 900, "age_seconds": 7200 }' }
       "*snapshot restore *": { stdout: empty-cluster }
       cd /data*: {}
+      tar -xzOf - meta.json *: { stdout: '{ "Index": 50 }' }
   vault-1:
     facts:
       settings *:
@@ -38,7 +39,7 @@ world:
           https://127.0.0.1:8200/v1/sys/seal-status:
             json: { type: shamir, initialized: true, sealed: true, t: 3, progress: 0 }
         facts:
-          raft_log *: { term: 2, index: 51, since: 1, servers: [ &v1 { id: v1, address: "10.0.0.1:8201", voter: true } ] }
+          raft_log *: { term: 2, index: 51, applied: 51, since: 1, servers: [ &v1 { id: v1, address: "10.0.0.1:8201", voter: true } ] }
       recover/by-hand/keys/submit:
         http:
           https://127.0.0.1:8200/v1/sys/seal-status: &open
@@ -66,6 +67,14 @@ cases:
     world: { vault_servers: { files: { /data.last-entry.json: '{ "term": 7, "index": 90 }' } } }
     params: { lost: vault-2 }
     expect: { outcome: ok, files: { vault-1: &no-note { /data.last-entry.json: null }, vault-2: *no-note } }
+
+  - name: another snapshot has taken the place of the file
+    world: { vault-1: { commands: { tar -xzOf - meta.json *: { stdout: '{ "Index": 7 }' } } } }
+    expect: { outcome: failed, step: same-backup, message: has changed since it was read }
+
+  - name: Vault lacks the index of the snapshot
+    world: { vault-1: { after: { restore: { facts: { raft_log *: { term: 2, index: 9, applied: 9, since: 1, servers: [ *v1 ] } } } } } }
+    expect: { outcome: failed, step: has-backup, message: has index 50 }
 
   - name: damaged data stays beside the new
     world: { vault-2: { facts: { raft_log *: { damage: vault.db is not a database } } } }

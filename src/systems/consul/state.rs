@@ -221,6 +221,16 @@ pub(super) async fn read_gossip(hosts: &[Host<'_>], servers: &mut [Server]) {
     join_all(all.collect::<Vec<_>>()).await;
 }
 
+/// Reads the last entry of each server, which a change must keep.
+pub(super) async fn read_last_entries(hosts: &[Host<'_>], servers: &mut [Server]) {
+    let own = hosts.iter().zip(servers).filter(|(_, it)| it.is_up && it.own.outsider.is_none());
+    let each = own.map(|(host, it)| async move {
+        let log = host.within(120).fact(it.log_at().tail()).await.log;
+        it.reading.log = read::log(log.state, None, &log);
+    });
+    join_all(each.collect::<Vec<_>>()).await;
+}
+
 /// Asks the host of the step for its last entry. Without an answer, its copy stays unknown.
 pub(super) async fn read_answer(hosts: &[Host<'_>], servers: &mut [Server], context: &Context) {
     for (host, server) in hosts.iter().zip(servers) {

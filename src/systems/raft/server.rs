@@ -41,6 +41,8 @@ pub struct RaftServer<D> {
     pub service_log: Option<String>,
     pub data_dir: String,
     pub raft_dir: String,
+    /// The database that takes the place of snapshots.
+    pub state_file: Option<String>,
     /// `None`: none was found, but it may be elsewhere.
     pub has_data: Option<bool>,
     pub node_id: Option<String>,
@@ -67,9 +69,6 @@ pub struct RaftServer<D> {
     pub is_up: bool,
     #[serde(skip)]
     pub inventory_address: String,
-    /// The database that takes the place of snapshots.
-    #[serde(skip)]
-    pub state_file: Option<String>,
     /// The files and folders of its settings.
     #[serde(skip)]
     pub settings_paths: Vec<String>,
