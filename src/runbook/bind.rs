@@ -33,7 +33,7 @@ impl Runbook {
         sources: &Sources,
         diags: &Diagnostics,
     ) -> Option<Self> {
-        if self.of_drill || diags.has_errors() || self.books().all(|book| book.settings.is_empty()) {
+        if diags.has_errors() || self.books().all(|book| book.settings.is_empty()) {
             return None;
         }
         let unset = self.params.iter().filter_map(|(name, param)| Some((name.clone(), unset_value(param)?)));
@@ -74,8 +74,14 @@ impl Runbook {
         if self.books().all(|book| book.settings.is_empty()) {
             return Some(self.clone());
         }
-        let mut book = parse::decode(Arc::clone(&self.tree), self.included.clone(), path, params, sources, diags)?;
-        book.copy_hooks(self);
+        // the steps of a drill have no tree of their own, but may use runbooks
+        let mut book = if self.of_drill {
+            self.clone()
+        } else {
+            let mut book = parse::decode(Arc::clone(&self.tree), self.included.clone(), path, params, sources, diags)?;
+            book.copy_hooks(self);
+            book
+        };
         link::put_in(&mut book.steps, diags, &mut |_, path| {
             let (_, uses, part) = self.parts().find(|(step, ..)| step.path == path)?;
             let value = |name: &str| {
