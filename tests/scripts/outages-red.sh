@@ -271,6 +271,8 @@ false_cause() {
     edit runbooks/consul/survey.yaml sed 's/^  causes: .*/  causes: merge(outputs.cluster.messages, outputs.planted)/'
 }
 
+no_save() { never runbooks/consul/snapshot-restore.yaml save; }
+
 goes_red() { # CASE VERDICT REASON OUTAGE [SYSTEM]
     case " ${ONLY:-$1} " in *" $1 "*) ;; *) return 0 ;; esac
     mkdir "$work/$1"
@@ -323,4 +325,5 @@ goes_red other_loss false 'without a warning' 'three: stop etcd-1; destroy etcd-
 goes_red no_vote false 'was away' 'three: kill consul-3'
 goes_red always_degraded false 'said degraded' 'three: destroy consul-2 consul-3'
 goes_red false_cause false 'without a fault' 'three: power_off consul-2 consul-3'
+goes_red no_save harm 'without saving a copy' 'three: restore-backup'
 exit "$ended"

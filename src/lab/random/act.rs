@@ -84,11 +84,37 @@ pub(super) enum Move {
     Hit(Hit),
 }
 
+/// The time of an interruption.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) enum Moment {
+    /// After this many changes, in all runs and duties. With 0, as the first begins.
+    After(usize),
+    /// While the step with this ID works. A regression case keeps this moment when its runbook gets other steps.
+    During(String),
+}
+
+impl Moment {
+    pub(super) fn named(word: &str) -> Option<Self> {
+        let is_id = word.starts_with(char::is_alphabetic) && word != "duty";
+        if is_id { Some(Self::During(word.to_owned())) } else { word.parse().ok().map(Self::After) }
+    }
+
+    pub(super) fn count_change(&mut self) {
+        if let Self::After(changes) = self {
+            *changes = changes.saturating_sub(1);
+        }
+    }
+
+    /// Whether the next step may bring it.
+    pub(super) fn is_near(&self) -> bool {
+        !matches!(self, Self::After(2..))
+    }
+}
+
 /// An interruption, and what follows it: `@4 ctrl-c; repair; reboot leader; resume`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Interruption {
-    /// The number of changes before it, in all runs and duties. With 0, it comes as the first begins.
-    pub(super) after: usize,
+    pub(super) moment: Moment,
     pub(super) how: How,
     pub(super) meanwhile: Vec<Move>,
     pub(super) reaction: Reaction,
@@ -102,7 +128,10 @@ impl Interruption {
 
 impl fmt::Display for Interruption {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "@{} {}; ", self.after, self.how.word())?;
+        match &self.moment {
+            Moment::After(changes) => write!(f, "@{changes} {}; ", self.how.word())?,
+            Moment::During(step) => write!(f, "@{step} {}; ", self.how.word())?,
+        }
         for one in &self.meanwhile {
             match one {
                 Move::Repair => write!(f, "{REPAIR}; ")?,

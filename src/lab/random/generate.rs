@@ -1,6 +1,6 @@
 //! Makes an outage from a seed. Faults at random seldom need a dangerous recovery, so most outages follow a plot.
 
-use super::act::{Chore, How, Interruption, Move, Reaction};
+use super::act::{Chore, How, Interruption, Moment, Move, Reaction};
 use super::fields::Vital;
 use super::file::Random;
 use super::outage::{Hit, InForce, Kind, Outage, When, roles};
@@ -282,7 +282,7 @@ impl<'a> Writer<'a> {
             None if first.iter().any(|hit| hit.kind.hides()) => &LONG,
             None => &SHORT,
         };
-        let after = self.dice.choose(moments.iter().copied().enumerate())?;
+        let moment = Moment::After(self.dice.choose(moments.iter().copied().enumerate())?);
         let how = self.dice.choose(HOWS.into_iter())?;
         let has_copies = self.random.commands.kept.is_some();
         let fits = |it: Reaction| match it {
@@ -296,7 +296,7 @@ impl<'a> Writer<'a> {
             Some(Chore::RestoreBackup) => self.move_on(&[]),
             None => self.move_on(first),
         };
-        Some(Interruption { after, how, meanwhile, reaction })
+        Some(Interruption { moment, how, meanwhile, reaction })
     }
 
     /// An outage, which often leaves only the kept copies.

@@ -20,6 +20,7 @@ use super::act::Interruption;
 use super::addresses::Addresses;
 use super::client::{Client, at_once};
 use super::effects::CRASHES;
+use super::fields::Restore;
 use super::file::Random;
 use super::outage::{Hit, Outage, When};
 use super::program::{Halt, Program, Running};
@@ -27,6 +28,7 @@ use super::record::{Diagnosis, Duty, Ended, Entry, Recommendation, Record, Span,
 use super::stage::{Known, START, Stage, note};
 use super::stored;
 use super::texts::Texts;
+use super::world::World;
 use second_act::{Break, LOST, Left};
 
 /// The most diagnoses on the way to a goal.
@@ -337,7 +339,19 @@ impl<'a> Person<'a> {
         let restore = self.stage.random.restore.as_ref().filter(|restore| diagnosis.has_cause(&restore.causes));
         let Some(restore) = restore.filter(|_| is_last_way && !self.has_restored) else { return Ok(false) };
         self.has_restored = true;
-        self.recover(&Recommendation::chosen(restore.runbook.clone(), restore.params.clone())).map(|_| true)
+        self.recover(&self.chosen(restore)).map(|_| true)
+    }
+
+    /// The run of the restore. A diagnosis may be given clients among its servers, and a restore refuses those.
+    fn chosen(&self, restore: &Restore) -> Recommendation {
+        let World { spec, hosts, .. } = self.stage.world;
+        let is_saved = self.stage.folder.join(SAVED).exists();
+        let has_client = |group: &String| {
+            spec.hosts.iter().any(|host| !hosts.contains(&host.name) && (group == "all" || host.groups.contains(group)))
+        };
+        let wide = self.params.iter().filter(|(_, value)| !is_saved && has_client(value));
+        let servers = wide.map(|(name, _)| (name.clone(), hosts.join(",")));
+        Recommendation::chosen(restore.runbook.clone(), servers.chain(restore.params.clone()).collect())
     }
 
     /// Follows a recommendation, and returns whether its run succeeded.
@@ -363,13 +377,13 @@ impl<'a> Person<'a> {
         let (began, mut running, mut is_disturbed) = (self.stage.client.now(), self.start(args, true)?, false);
         let is_continued = ["resume", "undo"].contains(&args[0].as_str());
         if let Some(pending) = &self.interruption {
-            running.interrupt_after(pending.after, pending.how);
+            running.interrupt_at(pending.moment.clone(), pending.how);
         }
         if is_continued {
             running.cancel_after(patience);
         }
         while let Some(step) = running.next_change()? {
-            self.interruption.iter_mut().for_each(|pending| pending.after = pending.after.saturating_sub(1));
+            self.interruption.iter_mut().for_each(|pending| pending.moment.count_change());
             let Some((when, hit)) = self.during.take() else { continue };
             if let Some(later) = when.after_change(is_duty) {
                 self.during = Some((later, hit));

@@ -20,7 +20,7 @@ use refloat_base::words::last_segment;
 use refloat_event::{Answer, Event, EventKind, Note, QuestionKind, StepOutcome};
 use refloat_exec::Expects;
 
-use super::act::How;
+use super::act::{How, Moment};
 use super::record::{Ended, Told};
 use super::stored::CHANGING;
 
@@ -129,8 +129,8 @@ pub(super) struct Running<'a> {
     /// The time that the person waits for a step to end, and the start of that wait.
     patience: Option<Duration>,
     since: Duration,
-    /// The pending interruption, and the number of changes before it.
-    interruption: Option<(usize, How)>,
+    /// The pending interruption.
+    interruption: Option<(Moment, How)>,
     /// Whether each step so far has left the hosts as they were.
     is_reading: bool,
     ended: Ended,
@@ -184,13 +184,13 @@ impl<'a> Running<'a> {
         (self.patience, self.since) = (Some(patience), self.clock.elapsed());
     }
 
-    /// Interrupts the command after so many changes; with 0, as the first begins.
-    pub(super) fn interrupt_after(&mut self, changes: usize, how: How) {
-        self.interruption = Some((changes, how));
+    pub(super) fn interrupt_at(&mut self, moment: Moment, how: How) {
+        self.interruption = Some((moment, how));
     }
 
-    fn interrupt_if_due(&mut self) {
-        let Some((_, how)) = self.interruption.take_if(|(changes, _)| *changes == 0) else { return };
+    /// Interrupts the command if this is the moment.
+    fn reach(&mut self, now: &Moment) {
+        let Some((_, how)) = self.interruption.take_if(|(moment, _)| moment == now) else { return };
         let pid = Pid::from_child(&self.child);
         // it may just have ended
         let _ = match how {
@@ -241,7 +241,8 @@ impl<'a> Running<'a> {
                 // repeatedly: refloat discards input before its prompt, and may have ended already
                 let _ = keyboard.write_all(format!("{answer}\n").as_bytes());
             }
-            std::thread::sleep(if self.interruption.is_some_and(|(changes, _)| changes <= 1) { ALERT } else { POLL });
+            let is_near = self.interruption.as_ref().is_some_and(|(moment, _)| moment.is_near());
+            std::thread::sleep(if is_near { ALERT } else { POLL });
         }
     }
 
@@ -266,8 +267,11 @@ impl<'a> Running<'a> {
                     self.ended.step = step;
                 }
                 if CHANGING.contains(&action.as_str()) {
-                    self.interrupt_if_due();
+                    self.reach(&Moment::After(0));
                 }
+            }
+            EventKind::UnitsStarted { units } => {
+                self.reach(&Moment::During(last_segment(&units.first()?.unit.step).to_owned()));
             }
             EventKind::StepClosed { step, outcome, .. } => {
                 self.since = self.clock.elapsed();
@@ -277,8 +281,8 @@ impl<'a> Running<'a> {
                 }
                 if outcome == StepOutcome::Changed {
                     self.ended.has_changed = true;
-                    self.interruption = self.interruption.map(|(changes, how)| (changes.saturating_sub(1), how));
-                    self.interrupt_if_due();
+                    self.interruption.iter_mut().for_each(|(moment, _)| moment.count_change());
+                    self.reach(&Moment::After(0));
                     return Some(step);
                 }
             }

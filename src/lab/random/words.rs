@@ -1,6 +1,6 @@
 //! Reads an outage from the words in which it is shown.
 
-use super::act::{Chore, How, Interruption, Move, REPAIR, Reaction, Word as _};
+use super::act::{Chore, How, Interruption, Moment, Move, REPAIR, Reaction, Word as _};
 use super::condition::Condition;
 use super::file::Random;
 use super::outage::{Hit, Outage, THEN, When, roles};
@@ -24,7 +24,7 @@ pub enum NoOutage {
     Run,
     #[error("a partition needs hosts on its other side")]
     OneSide,
-    #[error("expected `@N` from 0 on before `{0}`")]
+    #[error("expected `@N` from 0 on, or `@STEP`, before `{0}`")]
     Moment(&'static str),
     #[error(
         "after an interruption, expected faults or `repair`, and then `resume`, `undo`, `take-over` or `delete-copies`"
@@ -60,7 +60,7 @@ impl Random {
             return Err(NoOutage::NoRestore);
         }
         if let Some((moment, how)) = items.next_if(|item| interrupts(item).is_some()).and_then(interrupts) {
-            let after = moment.parse().map_err(|_| NoOutage::Moment(how.word()))?;
+            let moment = Moment::named(moment).ok_or(NoOutage::Moment(how.word()))?;
             let mut meanwhile = Vec::new();
             while let Some(item) = items.next_if(|item| Reaction::named(item).is_none()) {
                 meanwhile.push(if item == REPAIR { Move::Repair } else { Move::Hit(self.hit(item, lab)?) });
@@ -69,7 +69,7 @@ impl Random {
             if !reaction.can_follow(how) {
                 return Err(NoOutage::NoJournal(reaction.word()));
             }
-            outage.interruption = Some(Interruption { after, how, meanwhile, reaction });
+            outage.interruption = Some(Interruption { moment, how, meanwhile, reaction });
         }
         if let Some(item) = items.next() {
             return Err(NoOutage::Order(item.to_owned()));
@@ -171,7 +171,8 @@ mod tests {
             ("one: partition h-1", "its other side"),
             ("one: @0 kill h-1", "expected `@N` from 1 on"),
             ("one: @1 kill h-1; @2 kill h-1", "at most one"),
-            ("one: @duty ctrl-c; resume", "expected `@N` from 0 on before `ctrl-c`"),
+            ("one: @duty ctrl-c; resume", "or `@STEP`, before `ctrl-c`"),
+            ("one: @-1 ctrl-c; resume", "expected `@N` from 0 on"),
             ("one: ctrl-c; resume", "`ctrl-c` is out of place"),
             ("one: @1 ctrl-c; repair", "and then `resume`"),
             ("one: @1 ctrl-c; then: kill h-1", "and then `resume`"),
@@ -203,6 +204,13 @@ mod tests {
     fn deletion_after_an_interruption_is_no_chore() {
         let outage = Random::example().outage("one:  @3  lose-laptop ;delete-copies;").unwrap();
         assert_eq!((outage.chore, outage.to_string().as_str()), (None, "one: @3 lose-laptop; delete-copies"));
+    }
+
+    #[test]
+    fn interruption_may_name_its_step() {
+        let outage = Random::example().outage("one: @put-aside ctrl-c; undo").unwrap();
+        assert_eq!(outage.to_string(), "one: @put-aside ctrl-c; undo");
+        assert_eq!(outage.interruption.unwrap().moment, Moment::During("put-aside".to_owned()));
     }
 
     #[test]

@@ -93,10 +93,12 @@ fn person_resumes_and_colleague_takes_over() {
         return;
     }
     let range = Range::new();
-    for (how, reaction, verb) in
-        [("ctrl-c", "resume", "resume"), ("kill-refloat", "resume", "resume"), ("lose-laptop", "take-over", "run")]
-    {
-        let words = format!("one: restart safe-1; @1 {how}; reboot safe-1; {reaction}");
+    for (moment, how, reaction, verb) in [
+        ("begin", "ctrl-c", "resume", "resume"),
+        ("0", "kill-refloat", "resume", "resume"),
+        ("1", "lose-laptop", "take-over", "run"),
+    ] {
+        let words = format!("one: restart safe-1; @{moment} {how}; reboot safe-1; {reaction}");
         let outage = with_runbook(&range, include_str!("../../fixtures/sealed/unseal-later.yaml"), &words);
         let commands = outage["commands"].as_array().expect("commands");
         let runs: Vec<_> = commands.iter().filter(|command| command["verb"] != "diagnose").collect();

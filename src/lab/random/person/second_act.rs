@@ -10,7 +10,7 @@ use crate::files;
 use crate::random::act::{Chore, How, Interruption, Move, Reaction};
 use crate::random::outage::Outage;
 use crate::random::program::Halt;
-use crate::random::record::{Ended, Entry, OfRun, Recommendation, Work};
+use crate::random::record::{Ended, Entry, OfRun, Work};
 use crate::random::ways::Way;
 use refloat_base::exit::Exit;
 
@@ -53,7 +53,7 @@ impl Person<'_> {
             (Chore::DeleteCopies, _) => self.delete_copies(),
             (Chore::RestoreBackup, None) => Ok(()),
             (Chore::RestoreBackup, Some(restore)) => {
-                let chosen = Recommendation::chosen(restore.runbook.clone(), restore.params.clone());
+                let chosen = self.chosen(restore);
                 self.run(&self.command(&chosen), &Work::Restore(chosen), None).map(drop)
             }
         }
