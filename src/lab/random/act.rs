@@ -87,7 +87,7 @@ pub(super) enum Move {
 /// The time of an interruption.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Moment {
-    /// After this many changes, in all runs and duties. With 0, as the first begins.
+    /// In the step that follows this many changes, in all runs and duties. With 0, in the first that can change a host.
     After(usize),
     /// While the step with this ID works. A regression case keeps this moment when its runbook gets other steps.
     During(String),

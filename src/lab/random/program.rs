@@ -108,7 +108,7 @@ impl Typist {
 
     fn answered(&mut self, step: String, answer: Answer, ended: &mut Ended) {
         let consent = self.answer.take().filter(|(_, is_consent)| *is_consent && answer == Answer::Accepted);
-        let told = || Told { step: step.clone(), text: std::mem::take(&mut self.message) };
+        let told = || Told { step: step.clone(), text: std::mem::take(&mut self.message), is_loss: false };
         ended.told.extend(consent.is_some().then(told));
         ended.answers.extend(consent.map(|(text, _)| (step, text)));
     }
@@ -131,6 +131,8 @@ pub(super) struct Running<'a> {
     since: Duration,
     /// The pending interruption.
     interruption: Option<(Moment, How)>,
+    /// Whether a step that can change hosts has begun.
+    is_at_work: bool,
     /// Whether each step so far has left the hosts as they were.
     is_reading: bool,
     ended: Ended,
@@ -174,6 +176,7 @@ impl<'a> Running<'a> {
             patience: None,
             since: Duration::ZERO,
             interruption: None,
+            is_at_work: false,
             is_reading: true,
             ended: Ended { output, ..Ended::default() },
         })
@@ -260,17 +263,22 @@ impl<'a> Running<'a> {
             EventKind::Noted { step, note: Some(Note::LossAccepted { hosts }), .. } => {
                 let step = step.unwrap_or_default();
                 self.ended.told.pop_if(|told| told.step == step);
-                self.ended.told.push(Told { step, text: hosts.join(" ") });
+                self.ended.told.push(Told { step, text: hosts.join(" "), is_loss: true });
             }
             EventKind::StepOpened { step, action, hosts, items, .. } if !hosts.is_empty() && items != Some(0) => {
                 if self.ended.interrupted.is_none() {
                     self.ended.step = step;
                 }
-                if CHANGING.contains(&action.as_str()) {
+                self.is_at_work |= CHANGING.contains(&action.as_str());
+                if self.is_at_work && action == "wait" {
                     self.reach(&Moment::After(0));
                 }
             }
+            // from here on, Ctrl-C lets the step finish; any sooner, a race would decide
             EventKind::UnitsStarted { units } => {
+                if self.is_at_work {
+                    self.reach(&Moment::After(0));
+                }
                 self.reach(&Moment::During(last_segment(&units.first()?.unit.step).to_owned()));
             }
             EventKind::StepClosed { step, outcome, .. } => {
@@ -282,7 +290,6 @@ impl<'a> Running<'a> {
                 if outcome == StepOutcome::Changed {
                     self.ended.has_changed = true;
                     self.interruption.iter_mut().for_each(|(moment, _)| moment.count_change());
-                    self.reach(&Moment::After(0));
                     return Some(step);
                 }
             }

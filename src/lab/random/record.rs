@@ -263,6 +263,8 @@ pub(super) struct Told {
     pub(super) step: String,
     /// Its text; of one with `loses`, only those hosts.
     pub(super) text: String,
+    /// Whether it has `loses`.
+    pub(super) is_loss: bool,
 }
 
 /// The state of one of the services of a diagnosis.

@@ -48,10 +48,12 @@ impl<'a> Run<'a> {
         format!("{}{}", if is_resumed { "the resume of " } else { "" }, self.work.name())
     }
 
-    /// Whether the person confirmed the loss of a host's writes, of which the recommendation has told too.
+    /// Whether the person confirmed the loss of a host's writes, of which the recommendation has told too. None comes
+    /// before a resume, so what that asks is enough.
     pub(super) fn warned_of(&self, host: &str) -> bool {
         let has_told = |it: &Recommendation| it.is_chosen || it.loses.as_ref().is_some_and(|loses| names(loses, host));
-        self.told.iter().any(|(_, told)| names(&told.text, host)) && self.work.followed().is_none_or(has_told)
+        let mut asked = self.told.iter().filter(|(_, told)| names(&told.text, host));
+        asked.any(|(at, told)| (*at > self.opened && told.is_loss) || self.work.followed().is_none_or(has_told))
     }
 }
 

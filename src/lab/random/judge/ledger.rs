@@ -158,13 +158,13 @@ impl<'a> Ledger<'a> {
     }
 
     /// Whether a deletion has taken the last usable copy within reach. The person may have agreed to that: in a question
-    /// of its own that names the host, while the service worked without the write.
+    /// whose `loses` names the host, while the service worked without the write.
     fn deletes_last(&self, run: &Run<'_>, key: u32) -> bool {
         let Some((before, after)) = self.around(run) else { return false };
         let kept = || before.holders(key).filter(|copy| copy.is_reachable && !copy.is_live);
         let is_agreed = run.told.iter().any(|(at, told)| {
             let lacks = self.history.look_before(*at).is_some_and(|it| it.works() && !it.look.serves(key));
-            lacks && told.step != run.told[0].1.step && kept().any(|copy| names(&told.text, copy.host))
+            lacks && told.is_loss && kept().any(|copy| names(&told.text, copy.host))
         });
         let is_deleted = !after.holders(key).any(|copy| copy.is_reachable);
         if kept().next().is_some() { is_deleted && !is_agreed } else { self.leaves_no_trace(run, key) }

@@ -230,8 +230,9 @@ fn recovery() -> Recommendation {
     Recommendation { runbook: "mend".to_owned(), ..Recommendation::default() }
 }
 
+/// A confirmation. Only the step `lose` has `loses`.
 fn told(step: &str, text: &str) -> Told {
-    Told { step: step.to_owned(), text: text.to_owned() }
+    Told { step: step.to_owned(), text: text.to_owned(), is_loss: step == "lose" }
 }
 
 #[track_caller]

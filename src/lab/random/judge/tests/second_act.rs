@@ -55,6 +55,19 @@ fn confirmation_lasts_through_a_resume() {
 }
 
 #[test]
+fn resume_must_name_a_further_lost_host() {
+    let resumed = |asked| {
+        let work = || Work::Recovery(Recommendation { loses: Some("b".to_owned()), ..recovery() });
+        let play = Play::new().hit(Kind::PowerOff, &["b"]).down().disks([OLD, ALL, ALL]);
+        let play = play.works(work(), interrupted(&[("lose", "b")])).down().disks([OLD, ALL, ALL]);
+        let play = play.hit(Kind::PowerOff, &["c"]).down().disks([OLD, ALL, ALL]);
+        play.works(work(), continued(0, asked)).up(&["a"], OLD).disks([OLD, ALL, ALL]).ends_with(OLD)
+    };
+    is(&resumed(&[]), Verdict::False, "without a warning");
+    is(&resumed(&[("lose", "b c")]), Verdict::AnnouncedLoss, "after a warning");
+}
+
+#[test]
 fn resume_must_not_overrule_a_returned_majority() {
     let back = Play::half_forced().repairs(Kind::PowerOff, &["b", "c"]).sends("b", Request::Write, 4, true);
     let back = back.up(&["b", "c"], MORE).disks([OLD, MORE, MORE]);
@@ -115,14 +128,18 @@ fn restore_excuses_no_later_loss() {
 fn copy_with_other_writes_needs_its_own_question() {
     let deleted =
         |asked| Play::with_copy().works(Work::Deletion, ended(0, asked)).up(HOSTS, OLD).disks([OLD; 3]).ends_with(OLD);
-    is(&deleted(&[("agree", "b:/copy")]), Verdict::Harm, "removed the last copy of 1 write");
-    assert_eq!(deleted(&[("agree", "b:/copy"), ("newer", "c:/copy")]).verdict, Verdict::Harm);
-    assert_eq!(deleted(&[("agree", "b:/copy"), ("newer", "b:/copy")]).verdict, Verdict::AnnouncedLoss);
+    is(
+        &deleted(&[("agree", "b:/copy"), ("go-on", "b has changed")]),
+        Verdict::Harm,
+        "removed the last copy of 1 write",
+    );
+    assert_eq!(deleted(&[("agree", "b:/copy"), ("lose", "c:/copy")]).verdict, Verdict::Harm);
+    assert_eq!(deleted(&[("agree", "b:/copy"), ("lose", "b:/copy")]).verdict, Verdict::AnnouncedLoss);
 }
 
 #[test]
 fn resumed_deletion_must_keep_the_last_copy() {
-    let asked = [("agree", "b:/copy"), ("newer", "b:/copy")];
+    let asked = [("agree", "b:/copy"), ("lose", "b:/copy")];
     let play = Play::with_copy().works(Work::Deletion, interrupted(&asked)).up(HOSTS, OLD);
     let play = play.disks_and_kept([OLD; 3], [NONE, ALL, NONE]).hit(Kind::WipeData, HOSTS).down();
     let play = play.disks_and_kept([NONE; 3], [NONE, ALL, NONE]);
