@@ -61,7 +61,7 @@ impl RunnerLink {
             // a run that has stopped holds no lock, and may have left its record
             let (other, own) = (word(&format!("{folder}/{run}")), word(&format!("{folder}/{}", self.pool.run())));
             let is_open = if matches!(locked, Locked::Over { .. }) { "true" } else { r#"[ -f "$d/record.json" ]"# };
-            let script = format!("d={other}; {is_open} || exit 0; rm -f {own}/taken.kept; f=$d/taken.kept; {WRITE}");
+            let script = format!("rm -f {own}/taken.kept; d={other}; {is_open} || exit 0; f=$d/taken.kept; {WRITE}");
             // a full disk must not keep a run from taking over
             self.write_shared(script, self.pool.run()).await?;
         }
@@ -88,7 +88,10 @@ impl RunnerLink {
             (None, Some(folder)) => format!("{folder}/{}", self.pool.run()),
             (None, None) => return Ok(()),
         };
-        let answer = self.write_shared(format!("d={}; f=$d/record.json; {WRITE}", word(&folder)), text).await?;
+        // a run that was taken over can change nothing more, and its successor may have closed its record
+        let has_right = if of.is_some() { "true" } else { r#"[ ! -e "$d/taken.kept" ]"# };
+        let script = format!("d={}; {has_right} || exit 0; f=$d/record.json; {WRITE}", word(&folder));
+        let answer = self.write_shared(script, text).await?;
         if answer.exit == 0 {
             return Ok(());
         }
