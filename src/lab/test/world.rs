@@ -281,7 +281,12 @@ impl Seen {
                 let target = stdout.split_once('\n').and_then(|(_, target)| target.strip_suffix('x'));
                 self.was("files", arg(1), json!({ "kind": "link", "target": target }));
             }
-            "move" if verb == "moved" => self.was("files", arg(1), json!({ "kind": "directory" })),
+            "move" if verb == "moved" && !self.made.contains_key(arg(1)) => {
+                self.was("files", arg(1), json!({ "kind": "directory" }));
+            }
+            "move" if verb == "moved" => {
+                self.made.insert(arg(2).to_owned(), self.made[arg(1)]);
+            }
             "move" if verb == "done" => self.was("files", arg(2), json!({ "kind": "directory" })),
             _ => {}
         }

@@ -77,7 +77,7 @@ pub const KILLED: &[(&str, &str)] = &[
     ("peers: without no_return 1", "an undo takes the note away"),
     ("peers: not no_return 2", "a survivor that has read peers.json keeps its note"),
     ("peers: without no_return 2", "an undo takes the note away"),
-    ("draft before last-seen", "the time of a survivor's last run cannot be moved, and a lost server comes back"),
+    ("draft before last-seen", "a survivor is started before the time of its last run is moved"),
     ("peers: without still lost-is-down", "a lost server comes back before the survivors get peers.json"),
     ("without swap-log", "a survivor starts from its snapshot"),
     ("swap-log before peers", "the corrupt log stays until peers.json is there"),
