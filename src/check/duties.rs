@@ -60,6 +60,7 @@ pub(super) struct Fences {
     run: Option<String>,
     due: Vec<String>,
     done: Vec<String>,
+    keep_away: Option<String>,
 }
 
 impl Fences {
@@ -77,6 +78,11 @@ fn is_fence(duty: &DutyView) -> bool {
 }
 
 impl Diagnosis {
+    /// The sentences on how to keep the silent servers away that recoveries have given up.
+    pub fn keep_away(&self) -> impl Iterator<Item = &str> {
+        self.fences.iter().filter_map(|it| it.keep_away.as_deref())
+    }
+
     /// Takes the fences that another run has carried out from among the duties, and returns them.
     pub fn take_done(&self, duties: &mut Vec<DutyView>) -> Vec<DutyView> {
         let is_done =

@@ -6,7 +6,7 @@ use super::approval::Vote;
 use super::note::InheritedPause;
 use super::question::Question;
 use super::records::{Duty, HostStatus, Left, Matched, Recovery};
-use super::run::{Closed, Opened, Resumed};
+use super::run::{Closed, Mode, Opened, Resumed};
 use super::state::RunState;
 use super::step::{StepState, UnitState};
 use super::unit::{Phase, Unit};
@@ -158,6 +158,13 @@ impl RunState {
             let reads = || self.step(&of.step, of.phase).is_some_and(|it| matches!(&*it.action, "gather" | "inspect"));
             of.phase == Phase::Apply && unit.is_change() && !reads() && !self.is_undone(of)
         })
+    }
+
+    /// Its output `keep_away`: how to keep the lost hosts away. It ends with the last of its duties.
+    pub fn keep_away(&self) -> Option<&str> {
+        let is_due = self.own_duties().next().is_none() || self.own_duties().any(|duty| duty.end.is_none());
+        let text = self.closed()?.1.outputs.as_value().get(Closed::KEEP_AWAY)?.as_str()?;
+        (is_due && self.header().mode == Mode::Run && !text.is_empty()).then_some(text)
     }
 
     /// The hosts that failed and were left behind, in order, without those that were retried since.

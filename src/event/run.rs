@@ -194,6 +194,11 @@ pub struct Closed {
     pub outputs: RedactedJson,
 }
 
+impl Closed {
+    /// The output that says how to keep the lost hosts away.
+    pub const KEEP_AWAY: &str = "keep_away";
+}
+
 /// Run or dry run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]

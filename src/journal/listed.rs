@@ -75,6 +75,9 @@ pub struct Listed {
     pub untouched: bool,
     /// Its open duties.
     pub duties: Vec<OpenDuty>,
+    /// How to keep the hosts away that it has given up, until its duties are done.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub keep_away: Option<String>,
     /// The result of a check that has ended and was not cancelled.
     pub check: Option<CheckResult>,
 }
@@ -219,6 +222,7 @@ impl Listed {
             undone: state.was_undone(),
             untouched: !state.units().any(UnitState::is_change),
             duties: duties.collect(),
+            keep_away: state.keep_away().map(str::to_owned),
             check: CheckResult::of(state),
         }
     }

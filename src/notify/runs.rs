@@ -20,7 +20,7 @@ const NEWS: Duration = Duration::from_hours(7 * 24);
 const FORGOTTEN: Duration = Duration::from_hours(35 * 24);
 /// The most duties that a message names.
 const DUTIES: usize = 8;
-/// The longest failure, in characters.
+/// The longest failure or advice, in characters.
 const FAILURE: usize = 400;
 
 /// A run, as people know it.
@@ -160,6 +160,7 @@ impl Run {
         let why = row.failure.as_deref().or(row.is_cut_off().then_some("Its process stopped, and nothing resumes it."));
         let mut text: Vec<String> = why.map(|why| shorten(&escape(why), FAILURE)).into_iter().collect();
         text.push(about.iter().map(|one| line(one)).collect::<Vec<_>>().join("\n"));
+        text.extend(self.keep_away());
         let mut message = self.message(Topic::Run, status, &row.state, &text, now);
         message.topics.extend((status != Status::Info).then_some(Topic::Failure));
         Message { code: row.code, ..message }
@@ -175,11 +176,16 @@ impl Run {
         let (status, text) = if duties.is_empty() {
             (Status::Resolved, vec!["All duties of this run are done or closed.".to_owned()])
         } else {
-            (Status::Firing, vec![format!("The run has left this work:\n{}", some(each, DUTIES).join("\n")), finish])
+            let work = format!("The run has left this work:\n{}", some(each, DUTIES).join("\n"));
+            (Status::Firing, self.keep_away().into_iter().chain([work, finish]).collect())
         };
         let hosts: BTreeSet<String> = duties.iter().map(|duty| duty.host.clone()).collect();
         let message = self.message(Topic::Duty, status, &open_duties(duties.len()), &text, now);
         Message { key: format!("refloat-{run}-duties"), hosts: hosts.into_iter().collect(), ..message }
+    }
+
+    fn keep_away(&self) -> Option<String> {
+        self.row.keep_away.as_deref().map(|text| shorten(&escape(text), FAILURE))
     }
 
     fn message(&self, topic: Topic, status: Status, what: &str, paragraphs: &[String], now: Timestamp) -> Message {
@@ -268,6 +274,14 @@ mod tests {
         assert_eq!(news(told, &[run('a', 5, Verdict::Failed, &[]), owing(&["x", "y"])]), ["Firing 2 open duties"]);
         assert!(news(told, &[later(owing(&["x"]))]).is_empty());
         assert_eq!(news(told, &[later(later(owing(&[])))]), ["Resolved no open duties"]);
+    }
+
+    #[test]
+    fn end_and_duties_say_how_to_keep_hosts_away() {
+        let (mut owing, advice) = (run('a', 5, Verdict::Recovered, &["x"]), "Block x. ".repeat(20) + "Then fence it.");
+        owing.row.keep_away = Some(advice.clone());
+        let sent = Told::new(Timestamp(0)).update(&[owing], NOW);
+        assert_eq!(sent.iter().map(|one| one.text.contains(&advice)).collect::<Vec<_>>(), [true, true]);
     }
 
     #[test]

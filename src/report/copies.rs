@@ -1,22 +1,26 @@
 //! The table of `refloat copies`.
 
 use super::escape::escape;
-use super::style::{DIM, Look, columns, pad};
+use super::style::{DIM, Look, columns, pad, wrap};
 use refloat_base::words::bytes;
 use refloat_view::{KeptCopies, KeptCopy};
 
-const HEAD: [&str; 6] = ["host", "date", "size", "last index", "run", "path"];
+const HEAD: [&str; 7] = ["host", "date", "size", "last index", "own writes", "run", "path"];
+const FOLLOWED: &str = "A copy marked `followed` has followed the new leader before its fence: it has that leader's data and \
+    index, and its own last writes are gone.";
 
 /// Each service's copies. No cell is cut, since a person passes it on.
 pub fn copies_text(all: &[KeptCopies], look: Look) -> String {
     let mut lines = Vec::new();
-    for KeptCopies { service, copies, unread } in all {
+    for KeptCopies { service, copies, live, unread } in all {
         let service = escape(service);
         if copies.is_empty() && unread.is_empty() {
             lines.push(format!("{service} has no kept copies."));
         } else if !copies.is_empty() {
             lines.push(format!("The kept copies of {service}:"));
             lines.extend(table(copies, look));
+            lines.extend(live.iter().map(|live| escape(&live.summary)));
+            lines.extend(copies.iter().find(|it| it.followed).into_iter().flat_map(|_| wrap(FOLLOWED, look.width)));
             lines.push(look.paint(DIM, "`refloat copies --help` says how to restore or delete one."));
         }
         lines.extend(unread.iter().map(|why| format!("{service} may have more copies: {}", escape(why))));
@@ -26,14 +30,19 @@ pub fn copies_text(all: &[KeptCopies], look: Look) -> String {
 
 fn table(copies: &[KeptCopy], look: Look) -> Vec<String> {
     let or_dash = |text: Option<String>| text.unwrap_or("-".to_owned());
-    let cells = |KeptCopy { host, path, date, size_bytes, index, run }: &KeptCopy| {
-        let (size, index) = (or_dash(size_bytes.map(bytes)), or_dash(index.map(|it| it.to_string())));
-        [host, date, &size, &index, run, path].map(|cell| escape(cell))
+    let cells = |KeptCopy { host, path, date, size_bytes, index, lsn, run, may_have_writes, followed }: &KeptCopy| {
+        let (size, index) = (or_dash(size_bytes.map(bytes)), or_dash(index.map(|it| it.to_string()).or(lsn.clone())));
+        let writes = match may_have_writes {
+            _ if *followed => "followed",
+            Some(false) => "no",
+            _ => "maybe",
+        };
+        [host, date, &size, &index, writes, run, path].map(|cell| escape(cell))
     };
-    let rows: Vec<[String; 6]> = std::iter::once(HEAD.map(Into::into)).chain(copies.iter().map(cells)).collect();
+    let rows: Vec<[String; 7]> = std::iter::once(HEAD.map(Into::into)).chain(copies.iter().map(cells)).collect();
     let width = |n: usize| rows.iter().map(|row| columns(&row[n])).max().unwrap_or(0);
     let widths: Vec<usize> = (0..HEAD.len()).map(width).collect();
-    let line = |row: &[String; 6]| {
+    let line = |row: &[String; 7]| {
         let padded: String = row.iter().zip(&widths).map(|(cell, width)| pad(cell, width + 2)).collect();
         format!("  {}", padded.trim_end())
     };

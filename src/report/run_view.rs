@@ -62,6 +62,7 @@ pub(super) fn run_view(state: &RunState, status: RunStatus, evidence: &Evidence)
     if status != RunStatus::Alive && closed.is_none_or(|closed| !closed.verdict.is_good()) {
         view.kept = kept(state);
     }
+    view.next.extend(state.keep_away().map(str::to_owned));
     view.next.extend(duty_words(state));
     view.next.extend(pause_words(state).into_iter().filter(|_| status != RunStatus::Alive));
     view

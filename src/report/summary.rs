@@ -11,8 +11,8 @@ use super::evidence::Evidence;
 use super::fold::{FEW, LIST, causes, similar};
 use super::run_view::{run_view, status};
 use super::sections::{Keep, LABEL, Section, fit};
-use super::style::{BOLD, DIM, Look, cut, style, took};
-use refloat_event::{Event, EventKind, Note, Phase, RunState, Stream, UnitState};
+use super::style::{BOLD, DIM, Look, cut, style, took, wrap};
+use refloat_event::{Closed, Event, EventKind, Note, Phase, RunState, Stream, UnitState};
 use refloat_journal::Head;
 use refloat_view::{HostState, HostView, Mark, RunView, host_list, is_group};
 
@@ -48,7 +48,7 @@ impl Summary {
         if state.undo_was_refused() {
             return Vec::new();
         }
-        let view = run_view(state, status(state), &self.evidence);
+        let mut view = run_view(state, status(state), &self.evidence);
         let fold = |texts: &[String]| if terminal.is_some() { similar(texts, state) } else { texts.to_vec() };
         let why = if terminal.is_some() { causes(&view.why, state) } else { vec![view.why.clone()] };
         let why: Vec<String> = why.iter().flat_map(|why| escape_lines(why)).collect();
@@ -72,6 +72,7 @@ impl Summary {
             .outputs
             .iter()
             .filter(|output| !is_brief || output.words != "null")
+            .filter(|output| output.name != Closed::KEEP_AWAY)
             .map(|output| format!("{} = {}", output.name, output.words));
         let journal = head.map(|head| match terminal {
             Some(_) => head.digest.to_string(),
@@ -83,6 +84,10 @@ impl Summary {
         let evidence: Vec<String> =
             self.evidence.lines().iter().filter(|_| !is_brief).map(|(step, line)| format!("{step}  {line}")).collect();
         let evidence = fold(&evidence).into_iter().map(|line| cut(&escape(&line), width));
+        // the warning is never cut, and takes no room from the commands
+        let caution = state.keep_away().map(str::to_owned);
+        view.next.retain(|line| Some(line) != caution.as_ref());
+        let rows = GOOD_END + caution.as_ref().map_or(0, |text| wrap(&escape(text), width).len());
         // each may hold a command for its host
         let next = if view.next.len() > FEW { fold(&view.next) } else { view.next.chunks(1).flat_map(fold).collect() };
 
@@ -96,6 +101,7 @@ impl Summary {
             Section::labelled("unknown", doubt, Keep::Cause, fold(&unknown.collect::<Vec<_>>())),
             Section::labelled("duties", doubt, Keep::Cause, fold(&duties.collect::<Vec<_>>())),
             Section::labelled("not run", plain, Keep::Result, failed.and_then(|_| not_run(state))),
+            Section::labelled("caution", doubt, Keep::All, caution),
             Section::labelled("next", BOLD, Keep::Command, next),
             Section::labelled("report", plain, Keep::All, [format!("refloat report {}", view.run)]),
             Section::labelled("journal", DIM, Keep::All, journal),
@@ -106,7 +112,7 @@ impl Summary {
             sections.push(Section::indented(2, Keep::Cause, cause));
             sections.extend(self.failure(step, &view.why, state));
         }
-        fit(sections, terminal, is_brief.then_some(GOOD_END))
+        fit(sections, terminal, is_brief.then_some(rows))
     }
 
     /// The output of a step's failed units, and the log lines of its watch.

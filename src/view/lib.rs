@@ -29,7 +29,7 @@ use refloat_base::span::Span;
 pub use address::{EMPTY_FIELD, PARAM_FIELD, cluster_path, runbook_path, start_path};
 pub use approval::{ApprovalView, PendingApproval};
 pub use chain::Because;
-pub use copies::{KeptCopies, KeptCopy};
+pub use copies::{KeptCopies, KeptCopy, LiveData};
 pub use diagnosis::{
     Cause, CommandLine, DiagnosisView, DutyView, FailedRun, Findings, OpenRun, PauseView, Recommendation,
 };

@@ -54,9 +54,24 @@ cases:
       nomad-1: &kept
         files: { /old.before-01mbd1ayd3a1sv1tmjs5xte9mx/data: x }
         commands:
-          copies.sh *: { stdout: "copy 1 4 /old.before-01mbd1ayd3a1sv1tmjs5xte9mx" }
+          copies.sh *: { stdout: "copy 1 4 /old.before-01mbd1ayd3a1sv1tmjs5xte9mx\nbare" }
           find *: { files: { /old.before-01mbd1ayd3a1sv1tmjs5xte9mx: null } }
     expect: { outcome: ok, changed: [ delete ], unchanged: [ nomad-2 ] }
+
+  - name: a copy that cannot be compared needs its own answer
+    answers: { agree-to-lose: delete }
+    world:
+      nomad-1: &unknown
+        files: { /old.before-01mbd1ayd3a1sv1tmjs5xte9mx/data: x }
+        commands:
+          copies.sh *: { stdout: "copy 1 4 /old.before-01mbd1ayd3a1sv1tmjs5xte9mx" }
+          find *: { files: { /old.before-01mbd1ayd3a1sv1tmjs5xte9mx: null } }
+    expect: { outcome: refused, step: agree-to-lose, unchanged: [ nomad-1 ] }
+
+  - name: that answer deletes it
+    answers: { agree-to-lose: discard }
+    world: { nomad-1: *unknown }
+    expect: { outcome: ok, changed: [ delete ] }
 
   - name: a cluster in trouble keeps its copies
     world: { nomad-1: *kept, nomad-2: { unreachable: true } }

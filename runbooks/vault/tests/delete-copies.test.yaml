@@ -58,7 +58,7 @@ cases:
       vault-1: &kept
         files: { /old.before-01mbd1ayd3a1sv1tmjs5xte9mx/data: x }
         commands:
-          copies.sh *: { stdout: "copy 1 4 /old.before-01mbd1ayd3a1sv1tmjs5xte9mx" }
+          copies.sh *: { stdout: "copy 1 4 /old.before-01mbd1ayd3a1sv1tmjs5xte9mx\nbare" }
           find *: { files: { /old.before-01mbd1ayd3a1sv1tmjs5xte9mx: null } }
     expect: { outcome: ok, changed: [ delete ], unchanged: [ vault-2 ] }
 
@@ -67,9 +67,24 @@ cases:
       vault-2:
         files: { /data/raft.fenced-01mbd1ayd3a1sv1tmjs5xte9mx/raft.db: x }
         commands:
-          copies.sh *: { stdout: "copy 1 4 /data/raft.fenced-01mbd1ayd3a1sv1tmjs5xte9mx" }
+          copies.sh *: { stdout: "copy 1 4 /data/raft.fenced-01mbd1ayd3a1sv1tmjs5xte9mx\nbare" }
           find *: { files: { /data/raft.fenced-01mbd1ayd3a1sv1tmjs5xte9mx: null } }
     expect: { outcome: ok, files: { vault-2: { /data/refloat-joined: "{{run.id}}\n" } } }
+
+  - name: a copy that cannot be compared needs its own answer
+    answers: { agree-to-lose: delete }
+    world:
+      vault-1: &unknown
+        files: { /old.before-01mbd1ayd3a1sv1tmjs5xte9mx/data: x }
+        commands:
+          copies.sh *: { stdout: "copy 1 4 /old.before-01mbd1ayd3a1sv1tmjs5xte9mx" }
+          find *: { files: { /old.before-01mbd1ayd3a1sv1tmjs5xte9mx: null } }
+    expect: { outcome: refused, step: agree-to-lose, unchanged: [ vault-1 ] }
+
+  - name: that answer deletes it
+    answers: { agree-to-lose: discard }
+    world: { vault-1: *unknown }
+    expect: { outcome: ok, changed: [ delete ] }
 
   - name: a cluster in trouble keeps its copies
     world: { vault-1: *kept, vault-2: { unreachable: true } }

@@ -44,7 +44,7 @@ Examples:
   refloat copies -i inventory.yaml --delete RUN    # all that this run has kept
 
 No recovery deletes data: it sets it aside, in or beside the data folder. A deletion cannot be undone, and is refused unless \
-the cluster is healthy.
+the cluster is healthy. It asks a second time for a copy that may have writes which the cluster lacks.
 
 To bring a copy back, with the runbook of its system:
   refloat run consul/snapshot-restore -p snapshot_host=HOST -p snapshot=PATH    # also nomad/… and vault/…

@@ -239,6 +239,7 @@ impl Lead<'_> {
             div {
                 (self.about(one))
                 @for (step, hosts) in hosts { p { code { (text(step)) } " on " (text(&some(&hosts))) } }
+                @if let Some(advice) = &one.run.keep_away { p { (badge(Mark::Doubt, advice)) } }
             }
             a.button href={ "/runs/" (one.run.run) "#duties" } { @if may_finish { "Finish the duties" } @else { "See the duties" } }
         }

@@ -222,6 +222,7 @@ impl Forms<'_> {
             @if self.options.duties {
                 section.card #duties {
                     div.banner.doubt { h2 { (badge(Mark::Doubt, &title)) } }
+                    @if let Some(advice) = &self.run.keep_away { p { b { (text(advice)) } } }
                     @if may {
                         (self.post("duties", &html! { div.way { button.primary { (label) } p.meta { (effect) } } }))
                     } @else {

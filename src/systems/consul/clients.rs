@@ -254,6 +254,7 @@ pub(super) fn checked(servers: &Servers) -> Checked {
         ("the catalog", any(|it| it.catalog.is_some())),
         ("elections", servers.has_logs()),
         ("the note of the last recovery", crate::raft::given_up::unread(servers).next().is_none()),
+        crate::raft::kept::checked(servers),
         ("writes", false),
         ("client agents", any(|it| it.read.is_some())),
     ])

@@ -25,7 +25,7 @@ use super::cause::Cause;
 use super::host::{Host, ask_if};
 use super::outputs::consul::{self as outputs, Cluster, Each};
 use super::raft::earlier::Earlier;
-use super::raft::{fence, force, given_up, safety_copy, seed, sequence};
+use super::raft::{fence, force, given_up, kept, safety_copy, seed, sequence};
 use super::system::{Picture, Request, System};
 use super::words::refusals::consul::NotRead;
 use model::{Details, Servers};
@@ -86,6 +86,9 @@ impl System for Consul {
         }
         if matches!(way, None | Some(Way::Returned | Way::Force | Way::Restore)) {
             given_up::read(&hosts, &mut servers).await;
+        }
+        if way.is_none() || context.risks || context.copies {
+            kept::read(&hosts, &mut servers, context).await;
         }
         let sizes = ask_if(
             matches!(way, Some(Way::Change | Way::Start | Way::Rejoin | Way::Force)),

@@ -14,6 +14,8 @@ pub static PRODUCT: Product = Product {
     rejoin: "consul/failed-server-rejoin",
     force: "consul/quorum-loss",
     restore: "consul/snapshot-restore",
+    backup: "snapshot",
+    restores_online: true,
     to_compare: " With ACLs, export CONSUL_RECOVERY_TOKEN so that running servers can be compared.",
 };
 

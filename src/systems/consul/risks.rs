@@ -56,6 +56,7 @@ fn describe<'a>(host: &Host<'a>, it: &Server) -> risks::Server<'a> {
     ];
     risks::Server {
         data: Some((it.data_dir.clone(), it.volume.clone())),
+        copies: it.profile.copies.clone(),
         tls: vec![
             TlsFiles::of([&config.rpc_cert, &config.rpc_key, &config.rpc_ca]),
             TlsFiles::of([&config.cert, &config.key, &config.ca]),
@@ -84,7 +85,7 @@ pub(super) async fn can_stop(request: &Request<'_, Consul>, all: &Servers) -> Re
 pub(super) async fn read(request: &Request<'_, Consul>, all: &Servers) -> Risks {
     let own: Vec<_> = request.hosts.iter().zip(all.iter()).filter(|(_, it)| it.own.outsider.is_none()).collect();
     let servers: Vec<_> = own.iter().map(|((host, _), it)| describe(host, it)).collect();
-    let mut risks = risks::read(&servers, &Places::of(request, Some(PRODUCT.restore)), &request.context).await;
+    let mut risks = risks::read(&servers, &Places::of(request, Some(PRODUCT.restore))).await;
     cluster::bootstrap(&servers, &own.iter().map(|(_, it)| it.own.bootstraps).collect::<Vec<_>>(), &mut risks);
     cluster::voters(&own.iter().map(|(_, it)| &it.reading).collect::<Vec<_>>(), &mut risks);
     risks

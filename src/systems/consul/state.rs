@@ -144,6 +144,7 @@ impl RaftProduct for Consul {
             it.rpc_address.clone_from(at);
             it.reading.address = Some(at.clone());
         }
+        it.profile.gossip = Some(it.own.serf_address.clone());
         if it.node_id.as_deref() == Some("") && it.has_obstacle(Cause::Crash) {
             let own = it.log.servers.iter().find(|entry| entry.address == it.rpc_address && entry.id != entry.address);
             it.own.lost_id = own.map(|entry| entry.id.clone());

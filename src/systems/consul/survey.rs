@@ -12,8 +12,8 @@ use crate::raft::broken::Repair;
 use crate::raft::causes::Causes;
 use crate::raft::earlier::Earlier;
 use crate::raft::force::is_outsider;
-use crate::raft::given_up::{self, Fences};
-use crate::raft::{causes, force, restart, those};
+use crate::raft::given_up::Fences;
+use crate::raft::{causes, force, kept, restart, those};
 use crate::system::Context;
 use crate::text::distinct;
 use crate::words::causes::consul::Found;
@@ -31,6 +31,7 @@ pub(super) fn judge(servers: &Servers, params: &Params, context: &Context, clust
     found.add(those(servers, |it| awaits_upgrade(it, servers)), Found::OldProtocol);
     let fences = Fences::of(servers);
     fences.findings(&PRODUCT, servers, &mut found);
+    kept::findings(&PRODUCT, servers, &mut found);
     input.concerns.extend(found.concerns());
     let mut advice = quorum::advise(&input);
     let mut found = findings(servers, &advice, &down, found);
@@ -54,6 +55,7 @@ pub(super) fn judge(servers: &Servers, params: &Params, context: &Context, clust
 
 fn findings(servers: &Servers, advice: &Advice, down: &HostSet, so_far: Findings) -> Findings {
     let mut causes = Causes::new(&PRODUCT, servers, advice, so_far);
+    causes.keep_away(&Fences::of(servers));
     let are = &advice.are;
     let best = servers.named(advice.newest.as_ref());
     causes.explain(Cause::RequestsFail, &are.cut.without(advice.leader.as_slice()));
@@ -199,7 +201,7 @@ fn proposals(servers: &Servers, advice: &Advice, survey: &Survey) -> Vec<Proposa
     let returned = force::Params { lost: survey.fences.due.clone(), ..force::Params::default() };
     vec![
         Proposal::new("fence", "consul/fence-returned", Way::Returned, Params { force: returned, ..Params::default() })
-            .when(!survey.fences.due.is_empty() && advice.leads && given_up::is_led(servers)),
+            .when(survey.fences.can_begin(servers, advice)),
         start("start", to_start).when(!to_start.is_empty()),
         start("set_aside", &survey.repair.hosts).when(!survey.repair.hosts.is_empty()),
         start("bring_back", returning).when(!returning.is_empty() && !misplaced),

@@ -5,14 +5,17 @@ use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 
 use super::model::{Server, Targets, those};
+use crate::address::split_place;
+use crate::copies::history;
 use crate::host::Host;
 use crate::outputs::etcd::{Kept, NewCluster};
 use crate::raft::given_up::{Fences, read_note};
 use crate::refusal::Refusals;
 use crate::text::distinct;
+use crate::words::keep_away::{self as words, Until};
 use crate::words::refusals::raft::NotGivenUp;
 use refloat_base::ids::RunId;
-use refloat_quorum::HostSet;
+use refloat_quorum::{HostSet, Position};
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Note {
@@ -54,10 +57,29 @@ pub(super) fn unread(all: &[Server]) -> Option<(&String, &String)> {
     all.iter().find_map(|it| Some((&it.reading.name, &it.note.as_ref()?.as_ref().err()?.0)))
 }
 
+/// The copy that the last new cluster was made of.
+pub(super) fn kept(all: &[Server]) -> Option<history::Kept> {
+    let (Note { run, clusters, kept }, _) = latest(all)?;
+    let Kept { term, index, mark } = kept.clone()?;
+    let last = Position { term: term?, index: index? };
+    Some(history::Kept { run: run.clone(), last, ids: clusters.clone(), mark, is_replaced: false })
+}
+
+/// The sentence on how to keep the `lost` members away from those of the new cluster.
+pub(super) fn keep_away(lost: &HostSet, members: &[&Server]) -> Option<String> {
+    let names: Vec<String> = members.iter().map(|it| it.reading.name.clone()).collect();
+    words::keep_away(lost, &names, members.iter().map(|it| split_place(&it.own.address).1), Until::Fenced)
+}
+
 pub(super) fn fences(all: &[Server]) -> Fences {
     let Some((note, new)) = latest(all) else { return Fences::default() };
     let is_fenced = |it: &Server| it.own.disk.fenced == Some(true) && !it.subject.running;
+    let away = those(all, |it| !it.signs.reachable && it.own.entry.is_none());
+    let members: Vec<&Server> = all.iter().filter(|it| it.own.disk.cluster == new.own.disk.cluster).collect();
     Fences {
+        keep_away: keep_away(&away, &members),
+        away,
+        fenced: those(all, is_fenced),
         run: Some(note.run.clone()),
         due: those(all, |it| note.gives_up(it)),
         done: those(all, |it| is_fenced(it) || it.own.disk.cluster == new.own.disk.cluster),

@@ -15,12 +15,15 @@ mod ways;
 use futures_util::future::join_all;
 
 use super::cause::Cause;
+use super::copies::logs::{self, Site};
+use super::host::Host;
 use super::outputs::etcd::{self as outputs, Cluster, Plan};
 use super::proposal;
 use super::raft::census::Gaps;
-use super::raft::{census, restart};
+use super::raft::compare::LogAt;
+use super::raft::{census, kept, restart};
 use super::refusal::Refusals;
-use super::system::{Picture, Request, System};
+use super::system::{Context, Picture, Request, System};
 use super::words::refusals::etcd::{
     CannotChange, CannotCompact, CannotForm, CannotRebuild, CannotReplace, CannotRestore, CannotRetire, CannotStart,
     DiskFull, NoLogin, Problem, Unsupported,
@@ -55,7 +58,7 @@ impl System for Etcd {
     type Cluster = Cluster;
     type Targets = model::Targets;
 
-    async fn read(request @ Request { hosts, way, params, earlier, .. }: &Request<'_, Self>) -> Self::Read {
+    async fn read(request @ Request { hosts, way, params, context, earlier, .. }: &Request<'_, Self>) -> Self::Read {
         let each = hosts
             .iter()
             .map(|(host, vars)| settings::read(host, vars, earlier.as_ref().and_then(|it| it.each.get(host.name))));
@@ -67,6 +70,9 @@ impl System for Etcd {
         let hosts: Vec<_> = hosts.iter().map(|(host, _)| host.clone()).collect();
         if matches!(way, None | Some(Way::Returned)) {
             given_up::read(&hosts, &mut all).await;
+        }
+        if way.is_none() || context.risks || context.copies {
+            read_copies(&hosts, &mut all, context).await;
         }
         let gaps = census::gaps(request, &hosts, all.iter().map(|it| &it.reading).collect());
         let (gaps, next_start) = tokio::join!(gaps, risks::can_stop(request, &all));
@@ -118,6 +124,7 @@ impl System for Etcd {
                 ("elections", all.iter().any(|it| it.signs.shows_log())),
                 ("the files of the data", has_read),
                 ("the note of the last recovery", given_up::unread(&all).is_none()),
+                kept::checked(&survey::shared(&all, &gaps)),
             ]);
             summaries::conclude(&survey::PRODUCT, &mut advice, &found, &checked);
         }
@@ -163,5 +170,19 @@ impl System for Etcd {
 
     fn examples() -> (Vec<Setup>, Vec<Cluster>) {
         (Vec::new(), outputs::examples())
+    }
+}
+
+async fn read_copies(hosts: &[Host<'_>], all: &mut [Server], context: &Context) {
+    let sites = hosts.iter().zip(&*all).map(|(host, it)| Site {
+        host,
+        data_dir: &it.own.data_dir,
+        reading: &it.reading,
+        log: LogAt::Etcd(it.own.log_at()),
+    });
+    let sites: Vec<_> = sites.collect();
+    let listed = logs::read(&sites, given_up::kept(all), context).await;
+    for (it, copies) in all.iter_mut().zip(listed) {
+        it.profile.copies = copies;
     }
 }

@@ -57,6 +57,7 @@ fn describe<'a>(host: &Host<'a>, it: &Server, next: Option<&(Settings, Config)>)
     let later = coming.into_iter().flat_map(numbers);
     let mut server = risks::Server {
         data: Some((it.own.data_dir.clone(), it.own.settings.volume.clone())),
+        copies: it.profile.copies.clone(),
         tls: tls(config),
         mistake: coming.and_then(|next| obstacle(it, next)),
         compared: version.chain(now).chain(later.map(|(name, value)| Compared::next(name, value))).collect(),
@@ -130,7 +131,7 @@ pub(super) async fn read(request: &Request<'_, Etcd>, all: &[Server]) -> Risks {
     let own: Vec<_> = own.filter(|(_, it)| it.reading.role != Role::Outsider).collect();
     let next = join_all(own.iter().map(|(host, it)| next_settings(host, it)).collect::<Vec<_>>()).await;
     let servers: Vec<_> = own.iter().zip(&next).map(|((host, it), next)| describe(host, it, next.as_ref())).collect();
-    let mut risks = risks::read(&servers, &backups(request), &request.context).await;
+    let mut risks = risks::read(&servers, &backups(request)).await;
     for (((host, it), server), next) in own.iter().zip(&servers).zip(&next) {
         quota(it, server, &mut risks);
         if let Some((Settings { error: Some(why), malformed: None, .. }, _)) = next {

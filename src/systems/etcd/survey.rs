@@ -9,7 +9,7 @@ use crate::outputs::etcd::{self as outputs, Proposed, Salvage};
 use crate::proposal::Proposal;
 use crate::raft::causes::Causes;
 use crate::raft::census::Gaps;
-use crate::raft::{Product, RaftServer, RaftServers, restart};
+use crate::raft::{Product, RaftServer, RaftServers, kept, restart};
 use crate::refusal::Refusals;
 use crate::text::distinct;
 use crate::words::causes::etcd::Found;
@@ -22,6 +22,8 @@ pub(super) static PRODUCT: Product = Product {
     rejoin: "etcd/replace-member",
     force: "etcd/quorum-loss-restore",
     restore: "etcd/backup-restore",
+    backup: "backup",
+    restores_online: false,
     to_compare: "",
 };
 
@@ -73,7 +75,9 @@ pub(super) fn shared(all: &[Server], gaps: &Gaps) -> RaftServers<()> {
 
 /// The troubles of clients while a leader works. They block no way.
 fn of_clients(all: &[Server], gaps: &Gaps) -> Findings {
-    let mut found = shared(all, gaps).stability();
+    let servers = shared(all, gaps);
+    let mut found = servers.stability();
+    kept::findings(&PRODUCT, &servers, &mut found);
     let served: Vec<_> = all.iter().map(|it| it.client_tls.clone()).collect();
     for it in all {
         if let Some(why) = it.client_tls.fault(&served) {
@@ -190,7 +194,11 @@ impl<'a> Survey<'a> {
         if let Some(Server { subject, .. }) = self.named(advice.cause(Cause::FileAccess)).first() {
             causes.add_for_rest(Found::FileAccess { file: subject.volume.denied.clone(), user: subject.user.clone() });
         }
-        causes.add(are.silent.only_if(advice.leads && are.alive.is_empty()), Found::SilentBesideLeader);
+        causes.keep_away(&super::given_up::fences(all));
+        causes.add(
+            causes.unexplained(Cause::Silent).only_if(advice.leads && are.alive.is_empty()),
+            Found::SilentBesideLeader,
+        );
         causes.add_for_rest(Found::Certificate);
         causes.add_for_rest(Found::RequestsFail);
         causes.add(self.locked(), Found::NoLogin { user: self.params.user.clone() });

@@ -256,12 +256,13 @@ impl Survey<'_> {
         let bumps =
             fresh.iter().all(|it| it.restore_help.as_ref().is_some_and(|help| help.contains("--bump-revision")));
         let note = Note::of(run, &self.named(&self.targets.known), None);
+        let keep_away = super::given_up::keep_away(&self.targets.silent, &fresh);
         let to = &mut self.targets;
         to.guide = to.guide.take().filter(|it| names.contains(it)).or(names.first().cloned());
         to.serving = names.clone();
         to.working = names.clone();
         to.fresh = names;
-        NewCluster { members: initial_cluster(&fresh, &[]), bumps, next, note, ..NewCluster::default() }
+        NewCluster { members: initial_cluster(&fresh, &[]), bumps, next, note, keep_away, ..NewCluster::default() }
     }
 
     pub fn restore(&mut self, run: &str, refuse: &mut Refusals) -> Outcome {

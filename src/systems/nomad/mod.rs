@@ -19,7 +19,7 @@ use super::cause::Cause;
 use super::host::{Host, Script, ask_if};
 use super::outputs::nomad::{self as outputs, Cluster, Each};
 use super::raft::earlier::Earlier;
-use super::raft::{fence, force, given_up, safety_copy, seed, sequence};
+use super::raft::{fence, force, given_up, kept, safety_copy, seed, sequence};
 use super::system::{Picture, Request, System};
 use super::words::tables;
 use model::{Params, Server, Servers, Targets, Vars, Way};
@@ -83,6 +83,7 @@ impl System for Nomad {
         if matches!(way, None | Some(Way::Returned | Way::Force | Way::Restore)) {
             given_up::read(&hosts, &mut servers).await;
         }
+        ask_if(way.is_none() || context.risks || context.copies, kept::read(&hosts, &mut servers, context)).await;
         ask_if(way.is_none(), workload::read(&hosts, &mut servers)).await;
         let may_stop = matches!(way, Some(Way::Remove | Way::Force | Way::Fence | Way::Restore));
         ask_if(may_stop, workload::read_work(&hosts, &mut servers)).await;

@@ -13,6 +13,8 @@ pub static PRODUCT: Product = Product {
     rejoin: "nomad/rejoin",
     force: "nomad/quorum-loss",
     restore: "nomad/snapshot-restore",
+    backup: "snapshot",
+    restores_online: true,
     to_compare: "",
 };
 

@@ -63,6 +63,7 @@ async fn describe<'a>(host: &Host<'a>, it: &Server) -> risks::Server<'a> {
     ];
     risks::Server {
         data: Some((it.data_dir.clone(), it.volume.clone())),
+        copies: it.profile.copies.clone(),
         compared: compared.into_iter().flatten().collect(),
         ..startable(host, it)
     }
@@ -84,7 +85,7 @@ pub(super) async fn read(request: &Request<'_, Nomad>, all: &Servers) -> Risks {
     let is_own = |it: &Server| !it.own.is_client && it.own.other_region.is_none();
     let own: Vec<_> = request.hosts.iter().zip(all.iter()).filter(|(_, it)| is_own(it)).collect();
     let servers = join_all(own.iter().map(|((host, _), it)| describe(host, it)).collect::<Vec<_>>()).await;
-    let mut risks = risks::read(&servers, &Places::of(request, Some(PRODUCT.restore)), &request.context).await;
+    let mut risks = risks::read(&servers, &Places::of(request, Some(PRODUCT.restore))).await;
     cluster::bootstrap(&servers, &own.iter().map(|(_, it)| it.own.bootstraps).collect::<Vec<_>>(), &mut risks);
     cluster::voters(&own.iter().map(|(_, it)| &it.reading).collect::<Vec<_>>(), &mut risks);
     risks

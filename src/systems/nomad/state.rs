@@ -145,6 +145,7 @@ impl RaftProduct for Nomad {
         let region = it.own.other_region.as_ref().map(|region| format!("of region {region}"));
         it.reading.role = if it.own.config.observer { Role::Observer } else { Role::Server };
         it.reading.why = region.or(it.reading.why.take()).or(it.settings_error.clone()).filter(|_| !it.own.is_client);
+        it.profile.gossip = Some(it.own.serf_address.clone());
         it.reading.serves = it.expired.as_ref().map(|_| Serves::Refused);
         it.unknowns.extend(it.own.id_error.as_ref().map(|why| format!("its node-id is unknown: {why}")));
     }

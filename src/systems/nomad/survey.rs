@@ -12,8 +12,8 @@ use crate::raft::broken::Repair;
 use crate::raft::causes::Causes;
 use crate::raft::earlier::Earlier;
 use crate::raft::force::is_outsider;
-use crate::raft::given_up::{self, Fences};
-use crate::raft::{causes, force, restart, those};
+use crate::raft::given_up::Fences;
+use crate::raft::{causes, force, kept, restart, those};
 use crate::system::Context;
 use crate::words::causes::nomad::Found;
 use crate::words::causes::raft::Raft;
@@ -59,6 +59,7 @@ pub(super) fn judge(
     workload::findings(all, &mut found);
     let fences = Fences::of(all);
     fences.findings(&PRODUCT, all, &mut found);
+    kept::findings(&PRODUCT, all, &mut found);
     input.concerns.extend(found.concerns());
     input.alarm = workload::is_down(all).then(|| summaries::NOMAD_RUNS_NOTHING.to_owned());
     cluster.advice = quorum::advise(&input);
@@ -102,6 +103,7 @@ fn waits_for_vault(it: &Server) -> bool {
 
 fn findings(all: &Servers, advice: &Advice, has_token: bool, so_far: Findings) -> Findings {
     let mut causes = Causes::new(&PRODUCT, all, advice, so_far);
+    causes.keep_away(&Fences::of(all));
     let own = all.names().without(&advice.are.outsiders);
     if let Some(cut) = all.named(advice.are.cut.first()) {
         let [rpc, gossip] = [&cut.rpc_address, &cut.own.serf_address].map(|at| split_place(at).1.to_owned());
@@ -184,7 +186,7 @@ fn proposals(all: &Servers, advice: &Advice, survey: &Survey) -> Vec<Proposal<Wa
     let returned = force::Params { lost: survey.fences.due.clone(), ..force::Params::default() };
     vec![
         Proposal::new("fence", "nomad/fence-returned", Way::Returned, Params { force: returned, ..Params::default() })
-            .when(!survey.fences.due.is_empty() && advice.leads && given_up::is_led(all)),
+            .when(survey.fences.can_begin(all, advice)),
         mild("start", PRODUCT.start.0, Way::Ask, to_start, false),
         mild("set_aside", PRODUCT.start.0, Way::Ask, &survey.repair.hosts, false),
         Proposal::new(

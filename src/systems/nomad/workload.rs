@@ -152,6 +152,7 @@ pub(super) fn checked(servers: &Servers) -> Checked {
         (if is_cut { "some jobs" } else { "jobs" }, it.is_some() && !is_cut),
         ("elections", servers.has_logs()),
         ("the note of the last recovery", crate::raft::given_up::unread(servers).next().is_none()),
+        crate::raft::kept::checked(servers),
         ("writes", false),
     ])
 }

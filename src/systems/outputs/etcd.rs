@@ -87,6 +87,8 @@ pub struct NewCluster {
     pub spent: HostSet,
     /// The note for a fence by another run.
     pub note: crate::etcd::given_up::Note,
+    /// The sentence on how to keep the silent members away.
+    pub keep_away: Option<String>,
 }
 
 /// The end of the newest copy, and the mark of its start.

@@ -1,6 +1,7 @@
 //! Maps findings and plans to the outputs of the step `inspect`. Their names and types are promised.
 
 pub mod consul;
+mod copies;
 pub mod etcd;
 pub mod nomad;
 pub mod postgres;

@@ -26,6 +26,7 @@ const CAUSES: &[Cause] = &[
     Cause::TwoPrimaries,
     Cause::NewerData,
     Cause::TwoHistories,
+    Cause::RolledBack,
     Cause::NotCompared,
     Cause::Silent,
     Cause::Unlisted,
@@ -113,6 +114,9 @@ pub struct Rejoin {
 #[derive(Default, Serialize)]
 pub struct Failover {
     pub cut_off: HostSet,
+    /// Their names and addresses, and the sentence on how to keep them away.
+    pub away: Vec<String>,
+    pub keep_away: Option<String>,
     pub slots: String,
     pub standbys: HostSet,
 }

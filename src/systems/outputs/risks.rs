@@ -75,6 +75,6 @@ pub fn output(risks: &Risks) -> Outlook {
     };
     let unread = risks.unchecked.iter().filter(|it| it.0 == Code::CopiesOld);
     let unread: Vec<_> = unread.map(|(_, hosts, why)| format!("{hosts}: {why}")).collect();
-    let copies = json!({ "kept": risks.copies, "unread": unread });
+    let copies = super::copies::output(&risks.copies, &unread);
     Outlook { risks: json!(IndexMap::from(Code::ALL.map(of))), copies }
 }

@@ -8,6 +8,7 @@ use super::model::{Role, Server, Vars};
 use crate::host::Host;
 use crate::raft::given_up::{Fences, read_note};
 use crate::refusal::Refusals;
+use crate::words::keep_away::{self as words, Until};
 use crate::words::refusals::postgres::NotGivenUp;
 use refloat_base::ids::RunId;
 use refloat_quorum::HostSet;
@@ -16,6 +17,8 @@ use refloat_quorum::HostSet;
 pub struct Note {
     run: String,
     timeline: u64,
+    /// The names and addresses of the servers that it could not fence. Notes of earlier versions lack them.
+    away: Option<Vec<String>>,
 }
 
 fn is_writer(it: &Server) -> bool {
@@ -36,17 +39,37 @@ pub(super) fn fences(servers: &[Server]) -> Fences {
     let Some(new) = servers.iter().filter(|it| is_writer(it)).max_by_key(|it| it.timeline) else {
         return Fences::default();
     };
+    let is_connected = |it: &Server| it.addresses.iter().any(|at| new.downstream.contains(at));
+    let silent: Vec<&Server> = servers.iter().filter(|it| !it.reachable && !is_connected(it)).collect();
+    // Patroni fails over without a note
+    if new.patroni.is_some() && new.timeline > 1 {
+        return Fences { keep_away: keep_away(&silent, new, Until::Saved), ..Fences::default() };
+    }
     let left = new.forks.iter().map(|fork| fork.timeline).max();
     let Some(note) = new.note.as_ref().filter(|note| Some(note.timeline) == left) else { return Fences::default() };
     let such = |holds: &dyn Fn(&Server) -> bool| -> HostSet {
         servers.iter().filter(|it| it.system == new.system && holds(it)).map(|it| it.name.clone()).collect()
     };
+    let was_away = |it: &Server| note.away.as_ref().is_none_or(|all| it.addresses.iter().any(|at| all.contains(at)));
+    let away: Vec<&Server> = silent.into_iter().filter(|it| was_away(it)).collect();
     Fences {
+        // the note stays after the fence
+        keep_away: keep_away(&away, new, Until::Fenced)
+            .map(|sentence| sentence + " A server that has rejoined since the failover needs none of this."),
+        away: away.iter().map(|it| &it.name).collect(),
+        fenced: such(&|it| it.role == Role::Fenced),
         run: Some(note.run.clone()),
         due: such(&|it| is_writer(it) && it.timeline == note.timeline && it.manager.is_empty()),
         done: such(&|it| matches!(it.role, Role::Standby | Role::Fenced)),
         waiting: HostSet::new(),
     }
+}
+
+/// The sentence on how to keep the `lost` servers away from the new primary.
+pub(super) fn keep_away(lost: &[&Server], new: &Server, until: Until) -> Option<String> {
+    let names: Vec<String> = lost.iter().map(|it| it.name.clone()).collect();
+    let ports: Vec<String> = lost.iter().chain([&new]).map(|it| it.port.to_string()).collect();
+    words::keep_away(&names, std::slice::from_ref(&new.name), ports.iter().map(String::as_str), until)
 }
 
 /// The reason why these servers need no fence; otherwise empty.

@@ -64,6 +64,9 @@ impl System for Postgres {
         if matches!(request.way, None | Some(Way::Returned)) {
             given_up::read(&request.hosts, &mut servers).await;
         }
+        if request.way.is_none() || request.context.risks || request.context.copies {
+            read::copies::read(&request.hosts, &mut servers, &request.context).await;
+        }
         risks::can_stop(request, &mut servers).await;
         servers
     }
@@ -74,7 +77,8 @@ impl System for Postgres {
         if way.is_none() {
             let view = View::of(&servers, &params.server);
             let advice = advice::advise(&view);
-            let mut found = survey::findings(&view, &advice);
+            let fences = given_up::fences(&servers);
+            let mut found = survey::findings(&view, &advice, &fences);
             let sorted = patroni::Sorted::of(&view);
             sorted.findings(&mut found);
             let mut proposals = survey::proposals(&view, &advice);
@@ -85,7 +89,7 @@ impl System for Postgres {
             });
             picture.cluster.patroni = sorted.outputs(&view);
             picture.cluster.summary = words::summary(&view, &advice);
-            picture.cluster.survey = Some(Survey::of(&view, &advice, &found, given_up::fences(&servers)));
+            picture.cluster.survey = Some(Survey::of(&view, &advice, &found, fences));
         }
         Picture { servers, ..picture }
     }

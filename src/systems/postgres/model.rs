@@ -346,6 +346,9 @@ pub struct Server {
     #[serde(skip)]
     pub note: Option<super::given_up::Note>, // of the failover that has promoted it
 
+    #[serde(skip)]
+    pub copies: Option<crate::host::Answer<crate::copies::Listing>>, // those that runs have kept on its host
+
     // only its risks need these
     #[serde(skip)]
     pub certificate: Option<String>,
@@ -361,6 +364,11 @@ pub struct Server {
 impl Server {
     pub fn streams_from(&self, other: &Self) -> bool {
         other.addresses.iter().any(|address| self.upstream.contains(address))
+    }
+
+    /// The data that a run had set aside before `initdb` made this primary.
+    pub fn empty_start(&self) -> Option<&crate::copies::SetAside> {
+        self.copies.as_ref()?.as_ref().ok()?.empty_start.as_ref()?.as_ref().ok()
     }
 
     /// Whether its replay is over a minute behind, and nothing else says why.

@@ -52,6 +52,7 @@ fn describe<'a>(host: &Host<'a>, it: &Server, said: &Said) -> risks::Server<'a> 
         malformed: it.malformed.clone().or(lines.get("hba")),
         services: units.filter(|unit| !unit.is_empty() && it.manager.is_empty()).collect(),
         data: Some((it.data.clone(), it.volume.clone())),
+        copies: it.copies.clone(),
         tls: vec![TlsFiles { cert: it.certificate.clone(), key: file("ssl_key_file"), ca: file("ssl_ca_file") }],
         compared: version.into_iter().chain(archives).chain(shared).collect(),
         ..risks::Server::new(host, &Settings::default())
@@ -99,7 +100,7 @@ pub(super) async fn read(request: &Request<'_, Postgres>, all: &[Server]) -> Ris
     let own: Vec<_> = own.filter(|(_, it)| it.role != Role::Absent || it.present).collect();
     let said = join_all(own.iter().map(|(host, it)| said(host, it)).collect::<Vec<_>>()).await;
     let servers: Vec<_> = own.iter().zip(&said).map(|((host, it), said)| describe(host, it, said)).collect();
-    let mut risks = risks::read(&servers, &Places::of(request, None), &request.context).await;
+    let mut risks = risks::read(&servers, &Places::of(request, None)).await;
     for ((_, it), said) in own.iter().zip(&said) {
         of_wal(it, said, own.len() > 1, &mut risks);
     }

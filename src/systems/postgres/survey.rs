@@ -6,11 +6,14 @@ use super::advice::view::{View, lacks, mark_error};
 use super::model::{Blocker, Failure, Params, Role, Server, Way};
 use super::pause::Resume;
 use crate::cause::Cause;
+use crate::copies::SetAside;
 use crate::findings::Findings;
 use crate::proposal::Proposal;
+use crate::raft::given_up::Fences;
 use crate::text::distinct;
 use crate::traits;
 use crate::trouble::{self, Trouble};
+use crate::words::causes::common::Common;
 use crate::words::causes::postgres::{Found, Without};
 use refloat_quorum::HostSet;
 
@@ -21,8 +24,14 @@ pub fn waiting<'a>(view: &View<'a>) -> (Set<'a>, Vec<String>) {
     (waiting, stores)
 }
 
-pub fn findings(view: &View<'_>, advice: &Advice<'_>) -> Findings {
+pub fn findings(view: &View<'_>, advice: &Advice<'_>, fences: &Fences) -> Findings {
     let mut found = Findings::default();
+    fences.warn(&mut found);
+    found.add(cut(view, &advice.out).names().among(&fences.due), Common::StillBlocked { due: fences.due.clone() });
+    found.add(cut(view, &advice.out).names().among(&fences.fenced), Common::Unblock);
+    if let Some(SetAside { copy, hosts }) = view.writers.0.iter().find_map(|it| it.empty_start()) {
+        found.add(hosts, Common::StartedEmpty { product: "PostgreSQL", copy: copy.clone(), raft: None });
+    }
     let (waiting, stores) = waiting(view);
     found.add(waiting.names(), Found::WaitsForStore { store: stores.first().cloned() });
     if view.silent.some() && !view.primaries.some() {
@@ -146,15 +155,16 @@ fn of_copies(view: &View<'_>, Advice { out, locked_out, .. }: &Advice<'_>, found
         uncompared.names(),
         Found::NotCompared { way: uncompared.has(newest.one()).then(|| overrule(head.one())), head: head.names() },
     );
+    let unexplained = silent.names().without(&found.hosts(Cause::Silent));
     if connected(view).some() {
-        found.add(silent.names(), Found::SilentButConnected { connected: connected(view).names(), head: head.names() });
+        found.add(unexplained, Found::SilentButConnected { connected: connected(view).names(), head: head.names() });
     } else if driven.some() && head.one().timeline > 1 {
-        found.add(silent.names(), Found::MayBeRewound);
+        found.add(unexplained, Found::MayBeRewound);
     } else {
-        found.add(silent.names(), Found::Silent { has_primary: view.primaries.some() });
+        found.add(unexplained, Found::Silent { has_primary: view.primaries.some() });
     }
     found.add(fed.names().only_if(!writers.some()), Found::FedByStranger);
-    found.add(cut.names(), Found::Cut { head: head.names() });
+    found.add(cut.names().without(&found.hosts(Cause::Partition)), Found::Cut { head: head.names() });
     found.add(
         locked_out.names(),
         Found::LockedOut {

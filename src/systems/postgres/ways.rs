@@ -6,6 +6,7 @@ use super::model::{Params, Role, Server, Targets, WayBack};
 use super::survey;
 use crate::outputs::postgres::{Cluster, Failover, Plan, Rejoin};
 use crate::refusal::Refusals;
+use crate::words::keep_away::Until;
 use crate::words::postgres as words;
 use crate::words::refusals::postgres::{
     CannotCancel, CannotChange, CannotFailOver, CannotPromote, CannotRejoin, CannotRestart, CannotRetire, CannotStart,
@@ -129,6 +130,12 @@ pub fn failover(view: &View<'_>, params: &Params, found: &mut Cluster, targets: 
     found.needless.when(view.fed.some(), CannotFailOver::PrimaryAnswers { fed: view.fed.names() });
     found.plan = Some(Plan::Failover(Failover {
         cut_off: cut_off.names(),
+        away: cut_off.0.iter().flat_map(|it| it.addresses.clone()).collect(),
+        keep_away: super::given_up::keep_away(
+            &cut_off.0,
+            new,
+            if new.patroni.is_some() { Until::Saved } else { Until::Fenced },
+        ),
         slots: direct.each(|it| it.slot.clone()).join(" "),
         standbys: standbys.but(&[newest]).names(),
     }));

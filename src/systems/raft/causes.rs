@@ -1,10 +1,12 @@
 //! The findings that every product with Raft has.
 
+use super::given_up::Fences;
 use super::{Product, RaftServer, RaftServers, compare, copies, fenced, those};
 use crate::cause::Cause;
 use crate::findings::{Evidence, Findings};
 use crate::traits;
 use crate::trouble::{self, Reply, Trouble};
+use crate::words::causes::common::Common;
 use crate::words::causes::raft::{General, Raft, WayOn};
 use refloat_quorum::{Advice, HostSet, Role, Serves, State};
 
@@ -17,19 +19,43 @@ pub struct Causes<'a, D> {
     /// Whether another service keeps the data, so that no runbook can replace it.
     pub stores_elsewhere: bool,
     found: Findings,
+    /// The hosts that are cut off on purpose, for a fence.
+    blocked: HostSet,
     explained: Vec<(Cause, HostSet)>,
 }
 
 impl<'a, D> Causes<'a, D> {
     /// `found` has the findings that the advice has got as concerns.
     pub fn new(product: &'static Product, servers: &'a RaftServers<D>, advice: &'a Advice, found: Findings) -> Self {
-        let mut causes = Self { product, servers, advice, stores_elsewhere: false, found, explained: Vec::new() };
+        let mut causes = Self {
+            product,
+            servers,
+            advice,
+            stores_elsewhere: false,
+            found,
+            blocked: HostSet::new(),
+            explained: Vec::new(),
+        };
         causes.of_mute_servers();
         causes
     }
 
     pub fn add(&mut self, hosts: impl AsRef<[String]>, evidence: impl Evidence + 'static) {
         self.found.add(hosts, evidence);
+    }
+
+    /// Says to keep the servers away that a recovery has given up. Between them and the others, a block is no fault.
+    pub fn keep_away(&mut self, fences: &Fences) {
+        fences.warn(&mut self.found);
+        let due = &fences.due;
+        if self.advice.cause(Cause::Partition).overlaps(due) {
+            self.add_for_rest(Common::StillBlocked { due: due.clone() });
+        }
+        self.add(self.unexplained(Cause::Partition).among(&fences.fenced), Common::Unblock);
+        self.blocked = self.found.hosts(Cause::Partition);
+        if fences.has_two_sides(self.advice) {
+            self.add_for_rest(Raft::OldSideLeads { due: due.clone() });
+        }
     }
 
     pub fn remark(&mut self, remark: impl Evidence + 'static) {
@@ -100,7 +126,7 @@ impl<'a, D> Causes<'a, D> {
         let untried = are.alive.without(&answering);
         if !answering.is_empty() {
             let in_pods = servers.iter().any(|it| it.pod.pod_state.is_some());
-            self.add_for_rest(Raft::SilentButAnswers { product, answering, in_pods });
+            self.add(self.advice.cause(Cause::Silent), Raft::SilentButAnswers { product, answering, in_pods });
         } else if !untried.is_empty() {
             self.add_for_rest(Raft::SilentAndUntried);
         } else if *leads && !are.silent.without(&are.members).is_empty() {
@@ -231,7 +257,9 @@ impl<'a, D> Causes<'a, D> {
         self.remark(WayOn::EmptyVolume { cause: Cause::NotMounted });
         self.remark(WayOn::EmptyVolume { cause: Cause::FileAccess });
         self.remark(WayOn::LargerVolume);
-        self.remark(WayOn::OneSide);
+        if self.blocked.is_empty() {
+            self.remark(WayOn::OneSide);
+        }
         if 2 * advice.cause(Cause::Diverged).len() >= advice.are.led.len() {
             self.remark(WayOn::NoMajority);
         }

@@ -6,9 +6,10 @@ use sha2::{Digest as _, Sha256};
 use super::{entries, fenced};
 use crate::address::{ip, split_place};
 use crate::cause::Cause;
+use crate::copies::Listing;
 use crate::examine;
 use crate::fact::{EtcdLogAt, RaftLogAt};
-use crate::host::{Host, Printed, Script, ask_if};
+use crate::host::{Answer, Host, Printed, Script, ask_if};
 use crate::refusal::Refusals;
 use crate::tls::{Name, Tls};
 use crate::traits::Traits;
@@ -44,6 +45,10 @@ pub struct Profile {
     pub log: Option<LogAt>,
     /// The start of the names of its backups.
     pub copies_at: String,
+    /// The copies that runs have kept on its host.
+    pub copies: Option<Answer<Listing>>,
+    /// Its address for gossip.
+    pub gossip: Option<String>,
 }
 
 #[derive(Clone, Debug)]

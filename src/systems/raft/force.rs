@@ -3,7 +3,7 @@
 use indexmap::{IndexMap, IndexSet};
 use serde::{Deserialize, Serialize};
 
-use super::given_up::Note;
+use super::given_up::{self, Note};
 use super::new_log::{self, Move, NewLog};
 use super::read::ports;
 use super::{Product, RaftServer, RaftServers, causes, compare, read, those};
@@ -95,6 +95,8 @@ pub struct Forced {
     pub moves: Vec<Move>,
     /// The note for the survivors, with which anybody can fence a lost server.
     pub note: Note,
+    /// The sentence on how to keep the lost servers away that cannot be fenced now.
+    pub keep_away: Option<String>,
 }
 
 #[derive(Clone, Debug, Default, Serialize)]
@@ -217,6 +219,8 @@ impl<D> Force<'_, D> {
         if let Some(newest) = servers.named(targets.newest.as_ref()) {
             let survivors: Vec<_> = self.survivors().filter_map(|it| it.id.as_ref()).collect();
             forced.note = Note::of(self.run, newest, advice, &survivors, &forced);
+            let away = params.lost.without(&targets.fenceable);
+            forced.keep_away = given_up::keep_away(&forced.note, &away, &self.survivors().collect::<Vec<_>>());
         }
         (forced, targets)
     }

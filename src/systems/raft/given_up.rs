@@ -1,5 +1,5 @@
 //! The note in which the survivors of a forced quorum keep the servers that it has given up. With it, anybody can fence one that
-//! comes back. It has IDs and positions, and nothing that becomes a path or a command.
+//! comes back. It has IDs and numbers, and nothing that becomes a path or a command.
 
 use futures_util::future::join_all;
 use serde::de::DeserializeOwned;
@@ -7,14 +7,17 @@ use serde::{Deserialize, Serialize};
 
 use super::force::{Forced, LastEntry, Targets};
 use super::{Product, RaftServer, those};
-use crate::copies;
+use crate::address::split_place;
+use crate::copies::{self, history};
 use crate::findings::Findings;
 use crate::host::{Answer, Host, NoAnswer};
 use crate::refusal::Refusals;
+use crate::words::causes::common::Common;
 use crate::words::causes::raft::Raft;
+use crate::words::keep_away::{self as words, Until};
 use crate::words::refusals::raft::NotGivenUp;
 use refloat_base::ids::RunId;
-use refloat_quorum::{self as quorum, Advice, HostSet, Kind, State};
+use refloat_quorum::{self as quorum, Advice, HostSet, Kind, Position, State};
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Note {
@@ -25,6 +28,12 @@ pub struct Note {
     pub checksums: Vec<quorum::Checksums>,
     /// The Raft IDs of the servers that it has given up.
     pub lost: Vec<String>,
+    /// Their Raft ports.
+    #[serde(default)]
+    pub ports: Vec<u16>,
+    /// Whether a restore has replaced the kept data since.
+    #[serde(default)]
+    pub restored: bool,
 }
 
 /// A server's note of the last forced quorum, and the state of its own fence.
@@ -48,6 +57,14 @@ pub struct Fences {
     pub done: HostSet,
     /// The survivors on which a forced quorum has not begun: they are stopped, and its peers.json or the draft of that waits.
     pub waiting: HostSet,
+    /// The silent hosts that it may have given up.
+    #[serde(skip)]
+    pub away: HostSet,
+    /// Those that are stopped, and no longer have their old data.
+    #[serde(skip)]
+    pub fenced: HostSet,
+    /// The sentence on how to keep the silent ones away.
+    pub keep_away: Option<String>,
 }
 
 /// Why a note cannot be read.
@@ -73,8 +90,11 @@ async fn read_settled(host: &Host<'_>, data_dir: &str, raft_dir: &str, since: &s
         Err(NoAnswer::Absent(_)) => None,
         text => Some(text?.trim().to_owned()),
     };
-    let aside =
-        copies::list(host, data_dir).await?.into_iter().filter(|it| it.path.starts_with(&format!("{raft_dir}.")));
+    let aside = copies::list(host, data_dir, false)
+        .await?
+        .copies
+        .into_iter()
+        .filter(|it| it.path.starts_with(&format!("{raft_dir}.")));
     Ok(aside.map(|it| it.run).chain(joined).filter(|run| run.as_str() >= since).max())
 }
 
@@ -113,9 +133,20 @@ fn is_pending<D>(it: &RaftServer<D>) -> bool {
     it.given_up.is_drafted || it.has_peers_json == Some(true)
 }
 
-/// Whether a survivor knows a leader, without which no server is fenced.
-pub fn is_led<D>(servers: &[RaftServer<D>]) -> bool {
-    servers.iter().any(|it| it.leader.is_some() && in_force(it).is_some())
+/// The copy that the last forced quorum has gone on with.
+pub fn kept<D>(servers: &[RaftServer<D>]) -> Option<history::Kept> {
+    let Note { run, kept, entry, restored, .. } = latest(servers)?;
+    let last = Position { term: entry.term?, index: entry.index };
+    Some(history::Kept { run: run.clone(), last, ids: vec![kept.clone()], mark: None, is_replaced: *restored })
+}
+
+/// The sentence on how to keep the `lost` servers of a note away from these survivors.
+pub(super) fn keep_away<D>(note: &Note, lost: &HostSet, survivors: &[&RaftServer<D>]) -> Option<String> {
+    let places = survivors.iter().flat_map(|it| std::iter::once(&it.rpc_address).chain(&it.profile.gossip));
+    let theirs: Vec<String> = note.ports.iter().map(u16::to_string).collect();
+    let ports = places.map(|at| split_place(at).1).chain(theirs.iter().map(String::as_str));
+    let names: Vec<String> = survivors.iter().map(|it| it.name.clone()).collect();
+    words::keep_away(lost, &names, ports, Until::Fenced)
 }
 
 /// The servers whose note cannot be read, each with the reason.
@@ -128,13 +159,43 @@ impl Fences {
     pub fn of<D>(servers: &[RaftServer<D>]) -> Self {
         let is_noted = |it: &RaftServer<D>| it.given_up.note.is_some() && is_pending(it);
         let waiting = those(servers, |it| is_noted(it) && it.state == State::Stopped);
-        let Some(Note { run, .. }) = latest(servers) else { return Self { waiting, ..Self::default() } };
+        let Some(note @ Note { run, .. }) = latest(servers) else { return Self { waiting, ..Self::default() } };
         let is_open = |it: &RaftServer<D>| matches!(it.given_up.settled_by, Some(Ok(None) | Err(_)));
+        let survivors: Vec<_> = servers.iter().filter(|it| in_force(it).is_some_and(|own| own.run == *run)).collect();
+        let members: Vec<_> = survivors.iter().flat_map(|it| &it.log.servers).collect();
+        let is_member = |it: &RaftServer<D>| members.iter().any(|member| member.address == it.rpc_address);
+        let away =
+            those(servers, |it| !it.is_up && !is_member(it)).only_if(!members.is_empty() && !note.lost.is_empty());
+        let is_in_use = |it: &&RaftServer<D>| it.is_up && is_member(it) && !is_open(it);
         Self {
+            keep_away: keep_away(note, &away, &servers.iter().filter(is_in_use).collect::<Vec<_>>()),
+            away,
+            fenced: those(servers, |it| {
+                it.given_up.settled_by.is_some() && it.state == State::Stopped && it.log.state == Some(Kind::Empty)
+            }),
             run: Some(run.clone()),
             due: those(servers, |it| is_open(it) && it.log.state != Some(Kind::Empty)),
             done: those(servers, |it| matches!(&it.given_up.settled_by, Some(Ok(Some(by))) if by > run)),
             waiting,
+        }
+    }
+
+    /// Whether a fence can begin: the survivors have a leader that commits, or that leads beside one of the old servers.
+    pub fn can_begin<D>(&self, servers: &[RaftServer<D>], advice: &Advice) -> bool {
+        let is_led = servers.iter().any(|it| it.leader.is_some() && in_force(it).is_some());
+        !self.due.is_empty() && is_led && (advice.leads || self.has_two_sides(advice))
+    }
+
+    /// Whether one of the old servers leads, and so does another server.
+    pub fn has_two_sides(&self, Advice { are, .. }: &Advice) -> bool {
+        are.leaders.overlaps(&self.due) && !are.leaders.without(&self.due).is_empty()
+    }
+
+    /// Says to keep the silent ones away.
+    pub fn warn(&self, found: &mut Findings) {
+        if let Some(sentence) = self.keep_away.clone() {
+            found.add(&self.away, Common::Away);
+            found.remark(Common::KeepAway { sentence });
         }
     }
 
@@ -150,12 +211,15 @@ impl Fences {
 impl Note {
     /// The note of a forced quorum that keeps `newest`, and gives up the other members.
     pub fn of<D>(run: &str, newest: &RaftServer<D>, advice: &Advice, survivors: &[&String], forced: &Forced) -> Self {
+        let lost = advice.members.iter().filter(|it| !survivors.contains(&&it.id));
         Self {
             run: run.to_owned(),
             kept: newest.id.clone().unwrap_or_default(),
             entry: forced.entries.get(&newest.name).copied().unwrap_or_default(),
             checksums: forced.checksums.clone().unwrap_or_default(),
-            lost: advice.members.iter().map(|it| it.id.clone()).filter(|id| !survivors.contains(&id)).collect(),
+            lost: lost.clone().map(|it| it.id.clone()).collect(),
+            ports: lost.filter_map(|it| split_place(&it.address).1.parse().ok()).collect(),
+            restored: false,
         }
     }
 }
@@ -167,7 +231,7 @@ pub fn after_restore<D>(servers: &[RaftServer<D>], restored: &HostSet) -> Note {
     };
     let mut note = latest(servers).cloned().unwrap_or_default();
     note.lost.retain(|id| !is_restored(id));
-    note
+    Note { restored: true, ..note }
 }
 
 /// Gives the outputs that a late fence reads of its recovery. It is `needed` if the servers `lost` are those of the note.

@@ -14,6 +14,7 @@ pub mod finder;
 pub mod force;
 pub mod given_up;
 pub mod hints;
+pub mod kept;
 mod latest;
 mod new_log;
 mod pod;

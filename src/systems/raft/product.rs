@@ -10,6 +10,10 @@ pub struct Product {
     pub rejoin: &'static str,
     pub force: &'static str,
     pub restore: &'static str,
+    /// The param of that restore for the backup.
+    pub backup: &'static str,
+    /// Whether it gives a kept copy to a leader. Otherwise it stops all servers, and needs `discard_data` for that.
+    pub restores_online: bool,
     /// A sentence on how to get at the Raft state, with a space before it; or nothing.
     pub to_compare: &'static str,
 }

@@ -13,8 +13,7 @@ pub mod server;
 use futures_util::future::join_all;
 use serde::Serialize;
 
-use crate::copies::Copy;
-use crate::system::Context;
+use crate::copies::Listing;
 use crate::words::risks::{Found, Unchecked};
 use refloat_quorum::HostSet;
 pub use server::Server;
@@ -69,8 +68,8 @@ impl Code {
 pub struct Risks {
     pub found: Vec<(HostSet, Found)>,
     pub unchecked: Vec<(Code, HostSet, Unchecked)>,
-    /// The copies that runs have kept.
-    pub copies: Vec<Copy>,
+    /// The copies that runs have kept, by host.
+    pub copies: Vec<(String, Listing)>,
 }
 
 impl Risks {
@@ -86,15 +85,14 @@ impl Risks {
 }
 
 /// Reads and judges the risks that every product has. All questions go out at once.
-pub async fn read(servers: &[Server<'_>], backups: &backups::Places<'_>, context: &Context) -> Risks {
+pub async fn read(servers: &[Server<'_>], backups: &backups::Places<'_>) -> Risks {
     let answers = join_all(servers.iter().map(server::read).collect::<Vec<_>>());
-    let kept = join_all(servers.iter().map(|it| copies::read(it, context)).collect::<Vec<_>>());
-    let (answers, newest, kept) = tokio::join!(answers, backups.read(), kept);
+    let (answers, newest) = tokio::join!(answers, backups.read());
     let mut risks = Risks::default();
     for (it, answers) in servers.iter().zip(&answers) {
         server::judge(it, answers, &mut risks);
+        copies::judge(it, &mut risks);
     }
-    servers.iter().zip(kept).for_each(|(it, kept)| copies::judge(it, kept, &mut risks));
     cluster::differences(servers, &mut risks);
     backups.judge(&newest, &servers.iter().map(|it| it.host.name).collect(), &mut risks);
     risks

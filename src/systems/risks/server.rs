@@ -6,6 +6,7 @@ use super::certificates::{self, TlsFiles};
 use super::cluster::Compared;
 use super::next_start::{self, NextStart};
 use super::{Code, Risks};
+use crate::copies::Listing;
 use crate::examine;
 use crate::host::{Answer, Host, Service, ask_if};
 use crate::text::distinct;
@@ -34,6 +35,8 @@ pub struct Server<'a> {
     pub services: Vec<String>,
     /// The folder of its data, with its volume.
     pub data: Option<(String, Volume)>,
+    /// The copies in and beside that folder.
+    pub copies: Option<Answer<Listing>>,
     pub tls: Vec<TlsFiles>,
     /// The other files and folders without which it does not start.
     pub other_files: Vec<String>,
@@ -56,6 +59,7 @@ impl<'a> Server<'a> {
             malformed: settings.malformed.clone(),
             services: Vec::from_iter(launch.service.clone().filter(|_| boots)),
             data: None,
+            copies: None,
             mistake: None,
             tls: Vec::new(),
             other_files: Vec::new(),

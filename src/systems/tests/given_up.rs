@@ -56,9 +56,9 @@ fn later_run_settles_the_fence() {
             json!({ "exit": 0, "stdout": format!("copy 1 - /var/lib/consul/raft.fenced-{run}"), "stderr": "" });
         fences(&recording.clone().like(&back, "copies.sh", &listed).survey()).clone()
     };
-    assert_eq!(fenced(LATER), json!({ "run": RUN, "due": [], "done": [back], "waiting": [] }));
+    assert_eq!(fenced(LATER), json!({ "run": RUN, "due": [], "done": [back], "waiting": [], "keep_away": null }));
     // the recovery's own duty may have more to do
-    assert_eq!(fenced(RUN), json!({ "run": RUN, "due": [], "done": [], "waiting": [] }));
+    assert_eq!(fenced(RUN), json!({ "run": RUN, "due": [], "done": [], "waiting": [], "keep_away": null }));
 }
 
 #[test]
@@ -106,4 +106,37 @@ fn restore_gives_up_only_those_that_stay_away() {
         assert_eq!(lost(recording.clone()), json!([]), "{system}");
         assert_eq!(lost(recording.silent(&back)), json!([id]), "{system}");
     }
+}
+
+#[test]
+fn silent_lost_server_is_kept_away() {
+    let entry = json!({ "term": 2, "index": 5 });
+    let note = json!({ "run": RUN, "kept": "a", "entry": entry, "checksums": [], "lost": ["b"], "ports": [9300] });
+    let noted =
+        Recording::of("consul", "healthy").like("consul-1", "given-up.json", &json!({ "value": note.to_string() }));
+    let recording = noted.silent("consul-2");
+    assert_eq!(fences(&recording.survey())["keep_away"], Json::Null, "it is a member");
+
+    let found = recording.set("consul-2", "address", "10.66.0.99".into()).survey();
+    let advice = "Before you power on consul-2, block ports 8300, 8301 and 9300 between it and consul-1 and consul-3";
+    let message = found["messages"]["silent"].as_str().unwrap();
+    assert!(message.contains(advice) && !message.contains("loses nothing"), "{message}");
+    assert!(message.contains(fences(&found)["keep_away"].as_str().unwrap()));
+}
+
+#[test]
+fn forced_quorum_says_how_to_keep_the_lost_away() {
+    let advice = |system: &str, name: &str, way: &str, at: &str| {
+        let recording = Recording::of(system, name);
+        let found = recording.survey();
+        let found = recording.ready_for_run().inspect(Some(way), json!({ "lost": found["lost"] }));
+        found[at]["keep_away"].as_str().unwrap_or_default().to_owned()
+    };
+    assert_eq!(
+        advice("consul", "two-gone", "force", "forced"),
+        "Before you power on consul-2 or consul-3, block ports 8300 and 8301 between them and consul-1, and keep clients \
+         away from them, until they are fenced."
+    );
+    assert!(advice("vault", "lost", "force", "forced").contains("block port 8201 between"));
+    assert!(advice("etcd", "lost", "force", "plan").contains("block port 2380 between"));
 }

@@ -8,6 +8,7 @@ mod copies;
 mod etcd;
 mod examine;
 mod given_up;
+mod kept;
 mod machines;
 mod next_start;
 mod nomad;

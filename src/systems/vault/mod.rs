@@ -19,7 +19,7 @@ use super::cause::Cause;
 use super::host::{Host, Script};
 use super::outputs::vault::{self as outputs, Cluster, Each};
 use super::raft::earlier::Earlier;
-use super::raft::{fence, force, given_up, safety_copy, sequence};
+use super::raft::{fence, force, given_up, kept, safety_copy, sequence};
 use super::system::{Picture, Request, System};
 use model::{Params, Targets, Way};
 use server::Servers;
@@ -61,10 +61,12 @@ impl System for Vault {
         if *way != Some(Way::Settings) {
             sequence::read(request, &hosts, &mut servers).await;
         }
-        if matches!(way, None | Some(Way::Returned | Way::Force | Way::Restore))
-            && !servers.iter().any(server::Server::stores_elsewhere)
-        {
+        let has_raft = !servers.iter().any(server::Server::stores_elsewhere);
+        if has_raft && matches!(way, None | Some(Way::Returned | Way::Force | Way::Restore)) {
             given_up::read(&hosts, &mut servers).await;
+        }
+        if has_raft && (way.is_none() || context.risks || context.copies) {
+            kept::read(&hosts, &mut servers, context).await;
         }
         match way {
             Some(Way::Force) => {

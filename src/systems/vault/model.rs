@@ -12,6 +12,8 @@ pub static PRODUCT: Product = Product {
     rejoin: "vault/rejoin",
     force: "vault/quorum-loss",
     restore: "vault/snapshot-restore",
+    backup: "snapshot",
+    restores_online: false,
     to_compare: "",
 };
 

@@ -26,6 +26,7 @@ fn describe<'a>(host: &Host<'a>, it: &Server) -> risks::Server<'a> {
     ];
     risks::Server {
         data: (!it.stores_elsewhere()).then(|| (it.data_dir.clone(), it.volume.clone())),
+        copies: it.profile.copies.clone(),
         tls: listeners.chain(config.join_cert.as_ref().map(|_| join)).collect(),
         other_files,
         served: Some(tls.own.clone()),
@@ -49,7 +50,7 @@ pub(super) async fn can_stop(request: &Request<'_, Vault>, all: &Servers) -> Ref
 pub(super) async fn read(request: &Request<'_, Vault>, all: &Servers) -> Risks {
     let own: Vec<_> = request.hosts.iter().zip(all.iter()).filter(|(_, it)| !it.own.client).collect();
     let servers: Vec<_> = own.iter().map(|((host, _), it)| describe(host, it)).collect();
-    let mut risks = risks::read(&servers, &Places::of(request, Some(PRODUCT.restore)), &request.context).await;
+    let mut risks = risks::read(&servers, &Places::of(request, Some(PRODUCT.restore))).await;
     if !all.iter().any(Server::stores_elsewhere) {
         cluster::voters(&own.iter().map(|(_, it)| &it.reading).collect::<Vec<_>>(), &mut risks);
     }

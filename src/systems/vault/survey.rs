@@ -13,7 +13,7 @@ use crate::raft::causes::Causes;
 use crate::raft::earlier::Earlier;
 use crate::raft::force::is_outsider;
 use crate::raft::given_up::{self, Fences};
-use crate::raft::{causes, force, restart, those};
+use crate::raft::{causes, force, kept, restart, those};
 use crate::system::{Context, Picture};
 use crate::text::distinct;
 use crate::words::causes::raft::WayOn;
@@ -130,7 +130,8 @@ fn input(servers: &Servers) -> quorum::Cluster {
 }
 
 pub fn judge(servers: &Servers, context: &Context, cluster: &mut Cluster) -> Findings {
-    let (mut input, found) = (input(servers), servers.stability());
+    let (mut input, mut found) = (input(servers), servers.stability());
+    kept::findings(&PRODUCT, servers, &mut found);
     input.concerns.extend(found.concerns());
     cluster.advice = quorum::advise(&input);
     let advice @ Advice { are, join, replace, readdress, .. } = &cluster.advice;
@@ -146,6 +147,8 @@ pub fn judge(servers: &Servers, context: &Context, cluster: &mut Cluster) -> Fin
     let may_move = may_act && !moved.is_empty() && are.working.len() >= advice.majority;
 
     let mut causes = Causes::new(&PRODUCT, servers, advice, found);
+    let fences = Fences::of(servers);
+    causes.keep_away(&fences);
     of_storage(&mut causes);
     of_split(&mut causes);
     of_service(&mut causes);
@@ -157,6 +160,7 @@ pub fn judge(servers: &Servers, context: &Context, cluster: &mut Cluster) -> Fin
         ("elections", servers.has_logs()),
         ("the files of the data", servers.iter().all(|it| !it.own.is_glanced)),
         ("the note of the last recovery", given_up::unread(servers).next().is_none()),
+        kept::checked(servers),
     ]);
     summaries::conclude(&PRODUCT, &mut cluster.advice, &found, &checked);
 
@@ -175,7 +179,7 @@ pub fn judge(servers: &Servers, context: &Context, cluster: &mut Cluster) -> Fin
         missing: are.silent.with(&are.cut).with(&are.damaged).with(&causes::gone(advice)).without(&advice.survivors),
         outsider: is_outsider(servers, advice),
         to_restart: restart::due(&PRODUCT, servers, advice, &found).only_if(may_act && !input.stores_elsewhere),
-        fences: Fences::of(servers),
+        fences,
     };
     cluster.ways =
         proposal::judge(&proposals(servers, advice, &survey), advice.state, &servers.reachable(), &mut found, |it| {
@@ -201,11 +205,13 @@ fn proposals(servers: &Servers, advice: &Advice, survey: &Survey) -> Vec<Proposa
     let force = force::Params::advised(servers, advice);
     let restore = force::Params { lost: advice.are.silent.clone(), ..force::Params::discarding(can_force) };
     let returned = force::Params { lost: survey.fences.due.clone(), ..force::Params::default() };
-    // sealed servers do no harm, and their rejoin moves the old data aside
-    let has_two_sides = advice.are.leaders.overlaps(&returned.lost) && advice.are.leaders.len() > 1;
+    // sealed servers do no harm, and their rejoin moves the old data aside; but it cannot pass a block
+    let is_blocked =
+        advice.cause(Cause::Partition).overlaps(&returned.lost) && survey.fences.can_begin(servers, advice);
+    let needs_fence = is_blocked || survey.fences.has_two_sides(advice);
     vec![
         Proposal::new("fence", "vault/fence-returned", Way::Returned, Params { force: returned, ..Params::default() })
-            .when(has_two_sides),
+            .when(needs_fence),
         Proposal::new("start", PRODUCT.start.0, Way::Start, Params { only: to_unseal.clone(), ..Params::default() })
             .when(!to_unseal.is_empty() && !lacks_token),
         Proposal::new(

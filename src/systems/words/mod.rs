@@ -1,6 +1,8 @@
 //! The sentences for people. They are made last, and nothing reads them back.
 
 pub mod causes;
+pub mod copies;
+pub mod keep_away;
 pub mod postgres;
 pub mod questions;
 pub mod refusals;

@@ -41,10 +41,11 @@ impl<'a> Person<'a> {
         serde_json::from_str(&said.out).unwrap_or_else(|_| panic!("{said:?}"))
     }
 
-    /// Runs a runbook, and gives the answer to its question.
-    fn runs(&self, subject: &[&str], answer: &str) -> CommandOutput {
+    /// Runs a runbook, and gives a word of `answers` to each question.
+    pub fn runs(&self, subject: &[&str], answers: &str) -> CommandOutput {
         let plan = self.env.plan(&[subject, &["-i", &self.inventory]].concat());
-        self.says(&[&["run"], subject, &["--confirm", &format!("{answer}@{}", &plan[..12])]].concat())
+        let given: Vec<String> = answers.split(' ').map(|word| format!("--confirm={word}@{}", &plan[..12])).collect();
+        self.says(&[&["run"], subject, &given.iter().map(String::as_str).collect::<Vec<_>>()].concat())
     }
 }
 

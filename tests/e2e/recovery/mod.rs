@@ -1,5 +1,6 @@
 //! Recoveries, and refusals to recover, by the real program on labs of real hosts.
 
+mod copies;
 mod duties;
 mod first_minute;
 mod flow;

@@ -135,10 +135,8 @@ mod tests {
         let copy = |host: &str, run: &str| KeptCopy {
             host: host.to_owned(),
             path: format!("/raft.fenced-{run}"),
-            date: String::new(),
-            size_bytes: None,
-            index: None,
             run: run.to_owned(),
+            ..KeptCopy::default()
         };
         full_name(&[&copy("a", "01mb1x"), &copy("b", "01mb1x"), &copy("b", "01mb2y")], name)
     }

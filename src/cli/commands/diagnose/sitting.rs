@@ -153,6 +153,9 @@ impl Sitting<'_> {
         }
         let (awaited, handle) = (awaited(look), &self.looker.handle);
         let was_asked = self.waits || self.awaited.as_ref() == Some(&awaited);
+        if !self.waits {
+            look.diagnosis.keep_away().for_each(|advice| errln!("{}", escape(advice)));
+        }
         let waits = was_asked || agrees(&format!("Wait for {awaited}?"), true, handle).await?;
         self.awaited = Some(awaited);
         self.agreed.forget_recoveries();

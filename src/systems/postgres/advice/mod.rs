@@ -41,6 +41,7 @@ fn ails(it: &Server) -> bool {
     let is_unattended = it.manager_stopped || it.manager_paused;
     lags || is_unattended
         || it.lags()
+        || it.empty_start().is_some()
         || it.lock_queue.is_some()
         || !it.unbound.is_empty()
         || it.looping

@@ -24,6 +24,8 @@ pub const NAMES: Script = script!(
     "names.sh",
     r#"for it; do timeout "${LOOKUP_SECONDS:-5}" getent ahosts "$it" | cut -d' ' -f1 | tag "$it" & done; wait"#
 );
+pub const CONTROL: Script =
+    script!("control-data.sh", r#"as_owner "$PG_BIN/pg_controldata" "$PG_DATA" | sed '/nonce/d; s/: */=/'"#);
 pub const KNOCK: Script = script!("knock.sh");
 pub const UNBOUND: Script = script!("unbound.sh");
 pub const LOGIN: Script = Script { name: "login.sh", text: include_str!("login.sh") };

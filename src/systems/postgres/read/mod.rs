@@ -1,6 +1,7 @@
 //! Reads each server, and then asks the servers about each other.
 
 pub(super) mod ask;
+pub(super) mod copies;
 mod hints;
 mod locate;
 mod log;

@@ -1,16 +1,36 @@
 //! The evidence that every product may have.
 
 use crate::cause::Cause;
+use crate::copies::Copy;
+use crate::raft::Product;
 use crate::refusal::Refusals;
 use crate::traits::Difference;
 use refloat_base::words::shorten;
+use refloat_quorum::HostSet;
 
 evidence! {
-    /// A refused recovery, and a server's own words.
+    /// A refused recovery, what an earlier one has left, and a server's own words.
     pub enum Common(hosts) {
         Refused { runbook: &'static str, refusals: Refusals } as Cause::Refused =>
             "{runbook} is needed, and would be refused: {}. After a repair, diagnose again.",
             refusals.iter().map(ToString::to_string).collect::<Vec<_>>().join(". Also, ");
+        StartedEmpty { product: &'static str, copy: Box<Copy>, raft: Option<&'static Product> }
+            as Cause::RolledBack =>
+            "{product} has started empty since run {} set its data aside, and serves without that data. It is in \
+             {}:{}{}. {} To go on without it, move the copies of that run to another folder on {hosts}.",
+            copy.run,
+            copy.host,
+            copy.path,
+            copy.end.as_ref().map(|end| format!(", up to {end}")).unwrap_or_default(),
+            bring_back(copy, *raft);
+        StillBlocked { due: HostSet } as Cause::Partition =>
+            "{hosts} and the other servers do not reach each other. Leave that so until you have fenced {due}, which a \
+             recovery has given up.";
+        Unblock as Cause::Partition =>
+            "{hosts} and the other servers do not reach each other. The fence of {hosts} is done, so you can remove the \
+             block there now.";
+        Away as Cause::Silent => "{hosts} cannot be reached.";
+        KeepAway { sentence: String } as Cause::Silent => "{sentence}";
         NotServing as Cause::NotServing => "{hosts} runs and does not serve.";
         RequestSays { cause: Cause, host: String, line: String } as *cause =>
             "A request to {host} says: “{}”.",
@@ -32,6 +52,17 @@ evidence! {
             if *is_unread { ", and not restarted since" } else { "" },
             files.iter().map(|(file, seconds)| format!("{file}, {} ago", age(*seconds))).collect::<Vec<_>>().join("; ");
     }
+}
+
+/// Only the products with Raft have a runbook for that.
+fn bring_back(Copy { host, path, .. }: &Copy, raft: Option<&Product>) -> String {
+    let Some(Product { restore: runbook, backup: param, restores_online, .. }) = raft else {
+        return "To get it back, stop every server, put that copy in the place of the data there, and diagnose again."
+            .to_owned();
+    };
+    let path = shlex::try_quote(path).unwrap_or_default();
+    let stops = if *restores_online { "" } else { " -p discard_data=true" };
+    format!("Restore a backup, or that copy: run {runbook} with `-p {param}_host={host} -p {param}={path}{stops}`.")
 }
 
 fn difference(Difference { name, own, usual }: &Difference) -> String {

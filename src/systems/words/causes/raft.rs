@@ -111,6 +111,10 @@ evidence! {
              the fence refuses because the old servers have taken over, check that the writes since that run are \
              there, and keep them: {}/fence-returned with `-p keep=true`.",
             product.force.split('/').next().unwrap_or_default();
+        OldSideLeads { due: HostSet } as Cause::TwoLeaders =>
+            "Both {} lead and take writes. A recovery has given up {due}: fence that side, and keep it away from the other \
+             and from clients until then.",
+            hosts.join(" and ");
         SilentButAnswers { product: &'static Product, answering: HostSet, in_pods: bool } as Cause::Silent =>
             "{hosts} cannot be reached, but {product} answers on {answering}. If it has just booted, diagnose again; \
              otherwise repair {} there.",

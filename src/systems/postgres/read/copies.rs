@@ -1,0 +1,86 @@
+//! The copies that runs have kept, compared with the primary.
+
+use futures_util::future::join_all;
+
+use super::ask::{CONTROL, Lines, ask};
+use super::wal;
+use crate::copies::{self, Copy, End, Form, Listing, SetAside, Standing};
+use crate::host::Host;
+use crate::postgres::model::{Role, Server, Vars};
+use crate::system::Context;
+
+pub async fn read(hosts: &[(Host<'_>, Vars)], servers: &mut [Server], context: &Context) {
+    let writers: Vec<usize> =
+        (0..servers.len()).filter(|n| servers[*n].running && servers[*n].role == Role::Primary).collect();
+    let leader = if let [only] = writers[..] { Some(only) } else { None };
+    let primary = leader.map(|n| (&hosts[n].0, &servers[n]));
+    let each = hosts.iter().zip(&*servers).map(|((host, _), it)| async move {
+        let mut listed = copies::of_server(host, &it.data, context.copies).await?;
+        for copy in listed.iter_mut().flat_map(|all| &mut all.copies).filter(|_| context.copies) {
+            compare(host, it, copy, primary).await;
+        }
+        Some(listed)
+    });
+    let mut all = join_all(each.collect::<Vec<_>>()).await;
+    if let Some(n) = leader {
+        let found = empty_start(&servers[n], all.iter().flatten().flatten());
+        if let Some(Ok(own)) = &mut all[n] {
+            own.empty_start = found.map(Ok);
+            own.end = servers[n].lsn.clone().filter(|_| context.copies).map(End::Lsn);
+        }
+    }
+    for (it, copies) in servers.iter_mut().zip(all) {
+        it.copies = copies;
+    }
+}
+
+/// The latest data that was set aside before `initdb` made the primary. Its system identifier begins with that time.
+fn empty_start<'a>(primary: &Server, all: impl Iterator<Item = &'a Listing>) -> Option<SetAside> {
+    let made = i64::try_from(primary.system.parse::<u64>().ok()? >> 32).ok()?;
+    // pg_upgrade also begins with `initdb`
+    let is_older =
+        |it: &&Copy| it.made <= made && matches!(it.form, Form::Postgres { version } if version == primary.version);
+    let older: Vec<&Copy> = all.flat_map(|it| &it.copies).filter(is_older).collect();
+    let copy = *older.iter().max_by_key(|it| &it.run)?;
+    let hosts = older.iter().filter(|it| it.run == copy.run).map(|it| &it.host).collect();
+    Some(SetAside { copy: Box::new(copy.clone()), hosts })
+}
+
+/// Reads the WAL of a copy as that of a stopped server.
+async fn compare(host: &Host<'_>, owner: &Server, copy: &mut Copy, primary: Option<(&Host<'_>, &Server)>) {
+    if !matches!(copy.form, Form::Postgres { .. }) {
+        return;
+    }
+    let (user, bin) = (owner.user.clone(), owner.bin.clone());
+    let mut it = Server { user, bin, data: copy.path.clone(), role: Role::Fenced, ..Server::default() };
+    let host = host.within(120);
+    let Ok(control) = ask(&host, &it, CONTROL, &[]).await else { return };
+    if !matches!(wal::read(&host, &mut it, &control, &Lines::default()).await, Ok(None)) {
+        return;
+    }
+    copy.end = it.lsn.clone().map(End::Lsn);
+    if let Some((host, primary)) = primary {
+        let theirs = if it.commit_mark.is_empty() { None } else { wal::mark(host, primary, it.last_commit).await.ok() };
+        copy.standing = standing(&it, primary, theirs.as_deref());
+    }
+}
+
+/// `theirs` is the primary's mark in the place of the copy's last commit.
+fn standing(copy: &Server, primary: &Server, theirs: Option<&str>) -> Standing {
+    if copy.system.is_empty() || primary.system.is_empty() {
+        return Standing::Unknown;
+    }
+    // the timeline of that commit, which may be an earlier one of the copy
+    let line =
+        |it: &Server| it.forks.iter().find(|fork| fork.at > copy.last_commit).map_or(it.timeline, |fork| fork.timeline);
+    let is_on_line =
+        copy.system == primary.system && line(copy) == line(primary) && copy.last_commit <= primary.last_record;
+    match theirs.filter(|mark| !mark.starts_with("unread")) {
+        Some(mark) if copy.system == primary.system && mark == copy.commit_mark => Standing::Contained,
+        Some(_) => Standing::Differs,
+        // two standbys that are promoted apart take the same number
+        None if is_on_line && copy.forks.iter().all(|fork| primary.forks.contains(fork)) => Standing::Contained,
+        None if copy.commit_mark.is_empty() && copy.system == primary.system => Standing::Unknown,
+        None => Standing::Differs,
+    }
+}

@@ -1,0 +1,41 @@
+//! Gives the servers their kept copies, and finds a cluster that has started empty beside one.
+
+use super::compare::LogAt;
+use super::{Product, RaftServer, given_up};
+use crate::copies::logs::{self, Site};
+use crate::copies::{Listing, SetAside};
+use crate::findings::Findings;
+use crate::host::{Answer, Host};
+use crate::system::Context;
+use crate::words::causes::common::Common;
+
+/// Reads them once the servers and the note of the last forced quorum are read.
+pub async fn read<D: Send + Sync>(hosts: &[Host<'_>], servers: &mut [RaftServer<D>], context: &Context) {
+    let sites = hosts.iter().zip(&*servers).map(|(host, it)| Site {
+        host,
+        data_dir: &it.data_dir,
+        reading: &it.reading,
+        log: LogAt::Raft(it.log_at()),
+    });
+    let sites: Vec<_> = sites.collect();
+    let all = logs::read(&sites, given_up::kept(servers), context).await;
+    for (it, copies) in servers.iter_mut().zip(all) {
+        it.profile.copies = copies;
+    }
+}
+
+fn empty_starts<D>(servers: &[RaftServer<D>]) -> impl Iterator<Item = &Answer<SetAside>> {
+    let listings = servers.iter().filter_map(|it| it.profile.copies.as_ref()?.as_ref().ok());
+    listings.filter_map(|Listing { empty_start, .. }| empty_start.as_ref())
+}
+
+/// The part of a survey that looks for such a start, and whether it was checked.
+pub fn checked<D>(servers: &[RaftServer<D>]) -> (&'static str, bool) {
+    ("the data that a run has set aside", empty_starts(servers).all(Result::is_ok))
+}
+
+pub fn findings<D>(product: &'static Product, servers: &[RaftServer<D>], found: &mut Findings) {
+    for SetAside { copy, hosts } in empty_starts(servers).flatten() {
+        found.add(hosts, Common::StartedEmpty { product: product.name, copy: copy.clone(), raft: Some(product) });
+    }
+}
