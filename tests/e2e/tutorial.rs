@@ -36,7 +36,7 @@ fn succeeds(page: &str, commands: usize) {
     assert_eq!(said.lines().filter(|line| line.starts_with("$ ")).count(), commands, "{said}");
 }
 
-/// Its second block is typed while the diagnosis waits, and its third afterwards.
+/// Its second block is typed while the diagnosis waits, its third after the fences, and its fourth at the end.
 #[test]
 #[ignore = "needs a lab"]
 fn the_readme_recovers_a_cluster() {
@@ -50,7 +50,7 @@ fn the_readme_recovers_a_cluster() {
         .skip(1)
         .map(|rest| &rest[rest.find("refloat ").unwrap()..rest.find("```").unwrap()])
         .collect();
-    let (_lab, mut power_on) = (Lab(&env), Some(blocks[1]));
+    let (_lab, mut power_on, mut unblock) = (Lab(&env), Some(blocks[1]), Some(blocks[2]));
     let mut terminal = Terminal::start(shell(&env).args(["-ec", blocks[0]]));
     while let Some(prompt) = terminal.prompt() {
         assert!(!prompt.starts_with("Look again"), "a run has failed");
@@ -59,11 +59,25 @@ fn the_readme_recovers_a_cluster() {
         }) {
             shell(&env).args(["-ec", block]).capture().is(0, "");
         }
+        if let Some(block) = unblock.take_if(|_| power_on.is_none() && prompt.starts_with("Wait for a repair")) {
+            shell(&env).args(["-ec", block]).capture().is(0, "");
+        }
         terminal.types(prompt.strip_prefix("Type ").and_then(|rest| rest.split(' ').next()).unwrap_or("y"));
     }
     let (code, screen) = terminal.end();
     assert!(code == Some(0) && screen.contains("3 of 3 servers vote"), "{screen}");
-    shell(&env).args(["-ec", blocks[2]]).capture().is(0, "consul was without service for");
+    let advice =
+        "block ports 8300 and 8301 between them and consul-1, and keep clients away from them, until they are fenced.";
+    assert!(screen.replace('\r', "").contains(&format!("{advice}\nWait for consul-2, consul-3?")), "{screen}");
+    let screen = screen.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(
+        screen.contains("when one of these hosts is back: refloat duty")
+            && screen.contains("The fence of consul-2, consul-3 is done"),
+        "{screen}"
+    );
+    let copies = shell(&env).args(["-c", "refloat lab run -- refloat copies consul-1 --all-members"]).capture();
+    assert!(copies.out.matches("raft.fenced-").count() == 2 && !copies.out.contains("followed"), "{copies:?}");
+    shell(&env).args(["-ec", blocks[3]]).capture().is(0, "consul was without service for");
 }
 
 #[test]

@@ -152,9 +152,16 @@ on consul-2 sudo test ! -e /var/lib/consul/raft || fail "consul-2 still has its 
 echo "the journal is whole:"
 refloat report --verify | quote
 
-say "consul-3 has its power again; the run has left its fence as a duty"
+say "consul-3 comes back in the safe order: block, power on, fence, unblock"
+lab break partition consul-1 / consul-3
 lab break power-on consul-3
 lab run -- "$REFLOAT_BIN" --state "$dir/state" duty @1 --confirm "duty@$plan" --confirm "yes@$plan" </dev/null
+lab break heal
+echo '   $ refloat copies -i inventory.yaml'
+lab run -- "$REFLOAT_BIN" copies -i "$dir/lab/inventory.yaml" --state "$dir/state" >"$dir/said" </dev/null
+quote <"$dir/said"
+grep -q '^  consul-3 .*raft.fenced-' "$dir/said" || fail "the data of consul-3 was to be kept"
+! grep -q followed "$dir/said" || fail "the new leader has overwritten the data of consul-3"
 
 say "What comes next? At a terminal, one \`refloat diagnose\` offers all of this"
 diagnose
