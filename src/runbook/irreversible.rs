@@ -37,7 +37,7 @@ impl Step {
     }
 
     /// Whether the steps inside it run several times, or for hosts that come back later.
-    fn keeps_to_itself(&self) -> bool {
+    fn is_loop_or_duty(&self) -> bool {
         self.flow.has_items() || self.flow.rolling.is_some() || self.is_late()
     }
 }
@@ -48,7 +48,7 @@ impl Runbook {
         if !self.all_steps().into_iter().any(Step::is_irreversible) {
             return true;
         }
-        let outermost = self.around(step).into_iter().find(|group| group.keeps_to_itself() || group.has_no_return());
+        let outermost = self.around(step).into_iter().find(|group| group.is_loop_or_duty() || group.has_no_return());
         let first = &outermost.unwrap_or(step).path;
         self.all_steps().into_iter().skip_while(|other| other.path != *first).any(Step::is_irreversible)
     }
@@ -56,7 +56,7 @@ impl Runbook {
     /// The steps that come before a step on its way: none of another loop, duty or hook.
     pub fn leading_to(&self, step: &Step) -> Vec<&Step> {
         let all = self.all_steps();
-        let is_apart = |group: &&&Step| group.keeps_to_itself() && !group.encloses(&step.path);
+        let is_apart = |group: &&&Step| group.is_loop_or_duty() && !group.encloses(&step.path);
         let apart: Vec<&Step> = all.iter().filter(is_apart).copied().collect();
         let earlier = all.into_iter().take_while(|other| other.path != step.path);
         earlier
@@ -88,17 +88,17 @@ impl Runbook {
         if !step.backed_up.is_empty() {
             return step.changes_hosts() && action.key() != "move";
         }
+        let mut named = Vec::new();
+        action.texts(&mut |text| named.extend(Some(text.source().value.as_str()).filter(|it| it.contains("run.id"))));
+        if named.is_empty() || !matches!(step.undo, Undo::None) {
+            return false;
+        }
         let next = self.all_steps().into_iter().skip_while(|other| other.path != step.path).nth(1);
-        let mut paths = next.into_iter().flat_map(|next| &next.no_return).filter_map(|guard| {
-            let ProbeKind::Path(path) = &guard.probe()?.kind else { return None };
-            Some(path.source().value.as_str()).filter(|path| path.contains("run.id"))
-        });
-        let writes = |path: &str| {
-            let mut found = false;
-            action.texts(&mut |text| found |= text.source().value.contains(path));
-            found
-        };
-        matches!(step.undo, Undo::None) && paths.any(writes)
+        let mut probes = next.into_iter().flat_map(|next| &next.no_return).filter_map(Guard::probe);
+        probes.any(|probe| {
+            let ProbeKind::Path(path) = &probe.kind else { return false };
+            named.iter().any(|text| text.contains(path.source().value.as_str()))
+        })
     }
 
     /// The steps of this runbook that some texts read, also through `set` and `pick`, in the order in which they run.

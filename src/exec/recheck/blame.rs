@@ -1,5 +1,7 @@
 //! Tells whether the run's own changes explain why a ground no longer holds.
 
+use std::sync::OnceLock;
+
 use indexmap::{IndexMap, IndexSet};
 
 use super::Recheck;
@@ -30,9 +32,14 @@ pub(super) struct Change<'a> {
     item: Option<u32>,
     /// `None` for work by hand.
     placement: Option<Placement>,
+    makes: OnceLock<Makes>,
 }
 
-impl Change<'_> {
+impl<'a> Change<'a> {
+    fn new(step: &'a Step, item: Option<u32>, placement: Option<Placement>) -> Self {
+        Self { step, item, placement, makes: OnceLock::new() }
+    }
+
     pub(super) fn is_on(&self, host: &str) -> bool {
         self.placement.as_ref().is_none_or(|it| it.subject == host || it.executor == host)
     }
@@ -114,27 +121,22 @@ pub(super) fn describe(changes: &[Change<'_>]) -> String {
 impl<'a> Recheck<'a> {
     /// The changes by the steps from a position on, within a pass. A backup only adds its copy, so it is none.
     pub(super) fn changes(&self, from: usize, pass: &[u32]) -> Vec<Change<'a>> {
-        let mut found = Vec::new();
+        let (book, mut found) = (&self.run.plan.runbook, Vec::new());
         self.run.log.with_state(|state| {
-            for &step in &self.all[from..] {
+            for &step in self.all[from..].iter().filter(|step| !book.is_backup(step)) {
                 if let Body::Gate(Gate { wants: Wants::Deed, .. }) = step.body {
                     let opening = super::grounds::opening(state, self.at, step);
                     let is_done = opening.is_some_and(|opening| opening.outcome == Some(StepOutcome::Ok));
-                    found.extend(is_done.then_some(Change { step, item: None, placement: None }));
+                    found.extend(is_done.then_some(Change::new(step, None, None)));
                 }
-                let units = standing(state, step, pass).filter(|unit| !self.unstarted.contains(&unit.start.key));
-                found.extend(units.filter(|_| step.changes_hosts()).map(|unit| {
+                let units = step.changes_hosts().then(|| standing(state, step, pass)).into_iter().flatten();
+                found.extend(units.filter(|unit| !self.unstarted.contains(&unit.start.key)).map(|unit| {
                     let of = &unit.start.unit;
                     let executor = of.on.as_deref().unwrap_or(of.host()).to_owned();
-                    Change {
-                        step,
-                        item: of.item,
-                        placement: Some(Placement { subject: of.host().to_owned(), executor }),
-                    }
+                    Change::new(step, of.item, Some(Placement { subject: of.host().to_owned(), executor }))
                 }));
             }
         });
-        found.retain(|change| !self.run.plan.runbook.is_backup(change.step));
         found
     }
 
@@ -143,7 +145,11 @@ impl<'a> Recheck<'a> {
         self.changes(self.position(&ground.aged.first().unwrap_or(&ground.step).path), &ground.pass)
     }
 
-    fn makes(&self, change: &Change<'_>) -> Makes {
+    fn makes<'c>(&self, change: &'c Change<'_>) -> &'c Makes {
+        change.makes.get_or_init(|| self.render(change))
+    }
+
+    fn render(&self, change: &Change<'_>) -> Makes {
         let (Body::Action(action), Some(placement)) = (&change.step.body, &change.placement) else {
             return Makes::default();
         };
@@ -166,7 +172,7 @@ impl<'a> Recheck<'a> {
     /// Blames the new answer of a probe on a host.
     pub(super) fn blame_probe(&self, at: &Place, probe: &Probe, host: Option<&str>, changes: &[Change<'_>]) -> Blame {
         let subject = Subject::of(probe, &View::new(&at.scope, host, None));
-        let blame = |change: &Change<'_>| subject.blame(&self.makes(change), host.is_some_and(|it| change.is_on(it)));
+        let blame = |change: &Change<'_>| subject.blame(self.makes(change), host.is_some_and(|it| change.is_on(it)));
         changes.iter().map(blame).min().unwrap_or(Blame::Others)
     }
 

@@ -6,6 +6,7 @@ use super::gaps::INTERRUPTED;
 use super::{Recheck, blame};
 use crate::walk::halt::Halt;
 use crate::walk::place::Place;
+use crate::walk::progress::changes;
 use refloat_action::guard::{GuardKind, Truth};
 use refloat_event::{Opening, Phase, RunState, SkipReason, StepOutcome};
 use refloat_runbook::{Body, Judge, Step, is_live};
@@ -96,16 +97,10 @@ fn given_up_targets(step: &Step) -> Vec<&str> {
 impl<'a> Recheck<'a> {
     /// The grounds that must be judged before the step acts.
     pub(super) async fn aged_grounds(&self) -> Result<Vec<Ground<'a>>, Halt> {
-        let book = &self.run.plan.runbook;
-        let mut grounds = self.grounds();
         if !self.run.is_careful(self.step) {
-            let tells_fit = |step: &Step| {
-                matches!(step.body, Body::Judge(Judge::Symptom, _)) || book.inspection_of(step, "-safe").is_some()
-            };
-            let is_untouched = self.changes(0, &[]).is_empty();
-            grounds.retain(|ground| is_untouched && tells_fit(ground.step) && self.is_of_earlier_process(ground));
-            return Ok(grounds);
+            return Ok(self.aged_symptoms());
         }
+        let mut grounds = self.grounds();
         grounds.retain(|ground| self.has_aged(ground));
         if grounds.is_empty() {
             return Ok(grounds);
@@ -115,6 +110,19 @@ impl<'a> Recheck<'a> {
         let (spent, grounds): (Vec<_>, _) = grounds.into_iter().partition(|it| self.position(&it.step.path) <= point);
         spent.iter().for_each(|ground| gaps.rechecked(&ground.step.path, gaps.count()));
         Ok(grounds)
+    }
+
+    /// The steps that told an earlier process that the runbook fits. None counts once a change of the run stands.
+    fn aged_symptoms(&self) -> Vec<Ground<'a>> {
+        let (plan, book) = (&self.run.plan, &self.run.plan.runbook);
+        if self.run.log.with_state(|state| changes(plan, state).any(|unit| !state.is_undone(&unit.start.unit))) {
+            return Vec::new();
+        }
+        let tells_fit = |step: &&Step| {
+            matches!(step.body, Body::Judge(Judge::Symptom, _)) || book.inspection_of(step, "-safe").is_some()
+        };
+        let grounds = book.leading_to(self.step).into_iter().filter(tells_fit).filter_map(|it| self.ground(it, false));
+        grounds.filter(|ground| self.is_of_earlier_process(ground)).collect()
     }
 
     /// All grounds of the step, however old.

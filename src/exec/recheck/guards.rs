@@ -38,31 +38,34 @@ impl Judged<'_> {
 
 impl<'a> Recheck<'a> {
     pub(super) async fn judge_guards(&self, ground: &Ground<'a>) -> Result<Vec<Finding<'a>>, Halt> {
-        let (step, gaps) = (ground.step, &self.run.progress.gaps);
         let is_due = |guard: &Guard| if is_live(guard) { !ground.age.is_zero() } else { !ground.aged.is_empty() };
         let (held, broken): (Vec<_>, Vec<_>) =
             self.judge_each(ground, &is_due).await?.into_iter().partition(|it| it.judgement.verdict == Truth::Holds);
         let mut findings = vec![Finding::Held(held.into_iter().map(|it| it.judgement).collect())];
-        let is_still = self.names_in_still(self.step, step);
-        for judged in broken {
-            let changes = self.changes_since_held(ground, judged.guard);
-            let mut hosts = judged.against();
-            hosts.retain(|host| is_still || !gaps.is_settled(&judged.key(step, *host)));
-            let blame = hosts.iter().map(|host| self.blame(ground, &judged, *host, &changes)).max();
-            let keys = hosts.iter().map(|host| judged.key(step, *host)).collect();
-            findings.extend(match blame {
-                Some(blame) if is_still && (blame != Blame::Own || is_live(judged.guard)) => {
-                    Some(Finding::Broken(step, judged.judgement))
-                }
-                Some(Blame::Others) => Some(Finding::Broken(step, judged.judgement)),
-                // a wait is for a passing state
-                Some(Blame::Unclear) if !matches!(step.body, Body::Wait(_)) => {
-                    Some(Finding::Doubt(Doubt { keys, text: self.both_readings(ground, &judged.judgement, &changes) }))
-                }
-                _ => None,
-            });
+        for alike in broken.chunk_by(|one, next| std::ptr::eq(one.guard, next.guard)) {
+            let changes = self.changes_since_held(ground, alike[0].guard);
+            findings.extend(alike.iter().filter_map(|judged| self.finding(ground, judged, &changes)));
         }
         Ok(findings)
+    }
+
+    /// Decides what follows from a guard that no longer holds, after these changes of the run.
+    fn finding(&self, ground: &Ground<'a>, judged: &Judged<'a>, changes: &[Change<'_>]) -> Option<Finding<'a>> {
+        let (step, mut hosts) = (ground.step, judged.against());
+        let is_still = self.names_in_still(self.step, step);
+        hosts.retain(|host| is_still || !self.run.progress.gaps.is_settled(&judged.key(step, *host)));
+        let broken = || Some(Finding::Broken(step, judged.judgement.clone()));
+        match hosts.iter().map(|host| self.blame(ground, judged, *host, changes)).max()? {
+            Blame::Others => broken(),
+            Blame::Unclear if is_still => broken(),
+            Blame::Own if is_still && is_live(judged.guard) => broken(),
+            // a wait is for a passing state
+            Blame::Unclear if !matches!(step.body, Body::Wait(_)) => {
+                let keys = hosts.iter().map(|host| judged.key(step, *host)).collect();
+                Some(Finding::Doubt(Doubt { keys, text: self.both_readings(ground, &judged.judgement, changes) }))
+            }
+            Blame::Unclear | Blame::Own => None,
+        }
     }
 
     /// Settles the guards that are broken before a question. The others are known to hold up to it. An inspection takes too long

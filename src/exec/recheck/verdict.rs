@@ -14,6 +14,9 @@ use refloat_base::reason::Reason;
 use refloat_event::QuestionKind;
 use refloat_runbook::{Body, Gate, Judge, Step};
 
+/// Maximum number of doubts in a question.
+const SHOWN: usize = 5;
+
 pub(super) enum Finding<'a> {
     /// Guards that still hold.
     Held(Vec<Judgement>),
@@ -123,7 +126,10 @@ impl Recheck<'_> {
             return Ok(());
         }
         let texts: IndexSet<&str> = doubts.iter().map(|doubt| doubt.text.as_str()).collect();
-        let message = format!("{}\nGo on with \"{}\"?", Vec::from_iter(texts).join("\n"), self.step.heading());
+        let mut lines: Vec<String> = texts.iter().take(SHOWN).map(|text| (*text).to_owned()).collect();
+        lines
+            .extend((texts.len() > SHOWN).then(|| format!("There are {} more such differences.", texts.len() - SHOWN)));
+        let message = format!("{}\nGo on with \"{}\"?", lines.join("\n"), self.step.heading());
         let keys: Vec<String> = doubts.iter().flat_map(|doubt| doubt.keys.clone()).collect();
         self.run.gates().confirm(self.at, &self.question(self.step, &keys, message, "go"), self.step).await?;
         self.run.progress.gaps.settle(keys);
@@ -142,10 +148,9 @@ impl Recheck<'_> {
         Ok(())
     }
 
-    /// Builds a question whose word is new for each finding and each time, so that no answer from before fits it.
+    /// Builds a question whose word is new for each finding and after each change, so that no answer from before fits it.
     fn question(&self, step: &Step, keys: &[String], message: String, word: &str) -> Question {
-        let accepted = self.run.log.with_state(|state| state.questions().iter().filter_map(|it| it.accepted()).count());
-        let values = serde_json::json!([self.run.log.run(), keys, accepted]);
+        let values = serde_json::json!([self.run.log.run(), keys, self.changes(0, &[]).len()]);
         // a secret could be guessed from its digest
         let digest = Digest::of(self.run.redactor().redact_json(values.clone()).as_value().to_string()).short();
         let expects = Expects::Consent(format!("{word}-{}", &digest[..4]));

@@ -294,6 +294,16 @@ fn greater_loss_asks_again() {
 }
 
 #[test]
+fn two_questions_are_answered_in_one_resume() {
+    let agree = "{ id: agree, confirm: { message: 'Wipe the {{outputs.see.role}}?' } }";
+    let env = halted(&[SEE, STANDBY, agree, COMMAND, HALTS, WIPE]);
+    env.write("role", "primary");
+    let first = answer(&env.ends(1, "resume"));
+    let second = answer(&env.ends(1, &format!("resume {first}")));
+    env.ends(0, &format!("resume {first} {second}"));
+}
+
+#[test]
 fn further_writes_ask_nothing() {
     let agree = "{ id: agree, confirm: { message: 'Rows: {{outputs.see.role}}.', loses: \"['a']\" } }";
     let env = env(&[HEALTHY, SEE, agree, COMMAND, HALTS, WIPE]);
