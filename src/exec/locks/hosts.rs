@@ -118,7 +118,10 @@ impl HostLocks<'_> {
         while let Some((host, holder)) = held.first() {
             let hosts: Vec<&str> = held.iter().filter(|(_, of)| of.run == holder.run).map(|(host, _)| *host).collect();
             match RunId::parse(&holder.run) {
-                Some(run) if self.prompts.take_over(at, step, &run, &hosts).await? => {
+                Some(run)
+                    if self.has_missed(&ticket, &run, &hosts)
+                        || self.prompts.take_over(at, step, &run, &hosts).await? =>
+                {
                     ticket.over = Some(run.to_string());
                 }
                 // all or none: this stop ends the run, which frees the locks already taken
@@ -127,6 +130,14 @@ impl HostLocks<'_> {
             held = self.lock_with(&ticket).await?;
         }
         Ok(())
+    }
+
+    /// Whether this run has taken over from another while these hosts were away, so that they still have its lock.
+    fn has_missed(&self, ticket: &Ticket, run: &RunId, hosts: &[&str]) -> bool {
+        ticket.over.as_deref() != Some(run.as_str())
+            && self.log.with_state(|state| {
+                state.has_taken_over(run) && hosts.iter().all(|host| state.ever_unreachable().any(|it| it == *host))
+            })
     }
 
     /// Locks the hosts that this ticket can, and returns the others with their holders.

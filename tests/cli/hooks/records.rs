@@ -248,3 +248,16 @@ fn unchanged_run_replaces_no_fence() {
     site.write("c/back", "");
     site.ends(0, &format!("duty {first}")).is(0, "c/fence: done");
 }
+
+#[test]
+fn duty_takes_over_a_host_that_was_away() {
+    let on_c = "{ id: mark, hosts: c, run: 'true', undo: none, why: a test }";
+    let Some(site) = site(&[on_c, WAITS, MAY_FAIL]) else { return };
+    site.locking("unhooked", &[CHANGE, LATE]);
+    site.write("c/back", "");
+    let first = site.stop_halfway(Some(Signal::KILL));
+    site.remove("c/back");
+    site.colleague(&format!("run web/unhooked --takeover {first}")).is(0, "");
+    site.write("c/back", "");
+    site.colleague("duty @1 --yes").is(0, "c/fence: done");
+}
