@@ -99,7 +99,9 @@ impl Typist {
                 *turn += 1;
                 all.iter().cycle().nth(*turn - 1).map(|text| (text.clone(), text == expects))
             }
-            // nor does a question of refloat itself, such as the one before each duty
+            // a confirmation that is asked again has its own word, and a doubt has `go`
+            (Some(QuestionKind::Recheck), _) => Some((expects.to_owned(), !expects.starts_with(Expects::GO))),
+            // any other question of refloat itself confirms no loss, such as the one before each duty
             _ => {
                 Some((expects.to_owned(), expects != Expects::GO && kind.is_none_or(|kind| kind == QuestionKind::Gate)))
             }
