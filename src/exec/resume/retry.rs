@@ -11,7 +11,7 @@ use crate::after::next::has_to_retry;
 use crate::run::Run;
 use crate::walk::place::{Place, Redo, is_within};
 use refloat_action::Effect;
-use refloat_event::{Opening, Phase, RunState, SkipReason, StepOutcome, Unit};
+use refloat_event::{Opening, Outcome, Phase, RunState, SkipReason, StepOutcome, Unit};
 use refloat_runbook::{Body, OnFailure, Step};
 
 /// Whether an action makes its host match a description, and so finds out by itself if it has anything to do.
@@ -39,7 +39,10 @@ impl Run {
             return at.same();
         }
         let (work, mut redo) = (work_in(state, at, steps), Redo::clone(&at.redo));
-        let undone = Undone::of(state, &at.pass, &work, by_host);
+        let mut undone = Undone::of(state, &at.pass, &work, by_host);
+        if again.retry_failed && on_failure == Some(OnFailure::Undo) {
+            undone.add_idle_undo();
+        }
         if !undone.at.is_empty() {
             undone.add_states(steps, &mut false, &mut redo);
         }
@@ -60,6 +63,32 @@ impl<'a> Undone<'a> {
             }
         }
         Self { state, pass, work, at, by_host }
+    }
+
+    /// Counts the failure of a step as an undo if that had nothing to take back.
+    fn add_idle_undo(&mut self) {
+        let holds_up = |(step, unit): &Work<'_>| {
+            let has_changed = unit.may_have_had_an_effect() && !self.state.is_undone(&unit.start.unit);
+            has_changed && (step.can_be_undone() || step.has_no_return())
+        };
+        if !self.state.no_return().is_empty() || self.work.iter().any(holds_up) {
+            return;
+        }
+        for (_, unit) in
+            self.work.iter().filter(|(_, it)| it.end.as_ref().is_some_and(|end| end.outcome.failure().is_some()))
+        {
+            self.at.extend(self.state.place_of(&unit.start.key).map(|place| (unit.start.unit.host(), place)));
+        }
+    }
+
+    /// Whether a command that has succeeded stands after a step. It may have changed what that step has read.
+    fn precedes_command(&self, step: &Step) -> bool {
+        let read_at = self.old_openings(step).iter().map(|opening| opening.units_before).min();
+        self.work.iter().any(|(of, unit)| {
+            let has_succeeded = unit.end.as_ref().is_some_and(|end| end.outcome == Outcome::Changed);
+            let stands = has_succeeded && !describes_state(of) && !self.state.is_undone(&unit.start.unit);
+            stands && self.state.place_of(&unit.start.key) >= read_at
+        })
     }
 
     /// Whether a host was undone after the run had started so many units.
@@ -84,7 +113,7 @@ impl<'a> Undone<'a> {
         self.work.iter().filter(move |(of, _)| of.path == step.path)
     }
 
-    /// Adds the steps that describe a state or had nothing to do, and the waits for them. Returns whether there are any.
+    /// Adds the steps that describe a state or had nothing to do, and the waits, guards and readings among them. Returns whether there are any.
     /// `follows`: the last action so far runs again.
     fn add_states(&self, steps: &[Step], follows: &mut bool, redo: &mut Redo) -> bool {
         let mut any = false;
@@ -97,6 +126,8 @@ impl<'a> Undone<'a> {
                     is_due
                 }
                 Body::Wait(_) => *follows && !old.is_empty(),
+                Body::Judge(..) => *follows && !old.is_empty() && !self.precedes_command(step),
+                Body::Gather(_) => !old.is_empty() && !self.precedes_command(step),
                 Body::Group(_) | Body::Use(_) => {
                     let is_new = |member: &Step| self.state.step(&member.path, Phase::Apply).is_none();
                     let had_nothing_to_do = !old.is_empty() && step.members().iter().all(is_new);

@@ -50,3 +50,24 @@ fn skipped_step_stays_skipped() {
     env.write("mended", "");
     env.ends(0, "resume --retry-failed");
 }
+
+#[test]
+fn guard_between_redone_steps_is_asked_again() {
+    let healthy = "{ id: healthy, require: { path: HERE/key } }";
+    let env = env(&format!("{{ id: all, on_failure: undo, steps: [ {DRAIN}, {healthy}, {SERVE}, {ANNOUNCE} ] }}"));
+    env.ends(1, RUN);
+    env.write("mended", "");
+    std::fs::remove_file(env.path("key")).expect("a file");
+    env.ends(1, "resume --retry-failed").is(1, "at all/healthy");
+}
+
+#[test]
+fn undo_with_nothing_to_take_back_counts_too() {
+    let env = env(&format!("{{ id: all, on_failure: undo, steps: [ {SERVE}, {ANNOUNCE} ] }}"));
+    env.write("mode", "serving");
+    env.ends(1, RUN);
+    env.write("mended", "");
+    env.write("mode", "drained");
+    env.ends(0, "resume --retry-failed");
+    assert_eq!(env.read("mode"), "serving");
+}
