@@ -36,6 +36,11 @@ impl Step {
         matches!(self.body, Body::Gate(Gate { wants: Wants::Consent(_), .. }))
     }
 
+    /// The guards that must have held for the run to pass it. Those of work by hand are its `done_when`.
+    pub fn passed_guards(&self) -> &[Guard] {
+        if let Body::Gate(Gate { wants: Wants::Deed, .. }) = self.body { &self.done_when } else { self.own_guards() }
+    }
+
     /// Whether the steps inside it run several times, or for hosts that come back later.
     fn is_loop_or_duty(&self) -> bool {
         self.flow.has_items() || self.flow.rolling.is_some() || self.is_late()
@@ -67,7 +72,7 @@ impl Runbook {
     /// Whether a step can allow a later change: a guard, a confirmation, a choice of hosts or a backup.
     pub fn is_ground(&self, step: &Step) -> bool {
         match &step.body {
-            Body::Judge(..) | Body::Wait(_) => true,
+            _ if !step.passed_guards().is_empty() => true,
             // the refusal of an inspection speaks for the hosts that it picks
             Body::Pick(_) => self.inspection_of(step, "-hosts").is_none(),
             _ => step.is_confirmation() || self.is_backup(step),
@@ -105,7 +110,7 @@ impl Runbook {
     /// Of the targets, only `picked` count.
     pub fn sources<'a>(&'a self, texts: &[&'a dyn AnyText], picked: &[&str]) -> Vec<&'a Step> {
         let own = self.own_steps();
-        let mut ids: IndexSet<&str> = texts.iter().flat_map(|text| outputs_in(*text)).collect();
+        let mut ids: IndexSet<&str> = texts.iter().flat_map(|text| self.outputs_in(*text)).collect();
         let picks = |step: &&&Step| step.picks().iter().any(|pick| picked.contains(&pick.name.value.as_str()));
         ids.extend(own.iter().filter(picks).map(|step| step.id.value.as_str()));
         let mut found = Vec::new();
@@ -113,7 +118,7 @@ impl Runbook {
             if !ids.contains(step.id.value.as_str()) {
                 continue;
             }
-            let mut read = |text: &'a dyn AnyText| ids.extend(outputs_in(text));
+            let mut read = |text: &'a dyn AnyText| ids.extend(self.outputs_in(text));
             match &step.body {
                 _ if step.is_reading() => {}
                 Body::Controller(action) => action.texts(&mut read),
@@ -125,12 +130,25 @@ impl Runbook {
         found.reverse();
         found
     }
+
+    /// The IDs of the steps whose outputs a text reads, also as those of a target's hosts, or in the default of a var.
+    fn outputs_in<'a>(&'a self, text: &'a dyn AnyText) -> Vec<&'a str> {
+        let (mut texts, mut vars) = (vec![text], IndexSet::new());
+        let mut ids = Vec::new();
+        while let Some(text) = texts.pop() {
+            ids.extend(names_in(text, "outputs"));
+            for var in names_in(text, "vars").filter(|name| vars.insert(*name)).filter_map(|name| self.vars.get(name)) {
+                var.texts(&mut |text| texts.push(text));
+            }
+        }
+        ids
+    }
 }
 
-/// The IDs of the steps whose outputs a text reads, also as those of a target's hosts.
-fn outputs_in(text: &dyn AnyText) -> impl Iterator<Item = &str> {
+/// The names that a text reads below a root such as `params`.
+pub fn names_in<'a>(text: &'a dyn AnyText, root: &'a str) -> impl Iterator<Item = &'a str> {
     let pairs = text.references().iter().flat_map(|reference| reference.path.windows(2));
-    pairs.filter(|pair| pair[0] == "outputs").map(|pair| pair[1].as_str())
+    pairs.filter(move |pair| pair[0] == root).map(|pair| pair[1].as_str())
 }
 
 /// Whether a guard asks a host itself, and does not only read what earlier steps have found.

@@ -46,7 +46,7 @@ pub use diagnose::{Proposal, ProposalError, Proposed, Rank};
 pub use gate::{ANSWER, Gate, Wants};
 pub use hook::Hook;
 pub use include::{check_part, part_schema};
-pub use irreversible::is_live;
+pub use irreversible::{is_live, names_in};
 pub use link::link;
 pub use log::{LogError, LogName};
 pub use model::{Argument, Body, Broken, Judge, OnFailure, Reach, Risk, Runbook, Step, Target, Undo, UndoEntry, Use};

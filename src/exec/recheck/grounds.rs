@@ -1,5 +1,6 @@
 //! Selects the grounds of a change that have aged, from the runbook and the journal.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use super::gaps::INTERRUPTED;
@@ -9,7 +10,7 @@ use crate::walk::place::Place;
 use crate::walk::progress::changes;
 use refloat_action::guard::{GuardKind, Truth};
 use refloat_event::{Opening, Phase, RunState, SkipReason, StepOutcome};
-use refloat_runbook::{Body, Judge, Step, is_live};
+use refloat_runbook::{Body, Judge, Runbook, Step, Use, is_live, names_in};
 use refloat_template::AnyText;
 
 /// The age from which an inspection is repeated. It takes long, and an answer that comes sooner leaves it about as new.
@@ -63,13 +64,13 @@ fn texts_of(step: &Step, is_condition: bool) -> Vec<&dyn AnyText> {
     let mut expressions = Vec::new();
     match &step.body {
         _ if is_condition => expressions.extend(step.when.iter().chain(&step.flow.for_each)),
-        Body::Gate(gate) => {
+        Body::Gate(gate) if step.is_confirmation() => {
             gate.texts(&mut |text| texts.push(text));
             expressions.extend(step.when.iter().chain(&gate.loses));
         }
         Body::Pick(picks) => picks.iter().for_each(|pick| pick.texts(&mut |text| texts.push(text))),
         _ => {
-            for guard in step.own_guards().iter().filter(|guard| !is_live(guard)) {
+            for guard in step.passed_guards().iter().filter(|guard| !is_live(guard)) {
                 expressions.extend(&step.when);
                 match &guard.kind {
                     GuardKind::That(that) => expressions.extend(that),
@@ -146,17 +147,39 @@ impl<'a> Recheck<'a> {
             let has_left = |host: &String| state.left().iter().any(|left| left.host == *host);
             Some((opening.hosts.iter().filter(|host| !has_left(host)).cloned().collect(), opening.pass.clone()))
         })?;
-        let sources = self.book_of(step).sources(&texts_of(step, is_condition), &given_up_targets(step));
+        let mut texts = texts_of(step, is_condition);
+        // a guard with a probe may have come to apply; the refusal of an inspection speaks for its own outputs
+        let when: Vec<&dyn AnyText> = step.when.iter().map(|expression| expression as &dyn AnyText).collect();
+        if !step.passed_guards().is_empty() && self.sources(step, &when).iter().all(|it| it.inspection().is_none()) {
+            texts.extend(when);
+        }
+        let sources = self.sources(step, &texts);
         let at = self.at.with(self.at.scope.around(&step.path));
         let (age, aged) = (run.progress.gaps.age(&step.path, &step.path), self.aged_readings(step, &sources, &pass));
         Some(Ground { step, at, hosts, pass, is_condition, sources, aged, age })
     }
 
+    /// The innermost step that uses the runbook of a step.
+    fn user_of(&self, step: &Step) -> Option<(&'a Step, &'a Use, &'a Arc<Runbook>)> {
+        let around = self.run.plan.runbook.parts().filter(|(user, ..)| user.encloses(&step.path));
+        around.max_by_key(|(user, ..)| user.path.len())
+    }
+
     /// The runbook in which a step is written.
-    pub(super) fn book_of(&self, step: &Step) -> &'a refloat_runbook::Runbook {
-        let book = &self.run.plan.runbook;
-        let around = book.parts().filter(|(user, ..)| user.encloses(&step.path));
-        around.max_by_key(|(user, ..)| user.path.len()).map_or(book, |(.., used)| used)
+    pub(super) fn book_of(&self, step: &Step) -> &'a Runbook {
+        self.user_of(step).map_or(&self.run.plan.runbook, |(.., used)| used)
+    }
+
+    /// The steps whose outputs some texts of a step read, in order. A `use` is among them if it passes such a value on.
+    fn sources(&self, step: &'a Step, texts: &[&'a dyn AnyText]) -> Vec<&'a Step> {
+        let own = self.book_of(step).sources(texts, &given_up_targets(step));
+        let Some((user, uses, _)) = self.user_of(step) else { return own };
+        let mut passed: Vec<&dyn AnyText> = Vec::new();
+        for argument in texts.iter().flat_map(|text| names_in(*text, "params")).filter_map(|it| uses.params.get(it)) {
+            argument.data.texts(&mut |text| passed.push(text));
+        }
+        let outer = self.sources(user, &passed);
+        if outer.is_empty() { own } else { [outer, vec![user], own].concat() }
     }
 
     /// The readings among these steps that can be repeated. One from before a change describes the past, if a later one follows it.
@@ -185,7 +208,7 @@ impl<'a> Recheck<'a> {
             // the refusal of an inspection speaks for the steps that follow its advice
             _ if ground.is_condition => !ground.aged.is_empty() && !ground.reads_advice(),
             Body::Action(_) => !self.old_copies(ground).is_empty(),
-            _ => !ground.aged.is_empty() || !ground.age.is_zero() && ground.step.own_guards().iter().any(is_live),
+            _ => !ground.aged.is_empty() || !ground.age.is_zero() && ground.step.passed_guards().iter().any(is_live),
         }
     }
 

@@ -38,7 +38,10 @@ impl Judged<'_> {
 
 impl<'a> Recheck<'a> {
     pub(super) async fn judge_guards(&self, ground: &Ground<'a>) -> Result<Vec<Finding<'a>>, Halt> {
-        let is_due = |guard: &Guard| if is_live(guard) { !ground.age.is_zero() } else { !ground.aged.is_empty() };
+        let is_due = |guard: &Guard| {
+            !ground.aged.is_empty() && (!is_live(guard) || !ground.inspects())
+                || is_live(guard) && !ground.age.is_zero()
+        };
         let (held, broken): (Vec<_>, Vec<_>) =
             self.judge_each(ground, &is_due).await?.into_iter().partition(|it| it.judgement.verdict == Truth::Holds);
         let mut findings = vec![Finding::Held(held.into_iter().map(|it| it.judgement).collect())];
@@ -54,13 +57,14 @@ impl<'a> Recheck<'a> {
         let (step, mut hosts) = (ground.step, judged.against());
         let is_still = self.names_in_still(self.step, step);
         hosts.retain(|host| is_still || !self.run.progress.gaps.is_settled(&judged.key(step, *host)));
+        // a wait is often for a state that the next start or stop ends
+        let is_over = !matches!(step.body, Body::Judge(..)) && changes.iter().any(|it| it.step.body.key() == "service");
         let broken = || Some(Finding::Broken(step, judged.judgement.clone()));
         match hosts.iter().map(|host| self.blame(ground, judged, *host, changes)).max()? {
             Blame::Others => broken(),
             Blame::Unclear if is_still => broken(),
             Blame::Own if is_still && is_live(judged.guard) => broken(),
-            // a wait is for a passing state
-            Blame::Unclear if !matches!(step.body, Body::Wait(_)) => {
+            Blame::Unclear if !is_over => {
                 let keys = hosts.iter().map(|host| judged.key(step, *host)).collect();
                 Some(Finding::Doubt(Doubt { keys, text: self.both_readings(ground, &judged.judgement, changes) }))
             }
@@ -73,7 +77,7 @@ impl<'a> Recheck<'a> {
     pub(super) async fn note_broken_guards(&self) -> Result<(), Halt> {
         let gaps = &self.run.progress.gaps;
         let mut grounds = self.grounds();
-        grounds.retain(|ground| !ground.step.own_guards().is_empty() && !self.has_aged(ground));
+        grounds.retain(|ground| !ground.step.passed_guards().is_empty() && !self.has_aged(ground));
         for ground in grounds.iter_mut().filter(|ground| !ground.inspects()) {
             ground.aged = self.readings(&ground.sources, &ground.pass);
         }
@@ -98,7 +102,7 @@ impl<'a> Recheck<'a> {
     ) -> Result<Vec<Judged<'a>>, Halt> {
         let (step, renewed) = (ground.step, self.renewed(ground));
         let mut asked = Vec::new();
-        for guard in step.own_guards().iter().filter(|guard| is_due(guard)) {
+        for guard in step.passed_guards().iter().filter(|guard| is_due(guard)) {
             let at = if is_live(guard) { &ground.at } else { &renewed };
             if step.flow.for_each.is_none() {
                 asked.push((guard, at.same(), ground.hosts.clone()));
@@ -109,7 +113,9 @@ impl<'a> Recheck<'a> {
                 asked.push((guard, at.of_item(items), hosts));
             }
         }
-        let all = join_all(asked.into_iter().map(|(guard, at, hosts)| self.judge_one(ground, guard, at, hosts))).await;
+        let all =
+            join_all(asked.into_iter().map(|(guard, at, hosts)| self.judge_one(ground, guard, at, &renewed, hosts)))
+                .await;
         Ok(all.into_iter().collect::<Result<Vec<_>, _>>()?.into_iter().flatten().collect())
     }
 
@@ -118,11 +124,15 @@ impl<'a> Recheck<'a> {
         ground: &Ground<'a>,
         guard: &'a Guard,
         at: Place,
+        renewed: &Place,
         mut hosts: Vec<String>,
     ) -> Result<Vec<Judged<'a>>, Halt> {
         let (step, guards) = (ground.step, self.run.guards());
         // a `when` that has become unknown is no reason to leave the guard out
-        let applies = |host: Option<&str>| when::holds(&at, step, host).unwrap_or(true);
+        let applies = |host: Option<&str>| {
+            when::holds(&at, step, host).unwrap_or(true)
+                || !ground.inspects() && when::holds(renewed, step, host).unwrap_or(false)
+        };
         let must_answer = step.reach == Reach::Required && !matches!(step.body, Body::Judge(Judge::Symptom, _));
         hosts.retain(|host| applies(Some(host)) && (must_answer || self.run.hosts.link(host).is_some()));
         if if step.hosts.is_some() { hosts.is_empty() } else { !applies(None) } {

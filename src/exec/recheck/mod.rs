@@ -105,7 +105,7 @@ impl<'a> Recheck<'a> {
     async fn judge(&self, ground: &Ground<'a>) -> Result<Vec<Finding<'a>>, Halt> {
         Ok(match &ground.step.body {
             _ if ground.is_condition => self.judge_condition(ground).into_iter().collect(),
-            Body::Judge(..) | Body::Wait(_) => self.judge_guards(ground).await?,
+            _ if !ground.step.passed_guards().is_empty() => self.judge_guards(ground).await?,
             Body::Gate(gate) => self.judge_consent(ground, gate).into_iter().collect(),
             Body::Pick(picks) => picks.iter().filter_map(|pick| self.judge_pick(ground, pick)).collect(),
             _ => self.judge_backup(ground).into_iter().collect(),

@@ -87,9 +87,10 @@ impl Recheck<'_> {
 
     /// The place of a ground with the new readings, and with the values that follow from them. The targets stay.
     pub(super) fn renewed(&self, ground: &Ground<'_>) -> Place {
-        let at = ground.at.with(ground.at.scope.clone());
+        let all = ground.at.scope.clone();
         let (mut is_renewed, gaps) = (false, &self.run.progress.gaps);
         for step in &ground.sources {
+            let at = ground.at.with(all.around(&step.path));
             let is_aged = ground.aged.iter().any(|aged| aged.path == step.path);
             match &step.body {
                 _ if let Some(read) = gaps.reading(&step.path).filter(|_| is_aged) => {
@@ -102,10 +103,15 @@ impl Recheck<'_> {
                         keep(&at, step, host.as_deref(), made.map(|it| it.outputs).map_err(|why| why.to_string()));
                     }
                 }
+                Body::Use(uses) if is_renewed => {
+                    let hosts = uses.hosts.map(|_| self.places(&at, step).into_iter().flatten().collect());
+                    // a param that has become unknown keeps its value
+                    let _ = at.scope.begin(&step.path, hosts);
+                }
                 _ => {}
             }
         }
-        at
+        ground.at.with(all.around(&ground.step.path))
     }
 }
 

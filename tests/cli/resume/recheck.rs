@@ -51,6 +51,17 @@ fn halted(steps: &[&str]) -> TestEnv {
     env
 }
 
+/// A halted run that has read the role, with more keys and another step. It can use the runbook `web/check`.
+fn halted_with(keys: &str, step: &str) -> TestEnv {
+    let env = env(&[SEE, step, WRITE, HALTS, WIPE]);
+    env.write("r.yaml", &format!("{}{keys}\n", env.read("r.yaml")));
+    let steps = "steps: [ { id: standby, require: { that: params.role == 'standby' } } ]";
+    let check = format!("runbook: web/check\nrisk: read-only\nparams: {{ role: {{ type: string }} }}\n{steps}\n");
+    env.write("runbooks/web/check.yaml", &check);
+    halt(&env);
+    env
+}
+
 fn remove(env: &TestEnv, name: &str) {
     fs::remove_file(env.path(name)).expect("a file");
 }
@@ -342,4 +353,35 @@ fn backup_is_made_again_after_an_open_question() {
     run.types("yes");
     let (code, screen) = run.end();
     assert_eq!((code, copies(&env)), (Some(0), vec!["old".to_owned(), "new".to_owned()]), "{screen}");
+}
+
+#[test]
+fn reading_is_followed_through_vars_and_params() {
+    let by_var = halted_with(
+        "vars: { role: { type: string, default: '{{outputs.see.role}}' } }",
+        "{ id: standby, require: { that: vars.role == 'standby' } }",
+    );
+    let by_param =
+        halted_with("", "{ id: check, use: { runbook: web/check, params: { role: '{{outputs.see.role}}' } } }");
+    for env in [by_var, by_param] {
+        env.write("role", "primary");
+        env.ends(1, "resume").is(1, "`standby` no longer holds");
+    }
+}
+
+#[test]
+fn guard_that_has_come_to_apply_is_judged() {
+    let env = halted_with("", "{ id: spare, when: outputs.see.role == 'primary', require: { path: HERE/spare } }");
+    env.write("role", "primary");
+    env.ends(1, "resume").is(1, "--skip spare");
+}
+
+#[test]
+fn broken_wait_or_manual_step_asks() {
+    let wait = "{ id: idle, wait: { until: { path: HERE/healthy } } }";
+    for step in [wait, "{ id: fence, manual: Cut the power., done_when: { path: HERE/healthy } }"] {
+        let env = halted(&[step, COMMAND, HALTS, WIPE]);
+        remove(&env, "healthy");
+        env.ends(1, "resume").is(1, "--confirm 'go-");
+    }
 }
