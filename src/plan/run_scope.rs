@@ -189,6 +189,9 @@ impl RunScope {
 
     /// A scope in which the ID of the run ends with so many `+`, also in the outputs of earlier steps.
     pub fn renamed(&self, marks: usize) -> Self {
+        if marks == 0 {
+            return self.same();
+        }
         let run = RunFacts { id: format!("{}{}", self.run.id, "+".repeat(marks)), ..RunFacts::clone(&self.run) };
         Self { run: Arc::new(run), former_id: Some(self.run.id.as_str().into()), ..self.same() }
     }

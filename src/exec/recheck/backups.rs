@@ -1,19 +1,22 @@
 //! Repeats a backup whose data may have moved on, under a new name: its `run.id` gets a `+` for each earlier copy.
 
+use std::collections::HashMap;
 use std::time::Duration;
 
 use indexmap::IndexMap;
 
 use super::Recheck;
+use super::copy_names::{makes_folder, makes_source, uses_copy};
 use super::gaps::LONG;
-use super::grounds::Ground;
+use super::grounds::{Ground, opening};
 use super::verdict::{Doubt, Finding};
 use crate::run::Run;
 use crate::units::Attempt;
-use crate::walk::halt::{Halt, StopKind};
+use crate::walk::halt::{Halt, Stop, StopKind};
 use crate::walk::place::{Place, Redo};
 use refloat_action::Service;
 use refloat_action::guard::Guard;
+use refloat_base::reason::Code;
 use refloat_event::{Outcome, Phase, RunState, Unit, UnitState};
 use refloat_plan::View;
 use refloat_runbook::{Body, Step};
@@ -23,8 +26,12 @@ use refloat_template::AnyText;
 pub(super) struct OldCopy {
     unit: UnitState,
     age: Duration,
-    /// The last attempt to make one, which may have failed.
-    attempt: u32,
+}
+
+impl OldCopy {
+    fn host(&self) -> &str {
+        self.unit.start.unit.host()
+    }
 }
 
 fn has_copied(state: &RunState, unit: &UnitState) -> bool {
@@ -32,17 +39,30 @@ fn has_copied(state: &RunState, unit: &UnitState) -> bool {
     matches!(outcome, Some(Outcome::Ok | Outcome::Changed)) && !state.is_undone(&unit.start.unit)
 }
 
+/// The number of copies that a unit has made before this attempt.
+fn copies_before(state: &RunState, unit: &Unit) -> usize {
+    let units = (1..unit.attempt).filter_map(|attempt| state.unit(&Unit { attempt, ..unit.clone() }.key()));
+    units.filter(|unit| has_copied(state, unit)).count()
+}
+
+/// The last units with which a step has succeeded in a pass.
+fn last_copies<'s>(state: &'s RunState, step: &Step, pass: &[u32]) -> Vec<&'s UnitState> {
+    let openings = state.step(&step.path, Phase::Apply).into_iter().flat_map(|known| &known.openings);
+    let keys = openings.filter(|opening| pass.starts_with(&opening.pass)).flat_map(|opening| &opening.units);
+    let mut made: Vec<_> = keys.filter_map(|key| state.unit(key)).filter(|unit| has_copied(state, unit)).collect();
+    made.sort_by_key(|unit| unit.start.unit.attempt);
+    let last: IndexMap<Unit, &UnitState> = made.into_iter().map(|unit| (unit.start.unit.done(), unit)).collect();
+    last.into_values().collect()
+}
+
 impl Run {
     /// The place at which these attempts of a step act. A backup gets a name that its earlier copies do not have.
     pub(crate) fn named_for<'a>(&self, at: &Place, step: &Step, attempts: impl Iterator<Item = &'a Attempt>) -> Place {
-        let copies = self.log.with_state(|state| {
-            let earlier = |unit: &Unit| {
-                let units = (1..unit.attempt).filter_map(|attempt| state.unit(&Unit { attempt, ..unit.clone() }.key()));
-                units.filter(|unit| has_copied(state, unit)).count()
-            };
-            attempts.map(|attempt| earlier(&attempt.unit)).max().unwrap_or_default()
-        });
-        if copies > 0 && self.plan.runbook.is_backup(step) { at.with(at.scope.renamed(copies)) } else { at.same() }
+        let own = || {
+            let copies = self.log.with_state(|state| attempts.map(|it| copies_before(state, &it.unit)).max());
+            copies.filter(|copies| *copies > 0 && self.plan.runbook.is_backup(step))
+        };
+        at.with(at.scope.renamed(at.redo.copies.or_else(own).unwrap_or_default()))
     }
 }
 
@@ -51,25 +71,18 @@ impl<'a> Recheck<'a> {
     pub(super) fn old_copies(&self, ground: &Ground<'_>) -> Vec<OldCopy> {
         let run = self.run;
         run.log.with_state(|state| {
-            let known = state.step(&ground.step.path, Phase::Apply);
-            let keys = known.into_iter().flat_map(|known| known.openings_in(&ground.pass)).flat_map(|it| &it.units);
-            let mut made: Vec<_> = keys.filter_map(|key| state.unit(key)).filter(|it| has_copied(state, it)).collect();
-            made.sort_by_key(|unit| unit.start.unit.attempt);
-            let last: IndexMap<Unit, &UnitState> =
-                made.into_iter().map(|unit| (unit.start.unit.done(), unit)).collect();
-            let old = last.into_values().filter_map(|unit| {
+            let old = last_copies(state, ground.step, &ground.pass).into_iter().filter_map(|unit| {
                 let index = state.place_of(&unit.start.key)?;
                 let age = run.progress.gaps.age_of_unit(index);
-                let attempt = state.last_attempt(&unit.start.unit)?.start.unit.attempt;
                 let is_old = !age.is_zero() && !self.is_at_rest(state, ground.step, unit.start.unit.host(), index);
-                is_old.then(|| OldCopy { unit: unit.clone(), age, attempt })
+                is_old.then(|| OldCopy { unit: unit.clone(), age })
             });
             old.collect()
         })
     }
 
     /// Whether the run itself has taken the data of a host out of service: by a checked stop before the copy with this index,
-    /// or by a later step that moves files or manages a service.
+    /// by a later step that moves files or manages a service, or by its last irreversible step.
     fn is_at_rest(&self, state: &RunState, backup: &Step, host: &str, index: usize) -> bool {
         let (before, after) = self.all.split_at(self.position(&backup.path));
         let acted = |step: &&Step| {
@@ -79,82 +92,155 @@ impl<'a> Recheck<'a> {
         };
         let service = |step: &'a Step| if let Body::Action(action) = &step.body { action.as_service() } else { None };
         let mut stops = before.iter().filter(|step| service(step).is_some_and(Service::checks_stopped));
-        let mut later = after.iter().filter(|step| service(step).is_some() || step.body.key() == "move");
+        let last = after[1..].iter().rfind(|step| step.is_irreversible()).filter(|step| !step.flow.has_items());
+        let mut later = after.iter().filter(|step| service(step).is_some() || step.body.key() == "move").chain(last);
         stops.any(|stop| acted(stop).is_some_and(|stopped| stopped < index)) || later.any(|step| acted(step).is_some())
     }
 
-    /// Whether the name of a backup's copy has the ID of the run.
+    /// Whether each name of a backup's copy changes with the ID of the run.
     fn can_rename(ground: &Ground<'_>, host: &str) -> bool {
-        let mut texts: Vec<&dyn AnyText> = Vec::new();
-        for probe in ground.step.backed_up.iter().filter_map(Guard::probe) {
-            probe.texts(&mut |text| texts.push(text));
-        }
-        if let (true, Body::Action(action)) = (texts.is_empty(), &ground.step.body) {
-            action.texts(&mut |text| texts.push(text));
-        }
         let (first, second) = (&ground.at.scope, &ground.at.scope.renamed(1));
-        let value = |text: &dyn AnyText, scope| text.try_out(&View::new(scope, Some(host), None)).ok();
-        texts.iter().any(|text| value(*text, first) != value(*text, second))
+        let differs = |text: &dyn AnyText| {
+            let [first, second] = [first, second].map(|scope| text.try_out(&View::new(scope, Some(host), None)).ok());
+            first != second
+        };
+        let mut probes = ground.step.backed_up.iter().filter_map(Guard::probe).peekable();
+        let mut is_renamed = false;
+        if let (None, Body::Action(action)) = (probes.peek(), &ground.step.body) {
+            action.texts(&mut |text| is_renamed |= differs(text));
+            return is_renamed;
+        }
+        probes.all(|probe| {
+            is_renamed = false;
+            probe.texts(&mut |text| is_renamed |= differs(text));
+            is_renamed
+        })
     }
 
-    /// Doubts an old backup that cannot be repeated, since its name is fixed.
+    /// The other actions so far that belong to a backup, before it and after it.
+    fn companions(&self, backup: &Step) -> (Vec<&'a Step>, Vec<&'a Step>) {
+        let book = &self.run.plan.runbook;
+        let has_run =
+            |step: &&Step| self.run.log.with_state(|state| !last_copies(state, step, &self.at.pass).is_empty());
+        let steps = book.leading_to(self.step).into_iter().filter(|step| step.changes_hosts() && !book.is_backup(step));
+        let (mut before, mut after): (Vec<_>, Vec<_>) =
+            steps.filter(has_run).partition(|step| self.position(&step.path) < self.position(&backup.path));
+        before.retain(|step| makes_folder(step, backup) || makes_source(step, backup));
+        after.retain(|step| uses_copy(step, backup));
+        (before, after)
+    }
+
+    /// Says why a backup cannot be made again on a host.
+    fn obstacle(&self, ground: &Ground<'_>, host: &str) -> Option<String> {
+        if !Self::can_rename(ground, host) {
+            return Some("A new one would overwrite it, since its name does not change with run.id".to_owned());
+        }
+        let (before, after) = self.companions(ground.step);
+        let command = before.into_iter().chain(after).find(|step| !["directory", "copy"].contains(&step.body.key()))?;
+        Some(format!("A new one needs \"{}\" too, which has no `backed_up`, and is not run twice", command.heading()))
+    }
+
+    /// Doubts an old backup that cannot be made again.
     pub(super) fn judge_backup(&self, ground: &Ground<'a>) -> Option<Finding<'a>> {
         let key = |copy: &OldCopy| copy.unit.start.key.to_string();
         let mut copies = self.old_copies(ground);
         copies.retain(|copy| {
-            let is_fixed = !Self::can_rename(ground, copy.unit.start.unit.host());
-            is_fixed && copy.age >= LONG && !self.run.progress.gaps.is_settled(&key(copy))
+            copy.age >= LONG
+                && !self.run.progress.gaps.is_settled(&key(copy))
+                && self.obstacle(ground, copy.host()).is_some()
         });
-        let hosts: Vec<&str> = copies.iter().map(|copy| copy.unit.start.unit.host()).collect();
+        let first = copies.first()?;
         let text = format!(
-            "The backup \"{}\" of {} is from {}, and lacks all writes since.\n  Its name has no run.id, so a new one would \
-             overwrite it. Make a backup by hand first.",
+            "The backup \"{}\" of {} is from {}, and lacks all writes since.\n  {}. Make a backup by hand first.",
             ground.step.heading(),
-            hosts.join(", "),
-            copies.first()?.unit.started.rfc3339(),
+            copies.iter().map(OldCopy::host).collect::<Vec<_>>().join(", "),
+            first.unit.started.rfc3339(),
+            self.obstacle(ground, first.host())?,
         );
         Some(Finding::Doubt(Doubt { keys: copies.iter().map(key).collect(), text }))
     }
 
-    /// Runs the old backups among these grounds again.
+    /// The old copies of a ground that can be made again.
+    fn due_copies(&self, ground: &Ground<'_>) -> Vec<OldCopy> {
+        let mut copies =
+            if ground.is_condition || !ground.step.changes_hosts() { Vec::new() } else { self.old_copies(ground) };
+        copies.retain(|copy| self.obstacle(ground, copy.host()).is_none());
+        copies
+    }
+
+    /// Whether a guard checks a copy that is about to be made again. It is then judged on the new one.
+    pub(super) fn awaits_copy(&self, ground: &Ground<'_>, all: &[Ground<'_>]) -> bool {
+        let is_due = |backup: &Ground<'_>| uses_copy(ground.step, backup.step) && !self.due_copies(backup).is_empty();
+        !ground.step.passed_guards().is_empty() && all.iter().any(is_due)
+    }
+
+    /// The number of `+` in the name of the newest copy that a guard checks.
+    pub(super) fn marks_for_guard(&self, guard: &Step) -> usize {
+        let backups = self.all.iter().filter(|step| !guard.passed_guards().is_empty() && uses_copy(guard, step));
+        let marks = self.run.log.with_state(|state| {
+            let copies = backups.flat_map(|backup| last_copies(state, backup, &self.at.pass));
+            copies.map(|unit| copies_before(state, &unit.start.unit)).max()
+        });
+        marks.unwrap_or_default()
+    }
+
+    /// Makes the old backups among these grounds again, each with the steps that belong to it.
     pub(super) async fn save_again(&self, grounds: &[Ground<'a>]) -> Result<(), Halt> {
-        for ground in grounds.iter().filter(|ground| !ground.is_condition && ground.step.changes_hosts()) {
-            // the first round may only finish an attempt that an earlier process began
-            for _ in 0..2 {
-                let mut copies = self.old_copies(ground);
-                copies.retain(|copy| Self::can_rename(ground, copy.unit.start.unit.host()));
-                if !copies.is_empty() {
-                    self.save(ground, &copies).await?;
-                }
+        for ground in grounds {
+            let (backup, copies) = (ground.step, self.due_copies(ground));
+            let hosts: Vec<&str> = copies.iter().map(OldCopy::host).collect();
+            let count = |state: &RunState| copies.iter().map(|it| copies_before(state, &it.unit.start.unit) + 1).max();
+            let Some(count) = self.run.log.with_state(count) else { continue };
+            let text = format!(
+                "the data may have moved on since \"{}\": saving it again; the first copy stays",
+                backup.heading()
+            );
+            self.run.note(Some(self.step), text).await?;
+            let (before, after) = self.companions(backup);
+            for step in before.into_iter().chain([backup]).chain(after) {
+                self.unless_cancelled().await?;
+                let only = Some(&hosts[..]).filter(|_| step.path == backup.path);
+                self.repeat(step, only, count).await.map_err(|halt| self.not_saved(backup, halt))?;
             }
+            let keys = |copies: &[OldCopy]| copies.iter().map(|copy| copy.unit.start.key).collect::<Vec<_>>();
+            if keys(&self.due_copies(ground)) == keys(&copies) {
+                return Err(self.not_saved(
+                    backup,
+                    Stop::new(StopKind::Failed, Code::ActionFailed, "the step has made no copy").into(),
+                ));
+            }
+            self.run.progress.gaps.saved();
         }
         Ok(())
     }
 
-    async fn save(&self, ground: &Ground<'a>, copies: &[OldCopy]) -> Result<(), Halt> {
-        let (step, run) = (ground.step, self.run);
-        let text =
-            format!("the data may have moved on since \"{}\": saving it again; the first copy stays", step.heading());
-        run.note(Some(self.step), text).await?;
-        let redo = Redo {
-            steps: [step.path.clone()].into(),
-            units: copies.iter().map(|copy| (copy.unit.start.unit.done(), copy.attempt)).collect(),
-            saves: true,
-            ..Redo::default()
-        };
-        let hosts: Vec<&str> = copies.iter().map(|copy| copy.unit.start.unit.host()).collect();
+    /// Runs a finished step again, on all its hosts or `only` some, for the copy after so many.
+    async fn repeat(&self, step: &Step, only: Option<&[&str]>, copies: usize) -> Result<(), Halt> {
+        let run = self.run;
+        let (mut units, pass) = run.log.with_state(|state| {
+            let last =
+                last_copies(state, step, &self.at.pass).into_iter().filter_map(|it| state.last_attempt(&it.start.unit));
+            let units: HashMap<Unit, u32> = last.map(|it| (it.start.unit.done(), it.start.unit.attempt)).collect();
+            (units, opening(state, self.at, step).map(|opening| opening.pass.clone()).unwrap_or_default())
+        });
+        units.retain(|unit, _| only.is_none_or(|only| only.contains(&unit.host())));
         let place = run.progress.loops.place_of(self.at, step, self.at.scope.index());
-        let place = place.back_at(step, &ground.pass, &hosts).doing_again(redo);
-        Box::pin(run.step(&place, step)).await.map_err(|(_, halt)| match halt {
+        let place = place.back_at(step, &pass, &units.keys().map(Unit::host).collect::<Vec<_>>());
+        let redo = Redo { steps: [step.path.clone()].into(), units, copies: Some(copies), ..Redo::default() };
+        Box::pin(run.step(&place.doing_again(redo), step)).await.map_err(|(_, halt)| halt)
+    }
+
+    fn not_saved(&self, backup: &Step, halt: Halt) -> Halt {
+        match halt {
             Halt::Stop(mut stop) if !matches!(stop.kind, StopKind::Unknown | StopKind::Cancelled) => {
-                let resume = format!("refloat resume {} --retry-failed", run.log.run());
+                let resume = format!("refloat resume {} --retry-failed", self.run.log.run());
                 stop.kind = StopKind::Unready;
                 let why = format!("cannot save the data again: {}", stop.reason);
                 let anyway =
-                    format!("to go on with the old copy, and lose the writes since: {resume} --skip {}", step.path);
+                    format!("to go on with the old copy, and lose the writes since: {resume} --skip {}", backup.path);
                 stop.saying(why).next(format!("fix the cause, then: {resume}")).next(anyway).into()
             }
             halt => halt,
-        })
+        }
     }
 }

@@ -72,9 +72,18 @@ impl Gaps {
         }
     }
 
+    /// Notes that the run has made a backup again. That ages the guards, but no other backup and no inspection.
+    pub(super) fn saved(&self) {
+        self.push(Gap { lasted: Duration::from_nanos(1), units: 0 });
+    }
+
     fn add(&self, lasted: Duration, state: &RunState) {
+        self.push(Gap { lasted, units: state.units().count() });
+    }
+
+    fn push(&self, gap: Gap) {
         let mut known = self.0.lock();
-        known.gaps.push(Gap { lasted, units: state.units().count() });
+        known.gaps.push(gap);
         known.readings.clear();
     }
 

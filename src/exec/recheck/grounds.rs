@@ -154,7 +154,7 @@ impl<'a> Recheck<'a> {
             texts.extend(when);
         }
         let sources = self.sources(step, &texts);
-        let at = self.at.with(self.at.scope.around(&step.path));
+        let at = self.at.with(self.at.scope.around(&step.path).renamed(self.marks_for_guard(step)));
         let (age, aged) = (run.progress.gaps.age(&step.path, &step.path), self.aged_readings(step, &sources, &pass));
         Some(Ground { step, at, hosts, pass, is_condition, sources, aged, age })
     }

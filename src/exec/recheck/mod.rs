@@ -10,6 +10,7 @@ mod backups;
 mod blame;
 mod choices;
 mod consent;
+mod copy_names;
 pub(crate) mod gaps;
 mod grounds;
 mod guards;
@@ -19,7 +20,7 @@ mod verdict;
 use futures_util::future::join_all;
 
 use crate::run::Run;
-use crate::walk::halt::Halt;
+use crate::walk::halt::{Halt, Stop};
 use crate::walk::place::{Place, is_within};
 use refloat_base::hooks::is_hook;
 use refloat_base::ids::UnitKey;
@@ -57,24 +58,30 @@ impl Run {
             is_hook(&step.path) || always.any(|last| is_within(&step.path, &last.path))
         };
         // a duty asks its own guards
-        if gaps.count() == 0 || at.late || at.redo.saves || is_cleanup() {
+        if gaps.count() == 0 || at.late || at.redo.copies.is_some() || is_cleanup() {
             return Ok(());
         }
         let _turn = self.progress.rechecking.lock().await;
         let look = Recheck { run: self, at, step, hosts, unstarted, all: self.plan.runbook.all_steps() };
-        // a question of the recheck is a gap too
+        // a question and a second backup are gaps too
         loop {
             let seen = gaps.count();
             let grounds = look.aged_grounds().await?;
+            if grounds.is_empty() {
+                return Ok(());
+            }
             look.read_again(&grounds).await?;
             let mut findings = Vec::new();
-            for found in join_all(grounds.iter().map(|ground| look.judge(ground))).await {
+            for found in join_all(grounds.iter().map(|ground| look.judge(ground, &grounds))).await {
                 findings.extend(found?);
             }
             look.decide(findings).await?;
             if gaps.count() == seen {
                 look.save_again(&grounds).await?;
-                grounds.iter().for_each(|ground| gaps.rechecked(&ground.step.path, seen));
+            }
+            look.unless_cancelled().await?;
+            grounds.iter().for_each(|ground| gaps.rechecked(&ground.step.path, seen));
+            if gaps.count() == seen {
                 return Ok(());
             }
         }
@@ -102,14 +109,19 @@ impl Run {
 }
 
 impl<'a> Recheck<'a> {
-    async fn judge(&self, ground: &Ground<'a>) -> Result<Vec<Finding<'a>>, Halt> {
+    async fn judge(&self, ground: &Ground<'a>, all: &[Ground<'a>]) -> Result<Vec<Finding<'a>>, Halt> {
         Ok(match &ground.step.body {
             _ if ground.is_condition => self.judge_condition(ground).into_iter().collect(),
+            _ if self.awaits_copy(ground, all) => Vec::new(),
             _ if !ground.step.passed_guards().is_empty() => self.judge_guards(ground).await?,
             Body::Gate(gate) => self.judge_consent(ground, gate).into_iter().collect(),
             Body::Pick(picks) => picks.iter().filter_map(|pick| self.judge_pick(ground, pick)).collect(),
             _ => self.judge_backup(ground).into_iter().collect(),
         })
+    }
+
+    async fn unless_cancelled(&self) -> Result<(), Stop> {
+        if self.run.cancel.ends().await { Err(Stop::cancelled("cancelled before this step")) } else { Ok(()) }
     }
 
     /// The place of a step in the order of the run.

@@ -33,7 +33,12 @@ impl Run {
         // judge `done_when` only on hosts where the step has not started
         let begun = |host: &String| !fresh.iter().any(|attempt| attempt.placement.subject == *host);
         let (begun, new): (Vec<String>, Vec<String>) = hosts.into_iter().partition(begun);
-        let (done, new) = self.guards().partition_done(at, step, new).await?;
+        // an earlier copy must not count for a backup that is made again
+        let (done, new) = if at.redo.copies.is_some() {
+            (Vec::new(), new)
+        } else {
+            self.guards().partition_done(at, step, new).await?
+        };
         for host in &done {
             at.scope.outcome(&step.id.value, host, "ok");
         }

@@ -49,8 +49,8 @@ pub(crate) struct Redo {
     pub(crate) units: HashMap<Unit, u32>,
     /// Attempts that failed in an earlier process.
     pub(crate) failed: HashSet<UnitKey>,
-    /// Whether a recheck repeats a backup.
-    pub(crate) saves: bool,
+    /// The number of earlier copies, while a recheck repeats a backup.
+    pub(crate) copies: Option<usize>,
 }
 
 impl Place {

@@ -2,9 +2,11 @@
 
 use std::fs;
 
+use rustix::process::Signal;
+
 use crate::cli::undo::restarts;
 use crate::support::terminal::Terminal;
-use crate::support::{CommandOutput, TestEnv};
+use crate::support::{CommandOutput, TestEnv, until};
 
 const RUN: &str = "run r.yaml -i i.yaml";
 const HEALTHY: &str = "{ id: healthy, require: { path: HERE/healthy } }";
@@ -384,4 +386,49 @@ fn broken_wait_or_manual_step_asks() {
         remove(&env, "healthy");
         env.ends(1, "resume").is(1, "--confirm 'go-");
     }
+}
+
+#[test]
+fn cancel_during_a_recheck_starts_nothing() {
+    let slow = "{ id: slow, require: { command: '[ ! -e HERE/go ] || { touch HERE/asked; until [ -e HERE/answer ] || [ ! -d HERE ]; do sleep 0.05; done; }' } }";
+    let env = halted(&[slow, WRITE, HALTS, WIPE]);
+    let mut run = Terminal::start(&mut env.line("resume"));
+    until("the guard is asked", || env.path("asked").exists());
+    run.signal(Signal::INT);
+    run.shows("Ctrl-C");
+    env.write("answer", "");
+    let (code, screen) = run.end();
+    assert!(code == Some(130) && !is_wiped(&env), "{screen}");
+}
+
+#[test]
+fn second_backup_brings_its_folder_its_fetch_and_its_check() {
+    let path = "HERE/of-{{run.id}}/data";
+    let folder = "{ id: folder, directory: { path: 'HERE/of-{{run.id}}' } }";
+    let recent = "done_when: { command: 'ls HERE/of-*/data' }";
+    let save =
+        format!("{{ id: save, run: 'cp HERE/data {path}', {recent}, backed_up: {{ path: '{path}' }}, undo: none }}");
+    let fetch = format!("{{ id: fetch, copy: {{ from: '{path}', to: 'HERE/copy-{{{{run.id}}}}' }} }}");
+    let good = format!("{{ id: good, require: {{ command: 'cmp HERE/data {path}' }} }}");
+    let env = halted(&[folder, &save, &fetch, &good, HALTS, WIPE]);
+    env.write("data", "new");
+    env.ends(0, "resume");
+    assert_eq!(copies(&env), ["old", "new"]);
+}
+
+#[test]
+fn backup_that_needs_another_command_asks() {
+    let dump = "{ id: dump, run: cp HERE/data HERE/dump, undo: none }";
+    let keep = "{ id: save, copy: { from: HERE/dump, to: 'HERE/copy-{{run.id}}' }, backed_up: { path: 'HERE/copy-{{run.id}}' } }";
+    let ship = "{ id: ship, run: 'cp HERE/copy-{{run.id}} HERE/away', undo: none }";
+    for steps in [[dump, keep], [SAVE, ship]] {
+        let env = halted(&[HEALTHY, steps[0], steps[1], HALTS, WIPE]);
+        env.ends(1, "resume").is(1, "is not run twice");
+    }
+}
+
+#[test]
+fn guards_come_after_the_second_backup() {
+    let env = halted(&[HEALTHY, &SAVE.replace("run: '", "run: '[ ! -e HERE/go ] || rm HERE/healthy; "), HALTS, WIPE]);
+    env.ends(1, "resume").is(1, "`healthy` no longer holds");
 }
