@@ -68,8 +68,8 @@ rf_loop() {
       { rf_section "$_a2" && rf_end; } || rf_bad
       rf_lock;;
     forget) rf_end || rf_bad; rf_forget; rf_free; echo "$_N D $_q";;   # forget Q [TOKEN]
-    leave|hold|halt) rf_end || rf_bad; rf_forget; rf_leave; echo "$_N D $_q";;   # leave|hold|halt Q [TOKEN]
-    reap) rf_end || rf_bad; rf_forget; rf_reap; echo "$_N D $_q";;     # reap Q [TOKEN]
+    leave|hold|halt) rf_end || rf_bad; rf_forget; rf_tidy rf_leave; echo "$_N D $_q";;   # leave|hold|halt Q [TOKEN]
+    reap) rf_end || rf_bad; rf_forget; rf_tidy rf_reap; echo "$_N D $_q";;     # reap Q [TOKEN]
     *) rf_bad;;
     esac
   done
@@ -445,6 +445,12 @@ rf_purge() {
     _one=--one-file-system; rm -f $_one || _one=
     ( "$_setsid" rm -rf $_one -- "$_d" </dev/null >/dev/null 2>&1 4>&- 7<&- 8>&- 9<&- & )
   done
+}
+# $1 removes the run's files. The record was synced, so a loss of power would bring it back, and show the run as open
+rf_tidy() {
+  [ -f "$_r/record.json" ] || { "$1"; return; }
+  "$1"
+  for _d in "$_r" "$_root" "${_root%/*}/"; do [ ! -d "$_d" ] || { sync -- "$_d" 2>/dev/null; break; }; done
 }
 rf_reap() {
   { [ ! -L "$_root" ] && [ -d "$_root" ] && [ -O "$_root" ] && [ ! -L "$_r" ]; } || return
