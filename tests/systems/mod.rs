@@ -5,6 +5,7 @@ mod causes;
 mod fences;
 mod loading;
 mod manual;
+mod rechecks;
 mod recommended;
 #[path = "../../src/systems/tests/recording.rs"]
 #[expect(dead_code, reason = "only the crate's own tests change a recording")]

@@ -380,7 +380,7 @@ fn guard_that_has_come_to_apply_is_judged() {
 
 #[test]
 fn broken_wait_or_manual_step_asks() {
-    let wait = "{ id: idle, wait: { until: { path: HERE/healthy } } }";
+    let wait = "{ id: idle, wait: { until: { path: HERE/healthy }, within: 1m } }";
     for step in [wait, "{ id: fence, manual: Cut the power., done_when: { path: HERE/healthy } }"] {
         let env = halted(&[step, COMMAND, HALTS, WIPE]);
         remove(&env, "healthy");
