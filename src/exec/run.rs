@@ -127,7 +127,9 @@ impl Run {
         let no_return = memory.iter().flat_map(|memory| memory.state.no_return().keys()).map(|(_, host)| host.clone());
         let progress = Progress::default();
         progress.no_return.lock().extend(no_return);
-        memory.iter().for_each(|memory| progress.gaps.resumed(&memory.state));
+        if let Some(memory) = &memory {
+            progress.gaps.resumed(&memory.state);
+        }
         let skips = log.with_state(|state| Skips::new(&plan, state.header().from.as_deref(), memory.as_ref()));
         (
             Self {

@@ -37,7 +37,7 @@ fn table(copies: &[KeptCopy], look: Look) -> Vec<String> {
             Some(false) => "no",
             _ => "maybe",
         };
-        [host, date, &size, &index, writes, run, path].map(|cell| escape(cell))
+        [host, date, &size, &index, writes, run, path].map(escape)
     };
     let rows: Vec<[String; 7]> = std::iter::once(HEAD.map(Into::into)).chain(copies.iter().map(cells)).collect();
     let width = |n: usize| rows.iter().map(|row| columns(&row[n])).max().unwrap_or(0);

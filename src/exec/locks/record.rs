@@ -77,7 +77,9 @@ impl Record {
         }
         for (host, pause) in pauses(book, state) {
             if pause.once {
-                all.values_mut().for_each(|it| it.paused.push(pause.clone()));
+                for record in all.values_mut() {
+                    record.paused.push(pause.clone());
+                }
             } else if let Some(it) = all.get_mut(host) {
                 it.paused.push(pause);
             }

@@ -91,7 +91,8 @@ fn texts_of(step: &Step, is_condition: bool) -> Vec<&dyn AnyText> {
 /// The targets whose writes a confirmation gives up.
 fn given_up_targets(step: &Step) -> Vec<&str> {
     let Body::Gate(gate) = &step.body else { return Vec::new() };
-    let paths = gate.loses.iter().flat_map(|loses| loses.references()).map(|reference| reference.path.as_slice());
+    let paths =
+        gate.loses.iter().flat_map(refloat_template::Expr::references).map(|reference| reference.path.as_slice());
     paths.filter_map(|path| path.get(1).filter(|_| path[0] == "targets")).map(String::as_str).collect()
 }
 
@@ -109,7 +110,9 @@ impl<'a> Recheck<'a> {
         let Some(point) = self.last_point_of_no_return().await? else { return Ok(grounds) };
         let gaps = &self.run.progress.gaps;
         let (spent, grounds): (Vec<_>, _) = grounds.into_iter().partition(|it| self.position(&it.step.path) <= point);
-        spent.iter().for_each(|ground| gaps.rechecked(&ground.step.path, gaps.count()));
+        for ground in spent {
+            gaps.rechecked(&ground.step.path, gaps.count());
+        }
         Ok(grounds)
     }
 

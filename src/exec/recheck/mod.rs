@@ -80,7 +80,9 @@ impl Run {
                 look.save_again(&grounds).await?;
             }
             look.unless_cancelled().await?;
-            grounds.iter().for_each(|ground| gaps.rechecked(&ground.step.path, seen));
+            for ground in &grounds {
+                gaps.rechecked(&ground.step.path, seen);
+            }
             if gaps.count() == seen {
                 return Ok(());
             }

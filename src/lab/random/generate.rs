@@ -310,7 +310,9 @@ impl<'a> Writer<'a> {
 
     /// What happens beside these faults while a run is interrupted: their repair, a reboot, and another fault.
     fn move_on(&mut self, in_force: &[Hit]) -> Vec<Move> {
-        in_force.iter().for_each(|hit| self.in_force.add(hit));
+        for hit in in_force {
+            self.in_force.add(hit);
+        }
         let mut hosts = self.all.clone();
         hosts.retain(|host| !self.in_force.is_off(host));
         if self.dice.chance(1, 3) {

@@ -399,7 +399,9 @@ impl<'a> Person<'a> {
         let mut ended = Ended { is_continued, ..running.wait()? };
         self.stage.set_condition(self.condition, false).map_err(Halt::from)?;
         self.condition.take_if(|it| *it == Condition::Agent && !ended.is(Exit::Ok));
-        run.into_iter().for_each(|run| ended.run.clone_from(run));
+        if let Some(run) = run {
+            ended.run.clone_from(run);
+        }
         ended.told.iter_mut().for_each(|told| told.text = self.addresses.named(&told.text));
         self.stage.note(began, Entry::Ran(work.clone(), ended.clone()));
         if let Work::Recovery(followed) = work {

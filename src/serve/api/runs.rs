@@ -188,7 +188,7 @@ pub async fn options(call: Call, _: Nothing) -> Result<FollowUps, Problem> {
 }
 
 pub async fn resume(call: Call, new: NewResume) -> Result<Job, Problem> {
-    call.app.resume(&call.caller, &call.id, new).await
+    Box::pin(call.app.resume(&call.caller, &call.id, new)).await
 }
 
 pub async fn undo(call: Call, new: NewUndo) -> Result<Job, Problem> {

@@ -67,7 +67,7 @@ async fn perform(Visit { app, caller, fields }: &Visit, id: &str, act: &str) -> 
         }
         "notes" => return app.note(caller, id, fields.text("note")).await.map(|()| format!("/runs/{id}#notes")),
         "cancel" => return app.cancel(caller, id, fields.get("now").is_some()).await.map(|_| format!("/runs/{id}")),
-        "resume" => app.resume(caller, id, run_next::resume(fields)?).await?,
+        "resume" => Box::pin(app.resume(caller, id, run_next::resume(fields)?)).await?,
         "undo" => app.undo(caller, id, NewUndo { reason: fields.owned("reason") }).await?,
         "duties" => app.carry_out_duties(caller, id, run_next::duties(fields)).await?,
         "close-duty" => app.close_duties(caller, id, run_next::duties(fields)).await?,

@@ -50,6 +50,7 @@ pub enum Way {
 
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
+#[expect(clippy::struct_excessive_bools, reason = "the params of the runbooks")]
 pub struct Params {
     pub mixed: bool,
     pub token: Option<String>,

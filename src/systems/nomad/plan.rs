@@ -98,12 +98,8 @@ pub(super) fn plan(
     let founder = voters.min_by_key(|it| !it.own.bootstraps).map(|it| &it.name);
     let leading = answers.left.as_ref().and_then(|left| snapshot::leading(all, left, advice));
     let guide = if matches!(way, None | Some(Way::Restore)) { leading.or(founder) } else { advice.newest.as_ref() };
-    let targets = Targets {
-        guide: guide.cloned(),
-        awaited: params.named.clone(),
-        following: advice.are.led.clone(),
-        ..Targets::default()
-    };
+    let (awaited, following) = (params.named.clone(), advice.are.led.clone());
+    let targets = Targets { guide: guide.cloned(), awaited, following, ..Targets::default() };
 
     let mut plan = Plan { all, params, advice, targets, refuse };
     if !matches!(way, None | Some(Way::Settings | Way::Fence)) {

@@ -199,7 +199,9 @@ fn plan(
         }
     };
     let restarted = targets.to_restart.with(targets.candidate.as_slice());
-    servers.iter().for_each(|it| refusals.append(&it.next_start.among(&restarted)));
+    for server in servers {
+        refusals.append(&server.next_start.among(&restarted));
+    }
     let needs = match way {
         Some(Way::Promote | Way::Promoted) => view.all.names(),
         Some(Way::Failover) if is_rehearsed => view.all.names().without(&params.primary),

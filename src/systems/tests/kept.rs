@@ -78,7 +78,9 @@ impl Scene {
                 let keys = ["term", "index", "terms", "marks", "snapshot"];
                 let with = |log: &Json| {
                     let mut all = usual.clone();
-                    keys.iter().for_each(|key| all[key] = log[key].clone());
+                    for key in keys {
+                        all[key] = log[key].clone();
+                    }
                     all["mark"].take();
                     all
                 };

@@ -43,6 +43,7 @@ pub enum Way {
 
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
+#[expect(clippy::struct_excessive_bools, reason = "the params of the runbooks")]
 pub struct Params {
     pub will_change: bool,
     pub needs_raft: bool,

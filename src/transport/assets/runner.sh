@@ -68,8 +68,8 @@ rf_loop() {
       { rf_section "$_a2" && rf_end; } || rf_bad
       rf_lock;;
     forget) rf_end || rf_bad; rf_forget; rf_free; echo "$_N D $_q";;   # forget Q [TOKEN]
-    leave|hold|halt) rf_end || rf_bad; rf_forget; rf_tidy rf_leave; echo "$_N D $_q";;   # leave|hold|halt Q [TOKEN]
-    reap) rf_end || rf_bad; rf_forget; rf_tidy rf_reap; echo "$_N D $_q";;     # reap Q [TOKEN]
+    leave|hold|halt) rf_end || rf_bad; rf_forget; rf_tidy leave; echo "$_N D $_q";;   # leave|hold|halt Q [TOKEN]
+    reap) rf_end || rf_bad; rf_forget; rf_tidy reap; echo "$_N D $_q";;     # reap Q [TOKEN]
     *) rf_bad;;
     esac
   done
@@ -446,10 +446,11 @@ rf_purge() {
     ( "$_setsid" rm -rf $_one -- "$_d" </dev/null >/dev/null 2>&1 4>&- 7<&- 8>&- 9<&- & )
   done
 }
-# $1 removes the run's files. The record was synced, so a loss of power would bring it back, and show the run as open
+# leave|reap: removes the run's files. The record was synced, so a loss of power would bring it back, and show the run as open
 rf_tidy() {
-  [ -f "$_r/record.json" ] || { "$1"; return; }
-  "$1"
+  _recorded=; [ ! -f "$_r/record.json" ] || _recorded=1
+  if [ "$1" = leave ]; then rf_leave; else rf_reap; fi
+  [ -n "$_recorded" ] || return
   for _d in "$_r" "$_root" "${_root%/*}/"; do [ ! -d "$_d" ] || { sync -- "$_d" 2>/dev/null; break; }; done
 }
 rf_reap() {

@@ -53,7 +53,9 @@ impl Site {
         self.write("a/broken", "");
         let going = self.spawn("run", &mut self.line("run web/recover"));
         until("it waits", || self.out("started"));
-        signal.into_iter().for_each(|signal| going.signal(signal));
+        if let Some(signal) = signal {
+            going.signal(signal);
+        }
         if signal == Some(Signal::INT) {
             going.says("err", "Ctrl-C");
         }

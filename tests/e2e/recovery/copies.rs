@@ -19,7 +19,9 @@ fn empty_start(system: &str, store: &str, kind: &str, restore: &str) {
     let (lab, hosts) = (TestLab::up(Spec::built_in(system, 3)), [1, 2, 3].map(|n| format!("{system}-{n}")));
     let [person, _] = Person::two(&lab, &[]);
     let copy = format!("{store}.{kind}-{RUN}");
-    hosts.iter().for_each(|host| fault(&lab, &format!("kill {host} {system} keep-down")));
+    for host in &hosts {
+        fault(&lab, &format!("kill {host} {system} keep-down"));
+    }
     for host in &hosts {
         lab.say(host, &format!("sudo mv {store} {copy}"));
         fault(&lab, &format!("start {host} {system}"));

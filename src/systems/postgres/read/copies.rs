@@ -77,10 +77,9 @@ fn standing(copy: &Server, primary: &Server, theirs: Option<&str>) -> Standing {
         copy.system == primary.system && line(copy) == line(primary) && copy.last_commit <= primary.last_record;
     match theirs.filter(|mark| !mark.starts_with("unread")) {
         Some(mark) if copy.system == primary.system && mark == copy.commit_mark => Standing::Contained,
-        Some(_) => Standing::Differs,
         // two standbys that are promoted apart take the same number
         None if is_on_line && copy.forks.iter().all(|fork| primary.forks.contains(fork)) => Standing::Contained,
         None if copy.commit_mark.is_empty() && copy.system == primary.system => Standing::Unknown,
-        None => Standing::Differs,
+        _ => Standing::Differs,
     }
 }
