@@ -75,8 +75,7 @@ Start
     env.ends(0, "plan r.yaml -i i.yaml").is(0, stages);
     env.ends(0, "plan r.yaml -i i.yaml --full").is(0, "choose [pick]");
     let built_in = env.ends(0, "plan consul/quorum-loss -i a,b,c -p servers=all -p lost=b,c");
-    for words in
-        ["Start it if it votes again: start the service", "write RAFT_DIR/peers.json", "All changes run as root."]
+    for words in ["Start it if it votes again: start the service", "to RAFT_DIR/peers.json", "All changes run as root."]
     {
         built_in.is(0, words);
     }

@@ -328,7 +328,7 @@ fn refused_run_offers_no_duty() {
     let server = team.serve(&[]);
     let run = server.start_run("ruth", "web/owes");
     let refused = server.wait_for(&format!("/runs/{run}"), |run| run["summary"]["state"] == "refused");
-    assert_eq!(refused["summary"]["duties"][0]["host"], "gone");
+    assert_eq!(refused["summary"]["duties"], serde_json::json!([]), "it has changed nothing");
     for path in [&format!("/runs/{run}"), "/history"] {
         let shown = page(&server, "ruth", path);
         assert!(!shown.contains("Carry out") && !shown.contains("open dut"), "{shown}");

@@ -105,7 +105,7 @@ cases:
       files:
         consul-1:
           /var/lib/consul.given-up.json:
-            json: { run: 01mbd1ayd3a1sv1tmjs5xte9mx, kept: id-2, entry: { term: 7, index: 90 }, checksums: [], lost: [ id-3 ] }
+            json: { run: 01mbd1ayd3a1sv1tmjs5xte9mx, kept: id-2, entry: { term: 7, index: 90 }, checksums: [], lost: [ id-3 ], ports: [], restored: true }
         consul-2: { /var/lib/consul.last-entry.json: null }
 
   - name: nightly check of a datacenter that is well has nothing to recover

@@ -1,5 +1,5 @@
 part: raft/has-backup
-description: Verifies that a restore has reached the index that its question named. Include it on the server that took it.
+description: Verifies, on the server that took a restore, that it has reached the index that the question named.
 needs: { steps: [ backup, server ] }
 
 steps:

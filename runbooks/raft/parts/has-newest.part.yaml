@@ -18,8 +18,10 @@ steps:
         when: outputs.final.log?.state in ["read", "empty"]
         require:
           that:
-            - outputs.final.log.index >= outputs.promised.entry.index and outputs.final.log.term >= outputs.promised.entry.term
-            - (outputs.final.log.terms ?? []).all(t => t.term <= outputs.promised.entry.term or t.index > outputs.promised.entry.index)
+            - outputs.final.log.index >= outputs.promised.entry.index
+              and outputs.final.log.term >= outputs.promised.entry.term
+            - (outputs.final.log.terms ?? []).all(t =>
+              t.term <= outputs.promised.entry.term or t.index > outputs.promised.entry.index)
           message: >-
             the cluster works, but lacks writes: this server had entries up to index {{outputs.promised.entry.index}}.
             `refloat copies` lists the kept copies, and `refloat help restore` says how to bring one back

@@ -11,8 +11,10 @@ steps:
       timeout: 2m
       that:
         - result.state == "read"
-        - (result.index ?? 0) >= outputs.server.reading.log.index and (result.term ?? 0) >= outputs.server.reading.log.term
-        - (result.terms ?? []).all(t => t.term <= outputs.server.reading.log.term or t.index > outputs.server.reading.log.index)
+        - (result.index ?? 0) >= outputs.server.reading.log.index
+          and (result.term ?? 0) >= outputs.server.reading.log.term
+        - (result.terms ?? []).all(t =>
+          t.term <= outputs.server.reading.log.term or t.index > outputs.server.reading.log.index)
       message: >-
         its Raft log has lost entries since it was read, was replaced, or is unreadable now. `refloat diagnose` says how
         to go on

@@ -120,9 +120,10 @@ fn a_destructive_runbook_asks_before_its_first_change() {
     let of = |steps: &str| warnings("destructive", "", steps);
     let act = "  - id: act\n    hosts: web\n    run: rm /a\n";
     let safe = "  - id: safe\n    hosts: web\n    require: { path: /a }\n";
-    assert_eq!(of(act), ["destructive-unguarded @act"]);
+    assert_eq!(of(act), ["destructive-unguarded @act", "irreversible-unguarded @act"]);
     assert_eq!(of(&format!("{safe}{act}")), ["destructive-unguarded @act"], "asked once, and not again");
-    assert_eq!(of(&format!("  - id: ok\n    confirm: {{ message: ok }}\n{act}")), [""; 0]);
+    assert_eq!(of(&format!("  - id: ok\n    confirm: {{ message: ok }}\n{act}")), ["irreversible-unguarded @act"]);
+    assert_eq!(of(&format!("{safe}  - id: ok\n    confirm: {{ message: ok }}\n{act}")), [""; 0]);
     assert_eq!(of(&format!("{safe}  - id: act\n    hosts: web\n    still: [ safe ]\n    run: rm /a\n")), [""; 0]);
     assert_eq!(of("  - id: look\n    hosts: web\n    http: { url: \"http://a\" }\n"), [""; 0], "it only reads");
 }
