@@ -176,7 +176,7 @@ impl Rename {
     }
 }
 
-/// What separates the two paths in the summary of a move.
+/// The separator of the two paths in the summary of a move.
 const ARROW: &str = " → ";
 
 /// The old and the new path of a move that has started, from its summary.

@@ -23,7 +23,7 @@ pub(super) trait Word: Copy + PartialEq + 'static {
     }
 }
 
-/// What the person does of their own accord, once the outage has healed.
+/// A task that the person starts unprompted, once the outage has healed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Chore {
     /// Deletes all copies that runs have kept.
@@ -51,7 +51,7 @@ impl Word for How {
         &[(Self::CtrlC, "ctrl-c"), (Self::KillRefloat, "kill-refloat"), (Self::LoseLaptop, "lose-laptop")];
 }
 
-/// What the person, or their colleague, does first when they are back. They follow `diagnose` afterwards.
+/// The first command of the person, or their colleague, on their return. They follow `diagnose` afterwards.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Reaction {
     Resume,
@@ -76,7 +76,7 @@ impl Reaction {
     }
 }
 
-/// What happens while a run is interrupted.
+/// An event while a run is interrupted.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Move {
     /// Somebody ends all evident faults, so lost servers return. Nobody fences them.

@@ -308,7 +308,7 @@ impl<'a> Writer<'a> {
         hits.into_iter().map(Move::Hit).collect()
     }
 
-    /// What happens beside these faults while a run is interrupted: their repair, a reboot, and another fault.
+    /// The events beside these faults while a run is interrupted: their repair, a reboot, and another fault.
     fn move_on(&mut self, in_force: &[Hit]) -> Vec<Move> {
         for hit in in_force {
             self.in_force.add(hit);

@@ -361,7 +361,7 @@ pub(super) struct Ended {
     /// Whether a step has reported a change.
     #[serde(skip)]
     pub(super) has_changed: bool,
-    /// What refloat said to do next.
+    /// The next steps that refloat advised.
     #[serde(skip)]
     pub(super) next: Vec<String>,
     /// The person's confirmations, by step.

@@ -134,7 +134,7 @@ impl History {
     }
 }
 
-/// What is known of the cluster, and of its past since a copy was made.
+/// The known state of the cluster, and its history since a copy was made.
 pub struct Since<'a> {
     /// The log of the leader.
     pub live: Option<&'a History>,

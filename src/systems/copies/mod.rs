@@ -69,7 +69,7 @@ pub struct Copy {
     pub standing: Standing,
 }
 
-/// What a copy consists of.
+/// The contents of a copy.
 #[derive(Clone, Debug, Default)]
 pub enum Form {
     #[default]
