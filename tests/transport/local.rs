@@ -1,5 +1,7 @@
 //! The suite over the local transport, in every shell that a host may have as its `/bin/sh`.
 
+use std::fs::Permissions;
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -141,6 +143,33 @@ async fn locks(shell: &str) {
     std::fs::write(home.path().join(".refloat"), "in the way").expect("a file");
     let refused = open("four").await.lock(&ticket("four.1", None)).await;
     assert!(matches!(&refused, Err(LinkError::NotStarted { .. })), "{refused:?}");
+}
+
+#[tokio::test]
+async fn removal_of_a_record_is_synced() {
+    for (claims, has_backup) in
+        [(Claims::Remove, false), (Claims::Leave, false), (Claims::Leave, true), (Claims::Hold, true)]
+    {
+        let home = tempfile::tempdir().expect("a folder");
+        let path = |name: &str| home.path().join(name);
+        // it notes its folder only if the record is gone by then
+        let sync = "#!/bin/sh\n[ -e ~/.refloat/one/record.json ] || realpath \"$2\" >>~/synced\n";
+        std::fs::write(path("sync"), sync).expect("a file");
+        std::fs::set_permissions(path("sync"), Permissions::from_mode(0o755)).expect("a program");
+        let shell = format!("/usr/bin/env HOME={0} PATH={0}:/usr/bin:/bin /bin/sh", home.path().display());
+        let options = Options::new(RunId::parse("one").expect("an id"), PathBuf::from("/nonexistent"));
+        let link = LocalTransport::with_shell(options, &shell).connect(&host(Via::Local)).await.expect("a link");
+        let ticket = Ticket { token: "one.1".to_owned(), owner: "ops".to_owned(), over: None };
+        assert_eq!(link.lock(&ticket).await.expect("an answer"), Locked::Taken);
+        assert_eq!(link.claim(&permit("synced"), &Work::script("true"), None).await.expect("an end").exit, 0);
+        for name in ["record.json"].into_iter().chain(has_backup.then_some("step.kept")) {
+            std::fs::write(path(".refloat/one").join(name), "").expect("a file");
+        }
+        assert!(link.finish(claims).await);
+        let changed = [".refloat/one", ".refloat", ""].into_iter().find_map(|name| path(name).canonicalize().ok());
+        let synced = std::fs::read_to_string(path("synced")).unwrap_or_default();
+        assert_eq!(synced.lines().last().map(PathBuf::from), changed, "{claims:?}");
+    }
 }
 
 #[tokio::test]
