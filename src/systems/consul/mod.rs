@@ -79,8 +79,8 @@ impl System for Consul {
             hosts.iter().zip(servers.iter()).map(|((host, _), it)| it.client(host, params)).collect();
         match way {
             Some(Way::Change) => state::read_last_entries(&hosts, &mut servers).await,
-            Some(Way::Settings | Way::Join | Way::Restore | Way::Start) => {}
-            Some(Way::Add | Way::Remove) => state::read_gossip(&hosts, &mut servers).await,
+            Some(Way::Settings | Way::Join | Way::Restore) => {}
+            Some(Way::Add | Way::Remove | Way::Start) => state::read_gossip(&hosts, &mut servers).await,
             Some(Way::Answer) => state::read_answer(&hosts, &mut servers, context).await,
             _ => sequence::read(request, &hosts, &mut servers).await,
         }

@@ -106,12 +106,14 @@ pub(super) fn start(
 }
 
 /// Whether a server waits in vain for a leader that knows it. After another server has had its ID, the leader goes on
-/// sending its entries there.
+/// sending its entries there, and may give it a vote for the answers. A join helps only if gossip lacks it.
 fn is_passed_over(it: &Server, all: &[Server]) -> bool {
     let Some(id) = it.reading.id.as_deref() else { return false };
     let knows_it = |other: &Server| {
-        other.log.servers.iter().any(|member| member.id == id && !member.voter)
-            || other.own.roster.as_ref().is_some_and(|roster| roster.has_twice(id))
+        let roster = other.own.roster.as_ref();
+        let has_joined = roster.is_some_and(|roster| roster.is_alive(it));
+        other.log.servers.iter().any(|member| member.id == id && (!member.voter || has_joined))
+            || roster.is_some_and(|roster| roster.has_twice(id))
     };
     let waits = it.reading.state == State::Running && it.reading.leader.is_none();
     waits && all.iter().filter(|other| other.reading.leader.is_some()).any(knows_it)
