@@ -27,6 +27,19 @@ verify:
   - { id: kept, hosts: postgres-1, sudo: true, run: "grep -rq only-old /var/lib/postgresql/data.before-*" }
 
 variants:
+  - name: all hosts restart, and the primary is the last to stop and to start
+    faults:                    # only it has its shutdown checkpoint, and Patroni says that it follows
+      - wait: { hosts: "postgres-[2:3]", until: "sql 'table notes'" }
+      - stop: { hosts: "postgres-[2:3]", service: patroni }
+      - stop: { hosts: postgres-1, service: patroni }
+      - start: { hosts: postgres-2, service: patroni }
+      - wait: { hosts: postgres-2, timeout: 3m, until: "sql \"insert into notes values ('new')\"" }
+      - start: { hosts: postgres-3, service: patroni }
+      - start: { hosts: postgres-1, service: patroni }
+      - wait: { hosts: postgres-1, timeout: 3m, until: journalctl -u patroni | grep -q 'forked off' }
+    verify:
+      - { id: follows, hosts: postgres-1, sudo: true, require: { command: sql 'table notes', that: result.value == "new" } }
+
   - name: Patroni is paused, and a standby that was promoted by hand has taken a row
     faults:
       - run: { hosts: postgres-1, command: patronictl -c /etc/patroni/config.yml pause --wait }

@@ -514,7 +514,7 @@ impl<'a> Person<'a> {
             std::thread::sleep(Duration::from_secs(1));
         }
         self.stage.mark(Entry::Waited(trial));
-        if self.stage.is_whole() { Ok(self.stage.all_follow()) } else { self.follow(Goal::FullStrength) }
+        if self.stage.is_whole() && self.stage.all_follow() { Ok(true) } else { self.follow(Goal::FullStrength) }
     }
 
     fn start(&self, args: &[String], at_terminal: bool) -> Result<Running<'a>, Halt> {

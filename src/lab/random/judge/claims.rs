@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use crate::random::fields::Vital;
 use crate::random::file::{Random, Rule};
 use crate::random::outage::{Hit, Kind};
 use crate::random::record::{Cause, Diagnosis, Entry, Span, Trial, Work};
@@ -21,6 +22,7 @@ pub(super) fn findings(random: &Random, history: &History<'_>) -> Vec<Finding> {
                 diagnosis = Some(found);
                 history.look_after(entry.span.ended).and_then(|seen| state(history, found, entry.span, seen))
             }
+            Entry::Behind(hosts) if is_deposed(random, history, at, hosts) => None,
             Entry::Behind(hosts) => {
                 Some((Verdict::False, format!("diagnose said healthy, and {} did not follow", hosts.join(", "))))
             }
@@ -61,6 +63,17 @@ pub(super) fn findings(random: &Random, history: &History<'_>) -> Vec<Finding> {
 fn is_first_of_act(history: &History<'_>, span: Span) -> bool {
     let mut runs = history.record.entries.iter().filter(|it| matches!(it.what, Entry::Ran(..)));
     !runs.any(|it| (history.act_began(span.began)..span.began).contains(&it.span.began))
+}
+
+/// Whether the hosts that are behind right after a trial are just the leader that the service has replaced in it.
+/// Without a quorum, its last records may be on no other host, however sound the cluster was. The next diagnosis must
+/// find that.
+fn is_deposed(random: &Random, history: &History<'_>, at: usize, behind: &[String]) -> bool {
+    let entries = &history.record.entries[..at];
+    let Some(waited) = entries.last().filter(|it| matches!(it.what, Entry::Waited(_))) else { return false };
+    let Some(tried) = entries.iter().rfind(|it| matches!(it.what, Entry::Tried(_))) else { return false };
+    let leads = |time| history.look_before(time).map(|seen| seen.look.leaders == behind);
+    random.vital == Vital::Leader && leads(tried.span.began) == Some(true) && leads(waited.span.ended) == Some(false)
 }
 
 /// Compares the state with what the clients got during the diagnosis, and right after it.

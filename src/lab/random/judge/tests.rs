@@ -4,6 +4,7 @@ mod second_act;
 
 use std::time::Duration;
 
+use crate::random::fields::Vital;
 use crate::random::outage::{Hit, Kind};
 use crate::random::record::{
     Attempt, Cause, Diagnosis, Disk, Dump, Ended, Keys, Look, Recommendation, Request, Span, Surveyed, Timed, Told,
@@ -487,6 +488,30 @@ fn recovery_must_survive_a_reboot() {
     let after = |hosts| play.clone().up(hosts, ALL).add(Entry::Waited(Trial::Reboot)).ends_with(ALL);
     is(&after(&["a", "b"]), Verdict::False, "c did not come back after a reboot");
     assert_eq!(after(HOSTS).verdict, Verdict::Healthy);
+}
+
+#[test]
+fn leader_that_a_trial_deposes_must_be_mended() {
+    const ELECTED: &[&str] = &["b", "a", "c"];
+    let behind = |play: Play, host| play.add(Entry::Behind(names(&[host])));
+    let tried = |after, host| {
+        let play = Play::new().runs(Says::Nothing).up(HOSTS, ALL).add(Entry::Tried(Trial::Reboot));
+        behind(play.up(after, ALL).add(Entry::Waited(Trial::Reboot)), host)
+    };
+    let said = |play: Play, state| play.diagnoses(state, &[], None).up(ELECTED, ALL);
+    let mended = |play| said(said(play, "degraded").runs(Says::Nothing).up(ELECTED, ALL), "healthy");
+    let ends = |vital, play: Play| judge(&Random { vital, ..Random::example() }, &play.add(Entry::Stopped).record);
+    let found = ends(Vital::Leader, mended(tried(ELECTED, "a")));
+    assert_eq!((found.verdict, found.full_strength), (Verdict::Healthy, true));
+    is(&ends(Vital::Leader, said(tried(ELECTED, "a"), "degraded")), Verdict::Stuck, "not at full strength");
+    for (vital, play) in [
+        (Vital::Leader, behind(said(tried(ELECTED, "a"), "healthy"), "a")),
+        (Vital::Leader, mended(tried(ELECTED, "c"))),
+        (Vital::Leader, mended(tried(HOSTS, "a"))),
+        (Vital::Majority, mended(tried(ELECTED, "a"))),
+    ] {
+        is(&ends(vital, play), Verdict::False, "did not follow");
+    }
 }
 
 #[test]
