@@ -202,9 +202,13 @@ fn every_key_is_explained_and_the_keys_of_runbooks_are_shown() {
     for of in ["drill", "test", "kit", "inventory", "config", "serve"] {
         assert_eq!(missing(keys(&env, of).difference(&runbook), &others), none, "{of}");
     }
-    let pages = ["docs/writing-runbooks.md", "docs/facts.md"].map(manual::read);
+    let pages = ["docs/writing-runbooks.md", "docs/cluster-runbooks.md", "docs/facts.md"].map(manual::read);
     let examples: String = pages.iter().flat_map(Page::blocks).map(|(_, text)| text).collect();
-    assert_eq!(missing(&runbook, &examples), none, "docs/writing-runbooks.md or docs/facts.md shows each key");
+    assert_eq!(
+        missing(&runbook, &examples),
+        none,
+        "writing-runbooks.md, cluster-runbooks.md or facts.md shows each key"
+    );
 }
 
 /// The text of all files in a folder and below it, without tests and frozen parts.

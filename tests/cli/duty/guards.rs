@@ -156,7 +156,7 @@ fn a_guard_in_the_group_reads_other_hosts_afresh() {
 /// The runbook of the manual, with a command in place of its service.
 #[test]
 fn the_manuals_fence_spares_a_voter() {
-    let manual = include_str!("../../../docs/writing-runbooks.md");
+    let manual = include_str!("../../../docs/cluster-runbooks.md");
     let book = &manual[manual.find("runbook: examples/fence").expect("the example")..];
     let book =
         book[..book.find("```").expect("its end")].replace("/var/tmp", "OUT").replace("web status", "OUT/web status");
