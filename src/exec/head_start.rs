@@ -67,7 +67,7 @@ impl Run {
         let is_new = self.memory.is_none() && self.log.with_state(|state| state.header().from.is_none());
         let (plan, transport) = (Arc::clone(&self.plan), Arc::clone(&self.hosts.transport));
         let (log, cancel, (sender, early)) = (self.log.clone(), self.cancel.clone(), oneshot::channel());
-        let connecting = hosts::connect(names, &plan.inventory, &*transport, &log, &cancel, is_new.then_some(sender));
+        let connecting = hosts::connect(names, &plan, &*transport, &log, &cancel, is_new.then_some(sender));
         let reading = Box::pin(async {
             let Ok(links) = early.await else { return };
             tokio::select! {

@@ -14,9 +14,11 @@ use refloat_action::{ControllerOutcome, Ready};
 use refloat_base::ids::RunId;
 use refloat_base::reason::{Code, Reason};
 use refloat_base::sync::Mutex;
-use refloat_event::{EventKind, Note, RunState};
-use refloat_inventory::{Host, HostName, Inventory, Via};
+use refloat_event::{EventKind, Mode, Note, RunState};
+use refloat_inventory::{Host, HostName, Via};
 use refloat_journal::{JournalError, RunLog};
+use refloat_plan::Plan;
+use refloat_runbook::Risk;
 use refloat_transport::destination::Destination;
 use refloat_transport::recording_link::recording;
 use refloat_transport::silences::Silences;
@@ -117,13 +119,16 @@ pub(super) fn ticket(state: &RunState, over: Option<&RunId>) -> Ticket {
 /// If some hosts need much longer than the first, `early` gets the results so far.
 pub(super) async fn connect(
     hosts: &[HostName],
-    inventory: &Inventory,
+    plan: &Plan,
     transport: &dyn Transport,
     log: &RunLog,
     cancel: &Cancel,
     mut early: Option<oneshot::Sender<Links>>,
 ) -> Result<Links, JournalError> {
-    let hear = super::recorder::hear(log);
+    let (hear, inventory) = (super::recorder::hear(log), &plan.inventory);
+    // a dry run shares its connections with the checks and runs of other runbooks
+    let is_dry = log.with_state(|state| state.header().mode == Mode::Check);
+    let only_reads = !is_dry && plan.runbook.risk.value == Risk::ReadOnly;
     log.activity().send_modify(|activity| activity.connecting = hosts.iter().map(ToString::to_string).collect());
     let ssh_ports: BTreeSet<u16> = inventory.hosts().filter_map(|host| host.port.or(host.connect.port)).collect();
     let mut waiting: FuturesUnordered<_> = hosts
@@ -131,6 +136,7 @@ pub(super) async fn connect(
         .map(|name| {
             let mut addr = address(name, inventory.host(name));
             addr.connect.ssh_ports.extend(&ssh_ports);
+            addr.connect.only_reads = only_reads;
             async move {
                 let ended = || LinkError::Unreachable { reason: "cancelled while connecting".to_owned() };
                 let link = tokio::select! {
@@ -250,6 +256,7 @@ pub fn address(name: &HostName, host: Option<&Host>) -> HostAddr {
             path: settings.path.clone(),
             shell: settings.shell.clone(),
             privilege: settings.privilege.clone(),
+            only_reads: false,
         },
     }
 }

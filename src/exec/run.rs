@@ -152,8 +152,8 @@ impl Run {
     }
 
     pub(super) async fn connect(&mut self, at: &Place, hosts: &[HostName]) -> Result<(), JournalError> {
-        let (inventory, transport) = (&self.plan.inventory, &*self.hosts.transport);
-        self.hosts.links = hosts::connect(hosts, inventory, transport, &self.log, &self.cancel, None).await?;
+        self.hosts.links =
+            hosts::connect(hosts, &self.plan, &*self.hosts.transport, &self.log, &self.cancel, None).await?;
         self.preflight().restore_users(at);
         Ok(())
     }

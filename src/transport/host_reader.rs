@@ -35,6 +35,8 @@ pub struct Command {
     pub timeout: Duration,
     /// Whether the output is secret and must not be recorded.
     pub secret: bool,
+    /// Whether it may open a runner beyond the usual limit, instead of waiting for its turn.
+    pub eager: bool,
 }
 
 impl Default for Command {
@@ -52,6 +54,7 @@ impl Default for Command {
             shell: None,
             timeout: Duration::from_secs(30),
             secret: false,
+            eager: false,
         }
     }
 }

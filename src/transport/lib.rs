@@ -120,6 +120,8 @@ pub struct Connect {
     pub shell: Option<String>,
     /// Settings for becoming another user.
     pub privilege: Privilege,
+    /// Whether the run changes nothing, so that the runner need not look for room for its records.
+    pub only_reads: bool,
 }
 
 /// A way to reach a host.

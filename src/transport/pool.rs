@@ -7,7 +7,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
+use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore, SemaphorePermit};
 
 use super::LinkError;
 use super::channel::Opener;
@@ -17,6 +17,9 @@ use refloat_base::sync::Mutex;
 
 /// The maximum number of concurrent runners per user.
 const RUNNERS: usize = 3;
+
+/// The maximum number of further runners of all users, each for one eager request.
+const OVERFLOW: usize = 5;
 
 type User = Option<String>;
 
@@ -37,6 +40,7 @@ pub(super) struct Pool {
     users: Mutex<HashMap<User, UserSessions>>,
     /// The first runner, once a request has timed out on it. It stays open, since an SSH connection ends with it.
     retired: Mutex<Option<Session>>,
+    overflow: Semaphore,
     terms: RunnerOptions,
     pub(super) shells: Shells,
     patience: Duration,
@@ -64,7 +68,8 @@ impl Pool {
     pub(super) fn new(mut first: Session, terms: RunnerOptions, shells: Shells, patience: Duration) -> Self {
         let boot = boot(&first);
         first.is_first = true;
-        let pool = Self { users: Mutex::default(), retired: Mutex::default(), terms, shells, patience, boot };
+        let overflow = Semaphore::new(OVERFLOW);
+        let pool = Self { users: Mutex::default(), retired: Mutex::default(), overflow, terms, shells, patience, boot };
         pool.users.lock().entry(None).or_default().idle.push(first);
         pool
     }
@@ -121,6 +126,21 @@ impl Pool {
             return Err(LinkError::Channel { reason: "another shell needs a password".to_owned() });
         }
         self.extra(opener.without_login().unwrap_or(opener), user).await
+    }
+
+    /// Opens a runner for one request if all of a user's are busy. `None` if the request must take its turn: like a spare one,
+    /// this runner needs no login or password, and the server may refuse it.
+    pub(super) async fn overflow(&self, opener: &dyn Opener, user: &User) -> Option<(Session, SemaphorePermit<'_>)> {
+        if self.place(user).0.available_permits() > 0 {
+            return None;
+        }
+        let permit = self.overflow.try_acquire().ok()?;
+        if let Some(name) = user
+            && self.shells.prompts(name).await
+        {
+            return None;
+        }
+        Some((self.open(opener.without_login().unwrap_or(opener), user).await.ok()?, permit))
     }
 
     /// Returns a runner to the pool, or stops using it if its stream may be out of sync.

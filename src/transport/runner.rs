@@ -85,6 +85,7 @@ impl RunnerLink {
         let facts = first.hello.facts.clone();
         let (path, root) = (terms.path.clone(), first.hello.spool.clone());
         let name = access.host.clone();
+        let workers = BTreeSet::from_iter((!terms.only_reads).then_some(None));
         let pool = Pool::new(first, terms, Shells::new(access, facts.login.clone(), shell), PATIENCE);
         Self {
             name,
@@ -100,7 +101,7 @@ impl RunnerLink {
             shared: OnceCell::new(),
             bulks: Arc::new(Semaphore::new(BULKS)),
             feeds: Arc::new(Semaphore::new(BULKS)),
-            workers: Mutex::new(BTreeSet::from([None])),
+            workers: Mutex::new(workers),
             running: Mutex::default(),
             tailing: tokio::sync::Mutex::default(),
             finished: AtomicBool::new(false),
@@ -132,6 +133,11 @@ impl RunnerLink {
         let text = ask.text("")?;
         let stdin = quote::stdin(&ask.stdin)?;
         let user = self.user(ask.user.as_deref());
+        if ask.eager
+            && let Some((mut session, _permit)) = self.pool.overflow(&*self.opener, &user).await
+        {
+            return session.ask(&text, &stdin, ask.timeout).await;
+        }
         let mut lease = self.pool.lease(&*self.opener, &user).await?;
         let answer = lease.session.ask(&text, &stdin, ask.timeout).await?;
         self.pool.put(&user, lease);
@@ -405,7 +411,7 @@ impl RunnerLink {
             // a user that sudo refuses has nothing to clean up
             heard &= told || user.is_some() && !owners.contains(&user);
         }
-        for (_, session) in sessions {
+        for (_, session) in sessions.into_iter().filter(|(_, session)| session.has_worked) {
             self.last(Ok(session), "forget", "").await;
         }
         self.opener.close().await;

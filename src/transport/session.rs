@@ -50,13 +50,14 @@ pub(super) struct RunnerOptions {
     pub run: String,
     pub shell: Option<String>,
     pub path: Option<String>,
+    pub only_reads: bool,
 }
 
 impl RunnerOptions {
     /// Steps use the runner's own shell unless the host sets another.
     pub(super) fn new(run: &ids::RunId, connect: &Connect, shell: &str) -> Self {
         let shell = connect.shell.clone().or_else(|| Some(shell.to_owned()));
-        Self { run: run.to_string(), shell, path: connect.path.clone() }
+        Self { run: run.to_string(), shell, path: connect.path.clone(), only_reads: connect.only_reads }
     }
 }
 
@@ -100,6 +101,8 @@ pub(super) struct Session {
     pub(super) in_step: bool,
     /// Whether a request has timed out. A process may outlive that, and print into the next answer.
     pub(super) timed_out: bool,
+    /// Whether it was sent work, and so may have scratch files to remove.
+    pub(super) has_worked: bool,
     /// Whether the connection was made for this runner.
     pub(super) is_first: bool,
     pub(super) hello: Hello,
@@ -117,10 +120,11 @@ impl Session {
         let nonce = ids::nonce();
         let (mut output, mut errors) = (Reader::new(output), Reader::new(errors));
         let head = format!(
-            "set -- {nonce} {} {} {}\n{}\n",
+            "set -- {nonce} {} {} {} {}\n{}\n",
             terms.run,
             word(terms.shell.as_deref().unwrap_or("")),
             word(terms.path.as_deref().unwrap_or("")),
+            if terms.only_reads { "reads" } else { "changes" },
             *RUNNER
         );
         let greeting = async {
@@ -162,6 +166,7 @@ impl Session {
                     number: 0,
                     in_step: true,
                     timed_out: false,
+                    has_worked: false,
                     is_first: false,
                     hello,
                     fence,
@@ -248,6 +253,7 @@ impl Session {
         started: Option<oneshot::Sender<Started>>,
     ) -> Result<(WorkExit, Option<(Vec<u8>, Vec<u8>)>), LinkError> {
         self.next().await?;
+        self.has_worked = true;
         let news = order.fence.filter(|fence| self.fence.as_ref() != Some(fence));
         let fence = news.as_deref().unwrap_or_default();
         let more = [("_W", &*order.scratch), ("_C", &*order.logs), ("_T", fence), ("_G", &*order.shared)];

@@ -12,7 +12,7 @@
 # fds of the loop: 0 requests, 1 frames, 2 nothing, 3 the record of a step (whoever has it open is its living supervisor),
 # 4 standard error of what only looks, 5 and 6 the spool of a step, 7 the requests again, 8 to the warden, 9 the lock
 
-rf_main() { # NONCE RUN SHELL PATH
+rf_main() { # NONCE RUN SHELL PATH reads|changes
   set -fu
   LC_ALL=C; export LC_ALL; unset CDPATH ENV BASH_ENV TMOUT; umask 077 # with TMOUT every `read` of a bash ends after a while
   SHLVL=1; export SHLVL # or a bash that believes itself to be the first shell below an sshd reads ~/.bashrc
@@ -20,7 +20,7 @@ rf_main() { # NONCE RUN SHELL PATH
   _nl='
 '
   _tab='	'
-  _N=$1; _run=$2; _sh=$3
+  _N=$1; _run=$2; _sh=$3; _does=${5-}
   PATH=${4:-${PATH:-/usr/local/bin:/usr/bin:/bin}:/usr/local/sbin:/usr/sbin:/sbin:/usr/local/bin:/usr/bin:/bin}
   export PATH
   _boot=none; { read -r _boot </proc/sys/kernel/random/boot_id; } 2>/dev/null
@@ -80,7 +80,8 @@ rf_loop() {
 # is in one of them already decides, since there may be room by now
 rf_place() {
   if [ "$_h" != / ] && [ -d "$_h" ] && [ -w "$_h" ]; then _home=$_h/.refloat; else _home=/var/tmp/.refloat-$(id -u); fi
-  _root=$_home; _y=; { while IFS=$_tab read -r _x _y _z; do [ "$_x" != Uid: ] || break; done </proc/self/status; } 2>/dev/null
+  _root=$_home; [ "$_does" != reads ] || return 0
+  _y=; { while IFS=$_tab read -r _x _y _z; do [ "$_x" != Uid: ] || break; done </proc/self/status; } 2>/dev/null
   _uid=${_y:-0}
   [ ! -d "$_home/$_run" ] || return 0
   for _x in /run/lock /dev/shm; do
