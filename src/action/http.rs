@@ -61,6 +61,9 @@ struct Fields {
     path: Option<Text<Url>>,
     /// GET by default; anything but GET and HEAD changes something.
     method: Option<Sp<String>>,
+    /// The query of the URL, which is encoded for you. A list repeats a name, and null omits it.
+    #[serde(default)]
+    query: IndexMap<String, OneOrMany<Text<Plain>>>,
     /// Headers; null omits one.
     #[serde(default)]
     headers: IndexMap<String, Text<Plain>>,
@@ -97,8 +100,23 @@ pub(super) const ENTRY: Entry = Entry {
 
 fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
     let fields: Fields = text::decode(tree, diags)?;
-    let Fields { url, api, path, method, headers, body, json, user, password, ca, cert, key, ok_status, idempotent } =
-        fields;
+    let Fields {
+        url,
+        api,
+        path,
+        query,
+        method,
+        headers,
+        body,
+        json,
+        user,
+        password,
+        ca,
+        cert,
+        key,
+        ok_status,
+        idempotent,
+    } = fields;
     let word = method.as_ref().map_or("GET", |method| method.value.as_str());
     let found = METHODS.iter().find(|known| **known == word);
     if let (None, Some(method)) = (found, &method) {
@@ -125,7 +143,7 @@ fn decode(tree: &Tree, diags: &Diagnostics) -> Option<Box<dyn Action>> {
         (None, Some(tree)) => Body::Json(Data::from_tree(&tree)),
         (None, None) => Body::None,
     };
-    let asked = Asked::decode(Parts { url, api, path, headers, user, password, ca, cert, key }, tree, diags);
+    let asked = Asked::decode(Parts { url, api, path, query, headers, user, password, ca, cert, key }, tree, diags);
     Some(Box::new(Http { asked, method: found.unwrap_or(&"GET"), body, ok_status, idempotent }))
 }
 
@@ -209,7 +227,7 @@ impl Action for Http {
                 Some(data.known(cx.scope)?.json_text()?)
             }
         };
-        let to = self.asked.to_rendered(cx.render(self.asked.place())?)?;
+        let to = self.asked.target(cx.scope, &|rendered| cx.visible(rendered))?;
         let files = self.asked.files(cx.scope)?;
         Ok(Box::new(Request {
             sending: Sending { method: self.method, to, headers, body, files },

@@ -103,7 +103,11 @@ pub enum Holes {
 impl Cx<'_> {
     /// Renders a text that is visible on the host. It must contain no unknown value or secret.
     pub fn render<C: InContext>(&self, text: &Text<C>) -> Result<String, EvalError> {
-        let rendered = text.render(self.scope)?;
+        self.visible(text.render(self.scope)?)
+    }
+
+    /// Applies `holes` to a text that is visible on the host.
+    pub(super) fn visible(&self, rendered: Rendered) -> Result<String, EvalError> {
         words::visible(if self.holes == Holes::Anywhere { rendered.sketched() } else { rendered })
     }
 
@@ -120,7 +124,7 @@ impl Cx<'_> {
     /// Renders a command, a word of one, or a path. No empty value may shorten a path in it.
     pub(super) fn command<C: InContext>(&self, text: &Text<C>) -> Result<String, EvalError> {
         let rendered = text.render_paths(self.scope)?.with_empty_variables(&self.login.empty).with_whole_paths()?;
-        words::visible(if self.holes == Holes::Anywhere { rendered.sketched() } else { rendered })
+        self.visible(rendered)
     }
 
     /// Renders an absolute path.

@@ -81,6 +81,12 @@ pub struct Shown {
     pub name: Redacted,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub diff: bool,
+    /// How the probe has ended, such as `exit 1`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ending: Option<Redacted>,
+    /// Whether the probe has failed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub failed: bool,
     /// All of it, if the text is cut.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub whole: Option<BlobRef>,

@@ -43,7 +43,7 @@ impl RunState {
     }
 
     /// The steps, in the order in which they were first opened.
-    pub fn steps(&self) -> impl Iterator<Item = &StepState> {
+    pub fn steps(&self) -> impl DoubleEndedIterator<Item = &StepState> {
         self.steps.values()
     }
 
@@ -155,7 +155,7 @@ impl RunState {
     pub fn possible_changes(&self) -> impl Iterator<Item = &UnitState> {
         self.units().filter(|unit| {
             let of = &unit.start.unit;
-            let reads = || self.step(&of.step, of.phase).is_some_and(|it| matches!(&*it.action, "gather" | "inspect"));
+            let reads = || self.step(&of.step, of.phase).is_some_and(|it| it.gathers() || it.action == "inspect");
             of.phase == Phase::Apply && unit.is_change() && !reads() && !self.is_undone(of)
         })
     }

@@ -512,8 +512,7 @@ impl RunState {
                 step.now().into_iter().for_each(|opening| opening.units.push(start.key));
             }
             let step = self.step(&start.unit.step, start.unit.phase);
-            if start.unit.on.is_some() && !is_hook(&start.unit.step) && step.is_some_and(|step| step.action != "gather")
-            {
+            if start.unit.on.is_some() && !is_hook(&start.unit.step) && step.is_some_and(|step| !step.gathers()) {
                 self.needs_proof();
             }
             let host = start.unit.on.as_deref().unwrap_or_else(|| start.unit.host());

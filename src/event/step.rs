@@ -81,6 +81,11 @@ pub struct Opening {
 }
 
 impl StepState {
+    /// Whether its units only ask probes: it is a `gather` or a `look`.
+    pub fn gathers(&self) -> bool {
+        matches!(self.action.as_str(), "gather" | "look")
+    }
+
     pub fn is_about(&self, host: &str) -> bool {
         self.host_set.contains(host)
     }

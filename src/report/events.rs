@@ -1,6 +1,6 @@
 //! The wording of each event, shared by the plain reporter, the report and the live display.
 
-use super::escape::without_colours;
+use super::shown::{block, shown_view};
 use super::style::{outcome_words, took};
 use refloat_base::clock::Timestamp;
 use refloat_base::exit::Exit;
@@ -183,8 +183,7 @@ fn words(kind: &EventKind, state: &RunState) -> Words {
             Words::new(Mark::Doubt, step, host, "past the point of no return: nothing is undone").with(seen)
         }
         EventKind::Noted { step, text, note: Some(Note::Shown(shown)), .. } => {
-            Words::new(Mark::Fact, step.as_deref().unwrap_or(""), &shown.host, shown.name.as_str())
-                .with_text(&without_colours(text.as_str()))
+            Words(block(&shown_view(step.as_deref().unwrap_or(""), shown, text), Timestamp::default()))
         }
         EventKind::Noted { step, by, text, .. } => {
             let by = by.as_ref().map_or_else(String::new, |by| format!(" by {by}"));

@@ -78,7 +78,7 @@ pub use reporter::Reporter;
 pub use routine::Verbosity;
 pub use run::{Report, timeline};
 pub use runbook::{runbook_json, runbook_markdown, runbook_text};
-pub use shown::shown_lines;
+pub use shown::{shown_lines, shown_view};
 pub use style::Look;
 pub use why::{NoUnit, why, why_json, why_text};
 

@@ -11,6 +11,7 @@ use super::progress_lines::ProgressLines;
 use super::reporter::Reporter;
 use super::routine::Verbosity;
 use super::run::{event_words, when};
+use super::shown::Blocks;
 use super::step_lines::StepLines;
 use super::style::Look;
 use super::summary::Summary;
@@ -25,6 +26,7 @@ pub struct Plain<W> {
     /// None: every event has its line.
     steps: Option<StepLines>,
     progress: Option<(ProgressLines, watch::Receiver<Activity>)>,
+    blocks: Blocks,
     summary: Summary,
     terminal: Option<Look>,
 }
@@ -32,7 +34,7 @@ pub struct Plain<W> {
 impl<W: Write + Send> Plain<W> {
     pub fn new(out: W, verbosity: Verbosity) -> Self {
         let steps = (verbosity == Verbosity::Steps).then(StepLines::default);
-        Self { out, steps, progress: None, summary: Summary::default(), terminal: None }
+        Self { out, steps, progress: None, blocks: Blocks::default(), summary: Summary::default(), terminal: None }
     }
 
     /// Fits the summary on the screen of a terminal.
@@ -56,11 +58,25 @@ impl<W: Write + Send> Plain<W> {
         }
         let _ = self.out.flush();
     }
+
+    fn write_blocks(&mut self) {
+        for mut view in self.blocks.take() {
+            let below = std::mem::take(&mut view.more);
+            let _ = writeln!(self.out, "{} {}", when(&view), event_words(&view));
+            for line in below {
+                let _ = writeln!(self.out, "{}", format!("    {}", escape(&line)).trim_end());
+            }
+        }
+    }
 }
 
 impl<W: Write + Send> Reporter for Plain<W> {
     fn event(&mut self, event: &Event, state: &RunState) {
         self.summary.event(event);
+        if self.blocks.hold(event, state) {
+            return;
+        }
+        self.write_blocks();
         if matches!(event.kind, EventKind::RunClosed(_)) && state.undo_was_refused() {
             // do not repeat an earlier end
             return;
@@ -74,6 +90,9 @@ impl<W: Write + Send> Reporter for Plain<W> {
     }
 
     fn tick(&mut self, now: Timestamp, state: &RunState) {
+        if self.blocks.are_due(now) {
+            self.write_blocks();
+        }
         let progress = self.progress.as_mut().and_then(|(lines, activity)| lines.tick(now, state, &activity.borrow()));
         if let Some(views) = progress.or_else(|| self.steps.as_mut().map(|steps| steps.tick(now, state))) {
             self.write(views, false);

@@ -118,7 +118,7 @@ impl<W: Write + Send> Reporter for Live<W> {
         let look = (self.look)();
         let activity = self.activity.borrow().clone();
         self.panel = panel::lines(&progress(state, &activity, now), look);
-        let lines = if self.history.is_urgent() { self.history.take(look) } else { Vec::new() };
+        let lines = if self.history.is_urgent(now, state) { self.history.take(look) } else { Vec::new() };
         self.draw(&lines);
     }
 

@@ -3,10 +3,10 @@
 use super::escape::escape;
 use super::events::{event_views, unit_step};
 use super::run::{Report, event_words};
-use super::shown::shown_lines;
+use super::shown::{shown_lines, shown_view};
 use refloat_base::ids::RunId;
 use refloat_base::words::bytes;
-use refloat_event::{BlobRef, Event, EventKind, Phase, Stream};
+use refloat_event::{BlobRef, Event, EventKind, Phase, StepState, Stream};
 use refloat_journal::{ARTIFACT, Journal, JournalError};
 use refloat_view::{DownloadView, LiveOutput};
 
@@ -93,11 +93,11 @@ impl Report<'_> {
             kind => {
                 let (step, shown, text) = kind.shown()?;
                 // the text that a command shows is already in its output
-                let gathers = self.state.step(step, Phase::Apply).is_some_and(|step| step.action == "gather");
+                let gathers = self.state.step(step, Phase::Apply).is_some_and(StepState::gathers);
                 (shown.diff || gathers).then_some((
                     step.to_owned(),
                     &*shown.host,
-                    shown.name.to_string(),
+                    shown_view(step, shown, text).label(),
                     shown.whole.as_ref(),
                     text,
                 ))?

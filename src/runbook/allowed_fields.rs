@@ -130,11 +130,27 @@ fn retry(step: &Step, span: Span, diags: &Diagnostics) {
     }
 }
 
+const GOES_ON: &str = "remove it: a look shows each failure and goes on; `gather` is strict";
+
+/// The keys of a `gather` that a look cannot have, each with what to write instead.
+const NOT_ON_LOOK: [(&str, &str); 6] = [
+    ("on_failure", GOES_ON),
+    ("reach", GOES_ON),
+    ("retry", GOES_ON),
+    ("tolerate", GOES_ON),
+    ("show", "remove it: a look is always shown"),
+    ("sensitive", "read a secret with `gather`, which need not show it"),
+];
+
 /// Records the fields of a step that mean nothing for what it does.
 fn without_effect(step: &Step, tree: &Tree, diags: &Diagnostics) {
     // what it does could not be understood
     if matches!(&step.body, Body::Group(members) if members.is_empty()) {
         return;
+    }
+    if step.body.is_look() {
+        let all = NOT_ON_LOOK.into_iter().filter_map(|(key, help)| Some((key, text::key_span(tree, key)?, help)));
+        all.for_each(|(key, span, help)| refuse(step, key, span, Some(help), diags));
     }
     for (key, fits, help) in fields(step) {
         if let (false, Some(span)) = (fits, text::key_span(tree, key)) {

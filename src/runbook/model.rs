@@ -280,7 +280,7 @@ pub enum Body {
     Action(Arc<dyn Action>),
     /// A leaf that touches no host.
     Controller(Arc<dyn ControllerAction>),
-    /// Probes whose values are kept.
+    /// Probes whose values are kept: a `gather` or a `look`.
     Gather(IndexMap<String, Probe>),
     /// Targets chosen now.
     Pick(Vec<Pick>),
@@ -339,11 +339,17 @@ pub enum Judge {
 }
 
 impl Body {
+    /// Whether it shows a person what its probes say, and never fails.
+    pub fn is_look(&self) -> bool {
+        matches!(self, Self::Gather(probes) if probes.values().any(|probe| probe.in_look))
+    }
+
     /// The key under which an author writes it.
     pub fn key(&self) -> &'static str {
         match self {
             Self::Action(action) => action.key(),
             Self::Controller(action) => action.key(),
+            Self::Gather(_) if self.is_look() => "look",
             Self::Gather(_) => "gather",
             Self::Pick(_) => "pick",
             Self::Judge(Judge::Symptom, _) => "symptom",

@@ -59,6 +59,16 @@ const OWN: &[About] = &[
         schema: |g| map_of(&g.subschema_for::<actions::Probe>()),
     },
     About {
+        key: "look",
+        about: "Show what commands and other probes say, also their errors, and save the values as outputs. A text is a command.",
+        effect: "reads, and never fails",
+        example: "id: see\nhosts: web\nlook:\n  usage: df -h /srv/web\n  status: { http: \"http://127.0.0.1:8080/status\", parse: json }\n",
+        schema: |g| {
+            let entry = json_schema!({ "anyOf": [{ "type": "string" }, g.subschema_for::<actions::Probe>()] });
+            json_schema!({ "anyOf": [{ "type": "string" }, map_of(&entry)] })
+        },
+    },
+    About {
         key: "manual",
         about: "Wait for something done by hand; with `done_when`, the run continues once the guards hold.",
         effect: "a gate: nothing is touched",

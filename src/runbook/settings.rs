@@ -122,7 +122,7 @@ impl Filler<'_> {
             Node::List(items) => items.retain_mut(|item| self.below(parent, item)),
             Node::Map(entries) => entries.retain_mut(|(key, value)| match (parent, key.as_str()) {
                 // the keys are the author's names
-                ("gather" | "pick", _) => self.below("", value),
+                ("gather" | "look" | "pick", _) => self.below("", value),
                 // who starts a run does not choose how many must approve it
                 (_, "approvers") => true,
                 // the step `pause` is rendered when it runs

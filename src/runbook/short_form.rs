@@ -7,7 +7,7 @@ use super::schema;
 
 /// The error, if the action cannot be written so.
 pub(super) fn error(key: &str, value: &Tree) -> Option<Diagnostic> {
-    let word = value.value.text().filter(|_| key != "manual")?;
+    let word = value.value.text().filter(|_| !matches!(key, "look" | "manual"))?;
     let example = example(key)?;
     let help = match key {
         "wait" if word.parse::<Dur>().is_ok() => format!("write `pause: {word}`, or for example `{example}`"),

@@ -18,11 +18,11 @@ use refloat_template::{Expr, Plain, Text};
 use refloat_text::{self as text, Dur, Node, OneOrMany, Sp, Tree};
 
 use super::model::{Body, Broken, Flow, Judge, OnFailure, Reach, Step, Use};
-use super::{Gate, Pick, Surroundings, Wait, Watch, allowed_fields, default_hosts, flow, inspect, short_form};
+use super::{Gate, Pick, Surroundings, Wait, Watch, allowed_fields, default_hosts, flow, inspect, look, short_form};
 
 /// Step kinds other than the actions of the registry.
 const OWN: &[&str] =
-    &["gather", "inspect", "pick", "require", "symptom", "wait", "confirm", "ask", "manual", "use", "steps"];
+    &["gather", "look", "inspect", "pick", "require", "symptom", "wait", "confirm", "ask", "manual", "use", "steps"];
 
 /// A step: one action, and when, where and how it runs.
 #[derive(Deserialize, JsonSchema)]
@@ -251,9 +251,9 @@ impl Decoder<'_> {
             besides,
             undo,
             on_failure: fields.on_failure,
-            reach: inner.reach,
+            reach: if body.is_look() && inner.reach == Reach::Required { Reach::BestEffort } else { inner.reach },
             sensitive: fields.sensitive,
-            show: fields.show,
+            show: fields.show || body.is_look(),
             body,
             id,
         };
@@ -313,32 +313,43 @@ impl Decoder<'_> {
         }
     }
 
+    /// The body of a step whose outputs are those of named probes.
+    fn probes(
+        &mut self,
+        id: &str,
+        entries: impl IntoIterator<Item = (Sp<String>, Tree)>,
+        decode: fn(&Tree, &Diagnostics) -> Option<Probe>,
+    ) -> Body {
+        let mut probes = IndexMap::new();
+        for (name, tree) in entries {
+            if !text::is_snake(&name.value) {
+                self.diags.push(text::not_snake(&name));
+            }
+            match decode(&tree, self.diags) {
+                Some(probe) => {
+                    probes.insert(name.value, probe);
+                }
+                None => self.add_outputs(id, vec![name.value]),
+            }
+        }
+        Body::Gather(probes)
+    }
+
     fn body(&mut self, key: &Sp<String>, tree: &Tree, id: &str, inner: &Outer) -> Option<Body> {
         let diags = self.diags;
         if let Some(error) = short_form::error(&key.value, tree) {
             diags.push(error);
             return None;
         }
-        if tree.value.says_nothing() && matches!(key.value.as_str(), "gather" | "pick" | "steps") {
+        if tree.value.says_nothing() && matches!(key.value.as_str(), "gather" | "look" | "pick" | "steps") {
             diags.error("nothing-here", tree.span, format!("`{}` is empty", key.value));
         }
         Some(match key.value.as_str() {
             "gather" => {
                 let entries: IndexMap<Sp<String>, Tree> = text::decode(tree, diags)?;
-                let mut probes = IndexMap::new();
-                for (name, tree) in entries {
-                    if !text::is_snake(&name.value) {
-                        diags.push(text::not_snake(&name));
-                    }
-                    match Probe::decode_whole(&tree, diags) {
-                        Some(probe) => {
-                            probes.insert(name.value, probe);
-                        }
-                        None => self.add_outputs(id, vec![name.value]),
-                    }
-                }
-                Body::Gather(probes)
+                self.probes(id, entries, Probe::decode_whole)
             }
+            "look" => self.probes(id, look::entries(tree, diags)?, look::entry),
             "inspect" => {
                 let Some(own) = Inspect::decode(id, tree, &self.inspections, diags).map(Arc::new) else {
                     self.broken.steps.insert(tree.get("as").and_then(|id| id.text()).unwrap_or("server").to_owned());

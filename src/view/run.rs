@@ -250,6 +250,12 @@ pub struct ShownView {
     pub name: String,
     /// Whether the text is a diff.
     pub diff: bool,
+    /// How the probe has ended, such as `exit 1`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ending: Option<String>,
+    /// Whether the probe has failed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub failed: bool,
     /// The text. If it is cut, its last line says where the whole is.
     pub text: String,
 }
@@ -257,7 +263,12 @@ pub struct ShownView {
 impl ShownView {
     /// `disk on web-1, web-2: stdout`.
     pub fn heading(&self) -> String {
-        format!("{} on {}: {}", self.step, host_list(&self.hosts, 400), self.name)
+        format!("{} on {}: {}", self.step, host_list(&self.hosts, 400), self.label())
+    }
+
+    /// Its name, and how it has ended: `usage (exit 1)`.
+    pub fn label(&self) -> String {
+        self.ending.as_ref().map_or_else(|| self.name.clone(), |ending| format!("{} ({ending})", self.name))
     }
 }
 

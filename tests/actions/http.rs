@@ -60,6 +60,31 @@ fn a_request_is_sent_once_and_its_answer_is_read() {
 }
 
 #[test]
+fn query_is_encoded() {
+    let (port, requests) = server(&[JSON, JSON]);
+    let query = r#"{ query: 'sum by (job) (up{job=~"a.+"}) == 0', 'match[]': [ a&b, '{{host.name}} é' ], limit: 5, gone: '{{null}}' }"#;
+    let request = |url: &str| format!("{{ url: 'http://127.0.0.1:{port}{url}', query: {query} }}");
+    let (action, probe) = (request("/q"), request("/q?x=1"));
+    let steps =
+        format!("  - {{ hosts: a, http: {action} }}\n  - {{ hosts: a, look: {{ up: {{ http: {probe} }} }} }}\n");
+    let bench = Bench::new();
+    bench.run(&steps).well(&["ok", "ok"]);
+    let encoded = "query=sum%20by%20%28job%29%20%28up%7Bjob%3D~%22a.%2B%22%7D%29%20%3D%3D%200\
+                   &match%5B%5D=a%26b&match%5B%5D=a%20%C3%A9&limit=5 HTTP/1.1";
+    for begin in ["GET /q?", "GET /q?x=1&"] {
+        let sent = requests.recv().expect("a request");
+        assert!(sent.starts_with(&format!("{begin}{encoded}")), "{sent}");
+    }
+}
+
+#[test]
+fn blank_in_a_url_suggests_query() {
+    let ran = Bench::new().run("  - { hosts: a, look: { up: { http: 'http://{{host.address}}/q?query=up == 0' } } }\n");
+    assert_eq!(ran.code, Some(3), "{}", ran.shown);
+    ran.failed("write it below `query`");
+}
+
+#[test]
 fn a_request_without_an_answer_is_unknown_and_one_that_never_left_failed() {
     let (port, requests) = server(&["503 No\r\ncontent-length: 4\r\n\r\nbusy", "", ""]);
     let post = |port: u16| {

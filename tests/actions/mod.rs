@@ -18,6 +18,7 @@ mod http;
 mod inspect;
 mod kill_after;
 mod links;
+mod looks;
 mod openrc;
 pub mod over_ssh;
 mod parts;

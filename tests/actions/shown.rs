@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use crate::support::TestEnv;
+use crate::support::{Capture as _, TestEnv};
 
 const LOOK: &str = r#"runbook: a/look
 risk: read-only
@@ -48,5 +48,34 @@ fn a_command_shows_both_streams_also_when_it_fails() {
     let said = env.ends(1, "run r.yaml -i i.yaml").out;
     assert!(said.contains("stdout | 4711") && said.contains("stderr | 4712"), "{said}");
     env.write("r.yaml", &format!("runbook: a/b\nrisk: read-only\nsteps: [ {step} ]\n"));
-    assert!(env.ends(3, "validate r.yaml").err.contains("`gather:"));
+    assert!(env.ends(3, "validate r.yaml").err.contains("`look:"));
+}
+
+#[test]
+fn failed_gather_shows_all_answers_and_errors() {
+    let env = TestEnv::with_runbook(
+        "runbook: a/b
+risk: read-only
+steps:
+  - hosts: a-1
+    show: true
+    gather:
+      fails: { command: 'expr 4700 + 11 >&2; exit 3' }
+      warns: { command: 'expr 4700 + 12; expr 4700 + 13 >&2' }
+      denied: { command: 'expr 4700 + 14 >&2; exit 1', optional: true }
+      absent: { read: /no/such/file, optional: true }
+",
+    )
+    .folded();
+    for (succeeds, line) in
+        [(false, "check r.yaml -i i.yaml"), (false, "run r.yaml -i i.yaml"), (true, "report --shown")]
+    {
+        let said = env.line(line).capture();
+        assert_eq!(said.success(), succeeds, "{said:?}");
+        for wanted in
+            ["fails (exit 3", "stderr: 4711", "4712\n", "stderr: 4713", "stderr: 4714", "absent (/no/such/file"]
+        {
+            assert!(said.out.contains(wanted), "{line}: {wanted:?} is not in {}", said.out);
+        }
+    }
 }

@@ -18,7 +18,8 @@ fn project(sshd: &Sshd, hosts: usize, steps: &str) -> TestEnv {
     }
     env.write("inventory.yaml", &inventory);
     let steps = steps.replace("HOME", &sshd.path("home").display().to_string());
-    env.write("book.yaml", &format!("runbook: test/costs\nrisk: reversible\nsteps:\n{steps}"));
+    let risk = if steps.contains("look:") { "read-only" } else { "reversible" };
+    env.write("book.yaml", &format!("runbook: test/costs\nrisk: {risk}\nsteps:\n{steps}"));
     env
 }
 
@@ -76,6 +77,13 @@ fn a_command_takes_three_round_trips_and_a_further_one_takes_one() {
     let step = |n: usize| format!("  - {{ id: s{n}, hosts: all, run: 'true', undo: none, why: counted }}\n");
     assert_eq!(cost(&sshd, &step(0)), ("lock run leave".to_owned(), 9));
     assert_eq!(cost(&sshd, &[step(0), step(1), step(2)].concat()), ("lock run run run leave".to_owned(), 11));
+}
+
+#[test]
+fn look_takes_no_lock_and_leaves_nothing() {
+    let Some(sshd) = counting() else { return };
+    assert_eq!(cost(&sshd, "  - { hosts: all, look: 'true' }\n"), ("ask".to_owned(), 4));
+    assert!(!sshd.path("home/.refloat").exists());
 }
 
 #[test]

@@ -3,7 +3,7 @@
 use futures_util::future::join_all;
 
 use crate::fleet::{Fleet, Placement};
-use crate::probe::{Found, Lack, Probe, ProbeError, Readers};
+use crate::probe::{Found, Heard, Lack, Probe, ProbeError, Readers};
 use crate::words::clip;
 use refloat_template::{EvalError, Expr, Value};
 
@@ -134,6 +134,17 @@ pub async fn ask(
     placement: &Placement,
     readers: Readers<'_>,
 ) -> Result<Found, ProbeError> {
+    listen(probe, fleet, placement, readers, &mut None).await
+}
+
+/// Like [`ask`], and leaves the raw answer in `heard`, if there is one.
+pub async fn listen(
+    probe: &Probe,
+    fleet: &dyn Fleet,
+    placement: &Placement,
+    readers: Readers<'_>,
+    heard: &mut Option<Heard>,
+) -> Result<Found, ProbeError> {
     let placement = place(probe, fleet, placement)?;
     let link = fleet.link(&placement.executor)?;
     let login = fleet.login(&placement).map_err(|why| match why.waits_for() {
@@ -141,7 +152,7 @@ pub async fn ask(
         None => ProbeError::Unasked(why.to_string()),
     })?;
     let scope = fleet.scope(Some(&placement.subject), None);
-    probe.ask(link.look(), &login, &*scope, readers).await
+    probe.listen(link.look(), &login, &*scope, readers, heard).await
 }
 
 /// An absent result fails a guard; any other error leaves it unknown.

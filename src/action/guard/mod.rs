@@ -18,6 +18,6 @@ mod tests;
 pub(crate) use decode::KINDS;
 pub(crate) use down::SIMULATED;
 pub(crate) use fields::{CountFields, EveryFields, Fields, ValueFields};
-pub use judge::{ask, judge};
+pub use judge::{ask, judge, listen};
 pub use judgement::{Judgement, Seen, Truth, What, after_message, sentence};
 pub use model::{Amount, Guard, GuardKind, Members, Ports};

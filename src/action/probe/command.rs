@@ -4,17 +4,19 @@ use crate::command::plain_words;
 use crate::script_file::Shebang;
 use crate::words::{clip, known, seconds, shell_name, visible};
 use refloat_base::words::last_segment;
-use refloat_template::Value;
+use refloat_template::{Scope, ShellScript, Value};
 use refloat_transport::Answer;
 
 use super::answer::{self, Asking, FOR_AUTHOR, Found, Lack, ProbeError};
-use super::model::Command;
+use super::heard::Heard;
+use super::model::{Command, Probe};
 use super::parse::Parse;
 use crate::{Output, errexit};
 
 pub(super) async fn ask(
     command: &Command,
     Asking { probe, look, login, scope }: Asking<'_>,
+    heard: &mut Option<Heard>,
 ) -> Result<Found, ProbeError> {
     let mut ask = login.command(probe.timeout);
     ask.cwd = ask.cwd.or(login.folder.clone());
@@ -41,11 +43,23 @@ pub(super) async fn ask(
         ask.shell = Some(shell.render(scope).and_then(visible).and_then(shell_name)?);
     }
     ask.prelude = errexit::prelude(&ask.script);
+    ask.eager = probe.in_look;
     let mut answer = look.ask(&ask).await?;
-    if answer.timed_out {
-        return Err(ProbeError::Unasked(format!("no answer within {}", seconds(probe.timeout))));
-    }
-    let note = if errexit::stopped(&ask.script, answer.exit, &mut answer.stderr) { errexit::NOTE } else { "" };
+    let is_stopped = errexit::stopped(&ask.script, answer.exit, &mut answer.stderr);
+    let note = if is_stopped { errexit::NOTE } else { "" };
+    let (found, ending) = if answer.timed_out {
+        let late = format!("no answer within {}", seconds(probe.timeout));
+        let ending = format!("timed out after {}, exit {}", seconds(probe.timeout), answer.exit);
+        (Err(ProbeError::Unasked(late)), ending)
+    } else {
+        (found(probe, &answer, note, scope), format!("exit {}{note}", answer.exit))
+    };
+    let failed = answer.timed_out || !probe.ok.exit_codes().contains(&answer.exit);
+    *heard = Some(Heard { ending, failed, stdout: answer.stdout, stderr: answer.stderr });
+    found
+}
+
+fn found(probe: &Probe, answer: &Answer, note: &str, scope: &dyn Scope) -> Result<Found, ProbeError> {
     let stdout = Output::new(&answer.stdout);
     let success = probe.ok.exit_codes().contains(&answer.exit);
     // the output of a failed command need not match or parse
@@ -55,7 +69,7 @@ pub(super) async fn ask(
         probe.parse.as_ref().unwrap_or(&Parse::Text).read(&stdout).unwrap_or(Value::Null)
     };
     let lack = (!success && never_ran(answer.exit)).then_some(Lack::Unasked);
-    Ok(Found { success, seen: seen(&answer) + note, result: result(&answer, value), lack })
+    Ok(Found { success, seen: seen(answer) + note, result: result(answer, value), lack })
 }
 
 /// Commands whose exit code is part of their answer, as the words that begin them. `*` is any word.
@@ -101,6 +115,17 @@ pub(super) fn doubt(command: &Command, found: &Found) -> Option<String> {
     // `||` may handle the missing program
     let has_no_fallback = matches!(command, Command::Shell { text, .. } if !text.source().contains("||"));
     stderr?.lines().find(is_missing).filter(|_| has_no_fallback).map(clip)
+}
+
+/// The error that a command with a pipe has printed. Its exit code is only that of the pipe's end.
+pub(super) fn error_in_pipe(command: &Command, found: &Found) -> Option<String> {
+    let (Command::Shell { text, .. }, Value::Map(result)) = (command, &found.result) else { return None };
+    if result.get("stderr")?.as_str().is_some_and(|stderr| stderr.trim().is_empty()) {
+        return None;
+    }
+    let habits = ShellScript::of_template(text.source()).habits();
+    let has_pipe = habits.iter().any(|habit| habit.code == "hidden-exit-code");
+    has_pipe.then(|| "a command in its pipe printed an error".to_owned())
 }
 
 /// Whether a command ended without an answer: it could not start, a signal or `timeout` ended it, or ssh could not connect.

@@ -6,12 +6,14 @@ use refloat_http::Exchange;
 use refloat_template::Value;
 
 use super::answer::{self, Asking, FOR_AUTHOR, Found, Lack, ProbeError};
+use super::heard::Heard;
 use super::parse::Parse;
 use crate::Output;
 
 pub(super) async fn ask(
     request: &Asked,
     Asking { probe, look, login, scope }: Asking<'_>,
+    heard: &mut Option<Heard>,
 ) -> Result<Found, ProbeError> {
     let to = request.to(scope)?;
     let (headers, files) = (request.headers(scope)?, request.files(scope)?);
@@ -25,8 +27,10 @@ pub(super) async fn ask(
         }
     })?;
     let Exchange { url, status, headers, body, bytes, there } = answer;
-    let output = Output::new(&bytes);
     let success = reach::is_ok(status, &probe.ok.status);
+    let ending = format!("status {status}");
+    let output =
+        Output::new(&heard.insert(Heard { ending, failed: !success, stdout: bytes, stderr: Vec::new() }).stdout);
     let lack = lack(status).filter(|_| !success);
     let value = if success {
         answer::understood(probe, &output, false, scope).map_err(|error| match error.lack() {

@@ -1,4 +1,4 @@
-//! Probes: the read-only questions of `gather`, guards, `wait`, `done_when` and `verify`. All kinds share the same
+//! Probes: the read-only questions of `gather`, `look`, guards, `wait`, `done_when` and `verify`. All kinds share the same
 //! options, and each kind has one file.
 //!
 //! A probe gets an answer, finds its subject absent ([`ProbeError::Absent`]), or cannot be asked
@@ -10,6 +10,7 @@ mod command;
 mod describe;
 mod disk;
 pub mod fact;
+mod heard;
 mod http;
 mod model;
 mod parse;
@@ -23,6 +24,7 @@ mod tabular;
 mod valid;
 
 pub use answer::{FOR_AUTHOR, Found, Lack, ProbeError};
+pub use heard::Heard;
 pub(crate) use model::{CommandFields, Fields, KINDS, RequestFields};
 pub use model::{PROBE_KEYS, Probe, ProbeKind};
 pub(crate) use parse::WORDS as PARSE_WORDS;
@@ -46,12 +48,24 @@ impl Probe {
         scope: &dyn Scope,
         readers: Readers<'_>,
     ) -> Result<Found, ProbeError> {
+        self.listen(look, login, scope, readers, &mut None).await
+    }
+
+    /// Like [`Self::ask`], and leaves the raw answer in `heard`, if there is one.
+    pub async fn listen(
+        &self,
+        look: &dyn HostReader,
+        login: &Login,
+        scope: &dyn Scope,
+        readers: Readers<'_>,
+        heard: &mut Option<Heard>,
+    ) -> Result<Found, ProbeError> {
         let asking = answer::Asking { probe: self, look, login, scope };
         let found = match &self.kind {
-            ProbeKind::Command(command) => command::ask(command, asking).await,
+            ProbeKind::Command(command) => command::ask(command, asking, heard).await,
             ProbeKind::Read(path) => read::ask(path, asking).await,
             ProbeKind::Path(path) => path::ask(path, readers.want("sha256"), asking).await,
-            ProbeKind::Http(request) => http::ask(request, asking).await,
+            ProbeKind::Http(request) => http::ask(request, asking, heard).await,
             ProbeKind::Port(address) => port::ask(address, asking).await,
             ProbeKind::Service(name) => service::ask(name, asking).await,
             ProbeKind::Process(name) => process::ask(name, asking).await,
@@ -84,6 +98,16 @@ impl Probe {
         command::doubt(command, found).filter(|_| !judged && !self.optional)
     }
 
+    /// The reason to distrust an entry of a look that has exited with 0. No lint warns of its pipes, so their errors count.
+    pub fn hidden_failure(&self, found: &Found) -> Option<String> {
+        let ProbeKind::Command(command) = &self.kind else { return None };
+        let is_judged = self.value.iter().any(|reader| self.kind.judges(reader));
+        if !self.in_look || !found.success || is_judged {
+            return None;
+        }
+        command::doubt(command, found).or_else(|| command::error_in_pipe(command, found))
+    }
+
     /// Whether a command that should print JSON, such as the client of a service, failed and printed none, and no
     /// reader checks how it failed.
     pub fn is_unanswered(&self, found: &Found, readers: &[Expr]) -> bool {
@@ -110,12 +134,13 @@ impl Probe {
     }
 
     /// Whether `gather` keeps the result. A `value` that reads the status or exit code accepts any, unless `ok_status`
-    /// or `ok_codes` is set.
+    /// or `ok_codes` is set. To a look, a stopped service or a closed port is an answer.
     pub fn keeps(&self, found: &Found) -> bool {
         let wants_any = self.ok.status.is_empty()
             && self.ok.codes.is_empty()
             && self.value.as_ref().is_some_and(|value| model::reads(value, &["status", "exit"]));
-        found.success || wants_any || self.keeps_unknown()
+        let describes = self.in_look && self.kind.main_field().is_none();
+        found.success || wants_any || describes || self.keeps_unknown()
     }
 
     /// Whether `gather` keeps a value with unknown parts. A fact has its `error` for that.

@@ -84,6 +84,8 @@ pub struct Probe {
     pub matches: Option<Text<Regex>>,
     /// Whether an absent subject counts as an answer.
     pub optional: bool,
+    /// Whether it is an entry of a `look`, which shows a failure and goes on.
+    pub in_look: bool,
     pub timeout: Duration,
     /// The host that runs the probe instead of its subject.
     pub from: Option<Selector>,
@@ -234,6 +236,9 @@ pub(crate) struct RequestFields {
     path: Option<Text<Url>>,
     /// GET: a probe only reads.
     method: Option<Sp<String>>,
+    /// The query of the URL, which is encoded for you. A list repeats a name, and null omits it.
+    #[serde(default)]
+    query: IndexMap<String, OneOrMany<Text<Plain>>>,
     /// Headers; null omits one.
     #[serde(default)]
     headers: IndexMap<String, Text<Plain>>,
@@ -277,6 +282,11 @@ impl Probe {
     /// Whether a map has a key that selects a kind of probe.
     pub fn is_one(tree: &Tree) -> bool {
         KINDS.iter().any(|key| tree.get(key).is_some())
+    }
+
+    /// Whether a key selects a kind of probe.
+    pub fn is_kind(key: &str) -> bool {
+        KINDS.contains(&key)
     }
 
     /// Decodes the probe keys of a map, and leaves other keys to the caller. `None` after a reported error.
@@ -329,6 +339,7 @@ impl Probe {
             value: fields.value,
             matches: fields.matches,
             optional: fields.optional,
+            in_look: false,
             timeout: stretch(fields.timeout.map_or(timeout, |d| d.value.0)),
             from: fields.from.as_ref().map(|tree| Selector::decode_anyway(tree, diags)),
             ok,
@@ -375,6 +386,11 @@ impl Probe {
             Command::Script { source, stdin, shell, .. } => (Program::Script(source), shell.as_ref(), stdin),
         };
         Some(Invoked { program, shell, stdin: stdin.as_ref(), ok_codes: self.ok.exit_codes(), provides: &[] })
+    }
+
+    /// Its shell command, as written.
+    pub fn shell_text(&self) -> Option<&str> {
+        if let ProbeKind::Command(Command::Shell { text, .. }) = &self.kind { Some(text.source()) } else { None }
     }
 
     /// The script file that it runs, if any.
@@ -502,9 +518,9 @@ impl Command {
 /// Decodes a URL or a map.
 fn request(tree: &Tree, ok: &mut Success, diags: &Diagnostics) -> Option<Asked> {
     if !matches!(tree.value, Node::Map(_)) {
-        return text::decode(tree, diags).map(Asked::url);
+        return text::decode(tree, diags).inspect(|url| crate::reach::check_blanks(url, diags)).map(Asked::url);
     }
-    let RequestFields { url, api, path, method, headers, user, password, ca, cert, key, ok_status } =
+    let RequestFields { url, api, path, query, method, headers, user, password, ca, cert, key, ok_status } =
         text::decode(tree, diags)?;
     ok.add_status(ok_status, diags);
     if let Some(method) = method.filter(|m| m.value != "GET") {
@@ -512,7 +528,7 @@ fn request(tree: &Tree, ok: &mut Success, diags: &Diagnostics) -> Option<Asked> 
             .error("probe-changes", method.span, format!("a probe only reads: method {} is not allowed", method.value))
             .help("a request that changes something is a step: use the action `http`");
     }
-    Some(Asked::decode(Parts { url, api, path, headers, user, password, ca, cert, key }, tree, diags))
+    Some(Asked::decode(Parts { url, api, path, query, headers, user, password, ca, cert, key }, tree, diags))
 }
 
 impl ProbeKind {

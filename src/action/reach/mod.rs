@@ -17,7 +17,7 @@ pub(crate) use api::Product;
 pub use api::url_variables;
 pub(crate) use error::{Unanswered, Why};
 pub use request::Asked;
-pub(crate) use request::{Parts, Sending, To, is_ok, slash_hint, statuses, url_or_api};
+pub(crate) use request::{Parts, Sending, To, check_blanks, is_ok, slash_hint, statuses, url_or_api};
 pub(crate) use tls::Files;
 
 use crate::simulated::{Simulated, bad, cat};

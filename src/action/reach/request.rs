@@ -9,7 +9,7 @@ use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::nearest::nearest;
 use refloat_base::span::Span;
 use refloat_http::is_url;
-use refloat_template::{AnyText, EvalError, Plain, Rendered, Scope, Text, Url};
+use refloat_template::{AnyText, EvalError, Plain, Rendered, Scope, Text, Url, percent};
 use refloat_text::{self as text, Node, OneOrMany, Sp, Tree};
 
 use super::api::{PRODUCTS, Product};
@@ -52,6 +52,8 @@ pub struct Asked {
     product: Option<&'static Product>,
     /// The URL, or the path of the product.
     place: Text<Url>,
+    /// The names and values of `query`, not encoded.
+    query: Vec<(String, Text<Plain>)>,
     headers: IndexMap<String, Text<Plain>>,
     user: Option<Text<Plain>>,
     password: Option<Text<Plain>>,
@@ -65,6 +67,7 @@ pub(crate) struct Parts {
     pub url: Option<Text<Url>>,
     pub api: Option<Sp<String>>,
     pub path: Option<Text<Url>>,
+    pub query: IndexMap<String, OneOrMany<Text<Plain>>>,
     pub headers: IndexMap<String, Text<Plain>>,
     pub user: Option<Text<Plain>>,
     pub password: Option<Text<Plain>>,
@@ -79,6 +82,7 @@ impl Asked {
         Self {
             product: None,
             place: url,
+            query: Vec::new(),
             headers: IndexMap::new(),
             user: None,
             password: None,
@@ -90,7 +94,7 @@ impl Asked {
 
     /// Combines and validates the keys. Missing keys get placeholders, so that the rest is checked too.
     pub(crate) fn decode(parts: Parts, tree: &Tree, diags: &Diagnostics) -> Self {
-        let Parts { url, api, path, headers, user, password, ca, cert, key } = parts;
+        let Parts { url, api, path, query, headers, user, password, ca, cert, key } = parts;
         check_headers(&headers, diags);
         let at = |key: &str| text::key_span(tree, key).unwrap_or(tree.span);
         if key.is_some() && cert.is_none() {
@@ -133,18 +137,23 @@ impl Asked {
                 (None, nothing())
             }
         };
-        Self { product, place, headers, user, password, ca, cert, key }
+        check_blanks(&place, diags);
+        let query = query.into_iter().flat_map(|(name, values)| std::iter::repeat(name).zip(values.0)).collect();
+        Self { product, place, query, headers, user, password, ca, cert, key }
     }
 
     pub(crate) fn texts<'a>(&'a self, visit: &mut dyn FnMut(&'a dyn AnyText)) {
         visit(&self.place);
+        self.query.iter().for_each(|(_, text)| visit(text));
         self.user.iter().chain(&self.password).for_each(|text| visit(text));
         self.headers.values().chain(&self.ca).chain(&self.cert).chain(&self.key).for_each(|text| visit(text));
     }
 
     /// Describes the unrendered target.
     pub(crate) fn describe(&self) -> String {
-        self.product.map_or_else(|| written(&self.place), |product| product.words(&written(&self.place)))
+        let place = self.product.map_or_else(|| written(&self.place), |product| product.words(&written(&self.place)));
+        let query: Vec<String> = self.query.iter().map(|(name, text)| format!("{name} = {}", written(text))).collect();
+        if query.is_empty() { place } else { format!("{place} ({})", query.join(", ")) }
     }
 
     /// Whether it reads a secret from a secret store.
@@ -157,19 +166,29 @@ impl Asked {
         self.product.is_none().then_some(&self.place)
     }
 
-    /// Renders the target for display.
+    /// Renders the target for display, with a query that people can read.
     pub(crate) fn shown(&self, scope: &dyn Scope) -> Result<Rendered, EvalError> {
-        let rendered = self.place.render(scope)?;
-        let text = self.product.map_or_else(|| rendered.text.clone(), |product| product.words(&rendered.text));
-        Ok(Rendered { text, ..rendered })
+        let (rendered, query) = (self.place.render(scope)?, self.query(scope)?);
+        let secret = rendered.secret || query.iter().any(|(_, value)| value.secret);
+        let pairs: Vec<String> = query.iter().map(|(name, value)| format!("{name}={}", value.text)).collect();
+        let place = with_query(&rendered.text, &pairs);
+        let text = self.product.map_or_else(|| place.clone(), |product| product.words(&place));
+        Ok(Rendered { text, secret, ..rendered })
     }
 
     pub(crate) fn to(&self, scope: &dyn Scope) -> Result<To, EvalError> {
-        self.to_rendered(visible(self.place.render(scope)?)?)
+        self.target(scope, &visible)
     }
 
-    /// Builds the target from the rendered URL or path.
-    pub(crate) fn to_rendered(&self, place: String) -> Result<To, EvalError> {
+    /// Renders the target. `text` accepts or refuses each rendered part of it.
+    pub(crate) fn target(
+        &self,
+        scope: &dyn Scope,
+        text: &dyn Fn(Rendered) -> Result<String, EvalError>,
+    ) -> Result<To, EvalError> {
+        let pair = |(name, value)| Ok(format!("{}={}", percent(name), percent(&text(value)?)));
+        let pairs: Vec<String> = self.query(scope)?.into_iter().map(pair).collect::<Result<_, EvalError>>()?;
+        let place = with_query(&text(self.place.render(scope)?)?, &pairs);
         match self.product {
             Some(product) => Ok(To::Api(product, place)),
             None if is_url(&place) => Ok(To::Url(place)),
@@ -177,8 +196,13 @@ impl Asked {
         }
     }
 
-    pub(crate) fn place(&self) -> &Text<Url> {
-        &self.place
+    /// Renders the query, and omits values that are null.
+    fn query(&self, scope: &dyn Scope) -> Result<Vec<(&str, Rendered)>, EvalError> {
+        let mut query = Vec::new();
+        for (name, text) in &self.query {
+            query.extend(text.render_unless_null(scope)?.map(|value| (name.as_str(), value)));
+        }
+        Ok(query)
     }
 
     /// Renders the headers, and omits those that are null.
@@ -214,6 +238,32 @@ impl Asked {
             None => Ok(None),
         };
         Ok(Files { ca: file(&self.ca)?, cert: file(&self.cert)?, key: file(&self.key)?, ..Files::default() })
+    }
+}
+
+/// Adds pairs such as `a=1` to the query of a URL or path.
+fn with_query(place: &str, pairs: &[String]) -> String {
+    if pairs.is_empty() {
+        return place.to_owned();
+    }
+    let (before, fragment) = place.split_at(place.find('#').unwrap_or(place.len()));
+    let sign = match before.split_once('?') {
+        None => "?",
+        Some((_, own)) if own.is_empty() || own.ends_with('&') => "",
+        Some(_) => "&",
+    };
+    format!("{before}{sign}{}{fragment}", pairs.join("&"))
+}
+
+/// Reports a query that is written into a URL with its blanks, since no request can be sent there.
+pub(crate) fn check_blanks(url: &Text<Url>, diags: &Diagnostics) {
+    let Sp { value, span } = url.source();
+    let mut pieces = value.trim().split("{{");
+    let first = pieces.next();
+    let written: String = first.into_iter().chain(pieces.filter_map(|piece| Some(piece.split_once("}}")?.1))).collect();
+    if written.split_once('?').is_some_and(|(_, query)| query.contains(' ')) && !url.is_literal() {
+        let help = "write it below `query`, which encodes it: `{ url: …, query: { query: up == 0 } }`";
+        diags.push_slip(Diagnostic::error("wrong-value", *span, "the query of this URL has a blank").help(help));
     }
 }
 

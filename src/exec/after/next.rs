@@ -75,7 +75,7 @@ pub(crate) fn has_to_retry(state: &RunState) -> bool {
         let outcome = state.last_attempt(of).and_then(|last| Some(&last.end.as_ref()?.outcome));
         let passed = |stage: &Stage| matches!(stage, Stage::Closed { outcome, .. } if outcome.is_good());
         matches!(outcome, Some(Outcome::Failed { .. } | Outcome::TimedOut { .. } | Outcome::Cancelled { .. }))
-            && state.step(&of.step, of.phase).is_some_and(|step| step.action != "gather" && !passed(&step.stage))
+            && state.step(&of.step, of.phase).is_some_and(|step| !step.gathers() && !passed(&step.stage))
     };
     state.units().any(|unit| stands_failed(unit) || state.is_undone(&unit.start.unit))
 }

@@ -192,19 +192,19 @@ impl Check<'_> {
                 let hosts = [placement.subject.as_str(), placement.executor.as_str()];
                 // the current value is useless if an earlier step changes it
                 let until = run.decided_by(hosts, probe.kind.observes());
-                let value = match &until {
+                let reading = match &until {
                     Some(_) => None,
-                    None => Some(self.run.guards().surface(self.at, step).value(name, probe, placement).await),
+                    None => Some(self.run.guards().surface(self.at, step).read(name, probe, placement).await),
                 };
-                (name.as_str(), until, value)
+                (name.as_str(), until, reading)
             }))
         }));
         let found = self.run.cancel.unless_stopped(found).await?;
         let mut kept: Option<&str> = None;
-        for (placement, found) in placements.iter().zip(found) {
+        for (placement, found) in placements.iter().zip(&found) {
             let (host, id) = (placement.subject.as_str(), &step.id.value);
-            let failure = found.iter().find_map(|(name, _, value)| {
-                let error = value.as_ref()?.as_ref().err().filter(|error| error.waits_for().is_none())?;
+            let failure = found.iter().find_map(|(name, _, reading)| {
+                let error = reading.as_ref()?.value.as_ref().err().filter(|error| error.waits_for().is_none())?;
                 Some(self.run.guards().surface(self.at, step).failure(&probes[*name], error, host).prefixed(name))
             });
             if let Some(why) = failure.filter(|_| on_failure(step) == Some(OnFailure::Continue)) {
@@ -217,21 +217,25 @@ impl Check<'_> {
             if counts {
                 self.at.scope.foresee(id, host);
             }
-            for (name, until, value) in found {
-                match (until, value) {
+            for &(name, ref until, ref reading) in found {
+                match (until, reading.as_ref().map(|reading| &reading.value)) {
                     (None, Some(Ok(value))) => {
                         let told = || {
                             let json = value.to_json().to_string();
                             if self.dry.whole_values { json } else { clip(&json) }
                         };
-                        read.push(format!("{name} = {}", if step.sensitive { NOT_SHOWN.to_owned() } else { told() }));
-                        show::value(&self.run.log, step, host, name, &value).await?;
+                        if !step.body.is_look() {
+                            read.push(format!(
+                                "{name} = {}",
+                                if step.sensitive { NOT_SHOWN.to_owned() } else { told() }
+                            ));
+                        }
                         if counts {
-                            outputs::found(self.run.redactor(), self.at, step, host, name, value);
+                            outputs::found(self.run.redactor(), self.at, step, host, name, value.clone());
                         }
                     }
                     (None, Some(Err(error))) => {
-                        let why = self.run.guards().surface(self.at, step).failure(&probes[name], &error, host);
+                        let why = self.run.guards().surface(self.at, step).failure(&probes[name], error, host);
                         let why = if error.is_of_the_link() { why } else { why.prefixed(name) };
                         let reason = why.redact(self.run.redactor());
                         against.push(match error.waits_for() {
@@ -240,7 +244,7 @@ impl Check<'_> {
                         });
                     }
                     (until, _) => {
-                        let until = until.unwrap_or_else(|| id.clone());
+                        let until = until.as_ref().unwrap_or(id).clone();
                         if counts {
                             self.at.scope.output(id, host, name, &Value::unknown(until.as_str()));
                         }
@@ -252,6 +256,11 @@ impl Check<'_> {
             if against.is_empty() && counts {
                 self.at.scope.outcome(id, host, "ok");
             }
+            if step.body.is_look() {
+                // a run goes on without a program, but then the look is of no use
+                against.extend(self.lacking(step, &placement.executor));
+                read.extend(against.is_empty().then(|| "shows what it finds".to_owned()));
+            }
             if !read.is_empty() {
                 let what = self.run.redactor().redact(read.join("\n"));
                 self.foresee(step, Some(placement), Forecast::Known { what }).await?;
@@ -260,7 +269,14 @@ impl Check<'_> {
                 self.foresee(step, Some(placement), forecast).await?;
             }
         }
-        Ok(())
+        let mut shown = Vec::new();
+        for (placement, found) in placements.iter().zip(&found) {
+            let asked = found
+                .iter()
+                .filter_map(|(name, _, reading)| Some((placement.subject.as_str(), *name, reading.as_ref()?)));
+            shown.extend(asked.filter(|(.., it)| !it.value.as_ref().is_err_and(|error| error.waits_for().is_some())));
+        }
+        Ok(show::readings(&self.run.log, step, probes, &shown).await?)
     }
 
     /// Records a `gather` that failed on a host with `on_failure: continue`, so that later steps can read the failure.

@@ -107,7 +107,7 @@ impl Guards<'_> {
         let (mut next_note, mut failures) = (Instant::now(), 0);
         loop {
             sleep(READ_EVERY.min(limit.within / 8)).await;
-            let reading = match surface.value("progress", probe, host).await {
+            let reading = match surface.read("progress", probe, host).await.value {
                 Ok(value) => {
                     Some(numbers(&value.to_json())).filter(|all| !all.is_empty()).ok_or("it has no number".to_owned())
                 }

@@ -40,7 +40,9 @@ impl Preflight<'_> {
         let mut scope = at.scope.ahead();
         // a proof or a lift that cannot work must not hold up the recovery
         let is_left_out = |step: &Step| self.is_over(at, step) || refloat_base::hooks::is_at_end(&step.path);
-        let coming = plan::coming(&self.plan.runbook.steps, &mut scope, &is_left_out);
+        let mut coming = plan::coming(&self.plan.runbook.steps, &mut scope, &is_left_out);
+        // a look shows what it lacks, and stops no run
+        coming.retain(|one| !one.step.body.is_look());
         let new: Vec<bool> = coming.iter().map(|one| looked_at.insert(name(one))).collect();
         let unasked = self.unasked(at, &scope);
         let found = self.find_obstacles(&Place::start(scope), &coming, &new, lock).await;

@@ -64,7 +64,7 @@ impl Recheck<'_> {
         let surface = &self.run.guards().surface(at, step);
         let values = probes.iter().map(|(name, probe)| async move {
             let unknown = |error| Value::unasked(surface.failure(probe, &error, host).text);
-            (name, surface.value(name, probe, placement).await.unwrap_or_else(unknown))
+            (name, surface.read(name, probe, placement).await.value.unwrap_or_else(unknown))
         });
         let values = join_all(values).await;
         at.scope.outcome(&step.id.value, host, "ok");

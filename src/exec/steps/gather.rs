@@ -1,4 +1,4 @@
-//! Runs `gather` steps. Each host is a unit, so the journal has the values that later steps depend on.
+//! Runs `gather` and `look` steps. Each host is a unit, so the journal has the values that later steps depend on.
 
 use futures_util::future::join_all;
 use indexmap::IndexMap;
@@ -13,7 +13,7 @@ use crate::walk::halt::{Halt, Stop, StopKind};
 use crate::walk::place::Place;
 use refloat_action::fleet::{Fleet as _, Placement};
 use refloat_action::guard;
-use refloat_action::probe::{Lack, Probe, ProbeError};
+use refloat_action::probe::{Found, Heard, Lack, Probe, ProbeError};
 use refloat_base::digest::Digest;
 use refloat_base::reason::Reason;
 use refloat_event::{Outcome, UnitStart};
@@ -51,21 +51,21 @@ impl Run {
         });
         // reading needs no writer, so drop the permits
         drop(self.log.start(new).await?);
+        let surface = &self.guards().surface(at, step);
         let ended = join_all(placements.iter().zip(keys).map(|(placement, key)| async move {
             let began = self.clock.elapsed();
-            let found = self.cancel.unless_stopped(self.ask_all(at, probes, step, placement)).await;
+            let all = join_all(probes.iter().map(|(name, probe)| surface.read(name, probe, placement)));
+            let readings = self.cancel.unless_stopped(all).await;
             let millis = millis_since(&*self.clock, began);
-            let found = match found {
-                Ok(found) => found,
+            let readings = match readings {
+                Ok(readings) => readings,
                 Err(stop) => {
                     let reason = self.redactor().redact(&stop.reason.text);
                     self.log.end(key, Outcome::Cancelled { reason }, self.no_outputs(), millis).await?;
                     return Err(Halt::from(stop));
                 }
             };
-            for (name, value) in found.iter().flatten() {
-                show::value(&self.log, step, &placement.subject, name, value).await?;
-            }
+            let found = surface.values(probes, &readings, &placement.subject);
             let (outcome, outputs) = match &found {
                 Ok(values) if !step.sensitive => (Outcome::Ok, outputs::written(values, self.redactor())),
                 Ok(_) => (Outcome::Ok, outputs::written([], self.redactor())),
@@ -75,15 +75,21 @@ impl Run {
                 }
             };
             self.log.end(key, outcome, outputs, millis).await?;
-            Ok::<_, Halt>(found)
+            Ok::<_, Halt>((found, readings))
         }))
         .await;
+        let mut shown = Vec::new();
+        for (placement, ended) in placements.iter().zip(&ended) {
+            let readings = ended.iter().flat_map(|(_, readings)| probes.keys().zip(readings));
+            shown.extend(readings.map(|(name, reading)| (placement.subject.as_str(), name.as_str(), reading)));
+        }
+        show::readings(&self.log, step, probes, &shown).await?;
         let (mut failed, mut on) = (Vec::new(), Vec::new());
         let mut lost = false;
         let mut kept: Option<&str> = None;
         for (placement, found) in placements.iter().zip(ended) {
             let host = placement.subject.as_str();
-            match found? {
+            match found?.0 {
                 Ok(values) => {
                     // with several executors for one host, the first one's values count
                     if kept.replace(host) == Some(host) {
@@ -106,29 +112,15 @@ impl Run {
         let kind = if lost { StopKind::Unreachable } else { StopKind::Failed };
         Err(Stop::of(kind, why).on(on).into())
     }
+}
 
-    async fn ask_all(
-        &self,
-        at: &Place,
-        probes: &IndexMap<String, Probe>,
-        step: &Step,
-        placement: &Placement,
-    ) -> Result<Values, NoValue> {
-        let surface = self.guards().surface(at, step);
-        let found = join_all(probes.iter().map(|(name, probe)| {
-            let surface = &surface;
-            async move { (name, surface.value(name, probe, placement).await) }
-        }))
-        .await;
-        let no_value = |name: &String, error: ProbeError| NoValue {
-            why: Box::new(surface.failure(&probes[name], &error, &placement.subject).prefixed(name)),
-            is_lost: matches!(error, ProbeError::Link(LinkError::Lost { .. } | LinkError::Unreachable { .. })),
-        };
-        found
-            .into_iter()
-            .map(|(name, value)| Ok((name.clone(), value.map_err(|error| no_value(name, error))?)))
-            .collect()
-    }
+/// The answer to one probe on one host.
+pub(crate) struct Reading {
+    /// In a look, a failure is an unknown value, and no error.
+    pub(crate) value: Result<Value, ProbeError>,
+    pub(crate) heard: Option<Heard>,
+    /// Why the probe did not succeed, also if it has a value.
+    pub(crate) trouble: Option<String>,
 }
 
 /// Why a probe returned no value.
@@ -153,16 +145,45 @@ impl Surface<'_> {
         }
     }
 
-    pub(crate) async fn value(&self, name: &str, probe: &Probe, placement: &Placement) -> Result<Value, ProbeError> {
-        let found = guard::ask(probe, self, placement, probe.gathered()).await?;
+    /// The values of all probes on a host, or the first failure.
+    fn values(&self, probes: &IndexMap<String, Probe>, readings: &[Reading], host: &str) -> Result<Values, NoValue> {
+        let value = |((name, probe), reading): ((&String, &Probe), &Reading)| match &reading.value {
+            Ok(value) => Ok((name.clone(), value.clone())),
+            Err(error) => Err(NoValue {
+                why: Box::new(self.failure(probe, error, host).prefixed(name)),
+                is_lost: matches!(error, ProbeError::Link(LinkError::Lost { .. } | LinkError::Unreachable { .. })),
+            }),
+        };
+        probes.iter().zip(readings).map(value).collect()
+    }
+
+    pub(crate) async fn read(&self, name: &str, probe: &Probe, placement: &Placement) -> Reading {
+        let mut heard = None;
+        let found = guard::listen(probe, self, placement, probe.gathered(), &mut heard).await;
+        let seen = found.as_ref().ok().filter(|found| !found.success).map(|found| found.seen.clone());
+        let value = found.and_then(|found| self.value(name, probe, &placement.subject, found));
+        let trouble = value.as_ref().err().map(ToString::to_string).or(seen);
+        let value = value.or_else(|error| match error.waits_for() {
+            None if probe.in_look => {
+                Ok(Value::unasked(format!("`{name}` of `{}` failed: {error}", self.step.id.value)))
+            }
+            _ => Err(error),
+        });
+        Reading { value, heard: heard.filter(|_| self.step.show), trouble }
+    }
+
+    fn value(&self, name: &str, probe: &Probe, host: &str, found: Found) -> Result<Value, ProbeError> {
         if !probe.keeps(&found) {
             return Err(found.into_error(Lack::Absent));
         }
+        if let Some(why) = probe.hidden_failure(&found) {
+            return Err(ProbeError::Unasked(why));
+        }
         let unanswered = probe.is_unanswered(&found, probe.value.as_slice());
-        self.at.scope.set_unanswered(&self.step.id.value, &placement.subject, name, unanswered);
-        let value = probe.value(&found, &*self.scope(Some(&placement.subject), Some(found.result.clone())))?;
+        self.at.scope.set_unanswered(&self.step.id.value, host, name, unanswered);
+        let value = probe.value(&found, &*self.scope(Some(host), Some(found.result.clone())))?;
         match value.gap().and_then(UnknownReason::reason) {
-            Some(why) if !probe.keeps_unknown() => Err(ProbeError::Unasked(why.to_string())),
+            Some(why) if !probe.keeps_unknown() && !probe.in_look => Err(ProbeError::Unasked(why.to_string())),
             _ => Ok(value),
         }
     }

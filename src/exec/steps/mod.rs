@@ -5,6 +5,7 @@ pub(crate) mod agreement;
 pub(super) mod controller;
 pub(super) mod gather;
 pub(crate) mod inspect;
+mod layout;
 pub(super) mod live;
 mod own_machine;
 pub(super) mod pick;

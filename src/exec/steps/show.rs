@@ -2,12 +2,20 @@
 //!
 //! Output is masked first, then truncated. The full text is stored beside the journal.
 
+use futures_util::future::try_join_all;
+use indexmap::IndexMap;
+
 use refloat_action::Printed;
-use refloat_base::words::{count, shorten};
-use refloat_event::{Note, Shown};
+use refloat_action::probe::Probe;
+use refloat_base::secret::Redactor;
+use refloat_base::words::{clip, count, shorten};
+use refloat_event::{EventKind, Note, Shown};
 use refloat_journal::{JournalError, RunLog};
-use refloat_runbook::Step;
+use refloat_runbook::{ONLY_ENTRY, Step};
 use refloat_template::{UnknownReason, Value};
+
+use super::gather::Reading;
+use super::layout;
 
 /// Lines shown from each end of a long text.
 const LINES: usize = 25;
@@ -18,49 +26,75 @@ const WIDTH: usize = 400;
 /// Records the diff and the output of an action on a host.
 pub(crate) async fn printed(log: &RunLog, step: &Step, host: &str, printed: &Printed) -> Result<(), JournalError> {
     if let Some((path, diff)) = printed.diff.as_ref().filter(|_| !step.sensitive) {
-        record(log, step, host, (path, diff), true).await?;
+        log.write([note(log, step, Shown { diff: true, ..origin(log, host, path) }, diff).await?]).await?;
     }
     for (name, bytes) in [("stdout", &printed.stdout), ("stderr", &printed.stderr)] {
         if step.show && !bytes.is_empty() {
-            record(log, step, host, (name, bytes), false).await?;
+            log.write([note(log, step, origin(log, host, name), bytes).await?]).await?;
         }
     }
     Ok(())
 }
 
-/// Records the value of a probe, if the step shows it.
-pub(crate) async fn value(
+/// Records what probes have said on hosts, if the step shows it. The notes come together, so that equal ones can share a block.
+pub(crate) async fn readings(
     log: &RunLog,
     step: &Step,
-    host: &str,
-    name: &str,
-    value: &Value,
+    probes: &IndexMap<String, Probe>,
+    all: &[(&str, &str, &Reading)],
 ) -> Result<(), JournalError> {
-    if !step.show {
+    if !step.show || all.is_empty() {
         return Ok(());
     }
-    let text = match value {
-        Value::Unknown(UnknownReason::Cut { left, .. }) => left.to_string(),
-        value => value.to_text().unwrap_or_else(|| written(log.redactor().redact_json(value.to_json()).as_value())),
+    let mut all = all.to_vec();
+    all.sort_by_key(|(_, name, _)| probes.get_index_of(*name));
+    let notes = all.into_iter().map(async |(host, name, reading)| {
+        let probe = &probes[name];
+        // the name of a look that is only a command says nothing
+        let name =
+            probe.shell_text().filter(|_| probe.in_look && name == ONLY_ENTRY).map_or_else(|| name.to_owned(), clip);
+        let ending = ending(reading, probe.in_look).map(|ending| log.redactor().redact(ending));
+        let shown = Shown { ending, failed: reading.trouble.is_some(), ..origin(log, host, &name) };
+        note(log, step, shown, text(log.redactor(), reading).as_bytes()).await
+    });
+    log.write(try_join_all(notes).await?).await
+}
+
+/// How a probe has ended. A `gather` mentions only a failure.
+fn ending(Reading { heard, trouble, .. }: &Reading, in_look: bool) -> Option<String> {
+    match (heard, trouble) {
+        (Some(heard), _) if heard.failed => Some(heard.ending.clone()),
+        (Some(heard), Some(trouble)) => Some(format!("{}, but {trouble}", heard.ending)),
+        (Some(heard), None) => in_look.then(|| heard.ending.clone()),
+        (None, trouble) => trouble.clone(),
+    }
+}
+
+/// The value of a probe, or else what it has printed; and then its standard error.
+fn text(redactor: &Redactor, reading: &Reading) -> String {
+    let masked = |bytes: &[u8]| String::from_utf8_lossy(&redactor.redact_bytes(bytes)).trim_end().to_owned();
+    let laid_out = |value: &Value| {
+        value.to_text().unwrap_or_else(|| layout::written(redactor.redact_json(value.to_json()).as_value()))
     };
-    record(log, step, host, (name, text.as_bytes()), false).await
+    let main = match (&reading.value, &reading.heard) {
+        (Ok(value), _) if value.gap().is_none() && (reading.trouble.is_none() || !value.is_null()) => laid_out(value),
+        (_, Some(heard)) => masked(&heard.stdout),
+        (Ok(Value::Unknown(UnknownReason::Cut { left, .. })), None) => left.to_string(),
+        (Ok(Value::Unknown(_) | Value::Null) | Err(_), None) => String::new(),
+        (Ok(value), None) => laid_out(value),
+    };
+    let stderr = reading.heard.as_ref().map(|heard| masked(&heard.stderr)).unwrap_or_default();
+    let errors = stderr.lines().map(|line| format!("stderr: {line}"));
+    Some(main).filter(|main| !main.is_empty()).into_iter().chain(errors).collect::<Vec<_>>().join("\n")
 }
 
-/// Formats a list of single-line strings as lines, and other data as JSON.
-fn written(data: &serde_json::Value) -> String {
-    let items = data.as_array().filter(|items| !items.is_empty());
-    let lines: Option<Vec<&str>> =
-        items.and_then(|items| items.iter().map(|item| item.as_str().filter(|line| !line.contains('\n'))).collect());
-    lines.map_or_else(|| format!("{data:#}"), |lines| lines.join("\n"))
+fn origin(log: &RunLog, host: &str, name: &str) -> Shown {
+    let name = log.redactor().redact(name);
+    Shown { host: host.to_owned(), name, diff: false, ending: None, failed: false, whole: None }
 }
 
-async fn record(
-    log: &RunLog,
-    step: &Step,
-    host: &str,
-    (name, bytes): (&str, &[u8]),
-    diff: bool,
-) -> Result<(), JournalError> {
+/// Builds the note of a text, and stores the text if the note has only a part of it.
+async fn note(log: &RunLog, step: &Step, shown: Shown, bytes: &[u8]) -> Result<EventKind, JournalError> {
     let masked = String::from_utf8_lossy(&log.redactor().redact_bytes(bytes)).into_owned();
     let (text, whole) = match cut(&masked) {
         None => (masked.trim_end().to_owned(), None),
@@ -69,8 +103,7 @@ async fn record(
             (format!("{part}\n… to see all of it: refloat report {} --shown", log.run()), Some(whole))
         }
     };
-    let shown = Shown { host: host.to_owned(), name: log.redactor().redact(name), diff, whole };
-    log.write([Note::Shown(shown).in_step(Some(&step.path), log.redactor().redact(text))]).await
+    Ok(Note::Shown(Shown { whole, ..shown }).in_step(Some(&step.path), log.redactor().redact(text)))
 }
 
 /// Shortens a long text to its two ends; `None` if it fits.
@@ -83,19 +116,4 @@ fn cut(text: &str) -> Option<String> {
     let gap = format!("… {} left out", count(more, "line"));
     let kept = if more == 0 { lines } else { [&lines[..LINES], &[gap.as_str()], &lines[LINES + more..]].concat() };
     Some(kept.iter().map(|line| shorten(line, WIDTH)).collect::<Vec<_>>().join("\n"))
-}
-
-#[cfg(test)]
-mod tests {
-    use serde_json::json;
-
-    use super::written;
-
-    #[test]
-    fn a_list_of_strings_is_shown_as_lines() {
-        assert_eq!(written(&json!(["a \"b\"", "c"])), "a \"b\"\nc");
-        for data in [json!([]), json!(["a", 1]), json!(["a\nb"]), json!({ "a": "b" })] {
-            assert_eq!(written(&data), format!("{data:#}"));
-        }
-    }
 }

@@ -32,7 +32,7 @@ use refloat_template::Value;
 use super::cancel::CancelLevel;
 use super::evidence;
 use super::operator::prompts::on_failure;
-use super::resume::outputs;
+use super::resume::{looks, outputs};
 use super::run::Run;
 
 use driver::{Batches, Ended, Unreachable};
@@ -76,8 +76,8 @@ impl Run {
         let mut hosts = hosts.and_then(Result::ok).unwrap_or_default();
         hosts.retain(|host| at.includes(host) || self.asks_anyway(at, step, host));
         let memory = self.memory.as_ref();
-        if let Some(memory) = memory.filter(|memory| memory.stands(at, step, &hosts) && !self.is_needed_again(at, step))
-        {
+        let is_due = |state| self.is_needed_again(at, step) || !at.late && looks::follows_last_looks(state, &step.path);
+        if let Some(memory) = memory.filter(|memory| memory.stands(at, step, &hosts) && !is_due(&memory.state)) {
             self.replay_step(at, &memory.state, step);
             return Ok(());
         }

@@ -35,7 +35,9 @@ impl Seen<'_> {
         // a failed `gather` has changed nothing
         let outline = &self.state.header().outline;
         let reads = |step: &str| {
-            outline.iter().any(|planned| planned.step == step && matches!(&*planned.action, "gather" | "download"))
+            outline
+                .iter()
+                .any(|planned| planned.step == step && matches!(&*planned.action, "gather" | "look" | "download"))
         };
         let effect = |unit: &&refloat_event::UnitState| {
             unit.start.unit.on.as_deref() == Some(host)

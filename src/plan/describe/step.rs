@@ -99,7 +99,7 @@ fn lines(step: &Step, group: Option<&Step>, targets: &dyn TargetResolver<'_>) ->
         lines.push(say(format!("Checked again just before: {}.", ids.join(", "))));
     }
     body(step, targets, &mut lines);
-    lines.extend(step.show.then(|| say("Its output is shown.")));
+    lines.extend((step.show && !step.body.is_look()).then(|| say("Its output is shown.")));
     if let Some(watch) = &step.watch {
         watched(watch, targets, &mut lines);
     }
@@ -153,7 +153,7 @@ fn body(step: &Step, targets: &dyn TargetResolver<'_>, lines: &mut Vec<Line>) {
             }
         }
         Body::Gather(probes) => {
-            lines.push(say("Reads for later steps:"));
+            lines.push(say(if step.body.is_look() { "Shows:" } else { "Reads for later steps:" }));
             lines.extend(probes.iter().map(|(name, probe)| {
                 let value = probe.value.as_ref().map(|value| format!(", value `{}`", value.words()));
                 Line::Point(format!("{name}: {}{}", probe.asked(), value.unwrap_or_default()))
@@ -285,6 +285,7 @@ pub(crate) fn how(step: &Step, hosts: usize, whom: &dyn Fn(&Selector) -> String)
 /// Notes on unreachable hosts, failures and sensitive output. Omits a `reach` that the group already has.
 fn ends(step: &Step, group: Option<&Step>) -> impl Iterator<Item = &'static str> {
     let reach = match step.reach {
+        _ if step.body.is_look() => None,
         reach if group.is_some_and(|group| group.reach == reach) => None,
         Reach::Required => None,
         Reach::BestEffort => Some("Unreachable hosts are skipped."),

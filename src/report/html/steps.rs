@@ -118,8 +118,8 @@ pub fn shown(view: &RunView) -> Markup {
         html! {
             @for one in all {
                 div.result {
-                    div.who { b { (text(&one.step)) } " " (names(&one.hosts, 6)) " " span.meta { (text(&one.name)) } }
-                    @if one.diff { (diff(&one.text)) } @else { pre tabindex="0" { samp { (shown_lines(&one.text).join("\n")) } } }
+                    div.who { b { (text(&one.step)) } " " (names(&one.hosts, 6)) " " span.meta.failed[one.failed] { (text(&one.label())) } }
+                    @if one.diff { (diff(&one.text)) } @else if !one.text.is_empty() { pre tabindex="0" { samp { (shown_lines(&one.text).join("\n")) } } }
                 }
             }
         }

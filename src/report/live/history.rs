@@ -9,10 +9,12 @@ use crate::escape::{escape, escape_lines};
 use crate::events::event_views;
 use crate::fold::{FEW, LIST, about, causes, with_ranges, without_host};
 use crate::routine::{Verbosity, is_attempt, is_inner, is_routine, shown_as, stage};
+use crate::shown::Blocks;
 use crate::style::{BOLD, DIM, Look, columns, cut, outcome_words, time_of_day, took, wrap};
 use crate::summary::output_lines;
+use refloat_base::clock::Timestamp;
 use refloat_base::ids::UnitKey;
-use refloat_event::{Event, EventKind, GuardVerdict, Outcome, Phase, RunState, Vote};
+use refloat_event::{Event, EventKind, GuardVerdict, Outcome, Phase, RunState, Unit, Vote};
 use refloat_view::{EventView, Mark, host_list};
 
 /// The lines that are not written yet.
@@ -25,6 +27,9 @@ pub(super) struct History {
     /// The run's title, and the other details that identify it.
     banner: Option<(String, String)>,
     held: IndexMap<Option<Heading>, Vec<Entry>>,
+    /// What looks have shown under each of those headings. It is never folded away.
+    shown: IndexMap<Option<Heading>, Vec<EventView>>,
+    blocks: Blocks,
     /// Something is held that must not wait for the end of its step.
     urgent: bool,
     /// The heading that was written last.
@@ -53,6 +58,24 @@ impl History {
 
     /// Adds an event. Returns whether the lines so far are to be written now.
     pub(super) fn add(&mut self, event: &Event, state: &RunState) -> bool {
+        if self.blocks.hold(event, state) {
+            return false;
+        }
+        let has_blocks = self.add_blocks(state);
+        self.add_line(event, state) || has_blocks
+    }
+
+    /// Returns whether there were any.
+    fn add_blocks(&mut self, state: &RunState) -> bool {
+        let views = self.blocks.take();
+        let Some(first) = views.first() else { return false };
+        let under = Some(heading(&first.step, Phase::Apply, self.folds, state));
+        self.held.entry(under.clone()).or_default();
+        self.shown.entry(under).or_default().extend(views);
+        true
+    }
+
+    fn add_line(&mut self, event: &Event, state: &RunState) -> bool {
         if self.folds && self.fold(event, state) {
             return matches!(event.kind, EventKind::StepClosed { .. }) || self.begins_stage(event, state);
         }
@@ -144,7 +167,12 @@ impl History {
             }
             EventKind::StepOpened { step, phase, .. } => in_part(step, *phase),
             EventKind::UnitEnded { key, outcome, .. } if *outcome != Outcome::Changed => {
-                state.unit(key).is_some_and(|unit| in_part(&unit.start.unit.step, unit.start.unit.phase))
+                // the blocks of a look name its hosts
+                let is_look = |of: &Unit| state.step(&of.step, of.phase).is_some_and(|step| step.action == "look");
+                state
+                    .unit(key)
+                    .map(|unit| &unit.start.unit)
+                    .is_some_and(|of| in_part(&of.step, of.phase) || is_look(of))
             }
             EventKind::TargetPicked { name, hosts, .. } => {
                 hosts.is_empty() || state.header().has_stages() || in_part(name, Phase::Apply)
@@ -175,8 +203,8 @@ impl History {
         self.held.entry(Some(heading(&of.step, of.phase, self.folds, state))).or_default().push(Entry { view, work });
     }
 
-    pub(super) fn is_urgent(&self) -> bool {
-        self.urgent
+    pub(super) fn is_urgent(&mut self, now: Timestamp, state: &RunState) -> bool {
+        self.blocks.are_due(now) && self.add_blocks(state) || self.urgent
     }
 
     /// The lines of everything that was added since the last time.
@@ -189,10 +217,12 @@ impl History {
             lines.push(String::new());
         }
         for (heading, entries) in std::mem::take(&mut self.held) {
+            let shown = self.shown.swap_remove(&heading).unwrap_or_default();
             if let Some(heading) = heading.filter(|heading| self.heading.as_ref() != Some(heading)) {
                 lines.push(heading.line(look));
                 self.heading = Some(heading);
             }
+            lines.extend(shown.iter().flat_map(|view| block_lines(view, look)));
             lines.extend(folded(entries, look));
         }
         let why = self.why.drain(..).flat_map(|why| wrap(&why, look.width.saturating_sub(3)));
@@ -251,6 +281,14 @@ fn shortened(mut view: EventView, event: &Event, state: &RunState) -> EventView 
         view.more = causes(&view.more.join("\n"), state).iter().flat_map(|cause| escape_lines(cause)).collect();
     }
     view
+}
+
+/// The hosts and the name of a shown text, and its lines as they are.
+fn block_lines(view: &EventView, look: Look) -> Vec<String> {
+    let head =
+        format!("  {} {}  {}", look.symbol(view.mark), escape(&view.host), look.paint(BOLD, &escape(&view.what)));
+    let below = view.more.iter().map(|line| format!("      {}", escape(line)).trim_end().to_owned());
+    std::iter::once(head).chain(below).collect()
 }
 
 /// Merges equal entries, problems last.

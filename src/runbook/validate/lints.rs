@@ -74,12 +74,13 @@ impl Lints<'_> {
 
     fn probe(&self, probe: &Probe, readers: &[Expr]) {
         let must_succeed = !probe.optional && !readers.iter().any(|reader| probe.kind.judges(reader));
-        probe.texts(&mut |text| self.shell(text, must_succeed));
+        // a look shows the errors of a pipe. In a probe that must succeed, `grep` fails without input
+        let hides_nothing = |text: &dyn AnyText| probe.in_look || must_succeed && ends_in_grep(text.source());
+        probe.texts(&mut |text| self.shell(text, hides_nothing(text)));
         self.argv(probe.argv().next());
     }
 
-    /// With `must_succeed`, a pipe that ends in `grep` hides nothing: without input, the probe fails.
-    fn shell(&self, text: &dyn AnyText, must_succeed: bool) {
+    fn shell(&self, text: &dyn AnyText, allows_pipes: bool) {
         if text.context() != Some(Context::Shell) || text.source().span.is_nowhere() {
             return;
         }
@@ -93,7 +94,7 @@ impl Lints<'_> {
             }
         }
         for mut habit in ShellScript::of_template(source).habits() {
-            if habit.code == "hidden-exit-code" && must_succeed && ends_in_grep(source) {
+            if habit.code == "hidden-exit-code" && allows_pipes {
                 continue;
             }
             let rest = source.value.strip_prefix("sudo ").filter(|rest| !rest.starts_with('-') && !rest.contains('\n'));
@@ -120,6 +121,7 @@ impl Lints<'_> {
             return;
         }
         let help = match step.body {
+            _ if step.body.is_look() => "read it with `gather` and `sensitive: true`",
             Body::Group(_) | Body::Use(_) => "read it in a step of its own, with `sensitive: true`",
             _ => "set `sensitive: true` on the step; a failure still tells its status",
         };

@@ -23,7 +23,7 @@ fn changes_nothing(runbook: &Runbook, diags: &Diagnostics) {
         {
             let help = match action.key() {
                 "run" => {
-                    "if the command only reads, write `gather: { out: { command: … } }` and `show: true`; else `risk: reversible` or `risk: destructive`"
+                    "if the command only reads, write `look: COMMAND`; else `risk: reversible` or `risk: destructive`"
                 }
                 _ => "write `risk: reversible` or `risk: destructive`",
             };
@@ -38,7 +38,7 @@ fn changes_nothing(runbook: &Runbook, diags: &Diagnostics) {
 /// The help for a step that lacks an undo. A command whose output is shown is often only a look.
 pub(super) fn how_to_add(step: &Step) -> &'static str {
     if step.show && step.body.key() == "run" {
-        "if the command only reads, write `gather: { out: { command: … } }` and keep `show: true`; else add `undo:` with a list of actions, or `undo: none` and a `why`"
+        "if the command only reads, write `look: COMMAND`; else add `undo:` with a list of actions, or `undo: none` and a `why`"
     } else {
         "add `undo:` with a list of actions, `undo: again` for a reload, or `undo: none` and a `why`"
     }

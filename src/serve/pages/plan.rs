@@ -9,7 +9,8 @@ use refloat_report::html::{folded, names, text};
 use refloat_view::{PlanHost, PlanStep, PlanView};
 
 /// The actions whose work is a sentence, and no command.
-const OWN_WORDS: [&str; 9] = ["confirm", "ask", "manual", "require", "symptom", "wait", "watch", "gather", "pick"];
+const OWN_WORDS: [&str; 10] =
+    ["confirm", "ask", "manual", "require", "symptom", "wait", "watch", "gather", "look", "pick"];
 
 /// Every step with its hosts and commands. `gate` is the step at which the run waits; finished steps are folded.
 pub(super) fn plan(view: &PlanView, gate: Option<&str>) -> Markup {

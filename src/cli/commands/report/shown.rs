@@ -1,19 +1,21 @@
 //! `refloat report --shown`: prints the full output that the steps of a run have shown.
 
+use indexmap::IndexMap;
+
 use crate::args::{Common, Output};
 use crate::runtime::Stop;
 use crate::ui::print;
+use refloat_base::digest::Digest;
 use refloat_base::exit::Exit;
 use refloat_base::ids::RunId;
 use refloat_journal::Journal;
-use refloat_report::{escape, shown_lines};
+use refloat_report::{escape, shown_lines, shown_view};
 use refloat_view::ShownView;
 
 pub async fn print(journal: &Journal, run: &RunId, common: &Common) -> Result<Exit, Stop> {
     let (events, mut all, mut exit) = (journal.events(run).await?, Vec::new(), Exit::Ok);
     for (step, shown, text) in events.iter().filter_map(|event| event.kind.shown()) {
-        let (hosts, name) = (vec![shown.host.clone()], shown.name.to_string());
-        let mut view = ShownView { step: step.to_owned(), hosts, name, diff: shown.diff, text: text.to_string() };
+        let mut view = shown_view(step, shown, text);
         if let Some(whole) = &shown.whole {
             if let Some(bytes) = journal.blob(run, whole).await?.filter(|bytes| !bytes.is_empty()) {
                 view.text = String::from_utf8_lossy(&bytes).into_owned();
@@ -26,12 +28,23 @@ pub async fn print(journal: &Journal, run: &RunId, common: &Common) -> Result<Ex
     }
     match common.output {
         Output::Json => print::json(&serde_json::json!(all)),
-        Output::Text if all.is_empty() => outln!("No step has shown output; `show: true` makes it do so."),
+        Output::Text if all.is_empty() => outln!("No step has shown output; a `look` does, and so does `show: true`."),
         Output::Text => {
-            for view in &all {
+            for view in merged(all) {
                 outln!("--- {}\n{}", escape(&view.heading()), shown_lines(&view.text).join("\n"));
             }
         }
     }
     Ok(exit)
+}
+
+/// One view for the hosts that have the same text.
+fn merged(all: Vec<ShownView>) -> impl Iterator<Item = ShownView> {
+    let mut same: IndexMap<_, ShownView> = IndexMap::new();
+    for view in all {
+        let hosts = view.hosts.clone();
+        let key = (view.step.clone(), view.label(), Digest::of_parts([view.text.as_str()]).to_string());
+        same.entry(key).or_insert_with(|| ShownView { hosts: Vec::new(), ..view }).hosts.extend(hosts);
+    }
+    same.into_values()
 }
