@@ -90,7 +90,7 @@ impl Contender {
         match self.who {
             Who::Floor | Who::Refloat => true,
             Who::Pyinfra => !matches!(work.kind, Kind::Looks { .. } | Kind::Output { bytes: 10_000_000.. }),
-            Who::Pdsh => matches!(work.kind, Kind::Steps { .. } | Kind::File | Kind::FileAgain),
+            Who::Pdsh => matches!(work.kind, Kind::Steps { .. } | Kind::Look | Kind::File | Kind::FileAgain),
             Who::AnsibleRaw => work.hosts <= 10 && matches!(work.kind, Kind::Steps { .. }),
             Who::Ansible => {
                 work.hosts <= 10
@@ -179,7 +179,7 @@ fn write(farm: &Farm, name: &str, text: &str) -> PathBuf {
 }
 
 fn runbook(work: &Workload) -> String {
-    let risk = if matches!(work.kind, Kind::Looks { .. }) { "read-only" } else { "reversible" };
+    let risk = if matches!(work.kind, Kind::Looks { .. } | Kind::Look) { "read-only" } else { "reversible" };
     let hosts = format!("consul-[1:{}]", work.hosts);
     let mut text = format!("runbook: bench/work\nrisk: {risk}\nsteps:\n");
     match work.kind {
@@ -200,6 +200,9 @@ fn runbook(work: &Workload) -> String {
                     quoted(step)
                 );
             }
+        }
+        Kind::Look => {
+            let _ = writeln!(text, "  - hosts: \"{hosts}\"\n    look: {}", quoted(&work.texts().concat()));
         }
         Kind::Check => unreachable!("a dry run is of a runbook that is shipped"),
         Kind::File | Kind::FileAgain => {

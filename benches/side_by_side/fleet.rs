@@ -96,6 +96,13 @@ impl<'a> Fleet<'a> {
 
     /// Panics unless the work was done on every host, exactly.
     pub fn verify(&self, work: &Workload, contender: &str) {
+        if work.kind == Kind::Look && contender == "refloat" {
+            // a look leaves nothing on the hosts, and never fails
+            let said = fs::read_to_string(self.farm.log(contender)).unwrap_or_default();
+            let endings: Vec<&str> = said.lines().filter(|line| line.contains("df -h /")).collect();
+            let is_whole = !said.contains("left out") && endings.iter().all(|line| line.ends_with("(exit 0)"));
+            assert!(is_whole && !endings.is_empty(), "the look has failed on some host: {said}");
+        }
         for Host { name, home, .. } in &self.hosts {
             let found = [STEPS, FILE].map(|path| fs::read_to_string(in_home(home, path)).unwrap_or_default());
             let (expected, log) = ([work.written(), work.file().to_owned()], self.farm.log(contender));

@@ -24,6 +24,8 @@ pub enum Kind {
     Steps { steps: usize, straggler: bool },
     /// Steps that only look.
     Looks { steps: usize },
+    /// One `look`, whose output a person reads.
+    Look,
     /// One step that prints so many bytes.
     Output { bytes: usize },
     /// One file put there and verified.
@@ -39,6 +41,7 @@ pub const CONTENT: &str = "one = 1\ntwo = 2\nthree = 3\n";
 
 const ALL: &[Workload] = &[
     steps("w1-100", "one cold command", 100, 1),
+    near("look-100", "one cold look", 100, Kind::Look),
     steps("w2-10", "20 steps with barriers", 10, 20),
     steps("w2-50", "20 steps with barriers", 50, 20),
     steps("w2-100", "20 steps with barriers", 100, 20),
@@ -89,6 +92,7 @@ impl Workload {
                 })
                 .collect(),
             Kind::Looks { steps } => vec!["true".to_owned(); steps],
+            Kind::Look => vec!["df -h /".to_owned()],
             Kind::Output { bytes } => vec![format!("head -c {bytes} /dev/zero | tr '\\0' x")],
             // what an engine cannot avoid: one look, one write, one look
             Kind::File => vec![
