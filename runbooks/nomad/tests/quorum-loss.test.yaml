@@ -232,3 +232,7 @@ cases:
   - name: the note of an earlier recovery is empty
     world: { nomad-1: { files: { /d.last-entry.json: "" } } }
     expect: { outcome: refused, step: cluster-safe, message: refloat diagnose, changed: [] }
+
+  - name: a server that an abandoned fence has disabled starts at boot again
+    world: { nomad-1: { services: { nomad: disabled }, after: *read } }
+    expect: { outcome: ok, changed: [ enable ] }

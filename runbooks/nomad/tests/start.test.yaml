@@ -275,3 +275,7 @@ cases:
                 { "voter": true, "id": "id-1", "address": "10.0.0.1:4647" },
                 { "voter": false, "id": "id-3", "address": "10.0.0.3:4647" } ] }
     expect: { outcome: ok, changed: [ backup, start-removed ] }
+
+  - name: a server that an abandoned fence has disabled starts at boot again
+    world: { nomad-2: { services: { nomad: disabled } } }
+    expect: { outcome: ok, changed: [ enable ] }

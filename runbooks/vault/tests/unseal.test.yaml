@@ -195,3 +195,7 @@ cases:
             values: { node_id: v1, data_dir: /data, listeners: [ redact_addresses: true ] }
         after: { unsealed: { http: { https://127.0.0.1:8200/v1/sys/leader: { json: { leader_address: "" } } } } }
     expect: { outcome: ok }
+
+  - name: a server that an abandoned fence has disabled starts at boot again
+    world: { vault-1: { services: { vault: disabled } } }
+    expect: { outcome: ok, changed: [ enable ] }
