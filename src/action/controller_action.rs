@@ -5,6 +5,8 @@ use std::fmt::Debug;
 use std::time::Duration;
 
 use indexmap::IndexMap;
+use schemars::JsonSchema;
+use serde::Deserialize;
 
 use refloat_template::{AnyText, Data, EvalError, Scope, Value};
 
@@ -35,6 +37,10 @@ pub trait ControllerAction: Debug + Send + Sync {
     fn shape(&self) -> Option<&refloat_inspect::shape::Shape> {
         None
     }
+    /// How it ends the run, if it is an `end`.
+    fn ending(&self) -> Option<Ending> {
+        None
+    }
     /// Whether the hosts of its step must be reachable.
     fn needs_link(&self) -> bool {
         true
@@ -55,4 +61,24 @@ pub struct ControllerOutcome {
     pub note: Option<String>,
     /// Time to pause afterwards.
     pub pause: Duration,
+}
+
+/// The way in which a run ends early.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[serde(rename_all = "kebab-case")]
+#[schemars(rename = "ending")]
+pub enum Ending {
+    /// Nothing is left to do. In a used runbook, the caller goes on.
+    Done,
+    /// A person must take it from here.
+    HandedOver,
+}
+
+impl Ending {
+    pub fn words(self) -> &'static str {
+        match self {
+            Self::Done => "ends here, as done",
+            Self::HandedOver => "ends here, and hands over",
+        }
+    }
 }

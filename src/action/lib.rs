@@ -49,6 +49,7 @@ actions! {
     directory,
     download,
     edit,
+    end,
     file,
     follow,
     http,
@@ -65,7 +66,7 @@ actions! {
 }
 
 pub use command::{Invoked, Program};
-pub use controller_action::{ControllerAction, ControllerOutcome};
+pub use controller_action::{ControllerAction, ControllerOutcome, Ending};
 pub use describe::{Description, written};
 pub use download::MAX_DOWNLOAD;
 pub use ended::{ActionError, Applied, Printed};

@@ -102,6 +102,7 @@ pub const CODES: &[Code] = &[
     error("nested-interpreter", "a value is inserted into code of another interpreter"),
     error("never-equal", "a value is compared with a string that it never has"),
     warning("never-outcome", "an outcome is compared with one that its step cannot have"),
+    warning("never-runs", "a step follows an `end` that has no condition"),
     error("no-action", "a step has no action"),
     error("no-amount", "`count` has no amount"),
     warning("no-break-space", "an invisible character is read as a part of a key or value"),

@@ -16,6 +16,8 @@ pub enum Exit {
     Attention,
     /// Something could not be reached before the first change.
     Unreachable,
+    /// The runbook has handed the work over to a person.
+    HandedOver,
     /// A bug in refloat.
     Bug,
     /// Detached: the run continues or can be resumed.
@@ -34,6 +36,7 @@ impl Exit {
             Self::Refused => 4,
             Self::Attention => 5,
             Self::Unreachable => 6,
+            Self::HandedOver => 7,
             Self::Bug => 70,
             Self::Detached => 75,
             Self::Cancelled => 130,

@@ -130,6 +130,10 @@ pub enum Code {
     Ready,
     /// The run came to its end.
     Done,
+    /// The run came to its end, and its symptom is still there.
+    SymptomRemains,
+    /// An `end` step has handed the work over to a person.
+    HandedOver,
 }
 
 impl fmt::Display for Code {

@@ -112,7 +112,7 @@ impl Past {
 /// Whether a failed run was resumed in vain, or can no longer trust what it has read.
 fn needs_new_run(state: &RunState) -> bool {
     state.sessions().iter().any(|(_, it)| it.verb == Resumed::RESUME)
-        || state.closed().is_some_and(|(_, it)| it.reason.code == Some(Code::ServiceStarted))
+        || state.closed().is_some_and(|(_, it)| matches!(it.reason.code, Some(Code::ServiceStarted | Code::HandedOver)))
 }
 
 fn clean(text: &str) -> String {

@@ -1,11 +1,34 @@
-//! The duration of a run, and the wording of its verdict.
+//! The end of a run: its duration, its cause, and the wording of its verdict.
 
 use std::time::Duration;
 
+use refloat_base::secret::Redacted;
+
+use super::dry_run::Symptom;
 use super::run::Verdict;
 use super::state::RunState;
 use super::step::UnitState;
 use super::unit::Phase;
+
+/// The words for a good end after which the symptom is still there.
+pub const SYMPTOM_REMAINS: &str = "symptom remains";
+
+/// An `end` step that has ended the run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct EarlyEnd {
+    pub step: String,
+    pub handed_over: bool,
+    pub message: Redacted,
+}
+
+/// A symptom that is present or unknown after the last step.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Lingering {
+    pub step: String,
+    pub symptom: Symptom,
+    /// A sentence that names it.
+    pub text: Redacted,
+}
 
 impl RunState {
     /// From its start to its end, without duties that were finished later. None if it has not ended.
@@ -13,18 +36,46 @@ impl RunState {
         self.closed().map(|(at, _)| self.ended.unwrap_or(at).since(self.opened))
     }
 
-    /// The words for its end. A good end is a recovery only if there was something to recover from.
+    /// The words for its end. A good end is a recovery only if there was something to recover from, and that is gone.
     pub fn end_words(&self, verdict: Verdict) -> &'static str {
+        match (verdict, self.lingering().map(|left| left.symptom)) {
+            (Verdict::Recovered, Some(Symptom::Present)) => SYMPTOM_REMAINS,
+            (Verdict::Recovered, Some(Symptom::Unknown)) if !self.has_repaired() => "done",
+            (Verdict::Recovered, _) => self.good_words(),
+            (Verdict::Cancelled, _) if self.was_undone() => "undone",
+            (other, _) => other.words(),
+        }
+    }
+
+    /// Whether it has changed a host, and its runbook is for an outage or is destructive.
+    pub fn has_repaired(&self) -> bool {
+        self.good_words() == Verdict::Recovered.words()
+    }
+
+    fn good_words(&self) -> &'static str {
         let header = self.header();
         let applied = |unit: &&UnitState| unit.start.unit.phase == Phase::Apply;
-        match verdict {
-            Verdict::Recovered => good_end(
-                header.risk == "destructive" || header.outline.iter().any(|step| step.action == "symptom"),
-                header.risk != "read-only" && self.units().any(|unit| applied(&unit)),
-                self.units().filter(applied).any(UnitState::is_change),
-            ),
-            Verdict::Cancelled if self.was_undone() => "undone",
-            other => other.words(),
+        good_end(
+            header.risk == "destructive" || header.outline.iter().any(|step| step.action == "symptom"),
+            header.risk != "read-only" && self.units().any(|unit| applied(&unit)),
+            self.units().filter(applied).any(UnitState::is_change),
+        )
+    }
+
+    pub fn early_end(&self) -> Option<&EarlyEnd> {
+        self.early_end.as_ref()
+    }
+
+    pub fn lingering(&self) -> Option<&Lingering> {
+        self.lingering.as_ref()
+    }
+
+    /// Keeps an `end` that ends the whole run. In a used runbook, `done` ends only that runbook.
+    pub(super) fn note_early_end(&mut self, step: Option<&str>, handed_over: bool, message: &Redacted) {
+        let Some(step) = step else { return };
+        let mut around = step.match_indices('/').filter_map(|(end, _)| self.step(&step[..end], Phase::Apply));
+        if handed_over || !around.any(|outer| outer.action == "use") {
+            self.early_end = Some(EarlyEnd { step: step.to_owned(), handed_over, message: message.clone() });
         }
     }
 }

@@ -32,6 +32,7 @@ pub use activity::Activity;
 pub use approval::Vote;
 pub use blob::BlobRef;
 pub use dry_run::{BlockedStep, Change, Obstacle, Symptom, WORDING};
+pub use end::{EarlyEnd, Lingering, SYMPTOM_REMAINS};
 pub use findings::{Gap, SymptomHosts, Unchecked};
 pub use illegal::Illegal;
 pub use kind::{Answer, Event, EventKind, GuardVerdict, Outputs};

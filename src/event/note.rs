@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::blob::BlobRef;
+use super::dry_run::Symptom;
 use super::findings::{SymptomHosts, Unchecked};
 use super::kind::EventKind;
 use refloat_base::secret::Redacted;
@@ -49,6 +50,10 @@ pub enum Note {
     Symptom(SymptomHosts),
     /// The steps that a check could not look at, among so many that change hosts.
     Unchecked { steps: Vec<Unchecked>, changing: usize },
+    /// An `end` step has taken effect. The text is its message.
+    Ended { handed_over: bool },
+    /// After the last step, the symptom of the step `of` is present or unknown.
+    Lingers { of: String, symptom: Symptom },
 }
 
 /// A pause of another run, which this one must end.

@@ -116,6 +116,8 @@ pub enum SkipReason {
     NoUndo,
     /// The step is an optional confirmation, and the run is unattended.
     Unattended,
+    /// An `end` step has come before it.
+    Ended,
     /// A reason of another version.
     #[default]
     #[serde(other)]

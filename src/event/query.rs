@@ -4,11 +4,12 @@ use indexmap::IndexMap;
 
 use super::approval::Vote;
 use super::note::InheritedPause;
+use super::outcome::StepOutcome;
 use super::question::Question;
 use super::records::{Duty, HostStatus, Left, Matched, Recovery};
 use super::run::{Closed, Mode, Opened, Resumed};
 use super::state::RunState;
-use super::step::{StepState, UnitState};
+use super::step::{Opening, StepState, UnitState};
 use super::unit::{Phase, Unit};
 use refloat_base::clock::Timestamp;
 use refloat_base::ids::{RunId, UnitKey};
@@ -136,7 +137,8 @@ impl RunState {
 
     /// Whether its duties count, besides those of hooks: it has finished, or has changed something.
     pub fn owes_work(&self) -> bool {
-        self.may_owe() && (self.recovery.is_some() || self.leaves_changes())
+        let has_finished = self.recovery.is_some() || self.early_end.is_some() && !self.was_undone();
+        self.may_owe() && (has_finished || self.leaves_changes())
     }
 
     fn may_owe(&self) -> bool {
@@ -146,7 +148,9 @@ impl RunState {
     /// Whether a change of the recovery may be in effect. An unknown outcome counts, and so does work by hand.
     pub fn leaves_changes(&self) -> bool {
         let by_hand = |step: &StepState| {
-            step.action == "manual" && !refloat_base::hooks::is_hook(&step.step) && self.has_asked(&step.step)
+            let is_skipped = |opening: &Opening| matches!(opening.outcome, Some(StepOutcome::Skipped { .. }));
+            let is_due = self.has_asked(&step.step) && !step.openings.iter().all(is_skipped);
+            step.action == "manual" && !refloat_base::hooks::is_hook(&step.step) && is_due
         };
         !self.wholly_undone && (self.possible_changes().next().is_some() || self.steps().any(by_hand))
     }

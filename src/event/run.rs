@@ -242,6 +242,8 @@ pub enum Verdict {
     Cancelled,
     /// Refloat itself failed.
     Bug,
+    /// An `end` step has handed the work over to a person.
+    HandedOver,
 }
 
 impl Verdict {
@@ -261,7 +263,13 @@ impl Verdict {
             Self::Detached => Exit::Detached,
             Self::Cancelled => Exit::Cancelled,
             Self::Bug => Exit::Bug,
+            Self::HandedOver => Exit::HandedOver,
         }
+    }
+
+    /// Whether the walk has come to an end of its runbook, so that there is nothing to resume.
+    pub fn is_final(self) -> bool {
+        self.is_good() || self == Self::HandedOver
     }
 
     /// Whether everything is as it should be.
@@ -281,6 +289,7 @@ impl Verdict {
             Self::Detached => "detached",
             Self::Cancelled => "cancelled",
             Self::Bug => "a bug in refloat",
+            Self::HandedOver => "handed over",
         }
     }
 

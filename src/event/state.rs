@@ -27,6 +27,7 @@ use std::collections::{BTreeSet, HashMap};
 use indexmap::{IndexMap, IndexSet};
 
 use super::approval::Vote;
+use super::end::{EarlyEnd, Lingering};
 use super::findings::{SymptomHosts, Unchecked};
 use super::illegal::Illegal;
 use super::kind::{Event, EventKind, GuardVerdict};
@@ -98,6 +99,10 @@ pub struct RunState {
     given_up: IndexSet<String>,
     /// The hosts whose backups were seen since the last undo.
     backed_up: IndexSet<String>,
+    /// The `end` step that has ended the run.
+    pub(super) early_end: Option<EarlyEnd>,
+    /// The symptom that was not seen to be gone after the last step.
+    pub(super) lingering: Option<Lingering>,
     /// Set once the run has recovered.
     pub(super) recovery: Option<Box<Recovery>>,
     /// The number of units when it last ended, other than by detaching.
@@ -146,6 +151,8 @@ impl RunState {
             discarded: IndexSet::new(),
             given_up: IndexSet::new(),
             backed_up: IndexSet::new(),
+            early_end: None,
+            lingering: None,
             recovery: None,
             settled: 0,
         })
@@ -229,6 +236,7 @@ impl RunState {
                     ..Opening::default()
                 };
                 self.open_step(opened, opening)?;
+                self.early_end.take_if(|end| end.step == *step);
                 if is_hook(step) {
                     return Ok(());
                 }
@@ -346,6 +354,10 @@ impl RunState {
                         self.over.insert(run.clone());
                         self.inherited.extend(pauses.iter().map(|pause| (run.clone(), pause.clone())));
                     }
+                    Some(Note::Ended { handed_over }) => self.note_early_end(step.as_deref(), *handed_over, text),
+                    Some(Note::Lingers { of, symptom }) => {
+                        self.lingering = Some(Lingering { step: of.clone(), symptom: *symptom, text: text.clone() });
+                    }
                     Some(Note::WhollyUndone) => self.wholly_undone = true,
                     Some(Note::NotLocked { hosts }) => self.not_locked.extend(hosts.iter().cloned()),
                     Some(Note::Discarded { hosts }) => self.discarded.extend(hosts.iter().cloned()),
@@ -434,6 +446,7 @@ impl RunState {
     fn resume(&mut self, at: Timestamp, resumed: &Resumed) {
         self.closed = None;
         self.wholly_undone &= resumed.verb != Resumed::RESUME;
+        self.lingering.take_if(|_| resumed.verb == Resumed::RESUME);
         for step in self.steps.values_mut().filter(|step| step.stage.is_open()) {
             step.stage = Stage::Interrupted;
         }

@@ -39,7 +39,7 @@ impl RunSummary {
     /// Whether it can be resumed, or has open duties.
     pub fn can_continue(&self) -> bool {
         let verdict = self.state.closed().map(|(_, closed)| closed.verdict);
-        let done = matches!(verdict, Some(Verdict::Recovered | Verdict::Ready | Verdict::NotReady));
+        let done = verdict.is_some_and(|verdict| verdict.is_final() || verdict == Verdict::NotReady);
         !done || self.state.open_duties().next().is_some()
     }
 

@@ -165,12 +165,14 @@ impl Listed {
     pub const RUNNING: &str = "running";
     /// The state of a run that has not ended, and that no process executes.
     pub const INTERRUPTED: &str = "interrupted";
-    pub const STATES: [&str; 15] = [
+    pub const STATES: [&str; 17] = [
         Self::RUNNING,
         Self::INTERRUPTED,
         "recovered",
         "done",
         "nothing to do",
+        refloat_event::SYMPTOM_REMAINS,
+        "handed over",
         "ready",
         "not ready",
         "failed",
@@ -238,9 +240,10 @@ impl Listed {
         self.kind() == "run" && self.state != Self::RUNNING && self.verdict.is_none_or(is_bad)
     }
 
-    /// Whether it is a run on real hosts that has done all its work, with nothing left out.
+    /// Whether it is a run on real hosts that has done all its work, with nothing left out. A symptom may outlast a change.
     pub fn has_succeeded(&self) -> bool {
-        self.kind() == "run" && !self.partial && self.verdict.is_some_and(Verdict::is_good)
+        let is_in_vain = self.untouched && self.code == Some(Code::SymptomRemains);
+        self.kind() == "run" && !self.partial && self.verdict.is_some_and(Verdict::is_good) && !is_in_vain
     }
 
     /// Whether it was cancelled after a change.

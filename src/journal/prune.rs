@@ -66,7 +66,8 @@ pub struct Pruning {
 
 /// Checks and drills cannot be resumed, and the hosts of a drill are gone.
 fn why_kept(row: &Listed, settlements: &Settlements) -> Option<Kept> {
-    let is_half_done = row.verdict == Some(Verdict::Failed) || row.was_cancelled_halfway();
+    let is_handed_over = row.verdict == Some(Verdict::HandedOver) && !row.untouched;
+    let is_half_done = row.verdict == Some(Verdict::Failed) || is_handed_over || row.was_cancelled_halfway();
     let is_open = match row.verdict {
         _ if row.state == Listed::RUNNING => true,
         _ if row.kind() != "run" => return None,

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::message::{About, Message, Status, Topic};
 use super::wording::{line, some, time};
 use refloat_base::clock::Timestamp;
+use refloat_base::reason::Code;
 use refloat_base::words::shorten;
 use refloat_event::Verdict;
 use refloat_journal::{Listed, Settled};
@@ -157,7 +158,13 @@ impl Run {
                 some(hosts.into_iter(), DUTIES).join(", ")
             ));
         }
-        let why = row.failure.as_deref().or(row.is_cut_off().then_some("Its process stopped, and nothing resumes it."));
+        let remains =
+            (row.code == Some(Code::SymptomRemains)).then_some("The run is over, and its symptom is still there.");
+        let why = row
+            .failure
+            .as_deref()
+            .or(remains)
+            .or(row.is_cut_off().then_some("Its process stopped, and nothing resumes it."));
         let mut text: Vec<String> = why.map(|why| shorten(&escape(why), FAILURE)).into_iter().collect();
         text.push(about.iter().map(|one| line(one)).collect::<Vec<_>>().join("\n"));
         text.extend(self.keep_away());

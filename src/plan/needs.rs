@@ -262,11 +262,14 @@ struct Walk<'a, 'w> {
 
 impl<'a> Walk<'a, '_> {
     fn steps(&mut self, steps: &'a [Step], around: &Around<'a>) {
+        let mut may_be_over = false;
         for step in steps {
             if (self.left_out)(step) {
                 continue;
             }
             let mut here = around.clone();
+            here.certain &= !may_be_over;
+            may_be_over |= step.may_end() && !matches!(condition(step, None, self.scope), Condition::Fails(_));
             here.certain &= step.flow.tolerate.is_none()
                 && step.on_failure.as_ref().is_none_or(|on_failure| on_failure.value != OnFailure::Continue);
             if !step.done_when.is_empty() {

@@ -91,6 +91,11 @@ fn guards(step: &Step) -> Vec<String> {
             };
             return vec![sentence(step.title.as_deref().unwrap_or(asks))];
         }
+        _ if let Some(ending) = step.ending() => {
+            let when: Vec<String> = step.when.iter().map(|when| format!("`{}`", when.words())).collect();
+            let only = if when.is_empty() { String::new() } else { format!(", if {}", when.join(" and ")) };
+            return vec![format!("The runbook {}{only}.", ending.words())];
+        }
         _ => return Vec::new(),
     };
     if let Some(title) = &step.title {

@@ -155,6 +155,12 @@ fn words(kind: &EventKind, state: &RunState) -> Words {
                 Answer::Accepted if state.header().planned(step).is_some_and(|step| step.action == "ask") => {
                     (Mark::Good, "answered")
                 }
+                Answer::Accepted
+                    if text.as_str() == "skip"
+                        && state.header().planned(step).is_some_and(|step| step.action == "manual") =>
+                {
+                    (Mark::Skip, "answered")
+                }
                 Answer::Accepted => (Mark::Good, "accepted"),
                 Answer::Refused => (Mark::Bad, "refused"),
                 Answer::Expired => (Mark::Bad, "no answer in time"),
@@ -233,14 +239,18 @@ pub(super) fn end_exit(state: &RunState, verdict: Verdict) -> u8 {
 }
 
 pub(super) fn end_mark(state: &RunState, verdict: Verdict) -> Mark {
-    if end_exit(state, verdict) == Exit::Ok.code() { Mark::Good } else { verdict_mark(verdict) }
+    match end_exit(state, verdict) {
+        _ if end_words(state, verdict) == refloat_event::SYMPTOM_REMAINS => Mark::Doubt,
+        exit if exit == Exit::Ok.code() => Mark::Good,
+        _ => verdict_mark(verdict),
+    }
 }
 
 pub fn verdict_mark(verdict: Verdict) -> Mark {
     match verdict {
         Verdict::Recovered | Verdict::Ready => Mark::Good,
         Verdict::Failed | Verdict::Refused | Verdict::Unreachable | Verdict::NotReady | Verdict::Bug => Mark::Bad,
-        Verdict::NeedsAttention | Verdict::Detached | Verdict::Cancelled => Mark::Doubt,
+        Verdict::NeedsAttention | Verdict::HandedOver | Verdict::Detached | Verdict::Cancelled => Mark::Doubt,
     }
 }
 

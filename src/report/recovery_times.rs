@@ -22,7 +22,8 @@ pub async fn load(
     let mut all: BTreeMap<String, BTreeMap<String, [Vec<u64>; 2]>> = BTreeMap::new();
     for run in runs.into_iter().filter(counts) {
         let succeeded = run.verdict == Some(Verdict::Recovered) && !failed.contains(run.run.as_str());
-        if succeeded && !run.partial && run.state != "nothing to do" {
+        let is_in_vain = run.untouched && run.state == refloat_event::SYMPTOM_REMAINS;
+        if succeeded && !is_in_vain && !run.partial && run.state != "nothing to do" {
             let month = jiff::Timestamp::from(run.opened).strftime("%Y-%m").to_string();
             all.entry(run.runbook).or_default().entry(month).or_default()[usize::from(run.drill)].extend(run.millis);
         }

@@ -23,12 +23,14 @@ pub(super) fn is_routine(kind: &EventKind) -> bool {
         | EventKind::TargetPicked { .. } => true,
         EventKind::DutyOpened { step, .. } | EventKind::DutyClosed { step, done: true, .. } if is_pause(step) => true,
         EventKind::Noted { note: Some(Note::Shown(shown)), .. } => shown.diff,
+        // the end of the run says it
+        EventKind::Noted { note: Some(Note::Lingers { .. }), .. } => true,
         EventKind::UnitOutput { omitted, .. } => *omitted == 0,
         EventKind::UnitEnded { outcome, .. } => outcome.is_good(),
         EventKind::GuardJudged { verdict, .. } => *verdict == GuardVerdict::Holds,
         EventKind::LogMatched { no_return, .. } => !no_return,
         EventKind::StepClosed { outcome: StepOutcome::Skipped { code, .. }, .. } => {
-            matches!(code, SkipReason::WhenFalse | SkipReason::NoHosts | SkipReason::NoItems)
+            matches!(code, SkipReason::WhenFalse | SkipReason::NoHosts | SkipReason::NoItems | SkipReason::Ended)
         }
         EventKind::StepClosed { outcome, .. } => outcome.is_good(),
         EventKind::RunOpened(_)

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use serde_json::{Value, json};
 
 use super::escape::{escape, escape_lines};
-use super::events::{end_exit, end_words};
+use super::events::end_exit;
 use super::evidence::Evidence;
 use super::fold::LIST;
 use super::hosts::{CONTROLLER, hosts};
@@ -93,9 +93,8 @@ impl<'a> Report<'a> {
     }
 
     fn recovery_millis(&self) -> Option<u64> {
-        let (_, closed) = self.state.closed().filter(|(_, closed)| closed.verdict == Verdict::Recovered)?;
-        let recovered = kind(self.state.header()) == RunKind::Drill
-            || end_words(self.state, closed.verdict) == Verdict::Recovered.words();
+        self.state.closed().filter(|(_, closed)| closed.verdict == Verdict::Recovered)?;
+        let recovered = kind(self.state.header()) == RunKind::Drill || self.state.has_repaired();
         self.own_end().filter(|_| recovered)?.since(self.state.opened()).as_millis().try_into().ok()
     }
 

@@ -235,7 +235,12 @@ fn way_on(run: &RunId, closed: &Closed) -> Option<String> {
     }
     match closed.verdict {
         _ if closed.reason.code == Some(Code::ServiceStarted) => None,
-        Verdict::Recovered | Verdict::Ready | Verdict::NotReady | Verdict::Refused | Verdict::Bug => None,
+        Verdict::Recovered
+        | Verdict::Ready
+        | Verdict::NotReady
+        | Verdict::Refused
+        | Verdict::HandedOver
+        | Verdict::Bug => None,
         Verdict::Failed | Verdict::NeedsAttention => Some(format!("fix the cause, then: {resume} --retry-failed")),
         Verdict::Unreachable | Verdict::Detached | Verdict::Cancelled => Some(format!("to resume: {resume}")),
     }

@@ -94,7 +94,15 @@ impl Summary {
         let (plain, doubt) = (Style::new(), style(Mark::Doubt));
         let mut sections = vec![
             headline(&view, state),
-            Section::indented(2, if is_brief && state.left().is_empty() { Keep::Detail } else { Keep::Cause }, why),
+            Section::indented(
+                2,
+                if is_brief && state.left().is_empty() && state.early_end().is_none() && state.lingering().is_none() {
+                    Keep::Detail
+                } else {
+                    Keep::Cause
+                },
+                why,
+            ),
             Section::labelled("evidence", plain, Keep::Detail, evidence).last(EVIDENCE),
             Section::labelled("outputs", plain, Keep::Result, outputs),
             Section::labelled("kept", plain, Keep::Result, kept),

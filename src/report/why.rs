@@ -24,7 +24,7 @@ use refloat_view::Because;
 const DEEPEST: usize = 4;
 
 /// The actions that ask people, or that can refuse a run.
-const DECIDE: [&str; 5] = ["symptom", "require", "confirm", "ask", "manual"];
+const DECIDE: [&str; 6] = ["symptom", "require", "confirm", "ask", "manual", "end"];
 
 /// A chain as a document.
 pub fn why_json(chain: &Because) -> Value {

@@ -223,7 +223,7 @@ fn fields(step: &Step) -> Vec<(&'static str, bool, Option<&'static str>)> {
         ("undo", action || (group && step.undo.is_auto()), None),
         ("no_return", action || group || part, Some("set it on the action that cannot be undone")),
         ("backed_up", action, Some("set it on the action that makes the backup")),
-        ("sensitive", !group && !part && step.inspection().is_none(), None),
+        ("sensitive", !group && !part && step.inspection().is_none() && step.ending().is_none(), None),
         (
             "reach",
             action || asks || group || gate,
@@ -235,9 +235,11 @@ fn fields(step: &Step) -> Vec<(&'static str, bool, Option<&'static str>)> {
         ("tolerate", goes_over_hosts, in_group("put this step into a group, and set `hosts` and `tolerate` there")),
         (
             "for_each",
-            !part && !matches!(body, Body::Pick(_)) && step.inspection().is_none(),
+            !part && !matches!(body, Body::Pick(_)) && step.inspection().is_none() && step.ending().is_none(),
             Some(if part {
                 "pass the list as a param of type `list`, and loop in the used runbook"
+            } else if step.ending().is_some() {
+                "remove it; to ask about the items, write `when: LIST.any(x => …)`"
             } else {
                 "remove it; a step picks its targets once"
             }),

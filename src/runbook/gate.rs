@@ -23,7 +23,7 @@ pub struct Gate {
     pub deadline: Option<Duration>,
     /// Further approvals required after the answer.
     pub approvers: Option<Box<Approvers>>,
-    /// Whether a run without a person at a terminal skips it.
+    /// Whether it may be skipped: a `confirm` by a run without a person at a terminal, and a `manual` by the person.
     pub optional: bool,
     /// The hosts whose writes a `confirm` gives up.
     pub loses: Option<Expr>,
@@ -187,6 +187,8 @@ pub(super) struct AskFields {
 pub(super) struct ManualFields {
     /// What to do.
     instructions: Text<Plain>,
+    /// A person may answer `skip`; the report says so.
+    optional: Option<Sp<bool>>,
     /// How many other people must approve with `refloat approve`, and who may.
     #[schemars(with = "Option<super::approvers::Form>")]
     approvers: Option<Tree>,
@@ -217,6 +219,7 @@ impl Gate {
             "manual" if tree.value.text().is_some() => (text::decode(tree, diags)?, Wants::Deed, None, None),
             "manual" => {
                 let fields: ManualFields = text::decode(tree, diags)?;
+                optional = fields.optional.filter(|optional| optional.value);
                 (fields.instructions, Wants::Deed, fields.deadline, fields.approvers)
             }
             _ => {
@@ -226,7 +229,8 @@ impl Gate {
             }
         };
         if let (Some(optional), Some(_)) = (&optional, &approvers) {
-            let message = "a confirmation with `approvers` cannot be optional";
+            let what = if matches!(wants, Wants::Deed) { "step" } else { "confirmation" };
+            let message = format!("a {what} with `approvers` cannot be optional");
             diags.error("optional", optional.span, message).help("remove `optional`");
         }
         let approvers = approvers.and_then(|tree| Approvers::decode(&tree, diags)).map(Box::new);
@@ -237,7 +241,12 @@ impl Gate {
     /// Appends to `expected` who else must approve, or that it is optional.
     pub fn with_terms(&self, expected: &str) -> String {
         let others = self.approvers.as_ref().map(|approvers| format!("; then {}", approvers.words()));
-        format!("{expected}{}{}", if self.optional { ", at a terminal only" } else { "" }, others.unwrap_or_default())
+        let optional = match self.wants {
+            _ if !self.optional => "",
+            Wants::Deed => " (may be skipped)",
+            _ => ", at a terminal only",
+        };
+        format!("{expected}{optional}{}", others.unwrap_or_default())
     }
 
     /// Every text, for the reference check.

@@ -9,6 +9,7 @@ mod approvers;
 mod bind;
 mod default_hosts;
 mod diagnose;
+mod ending;
 mod flow;
 mod gate;
 mod hook;

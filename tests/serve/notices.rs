@@ -119,6 +119,26 @@ fn failure_end_and_duties_are_told() {
 }
 
 #[test]
+fn hand_over_is_told_and_stays_on_the_board() {
+    let (mut inbox, team, _silent) = Inbox::with_team("");
+    let steps = "[ { manual: { instructions: Look., optional: true } }, { end: { as: handed-over, message: Page the owner. } } ]";
+    team.write("runbooks/web/fix.yaml", &format!("runbook: web/fix\nrisk: read-only\nsteps: {steps}\n"));
+    let server = team.serve(&[]);
+    let run = server.start_run("ruth", "web/fix");
+    server.wait_for(&format!("/runs/{run}"), |run| run["question"]["choices"] == json!(["done", "skip"]));
+    server.post("ruth", &format!("/runs/{run}/answer"), &json!({ "question": 1, "text": "skip" })).json();
+    let told = inbox.message("web/fix on default: handed over");
+    assert_eq!(
+        json!([told["status"], told["topics"], told["code"]]),
+        json!(["firing", ["run", "failure"], "handed-over"])
+    );
+    assert!(told["text"].to_string().contains("Page the owner; skipped by ruth"), "{told}");
+    assert_metrics(&server, 1, 0);
+    assert!(server.get("vera", "/board").json().to_string().contains("\"verdict\":\"handed_over\""));
+    server.post("ruth", &format!("/runs/{run}/resume"), &json!({})).refused(409, "handed over");
+}
+
+#[test]
 fn broken_settings_silence_nothing() {
     let (mut inbox, team, _silent) =
         Inbox::with_team("schedules:\n  weekly: { cron: '0 3 29 2 *', check: db/health }\n");

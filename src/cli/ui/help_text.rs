@@ -19,6 +19,7 @@ Exit codes:
   · 4    refused before the first change
   · 5    needs attention: an outcome is unknown, or an undo is incomplete
   · 6    a host, file or the journal is unavailable; nothing was changed
+  · 7    handed over to a person
   · 70   bug in refloat
   · 75   detached: the run continues or can be resumed
   · 130  cancelled";
@@ -382,6 +383,7 @@ Exit codes:
   · 4    refused before the first change
   · 5    needs attention: an outcome is unknown, or an undo is incomplete
   · 6    a host or the journal is unavailable; nothing was changed
+  · 7    handed over to a person
   · 75   detached: resume the run, or watch it with `refloat attach`
   · 130  cancelled";
 

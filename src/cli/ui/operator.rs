@@ -106,10 +106,13 @@ impl TerminalOperator {
             expects => {
                 let value = match expects {
                     Expects::Answer { .. } => "VALUE".to_owned(),
-                    Expects::Consent(_) | Expects::Deed | Expects::Way { .. } => expects.words().replace('\'', r"'\''"),
+                    Expects::Deed { .. } => Expects::DONE.to_owned(),
+                    Expects::Consent(_) | Expects::Way { .. } => expects.words().replace('\'', r"'\''"),
                 };
-                let why =
-                    format!("no terminal to ask at; answer with --confirm '{value}@{}'", self.plan.digest.short());
+                let option = |value: &str| format!("--confirm '{value}@{}'", self.plan.digest.short());
+                let skip =
+                    matches!(expects, Expects::Deed { skip: true }).then(|| format!(", or {}", option(Expects::SKIP)));
+                let why = format!("no terminal to ask at; answer with {}{}", option(&value), skip.unwrap_or_default());
                 Some(Reply::Nobody(why))
             }
         }
@@ -132,7 +135,7 @@ impl Operator for TerminalOperator {
             _ if self.place_of_given(question).is_some() => true,
             Expects::Consent(_) => self.yes && question.kind != QuestionKind::Recheck,
             Expects::Answer { default, .. } => default.is_some() && (self.yes || self.defaults && !has_terminal()),
-            Expects::Deed => false,
+            Expects::Deed { .. } => false,
         }
     }
 
@@ -208,7 +211,8 @@ fn prompt(expects: &Expects) {
     let _ = match expects {
         Expects::Consent(text) if text == "no" => write!(err, "Type no to continue, or press Ctrl-C to stop: "),
         Expects::Consent(_) => write!(err, "Type {words} to continue, or no to stop: "),
-        Expects::Deed => write!(err, "Type {words} when it is done, or no to stop: "),
+        Expects::Deed { skip: true } => write!(err, "Type done when it is done, skip to leave it out, or no to stop: "),
+        Expects::Deed { skip: false } => write!(err, "Type {words} when it is done, or no to stop: "),
         Expects::Answer { .. } if words == Expects::ANY => write!(err, "Your answer: "),
         Expects::Answer { .. } | Expects::Way { .. } => write!(err, "Type {words}: "),
     };

@@ -14,7 +14,8 @@ use crate::resume::memory::again;
 use crate::resume::outputs;
 use crate::run::{Run, Setup};
 use crate::steps::live::Live;
-use crate::walk::execute::{Broken, what_is_done};
+use crate::walk::conclusion::conclusion;
+use crate::walk::execute::Broken;
 use crate::walk::halt::{Failed, Halt, StopKind};
 use crate::walk::place::Place;
 use crate::walk::progress::changes;
@@ -351,7 +352,7 @@ pub(crate) fn as_before(log: &RunLog, before: Option<Closed>, since: &str) -> Cl
 /// Updates the run's `end` after its duties. A duty that needs attention overrides the verdict.
 fn end(log: &RunLog, mut end: Closed, served: &[(Duty, Served)]) -> Closed {
     if end.verdict == Verdict::Recovered {
-        end.reason = log.redactor().reason(Code::Done, log.with_state(what_is_done));
+        end.reason = conclusion(log);
     }
     let doubt = served.iter().find_map(|(duty, served)| match served {
         Served::Stopped(Verdict::NeedsAttention, why) => Some((duty, why)),

@@ -71,7 +71,8 @@ impl Options {
         let duties = duties || state.owed_duties().any(|duty| refloat_base::hooks::is_hook(&duty.step));
         let mut options = Self { duties, ..Self::default() };
         let unknown = unknown(state);
-        let is_done = state.recovery().is_some() && unknown.is_empty();
+        let is_handed_over = state.closed().is_some_and(|(_, closed)| closed.verdict == Verdict::HandedOver);
+        let is_done = (state.recovery().is_some() || is_handed_over) && unknown.is_empty();
         if !is_done && !state.was_undone() && state.doubtful_undos().next().is_none() {
             // an interrupted undo must finish first
             let is_free = state.open_units().all(|unit| unit.start.unit.phase == Phase::Apply);

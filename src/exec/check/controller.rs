@@ -84,7 +84,12 @@ impl Check<'_> {
             let forecast = match said {
                 Ok(said) => {
                     self.at.scope.outcome(id, host, "ok");
-                    let what = if step.sensitive { NOT_SHOWN.to_owned() } else { said.note.unwrap_or(said.summary) };
+                    let what = match said.note {
+                        _ if step.sensitive => NOT_SHOWN.to_owned(),
+                        Some(note) if step.ending().is_none() => note,
+                        _ => said.summary,
+                    };
+                    self.note_end(step, place);
                     for (name, value) in said.outputs {
                         outputs::found(self.run.redactor(), self.at, step, host, &name, value);
                     }
@@ -109,6 +114,15 @@ impl Check<'_> {
             self.foresee(step, place.map(Placement::at).as_ref(), forecast).await?;
         }
         Ok(())
+    }
+
+    /// Remembers an `end` that is certain to hold today. The check goes on.
+    fn note_end(&self, step: &Step, host: Option<&str>) {
+        let mut known = self.dry.known();
+        if step.ending().is_some() && known.perhaps(&step.path, host).is_none() {
+            let user = self.run.plan.runbook.ended_by(step).map(|user| user.path.clone());
+            known.ends.push((step.id.value.clone(), user));
+        }
     }
 
     /// Inspects now, unless an earlier step would change a server. A survey keeps the answers.

@@ -48,6 +48,19 @@ use super::walk::{Wanted, ids_within};
 const OF_ONE_STEP: [Code; 5] =
     [Code::BadExpression, Code::Unsendable, Code::NotIdentical, Code::ActionBlocked, Code::ActionFailed];
 
+/// Codes of obstacles that follow from what the hosts say today. An `end` that holds today keeps a run from them.
+const OF_TODAY: [Code; 9] = [
+    Code::GuardFailed,
+    Code::GuardUnknown,
+    Code::WaitUnmet,
+    Code::VerifyFailed,
+    Code::PickFailed,
+    Code::ProbeFailed,
+    Code::BadOutput,
+    Code::BadExpression,
+    Code::ActionBlocked,
+];
+
 /// The predictions so far that affect the forecasts of later steps.
 #[derive(Debug)]
 pub(super) struct Foresight {
@@ -56,6 +69,8 @@ pub(super) struct Foresight {
     paused: Changes,
     /// Maps a step and host (`""`: no host) with an unknown `when` to the step that decides it.
     perhaps: HashMap<(String, String), String>,
+    /// The IDs of the `end` steps that hold today, each with the path of the `use` that it finishes, if not the whole run.
+    ends: Vec<(String, Option<String>)>,
     /// The requirements checked so far; `lacks` has the unmet ones.
     asked: HashSet<Need>,
     lacks: Lacks,
@@ -69,6 +84,13 @@ impl Foresight {
     /// Returns the last step that would change the observed state of a host.
     fn decides(&self, host: &str, observes: Observes) -> Option<&str> {
         self.changes.about(host).find(|change| change.makes.may_show(observes)).map(|change| change.step.as_str())
+    }
+
+    /// Returns the `end` that keeps a run from an obstacle of this step today.
+    fn spared_by(&self, step: &str, reason: &Reason) -> Option<String> {
+        let is_of_today = reason.unreachable.is_empty() && reason.code.is_some_and(|code| OF_TODAY.contains(&code));
+        let end = self.ends.iter().find(|(_, user)| user.as_ref().is_none_or(|user| is_within(step, user)));
+        end.filter(|_| is_of_today).map(|(id, _)| id.clone())
     }
 
     /// Returns the step that decides the unknown `when` of `step` or of a group around it.
@@ -98,6 +120,7 @@ impl DryRun {
             changes: Changes::new(Excuses::Likely),
             paused: Changes::new(Excuses::Likely),
             perhaps: HashMap::new(),
+            ends: Vec::new(),
             asked: if let Roles::Other(met) = &dry.roles { met.clone() } else { HashSet::new() },
             lacks: Lacks::new(),
             passed: HashSet::new(),
@@ -432,6 +455,10 @@ impl Check<'_> {
                 step: until.clone(),
                 reason: self.run.redactor().redact(format!("not possible now: {reason}")),
             },
+            (Forecast::Blocked { reason }, None) if let Some(step) = self.spared_by(step, &reason) => {
+                let reason = self.run.redactor().redact(format!("a run would end there now; otherwise: {reason}"));
+                Forecast::UnknownUntil { step, reason }
+            }
             (Forecast::Blocked { reason }, None) if self.may_follow_from_rehearsal(&reason) => {
                 let params = self.dry.rehearsed.join(", ");
                 let words = format!("cannot be rehearsed until the system is healthy; for a real case, set {params}");
@@ -445,6 +472,10 @@ impl Check<'_> {
             (forecast, _) => forecast,
         };
         EventKind::UnitForeseen { unit, forecast, perhaps, sends }
+    }
+
+    fn spared_by(&self, step: &Step, reason: &Reason) -> Option<String> {
+        self.dry.known().spared_by(&step.path, reason)
     }
 
     /// The forecast of an obstacle that holds whatever the step's `when` comes to.

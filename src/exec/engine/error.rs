@@ -34,6 +34,8 @@ pub enum EngineError {
     OnlyDuties(RunId),
     #[error("run {0} is done; there is nothing to resume")]
     Done(RunId),
+    #[error("run {0} was handed over; there is nothing to resume, so start a new run")]
+    WasHandedOver(RunId),
     #[error(
         "run {0} cannot be resumed: its plan is missing from the state folder, or was changed; for details, run: refloat report {0} --verify"
     )]

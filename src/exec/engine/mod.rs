@@ -104,7 +104,9 @@ impl Engine {
         let mut runs = self.journal.list(&filter).await.ok()?;
         runs.retain(|run| run.inventory == inventory && (!run.untouched || run.has_succeeded()));
         let last = runs.first().filter(|last| {
-            last.has_stopped() && !last.untouched && !matches!(last.code, Some(Code::Undone | Code::ServiceStarted))
+            last.has_stopped()
+                && !last.untouched
+                && !matches!(last.code, Some(Code::Undone | Code::ServiceStarted | Code::HandedOver))
         })?;
         self.journal.settlements(&runs, |_| ()).await.ok()?.is_open(last).then_some(())?;
         let state = self.journal.summary(&last.run).await.ok()?.state;

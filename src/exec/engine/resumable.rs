@@ -108,6 +108,7 @@ fn can_resume(summary: &RunSummary) -> Result<Option<Verdict>, EngineError> {
         RunStatus::Closed(Verdict::Cancelled) if state.was_undone() => EngineError::WasUndone,
         _ if state.was_undone() => EngineError::UndoIncomplete,
         RunStatus::CutOff => return Ok(None),
+        RunStatus::Closed(Verdict::HandedOver) => EngineError::WasHandedOver,
         RunStatus::Closed(Verdict::Recovered | Verdict::Ready | Verdict::NotReady) => {
             if state.open_duties().next().is_some() { EngineError::OnlyDuties } else { EngineError::Done }
         }

@@ -29,6 +29,7 @@ use super::recheck::gaps::{Awaited, Gaps};
 use super::resume::memory::{Memory, last_units};
 use super::resume::outputs;
 use super::steps::controller::set_outputs;
+use super::walk::driver::Ended;
 use super::walk::halt::{Halt, Stop, StopKind};
 use super::walk::place::Place;
 use super::walk::progress::HostSet;
@@ -61,6 +62,8 @@ struct Accepted {
     value: Option<Value>,
     /// Whether `done_when` opened the gate, not a person.
     itself: bool,
+    /// The person who has skipped an optional task.
+    skipped_by: Option<String>,
 }
 
 /// Asks the operator at gates, and records the answers.
@@ -80,7 +83,7 @@ impl Gates<'_> {
     /// Why an optional confirmation is skipped. Once asked, it needs an answer: a resume must not overrule a refusal.
     pub(super) fn waived(&self, at: &Place, gate: &Gate, step: &Step) -> Option<Skip> {
         let has_asked = || self.log.with_state(|state| state.has_asked(&step.path));
-        if !gate.optional || self.operator.attends(&step.path) || has_asked() {
+        if !gate.optional || !step.is_confirmation() || self.operator.attends(&step.path) || has_asked() {
             return None;
         }
         let message = gate.message.render(&View::new(&at.scope, None, None)).ok()?;
@@ -88,13 +91,13 @@ impl Gates<'_> {
     }
 
     /// Runs a gate: asks the operator, waits for approvers, and checks the result.
-    pub(super) async fn pass(&self, at: &Place, gate: &Gate, step: &Step, hosts: &[String]) -> Result<(), Halt> {
+    pub(super) async fn pass(&self, at: &Place, gate: &Gate, step: &Step, hosts: &[String]) -> Result<Ended, Halt> {
         let done = self.guards.done_on_all(at, step, hosts).await?;
         let required = self.required().filter(|_| matches!(gate.wants, Wants::Consent(_)) && done.is_none());
         if let Some(judgements) = &done {
             self.guards.write_judgements(&step.path, judgements).await?;
             if gate.approvers.is_none() {
-                return Ok(());
+                return Ok(Ended::Ok);
             }
         }
         self.preflight.look_ahead(at, None).await?;
@@ -104,10 +107,13 @@ impl Gates<'_> {
         let question = self.question(at, gate, step, hosts, Holes::No);
         let question = question.map_err(|why| Stop::new(StopKind::Failed, Code::BadExpression, why.to_string()))?;
         let deadline = gate.deadline.and_then(|deadline| tokio::time::Instant::now().checked_add(deadline));
-        let Accepted { text, value, itself } = match done {
-            Some(_) => Accepted { text: String::new(), value: None, itself: true },
+        let Accepted { text, value, itself, skipped_by } = match done {
+            Some(_) => Accepted { text: String::new(), value: None, itself: true, skipped_by: None },
             None => self.answer(at, &question, gate, step, hosts).await?,
         };
+        if let Some(by) = skipped_by {
+            return Ok(Ended::Skipped(Skip::ByOperator(by)));
+        }
         if let Some(approvers) = gate.approvers.as_deref().or(required.as_ref()) {
             let (asked, answer) =
                 (question.stored(&at.pass, self.log.redactor()), value.is_some().then_some(text.as_str()));
@@ -123,7 +129,7 @@ impl Gates<'_> {
         if !itself && !step.done_when.is_empty() {
             self.guards.wait_until_done(at, step, hosts).await?;
         }
-        self.guards.verify(at, step, hosts).await
+        self.guards.verify(at, step, hosts).await.map(|()| Ended::Ok)
     }
 
     /// The approvers that the server's settings require of this run.
@@ -145,7 +151,7 @@ impl Gates<'_> {
                 "A rule of the server requires an approval before the first change.\n{}",
                 self.consequences(&blast).join("\n")
             ),
-            expects: Expects::Deed,
+            expects: Expects::Deed { skip: false },
         };
         let asked = question.stored(&at.pass, self.log.redactor());
         let request =
@@ -224,7 +230,7 @@ impl Gates<'_> {
             let unit = ended.find(|unit| unit.start.unit.about.is_some() == step.hosts.is_some())?;
             unit.end.as_ref()?.outputs.as_value().get(ANSWER).map(Value::from_json)
         })?;
-        Some(Accepted { text: as_typed(&value), value: Some(value), itself: false })
+        Some(Accepted { text: as_typed(&value), value: Some(value), itself: false, skipped_by: None })
     }
 
     /// Asks a question that belongs to no gate. Any answer but the expected one stops the run.
@@ -246,9 +252,14 @@ impl Gates<'_> {
         due.sensitive = step.sensitive && matches!(question.expects, Expects::Answer { .. });
         // the journal does not store sensitive answers
         let before = self.memory.filter(|_| !step.sensitive).and_then(|memory| memory.answered(at, step, &due));
-        if let Some((text, Ok(value))) = before.map(|text| (text.to_owned(), question.expects.accepts(text))) {
+        let skipper = |by: &str, text: &str| {
+            (matches!(question.expects, Expects::Deed { skip: true }) && text == Expects::SKIP).then(|| by.to_owned())
+        };
+        if let Some((by, text)) = before
+            && let Ok(value) = question.expects.accepts(text)
+        {
             self.silent.lock().clear();
-            return Ok(Accepted { text, value, itself: false });
+            return Ok(Accepted { text: text.to_owned(), value, itself: false, skipped_by: skipper(by, text) });
         }
         self.log.write([due.into()]).await?;
         let (links, reply) = (self.guards.hosts, Box::pin(self.wait_for_reply(at, question, gate, step, hosts)));
@@ -277,12 +288,13 @@ impl Gates<'_> {
         let Decided { answer, by, text, value } = decide(question, opened);
         let unfit = || format!("{}: expected {}", question.expects.refused(), question.expects.words());
         let value = value.map_err(|why| if quotes_it { unfit() } else { why });
+        let skipped_by = skipper(&by, &text);
         let text = if step.sensitive { NOT_SHOWN } else { &text };
         let answered = EventKind::Answered { step: step.path.clone(), by, answer, text: redact(text) };
         self.log.write([answered]).await?;
         self.silent.lock().clear();
         let value = value.map_err(|why| Stop::new(StopKind::Refused, Code::GateRefused, why))?;
-        Ok(Accepted { text: text.to_owned(), value, itself })
+        Ok(Accepted { text: text.to_owned(), value, itself, skipped_by })
     }
 
     async fn record_answer(
@@ -397,7 +409,7 @@ impl Gates<'_> {
                 }
                 Expects::Answer { limits: Box::new(limits), default: default.as_ref().map(as_typed) }
             }
-            Wants::Deed => Expects::Deed,
+            Wants::Deed => Expects::Deed { skip: gate.optional },
         };
         Ok(Question { step: step.path.clone(), kind: QuestionKind::Gate, values, message, expects })
     }

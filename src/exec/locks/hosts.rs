@@ -33,7 +33,7 @@ pub(crate) fn claims(state: &RunState, verdict: Verdict, changed: bool) -> Claim
         Verdict::NeedsAttention | Verdict::Detached => Claims::Free,
         Verdict::Cancelled if changed && stands() => Claims::Free,
         _ if !stands() => Claims::Remove,
-        Verdict::Failed => Claims::Hold,
+        Verdict::Failed | Verdict::HandedOver => Claims::Hold,
         // `refloat undo` needs the backups, as does a manual undo if guards refuse it
         _ if state.no_return().values().any(Option::is_none) => Claims::Remove,
         _ if state.open_duties().next().is_some() => Claims::Hold,

@@ -72,7 +72,10 @@ pub enum Expects {
         default: Option<String>,
     },
     /// Confirmation of a manual task.
-    Deed,
+    Deed {
+        /// Whether the task can be skipped.
+        skip: bool,
+    },
     /// A choice to run a step, skip it, or stop the run before it.
     Way {
         /// Whether the step can be skipped.
@@ -99,7 +102,8 @@ impl Expects {
             Self::Consent(text) => text.clone(),
             Self::Answer { limits, default: None } => limits.in_words(),
             Self::Answer { limits, default: Some(default) } => format!("{}; default {default}", limits.in_words()),
-            Self::Deed => Self::DONE.to_owned(),
+            Self::Deed { skip: false } => Self::DONE.to_owned(),
+            Self::Deed { skip: true } => format!("{} or {}", Self::DONE, Self::SKIP),
             Self::Way { skip: true } => format!("{}, {} or {}", Self::GO, Self::SKIP, Self::STOP),
             Self::Way { skip: false } => format!("{} or {}", Self::GO, Self::STOP),
         }
@@ -107,8 +111,11 @@ impl Expects {
 
     /// Returns the allowed answers as typed; empty unless they are a closed list.
     pub fn choices(&self) -> Vec<String> {
-        let Self::Answer { limits, .. } = self else { return Vec::new() };
-        limits.values.iter().flatten().map(as_typed).collect()
+        match self {
+            Self::Answer { limits, .. } => limits.values.iter().flatten().map(as_typed).collect(),
+            Self::Deed { skip: true } => vec![Self::DONE.to_owned(), Self::SKIP.to_owned()],
+            _ => Vec::new(),
+        }
     }
 
     /// Validates an answer, and returns its value if it has one.
@@ -117,7 +124,9 @@ impl Expects {
         let exactly = |wanted: &str| if text == wanted { Ok(None) } else { Err(unexpected(format!("`{wanted}`"))) };
         match self {
             Self::Consent(wanted) => exactly(wanted),
-            Self::Deed => exactly(Self::DONE),
+            Self::Deed { skip: false } => exactly(Self::DONE),
+            Self::Deed { skip: true } if [Self::DONE, Self::SKIP].contains(&text) => Ok(None),
+            Self::Deed { skip: true } => Err(unexpected(self.words())),
             Self::Answer { .. } if text.is_empty() => Err(AnswerError::Empty),
             Self::Answer { limits, .. } => Ok(Some(limits.typed(&Value::str(text))?)),
             Self::Way { skip } => match text {
@@ -134,7 +143,7 @@ impl Expects {
         let is_no = ["no", "n", Self::STOP].iter().any(|word| text.trim().eq_ignore_ascii_case(word));
         match (self, self.accepts(text)) {
             (_, Ok(_)) => Ok(text.to_owned()),
-            (Self::Consent(_) | Self::Deed, _) if is_no => Ok(text.to_owned()),
+            (Self::Consent(_) | Self::Deed { .. }, _) if is_no => Ok(text.to_owned()),
             (Self::Answer { default: Some(default), .. }, _) if text.is_empty() => {
                 self.accepts(default).map(|_| default.clone())
             }
@@ -148,7 +157,7 @@ impl Expects {
         match self {
             Self::Consent(_) | Self::Way { .. } => "not confirmed",
             Self::Answer { .. } => "not answered",
-            Self::Deed => "not done by hand",
+            Self::Deed { .. } => "not done by hand",
         }
     }
 }
@@ -305,8 +314,10 @@ mod tests {
             (Expects::Consent("dc1".to_owned()), "dc1", Some(None)),
             (Expects::Consent("dc1".to_owned()), "dc1 ", None),
             (Expects::Consent("dc1".to_owned()), "", None),
-            (Expects::Deed, "done", Some(None)),
-            (Expects::Deed, "yes", None),
+            (Expects::Deed { skip: false }, "done", Some(None)),
+            (Expects::Deed { skip: false }, "skip", None),
+            (Expects::Deed { skip: true }, "skip", Some(None)),
+            (Expects::Deed { skip: true }, "yes", None),
             (answer(ValueType::Int, None), "12", Some(Some(Value::Int(12)))),
             (answer(ValueType::Int, None), "twelve", None),
             (answer(ValueType::Int, None), "", None),

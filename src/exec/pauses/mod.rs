@@ -13,7 +13,7 @@ mod lift;
 use std::collections::HashMap;
 
 use crate::run::Run;
-use crate::walk::execute::what_is_done;
+use crate::walk::conclusion::conclusion;
 use crate::walk::halt::{Failed, Halt, Stop, StopKind};
 use crate::walk::place::{Place, Redo, is_within};
 use crate::walk::when::{self, When};
@@ -237,7 +237,7 @@ impl Run {
         self.lift_pauses(at, is_finished, &[]).await?;
         let is_paused = self.log.with_state(|state| state.open_duties().any(|duty| hooks::is_hook(&duty.step)));
         if closed.verdict == Verdict::Recovered && (had_duties || is_paused) {
-            closed.reason = self.redactor().reason(Code::Done, self.log.with_state(what_is_done));
+            closed.reason = conclusion(&self.log);
         } else if is_paused && !closed.verdict.may_owe() {
             // a refusal would say that nothing is left to do
             closed.verdict = Verdict::Failed;

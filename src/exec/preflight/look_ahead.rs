@@ -32,7 +32,7 @@ impl Preflight<'_> {
     /// Refuses the run before its first change if a later step cannot work. A second call checks only the steps that have become
     /// known since. `lock` is the ticket of a run that is about to lock its hosts.
     pub(crate) async fn look_ahead(&self, at: &Place, lock: Option<&Ticket>) -> Result<(), Halt> {
-        if self.log.with_state(|state| changes(self.plan, state).next().is_some()) {
+        if self.log.with_state(|state| state.early_end().is_some() || changes(self.plan, state).next().is_some()) {
             return Ok(());
         }
         let looked_at = self.looked_at.lock().take();
@@ -74,6 +74,10 @@ impl Preflight<'_> {
         }
         let mut steps = Vec::new();
         certain(&self.plan.runbook.steps, &mut steps);
+        let goes_on = |step: &&Step| step.ending().is_none() || self.is_over(at, step);
+        let before_end: Vec<&str> =
+            self.plan.runbook.all_steps().into_iter().take_while(goes_on).map(|step| step.path.as_str()).collect();
+        steps.retain(|step| before_end.contains(&step.path.as_str()));
         let of = |step: &Step| {
             let scope = scope.around(&step.path);
             let why = scope.unasked(step).or_else(|| scope.nobody_inside(step).filter(|_| step.hosts.is_none()))?;

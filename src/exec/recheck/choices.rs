@@ -50,6 +50,15 @@ impl<'a> Recheck<'a> {
         self.doubt_choice(ground, dropped.iter().map(|(host, _)| *host), text)
     }
 
+    /// Doubts a change that an earlier `end` would now keep the run from.
+    pub(super) fn judge_end(&self, ground: &Ground<'a>) -> Option<Finding<'a>> {
+        let (step, now) = (ground.step, self.renewed(ground));
+        let hosts = ground.hosts.iter().map(|host| Some(host.as_str())).chain(step.hosts.is_none().then_some(None));
+        let ending = hosts.filter(|host| when::holds(&now, step, *host).unwrap_or(true));
+        let text = format!("\"{}\" rests on an earlier reading. A new one would end the run there.", step.heading());
+        self.doubt_choice(ground, ending, text)
+    }
+
     fn doubt_choice<'h>(
         &self,
         ground: &Ground<'a>,

@@ -8,10 +8,10 @@ use super::{Recheck, blame};
 use crate::walk::halt::Halt;
 use crate::walk::place::Place;
 use crate::walk::progress::changes;
-use refloat_action::guard::{GuardKind, Truth};
+use refloat_action::guard::{Guard, GuardKind, Truth};
 use refloat_event::{Opening, Phase, RunState, SkipReason, StepOutcome};
 use refloat_runbook::{Body, Judge, Runbook, Step, Use, is_live, names_in};
-use refloat_template::AnyText;
+use refloat_template::{AnyText, Expr};
 
 /// The age from which an inspection is repeated. It takes long, and an answer that comes sooner leaves it about as new.
 const INSPECT_AFTER: Duration = Duration::from_secs(2);
@@ -25,7 +25,7 @@ pub(super) struct Ground<'a> {
     pub(super) hosts: Vec<String>,
     /// The pass of the loops around it.
     pub(super) pass: Vec<u32>,
-    /// Whether only its `when` and `for_each` count: it is the change itself, or a group around it.
+    /// Whether only its `when` and `for_each` count: it is the change itself, a group around it, or an `end` before it.
     pub(super) is_condition: bool,
     /// The steps whose outputs it reads, in order.
     pub(super) sources: Vec<&'a Step>,
@@ -72,15 +72,7 @@ fn texts_of(step: &Step, is_condition: bool) -> Vec<&dyn AnyText> {
         _ => {
             for guard in step.passed_guards().iter().filter(|guard| !is_live(guard)) {
                 expressions.extend(&step.when);
-                match &guard.kind {
-                    GuardKind::That(that) => expressions.extend(that),
-                    GuardKind::Every(members, when) => expressions.extend(members.that.iter().chain(when)),
-                    GuardKind::Count(members, _) => expressions.extend(&members.that),
-                    GuardKind::Agree(members, value) | GuardKind::Differ(members, value) => {
-                        expressions.extend(members.that.iter().chain([value]));
-                    }
-                    _ => {}
-                }
+                expressions.extend(expressions_of(guard));
             }
         }
     }
@@ -88,11 +80,25 @@ fn texts_of(step: &Step, is_condition: bool) -> Vec<&dyn AnyText> {
     texts
 }
 
+/// The expressions of a guard that asks no host.
+pub(super) fn expressions_of(guard: &Guard) -> Vec<&Expr> {
+    let mut expressions = Vec::new();
+    match &guard.kind {
+        GuardKind::That(that) => expressions.extend(that),
+        GuardKind::Every(members, when) => expressions.extend(members.that.iter().chain(when)),
+        GuardKind::Count(members, _) => expressions.extend(&members.that),
+        GuardKind::Agree(members, value) | GuardKind::Differ(members, value) => {
+            expressions.extend(members.that.iter().chain([value]));
+        }
+        _ => {}
+    }
+    expressions
+}
+
 /// The targets whose writes a confirmation gives up.
 fn given_up_targets(step: &Step) -> Vec<&str> {
     let Body::Gate(gate) = &step.body else { return Vec::new() };
-    let paths =
-        gate.loses.iter().flat_map(refloat_template::Expr::references).map(|reference| reference.path.as_slice());
+    let paths = gate.loses.iter().flat_map(Expr::references).map(|reference| reference.path.as_slice());
     paths.filter_map(|path| path.get(1).filter(|_| path[0] == "targets")).map(String::as_str).collect()
 }
 
@@ -134,7 +140,11 @@ impl<'a> Recheck<'a> {
         let book = &self.run.plan.runbook;
         let earlier = book.leading_to(self.step).into_iter().filter(|step| book.is_ground(step));
         let own = book.around(self.step).into_iter().chain([self.step]).filter(|_| self.step.is_irreversible());
-        let all = earlier.map(|step| (step, false)).chain(own.map(|step| (step, true)));
+        let cuts_off = |end: &&Step| {
+            end.ending().is_some() && book.ended_by(end).is_none_or(|user| user.encloses(&self.step.path))
+        };
+        let ends = book.leading_to(self.step).into_iter().filter(cuts_off);
+        let all = earlier.map(|step| (step, false)).chain(ends.chain(own).map(|step| (step, true)));
         all.filter_map(|(step, is_condition)| self.ground(step, is_condition)).collect()
     }
 

@@ -15,6 +15,7 @@ pub(crate) mod gaps;
 mod grounds;
 mod guards;
 mod readings;
+mod symptom;
 mod verdict;
 
 use futures_util::future::join_all;
@@ -113,6 +114,7 @@ impl Run {
 impl<'a> Recheck<'a> {
     async fn judge(&self, ground: &Ground<'a>, all: &[Ground<'a>]) -> Result<Vec<Finding<'a>>, Halt> {
         Ok(match &ground.step.body {
+            _ if ground.step.ending().is_some() => self.judge_end(ground).into_iter().collect(),
             _ if ground.is_condition => self.judge_condition(ground).into_iter().collect(),
             _ if self.awaits_copy(ground, all) => Vec::new(),
             _ if !ground.step.passed_guards().is_empty() => self.judge_guards(ground).await?,

@@ -10,6 +10,7 @@ use crate::steps::inspect::Given;
 use crate::walk::halt::{Halt, Stop, StopKind};
 use crate::walk::place::Place;
 use crate::walk::when;
+use refloat_action::ControllerAction;
 use refloat_action::inspect::Inspect;
 use refloat_action::probe::Probe;
 use refloat_plan::View;
@@ -30,6 +31,13 @@ impl Recheck<'_> {
 
     async fn read(&self, step: &Step) -> Result<(), Stop> {
         let at = &self.at.with(self.at.scope.around(&step.path).clone());
+        self.read_into(at, step).await?;
+        self.run.progress.gaps.keep_reading(&step.path, at.scope.same());
+        Ok(())
+    }
+
+    /// Repeats a reading, and sets its outputs in the scope of `at`.
+    pub(super) async fn read_into(&self, at: &Place, step: &Step) -> Result<(), Stop> {
         let places = self.places(at, step);
         match (&step.body, step.inspection()) {
             (Body::Gather(probes), _) => {
@@ -43,8 +51,15 @@ impl Recheck<'_> {
             }
             _ => {}
         }
-        self.run.progress.gaps.keep_reading(&step.path, at.scope.same());
         Ok(())
+    }
+
+    /// Computes the outputs of a step such as `set` anew, in the scope of `at`.
+    pub(super) fn compute(&self, at: &Place, action: &dyn ControllerAction, step: &Step) {
+        for host in self.places(at, step) {
+            let made = action.render(&View::new(&at.scope, host.as_deref(), None));
+            keep(at, step, host.as_deref(), made.map(|it| it.outputs).map_err(|why| why.to_string()));
+        }
     }
 
     /// The hosts for which an earlier step runs at this place; `None` stands for a step without hosts.
@@ -98,10 +113,7 @@ impl Recheck<'_> {
                     is_renewed = true;
                 }
                 Body::Controller(action) if is_renewed && !step.is_reading() && !step.flow.has_items() => {
-                    for host in self.places(&at, step) {
-                        let made = action.render(&View::new(&at.scope, host.as_deref(), None));
-                        keep(&at, step, host.as_deref(), made.map(|it| it.outputs).map_err(|why| why.to_string()));
-                    }
+                    self.compute(&at, &**action, step);
                 }
                 Body::Use(uses) if is_renewed => {
                     let hosts = uses.hosts.map(|_| self.places(&at, step).into_iter().flatten().collect());

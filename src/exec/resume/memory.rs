@@ -204,9 +204,9 @@ impl Memory {
             || !batch.is_empty() && !last_units(&self.state, at, step, batch).is_empty()
     }
 
-    /// Returns the accepted answer to a question in this pass. A step with `for_each` asks again for each item.
-    pub(crate) fn answered(&self, at: &Place, step: &Step, due: &Question) -> Option<&str> {
-        self.said(at, due).filter(|_| step.flow.for_each.is_none()).map(|(_, text)| text)
+    /// Returns who has answered a question in this pass, and what. A step with `for_each` asks again for each item.
+    pub(crate) fn answered(&self, at: &Place, step: &Step, due: &Question) -> Option<(&str, &str)> {
+        self.said(at, due).filter(|_| step.flow.for_each.is_none())
     }
 
     /// Returns the author and text of the accepted answer, for a question that identifies its item.

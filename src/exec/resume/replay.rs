@@ -112,7 +112,9 @@ impl Run {
         let meant: Vec<String> = hosts.iter().filter(meant).cloned().collect();
         // an error here also occurred in the original run
         let _ = at.scope.begin(&step.path, uses.hosts.map(|_| meant));
-        self.replay(&at.with(at.scope.inside(&step.path)), state, uses.steps());
+        let inside = at.with(at.scope.inside(&step.path)).with_own_end();
+        self.replay(&inside, state, uses.steps());
+        at.end.inherit(&inside.end);
         let _ = at.scope.end(&step.path, &step.id.value);
     }
 
@@ -132,6 +134,7 @@ impl Run {
         let around = if step.flow.has_items() { at.pass.len().saturating_sub(1) } else { at.pass.len() };
         let around = at.pass[..around].to_vec();
         for opening in known.into_iter().flat_map(|step| step.openings_in(&around)) {
+            at.end.replay(step, opening);
             for (name, hosts) in &opening.picked {
                 let name = name.rsplit('/').next().unwrap_or(name);
                 at.scope.pick(name, hosts.iter().map(|host| host.as_str().into()).collect());

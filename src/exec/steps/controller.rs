@@ -46,6 +46,9 @@ impl Run {
             };
             all.push((place, said));
         }
+        if let Some(ending) = action.ending() {
+            return self.end_early(at, step, ending, &all).await;
+        }
         set_outputs(&self.log, at, step, &all).await?;
         self.say(at, step, &all).await?;
         for (place, _) in &all {
@@ -60,24 +63,29 @@ impl Run {
         }
     }
 
-    /// Records the notes of a step, merging hosts with the same text.
+    /// Records the notes of a step.
     async fn say(&self, at: &Place, step: &Step, all: &[(Option<&str>, ControllerOutcome)]) -> Result<(), Halt> {
-        let mut notes: IndexMap<&str, Vec<&str>> = IndexMap::new();
-        for (place, said) in all {
-            if let Some(note) = &said.note {
-                notes.entry(note).or_default().extend(place);
-            }
-        }
-        let differ = notes.len() > 1;
-        let texts = notes.into_iter().map(|(note, hosts)| {
-            let text = if differ { format!("{}: {note}", hosts.join(", ")) } else { note.to_owned() };
-            self.redactor().redact(text)
-        });
+        let texts = merged_notes(all).into_iter().map(|text| self.redactor().redact(text));
         let new = texts.filter(|text| !self.memory.as_ref().is_some_and(|memory| memory.has_noted(at, step, text)));
         let events: Vec<_> = new.map(|text| Note::Plain.in_step(Some(&step.path), text)).collect();
         self.record(events).await?;
         Ok(())
     }
+}
+
+/// The notes of a step, each text once. If they differ, each names its hosts.
+pub(crate) fn merged_notes(all: &[(Option<&str>, ControllerOutcome)]) -> Vec<String> {
+    let mut notes: IndexMap<&str, Vec<&str>> = IndexMap::new();
+    for (place, said) in all {
+        if let Some(note) = &said.note {
+            notes.entry(note).or_default().extend(place);
+        }
+    }
+    let differ = notes.len() > 1;
+    let text = |(note, hosts): (&str, Vec<&str>)| {
+        if differ { format!("{}: {note}", hosts.join(", ")) } else { note.to_owned() }
+    };
+    notes.into_iter().map(text).collect()
 }
 
 /// Sets the outputs of a controller step, and records them as one unit for each host.

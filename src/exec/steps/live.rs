@@ -83,7 +83,7 @@ impl Driver for Live {
                     if Awaited::at(gate, step) == Awaited::Decision {
                         Box::pin(run.judge_before_question(at, step)).await?;
                     }
-                    run.gates().pass(at, gate, step, &hosts).await
+                    return run.gates().pass(at, gate, step, &hosts).await;
                 }
                 Body::Controller(action) => run.controller(at, &**action, step, &hosts).await,
                 Body::Use(_) | Body::Group(_) => Ok(()),

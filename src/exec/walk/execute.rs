@@ -1,24 +1,22 @@
 //! Executes one run, from connecting to its last event.
 
-use std::fmt::Write as _;
 use std::sync::Arc;
-
-use indexmap::{IndexMap, IndexSet};
 
 use crate::cancel::CancelLevel;
 use crate::check::DryRun;
 use crate::locks::hosts;
 use crate::run::{Run, Setup};
 use crate::steps::live::Live;
-use refloat_base::hooks::is_hook;
+
 use refloat_base::reason::Code;
-use refloat_event::{Closed, Duty, EventKind, Mode, Resumed, RunState, SkipReason, Verdict};
+use refloat_event::{Closed, EventKind, Mode, Resumed, RunState, Verdict};
 use refloat_journal::JournalError;
 use refloat_plan::{self as plan, View};
 use refloat_runbook::{HOSTS, OnFailure, outputs_of_hosts};
 use refloat_template::Expr;
 use refloat_transport::Claims;
 
+use super::conclusion::conclusion;
 use super::driver::Driver;
 use super::halt::{Halt, Stop, StopKind};
 use super::place::Place;
@@ -111,13 +109,27 @@ impl Run {
         let book = &self.plan.runbook;
         let ended = self.steps(&self.retrying(at, Some(book.on_failure), &book.steps, false), &book.steps).await;
         let went_on = std::mem::take(&mut *self.progress.went_on.lock());
+        // a hand-over answers a failure, but no unknown outcome
+        let is_known = || {
+            went_on.iter().all(|(_, stop)| stop.kind != StopKind::Unknown)
+                && self.log.with_state(|state| state.open_units().next().is_none())
+        };
+        if ended.is_ok() && at.end.is_hand_over() && is_known() {
+            return Ok(self.handed_over(at, &went_on).await);
+        }
         let ended = match (ended, Stop::after_all(went_on)) {
             (Ok(()), Some((path, stop))) => Err((path, stop.into())),
             (Ok(()), None) => self.driver.finish(self, at).await,
             (ended, _) => ended,
         };
         match ended {
-            Ok(()) => Ok(self.prove_again(at, &[]).await?.unwrap_or_else(|| self.driver.closed(self, at))),
+            Ok(()) => {
+                if let Some(unproved) = self.prove_again(at, &[]).await? {
+                    return Ok(unproved);
+                }
+                Box::pin(self.ask_symptoms_again(at)).await?;
+                Ok(self.driver.closed(self, at))
+            }
             Err((path, Halt::Stop(stop))) => {
                 let stop = self.on_run_failure(at, &path, stop).await?;
                 Ok(self.stopped(at, &path, &stop).await)
@@ -148,7 +160,7 @@ impl Run {
         let outputs = serde_json::Value::Object(outputs.collect());
         Closed {
             verdict: Verdict::Recovered,
-            reason: self.redactor().reason(Code::Done, self.log.with_state(what_is_done)),
+            reason: conclusion(&self.log),
             step: None,
             next: Vec::new(),
             outputs: self.redactor().redact_json(outputs),
@@ -203,35 +215,4 @@ impl Run {
             _ => Ok(stop),
         }
     }
-}
-/// Summarizes a finished run, with its skipped steps, open duties and tolerated failures.
-pub(crate) fn what_is_done(state: &RunState) -> String {
-    let mut skipped: IndexMap<&str, Vec<&str>> = IndexMap::new();
-    for step in state.steps() {
-        if let Some((SkipReason::ByOperator, reason)) = step.stage.skipped() {
-            skipped.entry(reason.as_str()).or_default().push(&step.step);
-        }
-    }
-    let open = |of_hook| state.open_duties().filter(move |duty| is_hook(&duty.step) == of_hook).map(Duty::name);
-    let (owed, paused): (Vec<String>, Vec<String>) = (open(false).collect(), open(true).collect());
-    let left: IndexSet<&str> = state.left().iter().map(|left| left.host.as_str()).collect();
-    let left: Vec<&str> = left.into_iter().collect();
-    let mut words = match &state.header().from {
-        _ if !skipped.is_empty() || !owed.is_empty() || !paused.is_empty() => "every other step is done".to_owned(),
-        Some(from) => format!("every step from `{from}` on is done"),
-        None => "every step is done".to_owned(),
-    };
-    for (why, steps) in skipped {
-        let _ = write!(words, "; {why}: {}", steps.join(", "));
-    }
-    for (what, which) in [
-        ("to be done when the host is back", owed.join(", ")),
-        ("not lifted yet", paused.join(", ")),
-        ("failed, as tolerated, and left behind", left.join(", ")),
-    ] {
-        if !which.is_empty() {
-            let _ = write!(words, "; {what}: {which}");
-        }
-    }
-    words
 }

@@ -43,7 +43,7 @@ impl Run {
         };
         let at = at.without(done.iter().cloned());
         // hosts that leave the group still run its `always` steps
-        let last = at.inside(Group::default()).regardless_of_siblings();
+        let last = at.inside(Group::default()).regardless_of_siblings().with_own_end();
         let inside = self.reenter(&at, step).map_err(|stop| here(stop.into()))?.inside(Group::new(
             step,
             batch,
@@ -54,7 +54,7 @@ impl Run {
         } else {
             self.steps(&inside, members).await
         };
-        if result.is_ok() {
+        if result.is_ok() && !at.end.is_reached() {
             result = match self.after_last(&inside, step, &done, &open).await {
                 // a host that fails the final checks leaves the group, as after a failed step
                 Err(Halt::Stop(stop)) if Group::is_of_hosts(step) => {
@@ -98,8 +98,14 @@ impl Run {
         };
         at.scope.begin(&step.path, uses.hosts.map(|_| open.clone())).map_err(|why| failed(why.to_string()))?;
         let at = at.inside(Group::default()).without(done.iter().cloned());
-        let inside = self.retrying(&at.with(at.scope.inside(&step.path)), on_failure(step), uses.steps(), false);
-        self.steps(&inside, uses.steps()).await?;
+        let inside = at.with(at.scope.inside(&step.path)).with_own_end();
+        let inside = self.retrying(&inside, on_failure(step), uses.steps(), false);
+        let walked = self.steps(&inside, uses.steps()).await;
+        at.end.inherit(&inside.end);
+        walked?;
+        if at.end.is_reached() {
+            return Ok(Ended::Ok);
+        }
         at.scope.end(&step.path, &step.id.value).map_err(|why| failed(why.to_string()))?;
         self.after_last(&at, step, &done, &open).await.map_err(here)?;
         Ok(Ended::Ok)

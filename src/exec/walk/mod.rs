@@ -6,7 +6,9 @@
 
 mod always;
 pub(super) mod branch;
+pub(super) mod conclusion;
 pub(super) mod driver;
+pub(super) mod end;
 pub(super) mod execute;
 pub(super) mod group;
 pub(super) mod halt;
@@ -86,7 +88,10 @@ impl Run {
             None => Items::of(step, &hosts, &at.scope),
         };
         let known = lists.as_ref().ok().and_then(Option::as_ref);
-        Box::pin(self.pause_before(at, step, &hosts, known)).await?;
+        let cut_off = at.end.step().map(|end| Skip::Ended(end.to_owned()));
+        if cut_off.is_none() {
+            Box::pin(self.pause_before(at, step, &hosts, known)).await?;
+        }
         let (list, unknown) = known.map(|lists| outputs::kept(&as_value(lists), self.redactor())).unzip();
         let opened = EventKind::StepOpened {
             step: step.path.clone(),
@@ -108,7 +113,8 @@ impl Run {
         for host in own.iter().filter(|_| at.late) {
             outputs::regain(at, step, host);
         }
-        let ended = match (self.driver.begin(self, at, step).await, self.skips.reason(step), lists) {
+        let begun = if cut_off.is_none() { self.driver.begin(self, at, step).await } else { Ok(()) };
+        let ended = match (begun, cut_off.or_else(|| self.skips.reason(step)), lists) {
             (_, Some(why), _) => Ok(Ended::Skipped(why)),
             _ if picked_later => {
                 Err(here(Stop::new(StopKind::Refused, Code::BadExpression, "its hosts are picked later").into()))
@@ -220,7 +226,7 @@ impl Run {
                 at.scope.end_item(id, index);
             }
             ended = now.and_then(|now| Ok(Some(now.after(ended?))));
-            if ended.is_err() {
+            if ended.is_err() || at.end.is_reached() {
                 break;
             }
         }
@@ -284,6 +290,9 @@ impl Run {
                 _ => self.waves(at, step, batch, tally).await.map_err(here)?,
             };
             ended = Some(now.after(ended));
+            if at.end.is_reached() {
+                break;
+            }
         }
         Ok(ended.unwrap_or(Ended::Ok))
     }

@@ -16,6 +16,7 @@ use refloat_template::EvalError;
 use refloat_text::Amount;
 
 use super::branch::{Branch, Fork};
+use super::end::End;
 use super::halt::{Halt, Stop};
 
 /// A position in the walk.
@@ -35,6 +36,8 @@ pub(crate) struct Place {
     pub(crate) branches: Vec<Branch>,
     /// Whether this is a duty or its proof, after the end of the run. Then `set` runs again, and symptoms are not rechecked.
     pub(crate) late: bool,
+    /// The `end` that cuts off the steps here.
+    pub(crate) end: End,
     excluded: Arc<IndexSet<String>>,
     /// The enclosing groups, outermost first.
     groups: Vec<Arc<Group>>,
@@ -64,6 +67,7 @@ impl Place {
             batch: None,
             branches: Vec::new(),
             late: false,
+            end: End::default(),
             excluded: Arc::default(),
             groups: Vec::new(),
         }
@@ -76,6 +80,7 @@ impl Place {
             redo: Arc::clone(&self.redo),
             batch: self.batch.clone(),
             branches: self.branches.clone(),
+            end: self.end.clone(),
             excluded: Arc::clone(&self.excluded),
             groups: self.groups.clone(),
             ..*self
@@ -88,7 +93,12 @@ impl Place {
 
     /// Enters the scope of a step after the end of the run.
     pub(crate) fn later_at(&self, step: &Step) -> Self {
-        Self { late: true, ..self.with(self.scope.around(&step.path)) }
+        Self { late: true, ..self.with(self.scope.around(&step.path)).with_own_end() }
+    }
+
+    /// Returns a place that no `end` around it cuts off, and whose own `end` reaches no further.
+    pub(crate) fn with_own_end(&self) -> Self {
+        Self { end: End::default(), ..self.same() }
     }
 
     /// The changes from a step on. In a duty, its other hosts have their own turn.

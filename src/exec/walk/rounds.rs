@@ -120,6 +120,9 @@ impl Run {
         while !round.of.is_empty() {
             let at = &self.enter_round(at, step, &hosts, round.clone());
             ended = Some(self.round(at, &mut looping, &round).await?.after(ended));
+            if at.end.is_reached() {
+                break;
+            }
             let left = self.left_in_round(at, step);
             round.of.retain(|host, _| !left.contains_key(host));
             // an earlier process may have been interrupted while it undid spent hosts

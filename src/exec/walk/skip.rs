@@ -48,6 +48,8 @@ pub(crate) enum Skip {
     NoUndo(String),
     /// Holds the message of an optional confirmation in an unattended run.
     Unattended(String),
+    /// The run has ended at this earlier step.
+    Ended(String),
 }
 
 impl Skip {
@@ -59,6 +61,7 @@ impl Skip {
             Self::NoItems => (SkipReason::NoItems, "no items".to_owned()),
             Self::Unreachable(hosts) => (SkipReason::Unreachable, format!("unreachable: {}", hosts.join(", "))),
             Self::BeforeStart(from) => (SkipReason::BeforeStart, format!("the run started at `{from}`")),
+            Self::Ended(end) => (SkipReason::Ended, format!("after the end at `{end}`")),
             Self::ByOperator(who) => (SkipReason::ByOperator, format!("skipped by {who}")),
             Self::NoUndo(why) => (SkipReason::NoUndo, format!("undo: none. {why}")),
             Self::Unattended(message) => {

@@ -18,7 +18,7 @@ use super::content::Content;
 
 /// The expected outcome of a run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
-#[serde(rename_all = "lowercase")]
+#[serde(rename_all = "kebab-case")]
 #[schemars(rename = "outcome")]
 pub enum Wanted {
     /// The run succeeds.
@@ -30,6 +30,8 @@ pub enum Wanted {
     Refused,
     /// The run needs attention: an outcome is unknown, or an undo failed.
     Unknown,
+    /// An `end` step hands the work over.
+    HandedOver,
 }
 
 impl Wanted {
@@ -40,6 +42,7 @@ impl Wanted {
             Self::Failed => "failed",
             Self::Refused => "refused",
             Self::Unknown => "unknown",
+            Self::HandedOver => "handed-over",
         }
     }
 
@@ -51,6 +54,7 @@ impl Wanted {
             // a run would be refused
             Verdict::Refused | Verdict::Unreachable | Verdict::NotReady => Some(Self::Refused),
             Verdict::NeedsAttention => Some(Self::Unknown),
+            Verdict::HandedOver => Some(Self::HandedOver),
             Verdict::Detached | Verdict::Cancelled | Verdict::Bug => None,
         }
     }

@@ -30,8 +30,8 @@ impl Operator for Person {
         Box::pin(async move {
             let reply = self.answers.ask(question).await;
             // with `done_when`, the person need not say that it is done
-            let refuses = matches!(&reply, Reply::Typed { text, .. } if question.expects.accepts(text).is_err());
-            if matches!(question.expects, Expects::Deed) && !refuses {
+            let refuses = matches!(&reply, Reply::Typed { text, .. } if text != Expects::DONE);
+            if matches!(question.expects, Expects::Deed { .. }) && !refuses {
                 self.hosts.done_by_hand(&question.step);
             }
             reply

@@ -106,7 +106,11 @@ impl Recorded<'_> {
         let mut all: IndexMap<String, Vec<&str>> = IndexMap::new();
         for (step, text) in asked.filter_map(|asked| Some((&asked.step, asked.accepted()?.1))) {
             // `done_when` may have answered instead of the person
-            all.entry(self.name(step)).or_default().push(if self.is_manual(step) { Expects::DONE } else { text });
+            all.entry(self.name(step)).or_default().push(if self.is_manual(step) && text != Expects::SKIP {
+                Expects::DONE
+            } else {
+                text
+            });
         }
         let given = |texts: Vec<&str>| match texts.as_slice() {
             [first, others @ ..] if others.iter().all(|other| other == first) => json!(first),

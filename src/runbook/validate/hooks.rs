@@ -31,6 +31,11 @@ pub(super) fn check_apart(
     check.head(&bare);
     for step in &hooks {
         check.step(step);
+        if step.may_end() {
+            diags
+                .error("not-on-this", step.id.span, "a hook cannot hand the run over")
+                .help("let it fail with `require`");
+        }
         if let Body::Use(Use { book: Some(book), hosts, .. }) = &step.body {
             whole(book, Some(book), hosts.is_some(), sources, templates, inventory, diags);
             if hosts.is_none() && step.hook().is_some_and(|(_, moment)| moment != Moment::Proof) {

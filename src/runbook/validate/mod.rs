@@ -3,6 +3,7 @@
 
 mod advice;
 mod diagnose;
+mod ends;
 mod guards;
 mod hooks;
 mod host_vars;
@@ -188,8 +189,8 @@ impl Check<'_> {
         };
         step.outputs.values().for_each(|e| self.texts.check(e, &self.known, &with_result));
         self.guards(&step.verify, &place);
-        let size = self.selectors.as_ref().zip(step.hosts.as_ref());
-        let size = size.and_then(|(selectors, hosts)| selectors.size(hosts, &self.known.sizes));
+        let size = self.size(step);
+        self.end(step, size);
         self.known.add_step(step, size);
         // these come after the step, and may use what the step found
         self.guards(step.flow.until(), &place);
@@ -198,6 +199,11 @@ impl Check<'_> {
         self.guards(&step.backed_up, &place);
         self.known.leave_each(outside);
         self.texts.reader = around;
+    }
+
+    /// The number of a step's hosts, where the inventory alone decides.
+    fn size(&self, step: &Step) -> Option<usize> {
+        self.selectors.as_ref()?.size(step.hosts.as_ref()?, &self.known.sizes)
     }
 
     /// Steps that run at the same time: none knows what another finds.

@@ -272,6 +272,16 @@ impl<'a> Known<'a> {
         }
     }
 
+    /// Whether a selector may have several hosts. `size` is their number, if the inventory tells.
+    pub(super) fn is_many(&self, hosts: &Selector, size: Option<usize>) -> bool {
+        size.map_or_else(|| self.count(hosts) == Count::Many, |size| size > 1)
+    }
+
+    /// Whether each host has its own value at a path.
+    pub(super) fn differs_by_host(&self, path: &[String]) -> bool {
+        self.check(path, &NameScope::once()).is_err_and(|wrong| matches!(wrong.code, "needs-host" | "which-host"))
+    }
+
     pub(super) fn add_pick(&mut self, pick: &Pick) {
         let one = pick.ranking.is_some() || matches!(pick.amount, Amount::Exactly(Quantity::Number(1)));
         self.targets.insert(pick.name.value.clone(), if one { Count::One } else { Count::Many });
@@ -301,8 +311,7 @@ impl<'a> Known<'a> {
                 }
             }
         }
-        let many = |hosts| size.map_or_else(|| self.count(hosts) == Count::Many, |size| size > 1);
-        if step.hosts.as_ref().is_some_and(many) {
+        if step.hosts.as_ref().is_some_and(|hosts| self.is_many(hosts, size)) {
             let id = &step.id.value;
             match &step.body {
                 Body::Use(uses) => {
@@ -625,14 +634,11 @@ pub fn outputs_of_hosts(book: &Runbook) -> Vec<&str> {
         }
         known.add_step(step, None);
     }
-    let once = NameScope::once();
-    let of_host = |path: &[String]| {
-        known.check(path, &once).is_err_and(|wrong| matches!(wrong.code, "needs-host" | "which-host"))
-    };
+
     let outputs = book.outputs.iter();
     let own = outputs.filter(|(_, output)| {
         let mut read = output.references().iter().filter(|reference| reference.base == RefBase::Root);
-        read.any(|reference| of_host(&reference.path))
+        read.any(|reference| known.differs_by_host(&reference.path))
     });
     own.map(|(name, _)| name.as_str()).collect()
 }

@@ -13,8 +13,16 @@ use refloat_text as text;
 
 /// Looks at all texts of all steps.
 pub(super) fn check(runbook: &Runbook, sources: &Sources, diags: &Diagnostics) {
-    let mut nulls =
-        Nulls { runbook, sources, diags, steps: HashMap::new(), whens: Vec::new(), done: Vec::new(), on: Vec::new() };
+    let mut nulls = Nulls {
+        runbook,
+        sources,
+        diags,
+        steps: HashMap::new(),
+        whens: Vec::new(),
+        done: Vec::new(),
+        on: Vec::new(),
+        ruled_out: Vec::new(),
+    };
     nulls.steps(&runbook.steps);
 }
 
@@ -40,6 +48,8 @@ struct Nulls<'a> {
     done: Vec<String>,
     /// The targets that this step and those around it run on: they have hosts, or it is skipped.
     on: Vec<String>,
+    /// The conditions of earlier `end` steps, which are false here.
+    ruled_out: Vec<String>,
 }
 
 impl Nulls<'_> {
@@ -59,6 +69,7 @@ impl Nulls<'_> {
     }
 
     fn step(&mut self, step: &Step) {
+        self.rule_out(step);
         step.surroundings.texts(&mut |text| self.look(text));
         match &step.body {
             Body::Action(action) => action.texts(&mut |text| self.look(text)),
@@ -71,7 +82,22 @@ impl Nulls<'_> {
             Body::Group(members) => self.steps(members),
             Body::Pick(_) | Body::Watch => {}
         }
+        self.rule_out(step);
         self.guards(step.guards());
+    }
+
+    fn rule_out(&mut self, step: &Step) {
+        self.ruled_out = self.runbook.ruled_out(&step.path).iter().map(|when| when.source().value.clone()).collect();
+    }
+
+    /// Whether a condition on the way to this step reads a name.
+    fn is_asked(&self, name: &str) -> bool {
+        self.whens.iter().chain(&self.ruled_out).any(|when| when.contains(name))
+    }
+
+    /// Whether a condition holds here: the step has it too, or an `end` has its opposite.
+    fn holds(&self, when: &String) -> bool {
+        self.whens.contains(when) || self.ruled_out.iter().any(|other| negates(other, when) || negates(when, other))
     }
 
     fn add(&mut self, step: &Step) {
@@ -145,22 +171,19 @@ impl Nulls<'_> {
         match path.as_slice() {
             ["params", param, ..] => {
                 let optional = self.runbook.params.get(*param).is_some_and(|param| param.limits.optional);
-                let guarded = self.whens.iter().any(|when| when.contains(&name));
+                let guarded = self.is_asked(&name);
                 (optional && !guarded).then(|| (format!("`{param}` is optional"), name))
             }
             ["targets", param, "one", ..] if self.runbook.params.get(*param).is_some_and(|p| p.limits.optional) => {
-                let guarded = self.whens.iter().any(|when| when.contains(&format!("targets.{param}")));
+                let guarded = self.is_asked(&format!("targets.{param}"));
                 (!guarded && !self.on.iter().any(|on| on == param)).then(|| (format!("`{param}` is optional"), name))
             }
             ["outputs", step, output, ..] | ["targets", _, _, "outputs", step, output, ..] => {
-                let read = format!("outputs.{step}");
-                let outcome = format!("outcomes.{step}");
-                let asked = |when: &String| when.contains(&read) || when.contains(&outcome);
-                if self.whens.iter().any(asked) {
+                if self.is_asked(&format!("outputs.{step}")) || self.is_asked(&format!("outcomes.{step}")) {
                     return None;
                 }
                 let why = self.steps.get(*step)?.iter().find(|why| {
-                    let known = !why.unless.is_empty() && why.unless.iter().all(|when| self.whens.contains(when));
+                    let known = !why.unless.is_empty() && why.unless.iter().all(|when| self.holds(when));
                     let known = known || why.within.as_ref().is_some_and(|around| self.done.contains(around));
                     why.output.as_ref().is_none_or(|name| name == output) && !known
                 })?;
@@ -169,4 +192,10 @@ impl Nulls<'_> {
             _ => None,
         }
     }
+}
+
+/// Whether one simple condition is written as the opposite of another.
+fn negates(one: &str, other: &str) -> bool {
+    let is_simple = ![" and ", " or ", " if "].iter().any(|word| other.contains(word));
+    is_simple && (one.strip_prefix("not ") == Some(other) || one != other && one.replacen("!=", "==", 1) == other)
 }

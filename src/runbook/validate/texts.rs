@@ -93,12 +93,20 @@ impl Texts<'_> {
             let code = if secret { "secret-in-command" } else { "wrong-kind" };
             let at = self.locate(source, error.range.clone());
             self.diags.error(code, at, error.to_string()).maybe_help(values::parsed_instead(&error, known));
-        } else if let Some((range, written)) = kinds::null_of_nothing(text, known, place) {
+        } else if let Some((range, written)) = kinds::null_of_nothing(text, known, place)
+            && !self.follows_its_end(&written, known)
+        {
             let message = format!("`{written}` is null for an empty list");
             self.diags
                 .warning("maybe-null", self.locate(source, range), message)
                 .help(format!("write `{} ?? \"…\"`", respelled(&written)));
         }
+    }
+
+    /// Whether an earlier `end` has asked about a value that this expression reads.
+    fn follows_its_end(&self, written: &str, known: &Known<'_>) -> bool {
+        let mut reads = known.runbook().ruled_out(&self.reader).into_iter().flat_map(Expr::references);
+        reads.any(|read| read.base == RefBase::Root && written.contains(&read.dotted()))
     }
 
     /// An expression that decides something: it is true or false.

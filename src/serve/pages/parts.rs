@@ -61,6 +61,7 @@ pub(super) fn state(run: &Listed) -> Markup {
     let mark = match run.state.as_str() {
         Listed::RUNNING => Mark::Start,
         "nothing to do" | "undone" => Mark::Good,
+        refloat_event::SYMPTOM_REMAINS => Mark::Doubt,
         _ => run.verdict.map_or(Mark::Doubt, verdict_mark),
     };
     badge(mark, &run.state)

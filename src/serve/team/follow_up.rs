@@ -216,7 +216,7 @@ fn is_running(state: &RunState, status: RunStatus) -> bool {
 
 fn resumption(run: &Listed, options: &Options, new: NewResume) -> Result<Work, Problem> {
     let NewResume { retry_failed, mut skip, marks, reason } = new;
-    if run.undone || run.verdict.is_some_and(Verdict::is_good) {
+    if run.undone || run.verdict.is_some_and(Verdict::is_final) {
         return Err(Problem::conflict(format!("this run cannot be resumed; its state: {}", run.state)));
     }
     let failed: Vec<&str> = options.skip.iter().map(|one| one.step.as_str()).collect();

@@ -135,6 +135,18 @@ fn pause_surrounds_the_changes() {
 }
 
 #[test]
+fn end_lifts_the_pause_unless_it_hands_a_changed_host_over() {
+    for (how, code, log, duties) in
+        [("done", 0, "disable change enable", &[][..]), ("handed-over", 7, "disable change", &["a/agent.pause"])]
+    {
+        let site = Site::new(&[CHANGE, &format!("{{ when: 'true', end: {{ as: {how} }} }}"), STOP]);
+        site.recover().is(code, "");
+        assert_eq!(site.logs(), [log, "disable enable", ""]);
+        assert_eq!(site.duties(), duties);
+    }
+}
+
+#[test]
 fn no_runs_no_hook() {
     let idle = CHANGE.replace("id: change", "id: idle, when: 'false'");
     let site = Site::new(&[&idle, &format!("{{ id: both, steps: [ {AGREE}, {CHANGE} ] }}")]);

@@ -1,0 +1,63 @@
+//! Words the end of a run that has finished: what it has skipped, what it leaves, and whether its symptom is gone.
+
+use indexmap::{IndexMap, IndexSet};
+
+use crate::operator::Expects;
+use refloat_base::hooks::is_hook;
+use refloat_base::reason::{Code, Reason};
+use refloat_event::{Duty, RunState, SkipReason, Symptom};
+use refloat_journal::RunLog;
+
+/// The reason of a good end.
+pub(crate) fn conclusion(log: &RunLog) -> Reason {
+    log.with_state(|state| {
+        let is_partial = !skipped(state).is_empty() || state.open_duties().next().is_some();
+        let done = match (state.early_end(), &state.header().from) {
+            (Some(end), _) => format!("ended early at `{}`: {}", end.step, super::end::message(state).concat()),
+            _ if is_partial => "every other step is done".to_owned(),
+            (_, Some(from)) => format!("every step from `{from}` on is done"),
+            (_, None) => "every step is done".to_owned(),
+        };
+        let symptom = state.lingering().map(|left| left.text.to_string());
+        let text = joined(&[vec![done], Vec::from_iter(symptom), leftovers(state)].concat());
+        match state.lingering().filter(|left| left.symptom == Symptom::Present) {
+            Some(left) => Reason::new(Code::SymptomRemains, text).about(&left.step),
+            None => Reason::new(Code::Done, text),
+        }
+    })
+    .redact(log.redactor())
+}
+
+/// Joins clauses. An author's sentence loses its full stop if another clause follows.
+pub(super) fn joined(clauses: &[String]) -> String {
+    let join = |all: String, next: String| format!("{}; {next}", all.trim_end_matches('.'));
+    clauses.iter().cloned().reduce(join).unwrap_or_default()
+}
+
+/// A clause each for the skipped steps, the open duties and the tolerated failures.
+pub(super) fn leftovers(state: &RunState) -> Vec<String> {
+    let open = |of_hook| state.open_duties().filter(move |duty| is_hook(&duty.step) == of_hook).map(Duty::name);
+    let left: IndexSet<String> = state.left().iter().map(|left| left.host.clone()).collect();
+    let lists = [
+        ("to be done when the host is back".to_owned(), open(false).collect()),
+        ("not lifted yet".to_owned(), open(true).collect()),
+        ("failed, as tolerated, and left behind".to_owned(), left),
+    ];
+    let all = skipped(state).into_iter().chain(lists).filter(|(_, which)| !which.is_empty());
+    all.map(|(what, which)| format!("{what}: {}", Vec::from_iter(which).join(", "))).collect()
+}
+
+/// The steps that people have skipped, by the words for who did. A `manual` counts also if it was done for other items.
+fn skipped(state: &RunState) -> IndexMap<String, IndexSet<String>> {
+    let mut all: IndexMap<String, IndexSet<String>> = IndexMap::new();
+    for step in state.steps() {
+        if let Some((SkipReason::ByOperator, reason)) = step.stage.skipped() {
+            all.entry(reason.to_string()).or_default().insert(step.step.clone());
+        }
+        let answers = step.openings.iter().filter(|_| step.action == "manual").flat_map(|opening| &opening.answers);
+        for (by, _) in answers.filter_map(|asked| asked.accepted()).filter(|(_, text)| *text == Expects::SKIP) {
+            all.entry(format!("skipped by {by}")).or_default().insert(step.step.clone());
+        }
+    }
+    all
+}

@@ -1,0 +1,109 @@
+//! Ends a run early, at an `end` step. The later steps are recorded as skipped, so their outputs are null.
+//!
+//! A [`Place`] knows the `end` that cuts it off. `always` steps, duties and hooks get a place of their own, and so does a used
+//! runbook, which passes only a hand-over on to its caller.
+
+use std::sync::{Arc, OnceLock};
+
+use indexmap::IndexSet;
+
+use crate::run::Run;
+use crate::steps::controller::merged_notes;
+use refloat_action::{ControllerOutcome, Ending};
+use refloat_base::reason::Code;
+use refloat_event::{Closed, Note, Opening, RunState, Verdict};
+use refloat_runbook::Step;
+
+use super::conclusion::leftovers;
+use super::halt::{Halt, Stop, StopKind};
+use super::place::Place;
+
+/// The path of the `end` step that the walk has reached, and how it ends.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct End(Arc<OnceLock<(String, Ending)>>);
+
+impl End {
+    /// The path of the step, once it is reached.
+    pub(crate) fn step(&self) -> Option<&str> {
+        self.0.get().map(|(step, _)| step.as_str())
+    }
+
+    pub(crate) fn is_reached(&self) -> bool {
+        self.0.get().is_some()
+    }
+
+    pub(crate) fn is_hand_over(&self) -> bool {
+        self.0.get().is_some_and(|(_, ending)| *ending == Ending::HandedOver)
+    }
+
+    fn reach(&self, step: &str, ending: Ending) {
+        self.0.get_or_init(|| (step.to_owned(), ending));
+    }
+
+    /// Takes over the end of a used runbook, if that is a hand-over.
+    pub(crate) fn inherit(&self, inner: &Self) {
+        if let Some(step) = inner.step().filter(|_| inner.is_hand_over()) {
+            self.reach(step, Ending::HandedOver);
+        }
+    }
+
+    /// Restores an end from an earlier process.
+    pub(crate) fn replay(&self, step: &Step, opening: &Opening) {
+        let has_ended = opening.outcome == Some(refloat_event::StepOutcome::Ok);
+        if let Some(ending) = step.ending().filter(|_| has_ended) {
+            self.reach(&step.path, ending);
+        }
+    }
+}
+
+impl Run {
+    /// Runs an `end` step. `said` has its message for each host on which its `when` holds.
+    pub(crate) async fn end_early(
+        &self,
+        at: &Place,
+        step: &Step,
+        ending: Ending,
+        said: &[(Option<&str>, ControllerOutcome)],
+    ) -> Result<(), Halt> {
+        let all = step.hosts.iter().flat_map(|hosts| at.scope.subjects(hosts).unwrap_or_default());
+        let others: Vec<String> = all.filter(|host| !said.iter().any(|(on, _)| *on == Some(host))).collect();
+        let hosts = said.iter().filter_map(|(host, _)| *host).collect::<Vec<_>>().join(", ");
+        // `validate` refuses this where it knows that there are several hosts
+        if ending == Ending::Done && others.iter().any(|host| at.includes(host)) {
+            let why = format!("`end` as `done` holds only for {hosts}, and not for {}", others.join(", "));
+            return Err(Stop::new(StopKind::Refused, Code::GuardFailed, why).into());
+        }
+        let text = match merged_notes(said).as_slice() {
+            [] if others.is_empty() => ending.words().to_owned(),
+            [] => format!("{hosts}: {}", ending.words()),
+            [one] if !others.is_empty() => format!("{hosts}: {one}"),
+            several => several.join("\n"),
+        };
+        let note = Note::Ended { handed_over: ending == Ending::HandedOver };
+        self.record([note.in_step(Some(&step.path), self.redactor().redact(text))]).await?;
+        at.end.reach(&step.path, ending);
+        Ok(())
+    }
+
+    /// Builds the closing event of a hand-over. `failed` are the failures that the run went on after.
+    pub(super) async fn handed_over(&self, at: &Place, failed: &[(String, Stop)]) -> Closed {
+        let failed: IndexSet<&str> = failed.iter().map(|(path, _)| path.as_str()).collect();
+        let failed = (!failed.is_empty()).then(|| format!("failed: {}", Vec::from_iter(failed).join(", ")));
+        let words = self.log.with_state(|state| [message(state), Vec::from_iter(failed), leftovers(state)].concat());
+        let undo = format!("to undo the changes: refloat undo {}", self.log.run());
+        let undo = self.undoer().would_work(at).await.then(|| self.redactor().redact(undo));
+        Closed {
+            verdict: Verdict::HandedOver,
+            reason: self.redactor().reason(Code::HandedOver, super::conclusion::joined(&words)),
+            step: at.end.step().map(str::to_owned),
+            next: undo.into_iter().collect(),
+            ..self.done(at)
+        }
+    }
+}
+
+/// The message of the run's `end`, in one line: lists and notifications show no more.
+pub(super) fn message(state: &RunState) -> Vec<String> {
+    let one_line = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
+    state.early_end().map(|end| one_line(end.message.as_str())).into_iter().collect()
+}
