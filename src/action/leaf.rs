@@ -14,7 +14,7 @@ use refloat_base::digest::Digest;
 use refloat_base::ids::UnitKey;
 use refloat_template::{AnyText, Compiled, Context, EvalError, InContext, Plain, Rendered, Scope, Text};
 use refloat_text::{Sp, Tree};
-use refloat_transport::{HostReader, HostWriter, LogSource, Started};
+use refloat_transport::{Command, HostReader, HostWriter, LogSource, Started};
 
 use super::command::Invoked;
 use super::controller_action::ControllerAction;
@@ -243,6 +243,11 @@ pub trait Ready: Debug + Send + Sync {
     ) -> BoxFuture<'a, Result<check::Prediction, ActionError>> {
         self.check(look)
     }
+    /// The author's command, for a step that runs it at a terminal.
+    fn command(&self) -> Option<Command> {
+        None
+    }
+
     /// The built-in scripts that it would send, in order; empty if the body is all it sends.
     fn sends(&self) -> Vec<String> {
         Vec::new()

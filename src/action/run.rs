@@ -268,6 +268,15 @@ struct Invocation {
 }
 
 impl Invocation {
+/// The command with the shell and the folder that it runs in.
+fn resolved(&self) -> refloat_transport::Command {
+    let mut command = self.work.command.clone();
+    command.shell = self.shebang.clone().or(command.shell);
+    command.cwd = command.cwd.or(self.folder.clone());
+    command
+}
+
+
     fn text(&self) -> String {
         let args = self.work.argv.iter().flatten();
         if self.name.is_none() && self.work.argv.is_none() {
@@ -291,7 +300,11 @@ impl Ready for Invocation {
         super::body(&self.work, &[])
     }
 
-    fn unsendable(&self) -> Option<String> {
+    fn command(&self) -> Option<refloat_transport::Command> {
+    Some(self.resolved())
+}
+
+fn unsendable(&self) -> Option<String> {
         self.work.unsendable()
     }
 
@@ -329,8 +342,7 @@ impl Ready for Invocation {
     fn apply<'a>(&'a self, writer: &'a HostWriter<'a>, logs: Logs) -> BoxFuture<'a, Result<Applied, ActionError>> {
         Box::pin(async move {
             let mut work = Work { cursors: logs.sources, ends_connection: self.ends_connection, ..self.work.clone() };
-            work.command.shell = self.shebang.clone().or(work.command.shell);
-            work.command.cwd = work.command.cwd.or(self.folder.clone());
+            work.command = self.resolved();
             work.command.prelude = errexit::prelude(&work.script);
             let mut done = if self.ends_connection {
                 match until_gone(writer, &work, logs.noted).await {

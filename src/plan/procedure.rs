@@ -63,6 +63,7 @@ fn changes(step: &Step, view: &StepView, around: &[&Step], is_conditional: bool)
         step.flow.run_on.as_ref().map(|hosts| format!("from {}", hosts.words())),
         around.iter().any(|it| it.flow.rolling.is_some()).then(|| "in batches".to_owned()),
         step.flow.repeat.as_ref().map(|repeat| format!("up to {} times", repeat.at_most)),
+        step.flow.terminal.then(|| "at your terminal".to_owned()),
     ];
     let change = |(what, hosts)| Change {
         hosts: view.on.clone().unwrap_or_else(|| host_list(hosts, HOSTS)),

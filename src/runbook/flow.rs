@@ -15,8 +15,18 @@ use super::retry::{self, Retry};
 use super::rolling::{Rolling, at_least_one};
 
 /// The fields that are decoded here.
-pub(super) const KEYS: &[&str] =
-    &["run_on", "for_each", "repeat", "rolling", "parallel", "parallel_steps", "tolerate", "retry", "always"];
+pub(super) const KEYS: &[&str] = &[
+    "run_on",
+    "for_each",
+    "repeat",
+    "rolling",
+    "parallel",
+    "parallel_steps",
+    "tolerate",
+    "retry",
+    "terminal",
+    "always",
+];
 
 /// How a step goes over its hosts and items.
 #[derive(Deserialize, JsonSchema)]
@@ -43,6 +53,9 @@ pub(super) struct Fields {
     tolerate: Option<Amount>,
     /// How to retry the step when it fails.
     retry: Option<retry::Fields>,
+    /// Give the command of `run` your terminal, on one host at a time. Without one, a person runs it by hand.
+    #[serde(default)]
+    terminal: bool,
 }
 
 impl Flow {
@@ -62,7 +75,8 @@ impl Flow {
             for_each: list.map(Expr::of_list).or(fields.for_each),
             repeat: repeat.flatten(),
             rolling: fields.rolling.and_then(|tree| Rolling::decode(&tree, diags)),
-            parallel: fields.parallel.and_then(|n| at_least_one(&n, "host", diags)),
+            parallel: fields.parallel.and_then(|n| at_least_one(&n, "host", diags)).or(fields.terminal.then_some(1)),
+            terminal: fields.terminal,
             parallel_steps: fields.parallel_steps,
             tolerate: fields.tolerate,
             retry: fields.retry.map(|fields| Retry::of(fields, diags)),

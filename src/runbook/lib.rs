@@ -35,6 +35,7 @@ mod short_form;
 mod slips;
 mod step;
 mod surroundings;
+mod terminal;
 mod tree;
 mod undo;
 mod uses;

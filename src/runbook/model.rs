@@ -210,6 +210,8 @@ pub struct Flow {
     /// So many of its hosts may fail.
     pub tolerate: Option<Amount>,
     pub retry: Option<Retry>,
+    /// Whether its command gets the person's terminal.
+    pub terminal: bool,
     /// Of a group: steps that run whatever happened.
     pub always: Vec<Step>,
     /// Something of it was not understood.

@@ -229,6 +229,10 @@ impl Decoder<'_> {
         }
         let undo = fields.undo.as_ref().map(|tree| self.undo(tree, &id, &body, &inner)).unwrap_or_default();
         let guards = |tree: &Option<Tree>| tree.as_ref().map(|t| Guard::decode_all(t, diags)).unwrap_or_default();
+        // a person takes their time, whatever limit the other steps have
+        if flow.terminal && tree.get("timeout").is_none() {
+            (inner.surroundings.timeout, inner.surroundings.timeout_at) = (None, None);
+        }
         let step = Step {
             span: tree.span,
             path,
@@ -258,6 +262,7 @@ impl Decoder<'_> {
             id,
         };
         super::undo::alone(&step, tree.get("undo"), diags);
+        super::terminal::check(&step, tree, diags);
         allowed_fields::check(&step, tree, outer.each, inner.tolerate, diags);
         Some(step)
     }

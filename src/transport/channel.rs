@@ -6,6 +6,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 
 use super::LinkError;
 use super::host_reader::Dialed;
+use super::terminal::Door;
 use refloat_base::BoxFuture;
 use refloat_base::privilege::Method;
 
@@ -35,6 +36,11 @@ pub(super) trait Opener: Send + Sync {
 
     /// An opener that never logs in again, if this one might.
     fn without_login(&self) -> Option<&dyn Opener> {
+        None
+    }
+
+    /// The program that brings this machine's terminal to the host.
+    fn door(&self) -> Option<Door> {
         None
     }
 

@@ -13,9 +13,10 @@ use super::channel::{Channel, Opener};
 use super::control::ControlDir;
 use super::host_reader::Dialed;
 use super::knocks::AFTER_FAILED_LOGIN;
-use super::master::Master;
+use super::master::{self, Master};
 use super::ssh::Options;
 use super::ssh_errors::{Retry, interpret, is_failed_login};
+use super::terminal::Door;
 use super::{HostAddr, LinkError, retry};
 use refloat_base::BoxFuture;
 
@@ -76,6 +77,16 @@ impl Opener for Connections {
                 LinkError::Channel { reason }
             })
         })
+    }
+
+    /// It is a login of its own: the master runs in the background, where it cannot read the terminal.
+    fn door(&self) -> Option<Door> {
+        let own = ["LogLevel=ERROR".to_owned(), "RequestTTY=force".to_owned()];
+        let options =
+            own.into_iter().chain(master::settings(&self.options)).flat_map(|option| ["-o".into(), option.into()]);
+        let mut words = vec![self.options.ssh.clone().into_os_string()];
+        words.extend(options.chain(self.host.ssh_options()).chain(["--".into(), self.host.address.clone().into()]));
+        Some(Door { words, is_ssh: true, no_shell: self.options.no_shell })
     }
 
     fn without_login(&self) -> Option<&dyn Opener> {

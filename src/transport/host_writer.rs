@@ -8,7 +8,7 @@ use tokio_util::sync::CancellationToken;
 use super::host_reader::{Command, HostReader};
 use super::link::{Bulk, Link};
 use super::work::{Done, Started, Work};
-use super::{LinkError, Pod, PodError};
+use super::{Entrance, LinkError, Pod, PodError};
 use refloat_base::ids::UnitKey;
 use refloat_base::permit::Permit;
 
@@ -113,6 +113,10 @@ impl<'a> HostWriter<'a> {
         let boot = self.boot.clone().or_else(|| work.boot.clone());
         let reconnect_within = self.reconnect_within.filter(|_| !work.ends_connection);
         self.link.claim(&self.permit, &Work { boot, reconnect_within, ..work.clone() }, started).await
+    }
+
+    pub(super) fn entrance(&self, user: Option<&str>) -> Option<Entrance> {
+        self.link.entrance(user)
     }
 
     /// Stops the container of the pod that this host is.

@@ -56,6 +56,7 @@ pub mod silences;
 pub mod ssh;
 mod ssh_errors;
 mod ssh_log;
+mod terminal;
 mod trace;
 mod tunnel;
 pub mod work;
@@ -72,6 +73,7 @@ pub use pod::{Pod, PodError, PodStatus, Run, is_down as is_node_down};
 pub use quote::{MAX_SCRIPT, MAX_STDIN};
 pub use session::ASK_CAP;
 pub use ssh_errors::help;
+pub use terminal::Entrance;
 pub use work::{Done, Started, Work};
 
 /// The address and connection settings of a host.

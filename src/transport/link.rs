@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use tokio::sync::oneshot;
 
-use super::LinkError;
 use super::host_reader::{Answer, Command, HostReader};
 use super::lock::{Locked, Locks, RunRecord, Ticket};
 use super::work::{Done, Started, Work};
+use super::{Entrance, LinkError};
 use refloat_base::BoxFuture;
 use refloat_base::ids::UnitKey;
 use refloat_base::permit::Permit;
@@ -130,6 +130,11 @@ pub trait Link: HostReader {
     /// The last bytes printed by the author's command that runs under this key; empty if none is running.
     fn tail<'a>(&'a self, _key: &'a UnitKey, _bytes: usize) -> BoxFuture<'a, Result<Tail, LinkError>> {
         Box::pin(async { Ok(Tail::default()) })
+    }
+
+    /// The way from this machine's terminal to a shell of this user; `None` if the host has none now.
+    fn entrance(&self, _user: Option<&str>) -> Option<Entrance> {
+        None
     }
 
     /// Opens a shell as this user for later requests. Unlike those, it may prompt the operator for a password.

@@ -6,12 +6,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use super::channel::{self, Channel, Opener};
+use super::entry::Entry;
 use super::host_reader::Dialed;
 use super::limits::{Files, OF_CHILD};
 use super::runner::RunnerLink;
 use super::session::{RunnerOptions, Session};
 use super::shells::Access;
 use super::ssh::Options;
+use super::terminal::Door;
 use super::{HostAddr, Link, LinkError, Pod, Transport};
 use refloat_base::{BoxFuture, process};
 
@@ -76,6 +78,15 @@ impl Opener for Children {
             let channel = Channel::of(&mut child)?;
             Ok(Channel { guard: Box::new((child, files)), ..channel })
         })
+    }
+
+    fn door(&self) -> Option<Door> {
+        let mut words = self.enter.clone();
+        // the engine of a container passes a terminal on only if it is asked to
+        if let Some(exec) = Entry::parse(&words).ok().map(|entry| entry.engine.len()) {
+            words.insert(exec + 1, "-t".to_owned());
+        }
+        Some(Door { words: words.into_iter().map(Into::into).collect(), ..Door::default() })
     }
 
     fn dial<'a>(&'a self, address: &'a str, timeout: Duration) -> BoxFuture<'a, Result<Dialed, LinkError>> {

@@ -58,23 +58,9 @@ impl Master {
         }
         ssh.arg("-M").arg("-S").arg(&socket);
         ssh.arg("-E").arg(format!("/proc/{}/fd/{}", std::process::id(), writer.as_raw_fd()));
-        let keepalive = options.keepalive.as_secs().max(1);
-        let patience = options.connect_timeout.as_secs().max(1);
-        for option in [
-            "ControlPersist=no".to_owned(),
-            "BatchMode=yes".to_owned(),
-            "StrictHostKeyChecking=yes".to_owned(),
-            format!("LogLevel={}", ssh_log::level()),
-            "ForwardX11=no".to_owned(),
-            "ForwardAgent=no".to_owned(),
-            "ClearAllForwardings=yes".to_owned(),
-            "RequestTTY=no".to_owned(),
-            "RemoteCommand=none".to_owned(),
-            "PermitLocalCommand=no".to_owned(),
-            "ServerAliveCountMax=3".to_owned(),
-            format!("ServerAliveInterval={keepalive}"),
-            format!("ConnectTimeout={patience}"),
-        ] {
+        let own =
+            ["ControlPersist=no".to_owned(), format!("LogLevel={}", ssh_log::level()), "RequestTTY=no".to_owned()];
+        for option in own.into_iter().chain(settings(options)) {
             ssh.arg("-o").arg(option);
         }
         // ssh uses the first value of an option, so those above win
@@ -208,6 +194,22 @@ impl Drop for Master {
         }
         let _ = std::fs::remove_file(&self.socket);
     }
+}
+
+/// The options of ssh for every login, which overrule the user's.
+pub(super) fn settings(options: &Options) -> [String; 10] {
+    [
+        "BatchMode=yes".to_owned(),
+        "StrictHostKeyChecking=yes".to_owned(),
+        "ForwardX11=no".to_owned(),
+        "ForwardAgent=no".to_owned(),
+        "ClearAllForwardings=yes".to_owned(),
+        "RemoteCommand=none".to_owned(),
+        "PermitLocalCommand=no".to_owned(),
+        "ServerAliveCountMax=3".to_owned(),
+        format!("ServerAliveInterval={}", options.keepalive.as_secs().max(1)),
+        format!("ConnectTimeout={}", options.connect_timeout.as_secs().max(1)),
+    ]
 }
 
 /// Sends SIGTERM. The PID still belongs to the child, which has not been reaped.

@@ -310,6 +310,10 @@ impl Link for ReconnectingLink {
         })
     }
 
+    fn entrance(&self, user: Option<&str>) -> Option<super::Entrance> {
+        if let State::Up(link) = self.line.state() { link.entrance(user) } else { None }
+    }
+
     fn worked_as(&self, user: Option<&str>) {
         self.line.worked_as(user);
     }

@@ -118,6 +118,10 @@ impl Link for RecordingLink {
         self.link.facts()
     }
 
+    fn entrance(&self, user: Option<&str>) -> Option<super::Entrance> {
+        self.link.entrance(user)
+    }
+
     fn reenter(&self) -> BoxFuture<'_, Result<(), LinkError>> {
         self.link.reenter()
     }

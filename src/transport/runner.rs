@@ -23,6 +23,7 @@ use super::ports::Forbidden;
 use super::quote;
 use super::session::{self, Order, RunnerOptions, Session};
 use super::shells::{Access, Shells};
+use super::terminal::Entrance;
 use super::trace;
 use super::tunnel::Tunnels;
 use super::work::{Done, Started, Work};
@@ -485,6 +486,11 @@ impl Link for RunnerLink {
             Ok(())
         });
         trace::request(&self.name, ("become", user), opened, |()| "done".to_owned())
+    }
+
+    fn entrance(&self, user: Option<&str>) -> Option<Entrance> {
+        let user = self.user(user).map(|user| (self.pool.shells.method(), user));
+        Some(Entrance { door: self.opener.door()?, user, path: self.path.clone() })
     }
 
     fn worked_as(&self, user: Option<&str>) {

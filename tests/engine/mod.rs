@@ -25,4 +25,5 @@ mod sensitive;
 mod signals;
 pub mod stored;
 mod symptom_stays;
+mod terminal;
 mod watch;

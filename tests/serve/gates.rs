@@ -31,6 +31,20 @@ fn edit(team: &Team, old: &str, new: &str) {
 }
 
 #[test]
+fn terminal_is_a_task_with_its_command() {
+    let team = Team::new("");
+    let step = "{ hosts: web-1, terminal: true, run: 'touch ~/ran *_a_*' }";
+    team.write("runbooks/web/console.yaml", &format!("runbook: web/console\nrisk: destructive\nsteps: [ {step} ]\n"));
+    let server = team.serve(&[]);
+    let run = server.start_run("ruth", "web/console");
+    let waiting = server.wait_for(&format!("/runs/{run}"), |run| run["question"].is_object());
+    assert_eq!(waiting["question"]["message"], "Run this in a terminal on web-1:\n\ntouch ~/ran *_a_*");
+    answer(&server, "ruth", &run, 1, "done").json();
+    ends(&server, &run, "recovered");
+    assert!(!team.path("web-1/ran").exists());
+}
+
+#[test]
 fn a_run_needs_the_typed_word_and_a_second_person() {
     let team = Team::new("");
     let server = team.serve(&[]);

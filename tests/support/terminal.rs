@@ -69,6 +69,11 @@ impl Terminal {
         self.keys.write_all(format!("{line}\n").as_bytes()).expect("it reads");
     }
 
+    /// Presses Ctrl-C.
+    pub fn interrupts(&mut self) {
+        self.keys.write_all(b"\x03").expect("it reads");
+    }
+
     pub fn answers(&mut self, question: &str, line: &str) {
         self.shows(question);
         self.types(line);

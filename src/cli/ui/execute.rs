@@ -121,6 +121,7 @@ pub async fn attend_with<T: Send + 'static>(
         muted: hides.then(Muted::new).flatten(),
         given: Mutex::new(answers.given.into()),
         yes: answers.yes,
+        attended: super::terminal::is_attended(common),
         defaults: answers.defaults,
         run: run.clone(),
         plan: Arc::clone(plan),

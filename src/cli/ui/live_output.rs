@@ -1,7 +1,7 @@
 //! Passes the events of a run to a reporter while it runs.
 
 use std::io::{IsTerminal as _, Write as _};
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use tokio::sync::{Notify, RwLock, RwLockWriteGuard, mpsc, watch};
 
@@ -17,6 +17,15 @@ const TICK: std::time::Duration = std::time::Duration::from_millis(100);
 /// The screen of this process. Reporters share it, and a prompt has it alone.
 static SCREEN: RwLock<()> = RwLock::const_new(());
 static SCREEN_WANTED: Notify = Notify::const_new();
+
+/// The number of the last event that a reporter has got.
+static SHOWN: LazyLock<watch::Sender<u64>> = LazyLock::new(watch::Sender::default);
+
+/// Waits until the reporter has got this event, for two seconds at most.
+pub async fn until_shown(seq: u64) {
+    let mut shown = SHOWN.subscribe();
+    let _ = tokio::time::timeout(20 * TICK, shown.wait_for(|shown| *shown >= seq)).await;
+}
 
 /// Stops the reporter for as long as the result is held, so that it does not draw over a prompt.
 pub async fn pause() -> RwLockWriteGuard<'static, ()> {
@@ -81,6 +90,7 @@ pub async fn follow(
 ) -> Option<RunState> {
     let mut state = known;
     let mut questions = 0;
+    SHOWN.send_replace(0);
     let mut tick = tokio::time::interval(TICK);
     tick.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
     let mut screen = SCREEN.read().await;
@@ -107,6 +117,7 @@ pub async fn follow(
         };
         let Some(now) = state.as_ref().filter(|_| known) else { break };
         reporter.event(&event, now);
+        SHOWN.send_replace(event.seq);
         match &event.kind {
             EventKind::Asked { .. } => {
                 questions += 1;

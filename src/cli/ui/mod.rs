@@ -9,6 +9,7 @@ pub mod files;
 pub mod help_text;
 pub mod hidden_input;
 pub mod last_runs;
+pub mod lend;
 pub mod limits;
 pub mod live_output;
 pub mod logging;

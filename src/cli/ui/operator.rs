@@ -12,6 +12,7 @@ use rustix::termios::{QueueSelector, tcflush, tcgetattr};
 use tokio::sync::watch;
 
 use super::hidden_input::{self, Muted};
+use super::lend::Lent;
 use super::{plan_text, print};
 use refloat_base::BoxFuture;
 use refloat_base::exit::Exit;
@@ -32,6 +33,8 @@ pub struct TerminalOperator {
     pub given: Mutex<VecDeque<String>>,
     /// Whether `--yes` answers.
     pub yes: bool,
+    /// Whether a person reads the output, as text.
+    pub attended: bool,
     /// Whether an `ask` uses its default without a terminal.
     pub defaults: bool,
     pub run: RunId,
@@ -122,6 +125,15 @@ impl TerminalOperator {
 impl Operator for TerminalOperator {
     fn is_present(&self) -> bool {
         has_terminal()
+    }
+
+    /// `--confirm done` says that a person has run the command already.
+    fn lends_terminal(&self) -> bool {
+        self.attended && hidden_input::is_possible() && lock(&self.given).front().is_none_or(|it| it != Expects::DONE)
+    }
+
+    fn lend_terminal<'a>(&'a self, seq: u64, heading: &'a str) -> BoxFuture<'a, Box<dyn Send + 'a>> {
+        Box::pin(async move { Box::new(Lent::new(seq, heading, self.muted.as_ref()).await) as Box<dyn Send> })
     }
 
     /// The answers of `--confirm` go to the same questions, with a terminal or without.

@@ -3,9 +3,10 @@
 //! The first Ctrl-C lets running steps finish and starts no others. The second stops the running steps on the hosts. The third
 //! detaches, as SIGTERM and SIGHUP do at once: the process ends, and the run can be resumed.
 
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use tokio::signal::unix::{Signal, SignalKind, signal};
+use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::{hidden_input, live_output};
@@ -55,6 +56,14 @@ impl CancelHandle {
     }
 }
 
+/// Whether a command has the terminal, so that Ctrl-C is meant for that command.
+static LENT: LazyLock<watch::Sender<bool>> = LazyLock::new(watch::Sender::default);
+
+/// Leaves Ctrl-C to the command at the terminal, or takes it back.
+pub fn leave_interrupts(is_lent: bool) {
+    LENT.send_replace(is_lent);
+}
+
 /// Applies signals to a run, from the moment that this returns.
 fn listen(canceller: Canceller, announce: fn(&'static str)) -> AbortOnDropHandle<()> {
     // nohup starts us with SIGHUP ignored: the run must outlive the terminal
@@ -93,9 +102,21 @@ async fn obey(
     mut terminate: Signal,
     mut hangup: Option<Signal>,
 ) {
+    let (mut lent, mut was_lent) = (LENT.subscribe(), false);
     loop {
         let ((before, now), insists) = tokio::select! {
-            _ = interrupt.recv() => (canceller.more(), true),
+            // a Ctrl-C that has ended the command is seen before the return of the terminal
+            biased;
+            _ = interrupt.recv() => {
+                if was_lent || *lent.borrow() {
+                    continue;
+                }
+                (canceller.more(), true)
+            }
+            Ok(()) = lent.changed() => {
+                was_lent = *lent.borrow_and_update();
+                continue;
+            }
             _ = terminate.recv() => (canceller.at_least(CancelLevel::Leave), true),
             // a closed terminal causes several signals: from a question, the kernel, the shell
             () = next(&mut hangup) => (canceller.at_least(CancelLevel::Leave), false),

@@ -211,6 +211,16 @@ pub trait Operator: Send + Sync {
         self.is_present()
     }
 
+    /// Whether a command can have the person's terminal now.
+    fn lends_terminal(&self) -> bool {
+        false
+    }
+
+    /// Frees the terminal for a command, once the event `seq` is shown. Dropping the result takes the terminal back.
+    fn lend_terminal<'a>(&'a self, _seq: u64, _heading: &'a str) -> BoxFuture<'a, Box<dyn Send + 'a>> {
+        Box::pin(async { Box::new(()) as Box<dyn Send> })
+    }
+
     /// Whether people can reach it only through a server.
     fn is_served(&self) -> bool {
         false

@@ -193,6 +193,14 @@ impl Operator for Remote {
         !self.served && self.local.is_present()
     }
 
+    fn lends_terminal(&self) -> bool {
+        !self.served && self.local.lends_terminal()
+    }
+
+    fn lend_terminal<'a>(&'a self, seq: u64, heading: &'a str) -> BoxFuture<'a, Box<dyn Send + 'a>> {
+        self.local.lend_terminal(seq, heading)
+    }
+
     fn is_simulated(&self) -> bool {
         !self.served && self.local.is_simulated()
     }

@@ -64,6 +64,13 @@ impl Run {
         }
         let ready = at.prepare(action, step, attempts.iter().map(|attempt| &attempt.placement))?;
         agree(attempts.iter().map(|attempt| &attempt.placement).zip(ready.iter().map(|ready| &**ready)))?;
+        if step.flow.terminal {
+            for (attempt, ready) in attempts.iter().zip(ready) {
+                Box::pin(self.at_terminal(at, action, step, attempt, ready)).await?;
+            }
+            failed.map_or(Ok(()), Err)?;
+            return self.guards().follow_up(at, step, done, hosts).await.map(|()| Ended::Changed);
+        }
         self.units().restage(&mut attempts, &ready, &begun).await?;
         let elsewhere = attempts.iter().any(|attempt| attempt.placement.is_elsewhere());
         let acting = attempts.iter().filter(|_| !elsewhere).map(|attempt| attempt.placement.subject.clone());

@@ -10,4 +10,5 @@ pub(super) mod live;
 mod own_machine;
 pub(super) mod pick;
 pub(super) mod show;
+mod terminal;
 pub(super) mod watching;

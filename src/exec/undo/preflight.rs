@@ -174,7 +174,12 @@ impl Undoer<'_> {
             let Some(step) = all.iter().find(|step| step.path == of.step) else { continue };
             let placement = Placement { subject: of.host().to_owned(), executor: of.on.clone().unwrap_or_default() };
             let user = self.loops.place_of(at, step, of.item).user(step, &placement);
-            let outcome = self.fence(unit, &placement, user.as_deref()).await.unwrap_or_else(|why| {
+            let fenced = if step.flow.terminal {
+                Ok(crate::units::start::lost_terminal(self.log))
+            } else {
+                self.fence(unit, &placement, user.as_deref()).await
+            };
+            let outcome = fenced.unwrap_or_else(|why| {
                 let reason = self.log.redactor().reason(Code::OutcomeUnknown, why.to_string());
                 // it may still run there
                 left.entry(placement.subject.clone()).or_insert(format!("{}: {why}", step.path));

@@ -156,6 +156,9 @@ impl Units<'_> {
 
     /// The host's record of an attempt, if the host can be asked.
     pub(crate) async fn host_record(&self, at: &Place, step: &Step, attempt: &Attempt) -> Option<Record> {
+        if step.flow.terminal {
+            return None;
+        }
         let login = at.login(step, &attempt.placement).ok()?;
         let link = self.hosts.link(&attempt.placement.executor)?;
         match link.fence(&attempt.unit.key(), login.user.as_deref()).await.ok()? {

@@ -10,6 +10,7 @@ use refloat_action::fleet::Placement;
 use refloat_action::{ActionError, Effect};
 use refloat_base::reason::Code;
 use refloat_event::{EventKind, Outcome, RunState, Unit};
+use refloat_journal::RunLog;
 use refloat_runbook::Step;
 use refloat_transport::{LinkError, Record};
 
@@ -51,6 +52,11 @@ pub(crate) fn turn(state: &RunState, first: &Unit, effect: Effect) -> ResumeDeci
     }
 }
 
+/// The outcome of a command that had the terminal of a process that has ended. No host keeps track of it.
+pub(crate) fn lost_terminal(log: &RunLog) -> Outcome {
+    Outcome::Unknown { reason: log.redactor().reason(Code::OutcomeUnknown, "refloat ended while it had the terminal") }
+}
+
 /// The placements of a step, sorted by their state in the journal.
 #[derive(Default)]
 pub(crate) struct Turns {
@@ -76,8 +82,14 @@ impl Run {
         let mut turns = Turns::default();
         for placement in placements {
             let first = at.unit(self.log.run(), step, &placement);
-            let turn = self.units().decide(at, &first, effect);
+            let mut turn = self.units().decide(at, &first, effect);
             let nth = |attempt| Attempt { placement: placement.clone(), unit: Unit { attempt, ..first.clone() } };
+            if let (ResumeDecision::Ask(attempt), true) = (&turn, step.flow.terminal) {
+                self.log
+                    .end(nth(*attempt).unit.key(), lost_terminal(&self.log), outputs::none(self.redactor()), 0)
+                    .await?;
+                turn = ResumeDecision::Doubt(*attempt);
+            }
             match turn {
                 ResumeDecision::Start(attempt) => turns.fresh.push(nth(attempt)),
                 ResumeDecision::Ask(attempt) => turns.asked.push(nth(attempt)),
@@ -115,7 +127,7 @@ impl Run {
     }
 
     /// Whether `done_when` shows that a unit with an unknown outcome took effect. If so, records that.
-    async fn is_seen_done(&self, at: &Place, step: &Step, attempt: &Attempt) -> Result<bool, Halt> {
+    pub(crate) async fn is_seen_done(&self, at: &Place, step: &Step, attempt: &Attempt) -> Result<bool, Halt> {
         if step.done_when.is_empty() {
             return Ok(false);
         }

@@ -330,7 +330,7 @@ pub fn check_answers(answers: &IndexMap<Sp<String>, Times<Sp<String>>>, runbook:
         let asks = |step: &runbook::Step| {
             let between = step.flow.rolling.as_ref().is_some_and(|rolling| rolling.confirm_after.is_some());
             let fails = step.on_failure.as_ref().is_some_and(|what| what.value == OnFailure::Ask);
-            between || fails || matches!(step.body, Body::Gate(_))
+            between || fails || step.flow.terminal || matches!(step.body, Body::Gate(_))
         };
         let asked = runbook.all_steps().into_iter().find(|step| step.path == id.value || step.id.value == id.value);
         let gate = asked.is_none_or(asks);

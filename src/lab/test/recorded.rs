@@ -112,6 +112,12 @@ impl Recorded<'_> {
                 text
             });
         }
+        // a test has no terminal, so its person runs such a command by hand
+        for step in self.plan.runbook.all_steps().into_iter().filter(|step| step.flow.terminal) {
+            if self.state.step(&step.path, Phase::Apply).is_some() {
+                all.insert(self.name(&step.path), vec![Expects::DONE]);
+            }
+        }
         let given = |texts: Vec<&str>| match texts.as_slice() {
             [first, others @ ..] if others.iter().all(|other| other == first) => json!(first),
             _ => json!(texts),

@@ -273,7 +273,9 @@ pub(crate) fn how(step: &Step, hosts: usize, whom: &dyn Fn(&Selector) -> String)
         }
         how.extend(rolling.confirm_after.map(|n| format!("you are asked after {n}")));
     }
-    how.extend(flow.parallel.map(|n| format!("at most {n} at once")));
+    how.extend(flow.parallel.map(|n| {
+        if flow.terminal { "one at a time, at your terminal".to_owned() } else { format!("at most {n} at once") }
+    }));
     how.extend(flow.tolerate.map(|amount| match hosts {
         0 => format!("{amount} may fail"),
         all => format!("{} may fail", amount.of(all)),

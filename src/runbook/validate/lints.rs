@@ -277,7 +277,9 @@ impl Lints<'_> {
     /// A resumed run judges the guards before an irreversible change again. Without any, it cannot see that the world has moved on.
     fn irreversible_unguarded(&self, runbook: &Runbook) {
         let is_duty = |step: &Step| step.is_late() || runbook.around(step).iter().any(|group| group.is_late());
-        let Some(first) = runbook.all_steps().into_iter().find(|step| step.is_irreversible() && !is_duty(step)) else {
+        // at a terminal, a person sees the hosts as they are now
+        let is_unattended = |step: &&Step| step.is_irreversible() && !is_duty(step) && !step.flow.terminal;
+        let Some(first) = runbook.all_steps().into_iter().find(is_unattended) else {
             return;
         };
         let mut before = runbook
@@ -307,7 +309,7 @@ impl Lints<'_> {
             let Body::Action(action) = &step.body else { continue };
             let mut around = step.path.match_indices('/').map(|(at, _)| &step.path[..at]).chain([step.path.as_str()]);
             let within = around.any(|path| evidence.contains(path));
-            if action.effect() == Effect::Reads || within {
+            if action.effect() == Effect::Reads || within || step.flow.terminal {
                 continue;
             }
             self.diags

@@ -125,6 +125,10 @@ impl Nulls<'_> {
                 all.push(Why { words, unless: Vec::new(), within: None, output: Some(name) });
             }
         }
+        for name in ["stdout", "stderr", "value", "exit"].into_iter().filter(|_| step.flow.terminal) {
+            let words = format!("`{}` runs at a terminal, or by hand", step.id.value);
+            all.push(Why { words, unless: Vec::new(), within: None, output: Some(name.to_owned()) });
+        }
         if let Body::Gather(probes) = &step.body {
             for (name, _) in probes.iter().filter(|(_, probe)| probe.optional) {
                 let words = format!("`{name}` of `{}` is optional", step.id.value);

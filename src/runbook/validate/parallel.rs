@@ -46,6 +46,7 @@ fn obstacle(step: &Step) -> Option<(&'static str, &'static str)> {
     let key = step.body.key();
     match (&step.body, step.on_failure.as_ref().map(|written| written.value).or(of_part)) {
         _ if key == "follow" => Some((key, "move it before the group: the other steps would not wait for it")),
+        _ if step.flow.terminal => Some(("terminal", "move it before or after the group: it needs the terminal alone")),
         (Body::Gate(_), _) => Some((key, "move it before or after the group: the other steps would not wait for it")),
         (Body::Pick(_), _) => Some((key, "move it before or after the group, so that all steps see the same targets")),
         (Body::Action(action), _) if action.restarts_host() => {

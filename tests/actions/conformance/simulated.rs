@@ -146,6 +146,7 @@ const ELSEWHERE: &[(&str, &str)] = &[
     ("request-there", "what_cannot_be_asked_is_simulated"),
     ("session", "what_a_later_step_lacks_refuses_a_run_before_its_first_change"),
     ("sudo", "simulated hosts have it; recovery::pods has none"),
+    ("terminal", "engine::terminal; a simulated person runs such a command by hand"),
     ("token", "it is `read` of a file"),
     ("claimed", "a simulated run is never taken up again"),
     ("cursors", "every watched log in the tests of the built-in runbooks"),

@@ -33,6 +33,20 @@ fn from<'a>(start: &str, text: &'a str) -> &'a str {
 }
 
 #[test]
+fn display_steps_aside_for_a_terminal() {
+    let steps = "  - { id: first, title: Come first, hosts: all, run: 'true', undo: [ { run: 'true' } ] }
+  - { id: talk, hosts: controller, terminal: true, run: 'printf \"%s? \" Sure; read x; printf \"got $x\"', undo: [ { run: 'true' } ] }
+  - { id: last, title: Come last, hosts: all, run: 'true', undo: [ { run: 'true' } ] }
+";
+    let Some(tmux) = Tmux::start(USUAL, 1, steps) else { return };
+    tmux.types(RUN);
+    let asking = tmux.shows(&["Sure?"]);
+    assert!(asking.contains("Come first") && asking.ends_with("Sure?") && !asking.contains("Come last"), "{asking}");
+    tmux.types("yes");
+    assert!(tmux.ends(0, "✓ done in").contains("Sure? yes\ngot yes\n"));
+}
+
+#[test]
 fn a_good_run_shows_its_progress_and_the_usual_time() {
     let Some(tmux) = Tmux::start(USUAL, 3, &steps("")) else { return };
     let slow = tmux.hold("web-3/slow");

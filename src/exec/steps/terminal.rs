@@ -1,0 +1,131 @@
+//! Runs a step with `terminal: true`: at the operator's terminal, or else as a task with the command to copy.
+//!
+//! Either way it is a unit, so it counts as a change and starts at most once. The journal gets no input and no output.
+
+use secrecy::ExposeSecret as _;
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+
+use crate::operator::{Expects, Question};
+use crate::recheck::gaps::Awaited;
+use crate::run::Run;
+use crate::units::{Attempt, Done, Part, keep_outputs, stop_of};
+use crate::walk::halt::{Halt, Stop, StopKind};
+use crate::walk::place::Place;
+use refloat_action::{Action, ActionError, Applied, Effect, Printed, Ready};
+use refloat_base::patience::stretch;
+use refloat_base::reason::Code;
+use refloat_event::{QuestionKind, RunState};
+use refloat_inventory::HostName;
+use refloat_plan::View;
+use refloat_runbook::Step;
+use refloat_template::Value;
+use refloat_transport::Command;
+
+impl Run {
+    /// Runs one attempt of the step, which has not started before.
+    pub(super) async fn at_terminal(
+        &self,
+        at: &Place,
+        action: &dyn Action,
+        step: &Step,
+        attempt: &Attempt,
+        ready: Box<dyn Ready>,
+    ) -> Result<(), Halt> {
+        let (placement, host) = (&attempt.placement, attempt.placement.subject.as_str());
+        let command = ready.command().ok_or_else(|| Stop::bad_expression("only `run` can have a terminal"))?;
+        let task = task(at, step, attempt, &command, &ready.in_full());
+        // a person who has said that it is done must not get it a second time
+        let due = task.stored(&at.pass, self.redactor());
+        let is_done = self.memory.as_ref().is_some_and(|memory| memory.said(at, &due).is_some());
+        let by_hand = is_done || !self.operator.lends_terminal();
+        if by_hand {
+            self.gates().confirm(at, &task, step).await?;
+        }
+        let units = self.units();
+        let parts = units.begin(at, action, step, std::slice::from_ref(attempt), vec![ready], vec![false]).await?;
+        for part in &parts {
+            let work =
+                async { if by_hand { Ok(applied(None)) } else { self.lend(action, step, part, &command).await } };
+            match units.perform(at, step, part, Box::pin(work), CancellationToken::new()).await? {
+                Ok(applied) => keep_outputs(self.redactor(), at, step, host, &applied)?,
+                Err(error) => {
+                    let mut stop = stop_of(placement, &error, &step.path);
+                    if stop.kind == StopKind::Unknown {
+                        if self.is_seen_done(at, step, attempt).await? {
+                            continue;
+                        }
+                        stop.next = self.ways_on(step, placement, Effect::Once);
+                    }
+                    at.scope.outcome(&step.id.value, host, "failed");
+                    return Err(stop.into());
+                }
+            }
+        }
+        at.scope.outcome(&step.id.value, host, "changed");
+        Ok(())
+    }
+
+    /// Lends the operator's terminal to a command, until that ends.
+    async fn lend(&self, action: &dyn Action, step: &Step, part: &Part<'_>, command: &Command) -> Done {
+        let heading = format!("{}: {}", place(&part.placement.executor, command), part.ready.summary());
+        let heading = self.redactor().redact(heading);
+        let began = Instant::now();
+        let lent = self.operator.lend_terminal(self.log.with_state(RunState::last_seq), heading.as_str()).await;
+        let exit = part.writer.at_terminal(command, step.surroundings.timeout.map(stretch)).await;
+        drop(lent);
+        self.hosts.silences.forget();
+        self.progress.gaps.waited(Awaited::Task, began, &self.log);
+        let exit = exit?;
+        if action.invoked().is_some_and(|invoked| invoked.ok_codes.contains(&exit)) {
+            return Ok(applied(Some(exit)));
+        }
+        let reason = format!("exit {exit}");
+        Err(ActionError::Failed { code: Code::CommandFailed, reason, exit: Some(exit), printed: Box::default() })
+    }
+}
+
+/// The result of a command whose output nobody has kept. One that was run by hand has no exit code either.
+fn applied(exit: Option<i32>) -> Applied {
+    let nothing = ["stdout", "stderr", "value"].map(|name| (name, Value::Null));
+    let result = Value::map([("exit", exit.map_or(Value::Null, Value::from))].into_iter().chain(nothing));
+    Applied { changed: true, result, printed: Printed::default(), artifact: None }
+}
+
+/// "on db-1, as postgres".
+fn place(host: &str, command: &Command) -> String {
+    let host = if host == HostName::CONTROLLER { "the controller" } else { host };
+    format!("on {host}{}", command.user.as_ref().map(|user| format!(", as {user}")).unwrap_or_default())
+}
+
+/// The question that has a person run the command.
+fn task(at: &Place, step: &Step, attempt: &Attempt, command: &Command, text: &str) -> Question {
+    let view = View::new(&at.scope, Some(&attempt.placement.subject), None);
+    let is_secret =
+        |name: &str| step.surroundings.env.get(name).is_none_or(|it| it.render(&view).is_ok_and(|it| it.secret));
+    let line = to_copy(command, text, is_secret);
+    Question {
+        step: step.path.clone(),
+        kind: QuestionKind::Gate,
+        values: serde_json::json!([attempt.unit.key(), line]),
+        message: format!("Run this in a terminal {}:\n\n{line}", place(&attempt.placement.executor, command)),
+        expects: Expects::Deed { skip: false },
+    }
+}
+
+/// The command with its user, folder and environment, for a POSIX shell. It asks for secrets, which no command line may have.
+fn to_copy(command: &Command, text: &str, is_secret: impl Fn(&str) -> bool) -> String {
+    let quote = |word: &str| shlex::try_quote(word).unwrap_or_default().into_owned();
+    let asks = |name: &str| format!("printf \"{name}: \"; stty -echo; read -r {name}; stty echo; echo; export {name}");
+    let variables = command.env.iter().map(|(name, value)| {
+        if is_secret(name) { asks(name) } else { format!("export {name}={}", quote(value.expose_secret())) }
+    });
+    let folder = command.cwd.iter().map(|folder| format!("cd {}", quote(folder)));
+    let lines: Vec<String> = folder.chain(variables).chain([text.trim_end().to_owned()]).collect();
+    if command.user.is_none() && command.shell.is_none() && !lines.iter().any(|it| it.contains([';', '\n', '|', '&'])) {
+        return lines.join(" && ");
+    }
+    let sudo = command.user.as_ref().map(|user| format!("sudo -H -u {} ", quote(user))).unwrap_or_default();
+    let script = lines.join("\n").replace('\'', r"'\''");
+    format!("{sudo}{} -ec '{script}'", quote(command.shell.as_deref().unwrap_or("sh")))
+}
