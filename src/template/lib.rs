@@ -44,7 +44,7 @@ mod version;
 pub use argv::{check_stdin, check_words};
 pub use compiled::{Compiled, respelled};
 pub use context::{Call, Context, InContext, Json, Need, Plain, Regex, Shell, ShellScript, Url, Yaml, percent};
-pub use context::{SessionLine, is_command, is_for_another_program, leftovers_of_argument, session};
+pub use context::{SessionLine, has_known_program, is_command, is_for_another_program, leftovers_of_argument, session};
 pub use data::Data;
 pub use dur_text::DurText;
 pub use error::{EvalError, EvalErrorKind};

@@ -67,10 +67,7 @@ fn a_page_becomes_the_same_runbook_however_it_is_saved() {
     let [plain, others @ ..] = [PAGE.as_bytes(), windows.as_bytes(), &utf16].map(|page| {
         let env = with_page(page);
         let said = env.ends(0, "new queue/disk --from page.md").out;
-        assert!(
-            said.contains("7 manual steps, 4 with commands; 1 param") && said.contains("`manual` to `run`"),
-            "{said}"
-        );
+        assert!(said.contains("7 steps, 4 with commands; 1 param") && said.contains("`manual` to `run`"), "{said}");
         assert_eq!(env.ends(0, "validate").err, "");
         env.read(FILE)
     });
@@ -113,4 +110,40 @@ fn nothing_is_written_if_the_page_or_the_name_is_unfit() {
     env.write(FILE, "mine");
     assert!(env.ends(4, "new queue/disk --from page.md").err.contains("exists already"));
     assert_eq!(env.read(FILE), "mine");
+}
+
+#[test]
+fn changing_one_word_makes_a_look() {
+    let env = with_page(b"# Count\n\n## Diagnosis\n\nSee what `wc -l <file>` says.\n");
+    env.write("three", "a\nb\nc\n");
+    let said = env.ends(0, "new queue/disk --from page.md").out;
+    assert!(said.contains("`manual` to `look`") && !said.contains("`run`"), "{said}");
+    env.write(FILE, &env.read(FILE).replace("manual: |", "look: |"));
+    assert_eq!(env.ends(0, "validate").err, "");
+    let ran = env.ends(0, "run queue/disk -p file=three");
+    assert!(format!("{}{}", ran.out, ran.err).contains("3 three"), "{}{}", ran.out, ran.err);
+}
+
+#[test]
+fn alternative_fix_can_be_skipped() {
+    let env =
+        with_page(b"## Impact\n\nLate mail.\n\n## Fix\n\nEither run `web restart`, or run `web purge <queue>`.\n");
+    env.ends(0, "new queue/disk --from page.md");
+    let mut terminal = Terminal::start(&mut env.command(&["run", "queue/disk"]));
+    terminal.answers("Type done", "done");
+    terminal.answers("default <queue>: ", "");
+    terminal.answers("Type done", "skip");
+    assert_eq!(terminal.end().0, Some(0));
+}
+
+#[test]
+fn restructured_text_is_named_and_read() {
+    let env = with_page(b"");
+    let page = ".. date: 2020-01-01\n\n=====\nQueue\n=====\n\nLook\n----\n\nAs in `the wiki <https://wiki.example>`_::\n\n  df -h\n\n\
+                Mend\n----\n\n.. code-block:: bash\n\n   web restart\n\nThen run ``uptime``.\n";
+    env.write("page.rst", page);
+    let said = env.ends(0, "new queue/disk --from page.rst");
+    assert!(said.err.contains("page.rst is reStructuredText") && said.out.contains("3 with commands"), "{}", said.err);
+    let yaml = env.read(FILE);
+    assert!(yaml.contains("title: Queue\n") && yaml.contains("As in [the wiki](https://wiki.example):"), "{yaml}");
 }

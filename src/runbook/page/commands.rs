@@ -1,24 +1,38 @@
-//! Detects code blocks that hold commands, and turns terminal transcripts into scripts.
+//! Detects commands in code blocks and in sentences, and turns terminal transcripts into scripts.
 
-use refloat_template::{SessionLine, is_command, is_for_another_program, session};
+use std::sync::LazyLock;
+
+use regex::Regex;
+
+use super::outline::has_word;
+use refloat_template::{SessionLine, has_known_program, is_command, is_for_another_program, session};
 
 /// Languages of blocks that are scripts.
-const SHELLS: &[&str] = &["bash", "ksh", "sh", "shell", "shell-script", "shellscript", "zsh"];
+const SHELLS: &[&str] = &["bash", "command", "ksh", "sh", "shell", "shell-script", "shellscript", "zsh"];
 
 /// Languages of blocks that are copies of a terminal.
 const TERMINALS: &[&str] = &["bash-session", "console", "sh-session", "shell-session", "shellsession", "terminal"];
 
-/// A block of commands for a shell.
+/// Words that tell the reader to type what follows.
+const TYPE_IT: &str = "command execute issue run running type";
+
+/// Words that announce a sample of output.
+const SAMPLE: &str = "error errors like log logs message output prints returns see shows";
+
+/// Commands for a shell.
+#[derive(Clone)]
 pub(super) struct Commands {
     /// The info string of the code fence, such as `bash`.
     pub info: String,
     /// Without prompts. Output has become comments.
     pub script: String,
+    /// Whether they are a part of the prose before them.
+    pub is_in_sentence: bool,
 }
 
 impl Commands {
-    /// None if the code is something else: output, data, or another language.
-    pub(super) fn of(info: &str, code: &str) -> Option<Self> {
+    /// None if the code is something else: output, data, or another language. `lead` is the line above it.
+    pub(super) fn of(info: &str, code: &str, lead: &str) -> Option<Self> {
         // it becomes a comment
         if info.len() > 80 || !info.bytes().all(|b| matches!(b, b' '..=b'~') && b != b'(') {
             return None;
@@ -29,17 +43,120 @@ impl Commands {
         if !(is_shell || is_terminal || is_text || language.is_empty()) {
             return None;
         }
+        let is_sample = has_word(lead, SAMPLE) && !has_word(lead, TYPE_IT) && !is_known(first_line(code));
         let script = match session(code, is_terminal) {
             Some(lines) => without_prompts(&lines),
-            None if !is_text && is_command(code) && !is_settings(code) || is_shell && !is_for_another_program(code) => {
-                code.to_owned()
+            None if !is_text && !is_sample && begins_with_command(code)
+                || is_shell && !is_for_another_program(code) =>
+            {
+                without_output(&unindented(&code.lines().collect::<Vec<_>>()))
             }
             None => return None,
         };
         let script = unindented(&script.lines().collect::<Vec<_>>()).trim_matches('\n').to_owned();
-        let has_command = script.lines().any(|line| !line.is_empty() && !line.trim_start().starts_with('#'));
-        has_command.then(|| Self { info: info.to_owned(), script })
+        (!first_line(&script).is_empty()).then(|| Self { info: info.to_owned(), script, is_in_sentence: false })
     }
+
+    /// The command in a span of code, unless the span is a name, or the words `before` it warn of it.
+    pub(super) fn in_sentence(code: &str, before: &str) -> Option<Self> {
+        let commands = Self::of("", code, "")?;
+        let sentence = before.rsplit(". ").next().unwrap_or_default().to_lowercase();
+        let clause = sentence.rsplit([',', ';']).next().unwrap_or_default();
+        let start = sentence.trim_start_matches(|sign: char| !sign.is_alphabetic());
+        let warns = has_word(clause, "avoid cannot don't don’t never not shouldn't")
+            || ["do not", "don't", "never"].iter().any(|words| start.starts_with(words))
+            || clause.trim_end().ends_with("instead of");
+        let is_told = clause.split_whitespace().rev().take(3).any(|word| has_word(word, TYPE_IT));
+        let (program, arguments) = commands.script.split_once(' ').unwrap_or((&commands.script, ""));
+        let is_meant = match arguments {
+            "" => is_told && has_known_program(program),
+            _ => is_told || has_known_program(program) || arguments.split(' ').any(|word| word.starts_with('-')),
+        };
+        (is_meant && !warns).then_some(Self { is_in_sentence: true, ..commands })
+    }
+
+    /// The commands in text without backticks: in quotes after a word such as "run", or as all of an item.
+    pub(super) fn in_words(text: &str, before: &str, is_alone: bool) -> Vec<Self> {
+        static QUOTED: LazyLock<Regex> = LazyLock::new(|| {
+            Regex::new(r#"(?i)\b(?:execute|issue|run|type)(?: a| the)?:? ['"‘“]([^'"’”]+)['"’”]"#)
+                .expect("a valid pattern")
+        });
+        let quoted = QUOTED.captures_iter(text).filter_map(|found| found.get(1));
+        let quoted = quoted.map(|code| (code.as_str(), format!("{before}{}", &text[..code.start()])));
+        let whole = (is_alone && text.contains(" -") && !text.contains(" - ")).then(|| (text, String::new()));
+        let all = quoted.chain(whole).filter(|(code, _)| is_known(code));
+        all.filter_map(|(code, before)| Self::in_sentence(code, &before)).collect()
+    }
+}
+
+/// Whether a text for a person is a command to copy, rather than prose.
+pub fn is_script(text: &str) -> bool {
+    let line = first_line(text);
+    let has_markdown = line.contains("](") || line.contains(" **") || line.contains('`') && !has_known_program(line);
+    is_assignment(line) || begins_with_command(text) && !has_markdown
+}
+
+/// The first line that is no comment.
+fn first_line(code: &str) -> &str {
+    code.lines().map(str::trim).find(|line| !line.is_empty() && !line.starts_with('#')).unwrap_or_default()
+}
+
+/// The start of a line, up to its first quote, comment or substitution.
+fn bare(line: &str) -> &str {
+    line.split(['"', '\'', '#', '$', '<', '\\']).next().unwrap_or_default()
+}
+
+fn is_sentence(line: &str) -> bool {
+    let is_prose =
+        |word: &str| ["an", "are", "be", "is", "should", "that", "the", "this", "will", "your"].contains(&word);
+    !line.starts_with("echo ") && bare(line).split(' ').any(is_prose)
+}
+
+fn is_known(line: &str) -> bool {
+    has_known_program(line) && !is_sentence(line)
+}
+
+fn is_assignment(line: &str) -> bool {
+    line.split_once('=').is_some_and(|(name, _)| {
+        name.starts_with(char::is_alphabetic) && name.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'_')
+    })
+}
+
+/// Whether code begins with a command, and not with a query, a setting or a line of a log.
+fn begins_with_command(code: &str) -> bool {
+    let line = first_line(code);
+    let is_field = |word: &str| word.ends_with(':') || is_assignment(word) && word.starts_with(char::is_lowercase);
+    let is_log = line.split(' ').take(2).filter(|word| is_field(word)).count() == 2 || bare(line).contains(": ");
+    is_known(line)
+        || is_command(code) && !is_sentence(line) && !is_log && !bare(line).contains('(') && !is_settings(code)
+}
+
+/// Makes comments of the output in a block without prompts. It begins with a capital or a digit, as no command does.
+fn without_output(code: &str) -> String {
+    if code.starts_with("#!") || code.contains("<<") || has_word(code, "esac") {
+        return code.to_owned();
+    }
+    let (mut lines, mut is_output, mut open) = (Vec::new(), false, String::new());
+    for line in code.lines() {
+        if open.is_empty() && !line.is_empty() {
+            let begins = line.starts_with(|first: char| first.is_uppercase() || first.is_ascii_digit());
+            let is_typed = is_known(line) && !line.contains("   ") || begins && is_assignment(line);
+            is_output = !is_typed && (is_output || begins);
+        }
+        if is_output && !line.is_empty() && !line.starts_with('#') {
+            lines.push(format!("# {line}"));
+            continue;
+        }
+        if !line.trim_start().starts_with('#') && open.len() < 1 << 16 {
+            open.push_str(line);
+        }
+        let count = |sign: char| open.matches(sign).count();
+        if !open.ends_with('\\') && count('\'') % 2 == 0 && count('"') % 2 == 0 && count('(') <= count(')') {
+            open.clear();
+        }
+        lines.push(line.to_owned());
+    }
+    lines.join("\n")
 }
 
 /// Whether each line is a setting such as `wsrep_on=ON`. Variables of a shell are in upper case, or have a `$`.

@@ -1,4 +1,4 @@
-//! Rewrites what wikis put in place of Markdown: `<pre>` for a fence, and a no-break space after the `#` of a heading.
+//! Rewrites what wikis put in place of Markdown: `<pre>` for a fence, and a no-break space or none after the `#` of a heading.
 
 use std::sync::LazyLock;
 
@@ -29,8 +29,13 @@ pub(super) fn as_markdown(page: &str) -> String {
                 continue;
             }
         }
-        let is_heading = !is_fenced && line.starts_with('#') && line.trim_start_matches('#').starts_with('\u{a0}');
-        markdown.push_str(&line.replacen('\u{a0}', " ", is_heading.into()));
+        let (signs, words) = line.split_at(line.len() - line.trim_start_matches('#').len());
+        let lacks_space = words.starts_with('\u{a0}') || signs.len() > 1 && words.starts_with(char::is_uppercase);
+        if !is_fenced && !signs.is_empty() && lacks_space {
+            markdown.extend([signs, " ", words.trim_start_matches('\u{a0}')]);
+        } else {
+            markdown.push_str(line);
+        }
         rest = &rest[line.len()..];
     }
     markdown

@@ -1,29 +1,31 @@
-//! Splits a page at its headings, its commands, and the items of its long numbered lists.
+//! Splits a page at its headings and its commands.
 
-use std::collections::HashSet;
 use std::ops::Range;
 
-use indexmap::IndexMap;
+use indexmap::IndexSet;
 use pulldown_cmark::{CodeBlockKind, Event, LinkType, Options, Parser, Tag, TagEnd};
 
 use super::commands::{Commands, unindented};
 
-/// From so many items on, a numbered list is a procedure.
-const LONG_LIST: usize = 4;
+/// The most bytes before a command that say what it is for.
+const NEAR: usize = 400;
+
+/// Headings of sections that explain, and ask for nothing.
+const EXPLAINING: &str = "about|background|cause|causes|contact|contact information|contacts|context|description|\
+    further reading|impact|introduction|links|meaning|overview|possible cause|possible causes|purpose|references|see also|\
+    severity|summary|symptom|symptoms|what it means";
 
 /// A page in pieces.
-#[derive(Default)]
 pub(super) struct Outline {
-    /// Its only heading of the first level, or the `title` of its front matter.
-    pub title: Option<String>,
-    /// Its front matter, and pieces that tell the reader nothing to do.
-    pub description: String,
+    pub front_matter: String,
+    /// Pieces that the page does not show.
+    pub asides: Vec<String>,
     /// The first has no heading.
     pub sections: Vec<Section>,
 }
 
 /// A heading, and what stands below it up to the next one.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Section {
     /// From 1; 0 without a heading.
     pub level: usize,
@@ -34,28 +36,74 @@ pub(super) struct Section {
     pub blocks: Vec<Block>,
 }
 
+impl Section {
+    /// Its words in lower case, without a number or a colon.
+    pub(super) fn name(&self) -> String {
+        self.words.trim_matches(|sign: char| !sign.is_alphabetic()).to_lowercase()
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.title.is_empty() && self.blocks.is_empty()
+    }
+
+    /// Whether its heading says that it only explains.
+    pub(super) fn explains(&self) -> bool {
+        let name = self.name();
+        EXPLAINING.split('|').any(|known| known == name)
+    }
+
+    pub(super) fn is_numbered(&self) -> bool {
+        self.words.trim_start_matches("Step ").starts_with(|first: char| first.is_ascii_digit())
+    }
+
+    /// Drops the commands that a sentence only mentions: as a cause, or because a block has them too.
+    fn drop_mentions(&mut self) {
+        let typed = self.blocks.iter().filter_map(Block::commands).filter(|commands| !commands.is_in_sentence);
+        let lines: Vec<String> =
+            typed.flat_map(|commands| commands.script.lines().map(str::to_owned)).take(NEAR).collect();
+        let (explains, mut seen) = (self.explains(), IndexSet::new());
+        self.blocks.retain(|block| match block.commands() {
+            Some(Commands { script, is_in_sentence: true, .. }) => {
+                !explains && !lines.iter().any(|line| line.starts_with(script)) && seen.insert(script.clone())
+            }
+            _ => true,
+        });
+    }
+}
+
+#[derive(Clone)]
 pub(super) enum Block {
     /// Markdown as it is written.
     Prose(String),
     Commands(Commands),
 }
 
+impl Block {
+    pub(super) fn prose(&self) -> Option<&str> {
+        if let Self::Prose(prose) = self { Some(prose) } else { None }
+    }
+
+    pub(super) fn commands(&self) -> Option<&Commands> {
+        if let Self::Commands(commands) = self { Some(commands) } else { None }
+    }
+
+    /// Whether it has commands that no prose repeats.
+    pub(super) fn is_typed(&self) -> bool {
+        self.commands().is_some_and(|commands| !commands.is_in_sentence)
+    }
+}
+
 pub(super) fn read(page: &str) -> Outline {
     let (front_matter, body) = front_matter(page);
-    let mut cutter =
-        Cutter { page: body, done: 0, links: IndexMap::new(), asides: Vec::new(), sections: vec![Section::default()] };
+    let mut cutter = Cutter { page: body, sections: vec![Section::default()], ..Cutter::default() };
     let mut events = Parser::new_ext(body, Options::ENABLE_TABLES).into_offset_iter().peekable();
-    let procedures = procedures(body);
-    let (mut depth, mut in_procedure, mut opens_text) = (0_usize, false, false);
+    let (mut depth, mut opens_text) = (0_usize, false);
     while let Some((event, range)) = events.next() {
         let is_first = std::mem::replace(&mut opens_text, matches!(event, Event::Start(Tag::Paragraph | Tag::Item)));
+        let is_alone = is_first && matches!(events.peek(), Some((Event::End(TagEnd::Paragraph | TagEnd::Item), _)));
         match event {
-            Event::Start(Tag::List(_)) if depth == 0 => in_procedure = procedures.contains(&range.start),
-            Event::Start(Tag::Item) if depth == 1 && in_procedure => cutter.cut_above(range.start),
-            Event::End(TagEnd::List(_)) if depth == 1 && in_procedure => {
-                cutter.cut(&(range.end..range.end));
-                in_procedure = false;
-            }
+            Event::Start(Tag::List(_) | Tag::CodeBlock(_)) => cutter.end_sentences(cutter.line_of(range.start)),
+            Event::End(TagEnd::Paragraph | TagEnd::Item | TagEnd::Table) => cutter.end_sentences(range.end),
             _ => {}
         }
         match event {
@@ -72,30 +120,40 @@ pub(super) fn read(page: &str) -> Outline {
                     CodeBlockKind::Fenced(_) => body[range.clone()].lines().next().unwrap_or_default(),
                     CodeBlockKind::Indented => "",
                 };
-                if let Some(commands) = Commands::of(info.trim().trim_start_matches(['`', '~']).trim(), &code) {
+                let lead = cutter.before(range.start).trim_end().lines().next_back().unwrap_or_default();
+                if let Some(commands) = Commands::of(info.trim().trim_start_matches(['`', '~']).trim(), &code, lead) {
+                    cutter.cut_above(cutter.paragraph);
                     cutter.cut(&range);
                     cutter.add(Block::Commands(commands));
                 }
             }
-            Event::Code(code) if is_first => {
-                let is_alone = matches!(events.peek(), Some((Event::End(TagEnd::Paragraph | TagEnd::Item), _)));
+            Event::Code(code) if is_alone => {
                 // one word is rather a name, if it is a path or stands in a list
                 let is_name = !code.contains(' ') && (depth > 1 || !code.bytes().all(|b| b.is_ascii_lowercase()));
-                if is_alone
-                    && !is_name
-                    && let Some(commands) = Commands::of("", &code)
-                {
+                if let Some(commands) = Commands::of("", &code, "").filter(|_| !is_name) {
                     cutter.cut_above(range.start);
                     cutter.cut(&range);
                     cutter.add(Block::Commands(commands));
                 }
             }
+            Event::Code(code) => cutter.in_sentences.extend(Commands::in_sentence(&code, cutter.before(range.start))),
+            Event::Text(text) => {
+                cutter.in_sentences.extend(Commands::in_words(&text, cutter.before(range.start), is_alone));
+            }
             Event::Start(tag) => {
                 depth += 1;
-                if let Tag::Link { link_type, id, dest_url, .. } | Tag::Image { link_type, id, dest_url, .. } = tag
-                    && matches!(link_type, LinkType::Reference | LinkType::Collapsed | LinkType::Shortcut)
-                {
-                    cutter.links.insert(id.into_string(), dest_url.into_string());
+                match tag {
+                    Tag::Paragraph | Tag::Item | Tag::Table(_) => cutter.paragraph = range.start,
+                    Tag::HtmlBlock if depth == 1 && is_comment(&body[range.clone()]) => {
+                        cutter.cut(&range);
+                        cutter.asides.push(body[range].trim().to_owned());
+                    }
+                    Tag::Link { link_type, id, dest_url, .. } | Tag::Image { link_type, id, dest_url, .. }
+                        if matches!(link_type, LinkType::Reference | LinkType::Collapsed | LinkType::Shortcut) =>
+                    {
+                        cutter.links.push((range.start, format!("[{id}]: {dest_url}")));
+                    }
+                    _ => {}
                 }
             }
             Event::End(_) => depth = depth.saturating_sub(1),
@@ -103,73 +161,92 @@ pub(super) fn read(page: &str) -> Outline {
         }
     }
     cutter.cut(&(body.len()..body.len()));
-    let mut sections = cutter.sections;
-    let title = take_title(&mut sections).or_else(|| title_in(front_matter));
-    let parts = std::iter::once(front_matter).chain(cutter.asides.iter().map(String::as_str));
-    let description = parts.filter(|part| !part.is_empty()).collect::<Vec<_>>().join("\n\n");
-    Outline { title, description, sections }
+    let Cutter { asides, mut sections, .. } = cutter;
+    sections.iter_mut().for_each(Section::drop_mentions);
+    Outline { front_matter: front_matter.to_owned(), asides, sections }
 }
 
-/// Start offsets of the long numbered lists that are not nested in a list or quote.
-fn procedures(page: &str) -> HashSet<usize> {
-    let (mut starts, mut depth, mut items) = (HashSet::new(), 0_usize, 0);
-    for (event, range) in Parser::new_ext(page, Options::ENABLE_TABLES).into_offset_iter() {
-        match event {
-            Event::Start(tag) => {
-                items = if depth == 0 { 0 } else { items + usize::from(depth == 1 && tag == Tag::Item) };
-                depth += 1;
-            }
-            Event::End(tag) => {
-                depth = depth.saturating_sub(1);
-                if depth == 0 && tag == TagEnd::List(true) && items >= LONG_LIST {
-                    starts.insert(range.start);
-                }
-            }
-            _ => {}
-        }
-    }
-    starts
-}
-
+#[derive(Default)]
 struct Cutter<'a> {
     page: &'a str,
     /// Start offset of the text not yet assigned to a block.
     done: usize,
-    /// The targets of its reference links, by label.
-    links: IndexMap<String, String>,
-    /// Pieces that are no steps.
+    /// Start offset of the last paragraph, item or table.
+    paragraph: usize,
+    /// The commands in its sentences.
+    in_sentences: Vec<Commands>,
+    /// The reference links in the text not yet assigned: their offsets and definitions.
+    links: Vec<(usize, String)>,
     asides: Vec<String>,
     sections: Vec<Section>,
 }
 
-impl Cutter<'_> {
+impl<'a> Cutter<'a> {
     /// Makes prose of all that stands before a heading or commands, and goes on behind them.
     fn cut(&mut self, at: &Range<usize>) {
         let mut prose = tidy(&self.page[self.done..at.start.max(self.done)]);
         self.done = at.end.max(self.done);
         // a step is shown alone, so it needs the targets of its links
-        let links = std::mem::take(&mut self.links).into_iter().take(100);
-        let targets = links.map(|(label, target)| format!("\n[{label}]: {target}"));
-        let missing: String = targets.filter(|line| line.len() < 1000 && !prose.contains(&line[1..])).collect();
+        let links = self.links.drain(..self.links.partition_point(|(start, _)| *start < at.start));
+        let targets: IndexSet<String> = links.map(|(_, target)| target).take(100).collect();
+        let missing: Vec<String> =
+            targets.into_iter().filter(|line| line.len() < 1000 && !prose.contains(line)).collect();
         if !missing.is_empty() {
-            prose.extend(["\n", &missing]);
+            prose.extend(["\n\n", &missing.join("\n")]);
         }
-        if prose.lines().all(is_markup) {
-            self.asides.push(prose);
-        } else {
+        if !prose.lines().all(is_markup) {
             self.add(Block::Prose(prose));
+        } else if !prose.is_empty() {
+            self.asides.push(prose);
         }
+    }
+
+    fn line_of(&self, byte: usize) -> usize {
+        self.page.as_bytes()[..byte].iter().rposition(|b| *b == b'\n').map_or(0, |end| end + 1)
     }
 
     /// Makes prose of all that stands above the line of this byte.
     fn cut_above(&mut self, byte: usize) {
-        let line = self.page.as_bytes()[..byte].iter().rposition(|b| *b == b'\n').map_or(0, |end| end + 1);
-        self.cut(&(line..line));
+        if byte > self.done {
+            let line = self.line_of(byte);
+            self.cut(&(line..line));
+        }
+    }
+
+    /// The words of the last paragraph before this byte.
+    fn before(&self, byte: usize) -> &'a str {
+        let start = self.paragraph.max(self.done).max(byte.saturating_sub(NEAR)).min(byte);
+        &self.page[self.page.ceil_char_boundary(start)..byte]
+    }
+
+    /// Adds the commands of a paragraph that ends here, after its words.
+    fn end_sentences(&mut self, end: usize) {
+        if !self.in_sentences.is_empty() {
+            self.cut_above(self.paragraph);
+            self.cut(&(end..end));
+            std::mem::take(&mut self.in_sentences).into_iter().for_each(|commands| self.add(Block::Commands(commands)));
+        }
     }
 
     fn add(&mut self, block: Block) {
         self.sections.last_mut().expect("the first section is always there").blocks.push(block);
     }
+}
+
+/// Whether a text has one of these words, in any case.
+pub(super) fn has_word(text: &str, words: &str) -> bool {
+    let mut own = text.split(|sign: char| !sign.is_alphanumeric() && !"'’_".contains(sign));
+    own.any(|own| !own.is_empty() && words.split(' ').any(|word| word.eq_ignore_ascii_case(own)))
+}
+
+/// Whether a line begins an item of a list.
+pub(super) fn is_item(line: &str) -> bool {
+    let rest = line.trim_start().trim_start_matches(|c: char| c.is_ascii_digit());
+    matches!(rest.split(' ').next(), Some("." | ")" | "-" | "*" | "+"))
+}
+
+fn is_comment(html: &str) -> bool {
+    html.trim().strip_prefix("<!--").is_some_and(|rest| rest.find("-->") == Some(rest.len().saturating_sub(3)))
 }
 
 /// Whether a line shows nothing on the page: it is empty, the target of a link, or a closing tag.
@@ -232,21 +309,4 @@ fn front_matter(page: &str) -> (&str, &str) {
         Some((&rest[..end], &rest[end + 1 + mark.len()..]))
     };
     ["---", "+++"].into_iter().find_map(split).unwrap_or(("", page))
-}
-
-fn title_in(front_matter: &str) -> Option<String> {
-    let title =
-        front_matter.lines().find_map(|line| line.strip_prefix("title")?.trim_start().strip_prefix([':', '=']))?;
-    Some(title.trim().trim_matches(['"', '\'']).to_owned()).filter(|title| title.contains(char::is_alphanumeric))
-}
-
-/// Takes the heading of the whole page away; what stands below it belongs to the start.
-fn take_title(sections: &mut Vec<Section>) -> Option<String> {
-    let [_, first, others @ ..] = sections.as_slice() else { return None };
-    if first.level > 1 || first.title.is_empty() || others.iter().any(|other| other.level == 1) {
-        return None;
-    }
-    let Section { title, blocks, .. } = sections.remove(1);
-    sections[0].blocks.extend(blocks);
-    Some(title)
 }

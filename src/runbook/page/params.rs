@@ -1,7 +1,6 @@
-//! Turns the placeholders of a page into params, and escapes the remaining text for templates.
+//! Turns the placeholders in the commands of a page into values, and escapes the remaining text for templates.
 
 use std::collections::HashSet;
-use std::fmt::Write as _;
 use std::sync::LazyLock;
 
 use indexmap::{IndexMap, IndexSet};
@@ -38,15 +37,24 @@ pub(super) struct Param {
     pub name: String,
     /// As the page writes it.
     pub spellings: IndexSet<String>,
+    /// The step that asks for it. None: it is a param of the runbook.
+    pub asked_by: Option<String>,
 }
 
 impl Param {
     pub(super) fn is_secret(&self) -> bool {
         SECRETS.iter().any(|end| self.name.ends_with(end))
     }
+
+    fn inserted(&self) -> String {
+        match &self.asked_by {
+            Some(step) => format!("{{{{outputs.{step}.answer}}}}"),
+            None => format!("{{{{params.{}}}}}", self.name),
+        }
+    }
 }
 
-/// The params of a page, so far.
+/// The values of a page, so far.
 pub(super) struct Params<'a> {
     placeholders: Placeholders,
     /// The shell variables that the page sets.
@@ -60,91 +68,116 @@ impl<'a> Params<'a> {
         Self { placeholders: Placeholders::of(page), set: assigned(page), all: IndexMap::new() }
     }
 
-    pub(super) fn all(&self) -> impl ExactSizeIterator<Item = &Param> {
-        self.all.values()
+    pub(super) fn len(&self) -> usize {
+        self.all.len()
     }
 
-    fn in_prose<'t>(&self, text: &'t str) -> Vec<Placeholder<'t>> {
-        apart(self.placeholders.in_markdown(text).into_iter().chain(double_braces(text)).collect())
+    /// Those that no step asks for.
+    pub(super) fn given(&self) -> impl Iterator<Item = &Param> {
+        self.all.values().filter(|param| param.asked_by.is_none())
     }
 
-    pub(super) fn has_placeholder(&self, prose: &str) -> bool {
-        !self.in_prose(prose).is_empty()
+    /// Prose as a template. It inserts the params that commands have, and makes no others.
+    pub(super) fn prose(&self, text: &str) -> String {
+        let found = apart(self.placeholders.in_markdown(text).into_iter().chain(double_braces(text)).collect());
+        let is_open = |param: &&Param| param.asked_by.is_none() && !param.is_secret();
+        template(text, &found, |found| self.all.get(&names(found, text).0).filter(is_open).map(Param::inserted))
     }
 
-    /// Prose as a template.
-    pub(super) fn prose(&mut self, text: &str) -> String {
-        let found = self.in_prose(text);
-        self.template(text, &found)
-    }
-
-    /// A script as a template. Its comments, which may be output, have no placeholders.
-    pub(super) fn script(&mut self, script: &str) -> String {
-        let line = |line: &str| {
-            let mut found = Vec::new();
-            if !line.trim_start().starts_with('#') {
-                found = self.placeholders.in_code(line);
-                found.extend(double_braces(line).chain(single_braces(line)));
-                let is_unset = |variable: &Placeholder<'_>| {
-                    let is_marked =
-                        line[variable.range.clone()].ends_with('}') || !variable.words.contains(char::is_lowercase);
-                    is_marked && !self.set.contains(variable.words)
-                };
-                found.extend(variables(line).filter(is_unset));
+    /// Adds the placeholders of a script, and returns those that are new.
+    pub(super) fn learn(&mut self, script: &str) -> impl Iterator<Item = &mut Param> {
+        let known = self.all.len();
+        for line in script.lines() {
+            for found in self.in_command(line) {
+                let (key, name) = names(&found, line);
+                // past the limit, the page is refused
+                if !self.all.contains_key(&key) && self.all.len() <= super::MAX_PARAMS {
+                    let numbered = (2..).map(|number| format!("{name}_{number}"));
+                    let is_free = |name: &String| self.all.values().all(|param| param.name != *name);
+                    let name = std::iter::once(name.clone()).chain(numbered).find(is_free).unwrap_or_default();
+                    self.all.insert(key.clone(), Param { name, spellings: IndexSet::new(), asked_by: None });
+                }
+                if let Some(param) = self.all.get_mut(&key) {
+                    param.spellings.insert(line[found.range].to_owned());
+                }
             }
-            self.template(line, &apart(found))
+        }
+        self.all.values_mut().skip(known)
+    }
+
+    /// A script as a template. A value that is not learned yet is a param.
+    pub(super) fn script(&self, script: &str) -> String {
+        let line = |line: &str| {
+            template(line, &self.in_command(line), |found| {
+                let (key, name) = names(found, line);
+                Some(self.all.get(&key).map_or_else(|| format!("{{{{params.{name}}}}}"), Param::inserted))
+            })
         };
         script.lines().map(line).collect::<Vec<_>>().join("\n")
     }
 
-    /// The variables that a script reads, and that another part of the page sets.
-    pub(super) fn set_elsewhere(&self, script: &str) -> Vec<String> {
-        let own = assigned(script);
-        let read = script.lines().filter(|line| !line.starts_with('#')).flat_map(variables).map(|found| found.words);
-        let names: IndexSet<&str> = read.filter(|name| self.set.contains(name) && !own.contains(name)).collect();
-        names.into_iter().map(|name| format!("${name}")).collect()
+    pub(super) fn has_secret(&self, template: &str) -> bool {
+        self.given().any(|param| param.is_secret() && template.contains(&param.inserted()))
     }
 
-    fn template(&mut self, text: &str, placeholders: &[Placeholder<'_>]) -> String {
-        let (mut template, mut at) = (String::new(), 0);
-        for found in placeholders {
-            let before = &text[at..found.range.start];
-            let name = self.name(found, before, &text[found.range.clone()]);
-            let _ = write!(template, "{}{{{{params.{name}}}}}", literal(before, true));
-            at = found.range.end;
+    /// A comment, which may be output, has no placeholders.
+    fn in_command<'t>(&self, line: &'t str) -> Vec<Placeholder<'t>> {
+        if line.trim_start().starts_with('#') {
+            return Vec::new();
         }
-        template + &literal(&text[at..], false)
-    }
-
-    fn name(&mut self, found: &Placeholder<'_>, before: &str, written: &str) -> &str {
-        let mut name = found.name();
-        // in `zone=<value>`, only the variable says which value
-        let is_vague =
-            name == "value" || ["change", "replace"].iter().any(|start| name.starts_with(start) && name != "change_id");
-        if let Some(before) = before.trim_end_matches(['"', '\'']).strip_suffix('=').filter(|_| is_vague) {
-            let words = before.rsplit(|c: char| !c.is_ascii_alphanumeric() && !"_-".contains(c)).next();
-            name = Placeholder { words: words.unwrap_or_default(), ..found.clone() }.name();
-        }
-        let key = if found.words.is_ascii() { name.clone() } else { found.words.to_lowercase() };
-        // past the limit, the page is refused
-        if !self.all.contains_key(&key) && self.all.len() <= super::MAX_PARAMS {
-            let taken: HashSet<&str> = self.all.values().map(|param| param.name.as_str()).collect();
-            let (mut free, mut number) = (name.clone(), 1);
-            while taken.contains(free.as_str()) {
-                number += 1;
-                free = format!("{name}_{number}");
-            }
-            self.all.insert(key.clone(), Param { name: free, spellings: IndexSet::new() });
-        }
-        self.all.get_mut(&key).map_or("", |param| {
-            param.spellings.insert(written.to_owned());
-            &param.name
-        })
+        let is_unset = |variable: &Placeholder<'_>| {
+            let is_marked = line[variable.range.clone()].ends_with('}') || !variable.words.contains(char::is_lowercase);
+            is_marked && !self.set.contains(variable.words)
+        };
+        let mut found = self.placeholders.in_code(line);
+        found.extend(double_braces(line).chain(single_braces(line)).chain(dashed_capitals(line)));
+        found.extend(variables(line).filter(is_unset));
+        apart(found)
     }
 }
 
+/// The shell variables that a script reads and does not set.
+pub(super) fn unset_variables(script: &str) -> IndexSet<&str> {
+    let own = assigned(script);
+    let read = script.lines().filter(|line| !line.trim_start().starts_with('#')).flat_map(variables);
+    read.map(|found| found.words).filter(|name| !own.contains(name)).collect()
+}
+
+/// The lines of a script that set a variable, with its name. Without the line if another shell could get another value.
+pub(super) fn assignments(script: &str) -> impl Iterator<Item = (&str, Option<&str>)> {
+    static FIXED: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r#"^(?:export )?\w+=(?:'[^']*'|"[^"$`]*"|<[^>]*>|[^\s$`;&|'"(]+)$"#).expect("a valid pattern")
+    });
+    let lines = script.lines().filter(|line| !line.starts_with('#'));
+    lines.flat_map(|line| assigned(line).into_iter().map(move |name| (name, FIXED.is_match(line).then_some(line))))
+}
+
+/// Writes a text as a template, with what `insert` gives in the place of a placeholder.
+fn template(text: &str, all: &[Placeholder<'_>], insert: impl Fn(&Placeholder<'_>) -> Option<String>) -> String {
+    let (mut template, mut at) = (String::new(), 0);
+    for (found, value) in all.iter().filter_map(|found| Some((found, insert(found)?))) {
+        template.extend([literal(&text[at..found.range.start], true), value]);
+        at = found.range.end;
+    }
+    template + &literal(&text[at..], false)
+}
+
+/// What makes two placeholders the same, and a name for the value.
+fn names(found: &Placeholder<'_>, text: &str) -> (String, String) {
+    let mut name = found.name();
+    // in `zone=<value>`, only the variable says which value
+    let is_vague =
+        name == "value" || ["change", "replace"].iter().any(|start| name.starts_with(start) && name != "change_id");
+    let before = text[..found.range.start].trim_end_matches(['"', '\'']);
+    if let Some(before) = before.strip_suffix('=').filter(|_| is_vague) {
+        let words = before.rsplit(|c: char| !c.is_ascii_alphanumeric() && !"_-".contains(c)).next();
+        name = Placeholder { words: words.unwrap_or_default(), ..found.clone() }.name();
+    }
+    (if found.words.is_ascii() { name.clone() } else { found.words.to_lowercase() }, name)
+}
+
 /// A template that gives this text. `before_value`: an insertion follows it.
-fn literal(text: &str, before_value: bool) -> String {
+pub(super) fn literal(text: &str, before_value: bool) -> String {
     static SIGNS: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"[\\{]+").expect("a valid pattern"));
     let escape = |found: &Captures<'_>| {
         let (signs, touches) = (&found[0], before_value && found.get_match().end() == text.len());
@@ -184,6 +217,13 @@ fn single_braces(line: &str) -> impl Iterator<Item = Placeholder<'_>> {
         LazyLock::new(|| Regex::new(r"\{([A-Za-z][A-Za-z0-9_-]{1,63})\}").expect("a valid pattern"));
     let is_code = ["awk", "jq", "yq", "jsonpath", "xargs", "perl", "python"].iter().any(|word| line.contains(word));
     named(&NAME, line, "$%@^{\\").filter(move |_| !is_code)
+}
+
+/// `[BRANCH-NAME]`, unlike the class `[A-Z]`.
+fn dashed_capitals(line: &str) -> impl Iterator<Item = Placeholder<'_>> {
+    static NAME: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"\[([A-Z]{3,}(?:-[A-Z]{2,}){1,5})\]").expect("a valid pattern"));
+    named(&NAME, line, "")
 }
 
 /// `$NAME` and `${NAME}`, outside of single quotes.

@@ -1,9 +1,14 @@
-//! Builds steps from the blocks of a page. A heading with one block becomes a step, and one with more a group.
+//! Builds steps from the blocks of a page. A heading with one step becomes that step, and one with more a group.
 
 use std::collections::{HashMap, HashSet};
 
-use super::outline::{Block, Outline, Section};
-use super::params::Params;
+use indexmap::IndexSet;
+
+use super::commands::Commands;
+use super::outline::{Block, Section, has_word, is_item};
+use super::params::{Params, assignments, literal, unset_variables};
+use super::reading::{self, Effect};
+use refloat_template::ShellScript;
 use refloat_text as text;
 
 /// The most characters of an id, without its number.
@@ -12,6 +17,10 @@ const LONGEST_ID: usize = 40;
 /// The most bytes of a paragraph that is only the `why` of the commands below it.
 const LONGEST_WHY: usize = 400;
 
+/// Words by which a page leaves a command to its reader.
+const CHOICES: &str =
+    "alternative alternatively can could either else if may might option optional optionally otherwise possibly unless";
+
 pub(super) struct Step {
     pub id: String,
     /// Empty if it has none.
@@ -19,129 +28,241 @@ pub(super) struct Step {
     pub body: Body,
 }
 
+impl Step {
+    pub(super) fn command(&self) -> Option<&Command> {
+        if let Body::Command(command) = &self.body { Some(command) } else { None }
+    }
+}
+
 pub(super) enum Body {
-    /// A template.
-    Prose(String),
-    Commands {
-        why: Option<String>,
-        /// The info string of the code fence.
-        info: String,
-        /// The variables that it reads, and that other steps set.
-        foreign: Vec<String>,
+    /// Markdown as it is written.
+    Note(String),
+    Ask {
         /// A template.
-        script: String,
+        message: String,
+        default: Option<String>,
     },
+    Command(Command),
     Group(Vec<Step>),
 }
 
-pub(super) fn of(outline: &Outline, params: &mut Params<'_>) -> Vec<Step> {
-    let mut maker = Maker { params, ids: HashSet::new(), numbers: HashMap::new() };
-    let Some((start, sections)) = outline.sections.split_first() else { return Vec::new() };
-    let bodies = maker.bodies(&start.blocks);
-    let stem = if sections.is_empty() { "step" } else { "intro" };
-    let mut steps = match <[Body; 1]>::try_from(bodies) {
-        Ok([body]) => vec![Step { id: maker.id(stem), title: String::new(), body }],
-        Err(bodies) => maker.numbered(stem, bodies),
-    };
-    steps.extend(maker.sections(sections));
-    // a page may be nothing but its title
-    let all_there_is = outline.title.as_deref().unwrap_or(outline.description.trim());
-    if steps.is_empty() && !all_there_is.is_empty() {
-        let body = Body::Prose(maker.params.prose(all_there_is));
-        steps.push(Step { id: stem.to_owned(), title: String::new(), body });
-    }
+pub(super) struct Command {
+    pub why: Option<String>,
+    /// The info string of the code fence.
+    pub info: String,
+    /// What it would miss in a shell of its own, such as `$POD`.
+    pub lacks: Vec<String>,
+    /// A template.
+    pub script: String,
+    pub kind: Kind,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Kind {
+    /// It only reads, and is valid as a `look`.
+    Look,
+    /// It changes nothing, but would not do as a `look`.
+    Harmless,
+    /// It may change something, and the page prescribes it.
+    Required,
+    /// It may change something, and may be one of several remedies.
+    Optional,
+}
+
+pub(super) fn of(sections: &[Section], params: &mut Params<'_>) -> Vec<Step> {
+    let all = sections.iter().flat_map(|section| &section.blocks).filter_map(Block::commands);
+    let changes = all.filter(|commands| reading::effect(&params.script(&commands.script)) == Effect::Unknown);
+    let has_several_changes = changes.take(2).count() > 1;
+    let mut maker = Maker { params, ids: Ids::default(), has_several_changes, earlier: Earlier::default() };
+    let Some((start, sections)) = sections.split_first() else { return Vec::new() };
+    let mut steps = maker.steps(&start.blocks, Order::default());
+    maker.ids.number(&mut steps, if sections.is_empty() { "step" } else { "intro" });
+    steps.extend(maker.sections(sections, Order::default()));
     steps
 }
 
-/// The number of steps that are no groups, and of those that are commands.
-pub(super) fn count(steps: &[Step]) -> (usize, usize) {
-    let each = steps.iter().map(|step| match &step.body {
-        Body::Prose(_) => (1, 0),
-        Body::Commands { .. } => (1, 1),
-        Body::Group(members) => count(members),
-    });
-    each.fold((0, 0), |sum, more| (sum.0 + more.0, sum.1 + more.1))
+/// The steps that are no groups.
+pub(super) fn leaves(steps: &[Step]) -> Vec<&Step> {
+    let each =
+        steps.iter().map(|step| if let Body::Group(members) = &step.body { leaves(members) } else { vec![step] });
+    each.flatten().collect()
+}
+
+/// What the headings above a command, and the lists before it, say about it.
+#[derive(Clone, Copy, Default)]
+struct Order {
+    is_sequence: bool,
+    is_choice: bool,
+}
+
+/// What the commands so far have done.
+#[derive(Default)]
+struct Earlier {
+    has_read: bool,
+    /// The variables, each with the line that sets it if another shell can repeat that.
+    variables: HashMap<String, Option<String>>,
+    /// Those of `cd`, `export` and `ssh` that were used: they decide where later commands look.
+    moves: IndexSet<&'static str>,
 }
 
 struct Maker<'a, 'p> {
     params: &'a mut Params<'p>,
-    ids: HashSet<String>,
-    /// The last number behind each stem.
-    numbers: HashMap<String, usize>,
+    ids: Ids,
+    has_several_changes: bool,
+    earlier: Earlier,
 }
 
 impl Maker<'_, '_> {
-    fn sections(&mut self, mut sections: &[Section]) -> Vec<Step> {
+    fn sections(&mut self, mut sections: &[Section], order: Order) -> Vec<Step> {
         let mut steps = Vec::new();
         while let Some((first, rest)) = sections.split_first() {
             let (below, later) = rest.split_at(rest.iter().take_while(|other| other.level > first.level).count());
-            steps.extend(self.section(first, below));
+            steps.extend(self.section(first, below, order));
             sections = later;
         }
         steps
     }
 
-    fn section(&mut self, section: &Section, below: &[Section]) -> Option<Step> {
-        let (id, title) = (self.id(&section.words), section.title.clone());
-        let bodies = self.bodies(&section.blocks);
-        let mut members = match <[Body; 1]>::try_from(bodies) {
-            Ok([body]) if below.is_empty() => return Some(Step { id, title, body }),
-            Ok(one) => self.numbered(&id, one.into()),
-            Err(bodies) => self.numbered(&id, bodies),
+    fn section(&mut self, section: &Section, below: &[Section], above: Order) -> Option<Step> {
+        let is_procedure = section.is_numbered() || matches!(section.name().as_str(), "procedure" | "steps");
+        let order = Order {
+            is_sequence: above.is_sequence || is_procedure,
+            is_choice: above.is_choice || has_word(&section.words, CHOICES),
         };
-        members.extend(self.sections(below));
-        let body = match members.as_slice() {
-            [] if title.is_empty() => return None,
-            [] => Body::Prose(self.params.prose(&title)),
-            _ => Body::Group(members),
-        };
-        Some(Step { id, title, body })
+        let (id, title) = (self.ids.of(&section.words), section.title.clone());
+        let mut members = self.steps(&section.blocks, order);
+        if let Some(only) = members.pop_if(|_| below.is_empty()) {
+            if members.is_empty() {
+                return Some(Step { id, title, body: only.body });
+            }
+            members.push(only);
+        }
+        self.ids.number(&mut members, &id);
+        members.extend(self.sections(below, order));
+        match members.as_slice() {
+            [] if title.is_empty() => None,
+            [] => Some(Step { id, title: String::new(), body: Body::Note(title) }),
+            _ => Some(Step { id, title, body: Body::Group(members) }),
+        }
     }
 
-    fn bodies(&mut self, blocks: &[Block]) -> Vec<Body> {
-        let (mut bodies, mut why) = (Vec::new(), None);
+    /// The steps of the blocks below one heading. Only questions have their ids yet.
+    fn steps(&mut self, blocks: &[Block], mut order: Order) -> Vec<Step> {
+        let (mut steps, mut lead, mut why) = (Vec::<Step>::new(), "", None);
+        let step = |body| Step { id: String::new(), title: String::new(), body };
         for (n, block) in blocks.iter().enumerate() {
             match block {
-                Block::Prose(text) if matches!(blocks.get(n + 1), Some(Block::Commands(_))) && self.leads_in(text) => {
-                    why = Some(text.clone());
+                Block::Prose(prose) => {
+                    lead = prose;
+                    order.is_sequence |= prose.lines().any(|line| is_item(line) && line.starts_with(char::is_numeric));
+                    match steps.last_mut().map(|last| &mut last.body) {
+                        _ if blocks.get(n + 1).and_then(Block::commands).is_some() && leads_in(prose) => {
+                            why = Some(prose.clone());
+                        }
+                        Some(Body::Note(note)) => note.extend(["\n\n", prose]),
+                        _ => steps.push(step(Body::Note(prose.clone()))),
+                    }
                 }
-                Block::Prose(text) => bodies.push(Body::Prose(self.params.prose(text))),
-                Block::Commands(commands) => bodies.push(Body::Commands {
-                    why: why.take(),
-                    info: commands.info.clone(),
-                    foreign: self.params.set_elsewhere(&commands.script),
-                    script: self.params.script(&commands.script),
-                }),
+                Block::Commands(commands) => {
+                    let is_choice = order.is_choice || has_word(lead, CHOICES);
+                    let is_optional = is_choice || self.has_several_changes && !order.is_sequence;
+                    let command = self.command(commands, why.take(), is_optional, &mut steps);
+                    steps.push(step(Body::Command(command)));
+                }
             }
         }
-        bodies
+        steps
     }
 
-    /// Whether prose only introduces the commands below it. Anything more stays a step when they are automated.
-    fn leads_in(&self, prose: &str) -> bool {
-        let is_item = |line: &str| {
-            line.trim_start().trim_start_matches(|c: char| c.is_ascii_digit()).starts_with(['.', ')', '-', '*'])
+    /// Makes a command, and adds to `steps` the questions that it needs.
+    fn command(
+        &mut self,
+        commands: &Commands,
+        why: Option<String>,
+        is_optional: bool,
+        steps: &mut Vec<Step>,
+    ) -> Command {
+        let unset = unset_variables(&commands.script);
+        let repeated = unset.iter().filter_map(|name| self.earlier.variables.get(*name)?.as_deref());
+        let written = repeated.chain([commands.script.as_str()]).collect::<Vec<_>>().join("\n");
+        let effect = reading::effect(&self.params.script(&written));
+        let is_optional = is_optional && effect == Effect::Unknown;
+        // an earlier step may find a value, and nobody needs that of a skipped step
+        let asks = self.earlier.has_read || is_optional;
+        for param in self.params.learn(&written).filter(|param| asks && !param.is_secret()) {
+            let id = self.ids.of(&format!("which {}", param.name));
+            let message = literal(&question(&param.spellings[0], &written), false);
+            let default = (is_optional || effect != Effect::Unknown).then(|| format!("<{}>", param.name));
+            param.asked_by = Some(id.clone());
+            steps.push(Step { id, title: String::new(), body: Body::Ask { message, default } });
+        }
+        let script = self.params.script(&written);
+        let mut lacks: Vec<String> = unset_variables(&script).iter().map(|name| format!("${name}")).collect();
+        let kind = match effect {
+            Effect::Reads if lacks.is_empty() && !self.params.has_secret(&script) => Kind::Look,
+            Effect::Reads | Effect::Prepares => Kind::Harmless,
+            Effect::Unknown if is_optional => Kind::Optional,
+            Effect::Unknown => Kind::Required,
         };
-        let is_one = prose.lines().skip(1).all(|line| !line.is_empty() && !is_item(line));
-        is_one
-            && prose.len() <= LONGEST_WHY
-            && !prose.starts_with(['>', '|', '`', '~'])
-            && !self.params.has_placeholder(prose)
+        if kind == Kind::Look {
+            lacks.extend(self.earlier.moves.iter().map(|name| format!("the earlier `{name}`")));
+        }
+        self.earlier.add(&commands.script, effect);
+        Command { why, info: commands.info.clone(), lacks, script, kind }
     }
+}
 
-    fn numbered(&mut self, stem: &str, bodies: Vec<Body>) -> Vec<Step> {
-        bodies.into_iter().map(|body| Step { id: self.next(stem, 0), title: String::new(), body }).collect()
+impl Earlier {
+    fn add(&mut self, script: &str, effect: Effect) {
+        self.has_read |= effect == Effect::Reads;
+        self.variables.extend(assignments(script).map(|(name, line)| (name.to_owned(), line.map(str::to_owned))));
+        let shell = ShellScript::new(script);
+        self.moves.extend(["cd", "export", "ssh"].into_iter().filter(|name| shell.calls(name).next().is_some()));
+    }
+}
+
+/// Asks for a placeholder, with its line if that is short.
+fn question(placeholder: &str, script: &str) -> String {
+    let line = script.lines().find(|line| line.contains(placeholder)).map(str::trim);
+    match line.filter(|line| line.len() <= 100 && !line.contains('`')) {
+        Some(line) => format!("What is `{placeholder}` in `{line}`?"),
+        None => format!("What is `{placeholder}` in the next command?"),
+    }
+}
+
+/// Whether prose only introduces the commands below it. Anything more is a note.
+fn leads_in(prose: &str) -> bool {
+    let is_one = prose.lines().skip(1).all(|line| !line.is_empty() && !is_item(line));
+    is_one && prose.len() <= LONGEST_WHY && !prose.starts_with(['>', '|', '~']) && !prose.contains("```")
+}
+
+#[derive(Default)]
+struct Ids {
+    taken: HashSet<String>,
+    /// The last number behind each stem.
+    numbers: HashMap<String, usize>,
+}
+
+impl Ids {
+    /// Gives an id to each step that has none.
+    fn number(&mut self, steps: &mut [Step], stem: &str) {
+        if let [only] = steps
+            && self.taken.insert(stem.to_owned())
+        {
+            stem.clone_into(&mut only.id);
+        }
+        steps.iter_mut().filter(|step| step.id.is_empty()).for_each(|step| step.id = self.next(stem, 0));
     }
 
     /// A new id for a heading.
-    fn id(&mut self, words: &str) -> String {
+    fn of(&mut self, words: &str) -> String {
         let mut id = text::slug(words);
         if id.len() > LONGEST_ID {
             id.truncate(id[..=LONGEST_ID].rfind('-').unwrap_or(LONGEST_ID));
         }
         match id.as_str() {
             "" => self.next("step", 0),
-            _ if self.ids.insert(id.clone()) => id,
+            _ if self.taken.insert(id.clone()) => id,
             _ => self.next(&id, 1),
         }
     }
@@ -152,7 +273,7 @@ impl Maker<'_, '_> {
         loop {
             *number += 1;
             let id = format!("{stem}-{number}");
-            if self.ids.insert(id.clone()) {
+            if self.taken.insert(id.clone()) {
                 return id;
             }
         }

@@ -1,41 +1,33 @@
 //! Writes a drafted runbook as readable YAML, with comments on the next edits to make.
 
-use super::outline::{Outline, is_link_target};
-use super::params::Param;
-use super::steps::{Body, Step};
+use super::head::Head;
+use super::outline::is_link_target;
+use super::params::Params;
+use super::steps::{Body, Command, Kind, Step, leaves};
 use refloat_text::pasted::fence;
 use refloat_text::{self as text, yaml};
 
 /// Lines of prose are broken before they get longer.
 const WIDTH: usize = 116;
 
-pub(super) fn runbook<'a>(
-    name: &str,
-    outline: &Outline,
-    params: impl ExactSizeIterator<Item = &'a Param>,
-    steps: &[Step],
-    hosts: Option<&str>,
-) -> String {
-    let mut file = File { text: String::new(), hosts };
-    let and_hosts = if hosts.is_some() { "" } else { ", and add `hosts:` (`hosts: controller` is this machine)" };
-    file.line(0, "# Made of a page. Every step is `manual`: refloat shows it, and waits until you have done it.");
-    file.line(0, "# To automate a step that is marked `# command`: review it,");
-    file.line(0, &format!("# change `manual` to `run`{and_hosts}. Then run `refloat validate`."));
+pub(super) fn runbook(name: &str, head: &Head, params: &Params<'_>, steps: &[Step], hosts: Option<&str>) -> String {
+    let mut file = File { text: String::new(), params, hosts };
+    let kinds: Vec<Kind> = leaves(steps).iter().filter_map(|step| step.command()).map(|command| command.kind).collect();
+    let changes = kinds.iter().any(|kind| matches!(kind, Kind::Required | Kind::Optional));
+    file.advice(&kinds, changes);
     file.entry(0, "runbook", name);
-    if let Some(title) = &outline.title {
-        file.entry(0, "title", title);
+    file.entry(0, "title", &head.title.clone().unwrap_or_else(|| title_of(name)));
+    if let Some(owner) = &head.owner {
+        file.entry(0, "owner", owner);
     }
-    if !outline.description.is_empty() {
-        file.block(0, "description", &outline.description, "");
+    if !head.description.is_empty() {
+        file.block(0, "description", &wrapped(&head.description, WIDTH - 2), "");
     }
-    file.line(0, "risk: destructive  # until you know better: read-only or reversible");
-    if params.len() > 0 {
-        file.line(
-            0,
-            "\nparams:  # set them with -p NAME=VALUE; for a value that only the run can find, use `ask` or `gather`",
-        );
+    file.line(0, if changes { "risk: destructive  # until you know better" } else { "risk: read-only" });
+    if params.given().next().is_some() {
+        file.line(0, "\nparams:  # set them with -p NAME=VALUE");
     }
-    for param in params {
+    for param in params.given() {
         let kind = if param.is_secret() { "secret" } else { "string" };
         let spellings: Vec<&str> = param.spellings.iter().map(String::as_str).collect();
         let description = scalar(&format!("On the page: {}", spellings.join(", ")));
@@ -43,11 +35,20 @@ pub(super) fn runbook<'a>(
     }
     file.line(0, "\nsteps:");
     file.steps(2, steps);
+    file.asides(&head.asides);
     file.text
+}
+
+/// `Disk full` for `web/disk-full`.
+fn title_of(name: &str) -> String {
+    let mut title = refloat_base::words::last_segment(name).replace('-', " ");
+    title.get_mut(..1).into_iter().for_each(str::make_ascii_uppercase);
+    title
 }
 
 struct File<'a> {
     text: String,
+    params: &'a Params<'a>,
     hosts: Option<&'a str>,
 }
 
@@ -84,33 +85,71 @@ impl File<'_> {
     }
 
     fn body(&mut self, column: usize, body: &Body) {
-        let width = WIDTH - column - 2;
         match body {
-            Body::Prose(prose) => self.block(column, "manual", &wrapped(prose, width), ""),
-            Body::Commands { why, info, foreign, script } => {
-                match why {
-                    Some(why) if why.len() + 8 < width && !why.contains(['\n', '"', '\\']) => {
-                        self.entry(column, "why", why);
-                    }
-                    Some(why) => self.block(column, "why", &wrapped(why, width), ""),
-                    None => {}
-                }
-                if let Some(hosts) = self.hosts {
-                    self.entry(column, "hosts", hosts);
-                }
-                if !foreign.is_empty() {
-                    self.line(
-                        column,
-                        &format!("# each `run` has its own shell; this one lacks {}", foreign.join(", ")),
-                    );
-                }
-                let language = if info.is_empty() { String::new() } else { format!(" ({info})") };
-                self.block(column, "manual", script, &format!("  # command{language}"));
+            Body::Note(prose) => {
+                self.block(column, "note", &wrapped(&self.params.prose(prose), WIDTH - column - 2), "")
             }
+            Body::Ask { message, default } => {
+                self.line(column, "ask:");
+                self.entry(column + 2, "message", message);
+                default.iter().for_each(|default| self.entry(column + 2, "default", default));
+            }
+            Body::Command(command) => self.command(column, command),
             Body::Group(members) => {
                 self.line(column, "steps:");
                 self.steps(column + 2, members);
             }
+        }
+    }
+
+    fn command(&mut self, column: usize, Command { why, info, lacks, script, kind }: &Command) {
+        let width = WIDTH - column - 2;
+        match why {
+            Some(why) if why.len() + 8 < width && !why.contains(['\n', '"', '\\']) => self.entry(column, "why", why),
+            Some(why) => self.block(column, "why", &wrapped(why, width), ""),
+            None => {}
+        }
+        if let Some(hosts) = self.hosts.or((*kind == Kind::Look).then_some("controller")) {
+            self.entry(column, "hosts", hosts);
+        }
+        if !lacks.is_empty() {
+            self.line(column, &format!("# each step has its own shell; this one lacks {}", lacks.join(", ")));
+        }
+        let mark = if info.is_empty() { "  # command".to_owned() } else { format!("  # command ({info})") };
+        match kind {
+            Kind::Look => self.block(column, "manual", script, &format!("{mark}, only reads: can be a `look`")),
+            Kind::Harmless | Kind::Required => self.block(column, "manual", script, &mark),
+            Kind::Optional => {
+                self.line(column, "manual:");
+                self.line(column + 2, "optional: true");
+                self.block(column + 2, "instructions", script, &mark);
+            }
+        }
+    }
+
+    /// Says how to automate the commands.
+    fn advice(&mut self, kinds: &[Kind], changes: bool) {
+        self.line(0, "# Made of a page. It runs nothing: refloat shows each command, and waits for you.");
+        if kinds.contains(&Kind::Look) {
+            self.line(0, "# Where a command only reads, review it, and change `manual` to `look`.");
+            if self.hosts.is_none() {
+                self.line(0, "# `hosts: controller` is this machine; name other hosts if the command is about them.");
+            }
+        }
+        if changes {
+            let and_hosts = if self.hosts.is_some() { "" } else { ", with `hosts`" };
+            self.line(0, &format!("# To automate another command, review it, and write it as `run`{and_hosts}."));
+            self.line(0, "# `refloat validate` then says what else it needs, such as `terminal: true`.");
+        }
+    }
+
+    fn asides(&mut self, asides: &[String]) {
+        if !asides.is_empty() {
+            self.line(0, "\n# Also on the page:");
+        }
+        for line in asides.iter().flat_map(|aside| aside.lines()).filter(|line| !line.trim().is_empty()) {
+            let is_safe = !line.contains(needs_escape) && !line.contains(text::ALLOW);
+            self.line(0, &format!("#   {}", if is_safe { line.trim_end().to_owned() } else { scalar(line) }));
         }
     }
 }

@@ -29,7 +29,7 @@ pub(super) use escape::{Escape, apply};
 pub use shell_calls::{Call, Need};
 pub use shell_pasted::leftovers_of_argument;
 pub use shell_script::ShellScript;
-pub use shell_session::{SessionLine, is_command, is_for_another_program, session};
+pub use shell_session::{SessionLine, has_known_program, is_command, is_for_another_program, session};
 
 /// The language of a template, which decides its escaping.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

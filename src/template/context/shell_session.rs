@@ -7,10 +7,10 @@ use regex::Regex;
 use super::shell_script::is_among;
 
 /// Programs by which a line is known to be a command.
-const PROGRAMS: &str = "apt apt-get aws az bash cat cd ceph chmod chown consul cp crontab curl dd df dig dmesg dnf docker du \
-    echo export find gcloud git grep helm ip iptables kill ln ls lsblk lsof mkdir mount mv mysql netstat nomad oc openssl \
-    ping pkill podman ps psql reboot rm rpm rsync scp sed service sh ss ssh su sudo tail tar terraform touch umount vault \
-    wget yum";
+const PROGRAMS: &str = "ansible ansible-playbook apt apt-get aws az bash cat cd ceph chmod chown consul cp crontab curl dd df \
+    dig dmesg dnf docker du echo export find gcloud git grep gsutil helm ip iptables kill ln ls lsblk lsof mkdir mount mv \
+    mysql netstat nomad nslookup oc openssl ping pkill podman ps psql reboot rm rpm rsync scp sed service sh ss ssh su sudo \
+    tail tar terraform touch umount uptime vault velero wget yum";
 
 /// Words by which a line is known to be a sentence.
 const PROSE: &str = "a all an and any are be for if in is it not of on or our that the this to we when will you your";
@@ -91,7 +91,8 @@ fn is_aside(line: &str) -> bool {
     line.trim_start().chars().next().is_none_or(|first| first == '#')
 }
 
-fn has_known_program(line: &str) -> bool {
+/// Whether a line begins with a program that is common in runbooks.
+pub fn has_known_program(line: &str) -> bool {
     let name = line.split_whitespace().next().unwrap_or_default();
     is_among(PROGRAMS, name)
         || ["/usr/", "/bin/", "/sbin/", "./"].iter().any(|start| name.starts_with(start))

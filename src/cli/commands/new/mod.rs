@@ -31,7 +31,7 @@ pub struct NewArgs {
     /// Start from this pattern. Default: the one that NAME ends with, or `restart`.
     #[arg(long, value_enum, value_name = "PATTERN")]
     pub pattern: Option<Pattern>,
-    /// Start from a Markdown page instead. Its headings, prose and commands become `manual` steps.
+    /// Start from a Markdown page instead. Its prose becomes notes, and its commands `manual` steps.
     #[arg(long, value_name = "PAGE", conflicts_with_all = ["pattern", "service"])]
     pub from: Option<PathBuf>,
     /// Service to recover, as systemd or runit knows it. Default: the area.
