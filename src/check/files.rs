@@ -8,7 +8,7 @@ use refloat_inventory::Inventory;
 use refloat_project::{self as project, FileKind, Listed};
 use refloat_text as text;
 
-/// The files to check. Without an argument, they are those of the folder `runbooks`, or else the built-in ones.
+/// The files to check. Without an argument, they are those of the libraries, and of the folder `runbooks` or else the built-in ones.
 pub fn runbooks(named: &[PathBuf], params: &[(String, String)], diags: &Diagnostics) -> Vec<PathBuf> {
     if named.is_empty() {
         return if has_own() {

@@ -114,7 +114,7 @@ impl Planned {
         }
         let sources: Vec<PathBuf> = self.origin.inventory.iter().map(|path| path.as_str().into()).collect();
         let included = discovery::ssh_configs(&sources).into_values().flat_map(|config| config.included);
-        let settings = project::config().filter(|file| names_inventory(file));
+        let settings = project::config().filter(|file| names_files(file));
         trust::check(
             &self.files.iter().cloned().chain(included).chain(settings).collect::<Vec<_>>(),
             trust::DESTRUCTIVE,
@@ -122,12 +122,12 @@ impl Planned {
     }
 }
 
-/// Whether a settings file names the default inventory.
-fn names_inventory(file: &Path) -> bool {
+/// Whether a settings file names the default inventory or a library.
+fn names_files(file: &Path) -> bool {
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
     let config =
         project::read(file, &mut sources, &diags).and_then(|source| Config::parse(source, &mut sources, &diags));
-    config.is_some_and(|config| !config.inventory.0.is_empty())
+    config.is_some_and(|config| !config.inventory.0.is_empty() || !config.libraries.0.is_empty())
 }
 
 /// The absolute paths and params of a plan, without secrets.

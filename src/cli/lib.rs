@@ -85,7 +85,11 @@ pub fn main(version: &'static str, manual: &Dir<'_>) -> ExitCode {
     let server = remote::server(&matches, &cli.common);
     let (Ok(exit) | Err(exit)) = server.and_then(|server| match server {
         Some(url) => remote::run(url, verb, &cli.common),
-        None => verb.find_inventory(&cli.common).and_then(|()| verb.run(&cli.common, version)),
+        None => {
+            verb.find_libraries(&cli.common)?;
+            verb.find_inventory(&cli.common)?;
+            verb.run(&cli.common, version)
+        }
     });
     ExitCode::from(if exit == Exit::Ok && print::lost() { Exit::Failed } else { exit }.code())
 }

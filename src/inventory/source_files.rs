@@ -47,8 +47,9 @@ pub(super) fn is_settings(file: &Path) -> bool {
     let keys = ["hosts:", "groups:", "vars:", "connect:", "source:", "all:", "runbook:", "steps:", "test:", "drill:"];
     let has_key = |text: &str, keys: &[&str]| text.lines().any(|line| keys.iter().any(|key| line.starts_with(key)));
     file.ends_with("refloat.yaml")
-        && text::read(file)
-            .is_ok_and(|text| has_key(&text, &["inventory:", "notify:", "hooks:"]) && !has_key(&text, &keys))
+        && text::read(file).is_ok_and(|text| {
+            has_key(&text, &["inventory:", "notify:", "hooks:", "libraries:"]) && !has_key(&text, &keys)
+        })
 }
 
 pub(super) fn format(file: &Path) -> Option<Format> {

@@ -1,4 +1,4 @@
-//! `refloat.yaml`: the inventory, the hooks, the channels, and the topics of each channel.
+//! `refloat.yaml`: the inventory, the libraries, the hooks, the channels, and the topics of each channel.
 
 use std::fmt;
 
@@ -25,6 +25,9 @@ pub struct Config {
     /// The inventory of commands without `-i`: a file, folder, program or list of hosts, or several.
     #[serde(default)]
     pub inventory: OneOrMany<String>,
+    /// Folders of shared runbooks and parts, such as a git submodule, relative to this file.
+    #[serde(default)]
+    pub libraries: OneOrMany<String>,
     /// The channels to notify when the result of a check changes, or a run ends.
     pub notify: Option<Settings>,
     /// Runbooks of the project that run around recoveries, by names of your choice.

@@ -55,7 +55,7 @@ pub fn built_in_files() -> impl Iterator<Item = PathBuf> {
     built_in::texts().into_iter().filter(|file| FileKind::of(file) == FileKind::Runbook)
 }
 
-/// Those of the folder `runbooks`, and the built-in ones whose names are free, by name.
+/// Those of the folder `runbooks` and of the libraries, and the built-in ones whose names are free, by name.
 pub fn catalog() -> Vec<Listed> {
     catalog_of(|_| true, &[])
 }

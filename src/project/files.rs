@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use indexmap::IndexMap;
 
+use super::libraries::{declared, in_libraries, libraries, own_and_shared};
 use super::root::{root, runbooks_folder};
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_inventory::Inventory;
@@ -110,8 +111,12 @@ pub fn server_settings() -> Option<PathBuf> {
     Some(PathBuf::from(SERVER)).filter(|file| file.exists())
 }
 
-/// The given files, and every `*.yaml` in the given folders. The default is the folder `runbooks`.
+/// The given files, and every `*.yaml` in the given folders. The default is the folder `runbooks`, and the libraries.
 pub fn files(named: &[PathBuf], diags: &Diagnostics) -> Vec<PathBuf> {
+    if named.is_empty() && !libraries().is_empty() {
+        let (own, shared) = own_and_shared(&|_| true);
+        return [own, shared].concat();
+    }
     let default = [runbooks_folder()];
     let mut files = Vec::new();
     for path in if named.is_empty() { &default } else { named } {
@@ -132,14 +137,14 @@ pub fn files(named: &[PathBuf], diags: &Diagnostics) -> Vec<PathBuf> {
     files
 }
 
-/// The given files, and those of one kind in the given folders. The default is the folder `runbooks`.
+/// The given files, and those of one kind in the given folders. The default is that of [`files`].
 pub fn files_of(kind: FileKind, named: &[PathBuf], diags: &Diagnostics) -> Vec<PathBuf> {
     let mut files = files(named, diags);
     files.retain(|file| named.contains(file) || FileKind::of(file) == kind);
     files
 }
 
-fn walk(folder: &Path, files: &mut Vec<PathBuf>) {
+pub(super) fn walk(folder: &Path, files: &mut Vec<PathBuf>) {
     let kit = folder.join(KIT);
     // the other files of a kit are for its hosts
     if kit.is_file()
@@ -197,19 +202,22 @@ pub(super) fn find_sent(from: &Path, name: &str) -> Option<PathBuf> {
     [folder.join(name), area.join(name), area.join(SCRIPTS).join(name)].into_iter().find(|file| text::is_file(file))
 }
 
-/// Finds a runbook, test or drill by its file, or by its name in the folder `runbooks` and among the built-in ones.
+/// Finds a runbook, test or drill by its file, or by its name in the folder `runbooks`, the libraries and the built-in ones.
 pub fn find(path: &Path, ending: &str) -> PathBuf {
-    let whole = |folder: &Path| {
-        let mut named = folder.join("runbooks").join(path).into_os_string();
-        named.push(ending);
-        PathBuf::from(named)
-    };
-    let built_in = Path::new(built_in::ROOT);
     if path.exists() || text::is_file(path) {
         return path.to_owned();
     }
-    let named = [path.to_owned(), whole(Path::new("")), whole(&root()), whole(built_in), built_in.join(path)];
-    named.into_iter().flat_map(places).find(|file| text::is_file(file)).unwrap_or_else(|| path.to_owned())
+    let named = |folder: PathBuf| {
+        let mut file = folder.join(path).into_os_string();
+        file.push(ending);
+        places(file.into())
+    };
+    let first = |files: Vec<PathBuf>| files.into_iter().find(|file| text::is_file(file));
+    let built_in = Path::new(built_in::ROOT);
+    first([places(path.to_owned()), named("runbooks".into()), named(root().join("runbooks"))].concat())
+        .or_else(|| first(in_libraries(|folder| [named(folder.join("runbooks")), named(folder.to_owned())].concat())))
+        .or_else(|| first([named(built_in.join("runbooks")), places(built_in.join(path))].concat()))
+        .unwrap_or_else(|| path.to_owned())
 }
 
 /// The file of a built-in runbook, there or not.
@@ -292,7 +300,9 @@ pub fn find_kit(from: &Path, name: &str) -> Option<PathBuf> {
 
 /// The kits that a file can name, with their files.
 pub fn kits(from: &Path) -> IndexMap<String, PathBuf> {
+    let libraries = libraries();
     let above = from.ancestors().skip(1).filter(|_| !built_in::is_below(from)).chain([Path::new("")]);
+    let above = above.chain(libraries.iter().map(PathBuf::as_path));
     let own = above.flat_map(kit_folders).flat_map(std::fs::read_dir).flatten().flatten().map(|entry| entry.path());
     let built_in = built_in::files().into_iter().filter(|file| file.ends_with(KIT));
     let folders = own.chain(built_in.filter_map(|file| file.parent().map(Path::to_owned)));
@@ -306,23 +316,34 @@ fn kit_folders(folder: &Path) -> [PathBuf; 2] {
     [folder.join("kits"), folder.join("runbooks/kits")]
 }
 
-/// The first file that exists in the folders above another file, else the built-in one. From a built-in file, the
-/// search is in the working folder and in that of the project.
-pub(super) fn nearest(from: &Path, files_in: impl Fn(&Path) -> Vec<PathBuf>) -> Option<PathBuf> {
-    let start =
-        if built_in::is_below(from) { PathBuf::new() } else { std::path::absolute(from).ok()?.parent()?.to_owned() };
-    let project = built_in::is_below(from).then(root);
-    let folders = start.ancestors().chain(project.as_deref()).chain([Path::new(built_in::ROOT)]);
-    let found = folders.flat_map(files_in).find(|file| text::is_file(file))?;
+/// The first file that exists in the folders above another file, else in a library, else the built-in one.
+fn nearest(from: &Path, files_in: impl Fn(&Path) -> Vec<PathBuf>) -> Option<PathBuf> {
+    equally_near(from, files_in).into_iter().next()
+}
+
+/// The same, with the file of each library that has one. From a built-in file, the search begins in the working folder and
+/// in that of the project.
+pub(super) fn equally_near(from: &Path, files_in: impl Fn(&Path) -> Vec<PathBuf>) -> Vec<PathBuf> {
+    let is_built_in = built_in::is_below(from);
+    let absolute = std::path::absolute(from).unwrap_or_default();
+    let start = absolute.parent().filter(|_| !is_built_in).unwrap_or(Path::new(""));
+    let first = |folder: &Path| files_in(folder).into_iter().find(|file| text::is_file(file));
+    // a library may lie outside of the project
+    let project = || (is_built_in || !libraries().is_empty()).then(root).and_then(|root| first(&root));
+    let mut found = match start.ancestors().find_map(first).or_else(project) {
+        Some(own) => vec![own],
+        None => in_libraries(&files_in),
+    };
+    if found.is_empty() {
+        found.extend(first(Path::new(built_in::ROOT)));
+    }
     // below the working folder, people read a relative path
     let here = std::path::absolute(".").unwrap_or_default();
-    Some(found.strip_prefix(here).map(Path::to_owned).unwrap_or(found))
+    found.into_iter().map(|file| file.strip_prefix(&here).map(Path::to_owned).unwrap_or(file)).collect()
 }
 
 /// The name in a file that need not be valid YAML, or else the path.
 pub fn runbook_name(file: &Path) -> String {
-    let content = text::read(&find(file, ".yaml")).unwrap_or_default();
-    let name = content.lines().find_map(|line| line.strip_prefix("runbook:")?.split_whitespace().next());
-    let name = name.map(|name| name.trim_matches(['"', '\''])).filter(|name| name.split('/').all(text::is_kebab));
-    name.map_or_else(|| file.display().to_string(), str::to_owned)
+    let name = declared(&find(file, ".yaml"), "runbook").filter(|name| name.split('/').all(text::is_kebab));
+    name.unwrap_or_else(|| file.display().to_string())
 }

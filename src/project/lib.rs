@@ -7,6 +7,7 @@ mod applicable;
 mod catalog;
 mod files;
 mod hooks;
+mod libraries;
 mod params;
 mod plan;
 mod revision;
@@ -25,6 +26,7 @@ pub use files::{
     new_companion, runbook_name, server_settings,
 };
 pub use hooks::{check_hooks, has_hooks, hooks_alone};
+pub use libraries::{check_libraries, has_own_runbooks, libraries, missing_libraries};
 pub use params::{Params, Place};
 pub use plan::{Inputs, Made, inventory, needs_inventory, plan, plan_for};
 pub use revision::{inventory_revision, revision, used_files};

@@ -6,8 +6,9 @@ use std::sync::Arc;
 
 use indexmap::IndexMap;
 
-use super::files::{find, find_part, find_runbook, find_sent, nearest};
+use super::files::{equally_near, find, find_part, find_runbook, find_sent};
 use super::hooks::Hooks;
+use super::libraries::{clash, clashes_of};
 use refloat_action::Action;
 use refloat_action::probe::Probe;
 use refloat_base::diag::{Diagnostic, Diagnostics};
@@ -38,6 +39,7 @@ pub fn runbook(
     let mut runbook = parse(source, sources, diags)?;
     let mut files = vec![path.clone()];
     let templates = complete_with_hooks(&path, &mut runbook, &mut files, sources, diags);
+    clashes_of(&files).into_iter().for_each(|clash| diags.push(clash));
     runbook::validate(&runbook, sources, &templates, inventory, diags);
     let runbook = runbook.with_params(&IndexMap::new(), &IndexMap::new(), sources, diags);
     Some(Loaded { runbook, templates, files })
@@ -149,7 +151,7 @@ fn templates(
         let from = |name: &Sp<String>| included.get(&name.span.source).unwrap_or(&from);
         let kept_as = |name: &str| Templates::name_in(part, name);
         for (name, _) in actions(book).flat_map(|action| action.templates()) {
-            let Some(file) = template(from(name), name) else { continue };
+            let Some(file) = template(from(name), name, diags) else { continue };
             match text::read(&file) {
                 Ok(text) => {
                     let source = sources.add(file.display().to_string(), text);
@@ -195,10 +197,13 @@ fn actions(runbook: &Runbook) -> impl Iterator<Item = &dyn Action> {
     })
 }
 
-/// Finds a template by its name, in the nearest `templates` folder above the runbook.
-fn template(runbook: &Path, name: &str) -> Option<PathBuf> {
-    let inside = is_inside(name);
-    inside.then(|| nearest(runbook, |folder| vec![folder.join("templates").join(name)]))?
+/// Finds a template by its name, in the nearest `templates` folder above the runbook, or else in one library.
+fn template(runbook: &Path, name: &str, diags: &Diagnostics) -> Option<PathBuf> {
+    let found = is_inside(name).then(|| equally_near(runbook, |folder| vec![folder.join("templates").join(name)]))?;
+    if let [one, other, ..] = found.as_slice() {
+        diags.push(clash(&format!("template `{name}`"), one, other));
+    }
+    found.into_iter().next()
 }
 
 /// Whether a relative path stays in its folder.

@@ -80,13 +80,15 @@ pub fn entries(named: &[PathBuf]) -> Vec<Entry> {
     by_name(files(named).iter().map(|file| Entry::of(file)).collect())
 }
 
-/// By default those of the folder `runbooks`, or if it has none, the built-in ones but for the examples.
+/// By default those of the libraries and of the folder `runbooks`, or if that has none, the built-in ones but for the examples.
 fn files(named: &[PathBuf]) -> Vec<PathBuf> {
     static BUILT_IN: LazyLock<Vec<PathBuf>> =
         LazyLock::new(|| project::built_in_files().filter(|file| !is_example(file)).collect());
     let files = project::files_of(FileKind::Runbook, named, &Diagnostics::new());
-    if files.is_empty() && named.is_empty() {
-        return BUILT_IN.clone();
+    if named.is_empty() && !project::has_own_runbooks() {
+        let taken: Vec<String> = files.iter().map(|file| project::runbook_name(file)).collect();
+        let free = BUILT_IN.iter().filter(|file| taken.is_empty() || !taken.contains(&project::runbook_name(file)));
+        return free.cloned().chain(files).collect();
     }
     files.iter().flat_map(|file| of_area(file).unwrap_or_else(|| vec![project::find(file, ".yaml")])).collect()
 }

@@ -15,6 +15,7 @@ mod hooks;
 mod hosts;
 mod incident;
 mod include;
+mod libraries;
 mod logs;
 mod new;
 mod new_from_page;

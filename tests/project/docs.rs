@@ -17,6 +17,9 @@ fn place(text: &str) -> Option<String> {
     if text.starts_with("hooks:") {
         return Some("hooked/refloat.yaml".to_owned());
     }
+    if text.starts_with("libraries:") {
+        return Some("sharing/refloat.yaml".to_owned());
+    }
     text.lines().find_map(|line| match line.split_once(": ")? {
         ("runbook", name) => Some(format!("runbooks/{name}.yaml")),
         (kind @ ("drill" | "test" | "part"), name) => Some(format!("runbooks/{name}.{kind}.yaml")),

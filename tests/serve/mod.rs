@@ -11,6 +11,7 @@ mod follow_ups;
 mod gates;
 mod incident;
 pub mod jobs;
+mod libraries;
 mod logs;
 mod notices;
 mod pages;

@@ -36,9 +36,11 @@ mod why;
 use clap::{CommandFactory as _, Parser, Subcommand};
 
 use super::args::{Common, PlanArgs, Subject, default_inventory};
-use super::ui::help_text;
+use super::ui::{help_text, print};
 use crate::args::default_inventory::Use;
+use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::exit::Exit;
+use refloat_base::span::Sources;
 
 /// Run declarative runbooks that recover clusters over SSH.
 #[derive(Parser, Debug)]
@@ -125,6 +127,33 @@ pub enum Verb {
 }
 
 impl Verb {
+    /// Refuses a verb that takes all runbooks if a library is missing or clashes. One that names a runbook only warns: in an
+    /// outage, that runbook may be all that is needed.
+    pub fn find_libraries(&self, common: &Common) -> Result<(), Exit> {
+        let takes_all = match self {
+            Self::Runbooks(args) => args.what.is_none(),
+            Self::Bundle(_) => true,
+            Self::Check(args) => args.runbooks.is_empty() && args.plan.is_none(),
+            Self::Test(args) => args.files.is_empty() && args.from.is_none(),
+            Self::Drill(args) => args.files.is_empty(),
+            Self::Validate(args) if !args.files.is_empty() => false,
+            Self::Diagnose(_) | Self::Show(_) | Self::Run(_) | Self::Plan(_) | Self::Lab(_) => false,
+            _ => return Ok(()),
+        };
+        if !takes_all {
+            let words = |missing: Diagnostic| format!("{missing}; {}", missing.help.as_deref().unwrap_or_default());
+            print::warnings(&refloat_project::missing_libraries().into_iter().map(words).collect::<Vec<_>>());
+            return Ok(());
+        }
+        let diags = Diagnostics::new();
+        refloat_project::check_libraries(&diags);
+        if diags.has_errors() {
+            Err(print::findings(&Sources::default(), &diags.into_sorted(), common))
+        } else {
+            Ok(())
+        }
+    }
+
     /// Fills in a missing `-i`. A server finds its inventories itself, since it follows its settings.
     pub fn find_inventory(&mut self, common: &Common) -> Result<(), Exit> {
         match self {

@@ -67,7 +67,12 @@ pub fn read(file: &Path, sources: &mut Sources, diags: &Diagnostics) -> Option<C
     if FileKind::of(file) == FileKind::Server {
         let settings = refloat_serve::settings::Settings::read(file, sources, diags)?;
         settings.validate_names(&folder::entries(&settings.runbook_paths()), diags);
-        return Some(Config { inventory: OneOrMany::default(), notify: settings.notify, hooks: None });
+        return Some(Config {
+            inventory: OneOrMany::default(),
+            libraries: OneOrMany::default(),
+            notify: settings.notify,
+            hooks: None,
+        });
     }
     Config::parse(project::read(file, sources, diags)?, sources, diags)
 }

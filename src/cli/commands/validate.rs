@@ -60,6 +60,7 @@ pub fn run(args: &ValidateArgs, common: &Common) -> Exit {
             FileKind::Config => {
                 notify::read(file, &mut sources, &diags);
                 project::check_hooks(file, &mut sources, &diags);
+                project::check_libraries(&diags);
             }
             FileKind::Server => drop(notify::read(file, &mut sources, &diags)),
             FileKind::Inventory => {

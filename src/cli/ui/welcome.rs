@@ -8,7 +8,8 @@ use refloat_report::escape;
 
 /// The text for this folder.
 pub fn text() -> String {
-    let own = project::files_of(FileKind::Runbook, &[], &Diagnostics::new());
+    let mut own = project::files_of(FileKind::Runbook, &[], &Diagnostics::new());
+    own.retain(|file| file.starts_with(project::runbooks_folder()));
     let (head, next) = match own.first() {
         None => ("With time to spare:".to_owned(), first()),
         Some(file) => (format!("{} in runbooks/. Next:", count(own.len())), with(file)),

@@ -8,6 +8,7 @@ use axum::middleware::Next;
 use axum::response::{Html, IntoResponse, Response};
 use maud::{DOCTYPE, Markup, html};
 
+use super::parts::prose;
 use crate::app::App;
 use crate::caller::Caller;
 use crate::problem::Problem;
@@ -103,6 +104,9 @@ fn document(app: &App, page: &Page, caller: Option<&Caller>, path: &str) -> Mark
                     p.doubt #connection role="status" {}
                     @if page.live.is_some() { noscript { p.meta { "JavaScript is off: reload the page to see changes." } } }
                     @if let Some(notice) = app.settings.notice() { p.doubt #settings { (text(&notice)) } }
+                    @for missing in caller.iter().flat_map(|_| refloat_project::missing_libraries()) {
+                        p.doubt { "Runbooks are missing: " (text(&missing.message)) "; " (prose(&missing.help.unwrap_or_default())) "." }
+                    }
                     @if let Some(shortage) = app.shortage() { p.doubt #space { (text(&shortage.sentences())) } }
                     @if let Some(problem) = &page.problem { p.error role="alert" { (text(&problem.message)) } }
                     (page.body)

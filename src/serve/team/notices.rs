@@ -10,6 +10,7 @@ use tokio_util::task::AbortOnDropHandle;
 use super::reminders;
 use crate::app::App;
 use crate::caller::{Caller, area};
+use crate::folder::blocking;
 use crate::problem::Problem;
 use refloat_base::clock::Timestamp;
 use refloat_base::diag::{Diagnostic, Diagnostics};
@@ -120,6 +121,9 @@ async fn tell_of_settings(app: &App, logged: &mut Vec<Warning>) -> Result<(), Pr
     for Diagnostic { message, .. } in stale_names(app).await? {
         let subject = format!("serve.yaml: {message}");
         warnings.push(warning(message, &subject, "Correct or remove this name. Everything else goes on."));
+    }
+    for Diagnostic { message, help, .. } in blocking(refloat_project::missing_libraries).await? {
+        warnings.push(warning(message.clone(), &message, &help.unwrap_or_default()));
     }
     for (check, why) in app.jobs.failing_schedules().await? {
         warnings.push(warning(check.clone(), &format!("{check} cannot start"), &why));

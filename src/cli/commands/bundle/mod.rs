@@ -140,13 +140,14 @@ impl Bundle {
         let portable = PortableInventory::new(&inventory, is_secret, |host| ssh.config_of(host));
 
         let mut entries = Entries::new();
-        for file in project.files {
-            let entry = Entry::read(&file).map_err(|error| failed(&file, &error))?;
-            entries.insert(file, entry);
+        for (packed, file) in project.files {
+            entries.insert(packed, Entry::read(&file).map_err(|error| failed(&file, &error))?);
         }
         // the other settings may hold secrets
-        if let Some(hooks) = refloat_project::hooks_alone() {
-            entries.insert("refloat.yaml".into(), Entry { mode: 0o644, content: hooks.into_bytes() });
+        let libraries = (!project.libraries.is_empty()).then(|| format!("libraries: {}\n", json!(project.libraries)));
+        let settings: String = libraries.into_iter().chain(refloat_project::hooks_alone()).collect();
+        if !settings.is_empty() {
+            entries.insert("refloat.yaml".into(), Entry { mode: 0o644, content: settings.into_bytes() });
         }
         let mut put = |name: &str, text: String| {
             entries.insert(Path::new(ssh::FOLDER).join(name), Entry { mode: 0o600, content: text.into_bytes() });
@@ -158,8 +159,8 @@ impl Bundle {
         }
         refuse_secrets(&entries, &portable)?;
 
-        // in one folder, the built-in runbooks and the user's would get each other's parts
-        let folder = Path::new(if project.has_other_parts { "built-in" } else { "" });
+        // in one folder, the built-in runbooks and the user's would get each other's parts, or clash with a library
+        let folder = Path::new(if project.has_other_parts || !project.libraries.is_empty() { "built-in" } else { "" });
         // built-in files are public, and the user's own files take precedence
         for file in built_in::files() {
             let content = built_in::get(&file).unwrap_or_default().to_vec();

@@ -1,8 +1,8 @@
-//! Selects the user's files for a bundle: the runbooks, tests and drills in `runbooks`, and the files that they load.
+//! Selects the user's files for a bundle: the runbooks, tests and drills of `runbooks` and the libraries, and what they load.
 //!
 //! Other files stay out, because they may hold secrets.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Component, Path, PathBuf};
@@ -25,8 +25,10 @@ use refloat_text::built_in;
 pub struct ProjectFiles {
     /// The built-in runbooks too.
     pub runbooks: Vec<Runbook>,
-    /// The files to pack, relative to this folder.
-    pub files: BTreeSet<PathBuf>,
+    /// The files to pack, by their paths in the bundle.
+    pub files: BTreeMap<PathBuf, PathBuf>,
+    /// The folders of the libraries in the bundle.
+    pub libraries: Vec<PathBuf>,
     /// Files that are loaded too, but are secret, hidden or outside this folder.
     pub left_out: BTreeSet<PathBuf>,
     /// Whether a runbook includes a frozen part, or a changed copy of a built-in one.
@@ -54,12 +56,32 @@ impl ProjectFiles {
             books.push(loaded.runbook);
         }
         secret.extend(books.iter().flat_map(Runbook::books).flat_map(secret_files).filter_map(|file| id(&file)));
-        let is_open = |file: &PathBuf| is_inside(file) && id(file).is_none_or(|id| !secret.contains(&id));
         let has_other_parts = files.iter().any(|file| built_in::is_frozen(file) || is_changed_part(file));
-        let own = files.into_iter().filter(|file| !built_in::is_below(file));
-        let (files, left_out) = own.partition(is_open);
-        Ok(Self { runbooks: books, files, left_out, has_other_parts })
+        let mut all = Self { runbooks: books, has_other_parts, ..Self::default() };
+        let libraries = libraries();
+        for file in files.into_iter().filter(|file| !built_in::is_below(file)) {
+            let whole = std::path::absolute(&file).unwrap_or_default();
+            let in_library = libraries.iter().find_map(|(from, to)| Some(to.join(whole.strip_prefix(from).ok()?)));
+            let packed = in_library.unwrap_or_else(|| file.clone());
+            if is_inside(&packed) && id(&file).is_none_or(|id| !secret.contains(&id)) {
+                all.files.insert(packed, file);
+            } else {
+                all.left_out.insert(file);
+            }
+        }
+        let is_packed = |folder: &PathBuf| all.files.keys().any(|file| file.starts_with(folder));
+        all.libraries = libraries.into_iter().map(|(_, to)| to).filter(is_packed).collect();
+        Ok(all)
     }
+}
+
+/// The folder of each library, and its place in the bundle. It keeps its name, which may be that of an area.
+fn libraries() -> Vec<(PathBuf, PathBuf)> {
+    let place = |(number, folder): (usize, PathBuf)| {
+        let name = folder.file_name().filter(|name| is_inside(Path::new(name))).unwrap_or("library".as_ref());
+        (std::path::absolute(&folder).unwrap_or_default(), Path::new("libraries").join(number.to_string()).join(name))
+    };
+    (1..).zip(project::libraries()).map(place).collect()
 }
 
 /// Whether a file of the user is a part that is also built in, with another text.
