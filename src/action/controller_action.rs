@@ -59,6 +59,8 @@ pub struct ControllerOutcome {
     pub outputs: IndexMap<String, Value>,
     /// Text for the timeline.
     pub note: Option<String>,
+    /// The note in pieces: the author's words and a value, in turn.
+    pub note_parts: Vec<String>,
     /// Time to pause afterwards.
     pub pause: Duration,
 }

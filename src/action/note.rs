@@ -44,6 +44,7 @@ impl ControllerAction for Note {
         // before a run, unknown values are shown as placeholders
         let rendered = self.0.render(scope)?;
         let summary = if rendered.secret { MASK.to_owned() } else { clip(&rendered.text) };
-        Ok(ControllerOutcome { summary, note: Some(rendered.text), ..ControllerOutcome::default() })
+        let note_parts = rendered.parts();
+        Ok(ControllerOutcome { summary, note: Some(rendered.text), note_parts, ..ControllerOutcome::default() })
     }
 }

@@ -154,6 +154,9 @@ pub enum EventKind {
         /// Whether the answer is a secret.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         sensitive: bool,
+        /// The start of `message` in pieces: the author's Markdown and a value, in turn. Empty for plain text.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        markdown: Vec<Redacted>,
     },
     /// The answer.
     Answered { step: String, by: String, answer: Answer, text: Redacted },
@@ -191,6 +194,9 @@ pub enum EventKind {
         text: Redacted,
         #[serde(flatten)]
         note: Option<Note>,
+        /// The text in pieces, as in [`EventKind::Asked`].
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        markdown: Vec<Redacted>,
     },
     /// A host failed and is left out of the group's later steps, because failures are tolerated or hosts are independent. `pass`
     /// as in [`EventKind::StepOpened`].

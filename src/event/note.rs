@@ -103,11 +103,11 @@ impl Note {
 
     /// The event of a note that the run makes, in a step or outside.
     pub fn in_step(self, step: Option<&str>, text: Redacted) -> EventKind {
-        EventKind::Noted { step: step.map(str::to_owned), by: None, text, note: Some(self) }
+        EventKind::Noted { step: step.map(str::to_owned), by: None, text, note: Some(self), markdown: Vec::new() }
     }
 
     /// The event of a note that a person or another process makes.
     pub fn by(self, by: &str, text: Redacted) -> EventKind {
-        EventKind::Noted { step: None, by: Some(by.to_owned()), text, note: Some(self) }
+        EventKind::Noted { step: None, by: Some(by.to_owned()), text, note: Some(self), markdown: Vec::new() }
     }
 }

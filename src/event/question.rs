@@ -11,6 +11,8 @@ pub struct Question {
     /// None: an earlier version asked it.
     pub key: Option<QuestionKey>,
     pub message: Redacted,
+    /// The start of the message in pieces: the author's Markdown and a value, in turn. Empty for plain text.
+    pub markdown: Vec<Redacted>,
     /// The answer that continues the run.
     pub expects: Redacted,
     /// The answers to choose from, if it has a closed list.
@@ -36,7 +38,7 @@ impl Question {
 }
 
 impl From<Question> for EventKind {
-    fn from(Question { step, key, message, expects, choices, sensitive, .. }: Question) -> Self {
-        Self::Asked { step, message, expects, choices, question_key: key, sensitive }
+    fn from(Question { step, key, message, markdown, expects, choices, sensitive, .. }: Question) -> Self {
+        Self::Asked { step, message, expects, choices, question_key: key, sensitive, markdown }
     }
 }

@@ -302,11 +302,11 @@ impl RunState {
                     opening.picked.push((name.clone(), hosts.clone()));
                 }
             }
-            EventKind::Asked { step, message, expects, choices, question_key, sensitive } => {
+            EventKind::Asked { step, message, expects, choices, question_key, sensitive, markdown } => {
                 let (step, key, message, expects) =
                     (step.clone(), question_key.clone(), message.clone(), expects.clone());
-                let (choices, sensitive) = (choices.clone(), *sensitive);
-                self.ask(Question { step, key, message, expects, choices, sensitive, answer: None })?;
+                let (choices, sensitive, markdown) = (choices.clone(), *sensitive, markdown.clone());
+                self.ask(Question { step, key, message, markdown, expects, choices, sensitive, answer: None })?;
             }
             EventKind::Answered { step, by, answer, text } => {
                 let question = self.questions.iter_mut().find(|q| q.step == *step && q.answer.is_none());
@@ -345,7 +345,7 @@ impl RunState {
                 self.known(step)?;
                 self.no_return.insert((step.clone(), host.clone()), Some(seen.clone()));
             }
-            EventKind::Noted { step, by, text, note } => {
+            EventKind::Noted { step, by, text, note, markdown: _ } => {
                 step.iter().try_for_each(|step| self.known(step))?;
                 match note {
                     Some(Note::Symptom(hosts)) => self.symptoms.extend(step.clone().map(|step| (step, hosts.clone()))),

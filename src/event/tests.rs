@@ -147,6 +147,7 @@ fn asked(step: &str) -> EventKind {
         choices: Vec::new(),
         question_key: None,
         sensitive: false,
+        markdown: Vec::new(),
     }
 }
 
@@ -155,12 +156,24 @@ fn answered(step: &str) -> EventKind {
 }
 
 fn noted(step: Option<&str>) -> EventKind {
-    EventKind::Noted { step: step.map(str::to_owned), by: None, text: text("note"), note: Some(Note::Plain) }
+    EventKind::Noted {
+        step: step.map(str::to_owned),
+        by: None,
+        text: text("note"),
+        note: Some(Note::Plain),
+        markdown: Vec::new(),
+    }
 }
 
 /// Allowed at any time.
 fn by_a_person() -> EventKind {
-    EventKind::Noted { step: None, by: Some("ada".into()), text: text("note"), note: Some(Note::Plain) }
+    EventKind::Noted {
+        step: None,
+        by: Some("ada".into()),
+        text: text("note"),
+        note: Some(Note::Plain),
+        markdown: Vec::new(),
+    }
 }
 
 fn marked(unit: &Unit) -> EventKind {
@@ -547,6 +560,7 @@ fn any_kind() -> impl Strategy<Value = EventKind> {
                 choices: Vec::new(),
                 question_key: None,
                 sensitive: false,
+                markdown: Vec::new(),
             },
             15 => EventKind::Answered { step: name.clone(), by: name, answer: Answer::Expired, text: one },
             16 => EventKind::LogMatched {
@@ -558,7 +572,13 @@ fn any_kind() -> impl Strategy<Value = EventKind> {
                 offset: Some(n),
                 no_return: n.is_multiple_of(2),
             },
-            17 => EventKind::Noted { step: unit.about, by: unit.on, text: one, note: Some(Note::Plain) },
+            17 => EventKind::Noted {
+                step: unit.about,
+                by: unit.on,
+                text: one,
+                note: Some(Note::Plain),
+                markdown: Vec::new(),
+            },
             18 => {
                 let outcome = StepOutcome::Refused { reason: detailed(one) };
                 EventKind::StepClosed { step: name, phase: unit.phase, outcome, reads: RedactedJson::default() }

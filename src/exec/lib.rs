@@ -21,6 +21,7 @@ mod history;
 mod hook;
 mod hosts;
 mod locks;
+mod markdown;
 mod operator;
 mod pauses;
 mod preflight;

@@ -128,7 +128,7 @@ fn step(step: &str) -> EventKind {
 }
 
 fn note(words: &str) -> EventKind {
-    EventKind::Noted { step: None, by: None, text: text(words), note: Some(Note::Plain) }
+    EventKind::Noted { step: None, by: None, text: text(words), note: Some(Note::Plain), markdown: Vec::new() }
 }
 
 fn closed() -> EventKind {

@@ -15,7 +15,15 @@ struct Words(EventView);
 impl Words {
     fn new(mark: Mark, step: &str, host: &str, what: impl Into<String>) -> Self {
         let (step, host) = (step.to_owned(), host.to_owned());
-        Self(EventView { at: Timestamp::default(), mark, step, host, what: what.into(), more: Vec::new() })
+        Self(EventView {
+            at: Timestamp::default(),
+            mark,
+            step,
+            host,
+            what: what.into(),
+            more: Vec::new(),
+            markdown: Vec::new(),
+        })
     }
 
     /// Adds lines of detail.
@@ -26,6 +34,10 @@ impl Words {
     fn with_text(mut self, more: &str) -> Self {
         self.0.more.extend(lines(more));
         self
+    }
+
+    fn with_markdown(self, parts: &[Redacted]) -> Self {
+        Self(EventView { markdown: parts.iter().map(ToString::to_string).collect(), ..self.0 })
     }
 }
 
@@ -143,11 +155,11 @@ fn words(kind: &EventKind, state: &RunState) -> Words {
         EventKind::TargetPicked { name, hosts, why, reads: _ } => {
             Words::new(Mark::Fact, "", "", format!("{name} = {}", list(hosts))).with(why)
         }
-        EventKind::Asked { step, message, expects, .. } => {
+        EventKind::Asked { step, message, expects, markdown, .. } => {
             let mut lines = lines(message.as_str());
             let mut words = Words::new(Mark::Ask, step, "", lines.next().unwrap_or_default());
             words.0.more.extend(lines);
-            words.with_text(&format!("expected answer: {expects}"))
+            words.with_text(&format!("expected answer: {expects}")).with_markdown(markdown)
         }
         EventKind::Answered { step, by, answer, text } => {
             let (mark, said) = match answer {
@@ -191,9 +203,11 @@ fn words(kind: &EventKind, state: &RunState) -> Words {
         EventKind::Noted { step, text, note: Some(Note::Shown(shown)), .. } => {
             Words(block(&shown_view(step.as_deref().unwrap_or(""), shown, text), Timestamp::default()))
         }
-        EventKind::Noted { step, by, text, .. } => {
+        EventKind::Noted { step, by, text, markdown, .. } => {
             let by = by.as_ref().map_or_else(String::new, |by| format!(" by {by}"));
-            Words::new(Mark::Fact, step.as_deref().unwrap_or(""), "", format!("note{by}")).with(text)
+            Words::new(Mark::Fact, step.as_deref().unwrap_or(""), "", format!("note{by}"))
+                .with(text)
+                .with_markdown(markdown)
         }
         EventKind::StepClosed { step, phase, outcome, reads: _ } => {
             let step = format!("{step}{}", phase_words(*phase));

@@ -84,7 +84,7 @@ pub use why::{NoUnit, why, why_json, why_text};
 
 pub use events::verdict_mark;
 pub use readiness_text::ago;
-pub use runbook::{paragraphs, sections as runbook_sections};
+pub use runbook::sections as runbook_sections;
 pub use style::{cut, took, wrap};
 
 /// The reporter that fits standard output: JSON lines when asked for, a live display on a terminal, else plain lines.

@@ -32,7 +32,7 @@ impl ProgressLines {
         let lines = state.units().filter_map(|unit| {
             let what = activity.progress.get(&unit.start.key)?.to_string();
             let (step, host) = (unit_step(&unit.start.unit), unit.start.unit.host().to_owned());
-            Some(EventView { at: now, mark: Mark::Start, step, host, what, more: Vec::new() })
+            Some(EventView { at: now, mark: Mark::Start, step, host, what, more: Vec::new(), markdown: Vec::new() })
         });
         Some(lines.collect())
     }

@@ -84,7 +84,7 @@ pub fn runbook_text(view: &RunbookView) -> String {
 }
 
 /// Splits a text at blank lines.
-pub fn paragraphs(text: &str) -> Vec<String> {
+pub(super) fn paragraphs(text: &str) -> Vec<String> {
     let blocks = text.split("\n\n").map(|block| block.split_whitespace().collect::<Vec<_>>().join(" "));
     blocks.filter(|block| !block.is_empty()).collect()
 }

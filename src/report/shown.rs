@@ -69,6 +69,7 @@ pub(super) fn block(one: &ShownView, at: Timestamp) -> EventView {
         host: host_list(&one.hosts, HOSTS),
         what: one.label(),
         more: lines(&without_colours(&one.text)).collect(),
+        markdown: Vec::new(),
     }
 }
 

@@ -43,9 +43,17 @@ impl StepLines {
                 let new = now.clone().filter(|_| now != self.stage);
                 self.stage = now;
                 let (step, host, more) = (String::new(), String::new(), Vec::new());
-                new.map(|what| EventView { at: event.at, mark: Mark::Start, step, host, what, more })
-                    .into_iter()
-                    .collect()
+                new.map(|what| EventView {
+                    at: event.at,
+                    mark: Mark::Start,
+                    step,
+                    host,
+                    what,
+                    more,
+                    markdown: Vec::new(),
+                })
+                .into_iter()
+                .collect()
             }
             EventKind::StepClosed { step, phase, .. } => {
                 let changed = self.changed.remove(&(step.clone(), *phase)).unwrap_or_default();
@@ -83,6 +91,7 @@ impl StepLines {
             host: String::new(),
             what: format!("still running ({})", between(step.opened, now)),
             more: title(step).into_iter().collect(),
+            markdown: Vec::new(),
         };
         let lines: Vec<EventView> = due.map(line).collect();
         self.silent_since.take_if(|_| !lines.is_empty());

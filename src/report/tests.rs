@@ -181,6 +181,7 @@ fn half() -> Vec<EventKind> {
         EventKind::Asked {
             question_key: None,
             sensitive: false,
+            markdown: Vec::new(),
             step: "agree".into(),
             message: text("Data since the last snapshot is lost.\nNot proved dead: c-4"),
             expects: text("typing dc1"),
@@ -258,6 +259,7 @@ fn recovered() -> Vec<Event> {
             by: Some("ada".into()),
             text: text("phoned the customer"),
             note: Some(Note::Plain),
+            markdown: Vec::new(),
         },
         close("prove", StepOutcome::Ok),
         end_run(Verdict::Recovered, "a leader was elected", None, &[]),

@@ -60,7 +60,11 @@ impl<'a> Evaluator<'a> {
         for node in nodes {
             match node {
                 Node::Text { text, .. } => self.out.text.push_str(text),
-                Node::Insert { ex, escape, range } => self.insert(ex, escape, range)?,
+                Node::Insert { ex, escape, range } => {
+                    let start = self.out.text.len();
+                    self.insert(ex, escape, range)?;
+                    self.out.values.push(start..self.out.text.len());
+                }
                 Node::Block(block) => self.block(block)?,
             }
             if self.out.text.len() > MAX_RENDERED {
@@ -175,7 +179,7 @@ impl<'a> Evaluator<'a> {
 
     /// Both branches of a condition are shown; of a list nothing can be.
     fn unknown_block(&mut self, block: &Block, gap: &UnknownReason, conditional: bool) -> Result<(), EvalError> {
-        let start = self.out.text.len();
+        let (start, values) = (self.out.text.len(), self.out.values.len());
         if conditional {
             self.out.text.push('⟨');
             self.out.text.push_str(&gap.to_string());
@@ -189,6 +193,8 @@ impl<'a> Evaluator<'a> {
         } else {
             self.out.text.push_str(&hole(gap));
         }
+        self.out.values.truncate(values);
+        self.out.values.push(start..self.out.text.len());
         self.out.unknown.push(Hole { gap: gap.clone(), range: start..self.out.text.len(), name: None });
         Ok(())
     }

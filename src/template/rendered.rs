@@ -25,9 +25,18 @@ pub struct Rendered {
     pub secret: bool,
     /// The places of values that are empty by surprise, each with its expression as written.
     pub empty: Vec<(Range<usize>, String)>,
+    /// The places of all that the author has not written, in order.
+    pub values: Vec<Range<usize>>,
 }
 
 impl Rendered {
+    /// The text in pieces: the author's words and a value, in turn.
+    pub fn parts(&self) -> Vec<String> {
+        let cuts = self.values.iter().flat_map(|value| [value.start, value.end]).chain([self.text.len()]);
+        let part = |start: &mut usize, end| Some(self.text.get(std::mem::replace(start, end)..end)?.to_owned());
+        cuts.scan(0, part).collect()
+    }
+
     /// The same for people: why something could not be asked is what they read there.
     pub fn told(self) -> Self {
         let unknown = self.unknown.into_iter().filter(|hole| hole.gap.reason().is_none()).collect();

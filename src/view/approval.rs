@@ -25,6 +25,9 @@ pub struct ApprovalView {
     pub question: String,
     /// The question, and which hosts the run may change afterwards.
     pub message: String,
+    /// The start of the message in pieces: the author's Markdown and a value, in turn. Empty for plain text.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub markdown: Vec<String>,
     /// Further context, by name: `inventory`, `commit`, the operator and their reason, the hosts, the answer.
     pub facts: IndexMap<String, String>,
     /// The params that have a value, also by default. A secret is `[secret]`.

@@ -393,4 +393,7 @@ pub struct EventView {
     pub what: String,
     /// Its details, line by line.
     pub more: Vec<String>,
+    /// A note or a question in pieces, for pages: the author's Markdown and a value, in turn.
+    #[serde(skip)]
+    pub markdown: Vec<String>,
 }

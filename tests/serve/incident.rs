@@ -179,7 +179,7 @@ fn refusal_stands_beside_the_question() {
     let first = answer(1, "half-of-a-key");
     assert!(first.contains("<label class=\"grow\">Your answer<") && first.contains("<title>waiting: "), "{first}");
     let second = answer(2, "the-right-key");
-    assert!(second.contains("The safe did not take it</p></div><p class=\"lines\">Next key?"), "{second}");
+    assert!(second.contains("The safe did not take it</p></div></div><p class=\"lines\">Next key?"), "{second}");
     assert!(second.contains("answered by ruth") && !second.contains("accepted by"), "{second}");
     assert_eq!(inbox.message("no longer waits for an answer")["key"], waits["key"]);
     assert_eq!(inbox.about("an answer").len(), 2, "all rounds are one wait");

@@ -13,6 +13,7 @@ mod incident;
 pub mod jobs;
 mod libraries;
 mod logs;
+mod markdown;
 mod notices;
 mod pages;
 pub mod processes;

@@ -23,6 +23,7 @@ use refloat_view::BlastRadius;
 
 use super::cancel::Cancel;
 use super::guards::{Guards, NOT_SHOWN};
+use super::markdown;
 use super::operator::{Expects, Operator, Question, Reply};
 use super::preflight::Preflight;
 use super::recheck::gaps::{Awaited, Gaps};
@@ -115,8 +116,7 @@ impl Gates<'_> {
             return Ok(Ended::Skipped(Skip::ByOperator(by)));
         }
         if let Some(approvers) = gate.approvers.as_deref().or(required.as_ref()) {
-            let (asked, answer) =
-                (question.stored(&at.pass, self.log.redactor()), value.is_some().then_some(text.as_str()));
+            let (asked, answer) = (self.stored(at, &question, Some(gate)), value.is_some().then_some(text.as_str()));
             let request = Request { step, approvers, hosts, asked, answer, value: value.as_ref(), deadline };
             self.approve(at, &request).await?;
         }
@@ -180,7 +180,7 @@ impl Gates<'_> {
     ) -> Result<(), Halt> {
         self.confirm(at, question, step).await?;
         if let Some(approvers) = gate.approvers.as_deref().or(self.required().as_ref()) {
-            let asked = question.stored(&at.pass, self.log.redactor());
+            let asked = self.stored(at, question, Some(gate));
             let deadline = gate.deadline.and_then(|deadline| tokio::time::Instant::now().checked_add(deadline));
             self.approve(at, &Request { step, approvers, hosts: &[], asked, answer: None, value: None, deadline })
                 .await?;
@@ -248,7 +248,7 @@ impl Gates<'_> {
         hosts: &[String],
     ) -> Result<Accepted, Halt> {
         let redact = |text: &str| self.log.redactor().redact(text);
-        let mut due = question.stored(&at.pass, self.log.redactor());
+        let mut due = self.stored(at, question, gate);
         due.sensitive = step.sensitive && matches!(question.expects, Expects::Answer { .. });
         // the journal does not store sensitive answers
         let before = self.memory.filter(|_| !step.sensitive).and_then(|memory| memory.answered(at, step, &due));
@@ -295,6 +295,13 @@ impl Gates<'_> {
         self.silent.lock().clear();
         let value = value.map_err(|why| Stop::new(StopKind::Refused, Code::GateRefused, why))?;
         Ok(Accepted { text: text.to_owned(), value, itself, skipped_by })
+    }
+
+    /// A question as the journal keeps it, with the Markdown of its gate.
+    fn stored(&self, at: &Place, question: &Question, gate: Option<&Gate>) -> refloat_event::Question {
+        let own = gate.and_then(|gate| gate.message.render(&View::new(&at.scope, None, None)).ok());
+        let markdown = own.map(|own| markdown::stored(&own.parts(), self.log.redactor())).unwrap_or_default();
+        refloat_event::Question { markdown, ..question.stored(&at.pass, self.log.redactor()) }
     }
 
     async fn record_answer(

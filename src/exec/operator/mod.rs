@@ -47,6 +47,7 @@ impl Question {
             step: self.step.clone(),
             key: Some(QuestionKey { kind: self.kind, pass: pass.to_vec(), values }),
             message: redactor.redact(&self.message),
+            markdown: Vec::new(),
             expects: redactor.redact(self.expects.words()),
             choices: self.expects.choices().into_iter().map(|choice| redactor.redact(choice)).collect(),
             sensitive: false,

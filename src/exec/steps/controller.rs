@@ -5,6 +5,7 @@
 use indexmap::IndexMap;
 
 use crate::cancel::CancelLevel;
+use crate::markdown;
 use crate::resume::outputs;
 use crate::resume::replay::replay_unit;
 use crate::run::Run;
@@ -13,7 +14,8 @@ use crate::walk::place::Place;
 use refloat_action::fleet::Placement;
 use refloat_action::{ControllerAction, ControllerOutcome};
 use refloat_base::digest::Digest;
-use refloat_event::{Note, Outcome, Unit, UnitStart};
+use refloat_base::secret::Redacted;
+use refloat_event::{EventKind, Note, Outcome, Unit, UnitStart};
 use refloat_journal::RunLog;
 use refloat_plan::View;
 use refloat_runbook::{Body, Step};
@@ -65,27 +67,39 @@ impl Run {
 
     /// Records the notes of a step.
     async fn say(&self, at: &Place, step: &Step, all: &[(Option<&str>, ControllerOutcome)]) -> Result<(), Halt> {
-        let texts = merged_notes(all).into_iter().map(|text| self.redactor().redact(text));
-        let new = texts.filter(|text| !self.memory.as_ref().is_some_and(|memory| memory.has_noted(at, step, text)));
-        let events: Vec<_> = new.map(|text| Note::Plain.in_step(Some(&step.path), text)).collect();
+        let mut events = Vec::new();
+        for (whole, parts) in merged_notes(all) {
+            let text = self.redactor().redact(&whole);
+            if self.memory.as_ref().is_some_and(|memory| memory.has_noted(at, step, &text)) {
+                continue;
+            }
+            let mut markdown = markdown::stored(parts, self.redactor());
+            // the names of the hosts are a value too
+            let hosts = whole.strip_suffix(&parts.concat()).filter(|hosts| !hosts.is_empty() && !markdown.is_empty());
+            if let Some(hosts) = hosts {
+                markdown = [vec![Redacted::default(), self.redactor().redact(hosts)], markdown].concat();
+            }
+            let step = Some(step.path.clone());
+            events.push(EventKind::Noted { step, by: None, text, note: Some(Note::Plain), markdown });
+        }
         self.record(events).await?;
         Ok(())
     }
 }
 
-/// The notes of a step, each text once. If they differ, each names its hosts.
-pub(crate) fn merged_notes(all: &[(Option<&str>, ControllerOutcome)]) -> Vec<String> {
-    let mut notes: IndexMap<&str, Vec<&str>> = IndexMap::new();
+/// The notes of a step, each text once, with its parts. If they differ, each begins with its hosts.
+pub(crate) fn merged_notes<'a>(all: &'a [(Option<&str>, ControllerOutcome)]) -> Vec<(String, &'a [String])> {
+    let mut notes: IndexMap<&str, (&[String], Vec<&str>)> = IndexMap::new();
     for (place, said) in all {
         if let Some(note) = &said.note {
-            notes.entry(note).or_default().extend(place);
+            notes.entry(note).or_insert((&said.note_parts, Vec::new())).1.extend(place);
         }
     }
     let differ = notes.len() > 1;
-    let text = |(note, hosts): (&str, Vec<&str>)| {
-        if differ { format!("{}: {note}", hosts.join(", ")) } else { note.to_owned() }
-    };
-    notes.into_iter().map(text).collect()
+    let each = notes.into_iter().map(|(note, (parts, hosts))| {
+        (if differ { format!("{}: {note}", hosts.join(", ")) } else { note.to_owned() }, parts)
+    });
+    each.collect()
 }
 
 /// Sets the outputs of a controller step, and records them as one unit for each host.

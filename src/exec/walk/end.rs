@@ -73,7 +73,8 @@ impl Run {
             let why = format!("`end` as `done` holds only for {hosts}, and not for {}", others.join(", "));
             return Err(Stop::new(StopKind::Refused, Code::GuardFailed, why).into());
         }
-        let text = match merged_notes(said).as_slice() {
+        let notes: Vec<String> = merged_notes(said).into_iter().map(|(text, _)| text).collect();
+        let text = match notes.as_slice() {
             [] if others.is_empty() => ending.words().to_owned(),
             [] => format!("{hosts}: {}", ending.words()),
             [one] if !others.is_empty() => format!("{hosts}: {one}"),

@@ -3,6 +3,7 @@
 //! Each section is a function of the view, has a fixed `id`, and is empty if there is nothing to show. No element has a
 //! `style` attribute, so a page's content security policy needs to allow only [`STYLESHEET`].
 
+pub mod markdown;
 mod parts;
 mod sections;
 mod steps;

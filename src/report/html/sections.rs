@@ -2,6 +2,7 @@
 
 use maud::{Markup, html};
 
+use super::markdown;
 use super::parts::{badge, folded, pairs, section, text, timed, tone};
 use refloat_base::clock::Timestamp;
 use refloat_view::{EventView, Mark, Named, RunKind, RunView};
@@ -145,12 +146,27 @@ fn events(events: &[EventView], started: Timestamp) -> Markup {
                     div {
                         @if !event.step.is_empty() { b { (text(&event.step)) } " " }
                         @if !event.host.is_empty() { span.host { (text(&event.host)) } " " }
-                        (text(&event.what))
-                        @if !event.more.is_empty() { p.meta { code { (text(&event.more.join("\n"))) } } }
+                        (words(event))
                     }
                 }
                 "\n"
             }
+        }
+    }
+}
+
+fn words(event: &EventView) -> Markup {
+    let more = event.more.join("\n");
+    html! {
+        @if event.markdown.is_empty() {
+            (text(&event.what))
+            @if !event.more.is_empty() { p.meta { code { (text(&more)) } } }
+        } @else if event.mark == Mark::Ask {
+            // a question begins in the first line
+            (markdown::message(&format!("{}\n{more}", event.what), &event.markdown))
+        } @else {
+            (text(&event.what))
+            (markdown::message(&more, &event.markdown))
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use maud::{Markup, html};
 
+use super::markdown;
 use super::parts::{badge, folded, section, text, tone};
 use crate::shown::shown_lines;
 use crate::style::took;
@@ -39,7 +40,7 @@ pub fn linked_steps(view: &RunView, link: &dyn Fn(&ResultView) -> Markup) -> Mar
                         span.took { (step.millis().map(took).unwrap_or_default()) }
                     }
                     div id={ "step-" (n) } {
-                        @if let Some(why) = &step.why { p.meta { (text(why)) } }
+                        @if let Some(why) = &step.why { p.meta { (markdown::inline(why)) } }
                         @if let Some(reason) = &step.reason { p.lines { (text(reason)) } }
                         (folded(&step.results, 5, |results| html! { @for one in results { (result(step, one, link)) "\n" } }))
                     }

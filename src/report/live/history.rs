@@ -157,7 +157,15 @@ impl History {
             EventKind::StepClosed { step, phase, outcome, .. } => {
                 if self.guarded.remove(step) && outcome.reason().is_none() {
                     let (host, what, more) = (String::new(), "guards hold".to_owned(), Vec::new());
-                    let view = EventView { at: event.at, mark: Mark::Good, step: step.clone(), host, what, more };
+                    let view = EventView {
+                        at: event.at,
+                        mark: Mark::Good,
+                        step: step.clone(),
+                        host,
+                        what,
+                        more,
+                        markdown: Vec::new(),
+                    };
                     self.held
                         .entry(Some(heading(step, *phase, true, state)))
                         .or_default()

@@ -19,7 +19,7 @@ use crate::team::{Cluster, NewVote};
 use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::health::Advised;
 use refloat_base::words::count;
-use refloat_report::html::{badge, text, timed};
+use refloat_report::html::{badge, markdown, text, timed};
 use refloat_view::{ApprovalView, Mark, PendingApproval, cluster_path};
 
 /// The facts that say where a run is, whose, and why.
@@ -111,7 +111,7 @@ async fn page(visit @ Visit { app, caller, .. }: &Visit, id: &str, reason: &str)
     let (run, states) = (app.run(caller, id).await?, states(visit, id).await?);
     let body = match app.approval(caller, id).await {
         Ok(pending) => html! {
-            h1 #lead { (prose(&lead(&pending.gate, &app.clusters_of(caller, &run).await?))) }
+            h1 #lead { (lead(&pending.gate, &app.clusters_of(caller, &run).await?)) }
             p.meta { "Approve this run of " (runbook_link(&run.runbook)) "? " (risk(&pending.plan.risk)) }
             (states)
             (decision(&pending, caller, reason))
@@ -132,14 +132,16 @@ async fn page(visit @ Visit { app, caller, .. }: &Visit, id: &str, reason: &str)
 }
 
 /// What the run will do, in one line: by its own question, by the diagnosis that has proposed it, or by its name.
-fn lead(gate: &ApprovalView, clusters: &[Cluster]) -> String {
-    let asked = gate.own_words().lines().next().filter(|_| !gate.by_rule);
+fn lead(gate: &ApprovalView, clusters: &[Cluster]) -> Markup {
+    if let Some(asked) = gate.own_words().lines().next().filter(|_| !gate.by_rule) {
+        return markdown::first_line(asked, &gate.markdown);
+    }
     let is_it = |it: &&Advised| {
         let same = |name: &String| it.params.get(name) == gate.params.get(name);
         it.runbook == gate.runbook && it.params.keys().chain(&gate.given).all(same)
     };
     let advised = clusters.iter().flat_map(|one| &one.found).flat_map(|found| &found.recoveries).find(is_it);
-    asked.or(advised.map(|it| it.does.as_str())).map_or_else(|| format!("Run {}", gate.runbook), str::to_owned)
+    advised.map_or_else(|| text(&format!("Run {}", gate.runbook)), |it| prose(&it.does))
 }
 
 /// The briefing for an approver: the inventory, the loss, the changes, and the params that were given. `alone`: the page has
@@ -156,7 +158,7 @@ fn question(gate: &ApprovalView, alone: bool) -> Markup {
         }
         div.losses id=[alone.then_some("losses")] {
             h3 { @if gate.by_rule { "Why you are asked" } @else { "What may be lost" } }
-            p.lines { (prose(gate.own_words())) }
+            (markdown::message(gate.own_words(), &gate.markdown))
             @for words in gate.losses.iter().flatten() { p.point[!gate.by_rule] { (prose(words)) } }
             @if gate.losses.as_ref().is_some_and(Vec::is_empty) { p.meta { "Every change after this gate can be undone." } }
         }
@@ -166,7 +168,7 @@ fn question(gate: &ApprovalView, alone: bool) -> Markup {
             @if gate.params.iter().any(|param| is_given(&param)) { dt { "params" } dd { (params(gate.params.iter().filter(is_given))) } }
             // a rule asks about the whole run, and not about the first item of its first step
             @for (name, words) in facts(&SUBJECT).filter(|(name, _)| !gate.by_rule || !["item", "batch"].contains(&name.as_str())) { dt { (text(name)) } dd { code { (text(words)) } } }
-            @for (step, words) in &gate.earlier { dt { "earlier, at " (text(step)) } dd.lines { (prose(words)) } }
+            @for (step, words) in &gate.earlier { dt { "earlier, at " (text(step)) } dd.lines { (text(words)) } }
             @for vote in &gate.votes { dt { "vote" } dd { (timed(vote)) } }
         }
     }

@@ -10,12 +10,13 @@ use super::run_sections::is_running;
 use crate::app::App;
 use crate::caller::{Caller, Role, Scope};
 use crate::team::OpenQuestion;
+use refloat_base::secret::Redacted;
 use refloat_base::words::count;
-use refloat_event::{Event, EventKind, Note};
+use refloat_event::{Event, EventKind, Note, Phase, Question};
 use refloat_exec::Expects;
 use refloat_journal::Listed;
 use refloat_report::Report;
-use refloat_report::html::{badge, text};
+use refloat_report::html::{badge, markdown, text};
 use refloat_view::Mark;
 
 /// The state of a run that its controls depend on.
@@ -25,8 +26,8 @@ pub(super) struct Status {
     pub question: Option<OpenQuestion>,
     /// Whether the last question is an `ask`, which takes a value and no fixed word.
     asks_value: bool,
-    /// The runbook's notes since the last answer to the same step, such as why it was refused.
-    remarks: Vec<String>,
+    /// The last question, below what the runbook says about it.
+    words: Markup,
     /// A secret was given, and the next may be asked for. Its form stays, so that nobody's typing is lost.
     next_round: Option<OpenQuestion>,
     /// Whether a server takes the answer, and not a terminal.
@@ -38,13 +39,12 @@ pub(super) struct Status {
 impl Status {
     pub fn of(app: &App, run: &Report<'_>) -> Self {
         let listed = Listed::of(run.state);
-        let (scope, remarks) = (app.scope(&listed), Vec::new());
         let mut status = Self {
-            scope,
+            scope: app.scope(&listed),
             listed,
             question: None,
             asks_value: false,
-            remarks,
+            words: html! {},
             next_round: None,
             served: false,
             approval: None,
@@ -54,7 +54,7 @@ impl Status {
             status.question = OpenQuestion::of(run.state);
             if let Some(asked) = run.state.questions().last() {
                 status.asks_value = run.state.header().planned(&asked.step).is_some_and(|step| step.action == "ask");
-                status.remarks = remarks_since_answer(run.events, &asked.step);
+                status.words = words(run, asked);
                 let goes_on = status.question.is_none() && asked.sensitive && run.state.asks_in_rounds(asked);
                 status.next_round = goes_on.then(|| OpenQuestion::new(run.state.asked(), asked));
             }
@@ -91,8 +91,7 @@ impl Status {
                         h2 { (badge(Mark::Ask, if self.question.is_some() { "Waiting for an answer" } else { "Trying an answer" })) }
                     }
                     div {
-                        div.remarks { @for remark in &self.remarks { p.error { (text(remark)) } } }
-                        p.lines { (text(&asked.message)) }
+                        (self.words)
                         (self.answer(asked, caller, typed))
                     }
                 }
@@ -181,16 +180,47 @@ impl Status {
     }
 }
 
-/// The runbook's notes between the last answer and now, if that answer was to this step.
-fn remarks_since_answer(events: &[Event], step: &str) -> Vec<String> {
-    let mut remarks = Vec::new();
-    for event in events.iter().rev() {
-        match &event.kind {
-            EventKind::Noted { by: None, note: Some(Note::Plain), text, .. } => remarks.insert(0, text.to_string()),
-            EventKind::Answered { step: answered, .. } if answered == step => return remarks,
-            EventKind::Answered { .. } => break,
-            _ => {}
+/// A question, with the notes and the `why` that lead to it.
+fn words(run: &Report<'_>, asked: &Question) -> Markup {
+    let remarks = remarks_since_answer(run.events, &asked.step);
+    let why = run.state.step(&asked.step, Phase::Apply).and_then(|step| step.why.as_ref());
+    html! {
+        div.remarks {
+            @for remark in &remarks { div.error { (remark) } }
+            @if remarks.is_empty() { @for note in notes_before_question(run.events) { (note) } }
+            @if let Some(why) = why { p.meta { (markdown::inline(why.as_str())) } }
         }
+        (message(&asked.message, &asked.markdown))
     }
-    Vec::new()
+}
+
+fn message(whole: &Redacted, parts: &[Redacted]) -> Markup {
+    markdown::message(whole.as_str(), &parts.iter().map(ToString::to_string).collect::<Vec<_>>())
+}
+
+fn note(event: &Event) -> Option<Markup> {
+    let EventKind::Noted { step: Some(_), by: None, note: Some(Note::Plain), text, markdown } = &event.kind else {
+        return None;
+    };
+    Some(message(text, markdown))
+}
+
+/// The runbook's notes between the last answer and now, if that answer was to this step. They say why it was refused.
+fn remarks_since_answer(events: &[Event], step: &str) -> Vec<Markup> {
+    let last = events.iter().rposition(|event| matches!(event.kind, EventKind::Answered { .. }));
+    let since = last.map_or(&[][..], |last| &events[last..]);
+    match since.first().map(|event| &event.kind) {
+        Some(EventKind::Answered { step: answered, .. }) if answered == step => since.iter().filter_map(note).collect(),
+        _ => Vec::new(),
+    }
+}
+
+/// The notes before the last question, back to the last step that did something else.
+fn notes_before_question(events: &[Event]) -> impl Iterator<Item = Markup> {
+    let asked = events.iter().rposition(|event| matches!(event.kind, EventKind::Asked { .. })).unwrap_or_default();
+    let is_quiet = |event: &&Event| {
+        matches!(event.kind, EventKind::Noted { .. } | EventKind::StepOpened { .. } | EventKind::StepClosed { .. })
+    };
+    let quiet = events[..asked].iter().rev().take_while(is_quiet).count();
+    events[asked - quiet..asked].iter().filter_map(note)
 }

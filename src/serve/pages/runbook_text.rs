@@ -4,22 +4,22 @@ use maud::{Markup, html};
 
 use super::parts::prose;
 use refloat_base::words::count;
-use refloat_report::html::{section, text};
-use refloat_report::{paragraphs, runbook_sections};
+use refloat_report::html::{markdown, section, text};
+use refloat_report::runbook_sections;
 use refloat_view::{Line, RunbookView, StepView, is_group};
 
 /// Its purpose, its length and its irreversible steps.
 pub(super) fn summary(view: &RunbookView) -> Markup {
-    let about = paragraphs(view.description.as_deref().unwrap_or_default());
+    let about = markdown::blocks(view.description.as_deref().unwrap_or_default());
     let mut size = vec![count(counted(&view.steps), "step")];
     size.extend((!view.people.is_empty()).then(|| count(view.people.len(), "question")));
     let for_good = view.reach.for_good_words.len();
     size.extend((for_good > 0).then(|| format!("{} that cannot be undone", count(for_good, "change"))));
     size.extend((!view.reach.no_return_words.is_empty()).then(|| "a point of no return".to_owned()));
     let body = html! {
-        @if let Some(first) = about.first() { p { (prose(first)) } }
+        @if let Some(first) = about.first() { div.markdown { (first) } }
         p.meta { (size.join(" · ")) }
-        @if about.len() > 1 { details.more { summary { "More" } @for words in &about[1..] { p { (prose(words)) } } } }
+        @if about.len() > 1 { details.more { summary { "More" } div.markdown { @for block in &about[1..] { (block) } } } }
     };
     section("about", "Summary", &body)
 }
@@ -62,7 +62,7 @@ fn name(step: &StepView) -> Markup {
 }
 
 fn work(step: &StepView) -> Markup {
-    html! { div.meta { @if let Some(why) = &step.why { p { "Why: " (prose(why)) } } (lines(&step.lines)) } }
+    html! { div.meta { @if let Some(why) = &step.why { p { "Why: " (markdown::inline(why)) } } (lines(&step.lines)) } }
 }
 
 fn lines(all: &[Line]) -> Markup {

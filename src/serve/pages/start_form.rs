@@ -8,7 +8,7 @@ use super::layout::post;
 use crate::caller::{Role, Scope};
 use crate::team::{KnownHost, ParamField, RunbookDetails, Subject};
 use refloat_plan::listed;
-use refloat_report::html::text;
+use refloat_report::html::{markdown, text};
 use refloat_view::{EMPTY_FIELD, PARAM_FIELD, start_path};
 
 /// With more params than this, those that need no value are folded.
@@ -98,7 +98,7 @@ fn param(field: &ParamField, value: Option<&String>, hosts: &[KnownHost]) -> Mar
             @if input.is_empty { (input.nothing("Leave it empty")) }
         }
         p.hint id=(input.hint) {
-            @if let Some(description) = &field.description { (text(description)) br; }
+            @if let Some(description) = &field.description { (markdown::inline(description)) br; }
             @if hosts.is_empty() {
                 "Expects " (text(&field.expects))
                 @if let Some(example) = &field.example { ", such as " code { (text(example)) } }

@@ -97,7 +97,13 @@ pub fn resumed() -> Resumed {
 }
 
 pub fn note(words: &str) -> Vec<EventKind> {
-    vec![EventKind::Noted { step: None, by: Some("ada".into()), text: text(words), note: Some(Note::Plain) }]
+    vec![EventKind::Noted {
+        step: None,
+        by: Some("ada".into()),
+        text: text(words),
+        note: Some(Note::Plain),
+        markdown: Vec::new(),
+    }]
 }
 
 pub fn closed(verdict: Verdict) -> Vec<EventKind> {
