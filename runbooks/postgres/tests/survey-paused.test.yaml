@@ -54,7 +54,12 @@ cases:
         state: outage
         causes: { manager_paused: "*Do not resume*only db-1 has*postgres/patroni-start*" }
         patroni: { to_start: [ db-1 ] }
+        start_loses: []
         ways: { patroni_start: { recommended: true }, patroni_failover: { recommended: false } }
+
+  - name: a standby that cannot be reached may have been promoted
+    world: { db-3: { unreachable: true } }
+    expect: { outcome: ok, outputs: { start_loses: [ db-3 ], ways: { patroni_start: { recommended: true } } } }
 
   - name: the primary cannot be reached
     world: { db-1: { unreachable: true } }

@@ -248,10 +248,7 @@ impl World<'_> {
                 // a standby that cannot stream keeps its data, and the diagnosis names it
                 for n in losers(disk(head)).into_iter().filter(|n| !view.uncompared.has(&servers[*n])) {
                     rule("a start asks before a loss", names(&found.question, n));
-                    rule(
-                        "a start tells of a known loss",
-                        self.now[n] >= Now::Silent || advice.start_loses.has(&servers[n]),
-                    );
+                    rule("a start tells of a loss", advice.start_loses.has(&servers[n]));
                 }
             }
         }

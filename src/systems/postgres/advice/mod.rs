@@ -101,7 +101,9 @@ pub fn advise<'a>(view: &View<'a>) -> Advice<'a> {
     let unmarked = failing.but(&[&view.ask_head]);
     advice.own_writes = view.own_writes.and(&[damaged, &view.outrun, &unmarked]).has(to_rebuild.one());
     advice.new_copy = failing.has(to_rebuild.one());
-    advice.start_loses = rivals.and(&[&view.unproven]).that(|_| rests);
+    // a server that cannot be read may have been promoted since the primary stopped
+    let would_start = rests || view.managed.has(head) && !head.running;
+    advice.start_loses = rivals.and(&[&view.unproven, silent, unknown, damaged]).that(|_| would_start);
     let must_rest = rests && (head.disk_read_only || fed.some() || rivals.any(|it| it.role == Role::Primary));
     if may_act && view.head.some() && writers.0.len() < 2 && !(ahead.some() || head.disk_full || must_rest || stuck) {
         advice.to_start = view.stopped.clone();
