@@ -162,7 +162,9 @@ impl Fences {
         let Some(note @ Note { run, .. }) = latest(servers) else { return Self { waiting, ..Self::default() } };
         let is_open = |it: &RaftServer<D>| matches!(it.given_up.settled_by, Some(Ok(None) | Err(_)));
         let survivors: Vec<_> = servers.iter().filter(|it| in_force(it).is_some_and(|own| own.run == *run)).collect();
-        let members: Vec<_> = survivors.iter().flat_map(|it| &it.log.servers).collect();
+        // a new leader adds the lost servers again, without a vote, if its gossip still has them
+        let listed = survivors.iter().flat_map(|it| &it.log.servers);
+        let members: Vec<_> = listed.filter(|it| it.voter || !note.lost.contains(&it.id)).collect();
         let is_member = |it: &RaftServer<D>| members.iter().any(|member| member.address == it.rpc_address);
         let away =
             those(servers, |it| !it.is_up && !is_member(it)).only_if(!members.is_empty() && !note.lost.is_empty());

@@ -125,6 +125,20 @@ fn silent_lost_server_is_kept_away() {
 }
 
 #[test]
+fn lost_server_that_the_leader_lists_again_is_kept_away() {
+    let (mut recording, lost) = noted("consul");
+    assert_eq!(fences(&recording.clone().silent(&lost).survey())["keep_away"], Json::Null, "it has a vote");
+    for host in recording.hosts() {
+        recording = recording.change(&host, "raft.sh", |it| {
+            it["stdout"] = it["stdout"].as_str().unwrap().replace("Voter ID:ea90", "Nonvoter ID:ea90").into();
+        });
+    }
+    let found = recording.silent(&lost).survey();
+    let message = found["messages"]["silent"].as_str().unwrap();
+    assert!(message.contains("Before you power on consul-2") && !message.contains("loses nothing"), "{message}");
+}
+
+#[test]
 fn forced_quorum_says_how_to_keep_the_lost_away() {
     let advice = |system: &str, name: &str, way: &str, at: &str| {
         let recording = Recording::of(system, name);
