@@ -414,7 +414,7 @@ cases:
           wal.sh: *timeline-1-to-90-commit-80
           login.sh upstream: { stdout: "name=s\nupstream=db-1" }
       db-3: { commands: { files.sh: *stopped-primary, wal.sh: *timeline-2-to-65-commit-62 } }
-    expect: { outcome: ok, outputs: { to_start: [ db-3 ], start_loses: [ db-2 ] } }
+    expect: { outcome: ok, outputs: { to_start: [ db-3 ], start_loses: [ db-2, db-1 ] } }
 
   - name: a standby has the later timeline of a silent server, which may have commits
     world:
