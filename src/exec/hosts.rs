@@ -18,7 +18,7 @@ use refloat_event::{EventKind, Mode, Note, RunState};
 use refloat_inventory::{Host, HostName, Via};
 use refloat_journal::{JournalError, RunLog};
 use refloat_plan::Plan;
-use refloat_runbook::Risk;
+use refloat_runbook::Body;
 use refloat_transport::destination::Destination;
 use refloat_transport::recording_link::recording;
 use refloat_transport::silences::Silences;
@@ -105,6 +105,11 @@ impl Hosts {
     }
 }
 
+/// Whether a run of this plan can have a lock or records on its hosts. Only an action takes those.
+pub(super) fn may_lock(plan: &Plan) -> bool {
+    plan.runbook.all_steps().iter().any(|step| matches!(step.body, Body::Action(_)))
+}
+
 /// Builds the ticket with which this process locks hosts.
 pub(super) fn ticket(state: &RunState, over: Option<&RunId>) -> Ticket {
     let header = state.header();
@@ -128,7 +133,7 @@ pub(super) async fn connect(
     let (hear, inventory) = (super::recorder::hear(log), &plan.inventory);
     // a dry run shares its connections with the checks and runs of other runbooks
     let is_dry = log.with_state(|state| state.header().mode == Mode::Check);
-    let only_reads = !is_dry && plan.runbook.risk.value == Risk::ReadOnly;
+    let only_reads = !is_dry && !may_lock(plan);
     log.activity().send_modify(|activity| activity.connecting = hosts.iter().map(ToString::to_string).collect());
     let ssh_ports: BTreeSet<u16> = inventory.hosts().filter_map(|host| host.port.or(host.connect.port)).collect();
     let mut waiting: FuturesUnordered<_> = hosts

@@ -122,7 +122,7 @@ pub struct Connect {
     pub shell: Option<String>,
     /// Settings for becoming another user.
     pub privilege: Privilege,
-    /// Whether the run changes nothing, so that the runner need not look for room for its records.
+    /// Whether the run takes no lock and claims nothing, so that the runner needs no room for records.
     pub only_reads: bool,
 }
 

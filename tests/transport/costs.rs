@@ -18,8 +18,7 @@ fn project(sshd: &Sshd, hosts: usize, steps: &str) -> TestEnv {
     }
     env.write("inventory.yaml", &inventory);
     let steps = steps.replace("HOME", &sshd.path("home").display().to_string());
-    let risk = if steps.contains("look:") { "read-only" } else { "reversible" };
-    env.write("book.yaml", &format!("runbook: test/costs\nrisk: {risk}\nsteps:\n{steps}"));
+    env.write("book.yaml", &format!("runbook: test/costs\nrisk: reversible\nsteps:\n{steps}"));
     env
 }
 

@@ -7,7 +7,7 @@ use std::sync::atomic::Ordering;
 
 use futures_util::future::join_all;
 
-use crate::hosts::Hosts;
+use crate::hosts::{Hosts, may_lock};
 use crate::operator::prompts::Prompts;
 use crate::preflight::Preflight;
 use crate::walk::halt::{Halt, Stop, StopKind};
@@ -190,8 +190,8 @@ impl HostLocks<'_> {
         let claims = self.settle_record(claims, is_over).await;
         let open: Vec<_> = self.hosts.links.values().filter_map(|link| link.as_ref().ok()).collect();
         // an earlier process may hold the lock, even if this one had nothing left to change
-        for link in &open {
-            link.holds(&self.hosts.ticket.token);
+        if may_lock(self.plan) {
+            open.iter().for_each(|link| link.holds(&self.hosts.ticket.token));
         }
         let told = join_all(open.iter().map(|link| link.finish(claims))).await;
         let missed = open.iter().zip(told).filter(|(link, told)| {
