@@ -9,7 +9,7 @@ use serde::Deserialize;
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::reason::Code;
 use refloat_event::Verdict;
-use refloat_inventory::Inventory;
+use refloat_inventory::{HostName, Inventory};
 use refloat_runbook::Runbook;
 use refloat_template::Value;
 use refloat_text::{self as text, Dur, Sp, Tree};
@@ -175,7 +175,8 @@ impl Expect {
         for step in self.step.iter().chain(lists.into_iter().flatten().flatten()).chain(unknown) {
             super::prepare::step(step, runbook, diags);
         }
-        for host in self.unchanged.iter().chain(self.files.keys()).chain(self.commands.keys()) {
+        let with_commands = self.commands.keys().filter(|host| host.value != HostName::CONTROLLER);
+        for host in self.unchanged.iter().chain(self.files.keys()).chain(with_commands) {
             super::prepare::host(host, inventory, diags);
         }
         for name in self.outputs.keys().filter(|name| !runbook.outputs.contains_key(&name.value)) {

@@ -334,6 +334,10 @@ impl Runner<'_> {
         let _ = std::fs::remove_file(lab.dir().join(inside::RESULT));
         let mut command = process::blocking(&words[0]);
         command.args(&words[1..]).stdout(Stdio::inherit()).stderr(Stdio::inherit());
+        // commands on the controller find the lab as under `lab run`, but `env.NAME` stays the user's variable
+        let drill = refloat_text::read(&selected.file).unwrap_or_default();
+        let variables = lab.env().map_err(|error| error.to_string())?;
+        command.envs(variables.into_iter().filter(|(name, _)| !drill.contains(&format!("env.{name}"))));
         // the lab's network has no route to the store
         command.env_remove(env::STORE);
         let relay = location.store.as_deref().map(Relay::start).transpose().map_err(|error| error.to_string())?;
