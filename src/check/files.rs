@@ -8,13 +8,14 @@ use refloat_inventory::Inventory;
 use refloat_project::{self as project, FileKind, Listed};
 use refloat_text as text;
 
-/// The files to check. Without an argument, they are those of the libraries, and of the folder `runbooks` or else the built-in ones.
+/// The files to check. Without an argument, they are those of the libraries, and of the folder `runbooks` or else the built-in ones
+/// but for the examples.
 pub fn runbooks(named: &[PathBuf], params: &[(String, String)], diags: &Diagnostics) -> Vec<PathBuf> {
     if named.is_empty() {
         return if has_own() {
             project::files_of(FileKind::Runbook, &[], diags)
         } else {
-            usable(project::catalog(), params)
+            usable(project::catalog().into_iter().filter(|one| !project::is_example(&one.file)).collect(), params)
         };
     }
     let files = named.iter().flat_map(|one| match area(one) {
@@ -50,7 +51,7 @@ fn area(named: &Path) -> Option<Vec<Listed>> {
     if named.exists() || text::is_file(&project::find(named, ".yaml")) {
         return None;
     }
-    let all = project::area(named.to_str()?);
+    let all: Vec<Listed> = project::area_files(named.to_str()?).into_iter().map(Listed::read).collect();
     (!all.is_empty()).then_some(all)
 }
 

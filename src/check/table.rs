@@ -147,6 +147,10 @@ impl Table {
                 dropped.left_out.push((name, row.reason.clone().unwrap_or_default()));
                 continue;
             }
+            if project::is_example(&last.file) {
+                dropped.left_out.push((name, "it is an example; name it, or copy it".to_owned()));
+                continue;
+            }
             let why =
                 if text::is_file(&last.file) { "the inventory has no servers for it" } else { "its file is gone" };
             let why = format!("is no longer checked: {why}");

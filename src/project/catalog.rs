@@ -10,6 +10,9 @@ use refloat_base::span::{Sources, Span};
 use refloat_runbook::{self as runbook, Runbook};
 use refloat_text::{self as text, built_in};
 
+/// The areas of the built-in runbooks that only teach. They lack the safety of a recovery, and escape the rules for its area.
+const EXAMPLES: [&str; 2] = ["examples", "web"];
+
 /// A runbook that can be run by its name.
 pub struct Listed {
     pub file: PathBuf,
@@ -55,6 +58,11 @@ pub fn built_in_files() -> impl Iterator<Item = PathBuf> {
     built_in::texts().into_iter().filter(|file| FileKind::of(file) == FileKind::Runbook)
 }
 
+/// Whether a file is a built-in example, which is checked and served only if it is named. A copy is none.
+pub fn is_example(file: &Path) -> bool {
+    built_in::is_below(file) && EXAMPLES.iter().any(|area| is_in_area(&runbook_name(file), area))
+}
+
 /// Those of the folder `runbooks` and of the libraries, and the built-in ones whose names are free, by name.
 pub fn catalog() -> Vec<Listed> {
     catalog_of(|_| true, &[])
@@ -65,11 +73,13 @@ pub fn area(area: &str) -> Vec<Listed> {
     catalog_of(|name| is_in_area(name, area), &[])
 }
 
-/// The files of an area, none of which is parsed.
+/// The files that the name of an area stands for, none of which is parsed. They are examples only if it has no others.
 pub fn area_files(area: &str) -> Vec<PathBuf> {
     let files = built_in_files().chain(files_of(FileKind::Runbook, &[], &Diagnostics::new()));
     let named = files.map(|file| (runbook_name(&file), file)).filter(|(name, _)| is_in_area(name, area));
-    named.collect::<BTreeMap<_, _>>().into_values().collect()
+    let (examples, others): (Vec<_>, Vec<_>) =
+        named.collect::<BTreeMap<_, _>>().into_values().partition(|file| is_example(file));
+    if others.is_empty() { examples } else { others }
 }
 
 /// The catalog without the built-in runbooks of areas whose survey does not apply, if that of another area does.

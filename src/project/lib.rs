@@ -18,8 +18,8 @@ mod typed_paths;
 
 pub use applicable::{left_out, param_for, unmet};
 pub use catalog::{
-    COPY_OF, Listed, area, area_files, built_in, built_in_digest, built_in_files, catalog, catalog_for, is_in_area,
-    secret_vars, warn_of_old_copy,
+    COPY_OF, Listed, area, area_files, built_in, built_in_digest, built_in_files, catalog, catalog_for, is_example,
+    is_in_area, secret_vars, warn_of_old_copy,
 };
 pub use files::{
     FileKind, built_in_kit, built_in_runbook, companion, files, files_of, find, find_kit, find_runbook, flat, kits,

@@ -19,9 +19,6 @@ use refloat_text::{self as text, built_in};
 /// A runbook is reread after this time anyway: a new template may have replaced a built-in one.
 const TRUSTED: Duration = Duration::from_mins(1);
 
-/// The areas of the built-in runbooks that only teach. They lack the safety of a recovery, and escape the rules for its area.
-const EXAMPLES: [&str; 2] = ["examples", "web"];
-
 /// A runbook, valid or not.
 #[derive(Clone, Debug)]
 pub struct Entry {
@@ -83,7 +80,7 @@ pub fn entries(named: &[PathBuf]) -> Vec<Entry> {
 /// By default those of the libraries and of the folder `runbooks`, or if that has none, the built-in ones but for the examples.
 fn files(named: &[PathBuf]) -> Vec<PathBuf> {
     static BUILT_IN: LazyLock<Vec<PathBuf>> =
-        LazyLock::new(|| project::built_in_files().filter(|file| !is_example(file)).collect());
+        LazyLock::new(|| project::built_in_files().filter(|file| !project::is_example(file)).collect());
     let files = project::files_of(FileKind::Runbook, named, &Diagnostics::new());
     if named.is_empty() && !project::has_own_runbooks() {
         let taken: Vec<String> = files.iter().map(|file| project::runbook_name(file)).collect();
@@ -96,14 +93,7 @@ fn files(named: &[PathBuf]) -> Vec<PathBuf> {
 /// The runbooks of an area, such as `consul`. A file, folder or runbook of that name comes first.
 pub(super) fn of_area(named: &Path) -> Option<Vec<PathBuf>> {
     let is_free = !named.exists() && !text::is_file(&project::find(named, ".yaml"));
-    let files = project::area_files(named.to_str().filter(|_| is_free)?);
-    // a team that names an area of its own does not mean the examples in it
-    let (examples, others) = files.into_iter().partition(|file| is_example(file));
-    [others, examples].into_iter().find(|files: &Vec<PathBuf>| !files.is_empty())
-}
-
-fn is_example(file: &Path) -> bool {
-    built_in::is_below(file) && EXAMPLES.contains(&area(&project::runbook_name(file)))
+    Some(project::area_files(named.to_str().filter(|_| is_free)?)).filter(|files| !files.is_empty())
 }
 
 fn by_name(mut all: Vec<Entry>) -> Vec<Entry> {
