@@ -9,6 +9,7 @@ mod complete;
 mod diagnose;
 mod diagnose_hosts;
 pub mod duty;
+mod examples;
 mod give_up;
 pub mod help;
 mod hooks;

@@ -84,7 +84,7 @@ fn the_readme_recovers_a_cluster() {
 #[ignore = "needs a lab"]
 fn the_first_runbook_is_written_checked_run_and_drilled() {
     if web() {
-        succeeds("docs/getting-started.md", 10);
+        succeeds("docs/getting-started.md", 16);
     }
 }
 

@@ -27,11 +27,12 @@ first-check         tests first-check
 needs               tests needs
 false-alarms        python3 -B tests/scripts/false_alarms.py
 pager               python3 -B tests/scripts/pager.py "$REFLOAT_BIN"
-drills-consul-1     drills 1 4 consul examples
-drills-consul-2     drills 2 4 consul examples
-drills-consul-3     drills 3 4 consul examples
-drills-consul-4     drills 4 4 consul examples
+drills-consul-1     drills 1 4 consul
+drills-consul-2     drills 2 4 consul
+drills-consul-3     drills 3 4 consul
+drills-consul-4     drills 4 4 consul
 drills-etcd         drills 1 1 etcd
+drills-examples     tests examples; drills 1 1 examples
 drills-nomad        drills 1 1 nomad
 drills-postgres     drills 1 1 postgres
 drills-vault        drills 1 1 vault
@@ -68,6 +69,7 @@ programs() { # PIECE
     case $1 in
         hosts) set -- openssh uutils sudo-rs-0.2.8 sudo-rs-0.2.15 ;;
         pods-*) set -- kubernetes etcd-3.5 vault-2.0 ;;
+        drills-examples) set -- kubernetes etcd-3.5 terraform ;;
         first-check) set -- etcd-3.5 nomad vault-2.0 postgresql-18 ;;
         recoveries | sittings | needs | drifts-others | false-alarms) set -- etcd-3.5 nomad vault-2.0 ;;
         *-etcd | judge-*) set -- etcd-3.5 ;;

@@ -54,6 +54,7 @@ obtain() { # NAME
         etcd-3.5) debian "$1" etcd trixie etcd-server etcd-client ;;
         nomad) conda nomad nomad nomad=1.11 ;;
         postgresql-18) conda "$1" postgres postgresql=18 ;;
+        terraform) conda terraform terraform terraform ;;
         vault-*) conda "$1" vault "vault=${1#vault-}" ;;
         # an sshd that bans
         openssh) conda openssh sshd 'openssh>=10.1' ;;
@@ -72,11 +73,11 @@ obtain() { # NAME
 mkdir -p $programs /var/empty
 # sudo-rs from before and after `sudo -n` stopped counting as a failed login
 [ $# != 0 ] || set -- kubernetes etcd-3.4 etcd-3.5 nomad postgresql-18 vault-1.21 vault-2.0 openssh uutils \
-    sudo-rs-0.2.8 sudo-rs-0.2.15
+    sudo-rs-0.2.8 sudo-rs-0.2.15 terraform
 for each; do obtain "$each"; done
 
 cat <<END
-export PATH="$programs/etcd-3.5/bin:$programs/nomad/bin:$programs/vault-2.0/bin:$programs/kubernetes/bin:\$PATH"
+export PATH="$programs/etcd-3.5/bin:$programs/nomad/bin:$programs/vault-2.0/bin:$programs/kubernetes/bin:$programs/terraform/bin:\$PATH"
 export OLDER_PROGRAMS=$programs/etcd-3.4/bin:$programs/vault-1.21/bin
 export OPENSSH=$programs/openssh/bin UUTILS=$programs/uutils/bin
 export SUDO_RS_OLD=$programs/sudo-rs-0.2.8/bin/sudo SUDO_RS=$programs/sudo-rs-0.2.15/bin/sudo

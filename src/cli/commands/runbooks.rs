@@ -14,6 +14,7 @@ use refloat_base::diag::Diagnostics;
 use refloat_base::exit::Exit;
 use refloat_base::nearest::nearest;
 use refloat_base::span::Sources;
+use refloat_base::words::last_segment;
 use refloat_lab::drill::load_drill;
 use refloat_lab::test::load_test;
 use refloat_project::{self as project, COPY_OF, FileKind, Listed};
@@ -43,6 +44,9 @@ pub struct CopyArgs {
     /// Name of the runbook.
     #[arg(value_name = "NAME")]
     pub name: String,
+    /// Name for the copy of an example, as AREA/NAME.
+    #[arg(value_name = "NEW_NAME", value_parser = super::new::name)]
+    pub new_name: Option<String>,
     /// Folder to create `runbooks` and `templates` in.
     #[arg(long, value_name = "FOLDER", default_value = ".")]
     pub to: PathBuf,
@@ -110,6 +114,7 @@ fn list(with_inner: bool, common: &Common) -> Exit {
         }
     }
     outln!("\nDescribe one: refloat show NAME\nCopy a built-in one to change it: refloat runbooks copy NAME");
+    outln!("Start your own from an example: refloat runbooks copy examples/disk-full host/disk-full");
     if !with_inner {
         outln!("With surveys and other inner runbooks: refloat runbooks --all");
     }
@@ -121,21 +126,35 @@ fn copy(args: &CopyArgs, common: &Common) -> Result<Exit, Exit> {
     let runbook = project::built_in_runbook(name);
     let Some(digest) = project::built_in_digest(name) else {
         let all: Vec<String> = project::built_in().map(|one| one.name()).collect();
-        let near = nearest(name, all.iter().map(String::as_str));
+        let in_any_area = all.iter().map(String::as_str).find(|own| last_segment(own) == last_segment(name));
+        let near = nearest(name, all.iter().map(String::as_str)).or(in_any_area);
         let near = near.map(|near| format!(" did you mean {near}?")).unwrap_or_default();
         print::error(format!("no built-in runbook {name};{near} list them with `refloat runbooks`"));
         return Err(Exit::Usage);
     };
+    let new_name = args.new_name.as_deref().unwrap_or(name);
+    if new_name != name && !project::is_example(&runbook) {
+        print::error(format!("{name} is no example: its copy keeps the name, and takes its place"));
+        return Err(Exit::Usage);
+    }
+    if new_name != name && built_in::get(&project::built_in_runbook(new_name)).is_some() {
+        print::error(format!("the copy would hide the built-in runbook {new_name}; choose another name"));
+        return Err(Exit::Usage);
+    }
     let mut files: Vec<(PathBuf, Vec<u8>)> = Vec::new();
     for file in project::own_files(&runbook).into_iter().chain(tests_and_drills(name)) {
         // a template that was copied before is found in the working folder
         let inside = file.strip_prefix(built_in::ROOT).unwrap_or(&file);
         let Some(bytes) = built_in::get(&Path::new(built_in::ROOT).join(inside)) else { continue };
-        let mut bytes = bytes.to_vec();
+        let (inside, mut bytes) = if new_name != name && inside.starts_with("runbooks") {
+            renamed(inside, bytes, name, new_name)
+        } else {
+            (inside.to_owned(), bytes.to_vec())
+        };
         if file == runbook {
             bytes.splice(..0, format!("{COPY_OF}{name} {}\n", digest.short()).into_bytes());
         }
-        let to = if args.to == Path::new(".") { inside.to_owned() } else { args.to.join(inside) };
+        let to = if args.to == Path::new(".") { inside } else { args.to.join(inside) };
         // a file of the same name beside the runbooks would hide the new one
         let to = project::flat(&to).filter(|flat| flat.exists()).unwrap_or(to);
         // runbooks share scripts and templates
@@ -146,15 +165,29 @@ fn copy(args: &CopyArgs, common: &Common) -> Result<Exit, Exit> {
     files::create(&files)?;
     let files: Vec<PathBuf> = files.into_iter().map(|(file, _)| file).collect();
     match common.output {
-        Output::Json => print::json(&json!({ "runbook": name, "files": files })),
+        Output::Json => print::json(&json!({ "runbook": new_name, "files": files })),
         Output::Text => {
             for file in &files {
                 outln!("wrote {}", escape(&file.display().to_string()));
             }
-            outln!("refloat now uses your copy in this folder. Test it: refloat test {name}");
+            outln!("refloat now uses your copy in this folder. Test it: refloat test {new_name}");
         }
     }
     Ok(Exit::Ok)
+}
+
+/// The path and the text that an example, its test or its drill has under another name.
+fn renamed(file: &Path, text: &[u8], old: &str, new: &str) -> (PathBuf, Vec<u8>) {
+    let file_name = file.file_name().unwrap_or_default().to_string_lossy();
+    let runbook = Path::new("runbooks").join(format!("{new}.yaml"));
+    let path = match file_name.split_once('.') {
+        Some((_, ending)) if ending != "yaml" => {
+            runbook.with_file_name("tests").join(format!("{}.{ending}", last_segment(new)))
+        }
+        _ => runbook,
+    };
+    let text = String::from_utf8_lossy(text).replace(&format!(": {old}\n"), &format!(": {new}\n"));
+    (path, text.into_bytes())
 }
 
 /// The built-in tests and drills of a runbook.

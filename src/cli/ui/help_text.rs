@@ -225,10 +225,11 @@ pub const RUNBOOKS: &str = "\
 Examples:
   refloat runbooks
   refloat runbooks copy consul/quorum-loss
+  refloat runbooks copy examples/disk-full host/disk-full    # all examples: refloat help examples
 
 Exit codes:
   · 0    done
-  · 2    no such runbook
+  · 2    no such runbook, or it cannot have that name
   · 4    a file exists already
   · 6    a file cannot be written";
 

@@ -38,7 +38,7 @@ fn count(runbooks: usize) -> String {
 fn first() -> Vec<Command> {
     [
         ("refloat drill consul/quorum-loss --variant main", "watch it recover a real Consul cluster on this machine"),
-        ("refloat runbooks", "list the built-in runbooks"),
+        ("refloat runbooks", "list the built-in runbooks, and everyday examples to copy"),
         ("refloat new web/restart", "write your own, with a test and a drill"),
     ]
     .map(|(command, what)| (command.to_owned(), what))

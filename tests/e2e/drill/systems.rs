@@ -15,8 +15,8 @@ use crate::support::{TestEnv, tier, until};
 
 /// The folders whose drills other tests run: `project.rs` and `web.rs`.
 const DRILLED_ELSEWHERE: [&str; 2] = ["consul", "web"];
-/// A drill has no inventory of pods. `recovery/pods.rs` runs this one on a real Kubernetes.
-const RUN_IN_PODS: &str = "consul/kubernetes-quorum-loss";
+/// A drill has no inventory of pods, and no terminal. `recovery/pods.rs` and `cli/examples.rs` run these on the real programs.
+const RUN_BY_TESTS: [&str; 2] = ["consul/kubernetes-quorum-loss", "examples/replace-resource"];
 
 fn yaml(file: &Path) -> Value {
     serde_yaml::from_str(&fs::read_to_string(file).unwrap_or_default()).unwrap_or_default()
@@ -48,7 +48,7 @@ fn undrilled(runbooks: &Path) -> Vec<String> {
             let drill = yaml(&file);
             let is_real = drill["lab"]["kit"].as_str().is_some_and(|kit| kit != "bare");
             let recovers = drill["runbook"] == *name && drill["expect"]["outcome"] == "ok";
-            if !(is_run && is_real && recovers || name == RUN_IN_PODS) {
+            if !(is_run && is_real && recovers || RUN_BY_TESTS.contains(&name.as_str())) {
                 found.push(name);
             }
         }

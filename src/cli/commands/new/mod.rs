@@ -196,7 +196,7 @@ fn pattern(text: &str) -> Result<Pattern, String> {
     Pattern::from_str(text, true).map_err(|_| format!("there is no pattern `{text}`"))
 }
 
-fn name(text: &str) -> Result<String, String> {
+pub(super) fn name(text: &str) -> Result<String, String> {
     if text.split('/').all(is_kebab) {
         return Ok(text.to_owned());
     }
