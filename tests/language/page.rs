@@ -225,6 +225,7 @@ fn commands_in_sentences_are_found() {
     }
     for page in [
         "Never run `rm -r /srv`, `rm -r /var` or the like.",
+        "It is lost. Executing `terraform state rm web`, as some do, removes it.",
         "Stop it, but do not run `kill -9 1`.",
         "`kubectl` reads `/usr/lib/a.conf`, where `max = 3`, and logs `connection refused`.",
         "# A\n## Possible cause\n\nSomebody ran `kubectl delete ns web`.\n## Fix\nWait.",
@@ -262,6 +263,21 @@ fn value_that_a_step_finds_is_asked_for() {
         yaml.contains("logs {{outputs.which-pod.answer}}") && yaml.contains("<pod> in {{params.namespace}}"),
         "{yaml}"
     );
+}
+
+#[test]
+fn described_value_has_the_name_of_its_variable() {
+    assert_eq!(
+        params("```sh\nFROM='<a queue, see below>'\nTO=<a queue, see below>\nweb move $FROM $TO\n```"),
+        ["from", "to"]
+    );
+}
+
+#[test]
+fn note_has_only_its_own_words_and_links() {
+    let page = "1. Look:\n\n    ```\n    df -h\n    ```\n\n    See [it].\n\n2. Wait.\n\n[it]: https://a.example\n[b]: https://b.example\n";
+    let note = "note: |\n      See [it].\n\n      2. Wait.\n\n      [it]: https://a.example\n\n#";
+    assert!(yaml(page).contains(note), "{}", yaml(page));
 }
 
 #[test]
@@ -351,6 +367,7 @@ gcloud compute instances delete list
 ./cat a
 PATH=. ls
 ping web
+id=$(docker ps -q)
 while true; do ls; done
 psql -c "select * from jobs where id = '<id>'""#;
 

@@ -32,6 +32,7 @@ fn library_hides_no_built_in_runbook() {
     fs::remove_dir_all(team.path("runbooks")).expect("removed");
     team.write("refloat.yaml", "libraries: shared\n");
     team.write("shared/common/note.yaml", SHARED);
+    team.write("shared/db/note.yaml", &SHARED.replace("common", "db"));
     let listed = team.serve(&[]).get("ada", "/runbooks").body;
     assert!(listed.contains("common/note") && listed.contains("consul/quorum-loss"), "{listed}");
 }

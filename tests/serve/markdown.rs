@@ -26,7 +26,7 @@ fn value_stays_text_everywhere() {
         ("Type `rm @@`", "<p>Type <code>rm @@</code></p>"),
         ("```sh\nrm @@\n```", "<pre><code>rm @@</code></pre>"),
         ("- @@\n- two", "<ul><li>@@</li><li>two</li></ul>"),
-        ("[@@](https://wiki.example/a)", "<p><a href=\"https://wiki.example/a\">@@</a></p>"),
+        ("[a @@](https://wiki.example/a)", "<p><a href=\"https://wiki.example/a\">a @@</a></p>"),
         ("[open](@@)", "<p>open (@@)</p>"),
         ("[open](https://@@/a)", "<p>open (https://@@/a)</p>"),
         ("[open](https://wiki.example@@)", "<p>open (https://wiki.example@@)</p>"),

@@ -5,6 +5,7 @@ use std::sync::LazyLock;
 use regex::Regex;
 
 use super::outline::has_word;
+use super::reading::{Effect, effect};
 use refloat_template::{SessionLine, has_known_program, is_command, is_for_another_program, session};
 
 /// Languages of blocks that are scripts.
@@ -72,7 +73,10 @@ impl Commands {
             "" => is_told && has_known_program(program),
             _ => is_told || has_known_program(program) || arguments.split(' ').any(|word| word.starts_with('-')),
         };
-        (is_meant && !warns).then_some(Self { is_in_sentence: true, ..commands })
+        // "Running `rm` removes it" explains
+        let explains =
+            ["executing", "running"].contains(&start.trim_end()) && effect(&commands.script) != Effect::Reads;
+        (is_meant && !warns && !explains).then_some(Self { is_in_sentence: true, ..commands })
     }
 
     /// The commands in text without backticks: in quotes after a word such as "run", or as all of an item.
@@ -108,7 +112,7 @@ fn bare(line: &str) -> &str {
 
 fn is_sentence(line: &str) -> bool {
     let is_prose =
-        |word: &str| ["an", "are", "be", "is", "should", "that", "the", "this", "will", "your"].contains(&word);
+        |word: &str| ["an", "are", "be", "is", "of", "should", "that", "the", "this", "will", "your"].contains(&word);
     !line.starts_with("echo ") && bare(line).split(' ').any(is_prose)
 }
 

@@ -99,7 +99,8 @@ fn families(sections: &[Section]) -> Vec<&[Section]> {
 /// A section as a part of the description.
 fn described(section: &Section) -> String {
     let prose = section.blocks.iter().filter_map(Block::prose).collect::<Vec<_>>().join("\n\n");
-    let gap = if prose.starts_with(char::is_alphabetic) { " " } else { "\n\n" };
+    let is_block = is_item(&prose) || ["```", "~~~", ">", "|", " "].iter().any(|start| prose.starts_with(start));
+    let gap = if is_block { "\n\n" } else { " " };
     format!("{}:{gap}{prose}", section.title.trim_end_matches(':')).trim_end().to_owned()
 }
 

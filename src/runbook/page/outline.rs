@@ -186,6 +186,9 @@ impl<'a> Cutter<'a> {
     fn cut(&mut self, at: &Range<usize>) {
         let mut prose = tidy(&self.page[self.done..at.start.max(self.done)]);
         self.done = at.end.max(self.done);
+        let targets_at_end = prose.lines().rev().take_while(|line| line.is_empty() || is_link_target(line));
+        let words = prose.len().saturating_sub(targets_at_end.map(|line| line.len() + 1).sum());
+        self.asides.extend(Some(prose.split_off(words)).filter(|targets| !targets.is_empty()));
         // a step is shown alone, so it needs the targets of its links
         let links = self.links.drain(..self.links.partition_point(|(start, _)| *start < at.start));
         let targets: IndexSet<String> = links.map(|(_, target)| target).take(100).collect();
@@ -296,7 +299,11 @@ fn tidy(text: &str) -> String {
     let says_something = |line: &&str| line.contains(|c: char| !c.is_whitespace() && !">-*_".contains(c));
     let mut lines: Vec<&str> = text.lines().map(str::trim_end).skip_while(|line| !says_something(line)).collect();
     lines.truncate(lines.iter().rposition(says_something).map_or(0, |last| last + 1));
-    unindented(&lines)
+    // the rest of an item would be code
+    let (inside, after) =
+        lines.split_at(lines.iter().take_while(|line| line.is_empty() || line.starts_with(' ')).count());
+    let inside = (!inside.is_empty()).then(|| unindented(inside));
+    inside.iter().map(String::as_str).chain(after.iter().copied()).collect::<Vec<_>>().join("\n")
 }
 
 /// The settings between `---` or `+++` at the top of a page, and the rest of it.

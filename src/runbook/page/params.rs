@@ -129,7 +129,8 @@ impl<'a> Params<'a> {
             let is_marked = line[variable.range.clone()].ends_with('}') || !variable.words.contains(char::is_lowercase);
             is_marked && !self.set.contains(variable.words)
         };
-        let mut found = self.placeholders.in_code(line);
+        let mut found = Vec::from_iter(described_value(line));
+        found.extend(self.placeholders.in_code(line));
         found.extend(double_braces(line).chain(single_braces(line)).chain(dashed_capitals(line)));
         found.extend(variables(line).filter(is_unset));
         apart(found)
@@ -217,6 +218,16 @@ fn single_braces(line: &str) -> impl Iterator<Item = Placeholder<'_>> {
         LazyLock::new(|| Regex::new(r"\{([A-Za-z][A-Za-z0-9_-]{1,63})\}").expect("a valid pattern"));
     let is_code = ["awk", "jq", "yq", "jsonpath", "xargs", "perl", "python"].iter().any(|word| line.contains(word));
     named(&NAME, line, "$%@^{\\").filter(move |_| !is_code)
+}
+
+/// `NAME=<words that describe it>`, for which the variable is the better name.
+fn described_value(line: &str) -> Option<Placeholder<'_>> {
+    static VALUE: LazyLock<Regex> = LazyLock::new(|| {
+        Regex::new(r#"^(?:export )?([A-Za-z][A-Za-z0-9_]*)=['"]?(<(?:[^<> ]+ ){2,20}[^<> ]+>)['"]?$"#)
+            .expect("a valid pattern")
+    });
+    let found = VALUE.captures(line)?;
+    Some(Placeholder { range: found.get(2)?.range(), words: found.get(1)?.as_str() })
 }
 
 /// `[BRANCH-NAME]`, unlike the class `[A-Z]`.

@@ -95,11 +95,16 @@ pub(super) fn effect(template: &str) -> Effect {
     };
     if effects.is_empty() || effects.contains(&Effect::Unknown) || !is_valid() {
         Effect::Unknown
-    } else if effects.contains(&Effect::Reads) {
+    } else if effects.contains(&Effect::Reads) && !code.lines().all(prints_nothing) {
         Effect::Reads
     } else {
         Effect::Prepares
     }
+}
+
+/// Whether a line keeps what it reads in a variable.
+fn prints_nothing(line: &str) -> bool {
+    line.is_empty() || line.split_once("=$(").is_some_and(|(name, rest)| !name.contains(' ') && rest.ends_with(')'))
 }
 
 fn of_call(call: &Call, code: &str) -> Effect {

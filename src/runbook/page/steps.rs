@@ -157,7 +157,8 @@ impl Maker<'_, '_> {
                     order.is_sequence |= prose.lines().any(|line| is_item(line) && line.starts_with(char::is_numeric));
                     match steps.last_mut().map(|last| &mut last.body) {
                         _ if blocks.get(n + 1).and_then(Block::commands).is_some() && leads_in(prose) => {
-                            why = Some(prose.clone());
+                            why =
+                                Some(prose.strip_prefix("- ").or(prose.strip_prefix("* ")).unwrap_or(prose).to_owned());
                         }
                         Some(Body::Note(note)) => note.extend(["\n\n", prose]),
                         _ => steps.push(step(Body::Note(prose.clone()))),
