@@ -7,3 +7,4 @@ mod expressions;
 mod page;
 mod schema;
 mod slips;
+mod tables;

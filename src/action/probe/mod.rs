@@ -13,6 +13,7 @@ pub mod fact;
 mod heard;
 mod http;
 mod model;
+mod pairs;
 mod parse;
 mod path;
 mod port;
@@ -20,7 +21,7 @@ mod process;
 mod read;
 mod readers;
 mod service;
-mod tabular;
+mod table;
 mod valid;
 
 pub use answer::{FOR_AUTHOR, Found, Lack, ProbeError};
@@ -144,8 +145,14 @@ impl Probe {
     }
 
     /// Whether `gather` keeps a value with unknown parts. A fact has its `error` for that.
-    pub fn keeps_unknown(&self) -> bool {
+    fn keeps_unknown(&self) -> bool {
         self.optional || matches!(self.kind, ProbeKind::Fact(_))
+    }
+
+    /// Why `gather` cannot keep a value. A table is kept with its unknown cells, since its other cells are right.
+    pub fn unfit<'v>(&self, value: &'v Value) -> Option<&'v str> {
+        let has_cells = matches!((&self.parse, value), (Some(Parse::Table), Value::List(_) | Value::Map(_)));
+        value.gap()?.reason().filter(|_| !self.keeps_unknown() && !self.in_look && !has_cells).map(AsRef::as_ref)
     }
 
     /// The value that `gather` keeps: `value` if set, else the kind's main field. If an optional probe did not succeed,

@@ -8,7 +8,8 @@ use refloat_base::nearest::nearest;
 use refloat_template::{Value, without_newline};
 use refloat_text::{self as text, Node, Tree};
 
-use super::tabular;
+use super::pairs::pairs;
+use super::table::table;
 
 /// A text is not in the expected format. `found` is its beginning.
 #[derive(Debug, thiserror::Error)]
@@ -117,8 +118,8 @@ impl Parse {
                 .map(|tree| tree.map_or(Value::Null, |tree| Value::from_tree(&tree)))
                 .map_err(|why| syntax("YAML", why.message)),
             Self::Lines => Ok(line.lines().map(Value::str).collect()),
-            Self::Kv => tabular::pairs(line).map_err(|why| syntax("pairs such as `key = value`", why.to_string())),
-            Self::Table => tabular::table(line).map_err(|why| syntax("a table", why.to_string())),
+            Self::Kv => pairs(line).map_err(|why| syntax("pairs such as `key = value`", why.to_string())),
+            Self::Table => table(line).map_err(|why| syntax("a table", why.to_string())),
             Self::Regex(regex) => {
                 let no_match = || ParseError::NoMatch { regex: regex.clone(), found: beginning(line) };
                 let found = regex.captures(text).ok_or_else(no_match)?;

@@ -18,7 +18,7 @@ use refloat_base::digest::Digest;
 use refloat_base::reason::Reason;
 use refloat_event::{Outcome, UnitStart};
 use refloat_runbook::Step;
-use refloat_template::{UnknownReason, Value};
+use refloat_template::Value;
 use refloat_transport::LinkError;
 
 use super::show;
@@ -182,9 +182,9 @@ impl Surface<'_> {
         let unanswered = probe.is_unanswered(&found, probe.value.as_slice());
         self.at.scope.set_unanswered(&self.step.id.value, host, name, unanswered);
         let value = probe.value(&found, &*self.scope(Some(host), Some(found.result.clone())))?;
-        match value.gap().and_then(UnknownReason::reason) {
-            Some(why) if !probe.keeps_unknown() && !probe.in_look => Err(ProbeError::Unasked(why.to_string())),
-            _ => Ok(value),
+        match probe.unfit(&value) {
+            Some(why) => Err(ProbeError::Unasked(why.to_owned())),
+            None => Ok(value),
         }
     }
 }

@@ -35,6 +35,14 @@ fn rows(items: &[Json]) -> Option<Vec<Vec<String>>> {
     if names.is_empty() || names.len() > COLUMNS {
         return None;
     }
+    // `parse: table` also has a column under a word of its heading
+    let repeats = |name: &String, long: &String| {
+        long != name
+            && long.split(' ').any(|word| word == name)
+            && maps.iter().all(|row| row.get(name) == row.get(long))
+    };
+    let is_short = |at: usize| names.iter().take(at).any(|long| repeats(names[at], long));
+    let names: Vec<&String> = (0..names.len()).filter(|at| !is_short(*at)).map(|at| names[at]).collect();
     let heading = Some(names.iter().map(|name| one_line(name)).collect());
     let body =
         maps.iter().map(|row| names.iter().map(|name| row.get(*name).map_or(Some(String::new()), cell)).collect());

@@ -1,0 +1,85 @@
+//! Reads tables with a sign between their cells: a tab, as from `mariadb --batch`, or a bar, as from psql.
+
+use refloat_template::Value;
+
+use super::words::{MEASURES, Measure, width};
+use super::{Frame, Line, Table, Unread};
+
+pub(super) const BARS: [char; 2] = ['|', '│'];
+
+/// The signs by which psql says that a cell goes on in the next line.
+const GOES_ON: [char; 2] = ['+', '↵'];
+
+/// The headings, if single tabs divide them.
+pub(super) fn tabbed_names(head: &str) -> Option<Vec<String>> {
+    let names: Vec<String> = head.trim_start_matches(['#', ' ']).split('\t').map(|name| name.trim().into()).collect();
+    (names.len() > 1 && names.iter().all(|name| !name.is_empty())).then_some(names)
+}
+
+pub(super) fn by_tabs(names: Vec<String>, frame: &Frame<'_>) -> Result<Table, Unread> {
+    let row = |line: &Line<'_>| {
+        let mut cells: Vec<&str> = line.text.split('\t').map(str::trim).collect();
+        if cells.len() == 1 {
+            cells = line.text.split_whitespace().collect();
+        } else if cells.len() > names.len() {
+            // further tabs only line up the cells
+            cells.retain(|cell| !cell.is_empty());
+        }
+        let fits = cells.len() == names.len();
+        fits.then(|| cells.into_iter().map(Value::str).collect()).ok_or(Unread::Misfit(line.number, names.len()))
+    };
+    let is_row = |line: &&Line<'_>| !line.is_blank() || line.text.split('\t').count() == names.len();
+    let rows = frame.body.iter().filter(is_row).map(row).collect::<Result<_, _>>()?;
+    Ok(Table { names, short_names: Vec::new(), rows })
+}
+
+pub(super) fn by_bars(frame: &Frame<'_>) -> Result<Table, Unread> {
+    let head: Vec<&str> = frame.head.split(BARS).collect();
+    let is_boxed = head.len() > 2 && head[0].trim().is_empty() && head[head.len() - 1].trim().is_empty();
+    let inside = usize::from(is_boxed)..head.len() - usize::from(is_boxed);
+    let names: Vec<String> = head[inside.clone()].iter().map(|name| name.trim().to_owned()).collect();
+    let is_padded = frame.ruler.is_some() && head[inside.clone()].iter().all(|name| name.ends_with(' '));
+
+    let (mut rows, mut open) = (Vec::<Vec<String>>::new(), vec![false; names.len()]);
+    for line in frame.body.iter().filter(|line| !line.is_blank() || head.len() == 1) {
+        let pieces = pieces(line.text, &head, frame).ok_or(Unread::Misfit(line.number, names.len()))?;
+        let is_new = !open.contains(&true);
+        let mut row = if is_new { vec![String::new(); names.len()] } else { rows.pop().unwrap_or_default() };
+        // the last cell has no padding, so its sign is told from its text by its place
+        let is_full = is_boxed || frame.ruler.is_some_and(|ruler| width(line.text) >= width(ruler));
+        for (at, piece) in pieces[inside.clone()].iter().enumerate() {
+            let cut = piece.strip_suffix(GOES_ON).filter(|_| is_padded && (is_full || at + 1 < names.len()));
+            let text = cut.unwrap_or(piece).trim_end();
+            if open[at] {
+                row[at].extend(["\n", text.strip_prefix(' ').unwrap_or(text)]);
+            } else if is_new {
+                text.trim_start().clone_into(&mut row[at]);
+            } else if !text.is_empty() {
+                return Err(Unread::Misfit(line.number, names.len()));
+            }
+            open[at] = cut.is_some();
+        }
+        rows.push(row);
+    }
+    let rows = rows.into_iter().map(|row| row.into_iter().map(Value::from).collect()).collect();
+    Ok(Table { names, short_names: Vec::new(), rows })
+}
+
+/// The texts between the bars of a line. If a cell has a bar itself, only those below the bars of the headings count.
+fn pieces<'a>(line: &'a str, head: &[&str], frame: &Frame<'_>) -> Option<Vec<&'a str>> {
+    let all: Vec<&str> = line.split(BARS).collect();
+    if all.len() == head.len() {
+        return Some(all);
+    }
+    let below = |measure: &Measure| {
+        let (mut pieces, mut rest) = (Vec::new(), line);
+        for name in &head[..head.len() - 1] {
+            let (at, bar) = rest.match_indices(BARS).find(|(at, _)| measure(&rest[..*at]) == measure(name))?;
+            pieces.push(&rest[..at]);
+            rest = &rest[at + bar.len()..];
+        }
+        pieces.push(rest);
+        Some(pieces)
+    };
+    MEASURES.iter().filter(|_| frame.ruler.is_some() || head.len() == 1).find_map(below)
+}
