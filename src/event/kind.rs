@@ -149,6 +149,9 @@ pub enum EventKind {
         expects: Redacted,
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         choices: Vec<Redacted>,
+        /// Whether the answer may have several of the choices.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        several: bool,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         question_key: Option<QuestionKey>,
         /// Whether the answer is a secret.

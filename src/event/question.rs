@@ -17,6 +17,8 @@ pub struct Question {
     pub expects: Redacted,
     /// The answers to choose from, if it has a closed list.
     pub choices: Vec<Redacted>,
+    /// Whether the answer may have several of the choices.
+    pub several: bool,
     /// Whether the answer is a secret. Earlier versions did not record it.
     pub sensitive: bool,
     /// The person, their answer and its text. None: it is still open.
@@ -38,7 +40,7 @@ impl Question {
 }
 
 impl From<Question> for EventKind {
-    fn from(Question { step, key, message, markdown, expects, choices, sensitive, .. }: Question) -> Self {
-        Self::Asked { step, message, expects, choices, question_key: key, sensitive, markdown }
+    fn from(Question { step, key, message, markdown, expects, choices, several, sensitive, .. }: Question) -> Self {
+        Self::Asked { step, message, expects, choices, several, question_key: key, sensitive, markdown }
     }
 }

@@ -302,11 +302,21 @@ impl RunState {
                     opening.picked.push((name.clone(), hosts.clone()));
                 }
             }
-            EventKind::Asked { step, message, expects, choices, question_key, sensitive, markdown } => {
+            EventKind::Asked { step, message, expects, choices, several, question_key, sensitive, markdown } => {
                 let (step, key, message, expects) =
                     (step.clone(), question_key.clone(), message.clone(), expects.clone());
-                let (choices, sensitive, markdown) = (choices.clone(), *sensitive, markdown.clone());
-                self.ask(Question { step, key, message, markdown, expects, choices, sensitive, answer: None })?;
+                let (choices, several, sensitive, markdown) = (choices.clone(), *several, *sensitive, markdown.clone());
+                self.ask(Question {
+                    step,
+                    key,
+                    message,
+                    markdown,
+                    expects,
+                    choices,
+                    several,
+                    sensitive,
+                    answer: None,
+                })?;
             }
             EventKind::Answered { step, by, answer, text } => {
                 let question = self.questions.iter_mut().find(|q| q.step == *step && q.answer.is_none());

@@ -186,6 +186,7 @@ fn half() -> Vec<EventKind> {
             message: text("Data since the last snapshot is lost.\nNot proved dead: c-4"),
             expects: text("typing dc1"),
             choices: Vec::new(),
+            several: false,
         },
         EventKind::Answered { step: "agree".into(), by: "ada".into(), answer: Answer::Accepted, text: text("dc1") },
         close("agree", StepOutcome::Ok),

@@ -98,7 +98,12 @@ pub(super) fn list_of_each(target: &str, field: &str) -> String {
     )
 }
 
-/// The answers in a list, each once. An empty line of a command's output is none: it could not be typed.
+/// Whether an item can be typed, which an empty line of a command's output cannot.
+fn is_choice(item: &Value) -> bool {
+    item.as_str() != Some("")
+}
+
+/// The answers in a list, each once.
 fn choices(list: &Value, limits: &Limits) -> Result<Vec<Value>, EvalError> {
     let Value::List(items) = list else {
         let hint = if matches!(list, Value::Null) {
@@ -109,8 +114,10 @@ fn choices(list: &Value, limits: &Limits) -> Result<Vec<Value>, EvalError> {
         return Err(invalid(format!("`values`: expected a list, found {}{hint}", list.kind())));
     };
     let mut all = IndexMap::new();
-    for item in items.iter().filter(|item| item.as_str() != Some("")) {
-        let value = limits.typed(&plain(item)).map_err(|why| invalid(format!("an item of `values`: {why}")))?;
+    for item in items.iter().filter(|item| is_choice(item)) {
+        // a comma in an item that was found divides nothing
+        let item = if limits.is_list() && item.as_list().is_none() { vec![plain(item)].into() } else { plain(item) };
+        let value = limits.typed(&item).map_err(|why| invalid(format!("an item of `values`: {why}")))?;
         all.insert(as_typed(&value), value);
     }
     if all.is_empty() {
@@ -133,7 +140,7 @@ impl Wants {
     /// Which answers an `ask` accepts, and its default, in the author's words.
     pub fn as_written(&self) -> Option<(String, Option<String>)> {
         let Self::Answer { limits, default, found } = self else { return None };
-        let values = found.values.as_ref().map(|values| format!("one of {}", written(values)));
+        let values = found.values.as_ref().map(|values| limits.among(&written(values)));
         let default = found.default.as_ref().map(written).or_else(|| default.as_ref().map(as_typed));
         Some((values.unwrap_or_else(|| limits.in_words()), default))
     }
@@ -167,7 +174,7 @@ pub(super) struct ConfirmFields {
 pub(super) struct AskFields {
     /// The question.
     message: Text<Plain>,
-    /// The allowed answers: a list, or an expression in braces that gives one.
+    /// The allowed answers: a list, or an expression in braces that gives one. With `type: list`, several may be chosen.
     #[schemars(with = "Option<super::schema::ValuesForm>")]
     values: Option<Tree>,
     /// The type of the answer; default: `string`.
@@ -260,6 +267,14 @@ impl Gate {
         }
     }
 
+    /// The same gate without its `values`, if there is nothing to choose from at this place.
+    pub fn without_empty_values(&self, scope: &dyn Scope) -> Option<Self> {
+        let Wants::Answer { limits, found, .. } = &self.wants else { return None };
+        let values = found.values.as_ref()?.known(scope).ok()?;
+        let wants = Wants::Answer { limits: limits.clone(), default: None, found: Box::default() };
+        (!values.as_list()?.iter().any(is_choice)).then(|| Self { wants, ..self.clone() })
+    }
+
     /// The text that is to give the list of `values`.
     pub(super) fn list(&self) -> Option<&Text<Plain>> {
         let Wants::Answer { found, .. } = &self.wants else { return None };
@@ -296,8 +311,7 @@ fn answer(
             let empty = Diagnostic::error("ask-values", values.span, "expected at least one value, found none");
             diags.push(empty.help("remove `values` to accept any answer"));
         }
-        let typed: Vec<_> = values.value.iter().map(|tree| limits.typed_or_say(tree, diags)).collect();
-        limits.values = typed.into_iter().collect();
+        limits.list(&values.value, diags);
     }
     let default = default.filter(|_| found.default.is_none()).and_then(|tree| limits.typed_or_say(tree, diags));
     Wants::Answer { limits: Box::new(limits), default, found }

@@ -54,7 +54,7 @@ pub use link::link;
 pub use log::{LogError, LogName};
 pub use look::ONLY_ENTRY;
 pub use model::{Argument, Body, Broken, Judge, OnFailure, Reach, Risk, Runbook, Step, Target, Undo, UndoEntry, Use};
-pub use params::{Limits, Param, ValueError, ValueType, Var, VarValue, as_typed};
+pub use params::{Limits, Param, ValueError, ValueType, Var, VarValue, as_typed, joined};
 pub use parse::{parse, parse_head, parse_with_parts, schema};
 pub use pick::{Pick, Ranking};
 pub use repeat::Repeat;

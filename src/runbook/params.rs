@@ -15,13 +15,18 @@ use refloat_inventory::{Selector, looks_secret};
 use refloat_template::{AnyText, Data, Value};
 use refloat_text::{self as text, Dur, Node, ScalarError, Size, Sp, Tree};
 
+/// The words before the `values` of a list.
+const SEVERAL: &str = "one or more of";
+
 /// Why a value does not fit its param or var.
 #[derive(Debug, thiserror::Error)]
 pub enum ValueError {
     #[error("expected {expected}, found {}", shown(found))]
     Type { expected: &'static str, found: Value },
-    #[error("expected one of {}, found {}", allowed.iter().map(shown).collect::<Vec<_>>().join(", "), shown(found))]
+    #[error("expected one of {}, found {}", all_shown(allowed), shown(found))]
     NotListed { allowed: Vec<Value>, found: Value },
+    #[error("expected {SEVERAL} {}, found {}", all_shown(allowed), shown(found))]
+    ItemNotListed { allowed: Vec<Value>, found: Value },
     #[error("expected {min} or more, found {found}")]
     TooSmall { min: f64, found: f64 },
     #[error("expected {max} or less, found {found}")]
@@ -117,7 +122,7 @@ impl ValueType {
 #[derive(Clone, Debug)]
 pub struct Limits {
     pub kind: Sp<ValueType>,
-    /// The closed list of values.
+    /// The closed list of values. Those of a list are lists themselves, and a value joins any of them.
     pub values: Option<Vec<Value>>,
     /// The smallest number, or the fewest hosts.
     pub min: Option<f64>,
@@ -198,7 +203,7 @@ pub(super) struct Fields {
     r#type: Sp<ValueType>,
     /// The default value.
     default: Option<Tree>,
-    /// The allowed values.
+    /// The allowed values; of a list, the allowed items.
     values: Option<Sp<Vec<Tree>>>,
     /// The smallest number, or the fewest hosts.
     min: Option<Sp<f64>>,
@@ -241,8 +246,7 @@ fn limits(fields: &Fields, diags: &Diagnostics) -> Limits {
     let (min, max) = (number(&fields.min), number(&fields.max));
     let mut limits = Limits { kind: fields.r#type, values: None, min, max, pattern, optional };
     if let Some(values) = &fields.values {
-        let typed: Vec<_> = values.value.iter().map(|tree| limits.typed_or_say(tree, diags)).collect();
-        limits.values = typed.into_iter().collect();
+        limits.list(&values.value, diags);
     }
     limits
 }
@@ -429,6 +433,20 @@ impl Limits {
         boolean.map_or_else(|| tree.clone(), |value| Tree::new(value.into(), tree.span))
     }
 
+    /// Sets its `values`; a mistake is recorded.
+    pub(super) fn list(&mut self, values: &[Tree], diags: &Diagnostics) {
+        let typed = |tree: &Tree| match &tree.value {
+            Node::Literal(_) if self.is_list() => Some(vec![Value::as_written(tree)].into()),
+            _ => self.typed_or_say(tree, diags),
+        };
+        let typed: Vec<_> = values.iter().map(typed).collect();
+        self.values = typed.into_iter().collect();
+    }
+
+    pub fn is_list(&self) -> bool {
+        self.kind.value == ValueType::List
+    }
+
     /// The value of a node, of this type and within the limits; a mistake is recorded.
     pub fn typed_or_say(&self, tree: &Tree, diags: &Diagnostics) -> Option<Value> {
         match self.typed(&Value::as_written(tree)) {
@@ -516,12 +534,7 @@ impl Limits {
             },
             ValueType::List => match value {
                 Value::List(_) => value.clone(),
-                // nothing is no item
-                Value::Str(text) if text.trim().is_empty() => Value::from(Vec::new()),
-                Value::Str(text) if is_document(text) => {
-                    document(text).filter(|list| list.as_list().is_some()).ok_or_else(wrong)?
-                }
-                Value::Str(text) => text.split(',').map(|item| Value::str(item.trim())).collect(),
+                Value::Str(text) => items(text).ok_or_else(wrong)?,
                 _ => return Err(wrong()),
             },
             ValueType::Map => match value {
@@ -537,16 +550,26 @@ impl Limits {
                 _ => return Err(ValueError::SecretType),
             },
         };
-        self.within(&typed)?;
-        Ok(typed)
+        match (&self.values, typed.as_list()) {
+            (Some(values), Some(items)) if !values.contains(&typed) => {
+                // a text with commas may be one item
+                chosen(items, values).or_else(|why| chosen(std::slice::from_ref(value), values).map_err(|_| why))
+            }
+            _ => self.within(&typed).map(|()| typed),
+        }
     }
 
     /// Describes the accepted values.
     pub fn in_words(&self) -> String {
         match &self.values {
             None => self.wanted().to_owned(),
-            Some(values) => format!("one of {}", values.iter().map(as_typed).collect::<Vec<_>>().join(", ")),
+            Some(values) => self.among(&values.iter().map(as_typed).collect::<Vec<_>>().join(", ")),
         }
+    }
+
+    /// Describes a choice from these values.
+    pub(super) fn among(&self, values: &str) -> String {
+        format!("{} {values}", if self.is_list() { SEVERAL } else { "one of" })
     }
 
     fn wanted(&self) -> &'static str {
@@ -596,6 +619,37 @@ impl Limits {
     }
 }
 
+/// The items of a list as `values` has them, each once. So a typed `7` becomes the number that is listed.
+fn chosen(items: &[Value], values: &[Value]) -> Result<Value, ValueError> {
+    let listed = || values.iter().filter_map(|value| if let [item] = value.as_list()? { Some(item) } else { None });
+    let mut all = Vec::new();
+    for item in items {
+        let Some(own) = listed().find(|own| as_typed(own) == as_typed(item)) else {
+            return Err(ValueError::ItemNotListed { allowed: values.to_vec(), found: item.clone() });
+        };
+        if !all.contains(own) {
+            all.push(own.clone());
+        }
+    }
+    Ok(all.into())
+}
+
+/// One answer of several choices of a list, each as it is typed.
+pub fn joined<'a>(choices: impl IntoIterator<Item = &'a str>) -> String {
+    let items = |choice: &str| items(choice).as_ref().and_then(Value::as_list).unwrap_or_default().to_vec();
+    as_typed(&choices.into_iter().flat_map(items).collect())
+}
+
+/// The list that a text stands for.
+fn items(text: &str) -> Option<Value> {
+    match text.trim() {
+        // nothing is no item
+        "" => Some(Vec::new().into()),
+        _ if is_document(text) => document(text).filter(|list| list.as_list().is_some()),
+        _ => Some(text.split(',').map(|item| Value::str(item.trim())).collect()),
+    }
+}
+
 /// A key, at any depth, whose name suggests a secret and whose value is written out.
 fn secret_key(value: &Value) -> Option<&str> {
     let is_written = |value: &Value| value.as_str().is_some_and(|text| !text.is_empty() && !text.contains("{{"));
@@ -627,11 +681,16 @@ fn document(text: &str) -> Option<Value> {
 
 /// A value as a user types it.
 pub fn as_typed(value: &Value) -> String {
-    let is_word = |item: &Value| item.to_text().is_some_and(|text| !text.contains(','));
+    let is_word = |item: &Value| item.to_text().is_some_and(|text| !text.contains(',') && text == text.trim());
     match value {
         Value::List(items) if items.iter().all(is_word) => items.iter().map(as_typed).collect::<Vec<_>>().join(","),
         other => other.to_text().unwrap_or_else(|| other.to_json().to_string()),
     }
+}
+
+fn all_shown(values: &[Value]) -> String {
+    let one = |value: &Value| if value.as_list().is_some() { format!("`{}`", as_typed(value)) } else { shown(value) };
+    values.iter().map(one).collect::<Vec<_>>().join(", ")
 }
 
 fn shown(value: &Value) -> String {

@@ -170,3 +170,34 @@ fn another_server_can_cancel_an_interrupted_run_but_cannot_continue_it() {
     server.wait_for("/jobs", |open| open["jobs"] == json!([]));
     assert!(server.get("vera", &format!("/runs/{run}/report")).body.contains("was being cancelled"));
 }
+
+#[test]
+fn forms_have_a_checkbox_for_each_item_of_a_list() {
+    use super::pages::{page, send};
+
+    let team = Team::new("");
+    team.write(
+        "runbooks/db/tidy.yaml",
+        r#"runbook: db/tidy
+risk: read-only
+params: { kinds: { type: list, values: [ logs, cache ], default: [ logs ] } }
+steps:
+  - { id: list, hosts: controller, gather: { files: { command: "echo a; echo b,c; echo d", parse: lines } } }
+  - { id: which, ask: { message: Which?, type: list, values: "{{outputs.list.files}}" } }
+  - { id: both, require: { that: 'outputs.which.answer == ["a", "b,c"]' } }
+"#,
+    );
+    let server = team.serve(&[]);
+    assert!(page(&server, "ruth", "/runbooks/db/tidy").contains(r#"type="checkbox" name="param.kinds" value="cache""#));
+    let plan = server.post("ruth", "/plans", &json!({ "runbook": "db/tidy", "params": { "kinds": "logs,cache" } }));
+    let form = send(&server, "ruth", "POST", "/plans", "runbook=db/tidy&param.kinds=logs&param.kinds=cache");
+    assert!(form.body.contains(plan.json()["plan"].as_str().expect("a digest")), "{form:?}");
+
+    let run = server.start_run("ruth", "db/tidy");
+    server.wait_for(&format!("/runs/{run}"), |run| run["question"]["several"] == true);
+    let shown = page(&server, "ruth", &format!("/runs/{run}"));
+    assert!(shown.contains(r#"type="checkbox" name="item" value="[&quot;b,c&quot;]""#), "{shown}");
+    let answer = |form: &str| send(&server, "ruth", "POST", &format!("/runs/{run}/answer"), form).status;
+    assert_eq!([answer("question=1"), answer("question=1&item=a&item=%5B%22b,c%22%5D")], [409, 303]);
+    ends(&server, &run, "done");
+}

@@ -41,7 +41,9 @@ pub async fn value(user: &str, param: &Param, handle: &CancelHandle) -> Result<O
         match param.limits.typed(&Value::str(typed.as_str())) {
             _ if typed.is_empty() => return Ok(None),
             // the plan judges the values that are not plain text
-            Err(why) if matches!(kind, ValueType::String | ValueType::Path) => errln!("{}", escape(&why.to_string())),
+            Err(why) if matches!(kind, ValueType::String | ValueType::Path | ValueType::List) => {
+                errln!("{}", escape(&why.to_string()));
+            }
             _ => return Ok(Some(typed)),
         }
     }

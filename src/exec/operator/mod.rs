@@ -50,6 +50,7 @@ impl Question {
             markdown: Vec::new(),
             expects: redactor.redact(self.expects.words()),
             choices: self.expects.choices().into_iter().map(|choice| redactor.redact(choice)).collect(),
+            several: matches!(&self.expects, Expects::Answer { limits, .. } if limits.is_list() && limits.values.is_some()),
             sensitive: false,
             answer: None,
         }

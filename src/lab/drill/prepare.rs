@@ -414,5 +414,21 @@ pub fn answers(
     runbook: &Runbook,
 ) -> IndexMap<String, Times<String>> {
     let path = |step: &Sp<String>| path_of(&step.value, runbook).unwrap_or_else(|| step.value.clone());
-    answers.iter().map(|(step, given)| (path(step), given.map(|text| text.value.clone()))).collect()
+    let typed = |(step, given): (&Sp<String>, &Times<Sp<String>>)| match (path(step), given) {
+        (path, Times::Each(items)) if asks_once_for_list(&path, runbook) => {
+            (path, Times::Any(runbook::joined(items.iter().map(|item| item.as_str()))))
+        }
+        (path, _) => (path, given.map(|text| text.value.clone())),
+    };
+    answers.iter().map(typed).collect()
+}
+
+/// Whether a list of answers to a step is one answer: it is an `ask` of the type `list`, outside of loops and batches.
+fn asks_once_for_list(path: &str, runbook: &Runbook) -> bool {
+    let Some(step) = runbook.all_steps().into_iter().find(|step| step.path == path) else { return false };
+    let Body::Gate(runbook::Gate { wants: runbook::Wants::Answer { limits, .. }, .. }) = &step.body else {
+        return false;
+    };
+    let repeats = |step: &runbook::Step| step.flow.has_items() || step.flow.rolling.is_some();
+    limits.is_list() && !repeats(step) && !runbook.around(step).into_iter().any(repeats)
 }

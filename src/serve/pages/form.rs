@@ -68,6 +68,11 @@ impl Fields {
         self.all().find(|(own, _)| *own == name).map(|(_, value)| value)
     }
 
+    /// The values of all checkboxes of this name.
+    pub fn ticked(&self, name: &str) -> Vec<&str> {
+        self.all().filter(|(own, _)| *own == name).map(|(_, value)| value).collect()
+    }
+
     pub fn owned(&self, name: &str) -> Option<String> {
         self.get(name).map(str::to_owned)
     }
@@ -98,6 +103,17 @@ impl Fields {
 
 pub(super) fn hidden(name: &str, value: &str) -> Markup {
     html! { input type="hidden" name=(name) value=(value); }
+}
+
+/// A checkbox for each value of a field.
+pub(super) fn ticks<'a>(name: &str, values: impl IntoIterator<Item = &'a str>, ticked: &[&str]) -> Markup {
+    html! {
+        div {
+            @for one in values {
+                label.tick { input type="checkbox" name=(name) value=(one) checked[ticked.contains(&one)]; (text(one)) }
+            }
+        }
+    }
 }
 
 /// A path with a query.

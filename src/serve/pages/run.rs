@@ -62,7 +62,8 @@ async fn perform(Visit { app, caller, fields }: &Visit, id: &str, act: &str) -> 
         "answer" => {
             let question = fields.text("question").parse().unwrap_or_default();
             // no page shows the field `secret` again
-            let text = fields.get("secret").unwrap_or_else(|| fields.text("answer")).to_owned();
+            let typed = fields.owned("secret").or_else(|| fields.owned("answer"));
+            let text = typed.unwrap_or_else(|| refloat_runbook::joined(fields.ticked("item")));
             return app.answer(caller, id, NewAnswer { question, text }).await.map(|()| format!("/runs/{id}"));
         }
         "notes" => return app.note(caller, id, fields.text("note")).await.map(|()| format!("/runs/{id}#notes")),

@@ -2,7 +2,7 @@
 
 use maud::{Markup, html};
 
-use super::form::{Fields, hidden};
+use super::form::{Fields, hidden, ticks};
 use super::layout::post;
 use super::live::Section;
 use super::run_next::Next;
@@ -138,6 +138,11 @@ impl Status {
                         } @else {
                             input name="answer" value=[before] autocomplete="off" autocapitalize="none" spellcheck="false";
                         }
+                    }
+                } @else if asked.several {
+                    fieldset.hosts {
+                        legend { "To continue, choose one or more" }
+                        (ticks("item", asked.choices.iter().map(String::as_str), &[]))
                     }
                 } @else {
                     label {

@@ -3,7 +3,7 @@
 use indexmap::{IndexMap, IndexSet};
 use maud::{Markup, html};
 
-use super::form::{Fields, Visit, hidden};
+use super::form::{Fields, Visit, hidden, ticks};
 use super::layout::post;
 use crate::caller::{Role, Scope};
 use crate::team::{KnownHost, ParamField, RunbookDetails, Subject};
@@ -93,6 +93,8 @@ fn param(field: &ParamField, value: Option<&String>, hosts: &[KnownHost]) -> Mar
     html! {
         @if field.r#type == "hosts" && !hosts.is_empty() {
             (input.checkboxes(&hosts))
+        } @else if field.r#type == "list" && !choices.is_empty() && !choices.iter().any(|one| one.contains(',')) {
+            (input.items(&choices))
         } @else {
             label { (input.title()) (input.control(if hosts.is_empty() { &choices } else { &hosts })) }
             @if input.is_empty { (input.nothing("Leave it empty")) }
@@ -168,16 +170,25 @@ impl<'a> Input<'a> {
         html! {
             fieldset.hosts aria-describedby=(self.hint) {
                 legend { (self.title()) }
-                div {
-                    @for host in all {
-                        label.tick { input type="checkbox" name=(self.name) value=(host) checked[ticked.contains(&host)]; (text(host)) }
-                    }
-                }
+                (ticks(&self.name, all, ticked))
                 @if self.is_empty || self.field.may_be_none { (self.nothing("No host")) }
                 label.meta {
                     "Or groups and patterns"
                     input name=(self.name) value=(other.join(",")) placeholder=(text(&self.default)) autocapitalize="none" spellcheck="false";
                 }
+            }
+        }
+    }
+
+    /// The items of a list. One outside the choices is shown, and the plan reports the error.
+    fn items(&self, choices: &[&str]) -> Markup {
+        let ticked: Vec<&str> = self.value.split(',').map(str::trim).filter(|item| !item.is_empty()).collect();
+        let all: IndexSet<&str> = ticked.iter().chain(choices).copied().collect();
+        html! {
+            fieldset.hosts aria-describedby=(self.hint) {
+                legend { (self.title()) " " span.meta { (text(&self.default)) } }
+                (ticks(&self.name, all, &ticked))
+                @if self.is_empty || self.field.may_be_none { (self.nothing("None of them")) }
             }
         }
     }

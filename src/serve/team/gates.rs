@@ -27,6 +27,9 @@ pub struct OpenQuestion {
     /// The answers to choose from, if it has a closed list.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub choices: Vec<String>,
+    /// Whether the answer may have several of the choices, divided by commas.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub several: bool,
     /// Whether the answer is a secret, which is neither shown nor stored.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub sensitive: bool,
@@ -42,7 +45,8 @@ impl OpenQuestion {
     pub fn new(number: usize, last: &Question) -> Self {
         let (message, expects) = (last.message.to_string(), last.expects.to_string());
         let choices = last.choices.iter().map(ToString::to_string).collect();
-        Self { question: number, step: last.step.clone(), message, expects, choices, sensitive: last.sensitive }
+        let Question { several, sensitive, .. } = *last;
+        Self { question: number, step: last.step.clone(), message, expects, choices, several, sensitive }
     }
 }
 

@@ -36,7 +36,7 @@ pub struct ParamField {
     pub r#type: &'static str,
     /// The accepted values, in words.
     pub expects: String,
-    /// All accepted values; empty if there is no such list.
+    /// All accepted values, or items of a list; empty if there is no such list.
     pub choices: Vec<String>,
     pub default: Option<String>,
     pub required: bool,
@@ -46,7 +46,7 @@ pub struct ParamField {
     pub example: Option<String>,
     /// The selector that its hosts must be among.
     pub of: Option<String>,
-    /// Whether it can be set to no host, and that differs from not setting it.
+    /// Whether it can be set to no host or no item, and that differs from not setting it.
     #[serde(skip)]
     pub may_be_none: bool,
 }
@@ -65,7 +65,7 @@ impl ParamField {
             expects: limits.in_words(),
             choices: match kind {
                 ValueType::Bool => vec!["true".to_owned(), "false".to_owned()],
-                ValueType::List | ValueType::Secret => Vec::new(),
+                ValueType::Secret => Vec::new(),
                 _ => limits.values.iter().flatten().map(as_typed).collect(),
             },
             default: param.default.as_ref().filter(|_| !secret).map(|tree| as_typed(&Value::as_written(tree))),
@@ -74,7 +74,7 @@ impl ParamField {
             description: param.description.clone(),
             example: param.example.clone(),
             of: param.of.as_ref().map(Selector::text),
-            may_be_none: limits.min.is_some_and(|min| min < 1.0) && !limits.optional,
+            may_be_none: (limits.is_list() || limits.min.is_some_and(|min| min < 1.0)) && !limits.optional,
         }
     }
 }

@@ -2,6 +2,7 @@
 
 mod files;
 mod hosts;
+mod lists;
 mod maps;
 mod settings;
 
