@@ -3,7 +3,7 @@
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::Span;
 use refloat_base::words::last_segment;
-use refloat_template::{Plain, Shell, Text, check_stdin};
+use refloat_template::{Plain, Problem, Shell, Text, check_stdin};
 use refloat_text::{self as text, Sp, Tree};
 
 use super::script_file::{Shebang, Source};
@@ -27,11 +27,32 @@ pub enum Program<'a> {
     Script(&'a Source),
 }
 
+impl Invoked<'_> {
+    /// The values in its `argv` and `stdin` that an interpreter would parse, unless their types make them harmless.
+    /// Decoding knows no types, and reports only the others.
+    pub fn typed_values_in_code(&self) -> Vec<(Span, Problem)> {
+        let (argv, words) = match self.program {
+            Program::Inline(text) => (&[][..], plain_words(text)),
+            Program::Argv(argv) => (argv, argv.iter().map(|word| word.source().value.clone()).collect()),
+            Program::Script(_) => return Vec::new(),
+        };
+        let in_words = refloat_template::check_words(&argv.iter().collect::<Vec<_>>());
+        let mut all: Vec<_> = in_words.into_iter().map(|(n, problem)| (argv[n].source().span, problem)).collect();
+        if let Some(stdin) = self.stdin {
+            all.extend(check_stdin(&words, stdin).into_iter().map(|problem| (stdin.source().span, problem)));
+        }
+        all.retain(|(_, problem)| problem.unless.is_some());
+        all
+    }
+}
+
 /// Reports an empty `argv`, and expressions in words that another interpreter would parse.
 pub fn argv(words: Vec<Text<Plain>>, span: Span, diags: &Diagnostics) -> Vec<Text<Plain>> {
     some(words.first().map_or("", |word| word.source()), span, diags);
     for (n, problem) in refloat_template::check_words(&words.iter().collect::<Vec<_>>()) {
-        diags.push(problem.locate(|_| words[n].source().span));
+        if problem.unless.is_none() {
+            diags.push(problem.locate(|_| words[n].source().span));
+        }
     }
     words
 }
@@ -78,7 +99,7 @@ pub fn plain_words(text: &Text<Shell>) -> Vec<String> {
 /// Reports values in a `stdin` that an interpreter reads as its program.
 pub fn read_as_program(words: &[String], stdin: &Text<Plain>, diags: &Diagnostics) {
     let span = stdin.source().span;
-    for problem in check_stdin(words, stdin) {
+    for problem in check_stdin(words, stdin).into_iter().filter(|problem| problem.unless.is_none()) {
         diags.push(problem.locate(|_| span));
     }
 }

@@ -21,7 +21,7 @@ pub(super) fn alone(step: &Step, undo: Option<&Tree>, diags: &Diagnostics) {
         && action.effect() != Effect::Reads
     {
         let message = format!("`{}` cannot be undone automatically", action.key());
-        let help = "list the actions that undo it, or write `none` and add a `why`";
+        let help = "list the actions that undo it, or write `none`";
         diags.error("no-undo", auto.span, message).help(help);
     }
 }

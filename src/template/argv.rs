@@ -4,7 +4,7 @@ use std::ops::Range;
 
 use super::context::Plain;
 use super::context::interpreter;
-use super::context::word::{HOLE, Word};
+use super::context::word::{HOLE, Word, before};
 use super::problem::Problem;
 use super::text::Text;
 
@@ -32,7 +32,10 @@ pub fn check_words(words: &[&Text<Plain>]) -> Vec<(usize, Problem)> {
         .collect();
     interpreter::lint(&command, &[])
         .into_iter()
-        .map(|(hole, finding)| (owners[hole].0, finding.problem(owners[hole].1.clone())))
+        .map(|(hole, finding)| {
+            let (word, range) = &owners[hole];
+            (*word, finding.problem(range.clone(), before(&command, hole), words[*word].sources(range)))
+        })
         .collect()
 }
 
@@ -41,5 +44,15 @@ pub fn check_stdin(words: &[String], stdin: &Text<Plain>) -> Vec<Problem> {
     let words: Vec<Word> = words.iter().map(|text| Word { text: text.clone(), ..Word::default() }).collect();
     let Some(finding) = interpreter::reads_program(&words) else { return Vec::new() };
     // a statement is what `sql` quotes for
-    stdin.insertions_without(&["sql", "raw"]).into_iter().map(|range| finding.problem(range)).collect()
+    let problem = |range: Range<usize>| {
+        let (mut code, mut end) = (String::new(), 0);
+        for earlier in stdin.insertions().into_iter().take_while(|earlier| earlier.start < range.start) {
+            code.push_str(stdin.source().get(end..earlier.start).unwrap_or_default());
+            code.push(HOLE);
+            end = earlier.end;
+        }
+        code.push_str(stdin.source().get(end..range.start).unwrap_or_default());
+        finding.problem(range.clone(), &code, stdin.sources(&range))
+    };
+    stdin.insertions_without(&["sql", "raw"]).into_iter().map(problem).collect()
 }

@@ -7,6 +7,7 @@ use super::context::{Context, inner_outputs, settle};
 use super::error::{EvalError, EvalErrorKind};
 use super::eval::Evaluator;
 use super::grammar;
+use super::in_code::{self, ValueSource};
 use super::lower::{Lowered, lower};
 use super::parse::Parser;
 use super::problem::Problem;
@@ -76,6 +77,14 @@ impl Compiled {
             Node::Block(block) => Some(block.range.clone()),
         };
         self.nodes.iter().filter_map(place).collect()
+    }
+
+    /// All that the insertion at a place can give, if that is known.
+    pub(super) fn sources(&self, at: &Range<usize>) -> Option<Vec<ValueSource>> {
+        self.nodes.iter().find_map(|node| match node {
+            Node::Insert { ex, range, .. } if range == at => in_code::sources(ex),
+            _ => None,
+        })
     }
 
     /// The places in the source of all its expressions, also inside blocks.
@@ -192,8 +201,9 @@ fn concat(source: &str) -> Option<String> {
     Some(format!("concat({})", words.collect::<Vec<_>>().join(", ")))
 }
 
+/// Refuses a text with errors. Those that depend on the type of a value are for `validate` to judge.
 pub(super) fn refuse_invalid(problems: &[Problem]) -> Result<(), EvalError> {
-    match problems.iter().find(|p| p.is_error()) {
+    match problems.iter().find(|p| p.is_error() && p.unless.is_none()) {
         None => Ok(()),
         Some(p) => Err(EvalError::new(p.range.clone(), EvalErrorKind::Invalid { message: p.message.clone() })),
     }

@@ -3,6 +3,7 @@
 
 use std::ops::Range;
 
+use super::in_code::InCode;
 use refloat_base::diag::{Diagnostic, Severity};
 use refloat_base::span::Span;
 
@@ -20,6 +21,8 @@ pub struct Problem {
     pub label: String,
     pub others: Vec<(Range<usize>, String)>,
     pub help: Option<String>,
+    /// The value in code of another interpreter, if its type or its `values` may show that it is harmless.
+    pub unless: Option<Box<InCode>>,
 }
 
 impl Problem {
@@ -32,6 +35,7 @@ impl Problem {
             label: String::new(),
             others: Vec::new(),
             help: None,
+            unless: None,
         }
     }
 

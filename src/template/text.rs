@@ -8,6 +8,7 @@ use std::sync::{Arc, LazyLock};
 use super::compiled::Compiled;
 use super::context::{Context, InContext, Plain};
 use super::error::EvalError;
+use super::in_code::ValueSource;
 use super::problem::Problem;
 use super::reference::Reference;
 use super::rendered::Rendered;
@@ -78,6 +79,11 @@ impl<C: InContext> Text<C> {
     /// The same, less the values that one of these functions has made fit for their place.
     pub fn insertions_without(&self, functions: &[&str]) -> Vec<Range<usize>> {
         self.compiled.as_ref().map(|c| c.insertions_without(functions)).unwrap_or_default()
+    }
+
+    /// All that the insertion at a place can give, if that is known.
+    pub(super) fn sources(&self, at: &Range<usize>) -> Option<Vec<ValueSource>> {
+        self.compiled.as_ref()?.sources(at)
     }
 
     /// Its value: of the expression, when the text is one and nothing else; else the rendered text.

@@ -6,5 +6,6 @@ mod corpus;
 mod expressions;
 mod page;
 mod schema;
+mod shells;
 mod slips;
 mod tables;

@@ -87,6 +87,8 @@ pub struct Probe {
     /// Whether it is an entry of a `look`, which shows a failure and goes on.
     pub in_look: bool,
     pub timeout: Duration,
+    /// Span of `timeout`, if it is written.
+    pub timeout_at: Option<Span>,
     /// The host that runs the probe instead of its subject.
     pub from: Option<Selector>,
     pub ok: Success,
@@ -340,6 +342,7 @@ impl Probe {
             matches: fields.matches,
             optional: fields.optional,
             in_look: false,
+            timeout_at: fields.timeout.as_ref().map(|timeout| timeout.span),
             timeout: stretch(fields.timeout.map_or(timeout, |d| d.value.0)),
             from: fields.from.as_ref().map(|tree| Selector::decode_anyway(tree, diags)),
             ok,

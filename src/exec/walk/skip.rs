@@ -44,7 +44,7 @@ pub(crate) enum Skip {
     BeforeStart(String),
     /// Holds the operator's name, and the reason if one was given.
     ByOperator(String),
-    /// The step has `undo: none`, with this `why`.
+    /// The step has `undo: none`, with this `why` or an empty one.
     NoUndo(String),
     /// Holds the message of an optional confirmation in an unattended run.
     Unattended(String),
@@ -63,7 +63,10 @@ impl Skip {
             Self::BeforeStart(from) => (SkipReason::BeforeStart, format!("the run started at `{from}`")),
             Self::Ended(end) => (SkipReason::Ended, format!("after the end at `{end}`")),
             Self::ByOperator(who) => (SkipReason::ByOperator, format!("skipped by {who}")),
-            Self::NoUndo(why) => (SkipReason::NoUndo, format!("undo: none. {why}")),
+            Self::NoUndo(why) => (
+                SkipReason::NoUndo,
+                if why.is_empty() { "undo: none".to_owned() } else { format!("undo: none. {why}") },
+            ),
             Self::Unattended(message) => {
                 (SkipReason::Unattended, format!("nobody is there to ask: {}", message.trim()))
             }

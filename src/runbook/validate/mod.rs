@@ -17,6 +17,7 @@ mod results;
 mod scripts;
 mod selectors;
 mod settings;
+mod shells;
 mod texts;
 mod undo;
 mod uses;
@@ -109,6 +110,7 @@ fn whole(
     for expression in runbook.outputs.values() {
         check.texts.check(expression, &check.known, &place);
     }
+    check.shells(runbook);
     diagnose::check(runbook, &check.texts);
     advice::check(runbook, diags);
     undo::check(runbook, diags);

@@ -255,7 +255,11 @@ impl Texts<'_> {
             self.diags.push(finding);
             true
         };
-        if !problems.iter().all(|problem| push(problem.locate(&locate))) {
+        if !problems
+            .iter()
+            .filter_map(|problem| values::judged(problem, known))
+            .all(|problem| push(problem.locate(&locate)))
+        {
             return;
         }
         for reference in references {

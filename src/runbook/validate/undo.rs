@@ -12,7 +12,7 @@ pub(super) fn check(runbook: &Runbook, diags: &Diagnostics) {
     }
     let whole = (runbook.on_failure == OnFailure::Undo).then_some(runbook.name.span);
     for step in &runbook.steps {
-        check_step(step, whole, runbook, diags);
+        check_step(step, whole, diags);
     }
 }
 
@@ -38,21 +38,21 @@ fn changes_nothing(runbook: &Runbook, diags: &Diagnostics) {
 /// The help for a step that lacks an undo. A command whose output is shown is often only a look.
 pub(super) fn how_to_add(step: &Step) -> &'static str {
     if step.show && step.body.key() == "run" {
-        "if the command only reads, write `look: COMMAND`; else add `undo:` with a list of actions, or `undo: none` and a `why`"
+        "if the command only reads, write `look: COMMAND`; else add `undo:` with a list of actions, or `undo: none`"
     } else {
-        "add `undo:` with a list of actions, `undo: again` for a reload, or `undo: none` and a `why`"
+        "add `undo:` with a list of actions, `undo: again` for a reload, or `undo: none`"
     }
 }
 
-fn check_step(step: &Step, scope: Option<Span>, runbook: &Runbook, diags: &Diagnostics) {
+fn check_step(step: &Step, scope: Option<Span>, diags: &Diagnostics) {
     let own = step.on_failure.as_ref().filter(|on_failure| on_failure.value == OnFailure::Undo);
     let scope = own.map(|own| own.span).or(scope);
     // what always runs is not a part of what is put back
-    step.flow.always.iter().for_each(|member| check_step(member, None, runbook, diags));
+    step.flow.always.iter().for_each(|member| check_step(member, None, diags));
     match &step.body {
-        Body::Group(members) => members.iter().for_each(|member| check_step(member, scope, runbook, diags)),
+        Body::Group(members) => members.iter().for_each(|member| check_step(member, scope, diags)),
         Body::Use(Use { book: Some(book), .. }) => {
-            book.steps.iter().for_each(|member| check_step(member, scope, book, diags));
+            book.steps.iter().for_each(|member| check_step(member, scope, diags));
         }
         Body::Action(action) if action.effect() != Effect::Reads => match &step.undo {
             Undo::List(_) if step.undo.has_auto() && !action.undoes_itself() => {
@@ -64,17 +64,10 @@ fn check_step(step: &Step, scope: Option<Span>, runbook: &Runbook, diags: &Diagn
                         .help(how_to_add(step));
                 }
             }
-            Undo::None if step.why.is_none() && runbook.risk.value == Risk::Reversible => {
-                let message = "missing key `why` beside `undo: none`";
-                diags
-                    .error("undo-why", step.id.span, message)
-                    .and(runbook.risk.span, "a reversible runbook")
-                    .help("explain why nothing needs to be undone");
-            }
             Undo::List(entries) if entries.is_empty() && !diags.has_errors_within(step.span) => {
                 diags
                     .error("no-undo", step.id.span, "`undo` is empty")
-                    .help("write `undo: none` and a `why` if nothing needs to be undone");
+                    .help("write `undo: none` if nothing needs to be undone");
             }
             Undo::None | Undo::List(_) => {}
         },

@@ -1,9 +1,9 @@
 //! Static analysis of string values: the possible values of a name, and whether it ends with a newline.
 
 use crate::{ANSWER, Body, Gate, Limits, Step, ValueType, Wants};
-use refloat_action::probe::{Probe, ProbeKind};
+use refloat_action::probe::{Parse, Probe, ProbeKind};
 use refloat_base::nearest::nearest;
-use refloat_template::{EvalError, EvalErrorKind, Expr, RefBase, Reference, Value};
+use refloat_template::{EvalError, EvalErrorKind, Expr, Possible, Problem, RefBase, Reference, Value};
 
 use super::names::{Known, NameScope, Wrong};
 
@@ -77,6 +77,45 @@ fn choices(path: &[&str], literal: &str, known: &Known<'_>, place: &NameScope) -
                 ProbeKind::Service(_) | ProbeKind::Path(_) => of_probe(field),
                 ProbeKind::Fact(_) if *field == "state" => all(LOG_STATES),
                 _ => None,
+            }
+        }
+        _ => None,
+    }
+}
+
+/// A problem of a text, unless it is about a value in code whose type or `values` make it harmless there.
+pub(super) fn judged(problem: &Problem, known: &Known<'_>) -> Option<Problem> {
+    let Some(value) = &problem.unless else { return Some(problem.clone()) };
+    let danger = value.danger(&|path| possible(path, known))?;
+    Some(Problem { help: danger.help().or_else(|| problem.help.clone()), ..problem.clone() })
+}
+
+/// All that a path can lead to, if its declaration limits that.
+fn possible(path: &[&str], known: &Known<'_>) -> Option<Possible> {
+    let runbook = known.runbook();
+    let of_limits = |limits: &Limits| match (&limits.values, limits.kind.value) {
+        (Some(values), _) => values.iter().map(Value::to_text).collect::<Option<_>>().map(Possible::Texts),
+        (None, ValueType::Int | ValueType::Float | ValueType::Size) => {
+            Some(Possible::Number { may_be_negative: limits.min.is_none_or(|min| min < 0.0) })
+        }
+        (None, ValueType::Bool) => Some(Possible::Texts(vec![true.to_string(), false.to_string()])),
+        _ => None,
+    };
+    let parsed = |parse: Option<&Parse>| {
+        matches!(parse, Some(Parse::Int | Parse::Float)).then_some(Possible::Number { may_be_negative: true })
+    };
+    match path {
+        ["index"] => Some(Possible::Number { may_be_negative: false }),
+        ["params", name] => of_limits(&runbook.params.get(*name)?.limits),
+        ["vars", name] => of_limits(&runbook.vars.get(*name)?.limits),
+        ["outputs", step, name] => {
+            let step = runbook.step(step).filter(|step| !step.outputs.contains_key(*name))?;
+            match (&step.body, gathered(step, name)) {
+                (Body::Gate(Gate { wants: Wants::Answer { limits, .. }, .. }), _) => of_limits(limits),
+                (_, Some(probe)) => {
+                    parsed(probe.parse.as_ref().filter(|_| probe.value.is_none() && probe.invoked().is_some()))
+                }
+                _ => parsed(step.parse.as_ref().filter(|_| *name == "value")),
             }
         }
         _ => None,

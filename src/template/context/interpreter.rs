@@ -6,6 +6,7 @@
 use std::ops::Range;
 
 use super::word::{HOLE, Word};
+use crate::in_code::{InCode, ValueSource};
 use crate::problem::Problem;
 
 /// A value that another interpreter would parse.
@@ -16,9 +17,11 @@ pub(crate) struct Finding {
 }
 
 impl Finding {
-    pub(crate) fn problem(&self, range: Range<usize>) -> Problem {
-        Problem::error("nested-interpreter", range, format!("`{}` would run this value as code", self.program))
-            .help(self.help)
+    /// `before`: the code that leads up to the value. `sources`: all that the value can be, if that is known.
+    pub(crate) fn problem(&self, range: Range<usize>, before: &str, sources: Option<Vec<ValueSource>>) -> Problem {
+        let message = format!("`{}` would run this value as code", self.program);
+        let unless = sources.map(|sources| Box::new(InCode::new(&self.program, before, sources)));
+        Problem { unless, ..Problem::error("nested-interpreter", range, message).help(self.help) }
     }
 }
 

@@ -8,6 +8,7 @@ mod escape;
 pub(super) mod interpreter;
 mod json;
 mod machine;
+mod options;
 mod regex;
 mod shell;
 mod shell_bash;
@@ -16,7 +17,10 @@ mod shell_habits;
 mod shell_pasted;
 mod shell_script;
 mod shell_session;
+mod shell_stalls;
+mod shell_state;
 mod shell_words;
+mod stalls;
 mod url;
 pub(super) mod word;
 mod yaml;
@@ -30,6 +34,8 @@ pub use shell_calls::{Call, Need};
 pub use shell_pasted::leftovers_of_argument;
 pub use shell_script::ShellScript;
 pub use shell_session::{SessionLine, has_known_program, is_command, is_for_another_program, session};
+pub use shell_state::{Mention, ShellState};
+pub use stalls::{Stall, StallKind};
 
 /// The language of a template, which decides its escaping.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]

@@ -6,10 +6,12 @@ use std::ops::Range;
 use super::interpreter;
 use super::shell_calls::Read;
 use super::shell_script::Simple;
+use super::shell_state::Expansion;
 use super::shell_words::{Command, Delimiter, Heredoc, Piece};
-use super::word::{HOLE, Word};
+use super::word::{HOLE, Word, before};
 use crate::ast::Node;
 use crate::context::Escape;
+use crate::in_code::{ValueSource, sources};
 use crate::limits::MAX_DEPTH;
 use crate::problem::Problem;
 
@@ -24,6 +26,7 @@ pub(super) enum Item {
 struct Hole {
     range: Range<usize>,
     helper: Option<&'static str>,
+    sources: Option<Vec<ValueSource>>,
     escape: Option<Escape>,
 }
 
@@ -42,7 +45,7 @@ pub(super) fn settle(nodes: &mut [Node], problems: &mut Vec<Problem>) {
             Node::Insert { ex, range, .. } => {
                 items.push(Item::Hole(holes.len()));
                 places.push(range.start);
-                holes.push(Hole { range: range.clone(), helper: ex.helper(), escape: None });
+                holes.push(Hole { range: range.clone(), helper: ex.helper(), sources: sources(ex), escape: None });
             }
             Node::Block(block) => {
                 blocks = true;
@@ -102,6 +105,7 @@ pub(super) struct Lexer {
     pub(super) quotes: Vec<Range<usize>>,
     /// Operators and expansions that only bash has: where, and which.
     pub(super) bash: Vec<(Range<usize>, String)>,
+    pub(super) expansions: Vec<Expansion>,
 }
 
 impl Lexer {
@@ -333,10 +337,12 @@ impl Lexer {
     fn interpreters(&mut self, command: &Command) {
         let words: Vec<Word> = command.words();
         self.sudo(&words);
-        for (hole, finding) in interpreter::lint(&words, command.piped()) {
-            let range = self.holes[hole].range.clone();
-            if self.holes[hole].helper != Some("raw") {
-                self.problems.push(finding.problem(range));
+        let piped: Vec<usize> = command.piped().iter().flat_map(|word| word.holes.iter().copied()).collect();
+        let seen = [&words, command.piped()].concat();
+        for (hole, finding) in interpreter::lint(&words, &piped) {
+            let Hole { range, helper, sources, .. } = &self.holes[hole];
+            if *helper != Some("raw") {
+                self.problems.push(finding.problem(range.clone(), before(&seen, hole), sources.clone()));
             }
         }
     }
@@ -425,6 +431,7 @@ impl Lexer {
     fn dollar(&mut self, in_double: bool) -> Inside {
         let start = self.place();
         self.bash_expansion(in_double);
+        self.expansion();
         self.at += 1;
         match self.peek(0) {
             Some(Item::Hole(hole)) => {
@@ -536,6 +543,7 @@ impl Lexer {
         self.at += 1;
         let mut found = Vec::new();
         while let Some(item) = self.peek(0) {
+            self.expansion();
             self.at += 1;
             match item {
                 Item::Char('`') => return ("$()".to_owned(), found),
@@ -575,6 +583,7 @@ impl Lexer {
     fn redirection(&mut self, command: &mut Command) {
         let at = self.place();
         let here = self.next_is(0, '<') && self.next_is(1, '<');
+        command.has_input |= self.next_is(0, '<');
         if (self.next_is(0, '<') || self.next_is(0, '>')) && self.next_is(1, '(') {
             self.doubt(at, "`<( )` and `>( )` are not in POSIX sh; write a pipe or a file");
         }
@@ -612,6 +621,9 @@ impl Lexer {
                 let from = self.place();
                 let mut ended = false;
                 while let Some(item) = self.peek(0) {
+                    if !heredoc.quoted && !line.ends_with('\\') {
+                        self.expansion();
+                    }
                     self.at += 1;
                     match item {
                         Item::Char('\n') => {

@@ -5,6 +5,7 @@ use std::sync::{Arc, LazyLock, OnceLock};
 
 use super::shell::{Item, Lexer, Until};
 use super::shell_calls::{Call, Read};
+use super::shell_state::Expansion;
 use super::shell_words::Command;
 use super::word::Word;
 use crate::ast::Node;
@@ -52,6 +53,11 @@ pub(super) struct Simple {
     pub end: End,
     /// It follows `if`, `while` or `!`, or is inside `$( )`.
     pub is_asked: bool,
+    /// Whether a pipe, `<` or a here-document gives it input.
+    pub has_input: bool,
+    /// The two characters behind it, and their place.
+    pub next: String,
+    pub next_at: usize,
 }
 
 impl Simple {
@@ -85,7 +91,14 @@ impl Lexer {
         };
         let (words, targets) = (command.words.clone(), command.targets.clone());
         self.read.push(Read { words, targets, next: self.ahead(2), is_nested: self.depth > 1 });
-        self.simple.push(Simple { words: command.words(), end, is_asked: command.is_condition() || self.depth > 1 });
+        self.simple.push(Simple {
+            words: command.words(),
+            end,
+            is_asked: command.is_condition() || self.depth > 1,
+            has_input: command.has_input,
+            next: self.ahead(2),
+            next_at: self.place(),
+        });
     }
 
     /// The next characters.
@@ -103,6 +116,7 @@ pub struct ShellScript {
     pub(super) read: Vec<Read>,
     pub(super) habits: Vec<Problem>,
     pub(super) bash: Vec<(Range<usize>, String)>,
+    pub(super) expansions: Vec<Expansion>,
     pub(super) comments: Vec<Range<usize>>,
     pub(super) bare: Vec<usize>,
     pub(super) quotes: Vec<Range<usize>>,
@@ -139,10 +153,20 @@ impl ShellScript {
             }
         }
         lexer.commands(Until::End);
-        let Lexer { simple, read, habits, bash, comments, bare, quotes, .. } = lexer;
+        let Lexer { simple, read, habits, bash, expansions, comments, bare, quotes, .. } = lexer;
         let (source, commands) = (source.to_owned(), without_patterns(simple));
         let (leftovers, all_calls) = (OnceLock::new(), OnceLock::new());
-        Self { source, commands, read, habits, bash, comments, bare, quotes, leftovers, all_calls }
+        Self { source, commands, read, habits, bash, expansions, comments, bare, quotes, leftovers, all_calls }
+    }
+
+    pub fn source(&self) -> &str {
+        &self.source
+    }
+
+    /// The place of a word, up to its first blank.
+    pub(super) fn place(&self, word: &Word) -> Range<usize> {
+        let rest = self.source.get(word.at..).unwrap_or_default();
+        word.at..word.at + rest.find([' ', '\t', '\n', ';', ')', '|', '&']).unwrap_or(rest.len())
     }
 
     /// Whether it has nothing but comments.

@@ -79,8 +79,10 @@ pub(super) struct Command {
     pub(super) targets: Vec<String>,
     current: Option<Current>,
     expect: Expect,
-    /// Values of the commands whose output it reads.
-    piped: Vec<usize>,
+    /// Whether a pipe, `<` or a here-document gives it input.
+    pub(super) has_input: bool,
+    /// The words with values that the commands before it in a pipe print.
+    piped: Vec<Word>,
 }
 
 impl Command {
@@ -165,14 +167,20 @@ impl Command {
         let prints = self.words.iter().find(|word| !word.is_assignment());
         let prints = prints.is_some_and(|word| matches!(word.program(), "echo" | "printf" | "print"));
         if pipe && prints {
-            piped.extend(self.words.iter().flat_map(|w| w.holes.iter().copied()));
+            // the format of `printf` may put anything before a value
+            let is_echo = self.words.iter().any(|word| word.program() == "echo");
+            let printed =
+                |word: &Word| Word { text: if is_echo { word.text.clone() } else { String::new() }, ..word.clone() };
+            piped.extend(self.words.iter().filter(|word| !word.holes.is_empty()).map(printed));
         } else if !pipe {
             piped.clear();
         }
-        *self = Self { piped, ..Self::default() };
+        // a pipe reaches over a line break, and into parentheses
+        let has_input = pipe || self.has_input && self.words.is_empty();
+        *self = Self { has_input, piped, ..Self::default() };
     }
 
-    pub(super) fn piped(&self) -> &[usize] {
+    pub(super) fn piped(&self) -> &[Word] {
         &self.piped
     }
 

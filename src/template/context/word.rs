@@ -26,3 +26,13 @@ impl Word {
         self.text.rsplit('/').next().unwrap_or(&self.text)
     }
 }
+
+/// The text of a word up to one of its values. A value from another command, or inside `$( )`, may follow anything.
+pub(crate) fn before(words: &[Word], hole: usize) -> &str {
+    let own = |word: &'_ Word| word.holes.iter().position(|own| *own == hole);
+    let found = words.iter().filter(|word| word.text.matches(HOLE).count() == word.holes.len()).find_map(|word| {
+        let (at, _) = word.text.match_indices(HOLE).nth(own(word)?)?;
+        Some(&word.text[..at])
+    });
+    found.unwrap_or("-")
+}
