@@ -157,8 +157,8 @@ impl Check<'_> {
     pub(super) async fn check_gate(&self, gate: &Gate, step: &Step, hosts: &[String]) -> Result<(), Halt> {
         let opened = self.run.guards().done_on_all(self.at, step, hosts).await?;
         // the outage may bring the choices that a healthy host lacks
-        let is_outage = self.run.log.with_state(|state| self.is_real_outage(state));
-        let open = gate.without_empty_values(&View::new(&self.at.scope, None, None)).filter(|_| !is_outage);
+        let open =
+            gate.without_empty_values(&View::new(&self.at.scope, None, None)).filter(|_| self.is_outage_imagined());
         let question = self.run.gates().question(self.at, open.as_ref().unwrap_or(gate), step, hosts, Holes::Anywhere);
         let question = question.map_err(|why| super::stop(why.to_string()))?;
         if !gate.optional {

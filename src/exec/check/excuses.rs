@@ -44,10 +44,14 @@ impl Check<'_> {
     /// Whether a guard wants hosts to be down that only the rehearsal has lost. The runbook's symptom tells the outage.
     pub(super) fn holds_only_in_outage(&self, guard: &Guard) -> bool {
         let has_symptom = self.run.plan.runbook.all_steps().iter().any(|step| step.body.key() == "symptom");
-        let is_imagined = self.run.log.with_state(|state| {
+        wants_outage(guard) && has_symptom && self.is_outage_imagined()
+    }
+
+    /// Whether the outage is only rehearsed, or its symptom is absent.
+    pub(super) fn is_outage_imagined(&self) -> bool {
+        self.run.log.with_state(|state| {
             !self.is_real_outage(state) && (!self.dry.rehearsed.is_empty() || state.symptom() == Some(Symptom::Absent))
-        });
-        wants_outage(guard) && has_symptom && is_imagined
+        })
     }
 
     /// Suggests `symptom` for a guard that may describe the outage: with `require`, a healthy system is never ready.
