@@ -160,6 +160,10 @@ impl Check<'_> {
     }
 
     fn stalls(&self, command: &Command<'_>) {
+        // a person types there, and ends it
+        if command.step.flow.terminal && command.probe.is_none() {
+            return;
+        }
         let env = &command.step.surroundings.env;
         let has_editor = env.keys().any(|name| name.ends_with("EDITOR") || name == "VISUAL");
         for stall in command.script.stalls() {
