@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use indexmap::IndexMap;
 
-use super::libraries::{declared, in_libraries, libraries, own_and_shared};
+use super::libraries::{declared, in_libraries, libraries, libraries_for, own_and_shared};
 use super::root::{root, runbooks_folder};
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_inventory::Inventory;
@@ -215,7 +215,11 @@ pub fn find(path: &Path, ending: &str) -> PathBuf {
     let first = |files: Vec<PathBuf>| files.into_iter().find(|file| text::is_file(file));
     let built_in = Path::new(built_in::ROOT);
     first([places(path.to_owned()), named("runbooks".into()), named(root().join("runbooks"))].concat())
-        .or_else(|| first(in_libraries(|folder| [named(folder.join("runbooks")), named(folder.to_owned())].concat())))
+        .or_else(|| {
+            first(in_libraries(libraries(), |folder| {
+                [named(folder.join("runbooks")), named(folder.to_owned())].concat()
+            }))
+        })
         .or_else(|| first([named(built_in.join("runbooks")), places(built_in.join(path))].concat()))
         .unwrap_or_else(|| path.to_owned())
 }
@@ -332,7 +336,7 @@ pub(super) fn equally_near(from: &Path, files_in: impl Fn(&Path) -> Vec<PathBuf>
     let project = || (is_built_in || !libraries().is_empty()).then(root).and_then(|root| first(&root));
     let mut found = match start.ancestors().find_map(first).or_else(project) {
         Some(own) => vec![own],
-        None => in_libraries(&files_in),
+        None => in_libraries(if is_built_in { libraries() } else { libraries_for(&absolute) }, &files_in),
     };
     if found.is_empty() {
         found.extend(first(Path::new(built_in::ROOT)));

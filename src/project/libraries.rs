@@ -8,8 +8,8 @@ use std::path::{Path, PathBuf};
 
 use indexmap::IndexMap;
 
-use super::files::{FileKind, walk};
-use super::root::{config, runbooks_folder};
+use super::files::{CONFIG, FileKind, walk};
+use super::root::{config, is_config, runbooks_folder};
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::span::Sources;
 use refloat_text::{self as text, Node, OneOrMany};
@@ -18,12 +18,19 @@ const KEY: &str = "libraries";
 
 /// The folders of the project's libraries, each once.
 pub fn libraries() -> Vec<PathBuf> {
-    read().unwrap_or_default()
+    read(config()).unwrap_or_default()
+}
+
+/// The libraries in which a file finds names. It may be run by its path, from outside of its project.
+pub(super) fn libraries_for(file: &Path) -> Vec<PathBuf> {
+    let ours = libraries();
+    let above = || file.ancestors().skip(1).map(|folder| folder.join(CONFIG)).find(|file| is_config(file));
+    if ours.is_empty() { read(above()).unwrap_or_default() } else { ours }
 }
 
 /// None if the key cannot be read. Other mistakes are left to their readers.
-fn read() -> Option<Vec<PathBuf>> {
-    let Some(file) = config() else { return Some(Vec::new()) };
+fn read(settings: Option<PathBuf>) -> Option<Vec<PathBuf>> {
+    let Some(file) = settings else { return Some(Vec::new()) };
     let content = text::read(&file).unwrap_or_default();
     if !content.lines().any(|line| line.contains(KEY) && !line.trim_start().starts_with('#')) {
         return Some(Vec::new());
@@ -79,18 +86,18 @@ pub fn has_own_runbooks() -> bool {
 }
 
 /// The first of the `candidates` that each library has.
-pub(super) fn in_libraries(candidates: impl Fn(&Path) -> Vec<PathBuf>) -> Vec<PathBuf> {
+pub(super) fn in_libraries(libraries: Vec<PathBuf>, candidates: impl Fn(&Path) -> Vec<PathBuf>) -> Vec<PathBuf> {
     let first = |library: PathBuf| {
         // the name of an area's folder is a part of the names in it
         let as_area = library.parent().into_iter().flat_map(&candidates).filter(|file| file.starts_with(&library));
         candidates(&library).into_iter().chain(as_area).find(|file| text::is_file(file))
     };
-    libraries().into_iter().filter_map(first).collect()
+    libraries.into_iter().filter_map(first).collect()
 }
 
 /// The libraries that cannot be used, each with what to do.
 pub fn missing_libraries() -> Vec<Diagnostic> {
-    let Some(libraries) = read() else {
+    let Some(libraries) = read(config()) else {
         let unknown = Diagnostic::placeless("unreadable", "cannot tell which libraries refloat.yaml names");
         return vec![unknown.help("`refloat validate` shows the mistake")];
     };

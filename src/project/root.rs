@@ -8,7 +8,7 @@ use refloat_controller::trust::{self, Untrusted};
 const RUNBOOKS: &str = "runbooks";
 
 /// A runbook or an inventory may have the name of the settings.
-fn is_config(file: &Path) -> bool {
+pub(super) fn is_config(file: &Path) -> bool {
     file.exists() && FileKind::of(file) == FileKind::Config
 }
 

@@ -73,7 +73,10 @@ fn every_verb_finds_a_library() {
         let written = ["greeting", "own", "script"].map(|name| env.read(&format!("out/{name}")));
         assert_eq!(written, ["from the template\n", "from the template\n", "from the script\n"], "{library}");
         let below = env.path("team/runbooks/web").display().to_string();
-        env.with_cwd(&below).ends(0, "run common/note");
+        let (env, outside) = (env.with_cwd(&below), "run ../team/runbooks/web/own.yaml -i ../i.yaml");
+        env.ends(0, "run common/note");
+        let out = env.path("out").display().to_string();
+        env.with_cwd(&out).ends(0, outside);
     }
 }
 

@@ -236,6 +236,24 @@ fn commands_in_sentences_are_found() {
 }
 
 #[test]
+fn forbidden_command_is_no_step() {
+    for (page, commands) in [
+        ("Do **not** run this:\n\n```\nrm a\n```", 0),
+        ("Warning: never type these:\n\n- `rm a`\n- `rm b`\n\nThen:\n\n- `rm c`", 1),
+        ("## Things you must not do\n### Here\n```\nrm a\n```\n## Fix\n```\nrm b\n```", 1),
+        ("~~Run `rm a`.~~ Run `rm b`.", 1),
+        ("Don't forget to run `rm a`.", 1),
+        ("Never use `rm a`, but do run `rm b`.", 1),
+        ("If you do not use systemd:\n\n```\nrm a\n```", 1),
+        ("Do not go on until this is empty:\n\n```\nls a\n```", 1),
+        ("Do not reboot. Instead:\n\n```\nrm a\n```", 1),
+        ("## Pods do not start\n```\nrm a\n```", 1),
+    ] {
+        assert_eq!(counts(page).1, commands, "{page}");
+    }
+}
+
+#[test]
 fn samples_make_no_param() {
     for page in [
         "The log has:\n\n```\nworker <id> stopped\n```",
@@ -368,6 +386,7 @@ gcloud compute instances delete list
 PATH=. ls
 ping web
 id=$(docker ps -q)
+export OLD="$(ls -t | tail -1)"
 while true; do ls; done
 psql -c "select * from jobs where id = '<id>'""#;
 

@@ -33,6 +33,8 @@ fn library_hides_no_built_in_runbook() {
     team.write("refloat.yaml", "libraries: shared\n");
     team.write("shared/common/note.yaml", SHARED);
     team.write("shared/db/note.yaml", &SHARED.replace("common", "db"));
-    let listed = team.serve(&[]).get("ada", "/runbooks").body;
-    assert!(listed.contains("common/note") && listed.contains("consul/quorum-loss"), "{listed}");
+    let server = team.serve(&[]);
+    for name in ["common/note", "consul/quorum-loss"] {
+        assert_eq!(server.get("ada", &format!("/runbooks/{name}")).status, 200, "{name}");
+    }
 }

@@ -61,12 +61,11 @@ impl Commands {
     /// The command in a span of code, unless the span is a name, or the words `before` it warn of it.
     pub(super) fn in_sentence(code: &str, before: &str) -> Option<Self> {
         let commands = Self::of("", code, "")?;
-        let sentence = before.rsplit(". ").next().unwrap_or_default().to_lowercase();
+        let sentence = last_sentence(before);
         let clause = sentence.rsplit([',', ';']).next().unwrap_or_default();
         let start = sentence.trim_start_matches(|sign: char| !sign.is_alphabetic());
-        let warns = has_word(clause, "avoid cannot don't don’t never not shouldn't")
-            || ["do not", "don't", "never"].iter().any(|words| start.starts_with(words))
-            || clause.trim_end().ends_with("instead of");
+        let is_struck_out = before.matches("~~").count() % 2 == 1;
+        let warns = forbids(before) || is_struck_out || clause.trim_end().ends_with("instead of");
         let is_told = clause.split_whitespace().rev().take(3).any(|word| has_word(word, TYPE_IT));
         let (program, arguments) = commands.script.split_once(' ').unwrap_or((&commands.script, ""));
         let is_meant = match arguments {
@@ -91,6 +90,32 @@ impl Commands {
         let all = quoted.chain(whole).filter(|(code, _)| is_known(code));
         all.filter_map(|(code, before)| Self::in_sentence(code, &before)).collect()
     }
+}
+
+/// In lower case, and without emphasis.
+fn last_sentence(text: &str) -> String {
+    let text = text.to_lowercase().replace('*', "").replace('\n', " ").replace('’', "'");
+    text.rsplit(". ").next().and_then(|rest| rest.rsplit("! ").next()).unwrap_or_default().to_owned()
+}
+
+/// Whether the words before a command say not to run it. "Don't forget" and "if you do not" ask for it.
+pub(super) fn forbids(before: &str) -> bool {
+    static BAN: LazyLock<Regex> = LazyLock::new(|| {
+        let forms = r"^\W*(?:\w+: )?NOT\b|\bNOT (?:ever )?(?:do|execut|issu|run|try|typ|us[ei])";
+        Regex::new(&forms.replace("NOT", "(?:avoid|do not|don't|must not|never|should not|shouldn't)"))
+            .expect("a valid pattern")
+    });
+    let words = last_sentence(before).split('`').step_by(2).collect::<Vec<_>>().join(" ").replace(" but ", ", ");
+    let goes_on = |clause: &str| clause.split_whitespace().all(|word| ["and", "nor", "or"].contains(&word));
+    let clause = words.rsplit([',', ';']).find(|clause| !goes_on(clause)).unwrap_or_default();
+    BAN.is_match(clause) && !has_word(clause, "before forget hesitate if skip unless until when without worry")
+}
+
+/// Whether a heading says that nobody is to run what stands below it.
+pub(super) fn heads_bans(heading: &str) -> bool {
+    let heading = heading.replace('’', "'");
+    ["don'ts", "never do", "not do", "not run", "not to do", "to avoid"].iter().any(|end| heading.ends_with(end))
+        || ["do not", "don't", "never"].iter().any(|start| heading.starts_with(start)) && forbids(&heading)
 }
 
 /// Whether a text for a person is a command to copy, rather than prose.

@@ -5,7 +5,7 @@ use std::ops::Range;
 use indexmap::IndexSet;
 use pulldown_cmark::{CodeBlockKind, Event, LinkType, Options, Parser, Tag, TagEnd};
 
-use super::commands::{Commands, unindented};
+use super::commands::{Commands, forbids, heads_bans, unindented};
 
 /// The most bytes before a command that say what it is for.
 const NEAR: usize = 400;
@@ -98,6 +98,8 @@ pub(super) fn read(page: &str) -> Outline {
     let mut cutter = Cutter { page: body, sections: vec![Section::default()], ..Cutter::default() };
     let mut events = Parser::new_ext(body, Options::ENABLE_TABLES).into_offset_iter().peekable();
     let (mut depth, mut opens_text) = (0_usize, false);
+    // the level of a heading that forbids all commands below it, and whether a paragraph forbids those that follow it
+    let (mut banned_below, mut bans_next) = (None, false);
     while let Some((event, range)) = events.next() {
         let is_first = std::mem::replace(&mut opens_text, matches!(event, Event::Start(Tag::Paragraph | Tag::Item)));
         let is_alone = is_first && matches!(events.peek(), Some((Event::End(TagEnd::Paragraph | TagEnd::Item), _)));
@@ -106,13 +108,21 @@ pub(super) fn read(page: &str) -> Outline {
             Event::End(TagEnd::Paragraph | TagEnd::Item | TagEnd::Table) => cutter.end_sentences(range.end),
             _ => {}
         }
+        let is_banned = banned_below.is_some() || bans_next && (is_alone || depth > 1);
+        if depth == 1 && matches!(event, Event::End(_)) {
+            let words = body[range.clone()].trim_end();
+            bans_next = event == Event::End(TagEnd::Paragraph) && words.ends_with(':') && forbids(words);
+        }
         match event {
             // in a list or a quote, a heading is a part of that
             Event::Start(Tag::Heading { level, .. }) if depth == 0 => {
                 let words = without_anchor(&text_until(&mut events, TagEnd::Heading(level)));
                 cutter.cut(&range);
                 let title = without_anchor(&heading(&body[range]));
-                cutter.sections.push(Section { level: level as usize, title, words, blocks: Vec::new() });
+                let section = Section { level: level as usize, title, words, blocks: Vec::new() };
+                let own = heads_bans(&section.name()).then_some(section.level);
+                (banned_below, bans_next) = (banned_below.filter(|above| *above < section.level).or(own), false);
+                cutter.sections.push(section);
             }
             Event::Start(Tag::CodeBlock(kind)) => {
                 let code = text_until(&mut events, TagEnd::CodeBlock);
@@ -120,13 +130,16 @@ pub(super) fn read(page: &str) -> Outline {
                     CodeBlockKind::Fenced(_) => body[range.clone()].lines().next().unwrap_or_default(),
                     CodeBlockKind::Indented => "",
                 };
-                let lead = cutter.before(range.start).trim_end().lines().next_back().unwrap_or_default();
-                if let Some(commands) = Commands::of(info.trim().trim_start_matches(['`', '~']).trim(), &code, lead) {
+                let before = cutter.before(range.start).trim_end();
+                let lead = before.lines().next_back().unwrap_or_default();
+                let commands = Commands::of(info.trim().trim_start_matches(['`', '~']).trim(), &code, lead);
+                if let Some(commands) = commands.filter(|_| !is_banned && !forbids(before)) {
                     cutter.cut_above(cutter.paragraph);
                     cutter.cut(&range);
                     cutter.add(Block::Commands(commands));
                 }
             }
+            Event::Code(_) | Event::Text(_) if is_banned => {}
             Event::Code(code) if is_alone => {
                 // one word is rather a name, if it is a path or stands in a list
                 let is_name = !code.contains(' ') && (depth > 1 || !code.bytes().all(|b| b.is_ascii_lowercase()));

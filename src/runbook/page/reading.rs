@@ -104,6 +104,7 @@ pub(super) fn effect(template: &str) -> Effect {
 
 /// Whether a line keeps what it reads in a variable.
 fn prints_nothing(line: &str) -> bool {
+    let line = line.trim_start_matches("export ").replace('"', "");
     line.is_empty() || line.split_once("=$(").is_some_and(|(name, rest)| !name.contains(' ') && rest.ends_with(')'))
 }
 

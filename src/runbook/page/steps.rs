@@ -193,7 +193,10 @@ impl Maker<'_, '_> {
         for param in self.params.learn(&written).filter(|param| asks && !param.is_secret()) {
             let id = self.ids.of(&format!("which {}", param.name));
             let message = literal(&question(&param.spellings[0], &written), false);
-            let default = (is_optional || effect != Effect::Unknown).then(|| format!("<{}>", param.name));
+            // the default leaves the command as the page has it
+            let spelling = Some(param.spellings[0].clone()).filter(|spelling| !spelling.contains('{'));
+            let default = spelling.unwrap_or_else(|| format!("<{}>", param.name));
+            let default = (is_optional || effect != Effect::Unknown).then_some(default);
             param.asked_by = Some(id.clone());
             steps.push(Step { id, title: String::new(), body: Body::Ask { message, default } });
         }
