@@ -1,4 +1,4 @@
-//! Finds secrets in encoded text: escaped for JSON, a shell, a URL or HTML, as base64 or hex, or wrapped over several lines.
+//! Finds secrets in encoded text: escaped for JSON, a shell, a URL or HTML, as base64 or hex, coloured, or wrapped over several lines.
 //!
 //! Programs escape differently, so the text is decoded: it is searched as it is, and again for each [`Spelling`] whose escape
 //! character it contains. Line breaks and indentation are ignored in forms of at least [`WRAPPED`] characters.
@@ -14,6 +14,9 @@ const WRAPPED: usize = 8;
 
 /// The minimum length at which one line of a secret is a secret by itself.
 const LINE: usize = 8;
+
+/// The byte that begins a colour code.
+const ESCAPE: u8 = 0x1b;
 
 /// Finds texts however they are spelled.
 #[derive(Debug)]
@@ -60,10 +63,12 @@ pub(super) enum Spelling {
     Backslash,
     /// `'\''` between the quotes of a shell.
     Quoted,
+    /// Colour codes between the characters, as `grep --color` puts them around a match.
+    Coloured,
 }
 
 impl Spelling {
-    const ALL: [Self; 5] = [Self::Plain, Self::Percent, Self::Entity, Self::Backslash, Self::Quoted];
+    const ALL: [Self; 6] = [Self::Plain, Self::Percent, Self::Entity, Self::Backslash, Self::Quoted, Self::Coloured];
 
     fn may_be_in(self, text: &[u8]) -> bool {
         match self {
@@ -71,6 +76,7 @@ impl Spelling {
             Self::Percent => text.iter().any(|byte| matches!(byte, b'%' | b'+')),
             Self::Entity => text.contains(&b'&'),
             Self::Backslash => text.contains(&b'\\'),
+            Self::Coloured => text.contains(&ESCAPE),
             Self::Quoted => text.windows(4).any(|four| four == b"'\\''"),
         }
     }
@@ -93,6 +99,11 @@ impl Spelling {
                     _ => return None,
                 };
                 Some((end + 2, meant))
+            }
+            (Self::Coloured, [ESCAPE, b'(', b'B', ..]) => Some((3, '\0')),
+            (Self::Coloured, [ESCAPE, b'[', rest @ ..]) => {
+                let end = rest.iter().position(|byte| !byte.is_ascii_digit() && !b";:".contains(byte))?;
+                b"mK".contains(&rest[end]).then_some((end + 3, '\0'))
             }
             (Self::Quoted, [b'\'', b'\\', b'\'', b'\'', ..]) => Some((4, '\'')),
             (Self::Backslash, [b'\\', b'u', ..]) => Some((6, char::from_u32(code(text.get(2..6)?, 16)?)?)),
@@ -135,6 +146,7 @@ impl Read {
             let is_indent = is_new_line && matches!(byte, b' ' | b'\t');
             match meant {
                 _ if is_break || is_indent => {}
+                Some(_) if spelling == Spelling::Coloured => {}
                 // a byte of a character that UTF-8 spreads over several
                 Some(_) if spelling == Spelling::Percent => read.push(at, &[byte]),
                 Some(meant) => read.push(at, meant.encode_utf8(&mut [0; 4]).as_bytes()),
@@ -223,6 +235,7 @@ mod tests {
             r#"it\'s\ a/\"pass\"\ \&\ wörd+\\"#,
             "it&#39;s a/&quot;pass&quot; &amp; wörd+\\",
             "it&#x27;s a/&#34;pass&#34; &amp; w&#246;rd+\\",
+            "it's \u{1b}[01;31m\u{1b}[Ka/\u{1b}(B\u{1b}[m\"pass\" & wörd+\\",
             "it's a/\"pa\r\n    ss\" & wörd+\\",
         ] {
             assert_eq!(found(secret, &format!("<{text}>\n")), [text], "{text}");
