@@ -115,7 +115,10 @@ fn unreachable_host_is_named_and_left_out() {
     let env = with_steps("read-only", "  - { hosts: all, look: expr 4700 + 11 }\n");
     let hosts = "{ up: { connect: { via: local } }, away: { connect: { via: exec, command: [ 'false' ] } } }";
     env.write("i.yaml", &format!("inventory: here\nhosts: {hosts}\n"));
-    has_all(&env.ends(0, RUN).out, &["expr 4700 + 11 (exit 0)", "4711", "left out, away"]);
+    has_all(
+        &env.ends(0, RUN).out,
+        &["expr 4700 + 11 (exit 0)", "4711", "left out, away", "not looked at, since unreachable: away"],
+    );
 }
 
 #[test]
@@ -156,6 +159,24 @@ fn resume_looks_again_before_a_question() {
         terminal.answers("Go on?", "yes");
         let (code, screen) = terminal.end();
         assert!(code == Some(0) && screen.contains(wanted), "{screen}");
+    }
+}
+
+#[test]
+fn bare_command_is_shown_with_its_values() {
+    has_all(
+        &with_steps("read-only", "  - { hosts: a-1, look: 'echo {{host.name}}' }\n").ends(0, RUN).out,
+        &["echo a-1 (exit 0)"],
+    );
+}
+
+#[test]
+fn coloured_secret_is_masked() {
+    let step = r#"  - { hosts: a-1, env: { T: "{{params.token}}" }, look: 'echo "$T" | grep --color=always cret' }"#;
+    let env = with_steps("read-only", step);
+    for line in [RUN, "report --shown", "report --format json"] {
+        let said = env.ends(0, line).out;
+        assert!(said.contains("[secret]") && !said.contains("-token"), "{said}");
     }
 }
 

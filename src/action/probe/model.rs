@@ -14,7 +14,7 @@ use refloat_base::diag::Diagnostics;
 use refloat_base::patience::stretch;
 use refloat_base::span::Span;
 use refloat_inventory::Selector;
-use refloat_template::{AnyText, Expr, Plain, Reference, Regex, Shell, Text, Url, Value};
+use refloat_template::{AnyText, Expr, Plain, Reference, Regex, Scope, Shell, Text, Url, Value};
 use refloat_text::{self as text, Dur, Node, OneOrMany, Sp, Tree};
 
 use super::fact::Fact;
@@ -107,7 +107,7 @@ pub enum ProbeKind {
     /// The metadata of a path.
     Path(Text<Plain>),
     /// A GET request.
-    Http(Asked),
+    Http(Box<Asked>),
     /// Whether a TCP port answers.
     Port(Text<Plain>),
     /// The state of a service.
@@ -391,9 +391,11 @@ impl Probe {
         Some(Invoked { program, shell, stdin: stdin.as_ref(), ok_codes: self.ok.exit_codes(), provides: &[] })
     }
 
-    /// Its shell command, as written.
-    pub fn shell_text(&self) -> Option<&str> {
-        if let ProbeKind::Command(Command::Shell { text, .. }) = &self.kind { Some(text.source()) } else { None }
+    /// Its shell command for people: with its values, or else as written.
+    pub fn shell_text(&self, scope: &dyn Scope) -> Option<String> {
+        let ProbeKind::Command(Command::Shell { text, .. }) = &self.kind else { return None };
+        let rendered = text.render(scope).and_then(crate::words::visible);
+        Some(rendered.unwrap_or_else(|_| text.source().value.clone()))
     }
 
     /// The script file that it runs, if any.
@@ -455,7 +457,7 @@ impl Fields {
     fn kinds(&self, ok: &mut Success, diags: &Diagnostics) -> Vec<ProbeKind> {
         let mut kinds = Vec::new();
         kinds.extend(self.command.as_ref().and_then(|tree| Command::decode(tree, ok, diags)).map(ProbeKind::Command));
-        kinds.extend(self.http.as_ref().and_then(|tree| request(tree, ok, diags)).map(ProbeKind::Http));
+        kinds.extend(self.http.as_ref().and_then(|tree| request(tree, ok, diags)).map(Box::new).map(ProbeKind::Http));
         kinds.extend(self.port.as_ref().and_then(|tree| valid::decode_port(tree, diags)).map(ProbeKind::Port));
         kinds.extend(self.read.clone().map(ProbeKind::Read));
         kinds.extend(self.path.clone().map(ProbeKind::Path));

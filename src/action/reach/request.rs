@@ -186,6 +186,12 @@ impl Asked {
         scope: &dyn Scope,
         text: &dyn Fn(Rendered) -> Result<String, EvalError>,
     ) -> Result<To, EvalError> {
+        let text = |rendered: Rendered| {
+            if rendered.secret {
+                return Err(invalid("a URL is shown and logged, so it cannot have a secret; send it in `headers`"));
+            }
+            text(rendered)
+        };
         let pair = |(name, value)| Ok(format!("{}={}", percent(name), percent(&text(value)?)));
         let pairs: Vec<String> = self.query(scope)?.into_iter().map(pair).collect::<Result<_, EvalError>>()?;
         let place = with_query(&text(self.place.render(scope)?)?, &pairs);

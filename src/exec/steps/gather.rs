@@ -16,8 +16,9 @@ use refloat_action::guard;
 use refloat_action::probe::{Found, Heard, Lack, Probe, ProbeError};
 use refloat_base::digest::Digest;
 use refloat_base::reason::Reason;
+use refloat_base::words::clip;
 use refloat_event::{Outcome, UnitStart};
-use refloat_runbook::Step;
+use refloat_runbook::{ONLY_ENTRY, Step};
 use refloat_template::Value;
 use refloat_transport::LinkError;
 
@@ -119,6 +120,8 @@ pub(crate) struct Reading {
     /// In a look, a failure is an unknown value, and no error.
     pub(crate) value: Result<Value, ProbeError>,
     pub(crate) heard: Option<Heard>,
+    /// The command, if a look is only that, and so has no name.
+    pub(crate) title: Option<String>,
     /// Why the probe did not succeed, also if it has a value.
     pub(crate) trouble: Option<String>,
 }
@@ -169,7 +172,9 @@ impl Surface<'_> {
             }
             _ => Err(error),
         });
-        Reading { value, heard: heard.filter(|_| self.step.show), trouble }
+        let command = || probe.shell_text(&*self.scope(Some(&placement.subject), None));
+        let title = (probe.in_look && name == ONLY_ENTRY).then(command).flatten().map(|command| clip(&command));
+        Reading { value, heard: heard.filter(|_| self.step.show), title, trouble }
     }
 
     fn value(&self, name: &str, probe: &Probe, host: &str, found: Found) -> Result<Value, ProbeError> {

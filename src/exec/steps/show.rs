@@ -8,10 +8,10 @@ use indexmap::IndexMap;
 use refloat_action::Printed;
 use refloat_action::probe::Probe;
 use refloat_base::secret::Redactor;
-use refloat_base::words::{clip, count, shorten};
+use refloat_base::words::{count, shorten};
 use refloat_event::{EventKind, Note, Shown};
 use refloat_journal::{JournalError, RunLog};
-use refloat_runbook::{ONLY_ENTRY, Step};
+use refloat_runbook::Step;
 use refloat_template::{UnknownReason, Value};
 
 use super::gather::Reading;
@@ -50,11 +50,12 @@ pub(crate) async fn readings(
     all.sort_by_key(|(_, name, _)| probes.get_index_of(*name));
     let notes = all.into_iter().map(async |(host, name, reading)| {
         let probe = &probes[name];
-        // the name of a look that is only a command says nothing
-        let name =
-            probe.shell_text().filter(|_| probe.in_look && name == ONLY_ENTRY).map_or_else(|| name.to_owned(), clip);
         let ending = ending(reading, probe.in_look).map(|ending| log.redactor().redact(ending));
-        let shown = Shown { ending, failed: reading.trouble.is_some(), ..origin(log, host, &name) };
+        let shown = Shown {
+            ending,
+            failed: reading.trouble.is_some(),
+            ..origin(log, host, reading.title.as_deref().unwrap_or(name))
+        };
         note(log, step, shown, text(log.redactor(), reading).as_bytes()).await
     });
     log.write(try_join_all(notes).await?).await

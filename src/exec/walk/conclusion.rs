@@ -5,7 +5,7 @@ use indexmap::{IndexMap, IndexSet};
 use crate::operator::Expects;
 use refloat_base::hooks::is_hook;
 use refloat_base::reason::{Code, Reason};
-use refloat_event::{Duty, RunState, SkipReason, Symptom};
+use refloat_event::{Duty, Note, RunState, SkipReason, Symptom};
 use refloat_journal::RunLog;
 
 /// The reason of a good end.
@@ -34,17 +34,27 @@ pub(super) fn joined(clauses: &[String]) -> String {
     clauses.iter().cloned().reduce(join).unwrap_or_default()
 }
 
-/// A clause each for the skipped steps, the open duties and the tolerated failures.
+/// A clause each for the skipped steps, the open duties, the hosts that a look missed, and the tolerated failures.
 pub(super) fn leftovers(state: &RunState) -> Vec<String> {
     let open = |of_hook| state.open_duties().filter(move |duty| is_hook(&duty.step) == of_hook).map(Duty::name);
     let left: IndexSet<String> = state.left().iter().map(|left| left.host.clone()).collect();
     let lists = [
         ("to be done when the host is back".to_owned(), open(false).collect()),
         ("not lifted yet".to_owned(), open(true).collect()),
+        ("not looked at, since unreachable".to_owned(), unseen(state)),
         ("failed, as tolerated, and left behind".to_owned(), left),
     ];
     let all = skipped(state).into_iter().chain(lists).filter(|(_, which)| !which.is_empty());
     all.map(|(what, which)| format!("{what}: {}", Vec::from_iter(which).join(", "))).collect()
+}
+
+/// The hosts that a look has left out.
+fn unseen(state: &RunState) -> IndexSet<String> {
+    let openings = state.steps().filter(|step| step.action == "look").flat_map(|step| &step.openings);
+    let notes = openings.flat_map(|opening| &opening.notes);
+    notes
+        .filter_map(|(note, _)| if let Note::HostSkipped { host, .. } = note { Some(host.clone()) } else { None })
+        .collect()
 }
 
 /// The steps that people have skipped, by the words for who did. A `manual` counts also if it was done for other items.
