@@ -268,14 +268,13 @@ struct Invocation {
 }
 
 impl Invocation {
-/// The command with the shell and the folder that it runs in.
-fn resolved(&self) -> refloat_transport::Command {
-    let mut command = self.work.command.clone();
-    command.shell = self.shebang.clone().or(command.shell);
-    command.cwd = command.cwd.or(self.folder.clone());
-    command
-}
-
+    /// The command with the shell and the folder that it runs in.
+    fn resolved(&self) -> refloat_transport::Command {
+        let mut command = self.work.command.clone();
+        command.shell = self.shebang.clone().or(command.shell);
+        command.cwd = command.cwd.or(self.folder.clone());
+        command
+    }
 
     fn text(&self) -> String {
         let args = self.work.argv.iter().flatten();
@@ -301,10 +300,10 @@ impl Ready for Invocation {
     }
 
     fn command(&self) -> Option<refloat_transport::Command> {
-    Some(self.resolved())
-}
+        Some(self.resolved())
+    }
 
-fn unsendable(&self) -> Option<String> {
+    fn unsendable(&self) -> Option<String> {
         self.work.unsendable()
     }
 

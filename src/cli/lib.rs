@@ -83,13 +83,13 @@ pub fn main(version: &'static str, manual: &Dir<'_>) -> ExitCode {
     };
     print::warnings(&Vec::from_iter(refloat_project::untrusted().map(|why| why.to_string())));
     let server = remote::server(&matches, &cli.common);
-    let (Ok(exit) | Err(exit)) = server.and_then(|server| match server {
-        Some(url) => remote::run(url, verb, &cli.common),
-        None => {
-            verb.find_libraries(&cli.common)?;
-            verb.find_inventory(&cli.common)?;
-            verb.run(&cli.common, version)
+    let (Ok(exit) | Err(exit)) = server.and_then(|server| {
+        if let Some(url) = server {
+            return remote::run(url, verb, &cli.common);
         }
+        verb.find_libraries(&cli.common)?;
+        verb.find_inventory(&cli.common)?;
+        verb.run(&cli.common, version)
     });
     ExitCode::from(if exit == Exit::Ok && print::lost() { Exit::Failed } else { exit }.code())
 }

@@ -119,8 +119,12 @@ pub fn missing_libraries() -> Vec<Diagnostic> {
 
 /// Reports each missing library, and each name that a library shares with the project or with another library.
 pub fn check_libraries(diags: &Diagnostics) {
-    missing_libraries().into_iter().for_each(|missing| diags.push(missing));
-    homonyms(&|_| true).iter().for_each(|(what, [one, other])| diags.push(clash(what, one, other)));
+    for missing in missing_libraries() {
+        diags.push(missing);
+    }
+    for (what, [one, other]) in &homonyms(&|_| true) {
+        diags.push(clash(what, one, other));
+    }
 }
 
 /// The clashes that concern one of these files.

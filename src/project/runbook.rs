@@ -39,7 +39,9 @@ pub fn runbook(
     let mut runbook = parse(source, sources, diags)?;
     let mut files = vec![path.clone()];
     let templates = complete_with_hooks(&path, &mut runbook, &mut files, sources, diags);
-    clashes_of(&files).into_iter().for_each(|clash| diags.push(clash));
+    for clash in clashes_of(&files) {
+        diags.push(clash);
+    }
     runbook::validate(&runbook, sources, &templates, inventory, diags);
     let runbook = runbook.with_params(&IndexMap::new(), &IndexMap::new(), sources, diags);
     Some(Loaded { runbook, templates, files })

@@ -20,11 +20,11 @@ pub(super) fn is_routine(kind: &EventKind) -> bool {
         | EventKind::UnitsStarted { .. }
         | EventKind::CursorTaken { .. }
         | EventKind::LogNoted { .. }
-        | EventKind::TargetPicked { .. } => true,
+        | EventKind::TargetPicked { .. }
+        // the end of the run says it
+        | EventKind::Noted { note: Some(Note::Lingers { .. }), .. } => true,
         EventKind::DutyOpened { step, .. } | EventKind::DutyClosed { step, done: true, .. } if is_pause(step) => true,
         EventKind::Noted { note: Some(Note::Shown(shown)), .. } => shown.diff,
-        // the end of the run says it
-        EventKind::Noted { note: Some(Note::Lingers { .. }), .. } => true,
         EventKind::UnitOutput { omitted, .. } => *omitted == 0,
         EventKind::UnitEnded { outcome, .. } => outcome.is_good(),
         EventKind::GuardJudged { verdict, .. } => *verdict == GuardVerdict::Holds,

@@ -91,6 +91,7 @@ struct Asked {
 }
 
 /// A running runner.
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts about it")]
 pub(super) struct Session {
     input: Box<dyn AsyncWrite + Send + Unpin>,
     output: Reader,

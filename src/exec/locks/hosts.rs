@@ -191,7 +191,9 @@ impl HostLocks<'_> {
         let open: Vec<_> = self.hosts.links.values().filter_map(|link| link.as_ref().ok()).collect();
         // an earlier process may hold the lock, even if this one had nothing left to change
         if may_lock(self.plan) {
-            open.iter().for_each(|link| link.holds(&self.hosts.ticket.token));
+            for link in &open {
+                link.holds(&self.hosts.ticket.token);
+            }
         }
         let told = join_all(open.iter().map(|link| link.finish(claims))).await;
         let missed = open.iter().zip(told).filter(|(link, told)| {

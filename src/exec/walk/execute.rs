@@ -179,9 +179,7 @@ impl Run {
         Closed {
             verdict: Verdict::Detached,
             reason: self.redactor().reason(Code::Detached, reason),
-            step: self
-                .log
-                .with_state(|state| state.steps().filter(|s| s.stage.is_open()).last().map(|s| s.step.clone())),
+            step: self.log.with_state(|state| state.steps().rfind(|s| s.stage.is_open()).map(|s| s.step.clone())),
             next: vec![self.redactor().redact(format!("to resume: refloat {verb} {run}"))],
             outputs: self.no_outputs(),
         }

@@ -29,12 +29,10 @@ pub fn inline(markdown: &str) -> Markup {
 pub fn message(whole: &str, parts: &[String]) -> Markup {
     let parts: Vec<&str> = parts.iter().map(String::as_str).collect();
     let rest = after(whole, &parts.concat()).filter(|_| !parts.is_empty());
-    match rest.and_then(|rest| Some((render(&parts, "\n")?, rest))) {
-        Some((blocks, rest)) => html! {
-            div.lines.markdown { @for block in blocks { (block) } @if !rest.is_empty() { p { (text(rest)) } } }
-        },
-        None => html! { p.lines { (text(whole)) } },
-    }
+    let Some((blocks, rest)) = rest.and_then(|rest| Some((render(&parts, "\n")?, rest))) else {
+        return html! { p.lines { (text(whole)) } };
+    };
+    html! { div.lines.markdown { @for block in blocks { (block) } @if !rest.is_empty() { p { (text(rest)) } } } }
 }
 
 /// The first line of a [`message`], for a heading.

@@ -240,7 +240,9 @@ impl<'a> Cutter<'a> {
         if !self.in_sentences.is_empty() {
             self.cut_above(self.paragraph);
             self.cut(&(end..end));
-            std::mem::take(&mut self.in_sentences).into_iter().for_each(|commands| self.add(Block::Commands(commands)));
+            for commands in std::mem::take(&mut self.in_sentences) {
+                self.add(Block::Commands(commands));
+            }
         }
     }
 

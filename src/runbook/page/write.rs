@@ -87,12 +87,14 @@ impl File<'_> {
     fn body(&mut self, column: usize, body: &Body) {
         match body {
             Body::Note(prose) => {
-                self.block(column, "note", &wrapped(&self.params.prose(prose), WIDTH - column - 2), "")
+                self.block(column, "note", &wrapped(&self.params.prose(prose), WIDTH - column - 2), "");
             }
             Body::Ask { message, default } => {
                 self.line(column, "ask:");
                 self.entry(column + 2, "message", message);
-                default.iter().for_each(|default| self.entry(column + 2, "default", default));
+                if let Some(default) = default {
+                    self.entry(column + 2, "default", default);
+                }
             }
             Body::Command(command) => self.command(column, command),
             Body::Group(members) => {

@@ -205,7 +205,7 @@ impl App {
             let work = decide(&Listed::of(&summary.state), &options)?;
             self.jobs.submit(work, &caller.name).await
         };
-        Act::on_run(caller, what, &scope, &found.run).perform(&self.journal, work).await
+        Act::on_run(caller, what, &scope, &found.run).perform(&self.journal, Box::pin(work)).await
     }
 }
 

@@ -159,7 +159,7 @@ async fn check_all(
     let shows_steps = args.shows_steps(plans.len(), common);
     let mut terminal = Terminal { args, common, shows_steps, handle: &handle, transport, commands, checker, invalid };
     let (channels, settings) = args.notify.channels(common);
-    let checked = terminal.check_each(plans, (channels.as_ref(), table.inventory())).await;
+    let checked = Box::pin(terminal.check_each(plans, (channels.as_ref(), table.inventory()))).await;
     for one in &checked {
         table.add_checked(one);
     }
