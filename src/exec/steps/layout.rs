@@ -2,6 +2,7 @@
 
 use indexmap::IndexSet;
 use serde_json::Value as Json;
+use unicode_width::UnicodeWidthStr as _;
 
 /// The most characters of a list or map that still make a cell.
 const NESTED: usize = 200;
@@ -66,12 +67,11 @@ fn aligned(rows: &[Vec<String>]) -> String {
     for row in rows {
         widths.resize(widths.len().max(row.len()), 0);
         for (width, cell) in widths.iter_mut().zip(row) {
-            *width = cell.chars().count().min(PADDED).max(*width);
+            *width = cell.width().min(PADDED).max(*width);
         }
     }
     let line = |row: &Vec<String>| {
-        let padded =
-            |(cell, width): (&String, &usize)| cell.clone() + &" ".repeat(width.saturating_sub(cell.chars().count()));
+        let padded = |(cell, width): (&String, &usize)| cell.clone() + &" ".repeat(width.saturating_sub(cell.width()));
         row.iter().zip(&widths).map(padded).collect::<Vec<_>>().join("  ").trim_end().to_owned()
     };
     rows.iter().map(line).collect::<Vec<_>>().join("\n")
