@@ -7,9 +7,9 @@ use tokio_util::sync::CancellationToken;
 use crate::operator::prompts::Way;
 use crate::run::Run;
 use crate::units::start::Turns;
-use crate::units::{Attempt, Done, keep_outputs, stop_of};
+use crate::units::{Attempt, Done, Part, keep_outputs, stop_of};
 use crate::walk::driver::Ended;
-use crate::walk::halt::{Halt, StopKind, add};
+use crate::walk::halt::{Halt, Stop, StopKind, add};
 use crate::walk::place::Place;
 use refloat_action::{Action, Effect, Logs};
 use refloat_base::reason::{Code, Reason};
@@ -17,7 +17,7 @@ use refloat_journal::JournalError;
 use refloat_runbook::Step;
 
 use super::agreement::agree;
-use super::watching::Cuts;
+use super::watching::{Cuts, Watching};
 
 impl Run {
     pub(crate) async fn act(
@@ -90,8 +90,30 @@ impl Run {
         }));
         // a log is followed as soon as its host has noted its end
         let worked: Vec<Result<Done, JournalError>> = watching.beside(self, step, work, &cuts).await?;
+        let results = attempts.iter().zip(&parts).zip(worked).map(|((attempt, part), done)| (attempt, part, done));
+        let changed = self.keep_results(at, action, step, results.collect(), &watching, &mut failed).await?;
+        if let Some(stop) = failed {
+            let started = hosts.into_iter().filter(|host| !stop.hosts.contains(host)).collect();
+            watching.end(self, step, started).await?;
+            return Err(stop.into());
+        }
+        watching.until_settled(self, at, step, &hosts).await?;
+        self.guards().follow_up(at, step, done, hosts).await?;
+        Ok(if changed { Ended::Changed } else { ended })
+    }
+
+    /// Keeps the outputs and the outcome of each host, and adds the failures to `failed`. Returns whether a host has changed.
+    async fn keep_results(
+        &self,
+        at: &Place,
+        action: &dyn Action,
+        step: &Step,
+        results: Vec<(&Attempt, &Part<'_>, Result<Done, JournalError>)>,
+        watching: &Watching,
+        failed: &mut Option<Stop>,
+    ) -> Result<bool, Halt> {
         let mut outcomes: IndexMap<&str, &'static str> = IndexMap::new();
-        for ((attempt, part), done) in attempts.iter().zip(&parts).zip(worked) {
+        for (attempt, part, done) in results {
             let host = attempt.placement.subject.as_str();
             match done? {
                 Ok(applied) => {
@@ -118,7 +140,7 @@ impl Run {
                     if let Some(why) = watching.never(host) {
                         *stop.reason = Reason::new(Code::LogForbidden, format!("{host}: {why}"));
                     }
-                    add(&mut failed, stop);
+                    add(failed, stop);
                 }
             }
         }
@@ -126,14 +148,7 @@ impl Run {
         for (host, outcome) in outcomes {
             at.scope.outcome(&step.id.value, host, outcome);
         }
-        if let Some(stop) = failed {
-            let started = hosts.into_iter().filter(|host| !stop.hosts.contains(host)).collect();
-            watching.end(self, step, started).await?;
-            return Err(stop.into());
-        }
-        watching.until_settled(self, at, step, &hosts).await?;
-        self.guards().follow_up(at, step, done, hosts).await?;
-        Ok(if changed { Ended::Changed } else { ended })
+        Ok(changed)
     }
 
     /// Judges what has aged, checks the advice, locks the hosts and rechecks `still` and the stops.
