@@ -80,7 +80,8 @@ fn add_leftovers(it: &mut OpenRun, record: &Record, host: &str) {
 }
 
 fn describe(it: &mut OpenRun, record: Record) {
-    let Record { runbook, owner, stage, owed, given_up, backed_up, closed, .. } = record;
+    let Record { runbook, owner, stage, owed, given_up, backed_up, closed, handed_over, .. } = record;
+    it.handed_over = handed_over;
     (it.runbook, it.stage, it.backed_up, it.closed) = (Some(runbook), stage, backed_up, closed);
     it.given_up = owed.into_iter().chain(given_up).collect::<IndexSet<_>>().into_iter().collect();
     if it.owner.is_empty() {

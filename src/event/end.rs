@@ -40,7 +40,7 @@ impl RunState {
     pub fn end_words(&self, verdict: Verdict) -> &'static str {
         match (verdict, self.lingering().map(|left| left.symptom)) {
             (Verdict::Recovered, Some(Symptom::Present)) => SYMPTOM_REMAINS,
-            (Verdict::Recovered, Some(Symptom::Unknown)) if !self.has_repaired() => "done",
+            (Verdict::Recovered, Some(Symptom::Unknown)) => "done",
             (Verdict::Recovered, _) => self.good_words(),
             (Verdict::Cancelled, _) if self.was_undone() => "undone",
             (other, _) => other.words(),

@@ -85,8 +85,8 @@ impl<W: Write + Send> Checks<W> {
         for (view, unit) in new.iter().map(|one| (foreseen(one), &one.unit)) {
             // hosts that are sent different texts are not grouped
             let sends = view.sends.clone().filter(|_| self.detail.explain).unwrap_or_default();
-            // an author's note is always shown in full
-            let told = state.step(&unit.step, Phase::Apply).is_some_and(|step| step.action == "note");
+            // an author's message is always shown in full
+            let told = state.step(&unit.step, Phase::Apply).is_some_and(|step| matches!(&*step.action, "note" | "end"));
             let text = if told { view.what.clone() } else { self.wanted(&view) };
             groups.entry([view.step.clone(), view.outcome.clone(), text, sends]).or_default().push(view);
         }

@@ -175,6 +175,7 @@ fn open_run(it: &OpenRun, look: Look) -> Vec<String> {
     let whose = if it.owner.is_empty() { what.to_owned() } else { format!("{what} of {}", it.owner) };
     let mut text = vec![match (&it.closed, it.age_seconds) {
         (Some(why), _) if it.stopped => format!("{whose} is over: {why}."),
+        _ if it.stopped && it.handed_over => format!("{whose} was handed over, and has left changes on {hosts}."),
         _ if it.stopped => format!("{whose} has stopped halfway on {hosts}."),
         (_, Some(age)) => format!("{whose} has locked {hosts} for {} min.", age.div_ceil(60).max(1)),
         (_, None) => format!("{whose} has locked {hosts} since before a restart."),
@@ -195,6 +196,7 @@ fn open_run(it: &OpenRun, look: Look) -> Vec<String> {
     let take_over = format!("To take over, add `--takeover {run}` to your run.");
     text.push(match (it.stopped, &it.closed) {
         (false, _) => format!("It may still be at work. {take_over}"),
+        (true, None) if it.handed_over => format!("Its owner can undo it. {take_over} If nothing is left to do:"),
         (true, None) => format!("Its owner can resume or undo it. {take_over} If nothing is left to do:"),
         (true, Some(_)) => "Afterwards:".to_owned(),
     });

@@ -254,7 +254,7 @@ pub(super) fn end_exit(state: &RunState, verdict: Verdict) -> u8 {
 
 pub(super) fn end_mark(state: &RunState, verdict: Verdict) -> Mark {
     match end_exit(state, verdict) {
-        _ if end_words(state, verdict) == refloat_event::SYMPTOM_REMAINS => Mark::Doubt,
+        _ if verdict == Verdict::Recovered && state.lingering().is_some() => Mark::Doubt,
         exit if exit == Exit::Ok.code() => Mark::Good,
         _ => verdict_mark(verdict),
     }

@@ -79,6 +79,9 @@ pub struct OpenRun {
     /// Why nothing but its pauses is left.
     #[serde(skip)]
     pub closed: Option<String>,
+    /// Whether it has ended with a hand-over, and so cannot be resumed.
+    #[serde(skip)]
+    pub handed_over: bool,
     /// The command that closes its record.
     #[serde(skip)]
     pub close: CommandLine,

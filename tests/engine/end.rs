@@ -129,6 +129,22 @@ fn resume_keeps_the_end() {
 }
 
 #[test]
+fn failed_always_keeps_the_message_of_a_hand_over() {
+    let env = env(&["steps: [ { OVER } ], always: [ { hosts: a-1, require: { path: HERE/never } } ]"]);
+    env.ends(4, RUN).is(4, "was to be handed over");
+    let reason = report(&env)["reason"].to_string();
+    assert!(reason.contains("never") && reason.contains("Page the owner."), "{reason}");
+}
+
+#[test]
+fn check_shows_an_end_that_holds() {
+    let env = env(&["when: 'false', DONE", "hosts: pair, when: host.name == 'a-2', OVER"]);
+    let said = env.ends(0, "check r.yaml -i i.yaml");
+    said.is(0, "ends here, and hands over: Page the owner.");
+    assert!(!said.all().contains("All is well"), "{said:?}");
+}
+
+#[test]
 fn only_a_hand_over_answers_a_failure() {
     let fails = "id: fix, hosts: a-1, run: 'false', undo: none, why: a test, on_failure: continue";
     env(&[fails, "when: outcomes.fix == 'failed', OVER"]).ends(7, RUN).is(7, "Page the owner; failed: fix");

@@ -84,10 +84,11 @@ impl Check<'_> {
             let forecast = match said {
                 Ok(said) => {
                     self.at.scope.outcome(id, host, "ok");
-                    let what = match said.note {
+                    let what = match (said.note, step.ending()) {
                         _ if step.sensitive => NOT_SHOWN.to_owned(),
-                        Some(note) if step.ending().is_none() => note,
-                        _ => said.summary,
+                        (Some(note), Some(ending)) => format!("{}: {note}", ending.words()),
+                        (Some(note), None) => note,
+                        (None, _) => said.summary,
                     };
                     self.note_end(step, place);
                     for (name, value) in said.outputs {

@@ -97,6 +97,19 @@ impl HostLocks<'_> {
         Ok(())
     }
 
+    /// Tells the hosts that the run has ended with a hand-over.
+    pub(crate) async fn record_hand_over(&self) {
+        if !self.is_shared() {
+            return;
+        }
+        let all = self.read().await;
+        let each = all.iter().filter_map(|(link, all)| {
+            let kept = all.iter().find(|it| it.run == self.log.run().as_str())?;
+            Some(async move { replace(*link, kept, &Record { handed_over: true, ..Record::parse(kept) }).await })
+        });
+        join_all(each.collect::<Vec<_>>()).await;
+    }
+
     /// Brings the run's records up to date at the end of a process, and returns the cleanup that keeps or removes them.
     /// `is_over` says that the process has finished the run, or has undone it.
     pub(super) async fn settle_record(&self, claims: Claims, is_over: bool) -> Claims {
@@ -120,7 +133,7 @@ impl HostLocks<'_> {
                 before.paused.retain(|it| now.paused.iter().any(|still| still.hook == it.hook));
                 before
             } else if is_open || claims == Claims::Keep {
-                Record { stage: before.stage, ..now }
+                Record { stage: before.stage, handed_over: before.handed_over, ..now }
             } else {
                 Record { closed: Some("it has ended".to_owned()), paused: Vec::new(), ..before }
             };

@@ -34,6 +34,9 @@ pub struct Record {
     pub paused: Vec<Pause>,
     /// Why the run is over, and who says so. Its pauses may be left.
     pub closed: Option<String>,
+    /// Whether it has ended with a hand-over, and so cannot be resumed.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub handed_over: bool,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]

@@ -10,16 +10,17 @@ use indexmap::{IndexMap, IndexSet};
 
 use super::Recheck;
 use super::grounds::expressions_of;
+use crate::resume::memory::listed_in;
 use crate::run::Run;
 use crate::walk::halt::Stop;
 use crate::walk::place::Place;
-use crate::walk::progress::changes;
-use crate::walk::when;
-use refloat_action::guard::{self, Guard, Judgement, Truth};
+use crate::walk::{hosts_with, when};
+use refloat_action::guard::{self, Guard, Judgement, Seen, Truth};
 use refloat_base::patience::stretch;
 use refloat_event::{Note, Opening, Phase, RunState, StepOutcome, Symptom};
 use refloat_inventory::{HostName, Selector};
 use refloat_journal::JournalError;
+use refloat_plan::{Items, RunScope};
 use refloat_runbook::{Body, Judge, Step, is_live, names_in};
 use refloat_template::AnyText;
 use refloat_text::built_in;
@@ -27,41 +28,101 @@ use refloat_text::built_in;
 /// The time limit for asking one symptom again.
 const WITHIN: Duration = Duration::from_secs(30);
 
-/// What a `symptom` step says now.
-struct Answer<'a> {
-    step: &'a Step,
+/// What a `symptom` step says now, for one item or batch.
+struct Answer {
     truth: Truth,
-    seen: String,
+    /// The words before what was seen: the item, or why nothing was seen.
+    lead: String,
+    seen: Vec<Seen>,
+}
+
+impl Answer {
+    fn unknown(why: impl Into<String>) -> Self {
+        Self { truth: Truth::Unknown, lead: why.into(), seen: Vec::new() }
+    }
+}
+
+/// The answers of a step in one pass of the loops around it.
+struct Asked<'a> {
+    step: &'a Step,
+    answers: Vec<Answer>,
+}
+
+impl Asked<'_> {
+    fn truth(&self) -> Truth {
+        self.answers.iter().map(|answer| answer.truth).min().unwrap_or(Truth::Unknown)
+    }
 }
 
 impl Run {
-    /// Notes a symptom that is still there, or that is not seen to be gone.
+    /// Keeps the item and the params with which a `symptom` step is asked. The next pass of a loop replaces them.
+    pub(crate) fn remember_symptom(&self, at: &Place, step: &Step) {
+        if is_symptom(step) && !at.late && self.driver.changes_hosts() {
+            // the end of a `for_each` turns the outputs inside it into lists
+            let scope = if at.scope.items().is_some() { at.scope.clone() } else { at.scope.same() };
+            self.progress.symptoms.lock().insert((step.path.clone(), at.pass.clone()), scope);
+        }
+    }
+
+    /// Notes the symptoms that are still there, or that are not seen to be gone.
     pub(crate) async fn ask_symptoms_again(&self, at: &Place) -> Result<(), JournalError> {
         if !self.driver.changes_hosts() || self.is_built_in_recovery() {
             return Ok(());
         }
         let all = self.plan.runbook.all_steps();
-        let symptoms = all.iter().copied().filter(|step| matches!(step.body, Body::Judge(Judge::Symptom, _)));
-        let asked = symptoms.map(async |step| {
-            let look = Recheck { run: self, at, step, hosts: &[], unstarted: &[], all: all.clone() };
-            Some((look.book_of(step).name.value.as_str(), look.symptom().await?))
-        });
-        // each runbook is for one outage, which is there if all its symptoms hold
-        let mut outages: IndexMap<&str, Answer<'_>> = IndexMap::new();
-        for (book, answer) in join_all(asked.collect::<Vec<_>>()).await.into_iter().flatten() {
-            if outages.get(book).is_none_or(|first| answer.truth > first.truth) {
-                outages.insert(book, answer);
+        let look = |step| Recheck { run: self, at, step, hosts: &[], unstarted: &[], all: all.clone() };
+        let mut looks: Vec<_> = all.iter().copied().filter(|step| is_symptom(step)).map(look).collect();
+        looks.retain(|look| look.book_of(look.step).own_steps().iter().all(|step| step.inspection().is_none()));
+        let mut questions = Vec::new();
+        for look in &looks {
+            for opening in self.log.with_state(|state| held(state, look.step)) {
+                questions.push(look.ask(opening));
             }
         }
-        let Some(Answer { step, truth, seen }) = outages.into_values().min_by_key(|it| it.truth) else { return Ok(()) };
-        let name = step.title.as_ref().map_or_else(|| format!("`{}`", step.path), |title| format!("\"{title}\""));
-        let (symptom, text) = match truth {
-            Truth::Holds => (Symptom::Present, format!("the symptom {name} is still there: {seen}")),
-            Truth::Unknown => (Symptom::Unknown, format!("cannot tell whether the symptom {name} is gone: {seen}")),
-            Truth::Fails => return Ok(()),
-        };
-        self.record([Note::Lingers { of: step.path.clone(), symptom }.in_step(None, self.redactor().redact(text))])
-            .await
+        // each use of a runbook, each item and each batch has its own outage, which is there if all its symptoms hold
+        let mut outages: IndexMap<_, Asked<'_>> = IndexMap::new();
+        for (pass, asked) in join_all(questions).await.into_iter().filter(|(_, asked)| !asked.answers.is_empty()) {
+            let around = self.plan.runbook.around(asked.step).into_iter();
+            let within = around.rev().find(|outer| is_loop(outer) || matches!(outer.body, Body::Use(_)));
+            let outage = (within.map(|outer| outer.path.as_str()), pass);
+            if outages.get(&outage).is_none_or(|first| asked.truth() > first.truth()) {
+                outages.insert(outage, asked);
+            }
+        }
+        let left: Vec<Asked<'_>> = outages.into_values().filter(|asked| asked.truth() != Truth::Fails).collect();
+        let Some(worst) = left.iter().min_by_key(|asked| asked.truth()) else { return Ok(()) };
+        let symptom = if worst.truth() == Truth::Holds { Symptom::Present } else { Symptom::Unknown };
+        let present =
+            self.tell(&left, Truth::Holds).map(|(name, seen)| format!("the symptom {name} is still there: {seen}"));
+        let unknown = self
+            .tell(&left, Truth::Unknown)
+            .map(|(name, seen)| format!("cannot tell whether the symptom {name} is gone: {seen}"));
+        let text = self.redactor().redact(present.chain(unknown).collect::<Vec<_>>().join("; "));
+        self.record([Note::Lingers { of: worst.step.path.clone(), symptom }.in_step(None, text)]).await
+    }
+
+    /// The name of each symptom with this answer, and what was seen of it in all its passes.
+    fn tell(&self, left: &[Asked<'_>], truth: Truth) -> impl Iterator<Item = (String, String)> + use<> {
+        let mut all: IndexMap<String, IndexMap<&str, Vec<&Seen>>> = IndexMap::new();
+        for Asked { step, answers } in left {
+            for answer in answers.iter().filter(|answer| answer.truth == truth) {
+                all.entry(self.symptom_name(step)).or_default().entry(&answer.lead).or_default().extend(&answer.seen);
+            }
+        }
+        let told = all.into_iter().map(|(name, parts)| {
+            let parts = parts.into_iter().map(|(lead, seen)| format!("{lead}{}", guard::sentence(seen)));
+            (name, parts.collect::<Vec<_>>().join("; "))
+        });
+        told.collect::<Vec<_>>().into_iter()
+    }
+
+    fn symptom_name(&self, step: &Step) -> String {
+        let user = self.plan.runbook.around(step).into_iter().rfind(|outer| matches!(outer.body, Body::Use(_)));
+        match (&step.title, user) {
+            (Some(title), Some(user)) => format!("\"{title}\" of `{}`", user.path),
+            (Some(title), None) => format!("\"{title}\""),
+            (None, _) => format!("`{}`", step.path),
+        }
     }
 
     fn is_built_in_recovery(&self) -> bool {
@@ -72,35 +133,35 @@ impl Run {
 }
 
 impl<'a> Recheck<'a> {
-    /// Judges the step again wherever it has held. `None` if it has nothing to say.
-    async fn symptom(&self) -> Option<Answer<'a>> {
-        let (step, book) = (self.step, self.book_of(self.step));
-        let held = self.run.log.with_state(|state| held(state, step));
-        if held.is_empty() || book.own_steps().iter().any(|step| step.inspection().is_some()) {
-            return None;
-        }
-        let unknown = |seen: String| Answer { step, truth: Truth::Unknown, seen };
+    /// Judges the step again where it has held. Returns the pass of that opening too.
+    async fn ask(&self, opening: Opening) -> (Vec<u32>, Asked<'a>) {
+        let step = self.step;
         let guards: Vec<&Guard> = step.own_guards().iter().filter(|guard| self.can_ask(guard)).collect();
-        let is_in_loop = self.run.plan.runbook.around(step).iter().any(|group| group.flow.has_items());
-        if guards.is_empty() || is_in_loop {
-            let has_changed = self.run.log.with_state(|state| changes(&self.run.plan, state).next().is_some());
-            return (!has_changed).then(|| unknown("it cannot be asked again, and no host was changed".to_owned()));
-        }
-        let asked = join_all(held.iter().map(|opening| self.judge_anew(&guards, opening)));
-        let Ok(all) = tokio::time::timeout(stretch(WITHIN), asked).await else {
-            return Some(unknown("no answer in time".to_owned()));
+        let scope =
+            self.run.progress.symptoms.lock().get(&(step.path.clone(), opening.pass.clone())).map(RunScope::same);
+        let answers = match scope.filter(|_| !guards.is_empty()) {
+            None => vec![Answer::unknown("it cannot be asked again")],
+            Some(scope) => {
+                let then = self.at.in_pass(opening.pass.clone()).with(scope);
+                match tokio::time::timeout(stretch(WITHIN), self.judge_anew(&guards, &then, &opening)).await {
+                    Ok(judged) => judged.unwrap_or_else(|stop| vec![Answer::unknown(stop.reason.text)]),
+                    Err(_) => vec![Answer::unknown("no answer in time")],
+                }
+            }
         };
-        let answers = all.into_iter().flat_map(|judged| match judged {
-            Ok(items) => items.iter().filter_map(|judgements| answer(step, judgements)).collect(),
-            Err(stop) => vec![unknown(stop.reason.text)],
-        });
-        answers.min_by_key(|answer| answer.truth)
+        (opening.pass, Asked { step, answers })
     }
 
     /// Whether a guard can tell the present: it asks a host, or rests on readings that can all be repeated.
     fn can_ask(&self, guard: &'a Guard) -> bool {
+        let is_repeatable = |reading: &Step| {
+            let is_over = |outer: &&Step| is_loop(outer) && !outer.encloses(&self.step.path);
+            !reading.sensitive
+                && !reading.flow.has_items()
+                && !self.run.plan.runbook.around(reading).iter().any(is_over)
+        };
         let mut readings = self.sources_of(guard).into_iter().filter(|source| source.is_reading()).peekable();
-        is_live(guard) || readings.peek().is_some() && readings.all(|it| !it.sensitive && !it.flow.has_items())
+        is_live(guard) || readings.peek().is_some() && readings.all(is_repeatable)
     }
 
     /// The steps whose results a guard reads, also through the targets that it names.
@@ -116,31 +177,35 @@ impl<'a> Recheck<'a> {
     }
 
     /// Judges the guards on the hosts of an opening, for each item of the step.
-    async fn judge_anew(&self, guards: &[&'a Guard], opening: &Opening) -> Result<Vec<Vec<Judgement>>, Stop> {
+    async fn judge_anew(&self, guards: &[&'a Guard], then: &Place, opening: &Opening) -> Result<Vec<Answer>, Stop> {
         let step = self.step;
-        let then = self.at.in_pass(opening.pass.clone()).with(self.at.scope.around(&step.path));
-        let now = then.with(then.scope.clone());
         let sources: IndexSet<&str> = guards.iter().flat_map(|it| self.sources_of(it)).map(|it| &*it.path).collect();
+        let now = if sources.is_empty() { then.same() } else { then.with(then.scope.clone()) };
         let look = Recheck { at: &now, all: Vec::new(), ..*self };
         for source in self.all.iter().filter(|source| sources.contains(&*source.path)) {
             look.renew(source).await?;
         }
-        let items = (0..).map_while(|index| self.run.progress.loops.items_of(step, Some(index))).map(Some);
+        let passes = match listed_in(then, opening, step) {
+            Some(own) => own.into_iter().map(|items| (hosts_with(step, &opening.hosts, &items), Some(items))).collect(),
+            None => vec![(opening.hosts.clone(), then.scope.items().cloned())],
+        };
         let mut all = Vec::new();
-        for items in if step.flow.for_each.is_some() { items.collect() } else { vec![None] } {
+        for (mut hosts, items) in passes {
             let of_item = |at: &Place| at.with(at.scope.of_items(items.clone()));
-            let was_asked = |host: &&String| {
-                let is_reached = step.flow.run_on.is_some() || self.run.hosts.link(host).is_some();
-                is_reached && when::holds(&of_item(&then), step, Some(host)).unwrap_or(false)
-            };
-            let hosts: Vec<String> = opening.hosts.iter().filter(was_asked).cloned().collect();
+            let applies = |host: Option<&str>| when::holds(&of_item(then), step, host).unwrap_or(true);
+            hosts.retain(|host| {
+                (step.flow.run_on.is_some() || self.run.hosts.link(host).is_some()) && applies(Some(host))
+            });
+            if if step.hosts.is_some() { hosts.is_empty() } else { !applies(None) } {
+                continue;
+            }
             let mut judgements = Vec::new();
-            for &guard in guards.iter().filter(|_| step.hosts.is_none() || !hosts.is_empty()) {
+            for &guard in guards {
                 // a guard with a probe compares with the recorded values
-                let at = of_item(if is_live(guard) { &then } else { &now });
+                let at = of_item(if is_live(guard) { then } else { &now });
                 judgements.extend(self.run.guards().judge_once(&at, std::slice::from_ref(guard), step, &hosts).await?);
             }
-            all.push(judgements);
+            all.extend(answer(items.as_ref(), &judgements));
         }
         Ok(all)
     }
@@ -162,6 +227,15 @@ impl<'a> Recheck<'a> {
     }
 }
 
+fn is_symptom(step: &Step) -> bool {
+    matches!(step.body, Body::Judge(Judge::Symptom, _))
+}
+
+/// Whether the steps inside a step run in several passes.
+fn is_loop(step: &Step) -> bool {
+    step.flow.has_items() || step.flow.rolling.is_some()
+}
+
 /// The openings in which a step has held.
 fn held(state: &RunState, step: &Step) -> Vec<Opening> {
     let all = state.step(&step.path, Phase::Apply).into_iter().flat_map(|known| &known.openings);
@@ -169,7 +243,7 @@ fn held(state: &RunState, step: &Step) -> Vec<Opening> {
 }
 
 /// Combines the judgements of a step: the symptom is there if all guards hold on some host.
-fn answer<'a>(step: &'a Step, judgements: &[Judgement]) -> Option<Answer<'a>> {
+fn answer(items: Option<&Items>, judgements: &[Judgement]) -> Option<Answer> {
     let truth_on = |host: &Option<String>| {
         judgements.iter().filter(|it| it.about.is_none() || it.about == *host).map(|it| it.verdict).max()
     };
@@ -177,5 +251,13 @@ fn answer<'a>(step: &'a Step, judgements: &[Judgement]) -> Option<Answer<'a>> {
     let places = judgements.iter().filter(|it| it.about.is_some() == is_by_host);
     let truth = places.filter_map(|it| truth_on(&it.about)).min()?;
     let tells = |it: &&Judgement| it.verdict == truth && (it.about.is_none() || truth_on(&it.about) == Some(truth));
-    Some(Answer { step, truth, seen: guard::sentence(judgements.iter().filter(tells).flat_map(|it| &it.seen)) })
+    let seen: Vec<Seen> = judgements.iter().filter(tells).flat_map(|it| &it.seen).cloned().collect();
+    // hosts may have different items
+    let is_meant =
+        |host: &String| host.is_empty() || seen.iter().any(|it| it.host.as_ref().is_none_or(|on| on == host));
+    let items = items.filter(|items| items.round_of.is_none()).into_iter().flat_map(|items| &items.of);
+    let items: IndexSet<String> =
+        items.filter(|(host, _)| is_meant(host)).map(|(_, item)| item.to_json().to_string()).collect();
+    let lead = if items.is_empty() { String::new() } else { format!("for {}: ", Vec::from_iter(items).join(", ")) };
+    Some(Answer { truth, lead, seen })
 }

@@ -41,6 +41,7 @@ impl Run {
         let Some(known) = state.step(&step.path, Phase::Apply) else { return };
         let openings: Vec<&Opening> = known.openings_in(&at.pass).collect();
         let Some(last) = openings.last() else { return };
+        self.remember_symptom(at, step);
         let hosts: IndexSet<&String> = openings.iter().flat_map(|opening| &opening.hosts).collect();
         let hosts: Vec<String> = hosts.into_iter().cloned().collect();
         let id = &step.id.value;

@@ -86,6 +86,15 @@ impl Run {
         Ok(())
     }
 
+    /// Adds the message of a hand-over to a stop that keeps the run from ending as one.
+    pub(super) fn with_hand_over(&self, at: &Place, mut stop: Stop) -> Stop {
+        if let Some(step) = at.end.step().filter(|_| at.end.is_hand_over()) {
+            let said = self.log.with_state(message).concat();
+            stop.reason.text = format!("{}; the run was to be handed over at `{step}`: {said}", stop.reason.text);
+        }
+        stop
+    }
+
     /// Builds the closing event of a hand-over. `failed` are the failures that the run went on after.
     pub(super) async fn handed_over(&self, at: &Place, failed: &[(String, Stop)]) -> Closed {
         let failed: IndexSet<&str> = failed.iter().map(|(path, _)| path.as_str()).collect();

@@ -62,6 +62,9 @@ pub async fn execute(setup: Setup) -> Result<Closed, Broken> {
         Ok(closed) => run.log.with_state(|state| hosts::claims(state, closed.verdict, changed)),
     };
     let is_finished = ended.as_ref().is_ok_and(|closed| closed.verdict == Verdict::Recovered);
+    if ended.as_ref().is_ok_and(|closed| closed.verdict == Verdict::HandedOver) {
+        Box::pin(run.locks().record_hand_over()).await;
+    }
     // release before the last event: all outcomes are recorded, and a closed run gets no cleanup
     let left = match run.driver.claims(claims) {
         Some(claims) => run.locks().release(claims, is_finished).await,
@@ -132,7 +135,7 @@ impl Run {
             }
             Err((path, Halt::Stop(stop))) => {
                 let stop = self.on_run_failure(at, &path, stop).await?;
-                Ok(self.stopped(at, &path, &stop).await)
+                Ok(self.stopped(at, &path, &self.with_hand_over(at, stop)).await)
             }
             Err((_, Halt::Journal(error))) => Err(error),
         }

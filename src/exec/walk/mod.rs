@@ -72,6 +72,7 @@ impl Run {
 
     pub(super) async fn step(&self, at: &Place, step: &Step) -> Result<(), Failed> {
         let here = |halt: Halt| (step.path.clone(), halt);
+        self.remember_symptom(at, step);
         let picked_later = self.driver.picked_later(at, step).is_some();
         let hosts = step.hosts.as_ref().filter(|_| !picked_later).map(|hosts| at.scope.subjects(hosts));
         let unresolved = hosts.as_ref().and_then(|hosts| Some(hosts.as_ref().err()?.message.clone()));

@@ -8,7 +8,7 @@ use tokio::time::Instant;
 use refloat_action::{Effect, ServiceChange};
 use refloat_base::sync::Mutex;
 use refloat_event::{Phase, RunState, UnitState};
-use refloat_plan::{Items, Plan};
+use refloat_plan::{Items, Plan, RunScope};
 use refloat_runbook::{Body, Step};
 use refloat_transport::{Cursor, LinkError};
 
@@ -31,6 +31,7 @@ pub(crate) struct Progress {
     pub(crate) paused: crate::pauses::Tried,
     pub(crate) loops: Loops,
     pub(crate) services: Services,
+    pub(crate) symptoms: Mutex<SymptomScopes>,
     /// Log positions from the start of each watch's `since` step.
     pub(crate) marked_logs: Mutex<MarkedLogs>,
     /// Keys of the steps and notes that the look-ahead has seen; `None` if it is off or running.
@@ -41,6 +42,9 @@ pub(crate) type HostSet = Mutex<IndexSet<String>>;
 
 /// The services that this process has started and not stopped, by host and name, each with the time of its start.
 pub(crate) type Services = Mutex<IndexMap<(String, String), (ServiceChange, Instant)>>;
+
+/// The scope in which each `symptom` step was asked, by its path and pass.
+pub(crate) type SymptomScopes = HashMap<(String, Vec<u32>), RunScope>;
 
 /// Log positions, by the path of the watch's step and by host.
 pub(crate) type MarkedLogs = HashMap<String, HashMap<String, Result<Cursor, CursorError>>>;

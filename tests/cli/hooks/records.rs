@@ -88,6 +88,14 @@ fn record_lasts_until_the_run_is_finished_or_undone() {
 }
 
 #[test]
+fn hand_over_is_not_said_to_be_resumable() {
+    let Some(site) = site(&[CHANGE, "{ end: { as: handed-over } }"]) else { return };
+    site.recover().is(7, "");
+    let said = site.colleague("diagnose").all().split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(said.contains("was handed over") && said.contains("Its owner can undo it."), "{said}");
+}
+
+#[test]
 fn record_comes_before_the_change() {
     let copy = "{ id: copy, hosts: b, run: 'cp ~/.refloat/{{run.id}}/record.json OUT/seen', undo: none, why: a test }";
     let Some(site) = site(&[&format!("{{ stage: Copy it, id: it, steps: [ {copy} ] }}")]) else { return };
