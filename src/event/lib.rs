@@ -4,8 +4,8 @@
 //! refuses an event that [`RunState::apply`] refuses. Resume, history and every report ask the same fold. Everything here is pure
 //! data: no clock, no files, no host.
 //!
-//! A new event needs a variant in `kind.rs`, its transition in `state.rs`, and an arm in every match: there is no `_ =>` on
-//! [`EventKind`] or [`Outcome`] anywhere but in [`legacy`], which knows only old events.
+//! A new event needs a variant in `kind.rs`, its transition in `state.rs`, and an arm in each match that lists all events. The
+//! compiler names those. It does not name a match that picks a few events and ends with `_ =>`, so search for [`EventKind`] too.
 
 mod activity;
 mod approval;
