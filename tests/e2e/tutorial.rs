@@ -44,7 +44,7 @@ fn the_readme_recovers_a_cluster() {
         return;
     }
     let (env, readme) = (TestEnv::new(), manual::read("README.md").text);
-    let section = readme.split("\n## ").find(|section| section.starts_with("Install and run")).unwrap();
+    let section = readme.split("\n## ").find(|section| section.starts_with("A built-in recovery")).unwrap();
     let blocks: Vec<&str> = section
         .split("```sh\n")
         .skip(1)

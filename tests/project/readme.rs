@@ -8,7 +8,7 @@ use crate::support::{Capture as _, TestEnv, manual};
 /// Writes the files of the README's example, and runs its commands.
 fn followed() -> TestEnv {
     let readme = manual::read("README.md").text;
-    let section = readme.split("\n## ").find(|section| section.starts_with("A runbook of your own\n"));
+    let section = readme.split("\n## ").find(|section| section.starts_with("An everyday runbook\n"));
     let program = Path::new(TestEnv::bin()).parent().expect("a folder");
     let path = format!("{}:{}", program.display(), std::env::var("PATH").expect("a path"));
     let env = TestEnv::new().isolated().folded().with_home().with_state().with_var("PATH", path);
@@ -53,9 +53,11 @@ fn example_has_no_warning() {
 
 #[test]
 fn peers_example_is_the_shipped_one() {
-    let readme = manual::read("README.md").text;
-    for file in ["runbooks/examples/peers-json.yaml", "templates/examples/peers.json.hbs"] {
-        let text = fs::read_to_string(manual::root().join(file)).expect("a shipped file");
-        assert!(readme.contains(&text), "copy {file} into the README");
-    }
+    let shipped = |file: &str| fs::read_to_string(manual::root().join(file)).expect("a shipped file");
+    let readme = manual::read("README.md");
+    let (_, excerpt) = readme.blocks().into_iter().find(|(_, text)| text.contains("peers.json")).expect("an excerpt");
+    assert!(excerpt.contains("cluster leadership acquired"), "{excerpt}");
+    assert!(shipped("runbooks/examples/peers-json.yaml").contains(&excerpt), "copy these steps into the README again");
+    let template = shipped("templates/examples/peers.json.hbs");
+    assert!(manual::read("docs/templates.md").text.contains(&template), "copy the template into docs/templates.md");
 }
