@@ -150,6 +150,11 @@ fn anchor(heading: &str) -> String {
     kept.collect::<String>().to_lowercase().replace(' ', "-")
 }
 
+fn has_heading(page: &Page, wanted: &str) -> bool {
+    let mut headings = page.prose().into_iter().filter(|line| line.starts_with('#'));
+    headings.any(|line| anchor(line.trim_start_matches('#').trim()) == wanted)
+}
+
 #[test]
 fn every_link_leads_somewhere() {
     for page in manual::all() {
@@ -163,11 +168,65 @@ fn every_link_leads_somewhere() {
             assert!(to.exists(), "{}: there is no {file}{help}", page.name);
             if !heading.is_empty() {
                 let there = Page { name: String::new(), text: fs::read_to_string(&to).expect("a page") };
-                let mut headings = there.prose().into_iter().filter(|line| line.starts_with('#'));
-                let found = headings.any(|line| anchor(line.trim_start_matches('#').trim()) == heading);
-                assert!(found, "{}: {link}: there is no such heading", page.name);
+                assert!(has_heading(&there, heading), "{}: {link}: there is no such heading", page.name);
             }
         }
+    }
+}
+
+/// The pages of version 0.4.0.
+const RELEASED_TOPICS: &str = "access ansible api approvals architecture assistants board causes checks cluster-runbooks \
+    consul containers diagnose drills environment etcd facts file-keys from-a-wiki getting-started glossary hooks \
+    how-it-is-tested incident inspect install inventories journal-store journal keys labs language limits logs metrics \
+    nomad notifications on-call outages outputs performance postgres-failover prepare privilege quorum raft reasons \
+    reference reports restore results risks safety schedules security serve templates testing upgrading vault versions \
+    writing-runbooks";
+
+/// The released pages that were merged into others, with the anchors that they had.
+const MERGED_TOPICS: [(&str, &str); 2] = [
+    ("labs", "labs-and-kits power-and-reboots new-addresses kits a-whole-kit commands names"),
+    ("logs", "logs a-slow-or-failed-connection spans json-logs-of-the-server secrets"),
+];
+
+/// What `refloat help` prints for a topic.
+fn help_page(env: &TestEnv, topic: &str) -> Page {
+    Page { name: topic.to_owned(), text: env.ends(0, &format!("help {topic}")).out }
+}
+
+#[test]
+fn released_topics_open_their_page() {
+    let env = TestEnv::new();
+    let listed = help_page(&env, "topics").text;
+    let listed: Vec<&str> = listed.lines().filter_map(|line| line.split_whitespace().next()).collect();
+    for topic in RELEASED_TOPICS.split(' ') {
+        assert!(help_page(&env, &format!("{topic}.md")).text.starts_with("# "), "{topic}");
+        assert!(listed.iter().any(|name| name.trim_end_matches(".md") == topic), "{topic} is not listed");
+    }
+}
+
+#[test]
+fn merged_topics_keep_their_anchors() {
+    let env = TestEnv::new();
+    let book = fs::read_to_string(root().join(".config/book.toml")).expect("the settings of the site");
+    for (topic, anchors) in MERGED_TOPICS {
+        let page = help_page(&env, topic);
+        for heading in anchors.split(' ') {
+            assert!(has_heading(&page, heading), "{topic}#{heading}");
+            assert_eq!(help_page(&env, &format!("docs/{topic}.md#{heading}")).text, page.text);
+        }
+        assert!(book.contains(&format!("\"/{topic}.html\" = ")), "the site does not redirect {topic}");
+    }
+}
+
+#[test]
+fn topics_that_messages_name_exist() {
+    let env = TestEnv::new();
+    let code = sources(&root().join("src")) + &sources(&root().join("runbooks"));
+    let named = Regex::new(r"refloat help ([a-z][a-z-]*(?:\.md)?)(?:#([a-z0-9_-]+))?").expect("a pattern");
+    assert!(named.find_iter(&code).count() > 5);
+    for found in named.captures_iter(&code) {
+        let page = help_page(&env, &found[1]);
+        assert!(found.get(2).is_none_or(|heading| has_heading(&page, heading.as_str())), "{}", &found[0]);
     }
 }
 
