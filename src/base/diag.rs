@@ -234,7 +234,8 @@ impl Diagnostics {
         self.allowed.borrow_mut().push((code, place));
     }
 
-    fn allows(&self, code: &str, span: Option<Span>) -> bool {
+    /// Whether the author has allowed a warning of this code at this place.
+    pub fn allows(&self, code: &str, span: Option<Span>) -> bool {
         let allowed = self.allowed.borrow();
         span.is_some_and(|span| allowed.iter().any(|(name, place)| *name == code && place.contains(span)))
     }

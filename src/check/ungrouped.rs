@@ -115,7 +115,7 @@ impl Ungrouped {
                     .iter()
                     .any(|file| project::has_hooks(&project::find(file, ".yaml")))
             };
-            earlier.iter().any(|name| area(name) == system) || mentions(&inventory, system) || is_hooked()
+            earlier.iter().any(|name| area(name) == system) || project::mentions(&inventory, system) || is_hooked()
         };
         self.beside_own.retain(is_expected);
         let own = self.surveys.len();
@@ -160,10 +160,4 @@ impl Ungrouped {
 /// The groups of `applies_to` for which a param can name other hosts.
 fn groups(book: &Runbook) -> impl Iterator<Item = &str> {
     book.applies_to.iter().filter(|needed| needed.param(&book.params).is_some()).map(|needed| needed.group.as_str())
-}
-
-/// Whether the name of a group or host has that of a system, as `consul_instances` does.
-fn mentions(inventory: &Inventory, system: &str) -> bool {
-    let groups = inventory.groups().map(|group| group.name.value.as_str());
-    groups.chain(inventory.hosts().map(|host| host.name.as_str())).any(|name| name.to_lowercase().contains(system))
 }

@@ -64,3 +64,9 @@ pub fn unmet(book: &Runbook, inventory: &Inventory, params: &[(String, String)])
     };
     book.applies_to.iter().find_map(unmet)
 }
+
+/// Whether the name of a group or host has that of a system, as `consul_instances` does.
+pub fn mentions(inventory: &Inventory, system: &str) -> bool {
+    let groups = inventory.groups().map(|group| group.name.value.as_str());
+    groups.chain(inventory.hosts().map(|host| host.name.as_str())).any(|name| name.to_lowercase().contains(system))
+}

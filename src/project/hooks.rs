@@ -309,7 +309,7 @@ fn is_same(one: &Path, other: &Path) -> bool {
 }
 
 /// Whether the project names this runbook in a hook.
-pub(super) fn is_hook(name: &str) -> bool {
+pub fn is_hook(name: &str) -> bool {
     Hooks::quietly().is_some_and(|hooks| hooks.has_runbook(name))
 }
 

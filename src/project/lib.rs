@@ -16,7 +16,7 @@ mod runbook;
 mod surveys;
 mod typed_paths;
 
-pub use applicable::{left_out, param_for, unmet};
+pub use applicable::{left_out, mentions, param_for, unmet};
 pub use catalog::{
     COPY_OF, Listed, area, area_files, built_in, built_in_digest, built_in_files, catalog, catalog_for, is_example,
     is_in_area, secret_vars, warn_of_old_copy,
@@ -25,7 +25,7 @@ pub use files::{
     FileKind, built_in_kit, built_in_runbook, companion, files, files_of, find, find_kit, find_runbook, flat, kits,
     new_companion, runbook_name, server_settings,
 };
-pub use hooks::{check_hooks, has_hooks, hooks_alone};
+pub use hooks::{check_hooks, has_hooks, hooks_alone, is_hook};
 pub use libraries::{check_libraries, has_own_runbooks, libraries, missing_libraries};
 pub use params::{Params, Place};
 pub use plan::{Inputs, Made, inventory, needs_inventory, plan, plan_for};
