@@ -2,10 +2,12 @@ runbook: examples/deployment-down
 title: Restart or roll back a deployment that lacks pods
 description: Works in the current context of `kubectl`. `undo` goes back to the revision before the present one.
 risk: destructive
+alert:
+  match: { alertname: KubeDeploymentReplicasMismatch }
+  params: { namespace: labels.namespace, deployment: labels.deployment }
 params:
   namespace: { type: string }
   deployment: { type: string }
-rehearse: { params: { namespace: kube-system, deployment: coredns } }
 defaults:
   hosts: controller
   env: { NS: "{{params.namespace}}", APP: "deployment/{{params.deployment}}" }

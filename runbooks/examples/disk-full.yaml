@@ -2,11 +2,13 @@ runbook: examples/disk-full
 title: Free a full disk
 description: Shows what fills a disk, and deletes the files that you choose. It offers large files that are over a day old.
 risk: destructive
+alert:
+  match: { alertname: [ NodeFilesystemAlmostOutOfSpace, DiskAlmostFull ] }
+  params: { host: labels.instance, mount: labels.mountpoint }
 params:
   host: { type: host }
   mount: { type: path, example: /var }
   mib: { type: int, min: 1, default: 100, description: Offer the files over so many MiB }
-rehearse: { params: { host: "all[0]", mount: / } }
 defaults: { hosts: host, sudo: true }
 
 steps:

@@ -2,10 +2,12 @@ runbook: examples/pod-not-ready
 title: Find out why a pod crashes or waits
 description: Shows the events and logs of a pod in the current context of `kubectl`, and names the usual causes.
 risk: read-only
+alert:
+  match: { alertname: [ KubePodCrashLooping, KubePodNotReady, KubeContainerWaiting ] }
+  params: { namespace: labels.namespace, pod: labels.pod }
 params:
   namespace: { type: string }
   pod: { type: string }
-rehearse: { params: { namespace: default, pod: any } }
 defaults:
   hosts: controller
   env: { NS: "{{params.namespace}}", POD: "pod/{{params.pod}}" }

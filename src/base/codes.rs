@@ -69,6 +69,7 @@ pub const CODES: &[Code] = &[
     ),
     warning("final-newline", "output is inserted with its final newline"),
     error("for-each-inside", "a `for_each` or `repeat` is inside another one"),
+    error("foreign-label", "a label of an alert fills a secret, or chooses code or the host of a request"),
     error("from", "`from` does not say where a secret comes from"),
     warning("frozen-part", "an included built-in part has become private, and gets no more fixes"),
     error("group-circle", "a group contains itself"),

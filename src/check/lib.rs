@@ -3,6 +3,7 @@
 //! A check goes [`Selector`] → [`Ungrouped`] → [`apply_surveys`] → [`Checker`], once for each runbook → [`Table`] → [`round`], for alerts.
 //! A diagnosis goes [`applicable`] → [`Diagnoser::search`], without groups → [`Diagnoser::diagnose`].
 
+mod alert_rules;
 mod alerts;
 mod aliases;
 mod by_hand;
@@ -15,6 +16,7 @@ mod diagnosis;
 mod duties;
 mod failed;
 mod files;
+mod first_looks;
 mod hooks;
 mod invalid;
 mod members;
@@ -31,6 +33,7 @@ mod surveys;
 mod table;
 mod ungrouped;
 
+pub use alert_rules::{AlertingRules, RulesError};
 pub use alerts::{early_round, is_busy, round, urgent};
 pub use by_hand::ByHand;
 pub use checked::{Checked, document, exit, unique_names, worst};
@@ -41,6 +44,7 @@ pub use diagnosis::{Chosen, Diagnoser, Diagnosis, Fit, NoSurvey, applicable};
 pub use duties::{duties, has_inventory, name_open_fences};
 pub use failed::failed_run;
 pub use files::{has_own, is_one, runbooks};
+pub use first_looks::AlertPlan;
 pub use hooks::Hook;
 pub use invalid::InvalidRunbooks;
 pub use members::{Found, SearchError, Start, System};

@@ -38,6 +38,7 @@ pub use after::duty::Served;
 pub use after::kept::kept;
 pub use after::options::{FailedStep, Options, Resumes, UnknownStep};
 pub use cancel::{Cancel, CancelLevel, Canceller};
+pub use check::first_looks::first_looks;
 pub use check::roles::{Rehearsal, Roles};
 pub use check::survey::{SurveyError, Surveyed, find_silences, survey};
 pub use engine::{

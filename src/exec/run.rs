@@ -54,6 +54,7 @@ pub struct Setup {
 
 /// Options of a dry run.
 #[derive(Clone, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "the options are independent")]
 pub struct Dry {
     /// Expects the outage now: an absent symptom refuses the run.
     pub now: bool,
@@ -61,6 +62,8 @@ pub struct Dry {
     pub explain: bool,
     /// Records the values of probes whole, however long they are.
     pub whole_values: bool,
+    /// Ends before the first gate or change, and where a run would end.
+    pub first_looks: bool,
     /// Why a run would be refused on this machine, before it asks any host.
     pub refused: Vec<Reason<String>>,
     /// The findings of the runbook's survey.

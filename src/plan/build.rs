@@ -47,6 +47,7 @@ pub fn build(
         parts,
         vars,
         targets: resolved.targets,
+        awaited: resolved.awaited,
         limit,
         templates: texts,
         files: templates.files.clone(),
@@ -88,7 +89,7 @@ fn resolve(
     let placed = params::place(given, sources);
     let resolved = params::resolve(runbook, inventory, &placed, given, diags);
     let parts = external_values::of_parts(runbook, given, diags);
-    let bound = runbook.bound(&resolved.params, &parts, sources, diags);
+    let bound = runbook.bound(&resolved.known(), &parts, sources, diags);
     let runbook = bound.as_ref().unwrap_or(runbook);
     let vars: IndexMap<_, _> =
         runbook.books().flat_map(|book| external_values::of_vars(book, false, given, diags)).collect();

@@ -25,6 +25,8 @@ pub struct Given<'a> {
     pub written: Option<(&'a IndexMap<Sp<String>, Tree>, Span)>,
     /// `--limit`. A restored plan keeps its own.
     pub limit: Option<&'a str>,
+    /// Whether the plan is for a dry run. There, a runbook with `alert` may lack params.
+    pub dry: bool,
     /// Reads an environment variable.
     pub env: &'a dyn Fn(&str) -> Option<String>,
     /// Reads a secret from a file or a program.
@@ -48,6 +50,9 @@ pub struct Plan {
     pub of_drill: IndexMap<String, Value>,
     /// The static targets, including params of type `host` or `hosts`.
     pub targets: IndexMap<String, Vec<HostName>>,
+    /// The params that a dry run lacks until an alert fires, and the targets that follow from them. Such a value is unknown,
+    /// and such a target has all hosts that it may come to mean. Not stored.
+    pub awaited: Vec<String>,
     /// The hosts that steps may be about.
     pub limit: Limit,
     /// The template files, by the names that the author wrote.

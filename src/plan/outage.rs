@@ -42,10 +42,10 @@ pub fn touched_in_outage(plan: &Plan, rehearsed: &[String]) -> Vec<HostName> {
     hosts::touched_with(plan, targets, open.into_keys().collect())
 }
 
-/// The params that `rehearse` or a diagnosis sets.
+/// The params that `rehearse`, a diagnosis or an alert sets.
 fn varying<'a>(plan: &'a Plan, rehearsed: &'a [String]) -> HashSet<&'a String> {
     let proposed = plan.runbook.diagnose.iter().flat_map(|proposal| proposal.params.keys()).map(|name| &name.value);
-    rehearsed.iter().chain(proposed).collect()
+    rehearsed.iter().chain(proposed).chain(&plan.awaited).collect()
 }
 
 /// The names of a runbook or part, each with all the hosts that it may come to mean.

@@ -19,6 +19,41 @@ use super::external_values::external_value;
 pub(super) struct Resolved {
     pub(super) params: IndexMap<String, Value>,
     pub(super) targets: IndexMap<String, Vec<HostName>>,
+    pub(super) awaited: Vec<String>,
+}
+
+impl Resolved {
+    /// The values of the params that are not awaited.
+    pub(super) fn known(&self) -> IndexMap<String, Value> {
+        let mut known = self.params.clone();
+        known.retain(|name, _| !self.awaited.contains(name));
+        known
+    }
+
+    fn await_param(&mut self, param: &Param, inventory: &Inventory) {
+        let name = &param.name.value;
+        match &param.of {
+            _ if !param.limits.kind.is_target() => drop(self.params.insert(name.clone(), Value::unknown(until(name)))),
+            Some(of) => drop(self.targets.insert(name.clone(), self.candidates(of, inventory))),
+            None => drop(self.targets.insert(name.clone(), inventory.all_hosts())),
+        }
+        self.awaited.push(name.clone());
+    }
+
+    fn awaits(&self, selector: &Selector) -> bool {
+        selector.names().iter().any(|name| self.awaited.contains(&name.value))
+    }
+
+    /// All hosts that a selector may come to mean. `validate` has reported one that does not resolve.
+    fn candidates(&self, selector: &Selector, inventory: &Inventory) -> Vec<HostName> {
+        let is_awaited = |name: &str| self.awaited.iter().any(|own| own == name);
+        selector.candidates(&Static { inventory, targets: &self.targets }, &is_awaited).unwrap_or_default()
+    }
+}
+
+/// The moment at which an awaited param becomes known.
+pub(super) fn until(name: &str) -> String {
+    format!("`{name}` is given")
 }
 
 /// A supplied param value, with the span of its name.
@@ -88,6 +123,10 @@ pub(super) fn resolve(
                 resolved.params.insert(name.clone(), Value::Null);
                 continue;
             }
+            (None, None) if given.dry && runbook.alert.is_some() && !param.is_given_elsewhere() => {
+                resolved.await_param(param, inventory);
+                continue;
+            }
             (None, None) => {
                 diags.push(missing(param, given));
                 continue;
@@ -107,7 +146,10 @@ pub(super) fn resolve(
         }
     }
     for (name, target) in &runbook.targets {
-        if let Some(hosts) = hosts(&target.selector, runbook, inventory, &resolved, diags) {
+        if resolved.awaits(&target.selector) {
+            resolved.targets.insert(name.clone(), resolved.candidates(&target.selector, inventory));
+            resolved.awaited.push(name.clone());
+        } else if let Some(hosts) = hosts(&target.selector, runbook, inventory, &resolved, diags) {
             resolved.targets.insert(name.clone(), hosts);
         }
     }

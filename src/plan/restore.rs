@@ -105,6 +105,7 @@ pub fn restore(
         files,
         stored: bytes.to_vec(),
         digest,
+        awaited: Vec::new(),
         of_drill: IndexMap::new(),
         redactors: Mutex::default(),
     })
@@ -121,7 +122,7 @@ pub fn restore_shown(bytes: &[u8], digest: Digest) -> Option<Plan> {
     let params: Vec<(String, String)> = vars.chain(own).collect();
     let instead = |_: &runbook::SecretFrom| Ok(Some(INSTEAD.to_owned()));
     let env = |_: &str| Some(INSTEAD.to_owned());
-    let given = Given { params: &params, written: None, limit: None, env: &env, secrets: &instead };
+    let given = Given { params: &params, written: None, limit: None, dry: false, env: &env, secrets: &instead };
     restore(bytes, digest, &given, &mut Sources::default(), &Diagnostics::new())
 }
 
@@ -273,7 +274,8 @@ groups: { servers: { hosts: "b-*" }, all_of_them: { children: servers } }
         let params = [("word", "a b"), ("lost", "b-9"), ("token", "s3cret")].map(|(n, v)| (n.to_owned(), v.to_owned()));
         let env =
             |name: &str| Some(name).filter(|name| ["ZONE", "SIGN"].contains(name)).map(|name| format!("{name}-1"));
-        let given = Given { params: &params, written: None, limit: None, env: &env, secrets: &|_| Ok(None) };
+        let given =
+            Given { params: &params, written: None, limit: None, dry: false, env: &env, secrets: &|_| Ok(None) };
         build(runbook, inventory, &Templates::new(), &given, &mut sources, &diags).unwrap_or_else(|| {
             panic!("{:?}", diags.into_sorted());
         })
@@ -281,7 +283,7 @@ groups: { servers: { hosts: "b-*" }, all_of_them: { children: servers } }
 
     fn again(bytes: &[u8], env: &dyn Fn(&str) -> Option<String>) -> Result<Plan, Vec<Diagnostic>> {
         let (mut sources, diags) = (Sources::default(), Diagnostics::new());
-        let given = Given { params: &[], written: None, limit: None, env, secrets: &|_| Ok(None) };
+        let given = Given { params: &[], written: None, limit: None, dry: false, env, secrets: &|_| Ok(None) };
         let plan = restore(bytes, Digest::of("plan"), &given, &mut sources, &diags);
         plan.ok_or_else(|| diags.into_sorted())
     }

@@ -393,6 +393,9 @@ impl RunScope {
 
     /// The hosts of a static or picked target.
     pub(super) fn target(&self, name: &str) -> Option<Result<Vec<HostName>, NotPicked>> {
+        if self.is_awaited(name) && self.plan.targets.contains_key(name) {
+            return Some(Err(NotPicked { step: super::params::until(name) }));
+        }
         let picked = self.lock().picks.get(&self.qualified(name)).cloned();
         if let Some(hosts) = picked.or_else(|| self.static_targets().get(name).cloned()) {
             return Some(Ok(hosts));

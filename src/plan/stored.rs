@@ -141,7 +141,7 @@ impl Stored {
             parts: runbook.parts().map(|(_, uses, book)| (uses.runbook.value.clone(), part_text(book))).collect(),
             included: included(runbook, sources),
             part_params: parts.iter().map(|(path, values)| (path.clone(), kept(values))).collect(),
-            params: kept(&resolved.params),
+            params: kept(&resolved.known()),
             targets: resolved
                 .targets
                 .iter()

@@ -34,9 +34,9 @@ impl Listed {
         built_in::is_below(&self.file)
     }
 
-    /// Whether a check needs a param that neither `given` nor `rehearse` sets.
+    /// Whether a check needs a param that neither `given` nor `rehearse` sets. That of a runbook with `alert` needs none.
     pub fn lacks_param(&self, given: &[(String, String)]) -> bool {
-        let Some(book) = &self.book else { return false };
+        let Some(book) = self.book.as_ref().filter(|book| book.alert.is_none()) else { return false };
         let set = given.iter().map(|(name, _)| name).chain(book.rehearse.keys().map(|name| &name.value));
         let set: Vec<&String> = set.collect();
         book.params.iter().any(|(name, param)| {

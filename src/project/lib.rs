@@ -3,6 +3,7 @@
 //! The caller supplies everything that depends on the process or user: the inventory reader, environment variables and secrets.
 //! Nothing is printed: findings go to the caller's `Diagnostics`.
 
+mod alert;
 mod applicable;
 mod catalog;
 mod files;
@@ -16,6 +17,7 @@ mod runbook;
 mod surveys;
 mod typed_paths;
 
+pub use alert::{Filled, Unfilled, plan_for_alert};
 pub use applicable::{left_out, mentions, param_for, unmet};
 pub use catalog::{
     COPY_OF, Listed, area, area_files, built_in, built_in_digest, built_in_files, catalog, catalog_for, is_example,

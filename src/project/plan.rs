@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use indexmap::IndexMap;
 
-use super::runbook::runbook;
+use super::runbook::{Loaded, runbook};
 use super::typed_paths;
 use refloat_base::diag::Diagnostics;
 use refloat_base::span::Sources;
@@ -71,7 +71,19 @@ pub fn plan_for(
     diags: &Diagnostics,
 ) -> Option<Made> {
     let loaded = runbook(inputs.runbook, inventory.as_ref(), sources, diags);
-    let (Some(loaded), Some(inventory), false) = (loaded, inventory, diags.has_errors()) else { return None };
+    plan_loaded(loaded?, inventory?, inputs, sources, diags)
+}
+
+pub(super) fn plan_loaded(
+    loaded: Loaded,
+    inventory: Inventory,
+    inputs: Inputs<'_>,
+    sources: &mut Sources,
+    diags: &Diagnostics,
+) -> Option<Made> {
+    if diags.has_errors() {
+        return None;
+    }
     let mut files = loaded.files;
     files.extend(Inventory::files(inputs.inventory, &inputs.read.environment()));
     files.extend(inventory.hosts().filter_map(|host| host.connect.ssh_config.clone()));
@@ -83,7 +95,8 @@ pub fn plan_for(
     let values = rehearsed(&loaded.runbook, inputs);
     let rehearsed: Vec<String> = values.keys().map(|name| name.value.clone()).collect();
     let written = values.keys().next().map(|name| (&values, name.span));
-    let given = Given { params: &params, written, limit: inputs.limit, env: inputs.env, secrets: inputs.secrets };
+    let Inputs { limit, dry, env, secrets, .. } = inputs;
+    let given = Given { params: &params, written, limit, dry, env, secrets };
     let plan = Arc::new(plan::build(loaded.runbook, inventory, &loaded.templates, &given, sources, diags)?);
     plan::refuse(&plan::preview(&plan), diags);
     Some(Made { plan, files, rehearsed })

@@ -19,6 +19,7 @@ use refloat_text::{self as text, Sp, built_in};
 use refloat_transport::MAX_STDIN;
 
 /// A runbook and its template files.
+#[derive(Clone)]
 pub struct Loaded {
     /// The runbook, linked to those that it uses.
     pub runbook: Runbook,

@@ -9,6 +9,7 @@
 //! Invariant: text from outside (hosts, runbooks, people) reaches a terminal or a document only through [`escape`] or the escapes
 //! of the document's own language.
 
+mod alert;
 mod check;
 mod check_files;
 mod columns;
@@ -59,6 +60,7 @@ use tokio::sync::watch;
 
 use refloat_event::Activity;
 
+pub use alert::{alert_text, coverage_text};
 pub use check::{Checks, Detail, Silent, check_json};
 pub use check_files::{CheckedBook, Unchecked};
 pub use copies::copies_text;
@@ -78,7 +80,7 @@ pub use reporter::Reporter;
 pub use routine::Verbosity;
 pub use run::{Report, timeline};
 pub use runbook::{runbook_json, runbook_markdown, runbook_text};
-pub use shown::{shown_lines, shown_view};
+pub use shown::{shown_lines, shown_unkept, shown_view};
 pub use style::Look;
 pub use why::{NoUnit, why, why_json, why_text};
 

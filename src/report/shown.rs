@@ -31,6 +31,16 @@ pub(super) fn shown_in(state: &RunState) -> Vec<ShownView> {
     }))
 }
 
+/// The same for a run that no journal keeps, so without the lines that say where the whole of a text is.
+pub fn shown_unkept(state: &RunState) -> Vec<ShownView> {
+    let mut all = shown_in(state);
+    for one in &mut all {
+        let cut = one.text.rsplit_once('\n').filter(|(_, last)| last.contains(state.header().run.as_str()));
+        one.text.truncate(cut.map_or(one.text.len(), |(text, _)| text.len()));
+    }
+    all
+}
+
 fn grouped<'a>(all: impl Iterator<Item = (&'a str, &'a Shown, &'a Redacted)>) -> Vec<ShownView> {
     let mut same: IndexMap<_, ShownView> = IndexMap::new();
     for (step, shown, text) in all {

@@ -262,6 +262,11 @@ impl Gate {
         if let Wants::Consent(Some(text)) = &self.wants {
             visit(text);
         }
+        self.answer_texts(visit);
+    }
+
+    /// The texts of the `values` and the `default` of an `ask`.
+    pub(crate) fn answer_texts<'a>(&'a self, visit: &mut dyn FnMut(&'a dyn AnyText)) {
         if let Wants::Answer { found, .. } = &self.wants {
             found.values.iter().chain(&found.default).for_each(|data| data.texts(visit));
         }

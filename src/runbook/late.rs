@@ -11,6 +11,11 @@ impl Step {
         matches!(&self.body, Body::Action(action) if action.effect() != Effect::Reads)
     }
 
+    /// Whether only a run that a person has started gets past it: it is a gate or a change.
+    pub fn needs_person(&self) -> bool {
+        self.changes_hosts() || matches!(self.body, Body::Gate(_))
+    }
+
     /// Whether it is left as a duty, with all its steps, for those of its hosts that are unreachable.
     pub fn is_late(&self) -> bool {
         self.reach == Reach::Later && self.hosts.is_some()

@@ -3,6 +3,7 @@
 //! [`parse`] reads a file into a [`Runbook`] and records every error that it finds. [`validate`] then runs the checks that need
 //! the whole runbook: ids, order, references, selectors. A runbook without recorded errors can be planned.
 
+mod alert;
 mod allowed_fields;
 mod applies_to;
 mod approvers;
@@ -43,6 +44,7 @@ mod validate;
 mod wait;
 mod watch;
 
+pub use alert::{ALERT_NAME, AlertRule, LabelError, LabelFault, Labels, MappedLabel};
 pub use applies_to::AppliesTo;
 pub use approvers::Approvers;
 pub use diagnose::{Proposal, ProposalError, Proposed, Rank};

@@ -15,6 +15,7 @@ use refloat_inventory::Selector;
 use refloat_template::{Data, Expr, Plain, Text};
 use refloat_text::{Amount, Sp, Tree};
 
+use super::alert::AlertRule;
 use super::applies_to::AppliesTo;
 use super::diagnose::Proposal;
 use super::{Gate, Param, Pick, Repeat, Retry, Rolling, Setting, Surroundings, Var, Wait, Watch};
@@ -43,6 +44,8 @@ pub struct Runbook {
     pub rehearse: IndexMap<Sp<String>, Tree>,
     /// When a diagnosis recommends it. A run never reads this.
     pub diagnose: Vec<Proposal>,
+    /// The alerts that it is for. A run never reads this.
+    pub alert: Option<AlertRule>,
     /// The steps, in order.
     pub steps: Vec<Step>,
     /// Failure policy of the whole run.

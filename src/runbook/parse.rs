@@ -18,7 +18,7 @@ use super::include::{self, FindPart};
 use super::model::{Broken, OnFailure, Risk, Runbook, Target};
 use super::settings::{self, Values};
 use super::step::{self, Outer};
-use super::{AppliesTo, Param, Proposal, Surroundings, Var};
+use super::{AlertRule, AppliesTo, Param, Proposal, Surroundings, Var};
 
 /// The steps to recover a cluster.
 #[derive(Deserialize, JsonSchema)]
@@ -62,6 +62,9 @@ struct Fields {
     rehearse: Option<Rehearse>,
     /// When `refloat diagnose` recommends this runbook, and with which params.
     diagnose: Option<OneOrMany<Proposal>>,
+    /// The alerts that it is for, and the labels that fill its params.
+    #[schemars(with = "Option<super::alert::Fields>")]
+    alert: Option<Tree>,
     /// The steps, in order.
     #[schemars(with = "Vec<super::schema::StepOrInclude>")]
     steps: Vec<Tree>,
@@ -100,6 +103,36 @@ struct Rehearse {
     /// Values of params, by name.
     #[serde(default)]
     params: IndexMap<Sp<String>, Tree>,
+}
+
+impl Rehearse {
+    fn check(&self, declared: &IndexMap<String, Param>, broken: &Broken, diags: &Diagnostics) {
+        for (name, value) in &self.params {
+            match broken.param(name, declared, diags) {
+                Some(param) if param.limits.kind.is_target() => drop(Selector::decode(value, diags)),
+                Some(param) => drop(param.limits.typed_or_say(value, diags)),
+                None => {}
+            }
+        }
+    }
+}
+
+impl Broken {
+    /// The param that a key names. Reports an unknown one, unless its declaration is invalid.
+    pub(super) fn param<'a>(
+        &self,
+        name: &Sp<String>,
+        declared: &'a IndexMap<String, Param>,
+        diags: &Diagnostics,
+    ) -> Option<&'a Param> {
+        let param = declared.get(&name.value);
+        if param.is_none() && !self.params.contains(&name.value) && !self.sections.contains("params") {
+            diags
+                .error("unknown-param", name.span, format!("there is no param `{}`", name.value))
+                .maybe_help(suggest(&name.value, declared.keys().map(String::as_str)));
+        }
+        param
+    }
 }
 
 /// The schema of a runbook.
@@ -188,25 +221,8 @@ pub(super) fn decode(
     let unsure = params.iter().filter(|(_, param)| param.limits.kind.span.is_nowhere());
     broken.targets.extend(unsure.map(|(name, _)| name.clone()));
     broken.targets.extend(broken.params.iter().cloned());
-    if let Some(rehearse) = &fields.rehearse {
-        for (name, value) in &rehearse.params {
-            match params.get(&name.value) {
-                Some(param) if !param.limits.kind.is_target() => {
-                    param.limits.typed_or_say(value, diags);
-                }
-                Some(_) => {
-                    Selector::decode(value, diags);
-                }
-                None if broken.params.contains(&name.value) || broken.sections.contains("params") => {}
-                None => {
-                    let near = suggest(&name.value, params.keys().map(String::as_str));
-                    diags
-                        .error("unknown-param", name.span, format!("there is no param `{}`", name.value))
-                        .maybe_help(near);
-                }
-            }
-        }
-    }
+    fields.rehearse.iter().for_each(|rehearse| rehearse.check(&params, &broken, diags));
+    let alert = fields.alert.and_then(|tree| AlertRule::decode(&tree, &params, &broken, diags));
     let default_hosts = fields.defaults.as_ref().and_then(|d| Some(Selector::decode_anyway(d.hosts.as_ref()?, diags)));
     let defaults = fields.defaults.map(|d| Surroundings {
         give_up_after: d.give_up_after.map(|Dur(after)| after),
@@ -230,6 +246,7 @@ pub(super) fn decode(
         applies_to: fields.applies_to.map(|many| many.0).unwrap_or_default(),
         rehearse: fields.rehearse.map(|rehearse| rehearse.params).unwrap_or_default(),
         diagnose: fields.diagnose.map(|many| many.0).unwrap_or_default(),
+        alert,
         steps,
         on_failure: fields.on_failure.map(|f| f.value).unwrap_or_default(),
         outputs: fields.outputs,
@@ -295,6 +312,7 @@ impl Runbook {
             applies_to: self.applies_to.clone(),
             rehearse: self.rehearse.clone(),
             diagnose: self.diagnose.clone(),
+            alert: None,
             steps,
             on_failure: self.on_failure,
             outputs: IndexMap::new(),

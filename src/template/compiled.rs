@@ -8,6 +8,7 @@ use super::error::{EvalError, EvalErrorKind};
 use super::eval::Evaluator;
 use super::grammar;
 use super::in_code::{self, ValueSource};
+use super::insertion::Insertion;
 use super::lower::{Lowered, lower};
 use super::parse::Parser;
 use super::problem::Problem;
@@ -89,18 +90,32 @@ impl Compiled {
 
     /// The places in the source of all its expressions, also inside blocks.
     pub fn expressions(&self) -> Vec<Range<usize>> {
-        let (mut all, mut nodes) = (Vec::new(), self.nodes.iter().collect::<Vec<_>>());
-        while let Some(node) = nodes.pop() {
-            match node {
-                Node::Text { .. } => {}
-                Node::Insert { ex, .. } => all.push(ex.range.clone()),
-                Node::Block(block) => {
-                    all.push(block.arg.range.clone());
-                    nodes.extend(block.body.iter().chain(block.inverse.iter().flat_map(|(_, other)| other)));
-                }
+        let place = |node: &Node| match node {
+            Node::Text { .. } => None,
+            Node::Insert { ex, .. } => Some(ex.range.clone()),
+            Node::Block(block) => Some(block.arg.range.clone()),
+        };
+        self.all_nodes().filter_map(place).collect()
+    }
+
+    /// All its insertions, also inside blocks.
+    pub fn all_insertions(&self) -> Vec<Insertion> {
+        let insertion = |node: &Node| match node {
+            Node::Insert { range, escape, .. } => Some(Insertion { range: range.clone(), kind: escape.into() }),
+            Node::Text { .. } | Node::Block(_) => None,
+        };
+        self.all_nodes().filter_map(insertion).collect()
+    }
+
+    fn all_nodes(&self) -> impl Iterator<Item = &Node> {
+        let mut nodes: Vec<&Node> = self.nodes.iter().collect();
+        std::iter::from_fn(move || {
+            let node = nodes.pop()?;
+            if let Node::Block(block) = node {
+                nodes.extend(block.body.iter().chain(block.inverse.iter().flat_map(|(_, other)| other)));
             }
-        }
-        all
+            Some(node)
+        })
     }
 
     /// Renders it, once: inserted values are data and never looked at again.

@@ -34,6 +34,10 @@ pub trait AnyText {
     fn references(&self) -> &[Reference];
     /// The escaping context; `None` for an expression.
     fn context(&self) -> Option<Context>;
+    /// Its compiled form; `None` for a literal or an expression.
+    fn template(&self) -> Option<&Compiled> {
+        None
+    }
     /// Evaluates against `scope`.
     fn try_out(&self, scope: &dyn Scope) -> Result<Value, EvalError>;
 }
@@ -135,6 +139,10 @@ impl<C: InContext> AnyText for Text<C> {
 
     fn context(&self) -> Option<Context> {
         Some(C::CONTEXT)
+    }
+
+    fn template(&self) -> Option<&Compiled> {
+        self.compiled.as_deref()
     }
 
     fn try_out(&self, scope: &dyn Scope) -> Result<Value, EvalError> {

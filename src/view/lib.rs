@@ -4,6 +4,7 @@
 //! Invariant: texts are not escaped. The code that lays them out escapes them.
 
 mod address;
+mod alert;
 mod approval;
 mod chain;
 mod copies;
@@ -27,6 +28,7 @@ use serde_json::Value;
 use refloat_base::span::Span;
 
 pub use address::{EMPTY_FIELD, PARAM_FIELD, cluster_path, runbook_path, start_path};
+pub use alert::{AlertCoverage, AlertFindings, AlertMisfit, AlertReport, AlertVerdict};
 pub use approval::{ApprovalView, PendingApproval};
 pub use chain::Because;
 pub use copies::{KeptCopies, KeptCopy, LiveData};

@@ -1,7 +1,7 @@
 //! The view of a run, during and after its execution.
 
 use schemars::JsonSchema;
-use serde::Serialize;
+use serde::{Deserialize, Serialize};
 
 use refloat_base::clock::Timestamp;
 use refloat_base::reason::Code;
@@ -240,7 +240,7 @@ pub struct OutputView {
 }
 
 /// A text that a step shows, for all hosts on which it is the same.
-#[derive(Clone, Debug, Serialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct ShownView {
     /// The step.
     pub step: String,

@@ -1,5 +1,6 @@
 //! The command line, by verb.
 
+mod alert;
 mod attach;
 mod built_in;
 mod bundle;

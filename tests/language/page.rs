@@ -97,8 +97,9 @@ fn placeholders_become_params() {
 #[test]
 fn a_page_past_a_limit_is_refused() {
     let refusal = |page: &str| draft("wiki/page", page, None).err();
-    let placeholders =
-        |count: usize| format!("```sh\nls {}\n```", (0..count).map(|n| format!("<p{n}> ")).collect::<String>());
+    let placeholders = |count: usize| {
+        format!("```sh\nls {}\n```", (0..count).map(|n| format!("<p{n}>")).collect::<Vec<_>>().join(" "))
+    };
     assert_eq!(refusal(" \n"), Some(PageError::Empty));
     assert_eq!(refusal(&"x".repeat(MAX_PAGE + 1)), Some(PageError::TooLarge));
     assert_eq!(refusal(&"## a\n".repeat(MAX_STEPS)), None);

@@ -29,7 +29,14 @@ pub fn restore(
         of_hosts.add_to(&mut params, &stored);
     }
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
-    let given = Given { params: &params, written: None, limit: None, env: &controller::var, secrets: &secrets::read };
+    let given = Given {
+        params: &params,
+        written: None,
+        limit: None,
+        dry: false,
+        env: &controller::var,
+        secrets: &secrets::read,
+    };
     let plan = plan::restore(stored, digest, &given, &mut sources, &diags);
     print::findings_of_a_plan(&sources, &diags.into_sorted(), common);
     let mut plan = plan.ok_or(Exit::Text)?;

@@ -1,6 +1,7 @@
 //! Defines and dispatches the verbs. Each has a file or folder of its name.
 
 mod actions;
+mod alert;
 mod approve;
 mod attach;
 mod bundle;
@@ -61,6 +62,8 @@ pub fn command(version: &'static str) -> clap::Command {
 pub enum Verb {
     /// Find out what is wrong, and which runbook recovers it.
     Diagnose(diagnose::DiagnoseArgs),
+    /// Look into an alert with its runbooks, without changing anything.
+    Alert(alert::AlertArgs),
     /// List runbooks, or copy a built-in one.
     Runbooks(runbooks::RunbooksArgs),
     /// Describe a runbook in plain words.
@@ -137,7 +140,7 @@ impl Verb {
             Self::Test(args) => args.files.is_empty() && args.from.is_none(),
             Self::Drill(args) => args.files.is_empty(),
             Self::Validate(args) if !args.files.is_empty() => false,
-            Self::Diagnose(_) | Self::Show(_) | Self::Run(_) | Self::Plan(_) | Self::Lab(_) => false,
+            Self::Diagnose(_) | Self::Alert(_) | Self::Show(_) | Self::Run(_) | Self::Plan(_) | Self::Lab(_) => false,
             _ => return Ok(()),
         };
         if !takes_all {
@@ -188,6 +191,7 @@ impl Verb {
     pub fn run(&self, common: &Common, version: &'static str) -> Result<Exit, Exit> {
         match self {
             Self::Diagnose(args) => diagnose::run(args, common),
+            Self::Alert(args) => alert::run(args, common),
             Self::Copies(args) => diagnose::copies::run(args, common),
             Self::Runbooks(args) => runbooks::run(args, common),
             Self::Show(args) => Ok(show::run(args, common)),

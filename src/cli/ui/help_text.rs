@@ -318,6 +318,24 @@ Exit codes:
   · 3    invalid inventory, or no server was found
   · 130  cancelled";
 
+pub const ALERT: &str = "\
+Examples:
+  refloat alert alertname=DiskAlmostFull instance=10.0.0.12:9100 mountpoint=/srv -i inventory.yaml
+  refloat alert --rules /etc/prometheus/rules/*.yml /etc/prometheus/prometheus.yml
+
+The labels choose the runbooks whose `alert` they match, and fill their params. Each runbook judges its symptom, and runs the \
+looks before its first gate or change. A server does the same when Alertmanager calls it.
+
+`--rules` lists the alerts without a runbook, and the runbooks whose alert or label no rule has. It asks no host.
+
+Exit codes:
+  · 0    the runbooks have looked; with --rules: all fit their rules
+  · 1    no runbook is for this alert; with --rules: one does not fit
+  · 2    invalid command line
+  · 3    invalid file
+  · 4    a label was refused, or no runbook applies to the inventory
+  · 6    the symptom could not be judged";
+
 pub const CHECK: &str = "\
 Examples:
   refloat check -i inventory.yaml

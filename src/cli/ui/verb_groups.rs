@@ -6,7 +6,7 @@ use clap::Command;
 
 /// Every verb, once.
 const GROUPS: [(&str, &[&str]); 6] = [
-    ("In an incident", &["diagnose", "run", "runbooks", "show", "check", "plan", "hosts"]),
+    ("In an incident", &["diagnose", "alert", "run", "runbooks", "show", "check", "plan", "hosts"]),
     ("During a run", &["attach", "approve", "note", "cancel"]),
     ("After a run", &["resume", "undo", "duty", "copies", "report", "why", "runs"]),
     ("Stay ready", &["readiness", "drill", "notify", "serve", "bundle"]),

@@ -9,6 +9,7 @@ mod acting;
 mod asking;
 mod controller;
 mod excuses;
+pub(super) mod first_looks;
 mod hooks;
 mod lacking;
 mod outage;
@@ -17,6 +18,7 @@ pub(super) mod survey;
 mod symptom;
 
 use std::collections::{HashMap, HashSet};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use indexmap::IndexMap;
@@ -103,10 +105,14 @@ impl Foresight {
 }
 
 /// The driver that predicts steps.
+#[expect(clippy::struct_excessive_bools, reason = "the options are independent")]
 pub(super) struct DryRun {
     now: bool,
     explain: bool,
     whole_values: bool,
+    first_looks: bool,
+    /// Whether the first looks are over.
+    has_stopped: AtomicBool,
     /// The params that `rehearse` set.
     rehearsed: Vec<String>,
     roles: Roles,
@@ -130,6 +136,8 @@ impl DryRun {
             now: dry.now,
             explain: dry.explain,
             whole_values: dry.whole_values,
+            first_looks: dry.first_looks,
+            has_stopped: AtomicBool::new(false),
             rehearsed: dry.rehearsed,
             roles: dry.roles,
             outputs: dry.outputs,
@@ -156,7 +164,7 @@ struct Check<'a> {
 
 impl Driver for DryRun {
     fn start<'a>(&'a self, run: &'a Run, at: &'a Place) -> BoxFuture<'a, Result<(), Halt>> {
-        Box::pin(async move { self.check(run, at).look_around().await })
+        Box::pin(async move { if self.first_looks { Ok(()) } else { self.check(run, at).look_around().await } })
     }
 
     fn begin<'a>(&'a self, _run: &'a Run, _at: &'a Place, step: &'a Step) -> BoxFuture<'a, Result<(), Halt>> {
@@ -284,6 +292,9 @@ impl Driver for DryRun {
     fn finish<'a>(&'a self, run: &'a Run, at: &'a Place) -> BoxFuture<'a, Result<(), Failed>> {
         Box::pin(async move {
             let check = self.check(run, at);
+            if self.first_looks {
+                return Ok(());
+            }
             if let Some((step, stop)) = run.reached_nobody(at) {
                 let blocked = check.foresee(step, None, check.blocked(&stop.reason)).await;
                 blocked.map_err(|error| (step.path.clone(), error.into()))?;
@@ -314,15 +325,27 @@ impl Check<'_> {
         for reason in refused {
             self.foresee(step, None, self.blocked(&reason)).await?;
         }
+        if self.dry.has_stopped.load(Ordering::Relaxed) {
+            return Ok(Ended::Ok);
+        }
         let checked = match self.run.wanted(self.at, step, hosts).await {
             Ok(Wanted::No(why)) => return Ok(Ended::Skipped(why)),
+            _ if self.dry.first_looks && step.needs_person() => {
+                self.stop_looking(step);
+                let (until, reason) = ("a person starts a run".to_owned(), self.run.redactor().redact("not looked at"));
+                self.foresee(step, None, Forecast::UnknownUntil { step: until, reason }).await?;
+                return Ok(Ended::Ok);
+            }
             Ok(Wanted::Yes(hosts)) => self.check_step(step, &hosts).await,
             Err(halt) => Err(halt),
         };
-        match checked {
-            Ok(()) => Ok(Ended::Ok),
-            Err(halt) => self.obstructed(step, halt).await.map(|()| Ended::Ok),
+        if let Err(halt) = checked {
+            self.obstructed(step, halt).await?;
         }
+        if self.dry.first_looks {
+            self.stop_like_a_run(step);
+        }
+        Ok(Ended::Ok)
     }
 
     async fn check_step(&self, step: &Step, hosts: &[String]) -> Result<(), Halt> {

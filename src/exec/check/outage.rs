@@ -60,7 +60,7 @@ impl Check<'_> {
     pub(super) async fn look_at_outage(&self) -> Result<(), Halt> {
         let book = &self.run.plan.runbook;
         let changing: Vec<&Step> = book.all_steps().into_iter().filter(|step| step.changes_hosts()).collect();
-        if changing.is_empty() {
+        if changing.is_empty() && self.run.plan.awaited.is_empty() {
             return Ok(());
         }
         let (walked, is_real) = self.run.log.with_state(|state| (walked(state), self.is_real_outage(state)));

@@ -36,7 +36,7 @@ impl End {
         self.0.get().is_some_and(|(_, ending)| *ending == Ending::HandedOver)
     }
 
-    fn reach(&self, step: &str, ending: Ending) {
+    pub(crate) fn reach(&self, step: &str, ending: Ending) {
         self.0.get_or_init(|| (step.to_owned(), ending));
     }
 

@@ -197,7 +197,7 @@ impl Planner<'_> {
         // the user's own secrets are not used
         let secrets = |_: &SecretFrom| Err(SecretError::NotGiven("drill"));
         let written = Some((&params, self.case.name.span));
-        let given = Given { params: &[], written, limit: None, env: &env, secrets: &secrets };
+        let given = Given { params: &[], written, limit: None, dry: false, env: &env, secrets: &secrets };
         let mut plan = plan::build(book, self.inventory.clone(), files, &given, sources, diags)?;
         let unknown = |name: &Sp<String>| (name.value.clone(), Value::unasked("the outputs of `setup` make it"));
         plan.params.extend(self.later.iter().map(unknown));

@@ -102,7 +102,14 @@ fn examine(
 /// A test gets nothing from the user's environment.
 fn given<'a>(case: &Case, params: &'a IndexMap<Sp<String>, Tree>) -> Given<'a> {
     let secrets = &|_: &SecretFrom| Err(SecretError::NotGiven("test"));
-    Given { params: &[], written: Some((params, case.name.span)), limit: None, env: &|_| None, secrets }
+    Given {
+        params: &[],
+        written: Some((params, case.name.span)),
+        limit: None,
+        dry: case.mode == TestMode::Check,
+        env: &|_| None,
+        secrets,
+    }
 }
 
 /// The params of a case, without null values. In a dry run, `rehearse` sets the others.

@@ -113,7 +113,7 @@ fn planned([book, inventory, template]: [&str; 3], token: &str) -> Option<Arc<Pl
     let inventory = Inventory::from_sources(&[(inventory, "/etc".into())], &sources, &diags)?;
     runbook::validate(&runbook, &sources, &templates, Some(&inventory), &diags);
     let env = |name: &str| (name == "TOKEN").then(|| token.to_owned());
-    let given = Given { params: &[], written: None, limit: None, env: &env, secrets: &|_| Ok(None) };
+    let given = Given { params: &[], written: None, limit: None, dry: false, env: &env, secrets: &|_| Ok(None) };
     let plan =
         if diags.has_errors() { None } else { build(runbook, inventory, &templates, &given, &mut sources, &diags) };
     plan.map(Arc::new)
@@ -285,7 +285,8 @@ fn a_plan_that_was_stored_does_the_same_on_the_same_hosts() {
         );
         let plan = planned([&book, inventory, ""], "s3cret").unwrap_or_else(|| panic!("{selector}"));
         let (mut sources, diags) = (Sources::default(), Diagnostics::new());
-        let given = Given { params: &[], written: None, limit: None, env: &|_| None, secrets: &|_| Ok(None) };
+        let given =
+            Given { params: &[], written: None, limit: None, dry: false, env: &|_| None, secrets: &|_| Ok(None) };
         let back = restore(&plan.stored, plan.digest, &given, &mut sources, &diags);
         let back = Arc::new(back.unwrap_or_else(|| panic!("{:?}", diags.into_sorted())));
         let effects = Effects::of(&back);

@@ -50,6 +50,11 @@ impl RunScope {
 
     /// Whether a target that is not picked yet reads as unknown rather than empty.
     pub(crate) fn is_open(&self, target: &str) -> bool {
-        self.offline || self.lock().left_open.contains(&self.qualified(target))
+        self.offline || self.is_awaited(target) || self.lock().left_open.contains(&self.qualified(target))
+    }
+
+    /// Whether a name here is that of a param or target that only an alert decides.
+    pub(super) fn is_awaited(&self, name: &str) -> bool {
+        self.part.is_empty() && self.plan().awaited.iter().any(|own| own == name)
     }
 }

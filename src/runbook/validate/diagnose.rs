@@ -66,7 +66,7 @@ pub fn validate_survey(proposal: &Proposal, survey: &Runbook, sources: &Sources,
     for output in ["state", "summary"].into_iter().filter(|output| !survey.outputs.contains_key(*output)) {
         diags.error("missing-key", name.span, format!("the survey `{}` has no output `{output}`", name.value));
     }
-    for (path, at) in paths(proposal, &Texts { sources, diags, reader: String::new() }) {
+    for (path, at) in paths(proposal, &Texts::new(sources, diags)) {
         if let [root, output, ..] = path.as_slice()
             && root == FOUND
             && !survey.outputs.contains_key(output)

@@ -61,6 +61,17 @@ impl Check<'_> {
             Some(invoked) => self.command(invoked),
             None => probe.texts(&mut |text| self.texts.one_word(text, &self.known)),
         }
+        if let ProbeKind::Port(address) = &probe.kind {
+            // a number, or a value behind the colon, is only a port
+            let is_number = |name| self.known.kind("params", name) == Some(crate::ValueType::Int);
+            let is_port = match address.source().rsplit_once(':') {
+                Some((host, _)) => !host.contains("{{"),
+                None => crate::names_in(address, "params").any(is_number),
+            };
+            if !is_port {
+                self.texts.not_foreign(address, super::labels::HOST);
+            }
+        }
         let has_text = matches!(probe.kind, ProbeKind::Command(_) | ProbeKind::Read(_) | ProbeKind::Http(_));
         if let Some(pattern) = probe.matches.as_ref().filter(|_| !has_text && !probe.broken) {
             let message = format!("`{}` has no text for `matches`", probe.kind.key());

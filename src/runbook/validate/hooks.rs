@@ -1,8 +1,9 @@
 //! Checks the steps of hooks apart from the recovery, which is judged as its author wrote it.
 
+use super::labels::Foreign;
 use super::names::Known;
 use super::texts::Texts;
-use super::{Check, Templates, selectors, whole};
+use super::{Check, Templates, Usage, selectors, whole};
 use crate::{Body, Runbook, Step, Use};
 use refloat_base::diag::Diagnostics;
 use refloat_base::hooks::Moment;
@@ -21,7 +22,7 @@ pub(super) fn check_apart(
     let hooks: Vec<Step> = bare.steps.extract_if(.., |step| step.hook().is_some()).collect();
     let mut check = Check {
         known: Known::new(&bare),
-        texts: Texts { sources, diags, reader: String::new() },
+        texts: Texts { foreign: Foreign::of(&bare), ..Texts::new(sources, diags) },
         selectors: inventory.map(|inventory| selectors::Selectors::new(&bare, inventory, sources, diags)),
         templates,
         part: None,
@@ -36,8 +37,8 @@ pub(super) fn check_apart(
                 .error("not-on-this", step.id.span, "a hook cannot hand the run over")
                 .help("let it fail with `require`");
         }
-        if let Body::Use(Use { book: Some(book), hosts, .. }) = &step.body {
-            whole(book, Some(book), hosts.is_some(), sources, templates, inventory, diags);
+        if let Body::Use(uses @ Use { book: Some(book), hosts, .. }) = &step.body {
+            whole(book, Usage::of(uses, book, &check.texts.foreign), sources, templates, inventory, diags);
             if hosts.is_none() && step.hook().is_some_and(|(_, moment)| moment != Moment::Proof) {
                 changes_no_host(step, diags);
             }

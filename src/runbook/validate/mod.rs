@@ -9,6 +9,7 @@ mod hooks;
 mod host_vars;
 mod ids;
 mod kinds;
+mod labels;
 mod lints;
 mod names;
 mod nulls;
@@ -35,6 +36,7 @@ use refloat_inventory::{HostName, Inventory, Selector};
 use super::model::{Body, Runbook, Step, Use};
 use super::uses::HOSTS;
 pub use diagnose::validate_survey;
+use labels::Foreign;
 pub use names::outputs_of_hosts;
 use names::{Answer, Known, Loop, NameScope, Wrong};
 use refloat_text::Sp;
@@ -71,14 +73,28 @@ pub fn validate(
 ) {
     let of_hosts = runbook.targets.contains_key(HOSTS) || runbook.params.contains_key(HOSTS);
     let bare = (!runbook.hooks.is_empty()).then(|| hooks::check_apart(runbook, sources, templates, inventory, diags));
-    whole(bare.as_ref().unwrap_or(runbook), None, of_hosts, sources, templates, inventory, diags);
+    let usage = Usage { part: None, of_hosts, foreign: Foreign::of(runbook) };
+    whole(bare.as_ref().unwrap_or(runbook), usage, sources, templates, inventory, diags);
 }
 
-/// `of_hosts`: whether its outputs may be those of each host.
+/// The way in which a runbook is used.
+struct Usage<'a> {
+    /// The runbook, when it is a part of another.
+    part: Option<&'a Runbook>,
+    /// Whether its outputs may be those of each host.
+    of_hosts: bool,
+    foreign: Foreign,
+}
+
+impl<'a> Usage<'a> {
+    fn of(uses: &Use, book: &'a Runbook, outside: &Foreign) -> Self {
+        Self { part: Some(book), of_hosts: uses.hosts.is_some(), foreign: outside.passed(uses, book) }
+    }
+}
+
 fn whole(
     runbook: &Runbook,
-    part: Option<&Runbook>,
-    of_hosts: bool,
+    Usage { part, of_hosts, foreign }: Usage<'_>,
     sources: &Sources,
     templates: &Templates,
     inventory: Option<&Inventory>,
@@ -86,7 +102,7 @@ fn whole(
 ) {
     let mut check = Check {
         known: Known::new(runbook),
-        texts: Texts { sources, diags, reader: String::new() },
+        texts: Texts { foreign, ..Texts::new(sources, diags) },
         selectors: inventory.map(|inventory| selectors::Selectors::new(runbook, inventory, sources, diags)),
         templates,
         part,
@@ -118,8 +134,8 @@ fn whole(
     lints::check(runbook, part.is_some(), sources, diags);
     nulls::check(runbook, sources, diags);
     for step in runbook.own_steps() {
-        if let Body::Use(Use { book: Some(book), hosts, .. }) = &step.body {
-            whole(book, Some(book), hosts.is_some(), sources, templates, inventory, diags);
+        if let Body::Use(uses @ Use { book: Some(book), .. }) = &step.body {
+            whole(book, Usage::of(uses, book, &check.texts.foreign), sources, templates, inventory, diags);
         }
     }
 }

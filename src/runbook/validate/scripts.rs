@@ -14,7 +14,7 @@ use refloat_template::{Problem, ShellScript, Text, leftovers_of_argument};
 use refloat_text::{self as text, Sp};
 use refloat_transport::MAX_SCRIPT;
 
-use super::{Check, Templates, values};
+use super::{Check, Templates, labels, values};
 
 /// A value of the runbook in braces. Other braces are those of the script's own language.
 static VALUE: LazyLock<Regex> = LazyLock::new(|| {
@@ -37,12 +37,15 @@ impl Check<'_> {
         let shell = invoked.shell.map(|shell| shell.source().as_str());
         self.length(&invoked.program);
         for (span, problem) in invoked.typed_values_in_code() {
-            values::judged(&problem, &self.known).into_iter().for_each(|left| self.diags.push(left.locate(|_| span)));
+            if let Some(left) = values::judged(&problem, &self.known) {
+                self.diags.push(left.locate(|_| span));
+            }
         }
         match invoked.program {
             Program::Inline(text) => self.inline(text.source(), shell, invoked.ok_codes),
             Program::Script(source) => self.script(source, invoked.shell.map(Text::source)),
             Program::Argv(words) => {
+                words.iter().take(1).for_each(|program| self.texts.not_foreign(program, labels::PROGRAM));
                 self.pasted_arguments(words);
                 self.given_to_sh(words, invoked.stdin);
             }

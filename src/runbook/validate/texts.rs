@@ -12,6 +12,7 @@ use refloat_template::{
 };
 use refloat_text::{self as text, MAX_FINDINGS, Sp};
 
+use super::labels::{Foreign, Sink};
 use super::names::{Known, NameScope, Wrong};
 use super::{kinds, results, values};
 use crate::params::ValueType;
@@ -21,9 +22,27 @@ pub(super) struct Texts<'a> {
     pub(super) diags: &'a Diagnostics,
     /// The path of the step that is being checked; empty outside of steps.
     pub(super) reader: String,
+    pub(super) foreign: Foreign,
 }
 
-impl Texts<'_> {
+impl<'a> Texts<'a> {
+    pub(super) fn new(sources: &'a Sources, diags: &'a Diagnostics) -> Self {
+        Self { sources, diags, reader: String::new(), foreign: Foreign::default() }
+    }
+
+    /// A text that no label may have a part in.
+    pub(super) fn not_foreign(&self, text: &dyn AnyText, sink: Sink) {
+        if let Some(error) = self.foreign.misuse_as(text, sink) {
+            self.diags.push(error);
+        }
+    }
+
+    fn labels(&self, template: &Compiled, locate: impl Fn(Range<usize>) -> Span) {
+        for error in self.foreign.misuses(template, locate) {
+            self.diags.push(error);
+        }
+    }
+
     /// A text or expression of the runbook.
     pub(super) fn check(&self, text: &dyn AnyText, known: &Known<'_>, place: &NameScope) {
         let source = text.source();
@@ -33,6 +52,9 @@ impl Texts<'_> {
         self.all(text.problems(), text.references(), text.context(), known, place, |range| self.locate(source, range));
         if text.context().is_some() {
             self.jinja(source, |range| self.locate(source, range));
+        }
+        if let Some(template) = text.template() {
+            self.labels(template, |range| self.locate(source, range));
         }
         // what is wrong already would only be found again
         if !self.diags.has_errors_within(source.span) {
@@ -199,6 +221,7 @@ impl Texts<'_> {
         let context = Some(compiled.context());
         self.all(compiled.problems(), compiled.references(), context, known, place, |range| self.locate(source, range));
         self.jinja(source, |range| self.locate(source, range));
+        self.labels(compiled, |range| self.locate(source, range));
     }
 
     /// Reports the first of Jinja's blocks in a text. One that reads none of our names may be meant for another tool.
@@ -228,6 +251,7 @@ impl Texts<'_> {
         let locate = |range| Span::new(source, range);
         self.all(compiled.problems(), compiled.references(), Some(context), known, place, locate);
         self.jinja(compiled.source(), locate);
+        self.labels(&compiled, locate);
     }
 
     pub(super) fn locate(&self, source: &Sp<String>, range: Range<usize>) -> Span {

@@ -26,7 +26,9 @@ fn stops_reading(command: &Simple) -> bool {
 /// The script that a command runs elsewhere: in another shell, in a container, or on another host.
 fn passed_on(command: &[Word]) -> Option<String> {
     let (program, words) = command.split_first()?;
-    let quoted = |words: &[Word]| words.iter().map(|word| format!("'{}' ", word.text.replace('\'', ""))).collect();
+    let quoted = |words: &[Word]| {
+        words.iter().map(|word| format!("'{}'", word.text.replace('\'', ""))).collect::<Vec<_>>().join(" ")
+    };
     match program.program() {
         "ssh" if !Options::of(words, OF_SSH).leading().has("-f") => {
             let remote = Options::of(words, OF_SSH).rest().get(1..)?;

@@ -1,0 +1,115 @@
+//! Looks into an alert: judges the symptom of a runbook with the alert's values, and runs its first looks.
+
+use std::sync::Arc;
+
+use refloat_base::diag::{Diagnostic, Diagnostics, Severity};
+use refloat_base::span::Sources;
+use refloat_event::{Forecast, Foreseen, RunState, Symptom};
+use refloat_exec::{Cancel, first_looks};
+use refloat_inventory::Inventory;
+use refloat_project::{self as project, Filled, Inputs, Unfilled};
+use refloat_runbook::{Body, Judge, LabelError, LabelFault, Labels, Runbook, Step};
+use refloat_transport::Transport;
+use refloat_view::{AlertFindings, AlertVerdict};
+
+use super::planned::Planned;
+
+/// A runbook with the params of an alert, or its findings if nothing can run.
+pub struct AlertPlan {
+    filled: Result<Filled, AlertFindings>,
+    /// The errors of an invalid runbook.
+    pub errors: Vec<Diagnostic>,
+}
+
+impl AlertPlan {
+    /// `sources` has those of the inventory.
+    pub fn new(inputs: Inputs<'_>, inventory: &Inventory, labels: &Labels, sources: &mut Sources) -> Self {
+        let diags = Diagnostics::new();
+        let filled = project::plan_for_alert(inventory, labels, inputs, sources, &diags);
+        let mut errors = diags.into_sorted();
+        errors.retain(|finding| finding.severity == Severity::Error);
+        errors.dedup();
+        let unlooked = |verdict, why| AlertFindings::unlooked(project::runbook_name(inputs.runbook), verdict, why);
+        let filled = filled.map_err(|why| {
+            let verdict = match why {
+                Unfilled::Label(LabelError { fault: LabelFault::NoHost { .. }, .. }) => AlertVerdict::NoSuchHost,
+                Unfilled::Label(_) => AlertVerdict::Refused,
+                Unfilled::LeftOut(_) => AlertVerdict::LeftOut,
+                Unfilled::Invalid => AlertVerdict::Invalid,
+            };
+            unlooked(verdict, errors.first().map_or_else(|| why.to_string(), |error| error.message.clone()))
+        });
+        // nobody is there to read the commands before they run
+        let untrusted = filled.iter().find_map(|filled| Planned::new(filled.made.clone(), inputs).check_owners().err());
+        let filled = untrusted.map_or(filled, |why| Err(unlooked(AlertVerdict::Invalid, why.to_string())));
+        Self { filled, errors }
+    }
+
+    pub async fn look(self, transport: Arc<dyn Transport>, cancel: Cancel) -> AlertFindings {
+        let Filled { made, params } = match self.filled {
+            Ok(filled) => filled,
+            Err(findings) => return findings,
+        };
+        let book = &made.plan.runbook;
+        let found = match first_looks(Arc::clone(&made.plan), transport, cancel).await {
+            Ok(state) => findings(book, &state),
+            Err(error) => AlertFindings::unlooked(book.name.value.clone(), AlertVerdict::Unknown, error.to_string()),
+        };
+        AlertFindings { title: book.title.clone(), params, ..found }
+    }
+}
+
+fn findings(book: &Runbook, state: &RunState) -> AlertFindings {
+    let steps = book.all_steps();
+    let step_of = |one: &Foreseen| steps.iter().copied().find(|step| step.path == one.unit.step);
+    let met = state.forecasts().iter().filter(|one| !matches!(one.forecast, Forecast::Skipped { .. }));
+    let met: Vec<(&Step, &Foreseen)> = met.filter_map(|one| Some((step_of(one)?, one))).collect();
+    let next = met.iter().find(|(step, _)| step.needs_person());
+    let mut reasons: Vec<String> =
+        met.iter().filter(|(step, _)| !step.needs_person()).filter_map(|(step, one)| reason(step, one)).collect();
+    reasons.dedup();
+    let mut said: Vec<String> = met.iter().filter_map(|(step, one)| said(step, &one.forecast)).collect();
+    said.dedup();
+    let shown = refloat_report::shown_unkept(state);
+    let has_symptom = steps.iter().any(|step| matches!(step.body, Body::Judge(Judge::Symptom, _)));
+    let is_cut_short = state.closed().is_none_or(|(_, closed)| !closed.verdict.is_final()) && state.ready().is_none();
+    let verdict = match state.symptom() {
+        Some(Symptom::Present) => AlertVerdict::Present,
+        Some(Symptom::Absent) => AlertVerdict::Absent,
+        _ if has_symptom || is_cut_short || shown.is_empty() && !reasons.is_empty() => AlertVerdict::Unknown,
+        _ => AlertVerdict::Looked,
+    };
+    if reasons.is_empty() && verdict == AlertVerdict::Unknown {
+        let closed = state.closed().filter(|_| is_cut_short).map(|(_, closed)| closed.reason.text.to_string());
+        reasons.push(closed.unwrap_or_else(|| "the symptom was not reached".to_owned()));
+    }
+    AlertFindings {
+        runbook: book.name.value.clone(),
+        title: None,
+        params: indexmap::IndexMap::new(),
+        verdict,
+        reason: (!reasons.is_empty()).then(|| reasons.join("\n")),
+        shown,
+        said,
+        next: next.map(|(step, _)| step.heading().to_owned()),
+    }
+}
+
+/// Why a step has found no symptom, or no answer.
+fn reason(step: &Step, one: &Foreseen) -> Option<String> {
+    let words = match &one.forecast {
+        Forecast::Absent { reason } | Forecast::Blocked { reason } => reason.text.to_string(),
+        Forecast::UnknownUntil { step: until, .. } if step.touches_hosts() || !step.own_guards().is_empty() => {
+            format!("unknown until {until}")
+        }
+        _ => return None,
+    };
+    let host = one.unit.about.as_ref().map(|host| format!(" on {host}")).unwrap_or_default();
+    Some(format!("{}{host}: {words}", step.heading()))
+}
+
+/// The words of a `note`, or of an `end` that holds.
+fn said(step: &Step, forecast: &Forecast) -> Option<String> {
+    let speaks = matches!(step.body.key(), "note" | "end" | "causes");
+    if let Forecast::Known { what } = forecast { speaks.then(|| what.to_string()) } else { None }
+}

@@ -1,0 +1,53 @@
+//! Ends a dry run where a person is needed, so that it only judges the symptom and runs the first looks. An alert starts it.
+
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+
+use crate::cancel::Cancel;
+use crate::run::Dry;
+use refloat_action::Ending;
+use refloat_event::{Forecast, RunState};
+use refloat_plan::Plan;
+use refloat_runbook::{Body, Judge, Step};
+use refloat_transport::Transport;
+
+use super::Check;
+use super::survey::{SurveyError, in_memory};
+
+/// Judges the symptom, and runs the looks before the first gate or change. No journal keeps that.
+pub async fn first_looks(
+    plan: Arc<Plan>,
+    transport: Arc<dyn Transport>,
+    cancel: Cancel,
+) -> Result<RunState, SurveyError> {
+    let dry = Dry { first_looks: true, ..Dry::default() };
+    Ok(Box::pin(in_memory(plan, dry, transport, cancel)).await?.1)
+}
+
+impl Check<'_> {
+    /// Cuts off all later steps, also those of `always` and of the runbooks around this one.
+    pub(super) fn stop_looking(&self, step: &Step) {
+        self.dry.has_stopped.store(true, Ordering::Relaxed);
+        self.at.end.reach(&step.path, Ending::HandedOver);
+    }
+
+    /// Ends the walk where a run would end: at an `end` that holds, or at an obstacle. A symptom and a look are none.
+    pub(super) fn stop_like_a_run(&self, step: &Step) {
+        let informs = step.body.is_look() || matches!(step.body, Body::Judge(Judge::Symptom, _));
+        let is_blocked = self.run.log.with_state(|state| {
+            let mut own = state.forecasts().iter().rev().take_while(|one| one.unit.step == step.path);
+            own.any(|one| match one.forecast {
+                Forecast::Blocked { .. } => true,
+                // later steps may rely on the guard
+                Forecast::UnknownUntil { .. } => !step.own_guards().is_empty(),
+                _ => false,
+            })
+        });
+        let holds = self.dry.known().ends.pop().is_some();
+        match step.ending() {
+            Some(ending) if holds => self.at.end.reach(&step.path, ending),
+            _ if is_blocked && !informs => self.stop_looking(step),
+            _ => {}
+        }
+    }
+}
