@@ -34,6 +34,7 @@ impl Local {
             LockName::Runbook(name) => format!("locks/{}", Digest::of(name)),
             LockName::Notify(key) => format!("notify-{key:.16}.lock"),
             LockName::Survey(id) => format!("survey-{id}.lock"),
+            LockName::Alerts(project) => format!("alerts-{project}.lock"),
             LockName::Prune => "prune.lock".to_owned(),
         })
     }

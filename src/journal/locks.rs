@@ -21,6 +21,8 @@ pub enum LockName<'a> {
     Notify(&'a str),
     /// The survey of the cluster with this ID.
     Survey(&'a str),
+    /// The looks at the alerts of this project.
+    Alerts(&'a str),
     /// Deleting old runs, and making a backup.
     Prune,
 }

@@ -13,7 +13,7 @@ use refloat_base::digest::Digest;
 use refloat_base::health::area;
 use refloat_base::span::Sources;
 use refloat_project::{self as project, FileKind, Listed};
-use refloat_runbook::Risk;
+use refloat_runbook::{AlertRule, Risk};
 use refloat_text::{self as text, built_in};
 
 /// A runbook is reread after this time anyway: a new template may have replaced a built-in one.
@@ -28,6 +28,8 @@ pub struct Entry {
     pub owner: Option<String>,
     /// The surveys that its key `diagnose` names.
     pub surveys: Vec<String>,
+    /// The alerts that it is for.
+    pub alert: Option<AlertRule>,
     pub is_read_only: bool,
     /// Whether a check needs a param that `rehearse` does not set.
     pub lacks_param: bool,
@@ -48,6 +50,7 @@ impl Entry {
             title: book.and_then(|book| book.title.clone()),
             owner: book.and_then(|book| book.owner.clone()),
             surveys: book.iter().flat_map(|book| &book.diagnose).map(|one| one.survey.value.clone()).collect(),
+            alert: book.and_then(|book| book.alert.clone()),
             is_read_only: book.is_some_and(|book| book.risk.value == Risk::ReadOnly),
             lacks_param,
             revision: None,

@@ -8,6 +8,7 @@
 //! server talks to it as `refloat cancel` does. So a run from a terminal is like any other.
 
 pub mod access;
+mod alerts;
 pub mod api;
 mod app;
 mod approval_rule;

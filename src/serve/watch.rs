@@ -26,7 +26,7 @@ pub struct WatchSettings {
     lasting: Option<Sp<Dur>>,
     /// Time after which a question that still waits is sent again; by default 15m.
     remind: Option<Sp<Dur>>,
-    /// Time after which a survey counts as failed; by default 3m.
+    /// Time after which a survey, or the look at an alert, counts as failed; by default 3m.
     timeout: Option<Sp<Dur>>,
 }
 

@@ -1,5 +1,6 @@
 //! Long tests: labs, real Consul, drills, kills and mutants.
 
+mod alerts;
 mod controllers;
 mod crash;
 mod drifts;

@@ -69,6 +69,7 @@ programs() { # PIECE
     case $1 in
         hosts) set -- openssh uutils sudo-rs-0.2.8 sudo-rs-0.2.15 ;;
         pods-*) set -- kubernetes etcd-3.5 vault-2.0 ;;
+        browser) set -- kubernetes etcd-3.5 ;;
         drills-examples) set -- kubernetes etcd-3.5 terraform ;;
         first-check) set -- etcd-3.5 nomad vault-2.0 postgresql-18 ;;
         recoveries | sittings | needs | drifts-others | false-alarms) set -- etcd-3.5 nomad vault-2.0 ;;

@@ -110,6 +110,7 @@ if [ "$what" = nightly ]; then
     needs haproxy haproxy
     needs socat socat
     needs prometheus prometheus promtool
+    needs prometheus-node-exporter prometheus-node-exporter
     needs patroni patroni patronictl
     needs postgresql-15-repmgr /usr/lib/postgresql/15/bin/repmgr
     needs python3-etcd /usr/lib/python3/dist-packages/etcd
@@ -194,7 +195,7 @@ if [ -n "$missing" ]; then
         case $package in
             openssh-server) units='ssh.service ssh.socket' ;;
             nginx-light) units=nginx ;;
-            postgresql | patroni | pgbouncer | haproxy | prometheus | prometheus-alertmanager) units=$package ;;
+            postgresql | patroni | pgbouncer | haproxy | prometheus | prometheus-*) units=$package ;;
             *) continue ;;
         esac
         # shellcheck disable=SC2086  # one word per unit

@@ -7,6 +7,7 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 
+use super::alerts::{FULL, full};
 use super::api::{ASKS, QUICK, answer_question, runbook};
 use super::server::{Server, Team, token};
 use crate::support::{diagnosis, tier};
@@ -56,11 +57,13 @@ fn scene() -> (Team, Server, Vec<Case>) {
         &format!("{}  gone: {{ connect: {{ via: exec, command: ['false'] }} }}\n", team.read("inventory.yaml")),
     );
     runbook(&team, "web/owes", &QUICK.replace("hosts: web", "hosts: gone, reach: later"));
+    team.write("runbooks/web/full.yaml", FULL);
     diagnosis::write_runbooks(&team);
     let server = team.serve(&[]);
     server
         .post("chris", "/alerts", &json!({ "alerts": [{ "labels": { "refloat_area": "wbe" } }] }))
         .refused(404, "wbe");
+    server.post("chris", "/alerts", &json!({ "alerts": [full("web-1", "/srv")] })).json();
     let board = server.wait_for("/board", |board| board["clusters"][0].is_object());
     let [done, failed, changed, owes, closes] =
         ["web/quick", "web/fails", "web/changes", "web/owes", "web/owes"].map(|name| {
@@ -98,6 +101,7 @@ fn scene() -> (Team, Server, Vec<Case>) {
         get("/recovery-times", "", ANYBODY),
         get("/acts", "", ANYBODY),
         get("/runbooks/{area}/{name}", "", VIEW),
+        get("/alerts/{id}", board["runbook_alerts"][0]["id"].as_str().expect("an ID"), VIEW),
         get("/jobs/{id}", job, VIEW),
         get("/runs/{id}", &asks, VIEW),
         get("/runs/{id}/options", &failed, VIEW),

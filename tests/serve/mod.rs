@@ -1,6 +1,7 @@
 //! `refloat serve` with a local journal.
 
 mod access;
+mod alerts;
 mod api;
 mod api_routes;
 mod board;

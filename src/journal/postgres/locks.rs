@@ -72,6 +72,7 @@ fn key(name: LockName<'_>) -> String {
         LockName::Runbook(name) => format!("runbook {}", Digest::of(name)),
         LockName::Notify(key) => format!("notify {key}"),
         LockName::Survey(id) => format!("survey {id}"),
+        LockName::Alerts(project) => format!("alerts {project}"),
         LockName::Prune => "the prune".to_owned(),
     }
 }

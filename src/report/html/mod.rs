@@ -27,7 +27,7 @@ pub const STYLESHEET: &str = include_str!("style.css");
 pub fn document(view: &RunView) -> Markup {
     let sections = [
         ("Steps", steps(view)),
-        ("Output", shown(view)),
+        ("Output", shown(&view.shown)),
         ("Hosts", matrix(view)),
         ("Timeline", timeline(view)),
         ("Evidence", evidence(view)),

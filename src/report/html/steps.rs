@@ -7,7 +7,8 @@ use super::parts::{badge, folded, section, text, tone};
 use crate::shown::shown_lines;
 use crate::style::took;
 use refloat_view::{
-    HostColumn, HostState, Mark, OutputView, Period, ResultView, RunView, StageRun, StepRun, TextKind, host_list,
+    HostColumn, HostState, Mark, OutputView, Period, ResultView, RunView, ShownView, StageRun, StepRun, TextKind,
+    host_list,
 };
 
 /// The width of the time axis, in its own units.
@@ -114,8 +115,8 @@ pub fn names(hosts: &[String], most: usize) -> Markup {
 }
 
 /// The texts that steps show.
-pub fn shown(view: &RunView) -> Markup {
-    let body = folded(&view.shown, 20, |all| {
+pub fn shown(texts: &[ShownView]) -> Markup {
+    let body = folded(texts, 20, |all| {
         html! {
             @for one in all {
                 div.result {

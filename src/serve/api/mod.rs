@@ -40,6 +40,7 @@ fn table() -> Vec<Route> {
         Route::post("/diagnoses", "Start a diagnosis", work::diagnose),
         Route::post("/alerts", "Receive alerts", work::alerts),
         Route::put("/alerts", "Receive alerts from Grafana", work::alerts),
+        Route::get("/alerts/{id}", "Get an alert", work::alert),
         Route::post("/mutes", "Mute a cluster", work::mute),
         Route::post("/dismissals", "Dismiss an alert or an alarm", work::dismiss_entry),
         Route::post("/drills", "Start a drill", work::drill),

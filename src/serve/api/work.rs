@@ -8,7 +8,7 @@ use super::route::{Call, Nothing};
 use crate::jobs::Job;
 use crate::problem::Problem;
 use crate::team::{
-    Act, Board, Cluster, NewCheck, NewDiagnosis, NewMute, NewRun, Notification, RunbookDetails, Subject,
+    Act, AlertDetails, Board, Cluster, NewCheck, NewDiagnosis, NewMute, NewRun, Notification, RunbookDetails, Subject,
 };
 use refloat_view::PlanView;
 
@@ -36,7 +36,7 @@ pub async fn diagnose(call: Call, new: NewDiagnosis) -> Result<Job, Problem> {
     call.app.diagnose(&call.caller, new).await
 }
 
-/// The diagnoses that alerts have started or joined; none if they were only repeated.
+/// The diagnoses that alerts have started or joined; none if they were only repeated, or a runbook is for them.
 #[derive(Serialize, JsonSchema)]
 pub struct AlertJobs {
     jobs: Vec<Job>,
@@ -44,6 +44,10 @@ pub struct AlertJobs {
 
 pub async fn alerts(call: Call, notification: Notification) -> Result<AlertJobs, Problem> {
     call.app.alert(&call.caller, notification).await.map(|jobs| AlertJobs { jobs })
+}
+
+pub async fn alert(call: Call, _: Nothing) -> Result<AlertDetails, Problem> {
+    call.app.runbook_alert(&call.caller, &call.id).await
 }
 
 /// Answers with the board.

@@ -2,8 +2,8 @@
 
 use std::ffi::OsString;
 use std::io;
-use std::path::PathBuf;
-use std::process::Stdio;
+use std::path::{Path, PathBuf};
+use std::process::{Output, Stdio};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -27,7 +27,9 @@ use refloat_base::process;
 use refloat_base::reason::{Code, Reason};
 use refloat_base::task;
 use refloat_notify::{Handover, Server};
+use refloat_runbook::Labels;
 use refloat_text::Dur;
+use refloat_view::{AlertFindings, AlertReport};
 
 /// The most errors of a process that its job keeps.
 const ERRORS: usize = 10;
@@ -180,19 +182,46 @@ impl Launcher {
     ) -> Result<Vec<u8>, Problem> {
         let label = format!("the watch of {inventory}");
         let arguments = self.command_line("check", self.subject(inventory, &IndexMap::new())?, files);
-        let assignment = Assignment { label: label.clone(), errand: Some(errand), ..Assignment::default() };
+        let assignment = Assignment { label, errand: Some(errand), ..Assignment::default() };
+        self.output(arguments, assignment, limit, |output| output.status.success().then_some(output.stdout)).await
+    }
+
+    /// Runs `refloat alert` for one runbook, and returns its findings.
+    pub(super) async fn look(
+        &self,
+        runbook: &Path,
+        inventory: &str,
+        labels: &Labels,
+        limit: Duration,
+    ) -> Result<AlertFindings, Problem> {
+        let mut options = self.subject(inventory, &IndexMap::new())?;
+        options.extend(["--output=json".to_owned(), format!("--runbook={}", runbook.display())]);
+        let labels = labels.iter().map(|(name, value)| format!("{name}={value}").into()).collect();
+        let assignment = Assignment { label: format!("an alert on {inventory}"), ..Assignment::default() };
+        let findings = |output: Output| serde_json::from_slice::<AlertReport>(&output.stdout).ok()?.runbooks.pop();
+        self.output(self.command_line("alert", options, labels), assignment, limit, findings).await
+    }
+
+    /// Runs a process that is no job to its end. If `read` finds no result, returns the error of the process.
+    async fn output<T>(
+        &self,
+        arguments: Vec<OsString>,
+        assignment: Assignment,
+        limit: Duration,
+        read: impl FnOnce(Output) -> Option<T>,
+    ) -> Result<T, Problem> {
         let failed = |error: io::Error| Problem::unavailable(format!("cannot run its process: {error}"));
         let mut child = self.command(arguments, "refloat serve", &assignment).spawn().map_err(failed)?;
-        let (_lifeline, errors) = (child.stdin.take(), task::spawn_owned(errors(child.stderr.take(), label)));
+        let (_lifeline, errors) =
+            (child.stdin.take(), task::spawn_owned(errors(child.stderr.take(), assignment.label)));
         let late = |_| Problem::unavailable(format!("it took more than {}", Dur(limit)));
         let output = timeout(limit, child.wait_with_output()).await.map_err(late)?.map_err(failed)?;
-        if output.status.success() {
-            return Ok(output.stdout);
+        let status = output.status;
+        if let Some(result) = read(output) {
+            return Ok(result);
         }
         let error = timeout(LAST_WORDS, errors).await.ok().and_then(Result::ok).flatten();
-        Err(Problem::conflict(
-            error.map_or_else(|| format!("its process ended ({})", output.status), |error| error.text),
-        ))
+        Err(Problem::conflict(error.map_or_else(|| format!("its process ended ({status})"), |error| error.text)))
     }
 
     fn subject(&self, inventory: &str, params: &IndexMap<String, String>) -> Result<Vec<String>, Problem> {

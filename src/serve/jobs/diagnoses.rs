@@ -4,6 +4,7 @@
 
 use std::collections::{BTreeMap, HashSet};
 
+use indexmap::IndexSet;
 use jiff::{SignedDuration, Timestamp};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -18,6 +19,7 @@ use crate::last_checks::{self, LastCheck};
 use crate::problem::Problem;
 use refloat_base::digest::Digest;
 use refloat_base::ids::RunId;
+use refloat_base::words::shorten;
 use refloat_journal::{Filter, JournalError};
 
 /// An alert that was not repeated within this time counts as new.
@@ -78,9 +80,17 @@ pub struct Signal {
     pub id: String,
     /// The same for all alerts with its labels, whenever they began.
     pub series: String,
+    /// Its name, as it may be shown.
+    pub name: String,
     pub firing: bool,
     /// The time it began or ended, by its sender's clock.
     pub since: Option<Timestamp>,
+}
+
+/// Alerts in a few words.
+pub fn named<'a>(names: impl IntoIterator<Item = &'a String>) -> String {
+    let names: IndexSet<&str> = names.into_iter().map(String::as_str).collect();
+    format!("alert {}", shorten(&Vec::from_iter(names).join(", "), 400))
 }
 
 #[derive(Default, Serialize, Deserialize)]
@@ -92,7 +102,10 @@ struct State {
     /// The series of each firing alert. An end may name another start than the alert did.
     #[serde(default)]
     series: BTreeMap<String, String>,
-    /// The last alerts that fired, in a few words.
+    /// The name of each firing alert.
+    #[serde(default)]
+    names: BTreeMap<String, String>,
+    /// The last alerts that fired, in a few words. Earlier versions stored no `names`.
     #[serde(default)]
     cause: Option<String>,
 }
@@ -130,12 +143,13 @@ impl State {
 
     fn asked(self, id: String, now: Timestamp) -> Option<Asked> {
         let Job { work: Work::Diagnose { runbooks, inventory, .. }, queued, .. } = self.last? else { return None };
-        let received = self.alerts.into_values().filter(|(firing, _)| *firing).map(|(_, at)| at).max();
-        let firing = received.filter(|at| now.duration_since(*at) < FIRES_FOR).map(|received| FiringAlerts {
+        let firing = self.alerts.iter().filter(|(_, (firing, at))| *firing && now.duration_since(*at) < FIRES_FOR);
+        let names: Vec<&String> = firing.clone().filter_map(|(id, _)| self.names.get(id)).collect();
+        let firing = firing.map(|(_, (_, at))| *at).max().map(|received| FiringAlerts {
             id,
             inventory: inventory.clone(),
             runbooks: runbooks.clone(),
-            cause: self.cause,
+            cause: if names.is_empty() { self.cause } else { Some(named(names)) },
             received,
         });
         Some(Asked { inventory, runbooks, at: queued, firing })
@@ -153,6 +167,8 @@ impl State {
         self.alerts.extend(alerts.iter().map(|alert| (alert.id.clone(), (alert.firing, now))));
         self.series.extend(alerts.iter().map(|alert| (alert.id.clone(), alert.series.clone())));
         self.series.retain(|id, _| self.alerts.get(id).is_some_and(|(firing, _)| *firing));
+        self.names.extend(alerts.iter().map(|alert| (alert.id.clone(), alert.name.clone())));
+        self.names.retain(|id, _| self.series.contains_key(id));
     }
 }
 
@@ -270,7 +286,13 @@ mod tests {
         let job = Job::new(Work::Drill { runbook: String::new() }, "");
         let minute = SignedDuration::from_mins(1);
         let (before, after) = (Some(job.queued - minute), Some(job.queued + minute));
-        let alert = |id: &str, firing, since| Signal { id: id.to_owned(), series: id.to_owned(), firing, since };
+        let alert = |id: &str, firing, since| Signal {
+            id: id.to_owned(),
+            series: id.to_owned(),
+            name: id.to_owned(),
+            firing,
+            since,
+        };
         let mut state = State { last: Some(job), ..State::default() };
         state.hear(&[alert("told", true, before), alert("over", false, before)], now());
         state.alerts.insert("old".to_owned(), (true, now() - FORGOTTEN));

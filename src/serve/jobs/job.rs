@@ -158,6 +158,6 @@ impl Lane {
     }
 }
 
-pub(super) fn now() -> Timestamp {
+pub(crate) fn now() -> Timestamp {
     SystemClock::default().now().into()
 }

@@ -20,7 +20,7 @@ mod settings;
 mod standing;
 mod worker;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -43,13 +43,16 @@ use refloat_base::ids::RunId;
 use refloat_base::reason::Code;
 use refloat_base::task;
 use refloat_journal::Journal;
+use refloat_runbook::Labels;
+use refloat_view::AlertFindings;
 use schedule::{Schedules, failures};
 use worker::Worker;
 
 pub use child::{Assignment, Errand, ErrorLine, Launcher};
-pub use diagnoses::{Asked, FIRES_FOR, FiringAlerts, Signal, Wanted};
+pub use diagnoses::{Asked, FIRES_FOR, FiringAlerts, Signal, Wanted, named};
+pub(crate) use job::now;
 pub use job::{Job, JobState, Work};
-pub use moved::{MUTES, SERVER_NOTE, STRAY_ALERTS};
+pub use moved::{ALERT_FINDINGS, ENDED_ALERTS, MUTES, OPEN_ALERTS, SERVER_NOTE, STRAY_ALERTS};
 pub use records::open_runs;
 pub use settings::JobSettings;
 
@@ -156,7 +159,7 @@ impl Jobs {
     }
 
     async fn prune(self) {
-        let keep = self.worker.launcher.settings.keep();
+        let keep = self.keep();
         loop {
             if let Err(error) = self.worker.records.prune(keep).await {
                 tracing::debug!("cannot remove old jobs: {error}");
@@ -222,6 +225,31 @@ impl Jobs {
         limit: Duration,
     ) -> Result<Vec<u8>, Problem> {
         self.worker.launcher.errand(errand, inventory, files, limit).await
+    }
+
+    /// Looks at an alert at once, beside all jobs.
+    pub async fn look(
+        &self,
+        runbook: &Path,
+        inventory: &str,
+        labels: &Labels,
+        limit: Duration,
+    ) -> Result<AlertFindings, Problem> {
+        self.worker.launcher.look(runbook, inventory, labels, limit).await
+    }
+
+    /// Whether a run or a diagnosis is open.
+    pub async fn has_urgent(&self) -> Result<bool, Problem> {
+        Ok(self.unended().await?.iter().any(|record| matches!(record.job.work.lane(), Lane::Runs | Lane::Diagnoses)))
+    }
+
+    /// The time for which ended jobs and alerts are kept.
+    pub fn keep(&self) -> Duration {
+        self.worker.launcher.settings.keep()
+    }
+
+    pub fn project(&self) -> &str {
+        &self.worker.records.project
     }
 
     /// The kind under which this project stores such documents.

@@ -15,6 +15,9 @@ const SERVED: &str = "project journal";
 
 /// The kinds of the documents that move with a project.
 pub(super) const DIAGNOSES: &str = "diagnosis";
+pub const OPEN_ALERTS: &str = "open alert";
+pub const ENDED_ALERTS: &str = "ended alert";
+pub const ALERT_FINDINGS: &str = "alert findings";
 pub const MUTES: &str = "mute";
 pub const SERVER_NOTE: &str = "server note";
 pub const STRAY_ALERTS: &str = "stray alert";
@@ -58,7 +61,7 @@ pub(super) async fn adopt(journal: &Journal, project: &str) -> Result<(), Journa
             others.push(Other { project: kind[INVENTORY_NAME.len()..].to_owned(), names, is_gone, is_left_behind });
         }
         let Some(former) = former(others) else { return stamp(journal, project).await };
-        for what in [DIAGNOSES, MUTES, SERVER_NOTE, STRAY_ALERTS] {
+        for what in [DIAGNOSES, MUTES, SERVER_NOTE, STRAY_ALERTS, OPEN_ALERTS, ENDED_ALERTS, ALERT_FINDINGS] {
             for (key, document) in journal.documents(&format!("{what} {}", former.project)).await? {
                 journal.put(&format!("{what} {project}"), &key, &document).await?;
             }

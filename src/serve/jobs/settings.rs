@@ -23,7 +23,7 @@ pub struct JobSettings {
     max_open: Option<Sp<u32>>,
     /// A run that was interrupted for longer is left to a person; by default 15m.
     resume_within: Option<Dur>,
-    /// Time to keep ended jobs; by default 7d. Their runs stay in the journal.
+    /// Time to keep ended jobs and alerts; by default 7d. Their runs stay in the journal.
     keep: Option<Dur>,
     /// A file with the password for sudo, doas or su, as `--become-pass-file`.
     pub(super) become_pass_file: Option<String>,

@@ -19,7 +19,7 @@ use crate::problem::Problem;
 use crate::team::{Board, BoardRow, NewDiagnosis};
 use refloat_journal::{Filter, Listed};
 use refloat_report::html::{section, text};
-use refloat_view::{Mark, Readiness, ReadinessRow, cluster_path};
+use refloat_view::{AlertVerdict, Mark, Readiness, ReadinessRow, cluster_path};
 
 pub(super) async fn show(visit: Visit) -> Result<Page, Page> {
     let board = visit.app.board(&visit.caller).await?;
@@ -77,7 +77,7 @@ async fn content(Visit { app, caller, fields }: &Visit, board: &Board) -> Result
         (Lead { app, caller, board, running: &running }.render())
         (section("now", "Running now", &now))
         // beside clusters, these figures would seem to count them
-        @if !shown.is_empty() && board.clusters.is_empty() { (figures(&shown)) }
+        @if !shown.is_empty() && board.clusters.is_empty() { (figures(&shown, board)) }
         (filters(&own, fields))
         @for same in shown.chunk_by(|one, other| one.team == other.team) {
             section { h2 { (text(team(same[0]))) } (rows(same, board)) }
@@ -140,14 +140,18 @@ fn buttons(board: &Board, caller: &Caller) -> Markup {
     html! { @if !inventories.is_empty() { (post(caller, "/checks", &buttons)) } }
 }
 
-fn figures(rows: &[&BoardRow]) -> Markup {
+fn figures(all: &[&BoardRow], board: &Board) -> Markup {
+    // the check of a runbook says nothing about its alert
+    let (alerted, rows): (Vec<&BoardRow>, Vec<_>) = all.iter().partition(|row| board.alerts_of(row).next().is_some());
+    let is_present = |row: &&&BoardRow| board.alerts_of(row).any(|alert| alert.verdict == Some(AlertVerdict::Present));
+    let present = alerted.iter().filter(is_present).count();
     let count = |is: fn(&ReadinessRow) -> bool| rows.iter().filter(|row| row.last.as_ref().is_some_and(is)).count();
     let ready = count(|last| last.state == Readiness::Ready && !last.outdated);
     let blocked = count(|last| last.mark() == Mark::Bad);
     let all = [
         ("Ready", "good", ready),
         ("Not ready", "bad", blocked),
-        ("Symptom present", "doubt", count(|last| last.symptom == Some("present"))),
+        ("Symptom present", "doubt", present + count(|last| last.symptom == Some("present"))),
         ("No recent check", "doubt", rows.len() - ready - blocked),
     ];
     html! {

@@ -46,7 +46,7 @@ impl Lead<'_> {
         let (unchecked, alarms): (Vec<_>, Vec<_>) = alarms.iter().partition(|one| one.kind == AlarmKind::Unchecked);
         html! {
             @if !alarms.is_empty() { p.error #alarmed { a href="#alarms" { (prose(&alarms[0].subject)) @if alarms.len() > 1 { ", and " (alarms.len() - 1) " more" } } } }
-            @if is_quiet && clusters.iter().all(|one| one.is_fine() && super::risks::are_clear(one)) && self.is_all_checked() {
+            @if is_quiet && self.board.runbook_alerts.is_empty() && clusters.iter().all(|one| one.is_fine() && super::risks::are_clear(one)) && self.is_all_checked() {
                 section.card #all-clear {
                     div.banner.good {
                         h2 { (badge(Mark::Good, "All clear")) }
@@ -65,6 +65,7 @@ impl Lead<'_> {
                     @for row in symptoms { (self.symptom(row)) }
                 }
             }
+            (super::alert::first(&self.board.runbook_alerts, self.board.at))
             @for one in alerts.iter().filter(|one| !is_explained(one)) { (self.alert(one, false)) }
             (section("alarms", "Alarms", &html! { @for one in alarms { (self.alarm(one)) } }))
             (self.open_runs(|_| true))

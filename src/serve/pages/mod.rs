@@ -2,6 +2,7 @@
 //!
 //! Invariant: a page hides the buttons that its reader may not use, but only [`super::team`] enforces roles.
 
+mod alert;
 mod approvals;
 mod board;
 mod board_lead;
@@ -46,6 +47,8 @@ pub(super) fn routes(app: &Arc<App>) -> Router {
         .route("/", get(board::show))
         .route("/cluster", get(cluster::show))
         .route("/incident", get(incident::show))
+        .route("/alerts", get(alert::list))
+        .route("/alerts/{id}", get(alert::show).post(alert::look_again))
         .route("/mutes", post(cluster::mute))
         .route("/runbooks/{*name}", get(runbook::show))
         .route("/checks", post(runbook::check))
@@ -68,6 +71,7 @@ pub(super) fn routes(app: &Arc<App>) -> Router {
         .route("/history/recovery-times", get(history::recovery_times))
         .route("/history/acts", get(history::acts))
         .route("/live/board", get(board::updates))
+        .route("/live/alerts/{id}", get(alert::updates))
         .route("/live/approvals", get(approvals::updates))
         .route("/live/approvals/{run}", get(approvals::state_updates))
         .route("/live/cluster", get(cluster::updates))

@@ -5,10 +5,12 @@ use maud::{Markup, html};
 
 use super::form::address;
 use super::parts::{relative, run_link, runbook_path, table};
+use crate::alerts::{RunbookAlert, alert_path};
 use crate::team::{Board, BoardRow, Cluster};
+use refloat_base::words::count;
 use refloat_report::html::{badge, text};
 use refloat_report::{ago, took};
-use refloat_view::{LastDrill, Mark, Readiness, ReadinessRow};
+use refloat_view::{AlertVerdict, LastDrill, Mark, Readiness, ReadinessRow};
 
 /// Rows of the board as a table.
 pub(super) fn rows(all: &[&BoardRow], board: &Board) -> Markup {
@@ -16,17 +18,26 @@ pub(super) fn rows(all: &[&BoardRow], board: &Board) -> Markup {
     let rows = html! {
         @for row in all {
             @let last = row.last.as_ref();
+            @let alerts = board.alerts_of(row).collect::<Vec<_>>();
             tr {
                 th scope="row" {
                     a href=(address(&runbook_path(&row.runbook), [("inventory", row.inventory.as_str())])) { (text(&row.runbook)) }
                     @if row.inventory != "default" { " " span.pill.quiet { (text(&row.inventory)) } }
                     @if let Some(title) = &row.title { p.meta { (text(title)) } }
                 }
-                td.whole { @if let Some(last) = last { (readiness(last, row, board)) } @else { (badge(Mark::Doubt, "never checked")) } }
+                td.whole {
+                    @if !alerts.is_empty() { (firing(&alerts)) }
+                    // beside an alert, "ready" would pass for "all is well"
+                    @if let Some(last) = last.filter(|last| alerts.is_empty() || last.mark() == Mark::Bad) {
+                        (readiness(last, row, board))
+                    } @else if alerts.is_empty() {
+                        (badge(Mark::Doubt, "never checked"))
+                    }
+                }
                 td data-label="Symptom" {
-                    @match last.and_then(|last| last.symptom) {
+                    @match if alerts.is_empty() { last.and_then(|last| last.symptom) } else { symptom(&alerts) } {
                         Some("absent") => "absent",
-                        Some(symptom) if has_healed_since(row, board) => span.meta { "was " (symptom) },
+                        Some(symptom) if alerts.is_empty() && has_healed_since(row, board) => span.meta { "was " (symptom) },
                         Some(symptom) => (badge(Mark::Doubt, symptom)),
                         None => span.meta { "–" },
                     }
@@ -45,6 +56,20 @@ pub(super) fn rows(all: &[&BoardRow], board: &Board) -> Markup {
         }
     };
     table("board", &["Runbook", "Last check", "Symptom", "Last drill", "Next check"], &rows)
+}
+
+fn firing(alerts: &[&RunbookAlert]) -> Markup {
+    let path = if let [only] = alerts { alert_path(&only.id) } else { "/alerts".to_owned() };
+    html! { p { a href=(path) { (badge(Mark::Doubt, &count(alerts.len(), "firing alert"))) } } }
+}
+
+/// The symptom by the looks at these alerts, if they tell.
+fn symptom(alerts: &[&RunbookAlert]) -> Option<&'static str> {
+    let mut verdicts = alerts.iter().map(|alert| alert.verdict);
+    if verdicts.clone().any(|verdict| verdict == Some(AlertVerdict::Present)) {
+        return Some("present");
+    }
+    verdicts.all(|verdict| verdict == Some(AlertVerdict::Absent)).then_some("absent")
 }
 
 /// Whether the cluster of a runbook has become healthy after its last check.

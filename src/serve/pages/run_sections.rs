@@ -55,7 +55,7 @@ impl Sections {
             summary: Section::new("summary", &summary),
             work: [
                 Section::new("steps", &report::linked_steps(view, &|result| run_output::whole(&view.run, result))),
-                detail("output", "Output", report::shown(view)),
+                detail("output", "Output", report::shown(&view.shown)),
                 detail("hosts", "Hosts × steps", report::matrix(view)),
             ],
             downloads: run.downloads().into_iter().map(|(file, _)| file).collect(),

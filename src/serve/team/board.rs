@@ -10,6 +10,7 @@ use serde::Serialize;
 use super::alarms::Alarm;
 use super::attention::BoardRun;
 use super::clusters::Cluster;
+use crate::alerts::RunbookAlert;
 use crate::app::App;
 use crate::caller::{Caller, Role, Scope, area};
 use crate::jobs::FiringAlerts;
@@ -29,8 +30,10 @@ pub struct Board {
     pub alarms: Vec<Alarm>,
     /// The problems that the last surveys found, the worst first.
     pub findings: Vec<Finding>,
-    /// The alerts that fire, whatever the checks have found.
+    /// The firing alerts that have led to a diagnosis, whatever it has found.
     pub alerts: Vec<FiringAlerts>,
+    /// The firing alerts that a runbook is for. Those that most need a person come first.
+    pub runbook_alerts: Vec<RunbookAlert>,
     /// The runs with open duties, newest first.
     pub duties: Vec<BoardRun>,
     /// The runs that wait for a person, or have stopped halfway and were neither dismissed nor run again with success.
@@ -98,13 +101,19 @@ impl App {
         alerts.retain(|one| one.runbooks.iter().any(|name| caller.may(Role::View, &Scope::on(name, &one.inventory))));
         let clusters = self.clusters(caller).await?;
         let (alarms, findings) = (self.alarms(caller, &clusters).await?, findings(&clusters, &rows));
-        Ok(Board { at, clusters, alarms, findings, alerts, duties, attention, rows })
+        let runbook_alerts = self.runbook_alerts(caller).await?;
+        Ok(Board { at, clusters, alarms, findings, alerts, runbook_alerts, duties, attention, rows })
     }
 }
 
 impl Board {
     pub fn cluster(&self, inventory: &str, survey: &str) -> Option<&Cluster> {
         self.clusters.iter().find(|one| one.inventory == inventory && one.survey == survey)
+    }
+
+    /// The firing alerts of a runbook on an inventory.
+    pub fn alerts_of<'a>(&'a self, row: &'a BoardRow) -> impl Iterator<Item = &'a RunbookAlert> {
+        self.runbook_alerts.iter().filter(|alert| alert.runbook == row.runbook && alert.inventory == row.inventory)
     }
 
     /// The cluster on whose page a runbook is listed.

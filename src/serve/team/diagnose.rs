@@ -9,19 +9,21 @@ use serde_json::json;
 
 use super::acts::Act;
 use super::strays::Stray;
+use crate::alerts::Received;
 use crate::app::App;
 use crate::caller::{Caller, Role, Scope, area};
 use crate::folder::Entry;
-use crate::jobs::{Job, Signal, Wanted};
+use crate::jobs::{Job, Signal, Wanted, named};
 use crate::last_checks::{self, LastCheck};
 use crate::problem::Problem;
 use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::digest::Digest;
 use refloat_base::secret::Redactor;
 use refloat_base::words::shorten;
+use refloat_runbook::ALERT_NAME;
 
 /// The alert labels that select the inventory and area to diagnose.
-const INVENTORY_LABEL: &str = "refloat_inventory";
+pub(super) const INVENTORY_LABEL: &str = "refloat_inventory";
 const AREA_LABEL: &str = "refloat_area";
 
 /// A diagnosis to start.
@@ -49,7 +51,7 @@ pub struct Notification {
 #[serde(rename_all = "camelCase")]
 struct Alert {
     status: Option<AlertStatus>,
-    /// `refloat_inventory` and `refloat_area` select the inventory and area; by default all that the caller may check.
+    /// They choose the runbooks with a fitting `alert`, and fill their params. `refloat_inventory` and `refloat_area` select the inventory and area; by default all that the caller may check.
     #[serde(default)]
     labels: BTreeMap<String, String>,
     starts_at: Option<String>,
@@ -80,9 +82,15 @@ impl Alert {
         Signal {
             id: format!("{id:.16}"),
             series: format!("{:.16}", Digest::of(json!(self.labels).to_string()).to_string()),
+            name: shown(self.label(ALERT_NAME).unwrap_or("without a name")),
             firing: self.is_firing(),
             since: since.as_ref().and_then(|at| at.parse().ok()),
         }
+    }
+
+    fn received(&self) -> Received<'_> {
+        let Signal { series, firing, since, .. } = self.signal();
+        Received { series, labels: &self.labels, is_firing: firing, at: since }
     }
 }
 
@@ -90,8 +98,8 @@ impl Alert {
 fn cause(alerts: &[&Alert]) -> String {
     let fires = alerts.iter().any(|alert| alert.is_firing());
     let told = alerts.iter().filter(|alert| alert.is_firing() == fires);
-    let names: IndexSet<&str> = told.map(|alert| alert.label("alertname").unwrap_or("without a name")).collect();
-    format!("{}alert {}", if fires { "" } else { "resolved " }, shown(&Vec::from_iter(names).join(", ")))
+    let names: Vec<String> = told.map(|alert| alert.signal().name).collect();
+    format!("{}{}", if fires { "" } else { "resolved " }, named(&names))
 }
 
 fn shown(label: &str) -> String {
@@ -101,7 +109,7 @@ fn shown(label: &str) -> String {
 impl App {
     /// Queues a diagnosis, or returns one that has not begun yet.
     pub async fn diagnose(&self, caller: &Caller, new: NewDiagnosis) -> Result<Job, Problem> {
-        let job = self.request(caller, new.inventory.as_deref(), new.area.as_deref(), &[]).await?;
+        let job = self.request(caller, new.inventory.as_deref(), new.area.as_deref(), None).await?;
         job.ok_or_else(|| Problem::unavailable("the diagnosis was not queued; try again"))
     }
 
@@ -110,11 +118,43 @@ impl App {
         for alert in &mut notification.alerts {
             alert.status = alert.status.or(notification.status);
         }
-        let (entries, inventories) = (self.folder.runbooks().await?, self.folder.inventories());
+        let entries = self.folder.runbooks().await?;
+        let received: Vec<Received<'_>> = notification.alerts.iter().map(Alert::received).collect();
+        let (mut firing, mut diagnosed, mut may_stray) = (Vec::new(), Vec::new(), Vec::new());
+        for (alert, received) in notification.alerts.iter().zip(&received) {
+            let (claims, wanted) = (self.claims(caller, &entries, received), alert.label(AREA_LABEL));
+            if claims.is_empty() || wanted.is_some() {
+                diagnosed.push(alert);
+            }
+            if claims.is_empty() || in_area(&entries, wanted).next().is_none() {
+                may_stray.push(alert);
+            }
+            firing.extend(claims.into_iter().filter(|_| received.is_firing));
+        }
+        self.note_strays(caller, &may_stray, &received, &entries).await?;
+        let is_truncated = notification.truncated_alerts > Some(0);
+        if is_truncated && entries.iter().any(|entry| entry.alert.is_some()) {
+            tracing::warn!("{} has left alerts out, so no runbook looks at those; raise its `max_alerts`", caller.name);
+        }
+        let (jobs, mut refusals) = self.diagnose_alerts(caller, &diagnosed, is_truncated, &entries).await;
+        refusals.extend(self.receive(caller, &received, firing).await.err());
+        // Alertmanager sends again after a 5xx
+        refusals.into_iter().max_by_key(|problem| problem.status).map_or(Ok(jobs), Err)
+    }
+
+    /// Requests a diagnosis for each inventory and area of these alerts. Returns the jobs and the refusals.
+    async fn diagnose_alerts(
+        &self,
+        caller: &Caller,
+        alerts: &[&Alert],
+        is_truncated: bool,
+        entries: &[Entry],
+    ) -> (Vec<Job>, Vec<Problem>) {
+        let inventories = self.folder.inventories();
         let mut groups: IndexMap<(&str, Option<&str>), Vec<&Alert>> = IndexMap::new();
-        for alert in &notification.alerts {
+        for &alert in alerts {
             let wanted = alert.label(AREA_LABEL);
-            let is_allowed = |inventory: &&str| in_area(&entries, wanted).any(|one| may_check(caller, one, inventory));
+            let is_allowed = |inventory: &&str| in_area(entries, wanted).any(|one| may_check(caller, one, inventory));
             let all = || inventories.keys().map(String::as_str);
             let mut meant = Vec::from_iter(alert.label(INVENTORY_LABEL));
             if meant.is_empty() {
@@ -126,48 +166,46 @@ impl App {
             }
         }
         // the alerts that were left out may be about anything
-        if notification.truncated_alerts > Some(0) {
+        if is_truncated {
             for inventory in inventories.keys().filter(|name| entries.iter().any(|one| may_check(caller, one, name))) {
                 groups.entry((inventory, None)).or_default();
             }
         }
-        self.note_strays(caller, &notification.alerts, &entries).await?;
         let (mut jobs, mut refusals) = (Vec::new(), Vec::new());
         for ((inventory, wanted), alerts) in groups {
             // labels can have any number of wrong values; one refusal is enough
-            let exists = inventories.contains_key(inventory) && in_area(&entries, wanted).next().is_some();
+            let exists = inventories.contains_key(inventory) && in_area(entries, wanted).next().is_some();
             if !exists && !refusals.is_empty() {
                 continue;
             }
-            match self.request(caller, Some(inventory), wanted, &alerts).await {
+            match self.request(caller, Some(inventory), wanted, Some(&alerts)).await {
                 Ok(job) => jobs.extend(job),
                 Err(problem) => refusals.push(problem),
             }
         }
-        // Alertmanager sends again after a 5xx
-        refusals.into_iter().max_by_key(|problem| problem.status).map_or(Ok(jobs), Err)
+        (jobs, refusals)
     }
 
     /// Remembers the alerts for which nothing is diagnosed. Only a caller with the role `check` can raise that alarm.
-    async fn note_strays(&self, caller: &Caller, alerts: &[Alert], entries: &[Entry]) -> Result<(), Problem> {
+    async fn note_strays(
+        &self,
+        caller: &Caller,
+        alerts: &[&Alert],
+        received: &[Received<'_>],
+        entries: &[Entry],
+    ) -> Result<(), Problem> {
         if !entries.iter().any(|entry| caller.may(Role::Check, &Scope::anywhere(&entry.name))) {
             return Ok(());
         }
         let mut groups: IndexMap<_, Vec<&Alert>> = IndexMap::new();
-        for alert in alerts {
+        for &alert in alerts {
             groups.entry((alert.label(INVENTORY_LABEL), alert.label(AREA_LABEL))).or_default().push(alert);
         }
         let strays = groups.into_iter().filter_map(|(labels, alerts)| {
             let (why, id) = (self.misfit(caller, entries, labels)?, Digest::of(json!(labels).to_string()).short());
-            Some(Stray::new(
-                id,
-                cause(&alerts),
-                why,
-                labels.0,
-                &alerts.iter().map(|one| one.signal()).collect::<Vec<_>>(),
-            ))
+            Some(Stray::new(id, why, labels.0, &alerts.iter().map(|one| one.signal()).collect::<Vec<_>>()))
         });
-        let (strays, heard) = (strays.collect::<Vec<_>>(), alerts.iter().map(|one| one.signal().series).collect());
+        let (strays, heard) = (strays.collect::<Vec<_>>(), received.iter().map(|one| one.series.clone()).collect());
         self.hear_strays(&heard, &strays).await
     }
 
@@ -187,28 +225,35 @@ impl App {
         let pairs = meant.flat_map(|name| in_area(entries, wanted).map(move |entry| (entry, name)));
         let allowed: Vec<_> = pairs.filter(|(entry, name)| may_check(caller, entry, name)).collect();
         let place = format!("{} on {}", wanted.unwrap_or("any area"), inventory.unwrap_or("any inventory"));
-        let is_idle = allowed.iter().all(|(entry, name)| self.is_left_out(&entry.name, name));
+        let is_idle =
+            allowed.iter().all(|(entry, name)| !is_for_any_alert(entry) || self.is_left_out(&entry.name, name));
         unknown(INVENTORY_LABEL, inventory, inventories.keys().map(String::as_str).collect())
             .or_else(|| unknown(AREA_LABEL, wanted, entries.iter().map(|entry| area(&entry.name)).collect()))
             .or_else(|| allowed.is_empty().then(|| format!("{} lacks the role `check` for {place}.", caller.name)))
             .or_else(|| is_idle.then(|| format!("No runbook applies to {place}.")))
     }
 
+    /// `alerts` is none for the request of a person.
     async fn request(
         &self,
         caller: &Caller,
         inventory: Option<&str>,
         wanted: Option<&str>,
-        alerts: &[&Alert],
+        alerts: Option<&[&Alert]>,
     ) -> Result<Option<Job>, Problem> {
+        let (for_alerts, alerts) = (alerts.is_some(), alerts.unwrap_or_default());
         let entries = self.folder.runbooks().await?;
         let inventory = self.folder.inventory(inventory).map(|(name, _)| name);
-        let chosen = inventory.clone().and_then(|name| Ok((choose(caller, &entries, &name, wanted)?, name)));
+        let chosen =
+            inventory.clone().and_then(|name| Ok((choose(caller, &entries, &name, wanted, for_alerts)?, name)));
         let runbooks = chosen.as_ref().map(|(runbooks, _)| runbooks.as_slice()).unwrap_or_default();
         let act = Act::new(&caller.name, if alerts.is_empty() { "diagnose" } else { "alert" }, runbooks);
         let act = if let Ok(name) = &inventory { act.on(name) } else { act };
         let work = async {
             let (runbooks, inventory) = chosen?;
+            if runbooks.is_empty() {
+                return Ok(None);
+            }
             let wanted = Wanted {
                 shows_trouble: !alerts.is_empty() && self.shows_trouble(&runbooks, &inventory).await?,
                 runbooks,
@@ -245,9 +290,20 @@ fn may_check(caller: &Caller, entry: &Entry, inventory: &str) -> bool {
     caller.may(Role::Check, &Scope::on(&entry.name, inventory))
 }
 
+/// A runbook with `alert` is only for its own: its rehearsed values are about something else. A survey finds real ones.
+fn is_for_any_alert(entry: &Entry) -> bool {
+    entry.alert.is_none() || entry.diagnoses()
+}
+
 /// The runbooks with `diagnose` that a caller may check. An area without any falls back to its other runbooks' symptoms.
-fn choose(caller: &Caller, entries: &[Entry], inventory: &str, wanted: Option<&str>) -> Result<Vec<String>, Problem> {
-    let allowed: Vec<&Entry> = in_area(entries, wanted).filter(|one| may_check(caller, one, inventory)).collect();
+fn choose(
+    caller: &Caller,
+    entries: &[Entry],
+    inventory: &str,
+    wanted: Option<&str>,
+    for_alerts: bool,
+) -> Result<Vec<String>, Problem> {
+    let mut allowed: Vec<&Entry> = in_area(entries, wanted).filter(|one| may_check(caller, one, inventory)).collect();
     if allowed.is_empty() {
         if let Some(first) = in_area(entries, wanted).next() {
             caller.require(Role::Check, &Scope::on(&first.name, inventory))?;
@@ -255,6 +311,7 @@ fn choose(caller: &Caller, entries: &[Entry], inventory: &str, wanted: Option<&s
         let place = wanted.map(|wanted| format!(" in the area `{}`", shorten(wanted, 100))).unwrap_or_default();
         return Err(Problem::not_found(format!("this server has no runbook{place}")));
     }
+    allowed.retain(|entry| !for_alerts || is_for_any_alert(entry));
     let rank = |entry: &Entry| (entry.diagnoses(), entry.diagnoses() || !entry.lacks_param);
     let is_best = |entry: &&&Entry| {
         allowed.iter().all(|other| area(&other.name) != area(&entry.name) || rank(other) <= rank(entry))

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use super::acts::Act;
+use crate::alerts::AlertStore;
 use crate::app::App;
 use crate::caller::{Caller, Role, Scope};
 use crate::problem::Problem;
@@ -11,6 +12,9 @@ use refloat_journal::LockName;
 impl App {
     /// Dismisses the entry of the board with this ID. It comes back if its cause does.
     pub async fn dismiss_entry(&self, caller: &Caller, id: &str) -> Result<(), Problem> {
+        if let Some(record) = AlertStore::of(self).get(id).await? {
+            return self.dismiss_alert(caller, &record.alert).await;
+        }
         let board = self.board(&Caller::reader()).await?;
         if let Some(alerts) = board.alerts.iter().find(|one| one.id == id) {
             let work = async {

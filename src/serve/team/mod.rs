@@ -3,6 +3,7 @@
 
 pub mod acts;
 mod alarms;
+mod alerts;
 mod attention;
 mod board;
 mod clusters;
@@ -12,6 +13,7 @@ mod follow_up;
 mod gates;
 mod hosts;
 mod incidents;
+mod looker;
 pub mod notices;
 mod output;
 mod reminders;
@@ -25,6 +27,7 @@ mod watcher;
 
 pub use acts::Act;
 pub use alarms::{Alarm, AlarmKind};
+pub use alerts::AlertDetails;
 pub use attention::{Awaited, BoardRun};
 pub use board::{Board, BoardRow, Finding};
 pub use clusters::{Cluster, NewMute};
@@ -32,6 +35,7 @@ pub use diagnose::{NewDiagnosis, Notification};
 pub use follow_up::{FollowUps, NewDuties, NewResume, NewUndo};
 pub use gates::{Approvals, NewAnswer, NewVote, OpenQuestion};
 pub use hosts::KnownHost;
+pub use looker::Looker;
 pub use runbooks::{ParamField, RunbookDetails};
 pub use start::{NewCheck, NewRun, Subject};
 pub use watcher::Watcher;

@@ -1,12 +1,12 @@
 //! Remembers the alerts that fit nothing. Their sender only logs a refusal.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use crate::app::App;
-use crate::jobs::{FIRES_FOR, STRAY_ALERTS, Signal};
+use crate::jobs::{FIRES_FOR, STRAY_ALERTS, Signal, named};
 use crate::problem::Problem;
 use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::words::clip;
@@ -26,13 +26,26 @@ pub(super) struct Stray {
     #[serde(default)]
     pub inventory: Option<String>,
     alerts: BTreeSet<String>,
+    /// The name of each alert. Earlier versions stored none.
+    #[serde(default)]
+    names: BTreeMap<String, String>,
     received: Timestamp,
 }
 
 impl Stray {
-    pub fn new(id: String, cause: String, why: String, inventory: Option<&str>, alerts: &[Signal]) -> Self {
-        let alerts = alerts.iter().filter(|one| one.firing).take(ALERTS).map(|one| one.series.clone()).collect();
-        Self { id, cause, why, inventory: inventory.map(clip), alerts, received: SystemClock::default().now().into() }
+    pub fn new(id: String, why: String, inventory: Option<&str>, alerts: &[Signal]) -> Self {
+        let firing = alerts.iter().filter(|one| one.firing).take(ALERTS);
+        let names: BTreeMap<_, _> = firing.map(|one| (one.series.clone(), one.name.clone())).collect();
+        let (alerts, received) = (names.keys().cloned().collect(), SystemClock::default().now().into());
+        Self { id, cause: named(names.values()), why, inventory: inventory.map(clip), alerts, names, received }
+    }
+
+    /// Names the alerts that it has now.
+    fn rename(&mut self) {
+        self.names.retain(|id, _| self.alerts.contains(id));
+        if !self.names.is_empty() {
+            self.cause = named(self.names.values());
+        }
     }
 }
 
@@ -54,13 +67,16 @@ impl App {
                 old.alerts.retain(|id| !heard.contains(id));
             }
             for mut one in new.iter().filter(|one| !one.alerts.is_empty()).take(LABELS).cloned() {
-                let others: Vec<String> =
-                    all.extract_if(.., |old| old.id == one.id).flat_map(|old| old.alerts).take(ALERTS).collect();
-                one.alerts.extend(others);
+                if let Some(at) = all.iter().position(|old| old.id == one.id) {
+                    let old = all.remove(at);
+                    one.alerts.extend(old.alerts.into_iter().take(ALERTS));
+                    one.names.extend(old.names);
+                }
                 all.push(one);
             }
             all.retain(|one| !one.alerts.is_empty());
             all.truncate(LABELS);
+            all.iter_mut().for_each(Stray::rename);
         })
         .await
     }

@@ -31,7 +31,7 @@ use refloat_serve::channels::Channels;
 use refloat_serve::folder::Folder;
 use refloat_serve::reload::LiveSettings;
 use refloat_serve::settings::Settings;
-use refloat_serve::team::{Watcher, notices};
+use refloat_serve::team::{Looker, Watcher, notices};
 use refloat_serve::{self as serve, App, upkeep};
 
 #[derive(Args, Debug)]
@@ -128,6 +128,7 @@ async fn serve(args: &ServeArgs, common: &Common, settings: &Arc<Settings>, fold
     task::spawn(app.stopping.clone().run_until_cancelled_owned(upkeep::prune(Arc::clone(&app))));
     task::spawn(upkeep::watch_space(Arc::clone(&app), space::thresholds()));
     task::spawn(app.stopping.clone().run_until_cancelled_owned(watcher.run()));
+    task::spawn(app.stopping.clone().run_until_cancelled_owned(Looker::new(Arc::clone(&app), url.clone()).run()));
     task::spawn(notices::send(Arc::clone(&app), url, since));
 
     listener.serve(serve::routes(&app), app.journal.clone(), app.stopping.clone()).await;

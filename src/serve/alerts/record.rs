@@ -1,0 +1,274 @@
+//! The record of an alert for one runbook on one inventory, and its changes. Pure.
+
+use std::collections::HashMap;
+
+use indexmap::IndexMap;
+use jiff::{SignedDuration, Timestamp};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::caller::Scope;
+use crate::jobs::FIRES_FOR;
+use refloat_base::digest::Digest;
+use refloat_base::secret::Redactor;
+use refloat_base::words::shorten;
+use refloat_runbook::{ALERT_NAME, AlertRule, Labels};
+use refloat_view::{AlertVerdict, Mark};
+
+/// A repeated alert is looked at again once its findings are this old.
+const LOOK_AGAIN_AFTER: SignedDuration = SignedDuration::from_mins(5);
+
+/// A repetition within this time is not stored.
+const SAME_DELIVERY: SignedDuration = SignedDuration::from_mins(1);
+
+/// The most labels that a page shows, and the most characters of each.
+const SHOWN_LABELS: usize = 50;
+const SHOWN_LENGTH: usize = 200;
+
+/// The most characters that are kept of a label for the runbook. That is more than a param takes, so a cut one is refused.
+const USED_LENGTH: usize = 2_000;
+
+/// An alert that a runbook is for, on one inventory.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+pub struct RunbookAlert {
+    /// The same for as long as its labels, runbook and inventory are.
+    pub id: String,
+    /// Its label `alertname`.
+    pub name: String,
+    /// Long ones are cut.
+    pub labels: Labels,
+    pub runbook: String,
+    pub inventory: String,
+    pub state: AlertState,
+    /// The time at which it was first received.
+    #[schemars(with = "String")]
+    pub since: Timestamp,
+    /// The time at which it was last received, or dismissed.
+    #[schemars(with = "String")]
+    pub updated: Timestamp,
+    /// The time since which it waits for a look; null if it does not.
+    #[schemars(with = "Option<String>")]
+    pub queued: Option<Timestamp>,
+    /// The start of the last look; null before the first.
+    #[schemars(with = "Option<String>")]
+    pub looked: Option<Timestamp>,
+    /// The result of that look.
+    pub verdict: Option<AlertVerdict>,
+    /// The params for a run; null unless that look has accepted the labels.
+    pub params: Option<IndexMap<String, String>>,
+}
+
+/// Whether an alert fires.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum AlertState {
+    Firing,
+    Resolved,
+    Dismissed,
+    /// It was neither repeated nor resolved for five hours.
+    Expired,
+}
+
+/// An alert as it is stored.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct AlertRecord {
+    pub alert: RunbookAlert,
+    /// The same for all records of these labels.
+    pub series: String,
+    /// The labels that the runbook matches or maps.
+    pub used: Labels,
+    /// Its start, by its sender's clock.
+    pub starts: Option<Timestamp>,
+    /// The verdicts that the channels have heard, and the time of the last message.
+    pub told: Vec<AlertVerdict>,
+    pub told_at: Option<Timestamp>,
+}
+
+/// An alert of a request.
+pub struct Received<'a> {
+    pub series: String,
+    pub labels: &'a Labels,
+    pub is_firing: bool,
+    /// The time at which it began or ended, by its sender's clock.
+    pub at: Option<Timestamp>,
+}
+
+impl RunbookAlert {
+    pub fn scope(&self) -> Scope {
+        Scope::on(&self.runbook, &self.inventory)
+    }
+
+    pub fn is_firing(&self) -> bool {
+        self.state == AlertState::Firing
+    }
+
+    /// Its verdict, or why it has none.
+    pub fn outcome(&self) -> (Mark, &'static str) {
+        match self.verdict {
+            // green would contradict the alert
+            Some(AlertVerdict::Absent) if self.is_firing() => (Mark::Fact, AlertVerdict::Absent.words()),
+            Some(verdict) => (verdict.mark(), verdict.words()),
+            None if self.is_firing() => (Mark::Start, "waits for a look"),
+            None => (Mark::Skip, "ended before a look"),
+        }
+    }
+
+    /// Its place in a list: those that most need a person come first.
+    pub fn rank(&self) -> u8 {
+        match self.verdict {
+            Some(AlertVerdict::Present) => 0,
+            Some(AlertVerdict::Looked | AlertVerdict::Unknown) => 1,
+            Some(AlertVerdict::Invalid | AlertVerdict::Refused | AlertVerdict::NoSuchHost) => 2,
+            None => 3,
+            Some(AlertVerdict::Absent | AlertVerdict::LeftOut) => 4,
+        }
+    }
+
+    /// Its name with the values of its params: `DiskAlmostFull (web-2, /srv)`.
+    pub fn title(&self) -> String {
+        let values: Vec<String> = self.params.iter().flatten().map(|(_, value)| shorten(value, 80)).collect();
+        if values.is_empty() { self.name.clone() } else { format!("{} ({})", self.name, values.join(", ")) }
+    }
+
+    /// The reason of a run for it.
+    pub fn reason(&self) -> String {
+        format!("alert {}, ID {}", self.title(), self.id)
+    }
+
+    /// Whether a run with this reason is for it.
+    pub fn is_named_in(&self, reason: Option<&str>) -> bool {
+        reason.is_some_and(|reason| reason.contains(&self.id))
+    }
+}
+
+impl AlertRecord {
+    /// The record of an alert that begins to fire.
+    pub fn new(received: &Received<'_>, runbook: &str, rule: &AlertRule, inventory: &str, now: Timestamp) -> Self {
+        let redactor = Redactor::default();
+        let kept = |text: &String, length| shorten(redactor.redact(text.as_str()).as_str(), length);
+        let used: Labels =
+            rule.used(received.labels).into_iter().map(|(name, value)| (name, kept(&value, USED_LENGTH))).collect();
+        let others = received.labels.iter().filter(|(name, _)| !used.contains_key(*name));
+        let shown = used.iter().chain(others).take(SHOWN_LABELS);
+        let alert = RunbookAlert {
+            id: format!("{:.16}", Digest::of_parts([received.series.as_str(), runbook, inventory]).to_string()),
+            name: used.get(ALERT_NAME).cloned().unwrap_or_default(),
+            labels: shown.map(|(name, value)| (kept(name, SHOWN_LENGTH), kept(value, SHOWN_LENGTH))).collect(),
+            runbook: runbook.to_owned(),
+            inventory: inventory.to_owned(),
+            state: AlertState::Firing,
+            since: now,
+            updated: now,
+            queued: Some(now),
+            looked: None,
+            verdict: None,
+            params: None,
+        };
+        Self { alert, series: received.series.clone(), used, starts: received.at, told: Vec::new(), told_at: None }
+    }
+
+    /// The record after `new` was received. An alert that had ended begins again, without its findings.
+    pub fn fire(stored: Option<Self>, new: &Self) -> Self {
+        let Some(mut record) = stored.filter(|stored| stored.alert.is_firing()) else { return new.clone() };
+        let now = new.alert.updated;
+        let is_old = record.alert.looked.is_some_and(|looked| now.duration_since(looked) >= LOOK_AGAIN_AFTER);
+        // the runbook maps other labels now
+        if is_old || record.used != new.used {
+            record.alert.queued.get_or_insert(now);
+        }
+        if now.duration_since(record.alert.updated) >= SAME_DELIVERY {
+            record.alert.updated = now;
+        }
+        Self { used: new.used.clone(), starts: record.starts.max(new.starts), ..record }
+    }
+
+    /// Whether an end at that time is its own, and not the late one of an earlier alert with these labels.
+    pub fn is_ended_by(&self, ends: Option<Timestamp>) -> bool {
+        ends.zip(self.starts).is_none_or(|(ends, starts)| ends >= starts)
+    }
+
+    pub fn end(&mut self, state: AlertState, now: Timestamp) {
+        if self.alert.is_firing() {
+            (self.alert.state, self.alert.updated, self.alert.queued) = (state, now, None);
+        }
+    }
+
+    /// The record as it is at that time.
+    pub fn at(mut self, now: Timestamp) -> Self {
+        if now.duration_since(self.alert.updated) >= FIRES_FOR {
+            self.end(AlertState::Expired, self.alert.updated);
+        }
+        self
+    }
+}
+
+/// Those that fire. An inventory without the host is left out, unless no other has it.
+pub fn worth_showing(all: &[AlertRecord]) -> Vec<&AlertRecord> {
+    let distance = |record: &AlertRecord| match record.alert.verdict {
+        Some(AlertVerdict::LeftOut) => 2,
+        Some(AlertVerdict::NoSuchHost) => 1,
+        _ => 0,
+    };
+    let (firing, mut nearest) = (all.iter().filter(|record| record.alert.is_firing()), HashMap::new());
+    for record in firing.clone() {
+        let known = nearest.entry((&record.series, &record.alert.runbook)).or_insert(u8::MAX);
+        *known = distance(record).min(*known);
+    }
+    firing.filter(|record| nearest[&(&record.series, &record.alert.runbook)] == distance(record)).collect()
+}
+
+#[cfg(test)]
+pub(super) mod tests {
+    use super::*;
+
+    pub(in crate::alerts) fn minute(number: i64) -> Timestamp {
+        Timestamp::UNIX_EPOCH + SignedDuration::from_mins(number)
+    }
+
+    /// An alert that was received in that minute.
+    pub(in crate::alerts) fn record(series: &str, runbook: &str, inventory: &str, at: i64) -> AlertRecord {
+        let labels = Labels::from([(ALERT_NAME.to_owned(), "Full".to_owned())]);
+        let rule = AlertRule { matches: [(ALERT_NAME.to_owned(), Vec::new())].into(), params: IndexMap::new() };
+        let received = Received { series: series.to_owned(), labels: &labels, is_firing: true, at: Some(minute(at)) };
+        AlertRecord::new(&received, runbook, &rule, inventory, minute(at))
+    }
+
+    pub(in crate::alerts) fn looked(mut record: AlertRecord, verdict: AlertVerdict) -> AlertRecord {
+        (record.alert.looked, record.alert.verdict) = (record.alert.queued.take(), Some(verdict));
+        record
+    }
+
+    #[test]
+    fn repeated_alert_waits_for_its_next_look() {
+        let first = looked(record("a", "a/b", "prod", 0), AlertVerdict::Present);
+        let repeated = |at| AlertRecord::fire(Some(first.clone()), &record("a", "a/b", "prod", at)).alert;
+        assert_eq!((repeated(4).queued, repeated(4).updated), (None, minute(4)));
+        assert_eq!((repeated(5).queued, repeated(5).verdict), (Some(minute(5)), Some(AlertVerdict::Present)));
+    }
+
+    #[test]
+    fn ended_alert_begins_without_findings() {
+        let (mut first, new) =
+            (looked(record("a", "a/b", "prod", 0), AlertVerdict::Absent), record("a", "a/b", "prod", 2));
+        assert_eq!(first.clone().at(minute(299)).alert.state, AlertState::Firing);
+        assert_eq!(first.clone().at(minute(300)).alert.state, AlertState::Expired);
+        first.end(AlertState::Resolved, minute(1));
+        assert_eq!(AlertRecord::fire(Some(first), &new), new);
+        assert!(!new.is_ended_by(Some(minute(1))) && new.is_ended_by(Some(minute(3))) && new.is_ended_by(None));
+    }
+
+    #[test]
+    fn inventory_without_the_host_shows_only_alone() {
+        use AlertVerdict::{Absent, LeftOut, NoSuchHost};
+        let on = |series, inventory, verdict| looked(record(series, "a/b", inventory, 0), verdict);
+        let all = [
+            on("found", "test", NoSuchHost),
+            on("found", "prod", Absent),
+            on("lost", "test", LeftOut),
+            on("lost", "prod", NoSuchHost),
+            on("waits", "test", NoSuchHost),
+            record("waits", "a/b", "prod", 0),
+        ];
+        assert_eq!(worth_showing(&all), [&all[1], &all[3], &all[5]]);
+    }
+}

@@ -1,0 +1,155 @@
+//! Receives and shows the alerts that a runbook is for. Their findings are output, so they need the role `view`.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+
+use schemars::JsonSchema;
+use serde::Serialize;
+use tokio::sync::Mutex;
+
+use super::acts::Act;
+use super::diagnose::INVENTORY_LABEL;
+use crate::alerts::{AlertRecord, AlertState, AlertStore, Received, RunbookAlert, queue, worth_showing};
+use crate::app::App;
+use crate::caller::{Caller, Role, Scope};
+use crate::folder::Entry;
+use crate::jobs::now;
+use crate::problem::Problem;
+use refloat_base::words::{clip, count};
+use refloat_journal::{Filter, Listed};
+use refloat_view::AlertFindings;
+
+/// The number of recent runs among which those of an alert are found.
+const RECENT_RUNS: usize = 100;
+
+/// One request at a time stores its alerts, so that a storm leaves the journal to others.
+static RECEIVING: Mutex<()> = Mutex::const_new(());
+
+/// An alert with the findings of its last look.
+#[derive(Serialize, JsonSchema)]
+pub struct AlertDetails {
+    pub alert: RunbookAlert,
+    /// Null before the first look.
+    pub findings: Option<AlertFindings>,
+    /// The reason to give a run for it. The server looks again after such a run.
+    pub reason: String,
+}
+
+impl App {
+    /// A new record for each runbook that is for an alert, on each inventory that the alert means and the caller may check.
+    pub(super) fn claims(&self, caller: &Caller, entries: &[Entry], received: &Received<'_>) -> Vec<AlertRecord> {
+        let (inventories, now, mut all) = (self.folder.inventories(), now(), Vec::new());
+        let named = received.labels.get(INVENTORY_LABEL).filter(|name| !name.is_empty());
+        for entry in entries {
+            let Some(rule) = entry.alert.as_ref().filter(|rule| rule.fits(received.labels)) else { continue };
+            let meant = inventories.keys().filter(|name| named.is_none_or(|named| named == *name));
+            let allowed = meant.filter(|name| caller.may(Role::Check, &Scope::on(&entry.name, name)));
+            all.extend(allowed.map(|name| AlertRecord::new(received, &entry.name, rule, name, now)));
+        }
+        all
+    }
+
+    /// Ends the alerts that are resolved, and stores the records of those that fire.
+    pub(super) async fn receive(
+        &self,
+        caller: &Caller,
+        received: &[Received<'_>],
+        firing: Vec<AlertRecord>,
+    ) -> Result<(), Problem> {
+        let (_turn, store) = (RECEIVING.lock().await, AlertStore::of(self));
+        let ends: HashMap<_, _> =
+            received.iter().filter(|one| !one.is_firing).map(|one| (&one.series, one.at)).collect();
+        let mut open = store.open().await?;
+        for record in open.iter_mut().filter(|record| caller.may(Role::Check, &record.alert.scope())) {
+            if ends.get(&record.series).is_some_and(|at| record.is_ended_by(*at)) {
+                record.end(AlertState::Resolved, now());
+                store.change(&record.alert.id, |stored| stored.end(AlertState::Resolved, now())).await?;
+            }
+        }
+        let act = act_of_new(caller, &open, &firing);
+        let (admitted, refused) = queue::admit(&open, firing);
+        let work = async {
+            for record in &admitted {
+                store.fire(record).await?;
+            }
+            if refused == 0 {
+                return Ok(());
+            }
+            let (most, refused) = (queue::MAX_FIRING, count(refused, "alert"));
+            // Alertmanager sends again after a 5xx, but not after a 429
+            Err(Problem::unavailable(format!(
+                "the limit of {most} firing alerts is reached; send {refused} again later"
+            )))
+        };
+        match act {
+            Some(act) => act.perform(&self.journal, work).await,
+            None => work.await,
+        }
+    }
+
+    /// The firing alerts that a caller may see. Those that most need a person come first.
+    pub async fn runbook_alerts(&self, caller: &Caller) -> Result<Vec<RunbookAlert>, Problem> {
+        let open = AlertStore::of(self).open().await?;
+        let shown = worth_showing(&open).into_iter().map(|record| &record.alert);
+        let mut all: Vec<_> = shown.filter(|alert| caller.may(Role::View, &alert.scope())).cloned().collect();
+        all.sort_by_key(|alert| (alert.rank(), alert.since));
+        Ok(all)
+    }
+
+    pub async fn runbook_alert(&self, caller: &Caller, id: &str) -> Result<AlertDetails, Problem> {
+        let alert = self.stored_alert(id).await?;
+        caller.require(Role::View, &alert.scope())?;
+        // those of an earlier alert with these labels may still be stored
+        let findings = AlertStore::of(self).findings(id).await?.filter(|_| alert.looked.is_some());
+        Ok(AlertDetails { reason: alert.reason(), alert, findings })
+    }
+
+    async fn stored_alert(&self, id: &str) -> Result<RunbookAlert, Problem> {
+        let none = || Problem::not_found(format!("no alert `{}`; ended ones are removed after `jobs.keep`", clip(id)));
+        Ok(AlertStore::of(self).get(id).await?.ok_or_else(none)?.alert)
+    }
+
+    /// The latest runs that a caller may see, of which some may be for alerts.
+    pub(crate) async fn recent_runs(&self, caller: &Caller) -> Result<Vec<Listed>, Problem> {
+        self.runs(caller, Filter { limit: Some(RECENT_RUNS), ..Filter::real_runs() }).await
+    }
+
+    /// Queues a look at a firing alert, however new its findings are.
+    pub async fn look_again(&self, caller: &Caller, id: &str) -> Result<(), Problem> {
+        let alert = self.stored_alert(id).await?;
+        let work = async {
+            caller.require(Role::Check, &alert.scope())?;
+            if !alert.is_firing() {
+                return Err(Problem::conflict("this alert no longer fires"));
+            }
+            Ok(self.queue_look(id).await?)
+        };
+        act_on(caller, "look at alert", &alert).perform(&self.journal, work).await
+    }
+
+    pub(super) async fn queue_look(&self, id: &str) -> Result<(), refloat_journal::JournalError> {
+        AlertStore::of(self).change(id, |record| record.alert.queued = record.alert.is_firing().then(now)).await
+    }
+
+    /// Takes an alert for ended, until it is sent again.
+    pub(super) async fn dismiss_alert(&self, caller: &Caller, alert: &RunbookAlert) -> Result<(), Problem> {
+        let work = async {
+            caller.require(Role::Run, &alert.scope())?;
+            Ok(AlertStore::of(self).change(&alert.id, |record| record.end(AlertState::Dismissed, now())).await?)
+        };
+        act_on(caller, "dismiss alert", alert).perform(&self.journal, work).await
+    }
+}
+
+fn act_on(caller: &Caller, what: &str, alert: &RunbookAlert) -> Act {
+    Act::new(&caller.name, what, std::slice::from_ref(&alert.runbook)).on(&alert.inventory)
+}
+
+/// The act of a request with new alerts. A repeated alert is none.
+fn act_of_new(caller: &Caller, open: &[AlertRecord], received: &[AlertRecord]) -> Option<Act> {
+    let known: HashSet<&String> = open.iter().filter(|one| one.alert.is_firing()).map(|one| &one.alert.id).collect();
+    let new: Vec<&RunbookAlert> =
+        received.iter().map(|one| &one.alert).filter(|one| !known.contains(&one.id)).collect();
+    let runbooks: BTreeSet<String> = new.iter().map(|one| one.runbook.clone()).collect();
+    let (act, inventory) = (Act::new(&caller.name, "alert", &Vec::from_iter(runbooks)), &new.first()?.inventory);
+    Some(if new.iter().all(|one| one.inventory == *inventory) { act.on(inventory) } else { act })
+}
