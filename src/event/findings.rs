@@ -18,7 +18,7 @@ pub struct SymptomHosts {
     pub advice: Option<Redacted>,
 }
 
-/// A changing step that a check could not look at, or only in part.
+/// A step that a check could not look at, or only in part: a change, or a reading that needs the labels of an alert.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Unchecked {
     pub step: String,
@@ -36,6 +36,9 @@ impl Unchecked {
 
     /// `2 of 5 changing steps`.
     pub fn words(all: &[Self], changing: usize) -> String {
+        if all.iter().any(|one| one.code == Gap::NoAlert) {
+            return count(Self::count(all), "step");
+        }
         format!("{} of {}", Self::count(all), count(changing, "changing step"))
     }
 }
@@ -48,6 +51,7 @@ pub enum Gap {
     Unreachable,
     UnknownValues,
     UnknownPrograms,
+    NoAlert,
     /// Something is missing today, and an earlier step or the outage may bring it.
     #[serde(other)]
     InDoubt,
@@ -60,6 +64,7 @@ impl Gap {
             Self::Unreachable => "the host cannot be asked",
             Self::UnknownValues => "its values are known only in a run",
             Self::UnknownPrograms => "its command may need more than the programs that were checked",
+            Self::NoAlert => "it needs the values of an alert; only its programs and user were checked",
             Self::InDoubt => "something is missing today",
         }
     }

@@ -56,6 +56,13 @@ pub(super) fn until(name: &str) -> String {
     format!("`{name}` is given")
 }
 
+impl super::Plan {
+    /// Whether a value is unknown until this moment because its param is awaited.
+    pub fn awaits(&self, moment: &str) -> bool {
+        self.awaited.iter().any(|name| until(name) == moment)
+    }
+}
+
 /// A supplied param value, with the span of its name.
 pub(super) struct GivenValue {
     value: Tree,

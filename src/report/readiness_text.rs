@@ -158,7 +158,7 @@ fn summary(rows: &[ReadinessRow]) -> String {
     let outdated = count(&|row| row.outdated && row.state != Readiness::LeftOut, "outdated");
     let unchecked: usize = rows.iter().map(|row| row.unchecked_steps).sum();
     let unchecked =
-        (unchecked > 0).then(|| format!("{} unchecked", refloat_base::words::count(unchecked, "changing step")));
+        (unchecked > 0).then(|| format!("{} unchecked", refloat_base::words::count(unchecked, "step")));
     states.into_iter().chain([spoiled, present, outdated, unchecked]).flatten().collect::<Vec<_>>().join(", ")
 }
 

@@ -116,6 +116,8 @@ pub enum EvalErrorKind {
 
 fn not_known(gap: &UnknownReason) -> String {
     match gap {
+        // no ID has a blank
+        UnknownReason::Until(moment) if moment.contains(' ') => format!("not known until {moment}"),
         UnknownReason::Until(step) => format!("not known before step `{step}` has run"),
         UnknownReason::Unasked(_) | UnknownReason::Cut { .. } => gap.to_string(),
     }

@@ -6,7 +6,7 @@ use crate::support::{Capture as _, CommandOutput, TestEnv};
 
 const INVENTORY: &str = "
 inventory: shop
-connect: { via: local }
+connect: { via: exec, command: [ env, 'N={{name}}' ] }
 hosts:
   web-1: { address: 10.0.0.1, vars: { known_as: [ web-1.example.com ] } }
   web-2: { address: 'fd00::2' }
@@ -112,9 +112,9 @@ fn labels_stay_text() {
 #[test]
 fn looks_end_where_a_run_would_wait_or_end() {
     let skipped = format!("when: 'false', {CHANGE}");
-    let inside = "steps: [ { confirm: Go on }, { SEE(inside) } ], always: [ { SEE(always) } ]";
+    let inside = "steps: [ { confirm: { message: Go on } }, { SEE(inside) } ], always: [ { SEE(always) } ]";
     for (step, looks) in [
-        ("confirm: Go on", "first"),
+        ("confirm: { message: Go on }", "first"),
         ("manual: Do it", "first"),
         (inside, "first"),
         ("use: { runbook: web/asks }", "first"),
@@ -128,7 +128,7 @@ fn looks_end_where_a_run_would_wait_or_end() {
         (&skipped, "first last"),
     ] {
         let env = env(&["SEE(first)", "when: 'true', note: Read on", step, "SEE(last)"]);
-        write(&env, "asks", "runbook: web/asks\nrisk: read-only", &["confirm: Go on"]);
+        write(&env, "asks", "runbook: web/asks\nrisk: read-only", &["confirm: { message: Go on }"]);
         let done = ["when: 'true', end: { as: done }", "hosts: controller, SEE(part)"];
         write(&env, "done", "runbook: web/done\nrisk: read-only", &done);
         let found = found(&env, "web-1", "a");
@@ -150,7 +150,7 @@ fn rehearsal_is_not_used_for_an_alert() {
 fn silent_host_gives_no_verdict() {
     for steps in [&[SYMPTOM, "SEE(a)"][..], &["SEE(a)"]] {
         let env = env(steps);
-        env.write("inventory.yaml", &INVENTORY.replace("via: local", "via: exec, command: [ 'false' ]"));
+        env.write("inventory.yaml", &INVENTORY.replace("[ env,", "[ 'false',"));
         alert(&env, "web-1", "a").is(6, "\"verdict\": \"unknown\"");
     }
 }
@@ -167,12 +167,15 @@ fn alert_without_a_runbook_says_what_to_do() {
 
 #[test]
 fn nightly_check_invents_no_value() {
-    let env = env(&[SYMPTOM, "id: see, SEE({{params.name}})", "confirm: 'Clean {{targets.host.one.name}}?'", CHANGE]);
+    let env = env(&[SYMPTOM, "id: see, SEE({{params.name}})", "confirm: { message: 'Clean {{targets.host.one.name}}?' }", CHANGE]);
     env.write("web-1.full", "");
     let check: Value = serde_json::from_str(&env.ends(0, "check web/full --output json").out).expect("JSON");
     let check = check.get("runbooks").map_or(&check, |all| &all[0]);
     assert_eq!((&check["ready"], &check["symptom"], seen(&env).as_str()), (&json!(true), &json!("unknown"), ""));
     env.ends(0, "check web/full").is(0, "unknown until `host` is given");
+    let unchecked = check["unchecked"].as_array().expect("a list").iter().filter(|one| one["code"] == "no-alert");
+    assert_eq!(unchecked.map(|one| &one["step"]).collect::<Vec<_>>(), ["full", "see", "clean"]);
+    env.ends(0, "check").is(0, "3 steps unchecked");
     env.ends(0, "report").is(0, "web/full");
     env.ends(3, "run web/full -i inventory.yaml").is(3, "param `host` has no value");
 }
@@ -206,7 +209,7 @@ fn label_chooses_no_code_and_no_host() {
         &["look: 'curl -s https://{{params.name}}/health'"],
         &["look: 'curl -fsS -m 3 {{params.name}}'"],
         &["look: 'uptime; {{params.name}} status'"],
-        &["look: { a: { command: [ '{{params.name}}', status ] } }"],
+        &["look: { a: { command: { argv: [ '{{params.name}}', status ] } } }"],
         &["id: it, set: { a: '{{params.name}}', b: x }", "look: 'ls {{raw(outputs.it.a)}} {{raw(outputs.it.b)}}'"],
         &["for_each: 'params.name.split(\",\")', look: 'ls {{raw(item)}}'"],
         &["file: { path: /tmp/a, content: '{{#each params.name.split(\",\")}}{{raw(this)}}{{/each}}' }"],

@@ -183,7 +183,10 @@ fn every_shipped_runbook_says_what_it_needs() {
     let env = env();
     // a search of this machine would find the servers of other tests
     env.write("i.yaml", "inventory: dead\nhosts: { a-1: { connect: { via: exec, command: [ \"false\" ] } } }\n");
-    let said = env.refloat(&["check", "-i", "i.yaml", concat!(env!("CARGO_MANIFEST_DIR"), "/runbooks")]);
+    // most everyday examples run on any host, or on the controller
+    crate::support::copy_runbooks(env.root());
+    std::fs::remove_dir_all(env.path("runbooks/examples")).expect("a folder");
+    let said = env.refloat(&["check", "-i", "i.yaml", "runbooks"]);
     said.is(3, "no runbook applies to this inventory");
     assert_eq!(said.out.matches("no group consul_servers").count(), 1, "{}", said.out);
 }

@@ -162,5 +162,6 @@ fn documents(content: &str) -> Vec<(usize, String)> {
         }
     }
     all.push(open);
+    all.retain(|(_, text)| text.lines().map(str::trim).any(|line| !line.is_empty() && !line.starts_with('#')));
     all
 }

@@ -118,7 +118,7 @@ impl Run {
         let ended = match (begun, cut_off.or_else(|| self.skips.reason(step)), lists) {
             (_, Some(why), _) => Ok(Ended::Skipped(why)),
             _ if picked_later => {
-                Err(here(Stop::new(StopKind::Refused, Code::BadExpression, "its hosts are picked later").into()))
+                Err(here(Stop::new(StopKind::Refused, Code::BadExpression, "its hosts are not known yet").into()))
             }
             _ if unresolved.is_some() && self.driver.awaits_outage(self, at, step) => Ok(Ended::Skipped(Skip::NoHosts)),
             _ if let Some(why) = unresolved => Err(here(Stop::bad_expression(why).into())),

@@ -165,7 +165,7 @@ fn screen_and_metrics_count_unchecked_steps() {
             .lines()
             .any(|line| line.starts_with("refloat_check_unchecked_steps{") && line.ends_with(" 1"))
     );
-    env.ends(0, "readiness").is(0, "1 ready, 1 changing step unchecked");
+    env.ends(0, "readiness").is(0, "1 ready, 1 step unchecked");
 }
 
 #[test]
