@@ -8,6 +8,7 @@ use super::blast_radius::{add_point, no_return_words};
 use super::render::sketch;
 use refloat_action::guard::Guard;
 use refloat_action::inspect::Inspect;
+use refloat_action::{ControllerAction, Ending};
 use refloat_runbook::{Body, Runbook, Step, Sudo, Wants};
 use refloat_template::Sketch;
 use refloat_view::{Change, HostState, StageView, StepView, host_list};
@@ -92,11 +93,7 @@ fn guards(step: &Step) -> Vec<String> {
             };
             return vec![sentence(step.title.as_deref().unwrap_or(asks))];
         }
-        _ if let Some(ending) = step.ending() => {
-            let when: Vec<String> = step.when.iter().map(|when| format!("`{}`", when.words())).collect();
-            let only = if when.is_empty() { String::new() } else { format!(", if {}", when.join(" and ")) };
-            return vec![format!("The runbook {}{only}.", ending.words())];
-        }
+        Body::Controller(action) if let Some(ending) = step.ending() => return vec![end(step, &**action, ending)],
         _ => return Vec::new(),
     };
     if let Some(title) = &step.title {
@@ -113,6 +110,20 @@ fn guards(step: &Step) -> Vec<String> {
     };
     let words = |guard| finding(guard).unwrap_or_else(|| format!("Checks {}", subject(guard)));
     guards.iter().map(|guard| sentence(&words(guard))).collect()
+}
+
+/// An `end` by its title, or the first sentence of its message.
+fn end(step: &Step, action: &dyn ControllerAction, ending: Ending) -> String {
+    let verb = match (ending, step.when.is_empty()) {
+        (Ending::Done, true) => "Ends here",
+        (Ending::Done, false) => "May end here",
+        (Ending::HandedOver, true) => "Hands over",
+        (Ending::HandedOver, false) => "May hand over",
+    };
+    let mut about = step.title.clone();
+    action.texts(&mut |text| about = about.take().or_else(|| Some(Sketch::default().of(text.source()))));
+    let first = about.as_deref().and_then(|about| about.trim().split(". ").next());
+    sentence(&first.map_or_else(|| verb.to_owned(), |first| format!("{verb}: {first}")))
 }
 
 fn sentence(words: &str) -> String {
