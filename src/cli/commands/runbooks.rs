@@ -114,7 +114,7 @@ fn list(with_inner: bool, common: &Common) -> Exit {
         }
     }
     outln!("\nDescribe one: refloat show NAME\nCopy a built-in one to change it: refloat runbooks copy NAME");
-    outln!("Start your own from an example: refloat runbooks copy examples/disk-full host/disk-full");
+    outln!("Start from an example: refloat runbooks copy examples/disk-full host/disk-full");
     if !with_inner {
         outln!("With surveys and other inner runbooks: refloat runbooks --all");
     }
