@@ -196,15 +196,19 @@ fn pattern(text: &str) -> Result<Pattern, String> {
     Pattern::from_str(text, true).map_err(|_| format!("there is no pattern `{text}`"))
 }
 
-pub(super) fn name(text: &str) -> Result<String, String> {
+/// A malformed name of a runbook, with a well-formed one that is like it.
+#[derive(Debug, thiserror::Error)]
+#[error("expected AREA/NAME in lower-case letters, digits and dashes{}", .0.as_ref().map(|near| format!(", such as `{near}`")).unwrap_or_default())]
+pub(super) struct InvalidName(Option<String>);
+
+pub(super) fn name(text: &str) -> Result<String, InvalidName> {
     if text.split('/').all(is_kebab) {
         return Ok(text.to_owned());
     }
     let path = text.strip_prefix("runbooks/").unwrap_or(text);
     let better: Vec<String> = path.trim_end_matches(".yaml").split('/').map(refloat_text::slug).collect();
     let better = better.join("/");
-    let near = if better.split('/').all(is_kebab) { format!(", such as `{better}`") } else { String::new() };
-    Err(format!("expected AREA/NAME in lower-case letters, digits and dashes{near}"))
+    Err(InvalidName(better.split('/').all(is_kebab).then_some(better)))
 }
 
 /// Words that mean something else in YAML or in a selector.
