@@ -185,7 +185,9 @@ fn every_shipped_runbook_says_what_it_needs() {
     env.write("i.yaml", "inventory: dead\nhosts: { a-1: { connect: { via: exec, command: [ \"false\" ] } } }\n");
     // most everyday examples run on any host, or on the controller
     crate::support::copy_runbooks(env.root());
-    std::fs::remove_dir_all(env.path("runbooks/examples")).expect("a folder");
+    for area in ["examples", "t"] {
+        std::fs::remove_dir_all(env.path("runbooks").join(area)).expect("a folder");
+    }
     let said = env.refloat(&["check", "-i", "i.yaml", "runbooks"]);
     said.is(3, "no runbook applies to this inventory");
     assert_eq!(said.out.matches("no group consul_servers").count(), 1, "{}", said.out);

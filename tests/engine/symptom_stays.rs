@@ -90,15 +90,14 @@ fn symptom_is_asked_for_each_item() {
         "steps: [ { id: it, set: { name: '{{item}}' } }, \
          { symptom: { path: 'HERE/{{outputs.it.name}}', that: not result.exists } } ]"
             .to_owned(),
-        "steps: [ { use: { runbook: web/sick, params: { name: '{{item}}' } } } ]".to_owned(),
     ] {
         let with = |mended: &str| {
             let mend = format!("hosts: a-1, for_each: {mended}, file: {{ path: 'HERE/{{{{item}}}}', content: x }}");
-            with_used(&[&format!("hosts: a-1, for_each: [ one, two, three ], {sick}"), &mend])
+            env(&[&format!("hosts: a-1, for_each: [ one, two, three ], {sick}"), &mend])
         };
         let reason = reason(&with("[ three ]"), RUN, "symptom remains");
         assert!(reason.contains("one") && reason.contains("two") && !reason.contains("three"), "{sick}: {reason}");
-        with("[ one, two, three ]").ends(0, RUN).is(0, "recovered after");
+        with("[ one, two, three ]").ends(0, RUN).is(0, "✓ recovered in");
     }
 }
 

@@ -331,9 +331,9 @@ fn a_query_for_clickhouse_names_both_kinds_of_param() {
 }
 
 #[test]
-fn a_shown_command_without_undo_names_gather() {
+fn a_shown_command_without_undo_names_look() {
     reported(&[
-        ("run: uptime\nshow: true\non_failure: undo", "no-undo", "only reads, write `gather"),
+        ("run: uptime\nshow: true\non_failure: undo", "no-undo", "only reads, write `look"),
         ("run: uptime\non_failure: undo", "no-undo", "add `undo:`"),
     ]);
 }
