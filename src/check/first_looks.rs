@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use refloat_base::diag::{Diagnostic, Diagnostics, Severity};
 use refloat_base::span::Sources;
-use refloat_event::{Forecast, Foreseen, RunState, Symptom};
+use refloat_event::{Forecast, Foreseen, RunState, SkipReason, Symptom};
 use refloat_exec::{Cancel, first_looks};
 use refloat_inventory::Inventory;
 use refloat_project::{self as project, Filled, Inputs, Unfilled};
@@ -62,7 +62,9 @@ impl AlertPlan {
 fn findings(book: &Runbook, state: &RunState) -> AlertFindings {
     let steps = book.all_steps();
     let step_of = |one: &Foreseen| steps.iter().copied().find(|step| step.path == one.unit.step);
-    let met = state.forecasts().iter().filter(|one| !matches!(one.forecast, Forecast::Skipped { .. }));
+    let is_passed =
+        |one: &Foreseen| matches!(one.forecast, Forecast::Skipped { code, .. } if code != SkipReason::Unreachable);
+    let met = state.forecasts().iter().filter(|one| !is_passed(one));
     let met: Vec<(&Step, &Foreseen)> = met.filter_map(|one| Some((step_of(one)?, one))).collect();
     let next = met.iter().find(|(step, _)| step.needs_person());
     let mut reasons: Vec<String> =
@@ -73,15 +75,17 @@ fn findings(book: &Runbook, state: &RunState) -> AlertFindings {
     let shown = refloat_report::shown_unkept(state);
     let has_symptom = steps.iter().any(|step| matches!(step.body, Body::Judge(Judge::Symptom, _)));
     let is_cut_short = state.closed().is_none_or(|(_, closed)| !closed.verdict.is_final()) && state.ready().is_none();
+    let has_seen_nothing = shown.iter().all(|one| one.failed) && !(shown.is_empty() && reasons.is_empty());
     let verdict = match state.symptom() {
         Some(Symptom::Present) => AlertVerdict::Present,
         Some(Symptom::Absent) => AlertVerdict::Absent,
-        _ if has_symptom || is_cut_short || shown.is_empty() && !reasons.is_empty() => AlertVerdict::Unknown,
+        _ if has_symptom || is_cut_short || has_seen_nothing => AlertVerdict::Unknown,
         _ => AlertVerdict::Looked,
     };
     if reasons.is_empty() && verdict == AlertVerdict::Unknown {
+        let otherwise = if has_symptom { "the symptom was not reached" } else { "every look has failed" };
         let closed = state.closed().filter(|_| is_cut_short).map(|(_, closed)| closed.reason.text.to_string());
-        reasons.push(closed.unwrap_or_else(|| "the symptom was not reached".to_owned()));
+        reasons.push(closed.unwrap_or_else(|| otherwise.to_owned()));
     }
     AlertFindings {
         runbook: book.name.value.clone(),
@@ -99,6 +103,7 @@ fn findings(book: &Runbook, state: &RunState) -> AlertFindings {
 fn reason(step: &Step, one: &Foreseen) -> Option<String> {
     let words = match &one.forecast {
         Forecast::Absent { reason } | Forecast::Blocked { reason } => reason.text.to_string(),
+        Forecast::Skipped { reason, .. } => reason.to_string(),
         Forecast::UnknownUntil { step: until, .. } if step.touches_hosts() || !step.own_guards().is_empty() => {
             format!("unknown until {until}")
         }

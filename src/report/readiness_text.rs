@@ -157,8 +157,7 @@ fn summary(rows: &[ReadinessRow]) -> String {
     let present = count(&|row| row.symptom == Some("present"), "with the symptom present");
     let outdated = count(&|row| row.outdated && row.state != Readiness::LeftOut, "outdated");
     let unchecked: usize = rows.iter().map(|row| row.unchecked_steps).sum();
-    let unchecked =
-        (unchecked > 0).then(|| format!("{} unchecked", refloat_base::words::count(unchecked, "step")));
+    let unchecked = (unchecked > 0).then(|| format!("{} unchecked", refloat_base::words::count(unchecked, "step")));
     states.into_iter().chain([spoiled, present, outdated, unchecked]).flatten().collect::<Vec<_>>().join(", ")
 }
 

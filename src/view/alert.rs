@@ -46,7 +46,7 @@ pub enum AlertVerdict {
     Present,
     /// The symptom is not there.
     Absent,
-    /// The symptom could not be judged, or a host could not be asked.
+    /// The symptom could not be judged, or no look has got an answer.
     Unknown,
     /// The runbook has no symptom.
     Looked,

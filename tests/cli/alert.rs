@@ -73,7 +73,7 @@ fn alert_looks_at_its_host() {
     let said = env.ends(0, "alert alertname=Full instance=web-2 name=a");
     said.is(0, "symptom present");
     said.is(0, "refloat run web/full -i inventory.yaml -p host=web-2 -p name=a\n");
-    assert_eq!(env.ends(0, "runs --output json").out.matches("web/full").count(), 0);
+    env.ends(6, "runs").is(6, "nothing was run yet");
 }
 
 #[test]
@@ -153,6 +153,7 @@ fn silent_host_gives_no_verdict() {
         env.write("inventory.yaml", &INVENTORY.replace("[ env,", "[ 'false',"));
         alert(&env, "web-1", "a").is(6, "\"verdict\": \"unknown\"");
     }
+    alert(&env(&["look: 'false'"]), "web-1", "a").is(6, "every look has failed");
 }
 
 #[test]
@@ -167,10 +168,15 @@ fn alert_without_a_runbook_says_what_to_do() {
 
 #[test]
 fn nightly_check_invents_no_value() {
-    let env = env(&[SYMPTOM, "id: see, SEE({{params.name}})", "confirm: { message: 'Clean {{targets.host.one.name}}?' }", CHANGE]);
+    let env = env(&[
+        SYMPTOM,
+        "id: see, SEE({{params.name}})",
+        "confirm: { message: 'Clean {{targets.host.one.name}}?' }",
+        CHANGE,
+    ]);
     env.write("web-1.full", "");
     let check: Value = serde_json::from_str(&env.ends(0, "check web/full --output json").out).expect("JSON");
-    let check = check.get("runbooks").map_or(&check, |all| &all[0]);
+    let check = &check["checks"][0]["check"];
     assert_eq!((&check["ready"], &check["symptom"], seen(&env).as_str()), (&json!(true), &json!("unknown"), ""));
     env.ends(0, "check web/full").is(0, "unknown until `host` is given");
     let unchecked = check["unchecked"].as_array().expect("a list").iter().filter(|one| one["code"] == "no-alert");

@@ -105,11 +105,12 @@ impl Check<'_> {
 
     /// Whether a step would read or change a host, but lacks a param that only an alert gives.
     fn awaits_alert(&self, step: &Step) -> bool {
-        let waits = |one: &Foreseen| {
-            matches!(&one.forecast, Forecast::UnknownUntil { step: until, .. } if self.run.plan.awaits(until))
+        let waits = |one: &Foreseen| match &one.forecast {
+            Forecast::UnknownUntil { step: until, .. } => one.unit.step == step.path && self.run.plan.awaits(until),
+            _ => false,
         };
-        (step.touches_hosts() || !step.own_guards().is_empty())
-            && self.run.log.with_state(|state| state.forecasts().iter().any(|one| one.unit.step == step.path && waits(one)))
+        let asks = step.touches_hosts() || !step.own_guards().is_empty();
+        asks && self.run.log.with_state(|state| state.forecasts().iter().any(waits))
     }
 
     /// Whether the hosts are in trouble now, so that what they lack says nothing about another outage.

@@ -151,7 +151,7 @@ pub(super) const PROGRAM: Sink = ("choose a program", "list the param's `values`
 fn sink(kind: InsertionKind, before: &str, context: Context) -> Option<Sink> {
     static IN_HOST: LazyLock<Regex> = LazyLock::new(|| pattern(r#"://(\{\{[^}]*\}\}|[^\s/?#'"{])*$"#));
     static FETCHED: LazyLock<Regex> = LazyLock::new(|| {
-        pattern(r#"\b(curl|wget)( +(-[fsSLkvIiq]+|[^-\s|;&][^\s|;&]*|-[^\s|;&]+ +[^\s|;&]+))* +["']?$"#)
+        pattern(r#"\b(curl|wget)( +(-[fsSLkvIiq]+|[^-\s|;&][^\s|;&]*|-[^\s|;&]+ +[^-\s|;&][^\s|;&]*))* +["']?$"#)
     });
     static STARTED: LazyLock<Regex> =
         LazyLock::new(|| pattern(r#"(^|[^\\]\n|[;|&`]|\$\(|\b(sudo|exec|then|do|else) )\s*"?[\w./-]*$"#));
