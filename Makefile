@@ -28,9 +28,9 @@ book: ## the manual as a site with search, in target/book/site; needs mdBook or 
 picture: ## records a recovery in a lab for the README: docs/run.svg
 	@sh tests/scripts/picture.sh
 
-screenshots: ## plays an incident in a browser, and copies its pictures to docs: board.png, approval.png, run.png, clusters.png, alert.png
+screenshots: ## plays an incident in a browser, and copies its pictures to docs: board.png, approval.png, run.png, clusters.png
 	@sh tests/scripts/packages.sh gate
-	REFLOAT_WRITE=1 REFLOAT_REQUIRE=all cargo test --locked --test all -- --ignored e2e::recovery::incident serve::browser::trouble e2e::alerts::full
+	REFLOAT_WRITE=1 REFLOAT_REQUIRE=all cargo test --locked --test all -- --ignored e2e::recovery::incident serve::browser::trouble
 
 ##@ Releases
 

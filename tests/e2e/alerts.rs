@@ -2,14 +2,9 @@
 
 use refloat::lab::{Kit, Spec};
 
-use crate::support::browser::{Browser, publish};
-use crate::support::lab::{TestLab, machine, web};
+use crate::support::browser::Browser;
+use crate::support::lab::{TestLab, machine, namespaces};
 use crate::support::{TestEnv, tier};
-
-/// Gives a host a small disk, exports its size, and prints the address of the host.
-const EXPORT: &str = "mkdir /srv/data && mount -t tmpfs -o size=120m data /srv/data
-setsid -f prometheus-node-exporter --collector.disable-defaults --collector.filesystem </dev/null >/dev/null 2>&1
-ip -4 -o address show scope global | awk '{ sub(\"/.*\", \"\", $4); print $4; exit }'";
 
 fn monitoring() -> bool {
     let programs = ["prometheus", "prometheus-alertmanager", "prometheus-node-exporter"];
@@ -22,26 +17,24 @@ fn kubernetes() -> bool {
     tier("kubernetes", if missing.is_empty() { Ok(()) } else { Err(format!("{missing:?}")) })
 }
 
-fn play(browser: &Browser, lab: &TestLab, story: &str, targets: &str) {
+fn play(browser: &Browser, lab: &TestLab, story: &str) {
     let folder = tempfile::tempdir().expect("a folder");
     let [folder, lab_folder] = [folder.path(), lab.dir()].map(|path| path.to_str().expect("UTF-8"));
-    browser.run_behind(&lab.enter(), "alerts.js", &[story, TestEnv::bin(), folder, lab_folder, targets]);
+    browser.run_behind(&lab.enter(), "alerts.js", &[story, TestEnv::bin(), folder, lab_folder]);
 }
 
 #[test]
 #[ignore = "needs a lab"]
 fn full_disk_is_freed_from_its_alert() {
-    let Some(browser) = Browser::find().filter(|_| web() && monitoring()) else { return };
-    let lab = TestLab::up(Spec::built_in("web", 10));
-    let export = |number| format!("{}:9100", lab.say(&format!("web-{number:02}"), EXPORT));
-    play(&browser, &lab, "disk", &(1..=10).map(export).collect::<Vec<_>>().join(","));
-    assert_eq!(lab.say("web-07", "ls /srv/data"), "today.log");
-    publish("alert.png");
+    let Some(browser) = Browser::find().filter(|_| namespaces() && monitoring()) else { return };
+    let lab = TestLab::up(Spec::numbered("web", 10, "web"));
+    play(&browser, &lab, "disk");
+    assert_eq!(lab.say("web-7", "ls /srv/data"), "today.log");
 }
 
 #[test]
 #[ignore = "needs a lab"]
 fn crashing_pod_shows_its_log() {
     let Some(browser) = Browser::find().filter(|_| kubernetes() && monitoring()) else { return };
-    play(&browser, &TestLab::up(Spec::built_in("kubernetes", 1)), "pod", "127.0.0.1:8090");
+    play(&browser, &TestLab::up(Spec::built_in("kubernetes", 1)), "pod");
 }

@@ -4,9 +4,10 @@ use std::fs;
 
 use serde_json::{Value, json};
 
-use super::api::{QUICK, runbook};
+use super::api::{ASKS, QUICK, answer_question, runbook};
 use super::notices::Inbox;
 use super::pages::{location, page, send};
+use super::processes;
 use super::server::{Response, Server, Team};
 use crate::support::postgres::Postgres;
 use crate::support::{diagnosis, until};
@@ -249,6 +250,34 @@ fn slow_look_ends_and_old_alert_goes() {
     until("it is removed", || server.get("vera", &path(&alert)).status == 404);
 }
 
+#[test]
+fn alerts_that_were_left_out_raise_an_alarm() {
+    let team = prepare(Team::new(""));
+    let server = team.serve(&[]);
+    let has_alarm = |group: &str, left_out: u32| {
+        server
+            .post("chris", "/alerts", &json!({ "alerts": [], "groupKey": group, "truncatedAlerts": left_out }))
+            .json();
+        page(&server, "vera", "/").contains("has left alerts out")
+    };
+    assert_eq!([has_alarm("disks", 300), has_alarm("pods", 0), has_alarm("disks", 0)], [true, true, false]);
+}
+
+#[test]
+fn looks_make_way_for_a_run() {
+    let team = prepare(Team::new(""));
+    runbook(&team, "web/asks", &format!("{ASKS}, {QUICK}"));
+    team.write("web-2/hold", "");
+    let server = team.serve(&[]);
+    let run = server.start_run("ruth", "web/asks");
+    post(&server, "chris", "firing", &["/a", "/b", "/c"].map(|mount| full("web-2", mount))).json();
+    until("the first look has begun", || !looks(&team).is_empty());
+    assert_eq!(processes::count(&server, "alert"), 1);
+    answer_question(&server, &run);
+    until("the others have begun", || looks(&team).len() == 3);
+    fs::remove_file(team.path("web-2/hold")).expect("a file");
+}
+
 /// Sends 500 alerts, and restarts the server while they wait. All but `kept` are resolved before their look.
 fn storm(kept: usize) {
     let (mut inbox, team, _silent) = Inbox::with_team("watch: { for: 0s }\n");
@@ -263,7 +292,7 @@ fn storm(kept: usize) {
     server.wait_for(&format!("/runs/{run}"), |run| run["summary"]["state"] == "done");
     let board = page(&server, "vera", "/");
     assert!(board.contains("All 500 alerts") && board.matches("href=\"/alerts/").count() == 8, "{board}");
-    assert_eq!(looks(&team).len(), 4);
+    assert_eq!((looks(&team).len(), processes::count(&server, "alert")), (4, 4));
 
     drop(server);
     let server = team.serve(&[]);

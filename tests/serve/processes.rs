@@ -18,14 +18,28 @@ pub struct Process {
 
 pub fn of(server: &Server) -> Vec<Process> {
     let process = |pid: i32| {
-        let read = |name: &str| fs::read_to_string(format!("/proc/{pid}/{name}")).ok();
-        let parent: u32 = read("stat")?.rsplit_once(") ")?.1.split(' ').nth(1)?.parse().ok()?;
-        let variables = (parent == server.process.id()).then(|| read("environ"))??;
+        let (verb, variables) = (verb(server, pid)?, read(pid, "environ")?);
         let job: Value = variables.split('\0').find_map(|one| one.strip_prefix("REFLOAT_JOB="))?.parse().ok()?;
         let job = job["label"].as_str()?.strip_prefix("job ")?.to_owned();
-        Some(Process { pid: Pid::from_raw(pid)?, job, verb: read("cmdline")?.split('\0').nth(1)?.to_owned() })
+        Some(Process { pid: Pid::from_raw(pid)?, job, verb })
     };
     all().filter_map(process).collect()
+}
+
+/// The number of a server's processes with this verb, whether they are jobs or not.
+pub fn count(server: &Server, wanted: &str) -> usize {
+    all().filter(|pid| verb(server, *pid).is_some_and(|verb| verb == wanted)).count()
+}
+
+/// The verb of a process, if the server has started it.
+fn verb(server: &Server, pid: i32) -> Option<String> {
+    let parent: u32 = read(pid, "stat")?.rsplit_once(") ")?.1.split(' ').nth(1)?.parse().ok()?;
+    let line = (parent == server.process.id()).then(|| read(pid, "cmdline"))??;
+    Some(line.split('\0').nth(1)?.to_owned())
+}
+
+fn read(pid: i32, name: &str) -> Option<String> {
+    fs::read_to_string(format!("/proc/{pid}/{name}")).ok()
 }
 
 fn all() -> impl Iterator<Item = i32> {

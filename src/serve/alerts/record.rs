@@ -107,6 +107,7 @@ impl RunbookAlert {
         match self.verdict {
             // green would contradict the alert
             Some(AlertVerdict::Absent) if self.is_firing() => (Mark::Fact, AlertVerdict::Absent.words()),
+            Some(AlertVerdict::Present) if !self.is_firing() => (Mark::Fact, "symptom was present"),
             Some(verdict) => (verdict.mark(), verdict.words()),
             None if self.is_firing() => (Mark::Start, "waits for a look"),
             None => (Mark::Skip, "ended before a look"),

@@ -63,13 +63,9 @@ fn firing(alerts: &[&RunbookAlert]) -> Markup {
     html! { p { a href=(path) { (badge(Mark::Doubt, &count(alerts.len(), "firing alert"))) } } }
 }
 
-/// The symptom by the looks at these alerts, if they tell.
+/// The symptom by the looks at these alerts. While one fires, an earlier look does not show that it is absent.
 fn symptom(alerts: &[&RunbookAlert]) -> Option<&'static str> {
-    let mut verdicts = alerts.iter().map(|alert| alert.verdict);
-    if verdicts.clone().any(|verdict| verdict == Some(AlertVerdict::Present)) {
-        return Some("present");
-    }
-    verdicts.all(|verdict| verdict == Some(AlertVerdict::Absent)).then_some("absent")
+    alerts.iter().any(|alert| alert.verdict == Some(AlertVerdict::Present)).then_some("present")
 }
 
 /// Whether the cluster of a runbook has become healthy after its last check.

@@ -29,7 +29,7 @@ pub struct Alarm {
 pub enum AlarmKind {
     /// A channel does not take its messages.
     Channel,
-    /// An alert fits nothing that the server has.
+    /// An alert fits nothing that the server has, or its sender has left it out.
     Alert,
     /// An inventory cannot be read.
     Inventory,
@@ -82,10 +82,7 @@ impl App {
         // a stray may be meant for anybody, and its labels are not for everybody
         let sees_all = caller.may(Role::View, &Scope::everywhere());
         all.extend(self.strays().await?.into_iter().map(|stray| {
-            let subject = format!(
-                "{} fits nothing on this server",
-                if sees_all { format!("The {}", stray.cause) } else { "An alert".to_owned() }
-            );
+            let subject = stray.subject(sees_all);
             let text = if sees_all { &stray.why } else { "Somebody with a role in all areas can see which." };
             // a wrong name may be meant for any inventory
             let inventory = stray.inventory.filter(|name| self.folder.inventories().contains_key(name));

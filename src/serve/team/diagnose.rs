@@ -45,6 +45,16 @@ pub struct Notification {
     alerts: Vec<Alert>,
     /// The number of alerts that the sender has left out. If any, all that the caller may check is diagnosed.
     truncated_alerts: Option<u64>,
+    /// The same for all requests about one group of alerts.
+    group_key: Option<String>,
+}
+
+impl Notification {
+    /// A signal that fires while the sender leaves alerts of this group out.
+    fn truncation(&self, caller: &Caller) -> Signal {
+        let series = Digest::of(json!([caller.name, self.group_key]).to_string()).short();
+        Signal { id: series.clone(), series, name: String::new(), firing: self.truncated_alerts > Some(0), since: None }
+    }
 }
 
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -131,10 +141,15 @@ impl App {
             }
             firing.extend(claims.into_iter().filter(|_| received.is_firing));
         }
-        self.note_strays(caller, &may_stray, &received, &entries).await?;
-        let is_truncated = notification.truncated_alerts > Some(0);
-        if is_truncated && entries.iter().any(|entry| entry.alert.is_some()) {
-            tracing::warn!("{} has left alerts out, so no runbook looks at those; raise its `max_alerts`", caller.name);
+        let (truncation, mut strays) = (notification.truncation(caller), self.misfits(caller, &may_stray, &entries));
+        let is_truncated = truncation.firing;
+        if entries.iter().any(|entry| entry.alert.is_some()) {
+            strays.push(Stray::of_truncation(&truncation));
+        }
+        // only a caller with the role `check` can raise these alarms
+        if entries.iter().any(|entry| caller.may(Role::Check, &Scope::anywhere(&entry.name))) {
+            let heard = received.iter().map(|one| one.series.clone()).chain([truncation.series]).collect();
+            self.hear_strays(&heard, &strays).await?;
         }
         let (jobs, mut refusals) = self.diagnose_alerts(caller, &diagnosed, is_truncated, &entries).await;
         refusals.extend(self.receive(caller, &received, firing).await.err());
@@ -186,17 +201,8 @@ impl App {
         (jobs, refusals)
     }
 
-    /// Remembers the alerts for which nothing is diagnosed. Only a caller with the role `check` can raise that alarm.
-    async fn note_strays(
-        &self,
-        caller: &Caller,
-        alerts: &[&Alert],
-        received: &[Received<'_>],
-        entries: &[Entry],
-    ) -> Result<(), Problem> {
-        if !entries.iter().any(|entry| caller.may(Role::Check, &Scope::anywhere(&entry.name))) {
-            return Ok(());
-        }
+    /// The alerts for which nothing is diagnosed.
+    fn misfits(&self, caller: &Caller, alerts: &[&Alert], entries: &[Entry]) -> Vec<Stray> {
         let mut groups: IndexMap<_, Vec<&Alert>> = IndexMap::new();
         for &alert in alerts {
             groups.entry((alert.label(INVENTORY_LABEL), alert.label(AREA_LABEL))).or_default().push(alert);
@@ -205,8 +211,7 @@ impl App {
             let (why, id) = (self.misfit(caller, entries, labels)?, Digest::of(json!(labels).to_string()).short());
             Some(Stray::new(id, why, labels.0, &alerts.iter().map(|one| one.signal()).collect::<Vec<_>>()))
         });
-        let (strays, heard) = (strays.collect::<Vec<_>>(), received.iter().map(|one| one.series.clone()).collect());
-        self.hear_strays(&heard, &strays).await
+        strays.collect()
     }
 
     /// Why an alert with these labels leads to no runbook.

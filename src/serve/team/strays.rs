@@ -15,12 +15,15 @@ use refloat_base::words::clip;
 const LABELS: usize = 10;
 const ALERTS: usize = 1_000;
 
+/// The ID of the stray for the alerts that their sender has left out.
+const TRUNCATED: &str = "truncated alerts";
+
 /// The firing alerts with the same wrong labels.
 #[derive(Clone, Serialize, Deserialize)]
 pub(super) struct Stray {
     pub id: String,
     /// Their names in a few words.
-    pub cause: String,
+    cause: String,
     pub why: String,
     /// The inventory that their label names.
     #[serde(default)]
@@ -38,6 +41,23 @@ impl Stray {
         let names: BTreeMap<_, _> = firing.map(|one| (one.series.clone(), one.name.clone())).collect();
         let (alerts, received) = (names.keys().cloned().collect(), SystemClock::default().now().into());
         Self { id, cause: named(names.values()), why, inventory: inventory.map(clip), alerts, names, received }
+    }
+
+    /// Stands for the alerts that their sender has left out.
+    pub fn of_truncation(signal: &Signal) -> Self {
+        let why = "Raise `max_alerts` of its receiver, or make its groups smaller with `group_by`.";
+        Self::new(TRUNCATED.to_owned(), why.to_owned(), None, std::slice::from_ref(signal))
+    }
+
+    /// The subject of its alarm. Not everybody may see the names of its alerts.
+    pub fn subject(&self, with_names: bool) -> String {
+        if self.id == TRUNCATED {
+            "Alertmanager has left alerts out, so no runbook has looked at them".to_owned()
+        } else if with_names {
+            format!("The {} fits nothing on this server", self.cause)
+        } else {
+            "An alert fits nothing on this server".to_owned()
+        }
     }
 
     /// Names the alerts that it has now.
