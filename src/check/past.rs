@@ -95,11 +95,13 @@ impl Past {
             before: None,
             hosts: found.hosts.iter().filter_map(|row| Some(clean(row.values().next()?.as_str()?))).collect(),
         });
-        // after a run, it is news that the trouble is still there
+        // after a run, it is news that the trouble is still there, or that its symptom has left none
         let last = self.diagnoses.last().map(|last| last.at);
-        let follows_run = self.recent.iter().any(|run| run.verdict.is_some() && Some(run.updated) > last);
-        let news: Vec<_> =
-            all.filter(|it| it.is_news(&self.diagnoses) || follows_run && it.state != Health::Healthy).collect();
+        let follows_run = |it: &PastDiagnosis| {
+            let mut ended = self.recent.iter().filter(|run| run.verdict.is_some() && Some(run.updated) > last);
+            ended.any(|run| it.state != Health::Healthy || run.had_symptom && !run.untouched)
+        };
+        let news: Vec<_> = all.filter(|it| it.is_news(&self.diagnoses) || follows_run(it)).collect();
         let Some(location) = self.location.clone().filter(|_| !news.is_empty()) else { return Ok(()) };
         in_time(async {
             let journal = tokio::task::spawn_blocking(move || Journal::write_at(&location)).await??;

@@ -5,7 +5,8 @@ use std::time::Duration;
 use refloat_base::secret::Redacted;
 
 use super::dry_run::Symptom;
-use super::run::Verdict;
+use super::outcome::StepOutcome;
+use super::run::{Mode, Verdict};
 use super::state::RunState;
 use super::step::UnitState;
 use super::unit::Phase;
@@ -50,6 +51,17 @@ impl RunState {
     /// Whether it has changed a host, and its runbook is for an outage or is destructive.
     pub fn has_repaired(&self) -> bool {
         self.good_words() == Verdict::Recovered.words()
+    }
+
+    /// Whether it is a run that has found its symptom. Before a change, each `symptom` step that was asked must have held.
+    pub fn had_symptom(&self) -> bool {
+        let openings = self.steps().filter(|step| step.action == "symptom").flat_map(|step| &step.openings);
+        let outcomes: Vec<&StepOutcome> = openings.filter_map(|opening| opening.outcome.as_ref()).collect();
+        let has_stopped =
+            |outcome: &StepOutcome| matches!(outcome, StepOutcome::Refused { .. } | StepOutcome::Failed { .. });
+        self.header().mode == Mode::Run
+            && outcomes.contains(&&StepOutcome::Ok)
+            && (!outcomes.into_iter().any(has_stopped) || self.units().any(UnitState::is_change))
     }
 
     fn good_words(&self) -> &'static str {

@@ -73,6 +73,9 @@ pub struct Listed {
     /// Whether it has certainly changed no host.
     #[serde(default)]
     pub untouched: bool,
+    /// Whether it is a run that has found its symptom; absent if not, and in rows of earlier versions.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub had_symptom: bool,
     /// Its open duties.
     pub duties: Vec<OpenDuty>,
     /// How to keep the hosts away that it has given up, until its duties are done.
@@ -223,6 +226,7 @@ impl Listed {
             code: closed.and_then(|closed| closed.reason.code),
             undone: state.was_undone(),
             untouched: !state.units().any(UnitState::is_change),
+            had_symptom: state.had_symptom(),
             duties: duties.collect(),
             keep_away: state.keep_away().map(str::to_owned),
             check: CheckResult::of(state),

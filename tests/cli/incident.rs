@@ -43,12 +43,47 @@ fn has_what_belongs_together() {
     // it ends with a diagnosis
     env.ends(0, START);
     env.ends(0, START);
-    let incident = json(&env, 0, "report --incident");
+    assert_eq!(states(&json(&env, 0, "report --incident")), ["started", "recovered", "healthy"]);
+    let incident = json(&env, 0, "report @3 --incident");
     assert_eq!(states(&incident), ["outage", "started", "recovered", "outage", "started", "recovered", "healthy"]);
     let outages: Vec<_> = (0..2).flat_map(|n| ["found", "over"].map(|key| &incident["outages"][n][key])).collect();
     assert_eq!(outages, [0, 2, 3, 5].map(|n| &incident["timeline"][n]["at"]));
     assert_eq!(json(&env, 0, "report @2 --incident"), incident);
     env.ends(0, "report @5 --incident").is(0, "the time without service is not known");
+}
+
+#[test]
+fn recovery_without_a_diagnosis_begins_an_incident() {
+    let env = env();
+    found(&env, &json!({ "state": "degraded", "summary": "One is missing." }));
+    env.ends(0, START);
+    let incident = json(&env, 0, "report --incident");
+    assert_eq!(states(&incident), ["started", "recovered", "degraded"]);
+    assert_eq!(json(&env, 0, "report @1 --incident"), incident);
+    env.ends(0, "report --incident").is(0, "found its symptom");
+}
+
+#[test]
+fn symptom_without_a_survey_is_an_incident_until_it_is_gone() {
+    let env = env();
+    let at = |file: &str| env.path(file).display().to_string();
+    let book = |name: &str, steps: &str| {
+        env.write(&format!("runbooks/{name}.yaml"), &format!("runbook: {name}\nrisk: reversible\nsteps: [{steps}]\n"));
+    };
+    let step = |command: String| format!("{{ id: do, hosts: web-1, run: {command}, undo: none }}");
+    let symptom = format!("{{ id: full, hosts: web-1, symptom: {{ path: {} }} }}", at("full"));
+    book("disk/trim", &format!("{symptom}, {}", step(format!("rm {} && rm {}", at("junk"), at("full")))));
+    book("web/deploy", &step("echo".to_owned()));
+    let run = |name: &str| env.refloat(&["run", name, "-i", "i.yaml"]);
+    env.write("full", "");
+    run("disk/trim");
+    env.write("junk", "");
+    for name in ["disk/trim", "web/deploy", "disk/trim"] {
+        run(name);
+    }
+    let incident = json(&env, 0, "report --incident");
+    assert_eq!(states(&incident), ["started", "failed", "started", "recovered"]);
+    assert_eq!(states(&json(&env, 0, "report @1 --incident")), ["started", "refused"]);
 }
 
 #[test]
@@ -129,12 +164,14 @@ fn outage_after_a_quiet_day_is_new() {
 #[test]
 fn flapping_is_one_incident() {
     let env = env();
-    for _ in 0..2 {
+    for _ in 0..3 {
         lose(&env, &["web-2"]);
         env.ends(1, "diagnose -i i.yaml");
         found(&env, &json!({}));
         env.ends(0, "diagnose -i i.yaml");
     }
-    assert_eq!(states(&json(&env, 0, "report --incident")), ["outage", "healthy", "outage", "healthy"]);
+    assert_eq!(states(&json(&env, 0, "report --incident")), ["outage", "healthy"].repeat(3));
+    let report = env.ends(0, "report --incident").out;
+    assert!(report.contains("without service 3 times") && !report.contains("without service for"), "{report}");
     assert_eq!(hours(&[(2, "/i", "a", Outage), (0, "/i", "a", Outage), (1, "/i", "a", Healthy)]), (vec![2], None));
 }

@@ -4,14 +4,17 @@ use std::collections::HashSet;
 use std::time::Duration;
 
 use refloat_base::clock::Timestamp;
-use refloat_base::health::{Health, service};
-use refloat_event::Mode;
+use refloat_base::health::{Health, area, service};
+use refloat_base::reason::Code;
+use refloat_event::{Mode, Verdict};
 use refloat_journal::{Listed, PastDiagnosis, places};
 
 /// The time without news after which new trouble is a new incident.
 const QUIET: Duration = Duration::from_hours(24);
 /// The time within which a second outage belongs to one that ended without a run.
 const FLAPPING: Duration = Duration::from_mins(3);
+/// The time after a run within which a diagnosis is its closing one.
+const CLOSING: Duration = Duration::from_mins(3);
 
 #[derive(Clone, Debug, PartialEq)]
 pub enum Entry {
@@ -24,6 +27,14 @@ impl Entry {
         match self {
             Self::Diagnosis(one) => one.at,
             Self::Run(run) => run.opened,
+        }
+    }
+
+    /// Whether it begins an incident, unless one is open.
+    pub(super) fn is_trouble(&self) -> bool {
+        match self {
+            Self::Diagnosis(one) => one.state != Health::Healthy,
+            Self::Run(run) => run.had_symptom,
         }
     }
 
@@ -49,14 +60,41 @@ pub(super) fn dated(mut all: Vec<PastDiagnosis>, rows: &[Listed]) -> Vec<PastDia
     all
 }
 
-/// From the first diagnosis of trouble until each troubled cluster is healthy again. A run outside of that stands alone.
+/// From the first trouble until each troubled cluster is healthy again, and each symptom is gone. A run outside of that stands alone.
 #[derive(Debug, Default)]
 pub struct Incident {
     pub entries: Vec<Entry>,
     /// The last diagnosis of each cluster that is still in trouble.
     pub troubled: Vec<PastDiagnosis>,
+    /// The runs that have found their symptom, and that no diagnosis has followed yet.
+    symptoms: Vec<SymptomRun>,
     /// The time of its last news.
     last: Timestamp,
+}
+
+#[derive(Debug)]
+struct SymptomRun {
+    runbook: String,
+    ended: Timestamp,
+    /// Whether its symptom may still be there, and no survey watches it.
+    is_open: bool,
+}
+
+impl SymptomRun {
+    fn is_in_area_of(&self, one: &PastDiagnosis) -> bool {
+        area(&self.runbook) == area(&one.survey)
+    }
+
+    /// Whether a diagnosis says what it has left.
+    fn is_followed_by(&self, one: &PastDiagnosis) -> bool {
+        if self.is_open { self.is_in_area_of(one) } else { one.at.since(self.ended) <= CLOSING }
+    }
+}
+
+/// Whether a run has left no symptom of its runbook, or found none.
+fn has_cured(run: &Listed) -> bool {
+    run.code == Some(Code::SymptomAbsent)
+        || run.verdict.is_some_and(Verdict::is_good) && run.code != Some(Code::SymptomRemains)
 }
 
 /// A time in which a service took no writes.
@@ -101,7 +139,32 @@ impl Incident {
     fn ends_before(&self, entry: &Entry) -> bool {
         let is_no_worse = matches!(entry, Entry::Diagnosis(one) if one.state == Health::Healthy
             || self.troubled.iter().any(|last| last.is_same_cluster(one) && one.state < Health::Outage));
-        self.troubled.is_empty() && !self.flaps_with(entry) || entry.at().since(self.last) > QUIET && !is_no_worse
+        let is_closing =
+            matches!(entry, Entry::Diagnosis(one) if self.symptoms.iter().any(|run| run.is_followed_by(one)));
+        self.is_over() && !is_closing && !self.flaps_with(entry) || entry.at().since(self.last) > QUIET && !is_no_worse
+    }
+
+    fn is_over(&self) -> bool {
+        self.troubled.is_empty() && self.symptoms.iter().all(|run| !run.is_open)
+    }
+
+    fn add_symptom(&mut self, run: &Listed) {
+        let is_open = !has_cured(run);
+        self.symptoms.retain(|earlier| is_open || earlier.runbook != run.runbook);
+        self.symptoms.extend(run.had_symptom.then(|| SymptomRun {
+            runbook: run.runbook.clone(),
+            ended: run.ended(),
+            is_open,
+        }));
+    }
+
+    /// Leaves to a survey what it watches. Returns whether this is the closing diagnosis of a run.
+    fn close_symptoms(&mut self, one: &PastDiagnosis) -> bool {
+        let closed = self.symptoms.extract_if(.., |run| run.is_followed_by(one) && one.at >= run.ended).count();
+        for run in &mut self.symptoms {
+            run.is_open &= !run.is_in_area_of(one);
+        }
+        closed > 0
     }
 
     /// Whether this is the return of an outage that has just ended by itself.
@@ -117,14 +180,18 @@ impl Incident {
 
     fn add(&mut self, entry: Entry) {
         let last = match &entry {
-            Entry::Run(run) => run.updated,
+            Entry::Run(run) => {
+                self.add_symptom(run);
+                run.updated
+            }
             Entry::Diagnosis(one) => {
+                let is_closing = self.close_symptoms(one);
                 let before = self.troubled.extract_if(.., |last| last.is_same_cluster(one)).last();
                 self.troubled.extend((one.state != Health::Healthy).then(|| one.clone()));
                 let is_same = |last: PastDiagnosis| (last.state, &last.summary) == (one.state, &one.summary);
                 // after a run, it is news that nothing has changed
                 let follows_run = matches!(self.entries.last(), Some(Entry::Run(_)));
-                if before.map_or(one.state == Health::Healthy, |last| is_same(last) && !follows_run) {
+                if !is_closing && before.map_or(one.state == Health::Healthy, |last| is_same(last) && !follows_run) {
                     return;
                 }
                 one.at

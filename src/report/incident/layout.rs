@@ -73,10 +73,10 @@ pub fn markdown(view: &IncidentView) -> String {
 }
 
 pub fn html(view: &IncidentView) -> Markup {
-    parts::file(&title(view), &body(view, |_| html! {}))
+    parts::file(&title(view), &html! { h1 { (parts::text(&title(view))) } (body(view, |_| html! {})) })
 }
 
-/// The content of a file or a page. `link` follows the start of each run.
+/// The content of a file or a page, below its title. `link` follows the start of each run.
 pub fn body(view: &IncidentView, link: impl Fn(&str) -> Markup) -> Markup {
     let timeline = html! {
         (super::chart::chart(view))
@@ -96,7 +96,6 @@ pub fn body(view: &IncidentView, link: impl Fn(&str) -> Markup) -> Markup {
         p.meta { (parts::text(STILL_THERE)) }
     };
     html! {
-        h1 { (parts::text(&title(view))) }
         @for words in &view.summary { p { (parts::text(words)) } }
         (parts::section("timeline", "Timeline", &timeline))
         @if !view.copies.is_empty() { (parts::section("copies", COPIES, &kept)) }

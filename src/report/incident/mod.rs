@@ -4,13 +4,13 @@ mod chart;
 mod copies;
 mod group;
 mod layout;
+mod summary;
 
 use indexmap::IndexSet;
 
 use super::events::verdict_mark;
-use super::style::between;
 use refloat_base::clock::{Timestamp, millis};
-use refloat_base::health::{Health, service};
+use refloat_base::health::service;
 use refloat_base::ids::RunId;
 use refloat_event::{Event, EventKind, Mode, Note, Resumed, RunState, Vote};
 use refloat_journal::{Filter, Journal, JournalError, Listed, PastDiagnosis, places};
@@ -22,7 +22,7 @@ pub use layout::{body, html, markdown, text, title};
 /// The entry whose incident is wanted.
 #[derive(Clone, Copy)]
 pub enum Anchor<'a> {
-    /// The latest trouble, or else the latest run.
+    /// The latest trouble that a diagnosis or a run has found, or else the latest run.
     Latest,
     /// A run or a check.
     Run(&'a RunId),
@@ -53,13 +53,12 @@ pub async fn load_among(
     let named = |run: &RunId| rows.iter().find(|row| row.run == *run).cloned().and_then(entry);
     let others = rows.iter().rev().cloned().filter_map(entry).filter(|it| reading_for(it).is_none());
     let all: Vec<Entry> = read.iter().cloned().map(Entry::Diagnosis).chain(others).filter(&such).collect();
-    let is_trouble = |it: &&Entry| matches!(it, Entry::Diagnosis(one) if one.state != Health::Healthy);
     let latest = |such: &dyn Fn(&&Entry) -> bool| all.iter().filter(such).max_by_key(|it| it.at()).cloned();
     let anchor = match anchor {
-        Anchor::Latest => latest(&is_trouble).or_else(|| latest(&|it| matches!(it, Entry::Run(_)))),
+        Anchor::Latest => latest(&|it| it.is_trouble()).or_else(|| latest(&|it| matches!(it, Entry::Run(_)))),
         Anchor::Run(run) => named(run).map(|it| reading_for(&it).unwrap_or(it)).filter(&such),
         Anchor::Trouble { survey, by } => latest(&|it| {
-            is_trouble(it)
+            it.is_trouble()
                 && by.is_none_or(|by| it.at() <= by)
                 && matches!(it, Entry::Diagnosis(one) if one.survey == survey)
         }),
@@ -109,30 +108,15 @@ fn view(
     timeline: Vec<IncidentEvent>,
     copies: Vec<IncidentCopy>,
 ) -> IncidentView {
-    let (mut services, mut healthy, mut open_duties) = (IndexSet::new(), None, Vec::new());
+    let (mut services, mut healthy) = (IndexSet::new(), None);
     for entry in &incident.entries {
-        match entry {
-            Entry::Diagnosis(one) => {
-                services.insert(service(&one.survey).to_owned());
-                healthy = incident.troubled.is_empty().then_some(one.at);
-            }
-            Entry::Run(run) => open_duties.extend(run.owed().iter().map(|duty| format!("{} {}", run.run, duty.name()))),
+        if let Entry::Diagnosis(one) = entry {
+            services.insert(service(&one.survey).to_owned());
+            healthy = incident.troubled.is_empty().then_some(one.at);
         }
     }
     let outages = incident.outages();
-    let mut summary: Vec<String> = outages.iter().map(without_service).collect();
-    summary.push(
-        match (services.is_empty(), outages.is_empty()) {
-            (true, _) => "No diagnosis belongs to this run, so the time without service is not known.",
-            (_, true) => "No diagnosis found an outage.",
-            _ => "An outage begins before its diagnosis; refloat does not know when.",
-        }
-        .to_owned(),
-    );
-    summary.extend(healthy.map(|at| format!("Found healthy again {} after the first diagnosis.", between(began, at))));
-    let troubled = incident.troubled.iter();
-    summary.extend(troubled.map(|last| format!("Last diagnosis of {}: {}.", service(&last.survey), last.state.word())));
-    summary.extend(open_duties.iter().map(|duty| format!("Still open: refloat duty {duty}")));
+    let summary = summary::sentences(incident, &outages, healthy);
     let outage = |Outage { service, found, over, .. }| OutageView {
         service,
         found: found.rfc3339(),
@@ -147,22 +131,6 @@ fn view(
         summary,
         timeline,
         copies,
-    }
-}
-
-fn without_service(Outage { service, found, over, by_run, last_found }: &Outage) -> String {
-    let time = |at: Timestamp| jiff::Timestamp::from(at).strftime("%T UTC").to_string();
-    let at = time(*found);
-    let last = last_found.map(|last| format!(" It was last seen down at {}.", time(last))).unwrap_or_default();
-    let end = if *by_run { "the end of the recovery" } else { "the one that found it working" };
-    match over {
-        Some(over) => {
-            format!(
-                "{service} was without service for {}, from the diagnosis at {at} to {end}.{last}",
-                between(*found, *over)
-            )
-        }
-        None => format!("{service} has not been seen working since the diagnosis at {at}."),
     }
 }
 

@@ -47,6 +47,7 @@ pub(super) fn routes(app: &Arc<App>) -> Router {
         .route("/", get(board::show))
         .route("/cluster", get(cluster::show))
         .route("/incident", get(incident::show))
+        .route("/incident/report.html", get(incident::download))
         .route("/alerts", get(alert::list))
         .route("/alerts/{id}", get(alert::show).post(alert::look_again))
         .route("/mutes", post(cluster::mute))
