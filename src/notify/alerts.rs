@@ -1,21 +1,18 @@
 //! Decides which causes are new and which are gone. Pure.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
-use std::time::Duration;
 
 use indexmap::IndexMap;
 use serde::{Deserialize, Serialize};
 
-use super::findings::{Check, Finding, Round};
+use super::findings::{Check, FORGOTTEN, Finding, Round};
 use super::message::Topic;
+use super::waiting::Waiting;
 use refloat_base::clock::Timestamp;
 use refloat_base::digest::Digest;
 use refloat_base::health::Health;
 use refloat_base::reason::{Code, stored_code};
 use refloat_event::{RunState, Symptom};
-
-/// A finding that no check has repeated for so long is forgotten: its runbook may be gone.
-const FORGOTTEN: Duration = Duration::from_hours(35 * 24);
 
 /// A cause that people were notified of. Hosts that it hits in the same round share an alert.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -54,28 +51,38 @@ pub(super) enum Change {
 }
 
 /// Applies the findings of a round to the open alerts of its inventory. `scope` keeps their keys apart from those of other inventories.
-pub(super) fn update(open: &mut Vec<Alert>, round: &Round<'_>, mut found: Vec<Finding>, scope: &str) -> Vec<Change> {
+pub(super) fn update(
+    open: &mut Vec<Alert>,
+    round: &Round<'_>,
+    mut found: Vec<Finding>,
+    waiting: Option<Waiting<'_>>,
+    scope: &str,
+) -> Vec<Change> {
     follow_moved_files(open, round);
     // halfway through its recovery, no runbook may fit an outage that people know of
     if round.is_busy && open.iter().flat_map(|alert| &alert.findings).any(|one| one.topic == Topic::Outage) {
         found.retain(|one| !one.is_of_survey());
     }
     let proof = Proof::of(round, &found);
-    let identity = |one: &Finding| (one.topic, one.cause.clone(), one.host.clone());
-    let repeated: HashSet<_> = found.iter().map(|one| (identity(one), one.check)).collect();
+    if let Some(mut waiting) = waiting {
+        let told: Vec<&Finding> = open.iter().flat_map(|alert| &alert.findings).collect();
+        waiting.keep_failures_back(round, &told, &mut found);
+        waiting.keep_pages_open(round, &told, &mut found, |one| proof.ends(one));
+    }
+    let repeated: HashSet<_> = found.iter().map(|one| (one.identity(), one.check)).collect();
     let mut known = HashMap::new();
     for (index, alert) in open.iter_mut().enumerate() {
         for old in &alert.findings {
-            known.insert(identity(old), index);
+            known.insert(old.identity(), index);
             for new in found.iter().filter(|new| old.is_continued_by(new, &found)) {
-                known.entry(identity(new)).or_insert(index);
+                known.entry(new.identity()).or_insert(index);
             }
         }
-        alert.findings.retain(|one| !proof.ends(one) && !repeated.contains(&(identity(one), one.check)));
+        alert.findings.retain(|one| !proof.ends(one) && !repeated.contains(&(one.identity(), one.check)));
     }
     let mut new: IndexMap<_, Vec<&Finding>> = IndexMap::new();
     for one in &found {
-        match known.get(&identity(one)) {
+        match known.get(&one.identity()) {
             Some(index) => open[*index].add(one),
             None => new.entry((one.topic, &one.cause)).or_default().push(one),
         }

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::findings::Server;
 use super::message::{About, Message, Status, Topic};
 use super::wording::{advice, line, some, time};
-use refloat_base::clock::Timestamp;
+use refloat_base::clock::{Timestamp, millis};
 use refloat_base::digest::Digest;
 use refloat_base::health::{Health, area, service};
 use refloat_journal::Reading;
@@ -25,7 +25,7 @@ pub struct Watched {
     /// Whether an alert fires for it.
     pub has_alert: bool,
     pub hold: Option<Hold>,
-    /// The time that a worse state must last.
+    /// The time that a worse state must last, and the end of an outage.
     pub lasting: Duration,
 }
 
@@ -55,6 +55,9 @@ struct Told {
     ended: Timestamp,
     /// Whether a survey has found an outage, and none has found its end.
     is_down: bool,
+    /// The first of the readings in a row that have shown clients to be served in an unknown state, while the page is open.
+    #[serde(default)]
+    serving: Option<Timestamp>,
     page: Option<Message>,
     warning: Option<Message>,
     back: Vec<String>,
@@ -90,16 +93,23 @@ impl Told {
     }
 
     /// Whether the state of a reading counts. A worse one must have lasted, in one piece or in several. A better one
-    /// counts at once, unless the cluster flaps.
+    /// counts at once, unless the cluster flaps or has a page.
     fn has_lasted(&self, Watched { reading, lasting, .. }: &Watched) -> bool {
         let (state, told) = (reading.found.state, self.state.unwrap_or(Health::Healthy));
-        let window = i64::try_from(lasting.as_millis() * 5 / 2).unwrap_or_default();
-        let from = Timestamp(reading.at.0 - window).max(self.ended.min(reading.at));
+        let ago = |time: Duration| Timestamp(reading.at.0.saturating_sub_unsigned(millis(time)));
+        if let Some(since) = self.serving {
+            return since <= ago(*lasting);
+        }
+        if self.page.is_some() && state < Health::Unknown {
+            let unserved = reading.spells().at_least(Health::Unknown, [ago(*lasting), reading.at], Duration::MAX);
+            return unserved.iter().all(Duration::is_zero);
+        }
+        let from = ago(*lasting * 5 / 2).max(self.ended.min(reading.at));
         let spells = reading.spells().at_least(state.max(told), [from, reading.at], *lasting / 3);
         match state.cmp(&told) {
             Ordering::Greater => spells.iter().sum::<Duration>() >= *lasting,
             Ordering::Equal => true,
-            Ordering::Less => spells.len() < 2 || reading.at.since(reading.since) >= *lasting,
+            Ordering::Less => (spells.len() < 2 && self.page.is_none()) || reading.at.since(reading.since) >= *lasting,
         }
     }
 
@@ -108,6 +118,10 @@ impl Told {
         if cluster.hold == Some(Hold::Muted) && self.state.is_none() {
             self.ended = self.ended.max(reading.since);
         }
+        let is_serving = self.page.is_some() && reading.found.state == Health::Unknown && reading.serves;
+        // a reading of another state may have come between two that were seen here
+        let since = self.serving.map_or(reading.at, |since| since.clamp(reading.since.min(reading.at), reading.at));
+        self.serving = is_serving.then_some(since);
         let mut messages = if self.has_lasted(cluster) { self.change(cluster, scope, now) } else { Vec::new() };
         if !cluster.is_muted() {
             messages
@@ -298,17 +312,19 @@ mod tests {
     }
 
     /// The alerts with their seconds, for a reading every ten: `o` is an outage, `d` is degraded, and a dot is healthy.
-    /// `O` and a colon are the same under a mute. A space is no reading.
+    /// `O` and a colon are the same under a mute. `u` is unknown, and `s` too, but serves. A space is no reading.
     fn over_time(states: &str) -> Vec<String> {
         let (mut told, mut last, mut sent) = (Clusters::default(), is(Healthy).reading, Vec::new());
         for (second, letter) in (0..).step_by(10).zip(states.chars()).filter(|it| it.1 != ' ') {
             let state = match letter {
                 'o' | 'O' => Outage,
                 'd' => Degraded,
+                'u' | 's' => Unknown,
                 _ => Healthy,
             };
             let hold = matches!(letter, 'O' | ':').then_some(Hold::Muted);
             last.at = Timestamp(second * 1_000);
+            last.serves = letter == 's';
             if std::mem::replace(&mut last.found.state, state) != state {
                 last.since = last.at;
             }
@@ -323,8 +339,25 @@ mod tests {
     #[test]
     fn worse_state_must_last() {
         assert!(over_time(&".o..".repeat(10)).is_empty(), "ten elections");
-        assert_eq!(over_time(".ooooooo.o..."), ["70 Firing [Outage]", "80 Resolved [Outage]"]);
+        assert_eq!(over_time(".ooooooo.......o..."), ["70 Firing [Outage]", "140 Resolved [Outage]"]);
         assert_eq!(over_time(".ddodddd."), ["70 Firing [Degraded]", "80 Resolved [Degraded]"]);
+    }
+
+    #[test]
+    fn one_good_look_closes_no_page() {
+        for look in ['.', 'd', 's', 'u', ':'] {
+            assert_eq!(over_time(&format!(".ooooooo{look}ooooooooo")), ["70 Firing [Outage]"], "{look}");
+        }
+        let blind = over_time(".ooooooouuuuuuuusuuuuuuu.u");
+        assert_eq!(blind, ["70 Firing [Outage]", "140 Firing [Unreachable, Outage]"]);
+    }
+
+    #[test]
+    fn page_closes_once_clients_were_served_for_that_time() {
+        assert_eq!(over_time(".oooooooddd....")[1..], ["140 Resolved [Outage]"]);
+        assert_eq!(over_time(".ooooooo:::::::")[1..], ["140 Resolved [Outage]"]);
+        assert_eq!(over_time(".ooooooo..u.......")[1..], ["170 Resolved [Outage]"]);
+        assert_eq!(over_time(".ooooooosssssss")[1..], ["140 Resolved [Outage]", "140 Firing [Unreachable]"]);
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! The findings of checks, split into causes and their possible consequences.
 
 use std::collections::HashSet;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
@@ -10,6 +11,9 @@ use refloat_base::digest::Digest;
 use refloat_base::health::{Diagnosed, Health};
 use refloat_base::reason::{Code, Reason, stored_code};
 use refloat_event::{RunState, Symptom, legacy};
+
+/// A finding that no check has repeated for so long is forgotten: its runbook may be gone.
+pub(super) const FORGOTTEN: Duration = Duration::from_hours(35 * 24);
 
 /// Checks that were made together, with one inventory.
 #[derive(Debug)]
@@ -94,6 +98,9 @@ pub(super) struct Finding {
     pub check: Digest,
     /// Whether it is the first reason of its check. Later ones often follow from it, so they raise no alert.
     pub leads: bool,
+    /// Whether it is an outage that may have been an election, to judge by the readings of its cluster.
+    #[serde(skip)]
+    pub is_doubted: bool,
     pub seen: Timestamp,
 }
 
@@ -128,6 +135,7 @@ impl Check<'_> {
             file: self.file.clone(),
             check: self.id(),
             leads: true,
+            is_doubted: false,
             seen,
         }
     }
@@ -149,6 +157,7 @@ impl Check<'_> {
             file: self.file.clone(),
             check,
             leads: true,
+            is_doubted: false,
             seen,
         };
         if let Err(why) = &self.result {
@@ -189,6 +198,11 @@ impl Check<'_> {
 }
 
 impl Finding {
+    /// The same for all checks that find it.
+    pub(super) fn identity(&self) -> (Topic, String, Option<String>) {
+        (self.topic, self.cause.clone(), self.host.clone())
+    }
+
     /// Whether it is an outage that only a survey has found. Then `runbook` is that survey.
     pub(super) fn is_of_survey(&self) -> bool {
         self.topic == Topic::Outage && self.cause.starts_with(SURVEY)

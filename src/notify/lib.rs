@@ -7,6 +7,8 @@
 //! warnings about refloat itself                  ┘
 //! ```
 //!
+//! While a server runs, the news of a check waits until repetitions confirm it (`waits`).
+//!
 //! Open alerts and outboxes are documents in the journal. A message is stored before its alert counts as sent, and
 //! removed after the service has accepted it: a crash can repeat a message, but cannot lose one.
 
@@ -25,6 +27,8 @@ mod settings;
 mod source;
 mod space;
 mod teams;
+mod waiting;
+mod waits;
 mod warning;
 mod web;
 mod wording;
@@ -42,5 +46,6 @@ pub use settings::{Config, Settings};
 pub use source::{Context, SettingError, hide_secrets};
 pub use source::{Source, validate_secret};
 pub use space::space_warnings;
+pub use waits::Repeat;
 pub use warning::Warning;
 pub use web::{UrlError, check_url, post_signed};

@@ -1,6 +1,7 @@
 //! Queues messages and delivers them to all channels.
 
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use futures_util::future::join_all;
 use indexmap::IndexMap;
@@ -18,6 +19,8 @@ use super::runs::{Run, Told};
 use super::served::{self, Requests, Served};
 use super::settings::{Channel, Settings};
 use super::source::Context;
+use super::waiting::Waiting;
+use super::waits::{Repeat, Waits};
 use super::warning::{self, Warning};
 use super::wording;
 use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
@@ -28,6 +31,7 @@ const ALERTS: &str = "alerts";
 const RUNS: &str = "told-runs";
 const WARNINGS: &str = "warnings";
 const CLUSTERS: &str = "told-clusters";
+const WAITS: &str = "waiting-checks";
 const SERVED: &str = "served";
 const REQUESTS: &str = "read request";
 /// By the path of a file that has moved, the path under which its alerts are stored.
@@ -79,8 +83,8 @@ impl Notifier {
 
     /// Queues a message for each cause that is new or gone, and returns them.
     pub async fn observe(&self, journal: &Journal, round: &Round<'_>) -> Result<Vec<Message>, JournalError> {
-        let served = self.served(journal).await?;
-        let served = served.as_ref().and_then(|served| served.inventory(&round.inventory));
+        let server = self.served(journal).await?;
+        let served = server.as_ref().and_then(|server| server.inventory(&round.inventory));
         let renamed = served.filter(|it| !it.knows(&round.inventory)).and_then(|it| it.sources.first());
         let sources = renamed.unwrap_or(&round.inventory).join("\n");
         let first = load(journal, MOVED, &self.key(journal, MOVED, &sources).await?).await?.unwrap_or(sources);
@@ -92,9 +96,9 @@ impl Notifier {
             }
         }
         let found = served::findings(round, served, &journal.readings().await?);
-        let update = |open: &mut Vec<Alert>| {
+        let update = |open: &mut Vec<Alert>, waiting: Option<Waiting<'_>>| {
             // two sites may have the same paths and host names, and one pager
-            let changes = alerts::update(open, round, found.clone(), &format!("{controller} {key}"));
+            let changes = alerts::update(open, round, found, waiting, &format!("{controller} {key}"));
             let mut all: Vec<Message> =
                 changes.iter().map(|one| wording::message(one, open, round, controller)).collect();
             for one in all.iter_mut().filter(|one| one.about.inventory.is_none()) {
@@ -102,7 +106,34 @@ impl Notifier {
             }
             all
         };
-        self.remember(journal, ALERTS, &key, Vec::new(), update).await
+        let Some((server, served)) = server.as_ref().zip(served) else {
+            return self.remember(journal, ALERTS, &key, Vec::new(), |open| update(open, None)).await;
+        };
+        let waits_key = self.key(journal, WAITS, &served.name).await?;
+        let _lock = lock(journal, &waits_key).await?;
+        let mut waits: Waits = load(journal, WAITS, &waits_key).await?.unwrap_or_default();
+        let waiting = Some(Waiting { waits: &mut waits, server });
+        let messages = self.remember(journal, ALERTS, &key, Vec::new(), |open| update(open, waiting)).await?;
+        journal.put(WAITS, &waits_key, &serde_json::json!(waits)).await?;
+        Ok(messages)
+    }
+
+    /// The checks of a server's inventory to repeat now. Of several controllers, one gets them.
+    pub async fn due_checks(
+        &self,
+        journal: &Journal,
+        inventory: &str,
+        lasting: Duration,
+    ) -> Result<Vec<Repeat>, JournalError> {
+        let (key, clock) = (self.key(journal, WAITS, inventory).await?, SystemClock::default());
+        if load::<Waits>(journal, WAITS, &key).await?.unwrap_or_default().ask(clock.now(), lasting).is_empty() {
+            return Ok(Vec::new());
+        }
+        let _lock = lock(journal, &key).await?;
+        let mut waits: Waits = load(journal, WAITS, &key).await?.unwrap_or_default();
+        let due = waits.ask(clock.now(), lasting);
+        journal.put(WAITS, &key, &serde_json::json!(waits)).await?;
+        Ok(due)
     }
 
     /// The clusters that checks have asked the server to read.
@@ -228,7 +259,7 @@ impl Notifier {
         kind: &str,
         key: &str,
         first: T,
-        update: impl Fn(&mut T) -> Vec<Message>,
+        update: impl FnOnce(&mut T) -> Vec<Message>,
     ) -> Result<Vec<Message>, JournalError> {
         let _lock = lock(journal, key).await?;
         let mut told = load(journal, kind, key).await?.unwrap_or(first);

@@ -21,6 +21,12 @@ pub struct Served {
     pub file: PathBuf,
     pub url: String,
     pub inventories: Vec<ServedInventory>,
+    /// The names of the runbooks whose checks it repeats.
+    #[serde(default)]
+    pub runbooks: Vec<String>,
+    /// The time that the news of such a check must last.
+    #[serde(default)]
+    pub lasting: Duration,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -80,13 +86,14 @@ impl ServedInventory {
         self.recoveries.get(check.runbook).filter(|_| has_none)
     }
 
-    /// The surveys that the server must run, since these checks have news and no reading that it sees.
+    /// The surveys that the server must run, since these checks have news that its readings lack.
     pub(super) fn to_read(&self, round: &Round<'_>) -> BTreeSet<String> {
         let has_symptom =
             |check: &&Check<'_>| check.complete().is_some_and(|it| it.symptom() == Some(Symptom::Present));
         let skipped = round.checks.iter().filter(has_symptom).filter_map(|check| self.skipped_survey(check).cloned());
         let unseen = round.checks.iter().filter(|_| !self.knows(&round.inventory)).filter_map(stored);
-        skipped.chain(unseen.map(|(survey, _)| survey)).collect()
+        let overtaken = round.checks.iter().filter(has_symptom).filter_map(stored).filter(|it| it.1 == Health::Healthy);
+        skipped.chain(unseen.chain(overtaken).map(|(survey, _)| survey)).collect()
     }
 }
 
@@ -120,9 +127,13 @@ pub(super) fn findings(round: &Round<'_>, served: Option<&ServedInventory>, read
                 Topic::Outage if own.is_none() => worst == Health::Outage,
                 _ => worst != Health::Healthy || has_changed,
             };
+            let was_down = check.complete().is_some_and(|state| {
+                !reading.spells().at_least(Health::Outage, [state.opened(), round.at], Duration::ZERO).is_empty()
+            });
             let id = check.id();
             for one in all.iter_mut().filter(|one| one.check == id) {
                 one.leads &= !is_explained(one) && !muted.contains(survey);
+                one.is_doubted |= own.is_some() || was_down;
             }
         }
     }

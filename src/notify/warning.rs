@@ -16,6 +16,8 @@ pub struct Warning {
     pub about: About,
     pub subject: String,
     pub text: String,
+    /// Whether it has yet to last. It is not sent, but one that was sent stays open.
+    pub is_pending: bool,
 }
 
 /// Makes `open` the messages of these warnings. Returns a message for each that is gone or new.
@@ -33,7 +35,7 @@ pub(super) fn update(open: &mut Vec<Message>, warnings: &[Warning], scope: &str,
         Message { status: Status::Resolved, subject, text, at, ..told }
     };
     let mut messages: Vec<Message> = gone.map(resolved).collect();
-    for warning in warnings {
+    for warning in warnings.iter().filter(|warning| !warning.is_pending) {
         if !open.iter().any(|told| is_about(told, warning)) {
             let Warning { id, topic, about, subject, text, .. } = warning.clone();
             let key = format!("refloat{}{}", part(scope), part(&id));
@@ -63,6 +65,14 @@ mod tests {
         assert_eq!(told(&[warning("low", &[])]), ["low"]);
         assert_eq!(told(&[warning("critical", &["low"])]), ["critical"]);
         assert_eq!(told(&[]), ["Resolved: low", "Resolved: critical"]);
+    }
+
+    #[test]
+    fn pending_warning_opens_and_closes_nothing() {
+        let (mut open, pending) = (Vec::new(), Warning { is_pending: true, ..warning("a", &[]) });
+        let sent =
+            [pending.clone(), warning("a", &[]), pending].map(|one| update(&mut open, &[one], "", Timestamp(0)).len());
+        assert_eq!(sent, [0, 1, 0]);
     }
 
     #[test]

@@ -20,8 +20,8 @@ pub struct Channels {
     context: Context,
     /// The settings from the last successful read of `refloat.yaml`.
     shared: Mutex<Option<Settings>>,
-    /// By group, the IDs of the warnings that this server has last seen.
-    held: Mutex<HashMap<String, Vec<String>>>,
+    /// By group, the IDs of the warnings that this server has last seen, and whether each was pending.
+    held: Mutex<HashMap<String, Vec<(String, bool)>>>,
 }
 
 impl Channels {
@@ -51,7 +51,7 @@ impl Channels {
     ///
     /// Only a change of this server's own view counts, so servers whose files differ do not contradict each other for ever.
     pub async fn hold(&self, journal: &Journal, group: &str, warnings: Vec<Warning>) -> Result<(), JournalError> {
-        let ids: Vec<String> = warnings.iter().map(|warning| warning.id.clone()).collect();
+        let ids: Vec<_> = warnings.iter().map(|warning| (warning.id.clone(), warning.is_pending)).collect();
         let is_known = self.held.lock().get(group) == Some(&ids);
         let Some(notifier) = (!is_known).then(|| self.current()).flatten() else { return Ok(()) };
         notifier.hold(journal, group, warnings).await?;

@@ -21,7 +21,7 @@ pub struct WatchSettings {
     trouble: Option<Sp<Dur>>,
     /// Time between surveys of the other clusters; by default only checks read them.
     healthy: Option<Sp<Dur>>,
-    /// Time that a worse state or an alarm must last before channels hear of it; by default 1m, at most 1h.
+    /// Time that a worse state, a failed check, an alarm or the end of an outage must last before channels hear of it; by default 1m, at most 1h.
     #[serde(rename = "for")]
     lasting: Option<Sp<Dur>>,
     /// Time after which a question that still waits is sent again; by default 15m.

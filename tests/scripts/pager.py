@@ -1,4 +1,4 @@
-"""Shows what pages: a server watches a real Consul with its default timing, while its leader changes and its quorum is lost.
+"""Shows what raises an alert: a server watches a real Consul with its default timing, while its leader changes and its quorum is lost.
 
 Usage: pager.py [REFLOAT]. It takes about twelve minutes.
 """
@@ -64,10 +64,18 @@ def pages() -> list[str]:
     return [it["subject"] for it in MESSAGES if it["status"] == "firing" and "outage" in it["topics"]]
 
 
-def quiet(what: str) -> None:
-    print(f"{what}: {len(pages())} pages, {len(MESSAGES)} messages so far", flush=True)
-    if pages():
-        sys.exit(f"paged: {pages()}")
+def expect(what: str, *beginnings: str) -> None:
+    """Fails unless the red messages so far, of any topic, are those whose subjects begin like this."""
+    red = [it["subject"] for it in MESSAGES if it["status"] == "firing"]
+    print(f"{what}: {len(red)} red messages, {len(MESSAGES)} in all so far", flush=True)
+    if len(red) != len(beginnings) or not all(map(str.startswith, red, beginnings)):
+        sys.exit(f"expected {list(beginnings)}, but got {red}")
+
+
+def alert(name: str, status: str, began: float) -> None:
+    labels = {"alertname": name, "refloat_inventory": "production", "refloat_area": "consul"}
+    start = datetime.fromtimestamp(began).astimezone().isoformat()
+    api("/alerts", {"status": status, "alerts": [{"labels": labels, "startsAt": start}]})
 
 
 def watch(refloat: str) -> None:
@@ -78,8 +86,11 @@ def watch(refloat: str) -> None:
 
     def restart(host: str, pace: float) -> None:
         began = time.time()
+        # its checks meet the election
+        alert("ServerDown", "firing", began)
         lab("ssh", host, "sudo sv -w 60 restart consul")
         started = time.time()
+        alert("ServerDown", "resolved", began)
         until("a healthy cluster", lambda: reads("healthy", max(started, began + pace)))
 
     hook = http.server.HTTPServer(("127.0.0.1", 0), Hook)
@@ -100,18 +111,17 @@ def watch(refloat: str) -> None:
         for _ in range(10):
             leader = next(row for row in lab("ssh", HOSTS[0], "consul operator raft list-peers").splitlines() if "leader" in row)
             restart(leader.split()[0], PACE_SECONDS - 5)
-        quiet("ten changes of leader")
+        expect("ten changes of leader")
         for host in HOSTS:
             restart(host, 0)
-        quiet("a rolling restart")
+        expect("a rolling restart")
 
         config, began = Path("lab/ssh_config"), time.time()
         usual = config.read_text()
         config.write_text("Host 10.66.0.13\n  ProxyCommand sleep 600\n" + usual)
-        labels = {"alertname": "Disk", "refloat_inventory": "production", "refloat_area": "consul"}
-        api("/alerts", {"status": "firing", "alerts": [{"status": "firing", "labels": labels}]})
+        alert("Disk", "firing", began)
         until("the warning", lambda: any(it["subject"].startswith("Unknown state") for it in MESSAGES))
-        quiet(f"a login that hangs for {time.time() - began:.0f} s beside an alert")
+        expect(f"a login that hangs for {time.time() - began:.0f} s beside an alert", "Unknown state")
         config.write_text(usual)
         until("a healthy cluster", lambda: reads("healthy", began))
 
@@ -123,9 +133,9 @@ def watch(refloat: str) -> None:
         until("the page", pages)
         took, paged = time.time() - first, time.time()
         until("a later reading", lambda: reads("outage", paged))
-        print(f"a lost quorum: {len(pages())} page, {took:.0f} s after its first reading")
-        if len(pages()) != 1 or took > 90:
-            sys.exit("expected one page within 90 s")
+        expect(f"a lost quorum, which paged {took:.0f} s after its first reading", "Unknown state", "Outage")
+        if took > 90:
+            sys.exit("expected the page within 90 s")
     finally:
         server.terminate()
         server.wait()

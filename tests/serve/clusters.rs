@@ -7,7 +7,7 @@ use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use refloat::base::clock::{SystemClock, Timestamp};
+use refloat::base::clock::{Clock as _, SystemClock, Timestamp};
 use refloat::base::health::Health;
 use refloat::base::secret::Redactor;
 use refloat::journal::{Journal, Reading};
@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 
 use super::api::{QUICK, metrics, runbook};
 use super::notices::Inbox;
-use super::pages::page;
+use super::pages::{page, send};
 use super::server::{Response, Server, Team};
 use crate::support::postgres::Postgres;
 use crate::support::until;
@@ -239,17 +239,109 @@ outputs: { state: targets.one.one.outputs.see.state, summary: targets.one.one.na
     bot.message("Outage on production (app): new");
 }
 
+/// Ends the waits of `for: 1h` soon.
+fn shorten_wait(team: &Team) {
+    team.write("next.yaml", &team.read("serve.yaml").replace("for: 1h", "for: 2s"));
+    fs::rename(team.path("next.yaml"), team.path("serve.yaml")).expect("moved");
+}
+
+/// Waits until the server has made so many checks, and is idle.
+fn until_checked(server: &Server, checks: usize) {
+    server.wait_for("/runs?kind=check", |all| all["runs"][checks - 1].is_object());
+    server.wait_for("/jobs", |open| open["jobs"] == json!([]));
+}
+
 #[test]
-fn short_stray_alert_is_not_sent() {
-    let (team, mut bot, _pager) = site("watch: { for: 1h }");
+fn alarms_wait() {
+    let (team, mut bot, _pager) = site("watch: { for: 1h, healthy: 1s }");
+    team.write("production/reads", "");
+    team.write("staging.yaml", "hosts: [");
     let server = team.serve(&[]);
     alert(&server, "firing", "prod").refused(404, "production");
-    // the alarm about an inventory does not wait, and comes from a later round
-    team.write("staging.yaml", "hosts: [");
-    assert_has(&bot.message("The inventory staging cannot be read")["text"].to_string(), "staging.yaml:1: ");
-    assert_eq!(bot.about("fits nothing").len(), 0);
-    team.write("serve.yaml", &team.read("serve.yaml").replace("for: 1h", "for: 1s"));
+    server.wait_for("/board", |board| board["alarms"][1].is_object());
+    let reads = || team.read("production/reads").len();
+    let before = reads();
+    until("later rounds have passed", || reads() > before + 3);
+    assert_eq!(bot.about(""), [Value::Null; 0]);
+    shorten_wait(&team);
     bot.message("fits nothing");
+    assert_has(&bot.message("The inventory staging cannot be read")["text"].to_string(), "staging.yaml:1: ");
+}
+
+#[test]
+fn failed_check_is_repeated_before_it_is_told() {
+    let (team, mut bot, _pager) = site("watch: { for: 1h }");
+    let server = team.serve(&[]);
+    team.write("production/unfit", "");
+    team.write("staging/unfit", "");
+    check(&server, "production", "app/mend");
+    check(&server, "staging", "app/mend");
+    team.ends(1, "check app/mend -i staging.yaml --config serve.yaml");
+    assert_eq!(bot.about(""), [Value::Null; 0]);
+    // the wait outlasts its server, and two others share it
+    drop(server);
+    fs::remove_file(team.path("staging/unfit")).expect("a file");
+    shorten_wait(&team);
+    let servers = [team.serve(&[]), team.serve(&[])];
+    assert_eq!(bot.message("app/mend is not ready")["inventory"], "production");
+    until_checked(&servers[0], 6);
+    assert_eq!(bot.about("").len(), 1);
+}
+
+#[test]
+fn check_that_waits_under_a_mute_is_told_after_it() {
+    let (team, mut bot, _pager) = site("watch: { for: 1h }");
+    let server = team.serve(&[]);
+    team.write("production/unfit", "");
+    check(&server, "production", "app/mend");
+    let mute = |duration: &str| {
+        let new = json!({ "inventory": "production", "survey": "app/survey", "duration": duration, "reason": "work" });
+        server.post("ruth", "/mutes", &new).json()
+    };
+    mute("1h");
+    shorten_wait(&team);
+    until_checked(&server, 2);
+    assert_eq!(bot.about("not ready"), [Value::Null; 0]);
+    // it ends while no server runs
+    let end: jiff::Timestamp = mute("1s")["mute"]["until"].as_str().expect("a time").parse().expect("a time");
+    drop(server);
+    until("the mute has ended", || jiff::Timestamp::from(SystemClock::default().now()) > end);
+    let _server = team.serve(&[]);
+    bot.message("app/mend is not ready");
+}
+
+#[test]
+fn symptom_in_a_healthy_cluster_must_last() {
+    let (team, _bot, mut pager) = site("watch: { for: 1h }");
+    team.write("runbooks/app/mend.yaml", &MEND.replace("grep -q outage ~/state", "test -e ~/state"));
+    let server = team.serve(&[]);
+    check(&server, "production", "app/mend");
+    assert_eq!(pager.about(""), [Value::Null; 0]);
+    shorten_wait(&team);
+    pager.message("Outage: the symptom of app/mend");
+}
+
+#[test]
+fn symptom_without_a_survey_pages_at_once_and_ends_late() {
+    let (team, _bot, mut pager) = site("watch: { for: 1h }");
+    let symptom = "{ id: is, hosts: web, symptom: { command: 'test -e ~/{{params.file}}' } }";
+    runbook(&team, "app/other", &format!("{symptom}, {QUICK}"));
+    let book = team.read("runbooks/app/other.yaml") + "params: { file: { type: string, default: state } }";
+    team.write("runbooks/app/other.yaml", &book);
+    team.write("production/full", "");
+    let server = team.serve(&[]);
+    let check = |checks| {
+        let new = json!({ "runbooks": ["app/other"], "inventory": "production", "params": { "file": "full" } });
+        server.post("ruth", "/checks", &new).json();
+        until_checked(&server, checks);
+    };
+    check(1);
+    let paged = pager.message("Outage: the symptom of app/other");
+    fs::remove_file(team.path("production/full")).expect("a file");
+    check(2);
+    assert_eq!(pager.about("Resolved"), [Value::Null; 0]);
+    shorten_wait(&team);
+    assert_eq!(pager.message("Resolved: the symptom of app/other")["key"], paged["key"]);
 }
 
 #[test]
@@ -386,6 +478,11 @@ fn incident_has_a_page() {
         for words in ["was without service for", "april approved app/mend: &lt;b&gt;go", "disk-was-full", "<rect"] {
             assert_has(&shown, words);
         }
+        let link = shown.split('"').find(|part| part.starts_with("/incident/report.html")).expect("a download");
+        let [file, refused] = ["vera", "dora"].map(|who| send(&server, who, "GET", &link.replace("&amp;", "&"), ""));
+        assert_has(&file.head, "attachment; filename=\"refloat-incident-2");
+        assert_has(&file.body, "april approved app/mend: &lt;b&gt;go");
+        assert!(refused.status >= 400 && !refused.body.contains("april"), "{refused:?}");
     }
 }
 

@@ -69,7 +69,7 @@ fn failure_ends_everywhere_at_once() {
 
 #[test]
 fn outage_ends_while_its_host_stays_away() {
-    let (mut inbox, team, _silent) = Inbox::with_team("");
+    let (mut inbox, team, _silent) = Inbox::with_team("watch: { for: 0s }\n");
     add_dead_host(&team);
     let symptom = "{ id: down, hosts: web-1, symptom: { command: test -e ~/down } }";
     runbook(&team, "web/fix", &format!("{symptom}, {}", QUICK.replace("hosts: web", "hosts: gone")));

@@ -327,7 +327,8 @@ fn only_the_interrupted_check_is_repeated_and_only_by_a_server_of_its_project() 
 #[test]
 fn a_check_notifies_the_channels_of_the_server() {
     let (_socket, port) = crate::support::closed(0);
-    let team = team(&format!("notify:\n  chat: {{ slack: {{ url: 'http://127.0.0.1:{port}/' }} }}\n"));
+    let team =
+        team(&format!("notify:\n  chat: {{ slack: {{ url: 'http://127.0.0.1:{port}/' }} }}\nwatch: {{ for: 0s }}\n"));
     team.write("runbooks/web/probe.yaml", &format!("{PROBE}titel: not for viewers\n"));
     let server = team.serve(&[]);
     let error = ended(&server, &check(&server, &["web/probe"]))["error"].to_string();

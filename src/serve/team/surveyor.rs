@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::Semaphore;
-use tokio::time::{sleep, timeout};
+use tokio::time::{Instant, sleep, timeout};
 use tokio_util::task::AbortOnDropHandle;
 
 use super::clusters::Cluster;
@@ -79,9 +79,14 @@ impl Surveyor {
 }
 
 async fn keep_listing(app: Arc<App>, inventory: String, entries: Arc<[Entry]>) {
+    let mut failing: Option<Instant> = None;
     loop {
         let listed = list(&app, &inventory, &entries).await;
-        let pause = if listed.is_ok() { LIST_EVERY } else { app.watch().trouble() };
+        failing = listed.is_err().then(|| failing.unwrap_or_else(Instant::now));
+        let (watch, trouble) = (app.watch(), app.watch().trouble());
+        // its alarm is sent only if the failure lasts
+        let again = |since: Instant| watch.after_change(since.elapsed()).map_or(trouble, |soon| soon.min(trouble));
+        let pause = failing.map_or(LIST_EVERY, again);
         let mut listing = app.listings.lock().get(&inventory).cloned().unwrap_or_default();
         listing.error = listed.map(|new| listing.applicable = new).err().map(|problem| clean(&problem));
         app.listings.lock().insert(inventory.clone(), listing);

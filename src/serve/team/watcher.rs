@@ -1,6 +1,6 @@
 //! Keeps the state of each cluster current, and tells the channels of its changes and of alarms.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -12,11 +12,11 @@ use super::surveyor::Surveyor;
 use crate::app::App;
 use crate::caller::Caller;
 use crate::folder::Entry;
-use crate::jobs::SERVER_NOTE;
+use crate::jobs::{JobState, SERVER_NOTE, Work};
 use crate::problem::Problem;
 use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
 use refloat_journal::Reading;
-use refloat_notify::{Hold, Notifier, Requests, Served, ServedInventory, Server, Topic, Warning, Watched};
+use refloat_notify::{Hold, Notifier, Repeat, Requests, Served, ServedInventory, Server, Topic, Warning, Watched};
 use refloat_report::{escape, escape_lines, readiness};
 use refloat_view::diagnoses;
 
@@ -37,12 +37,10 @@ pub struct Watcher {
     published: Option<Served>,
     /// The inventories and surveys of the last checks. An earlier version has stored no readings with them.
     checked: HashSet<(String, String)>,
-    /// The IDs of the clusters that were muted at the last tick.
-    muted: HashSet<String>,
+    /// The inventories and surveys of the clusters that were muted at the last tick, also before a restart.
+    muted: HashSet<(String, String)>,
     /// The time at which each alarm was first seen, by its ID.
     raised: HashMap<String, Instant>,
-    /// The time at which the alarms were first read.
-    first_alarms: Option<Instant>,
 }
 
 impl Watcher {
@@ -54,15 +52,17 @@ impl Watcher {
         let checked = checked
             .filter_map(|(row, found)| Some((app.folder.inventory_name(&row.inventory)?, found.survey.clone())))
             .collect();
+        let inventories = last_note(&app).await?.into_iter().flat_map(|note| note.inventories);
+        let muted =
+            inventories.flat_map(|one| one.muted.into_iter().map(move |survey| (one.name.clone(), survey))).collect();
         let mut watcher = Self {
             app,
             url,
             started: Instant::now(),
             surveyor: Surveyor::default(),
             published: None,
-            muted: HashSet::new(),
+            muted,
             raised: HashMap::new(),
-            first_alarms: None,
             checked,
         };
         if let Some(notifier) = watcher.app.channels.current() {
@@ -115,13 +115,38 @@ impl Watcher {
         let watched: Vec<Watched> = clusters.iter().map(|one| self.watched(one)).collect();
         notifier.observe_clusters(&self.app.journal, &watched).await?;
         for one in &clusters {
+            let key = (one.inventory.clone(), one.survey.clone());
             if one.mute.is_some() {
-                self.muted.insert(one.id.clone());
-            } else if self.muted.remove(&one.id) {
+                self.muted.insert(key);
+            } else if self.muted.remove(&key) {
                 self.app.check_again(one, "unmuted").await?;
             }
         }
-        self.raise_alarms(clusters, is_listed).await
+        self.raise_alarms(clusters, is_listed).await?;
+        self.repeat_checks(&notifier).await
+    }
+
+    /// Queues the checks whose news has yet to last: one job for those with the same inventory and params.
+    async fn repeat_checks(&self, notifier: &Notifier) -> Result<(), Problem> {
+        let App { journal, folder, jobs, .. } = &*self.app;
+        let entries = folder.runbooks().await?;
+        for inventory in folder.inventories().keys() {
+            let mut calls: BTreeMap<_, Vec<String>> = BTreeMap::new();
+            for Repeat { runbook, params } in
+                notifier.due_checks(journal, inventory, self.app.watch().lasting()).await?
+            {
+                if entries.iter().any(|entry| entry.name == runbook) {
+                    calls.entry(params).or_default().push(runbook);
+                }
+            }
+            for (params, runbooks) in calls {
+                let work = Work::Check { runbooks, inventory: inventory.clone(), params: params.into_iter().collect() };
+                if jobs.open().await?.iter().all(|job| job.work != work || job.state != JobState::Queued) {
+                    jobs.submit(work, "refloat serve").await?;
+                }
+            }
+        }
+        Ok(())
     }
 
     /// A cluster without a reading keeps its alerts as they are.
@@ -146,15 +171,9 @@ impl Watcher {
         let since = |one: &Alarm| (one.id.clone(), self.raised.get(&one.id).copied().unwrap_or_else(Instant::now));
         self.raised = alarms.iter().map(since).collect();
         for (kind, group) in AlarmKind::ALL {
-            let lasting = match kind {
-                // a channel gets a second try
-                AlarmKind::Channel => 2 * app.watch().lasting(),
-                AlarmKind::Alert => app.watch().lasting(),
-                _ => Duration::ZERO,
-            };
+            // a channel gets a second try
+            let lasting = app.watch().lasting() * if kind == AlarmKind::Channel { 2 } else { 1 };
             let topic = match kind {
-                // an alarm from before the start would be resolved, and sent again
-                _ if self.first_alarms.get_or_insert_with(Instant::now).elapsed() < lasting => continue,
                 AlarmKind::Channel | AlarmKind::Alert => None,
                 AlarmKind::Inventory if is_listed => Some(Topic::Invalid),
                 AlarmKind::Unchecked if has_caught_up => Some(Topic::Invalid),
@@ -167,15 +186,15 @@ impl Watcher {
                 about: about.clone(),
                 subject: escape(subject),
                 text: format!("{}\n\nThe board: {}/", escape_lines(text).join("\n"), self.url),
+                is_pending: self.raised[id].elapsed() < lasting,
             };
-            let own = alarms.iter().filter(|one| one.kind == kind && self.raised[&one.id].elapsed() >= lasting);
-            let warnings = own.map(warning).collect();
+            let warnings = alarms.iter().filter(|one| one.kind == kind).map(warning).collect();
             app.channels.hold(&app.journal, &format!("{group} alarms"), warnings).await?;
         }
         Ok(())
     }
 
-    /// Tells checks which clusters this server reports on.
+    /// Tells checks which clusters this server reports on, and which checks it repeats.
     async fn publish(&mut self, notifier: &Notifier, clusters: &[Cluster]) -> Result<(), Problem> {
         let App { journal, folder, jobs, .. } = &*self.app;
         let entries = folder.runbooks().await?;
@@ -188,7 +207,10 @@ impl Watcher {
             ServedInventory { name: name.clone(), sources: folder.recorded_as(name), surveys, muted, recoveries }
         };
         let (at, inventories) = (SystemClock::default().now(), folder.inventories().keys().map(inventory).collect());
-        let now = Served { at, file: notifier.context.file.clone(), url: self.url.clone(), inventories };
+        let runbooks = entries.iter().map(|entry| entry.name.clone()).collect();
+        let lasting = self.app.watch().lasting();
+        let now =
+            Served { at, file: notifier.context.file.clone(), url: self.url.clone(), inventories, runbooks, lasting };
         if self
             .published
             .clone()
@@ -196,12 +218,15 @@ impl Watcher {
         {
             return Ok(());
         }
-        let kind = jobs.kind(SERVER_NOTE);
-        let before: Option<Served> =
-            journal.get(&kind, "last").await?.and_then(|json| serde_json::from_value(json).ok());
-        notifier.publish(journal, &now, before.as_ref()).await?;
-        journal.put(&kind, "last", &serde_json::json!(now)).await?;
+        notifier.publish(journal, &now, last_note(&self.app).await?.as_ref()).await?;
+        journal.put(&jobs.kind(SERVER_NOTE), "last", &serde_json::json!(now)).await?;
         self.published = Some(now);
         Ok(())
     }
+}
+
+/// The note that a server of this project has last published.
+async fn last_note(app: &App) -> Result<Option<Served>, Problem> {
+    let stored = app.journal.get(&app.jobs.kind(SERVER_NOTE), "last").await?;
+    Ok(stored.and_then(|json| serde_json::from_value(json).ok()))
 }
