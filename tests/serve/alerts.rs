@@ -114,6 +114,7 @@ fn alert_leads_to_its_host_and_a_run() {
     // the run has overtaken the findings
     inbox.message("symptom absent");
     assert_eq!(inbox.about("Alert Full").len(), 2);
+    assert!(read.contains("then comes to") && !page(&server, "vera", &path).contains("then comes to"));
 
     post(&server, "chris", "resolved", &alerts).json();
     assert!(firing(&server).is_empty());

@@ -60,7 +60,7 @@ pub fn message(group: &[&RunbookAlert], url: &str, now: Timestamp) -> Message {
         let counts: Vec<String> = counts.iter().map(|(words, number)| format!("{words} ({number})")).collect();
         format!("{} for {} on {}: {}", count(group.len(), "alert"), first.runbook, first.inventory, counts.join(", "))
     };
-    let mut lines = vec![format!("The runbook is {}. Nothing was changed.", first.runbook), String::new()];
+    let mut lines = vec![format!("The runbook is {}. Its looks only read.", first.runbook), String::new()];
     lines.extend(group.iter().take(LINKED).map(|alert| {
         let looked = alert.looked.unwrap_or(now).strftime("%Y-%m-%d %H:%M UTC");
         format!("{}, {} at {looked}: {url}{}", title(alert), alert.outcome().1, alert_path(&alert.id))

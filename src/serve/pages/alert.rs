@@ -16,9 +16,10 @@ use crate::caller::{Caller, Role};
 use crate::jobs::now;
 use crate::problem::Problem;
 use crate::team::AlertDetails;
-use refloat_base::words::count;
+use refloat_base::words::{count, shorten};
 use refloat_journal::Listed;
 use refloat_report::html::{badge, pairs, section, shown, text, tone};
+use refloat_runbook::ALERT_NAME;
 use refloat_view::{AlertFindings, AlertVerdict, Named, PARAM_FIELD};
 
 /// The most alerts on the board.
@@ -59,7 +60,7 @@ fn rows(all: &[RunbookAlert], now: Timestamp) -> Markup {
             tr data-key=(alert.id) {
                 th scope="row" {
                     a href=(alert_path(&alert.id)) { (text(&alert.title())) } (inventory(alert))
-                    p.meta { (text(&alert.runbook)) }
+                    p.meta { (text(&alert.runbook)) @if alert.params.is_none() { (text(&label_values(alert))) } }
                 }
                 td.whole {
                     (badge(mark, words))
@@ -70,6 +71,13 @@ fn rows(all: &[RunbookAlert], now: Timestamp) -> Markup {
         }
     };
     html! { @if !all.is_empty() { (table("alerts", &["Alert", "Last look", "First received"], &rows)) } }
+}
+
+/// Tells apart the alerts that have no params yet.
+fn label_values(alert: &RunbookAlert) -> String {
+    let values =
+        alert.labels.iter().filter(|(name, _)| *name != ALERT_NAME).flat_map(|(_, value)| [" · ", value.as_str()]);
+    shorten(&values.collect::<String>(), 120)
 }
 
 fn inventory(alert: &RunbookAlert) -> Markup {
@@ -152,16 +160,21 @@ fn verdict(alert: &RunbookAlert, findings: Option<&AlertFindings>, now: Timestam
         div.banner.(tone(mark)) role="status" {
             h2 { (badge(mark, &format!("{}{rest}", first.to_uppercase()))) }
             @if let Some(reason) = findings.and_then(|found| found.reason.as_ref()) { p.lines { (text(reason)) } }
-            @for said in findings.iter().flat_map(|found| &found.said) { p.lines { (prose(said)) } }
+            @for said in findings.iter().filter(|found| goes_on(found)).flat_map(|found| &found.said) { p.lines { (prose(said)) } }
             @if let Some((looked, verdict)) = alert.looked.zip(alert.verdict) {
                 p.meta {
-                    "As of " (age(looked, now)) ". "
-                    @if verdict.has_params() { "Nothing was changed." } @else { "Nothing has run." }
+                    "Last look: " (age(looked, now)) ". "
+                    @if verdict.has_params() { "A look only reads." } @else { "Nothing has run." }
                     @if alert.queued.is_some() { " A new look is queued." }
                 }
             }
         }
     }
+}
+
+/// Whether a run would pass the symptom. If not, the advice of later steps does not hold.
+fn goes_on(findings: &AlertFindings) -> bool {
+    findings.verdict != AlertVerdict::Absent
 }
 
 /// The way to a run. Its form holds the params and the reason, so the plan is one click away.
@@ -172,13 +185,12 @@ fn next(details: &AlertDetails, findings: &AlertFindings, runs: &[Listed], calle
     fields.extend(params);
     let form =
         address(&runbook_path(&alert.runbook), fields.iter().map(|(name, value)| (name.as_str(), value.as_str())));
-    let has_more = alert.params.is_some() && findings.next.is_some();
-    let is_advised = alert.is_firing() && findings.verdict != AlertVerdict::Absent;
+    let next = findings.next.as_ref().filter(|_| goes_on(findings));
     html! {
         div.advice {
             div {
                 p { b { (text(findings.title.as_deref().unwrap_or(&alert.runbook))) } }
-                @if let Some(step) = &findings.next { p.meta { "A run looks again, and goes on with: " (text(step)) } }
+                @if let Some(step) = next { p.meta { "A run looks again, and then comes to: " code { (text(step)) } } }
             }
             @if let Some(run) = runs.iter().find(|run| run.state == Listed::RUNNING) {
                 a.button href={ "/runs/" (run.run) } { (text(&alert.runbook)) " is running" }
@@ -189,7 +201,7 @@ fn next(details: &AlertDetails, findings: &AlertFindings, runs: &[Listed], calle
                     (hidden("runbook", &alert.runbook))
                     @for (name, value) in &fields { (hidden(name, value)) }
                     div.actions {
-                        button.primary[has_more && is_advised] { "Show the plan" }
+                        button.primary[alert.is_firing() && next.is_some()] { "Show the plan" }
                         a.button href={ (form) "#start" } { "Change the params" }
                     }
                 }))
