@@ -6,8 +6,9 @@ use std::sync::Arc;
 use tokio_util::sync::CancellationToken;
 
 use super::channels::Channels;
-use super::folder::Folder;
+use super::folder::{Entry, Folder};
 use super::jobs::Jobs;
+use super::offer::{in_one_line, restriction};
 use super::reload::LiveSettings;
 use refloat_base::sync::Mutex;
 use refloat_journal::Journal;
@@ -33,6 +34,8 @@ pub struct App {
 #[derive(Clone, Debug, Default)]
 pub struct Listing {
     pub applicable: Applicable,
+    /// The gaps between the settings and the inventory.
+    pub warnings: Vec<String>,
     /// Why it cannot be read now.
     pub error: Option<String>,
 }
@@ -46,6 +49,14 @@ impl App {
     /// Whether a runbook is known not to apply to an inventory.
     pub fn is_left_out(&self, runbook: &String, inventory: &str) -> bool {
         self.listings.lock().get(inventory).is_some_and(|listing| listing.applicable.left_out.contains(runbook))
+    }
+
+    /// The warnings that `refloat validate` has about the runbooks that this server offers.
+    pub fn offer_warnings(&self, entries: &[Entry]) -> Vec<String> {
+        let restricted = restriction::summary(&self.settings.current(), entries, &self.folder.systems());
+        let (inventories, listings) = (self.folder.inventories(), self.listings.lock());
+        let others = inventories.keys().filter_map(|name| listings.get(name)).flat_map(|one| one.warnings.clone());
+        restricted.iter().map(in_one_line).chain(others).collect()
     }
 
     pub fn shortage(&self) -> Option<Shortage> {

@@ -61,7 +61,10 @@ impl Required {
             _ => None,
         });
         let mut all = used.chain([book]).map(|book| area(&book.name.value));
-        let applies = self.areas.as_ref().is_none_or(|areas| all.any(|area| areas.iter().any(|one| one == area)));
-        applies.then_some(self.at_least)
+        all.any(|area| self.covers(area)).then_some(self.at_least)
+    }
+
+    pub fn covers(&self, area: &str) -> bool {
+        self.areas.as_ref().is_none_or(|areas| areas.iter().any(|one| one == area))
     }
 }

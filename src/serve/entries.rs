@@ -1,20 +1,21 @@
 //! The runbooks of a server, as their files are now. A runbook is read again only if one of its files has changed.
 
+use std::collections::BTreeSet;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
-use std::sync::LazyLock;
 use std::time::Duration;
 
 use tokio::time::Instant;
 
+use super::offer::RunbookChoice;
 use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::diag::{Diagnostics, Severity};
 use refloat_base::digest::Digest;
 use refloat_base::health::area;
 use refloat_base::span::Sources;
-use refloat_project::{self as project, FileKind, Listed};
+use refloat_project::{self as project, Listed};
 use refloat_runbook::{AlertRule, Risk};
-use refloat_text::{self as text, built_in};
+use refloat_text::built_in;
 
 /// A runbook is reread after this time anyway: a new template may have replaced a built-in one.
 const TRUSTED: Duration = Duration::from_mins(1);
@@ -30,7 +31,10 @@ pub struct Entry {
     pub surveys: Vec<String>,
     /// The alerts that it is for.
     pub alert: Option<AlertRule>,
-    pub is_read_only: bool,
+    /// None if its head cannot be read.
+    pub risk: Option<Risk>,
+    /// Whether it is built in, and has joined the project's own runbooks although the settings do not name it.
+    pub is_beside_own: bool,
     /// Whether a check needs a param that `rehearse` does not set.
     pub lacks_param: bool,
     /// The revision of its files; none until they were read.
@@ -51,11 +55,17 @@ impl Entry {
             owner: book.and_then(|book| book.owner.clone()),
             surveys: book.iter().flat_map(|book| &book.diagnose).map(|one| one.survey.value.clone()).collect(),
             alert: book.and_then(|book| book.alert.clone()),
-            is_read_only: book.is_some_and(|book| book.risk.value == Risk::ReadOnly),
+            risk: book.map(|book| book.risk.value),
+            is_beside_own: false,
             lacks_param,
             revision: None,
             error: None,
         }
+    }
+
+    /// Whether the server starts it only under a rule of `approvals`.
+    pub fn needs_rule(&self) -> bool {
+        self.is_beside_own && self.risk == Some(Risk::Destructive)
     }
 
     pub fn diagnoses(&self) -> bool {
@@ -75,31 +85,17 @@ impl Entry {
     }
 }
 
-/// The named runbooks by name, without their revisions and errors.
-pub fn entries(named: &[PathBuf]) -> Vec<Entry> {
-    by_name(files(named).iter().map(|file| Entry::of(file)).collect())
+/// The runbooks for inventories with these systems, by name, without their revisions and errors.
+pub fn entries(choice: &RunbookChoice, systems: &BTreeSet<String>) -> Vec<Entry> {
+    let (files, is_beside_own) = choice.files(systems);
+    arranged(files.iter().map(|file| Entry::of(file)).collect(), is_beside_own)
 }
 
-/// By default those of the libraries and of the folder `runbooks`, or if that has none, the built-in ones but for the examples.
-fn files(named: &[PathBuf]) -> Vec<PathBuf> {
-    static BUILT_IN: LazyLock<Vec<PathBuf>> =
-        LazyLock::new(|| project::built_in_files().filter(|file| !project::is_example(file)).collect());
-    let files = project::files_of(FileKind::Runbook, named, &Diagnostics::new());
-    if named.is_empty() && !project::has_own_runbooks() {
-        let taken: Vec<String> = files.iter().map(|file| project::runbook_name(file)).collect();
-        let free = BUILT_IN.iter().filter(|file| taken.is_empty() || !taken.contains(&project::runbook_name(file)));
-        return free.cloned().chain(files).collect();
+/// Sorts the runbooks by name, and marks the built-in ones that nobody has asked for.
+fn arranged(mut all: Vec<Entry>, is_beside_own: bool) -> Vec<Entry> {
+    for entry in &mut all {
+        entry.is_beside_own = is_beside_own && built_in::is_below(&entry.file);
     }
-    files.iter().flat_map(|file| of_area(file).unwrap_or_else(|| vec![project::find(file, ".yaml")])).collect()
-}
-
-/// The runbooks of an area, such as `consul`. A file, folder or runbook of that name comes first.
-pub(super) fn of_area(named: &Path) -> Option<Vec<PathBuf>> {
-    let is_free = !named.exists() && !text::is_file(&project::find(named, ".yaml"));
-    Some(project::area_files(named.to_str().filter(|_| is_free)?)).filter(|files| !files.is_empty())
-}
-
-fn by_name(mut all: Vec<Entry>) -> Vec<Entry> {
     all.sort_by(|one, other| (&one.name, &one.file).cmp(&(&other.name, &other.file)));
     all.dedup_by(|one, other| one.file == other.file);
     all
@@ -114,16 +110,18 @@ pub(super) struct Shelf {
 }
 
 impl Shelf {
-    /// The named runbooks by name.
-    pub fn read(&mut self, named: &[PathBuf]) -> Vec<Entry> {
-        let (mut before, listing) = (std::mem::take(&mut self.loaded), project::files(named, &Diagnostics::new()));
+    /// The runbooks for inventories with these systems, by name.
+    pub fn read(&mut self, choice: &RunbookChoice, systems: &BTreeSet<String>) -> Vec<Entry> {
+        let (mut before, listing) =
+            (std::mem::take(&mut self.loaded), project::files(&choice.named, &Diagnostics::new()));
         before.retain(|_| listing == self.listing);
         self.listing = listing;
-        for file in files(named) {
+        let (files, is_beside_own) = choice.files(systems);
+        for file in files {
             let known = before.iter().position(|one| one.entry.file == file).map(|at| before.swap_remove(at));
             self.loaded.push(known.filter(Loaded::is_current).unwrap_or_else(|| Loaded::read(&file)));
         }
-        by_name(self.loaded.iter().map(|one| one.entry.clone()).collect())
+        arranged(self.loaded.iter().map(|one| one.entry.clone()).collect(), is_beside_own)
     }
 }
 

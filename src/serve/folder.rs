@@ -1,14 +1,16 @@
 //! The runbooks and inventories that a server offers. Requests name them, and never a file.
 
-use std::collections::{HashMap, HashSet};
-use std::path::{Path, PathBuf};
+use std::collections::{BTreeSet, HashMap, HashSet};
+use std::path::Path;
 use std::sync::Arc;
 
 use indexmap::IndexMap;
 use serde_json::json;
+use tokio::sync::watch;
 
 use super::entries::Shelf;
 pub use super::entries::{Entry, entries};
+use super::offer::{InventorySystems, RunbookChoice};
 use super::problem::Problem;
 use super::release::ReleaseLink;
 use refloat_base::health::area;
@@ -24,8 +26,9 @@ pub type Inventories = IndexMap<String, Vec<String>>;
 pub struct Folder {
     pub link: ReleaseLink,
     inventories: Mutex<Arc<Inventories>>,
-    /// Files, folders and names; none for the default.
-    named: Mutex<Vec<PathBuf>>,
+    choice: Mutex<RunbookChoice>,
+    /// By the name of each inventory that was tried.
+    systems: watch::Sender<HashMap<String, InventorySystems>>,
     /// The name that each list of sources has had: in this release and earlier ones, with and without the link.
     names: Mutex<HashMap<Vec<String>, String>>,
     /// The names of the runbooks that the project has or had, and whether the journal knows each.
@@ -35,15 +38,51 @@ pub struct Folder {
 }
 
 impl Folder {
-    pub fn new(link: ReleaseLink, inventories: Inventories, named: Vec<PathBuf>) -> Self {
-        let (inventories, named) = (Mutex::new(Arc::new(inventories)), Mutex::new(named));
-        Self { link, inventories, named, names: Mutex::default(), offered: Mutex::default(), shelf: Arc::default() }
+    pub fn new(link: ReleaseLink, inventories: Inventories, choice: RunbookChoice) -> Self {
+        Self {
+            link,
+            inventories: Mutex::new(Arc::new(inventories)),
+            choice: Mutex::new(choice),
+            systems: watch::Sender::default(),
+            names: Mutex::default(),
+            offered: Mutex::default(),
+            shelf: Arc::default(),
+        }
     }
 
     /// Offers other inventories and runbooks from now on.
-    pub fn offer(&self, inventories: Inventories, named: Vec<PathBuf>) {
+    pub fn offer(&self, inventories: Inventories, choice: RunbookChoice) {
         *self.inventories.lock() = Arc::new(inventories);
-        *self.named.lock() = named;
+        *self.choice.lock() = choice;
+    }
+
+    /// Notes the systems of an inventory. Only a complete list takes one away.
+    pub fn note_systems(&self, inventory: &str, found: InventorySystems) {
+        self.systems.send_modify(|all| match all.get_mut(inventory) {
+            Some(known) if !found.is_complete => known.add(found),
+            _ => drop(all.insert(inventory.to_owned(), found)),
+        });
+    }
+
+    /// The systems of each inventory that was tried.
+    pub fn systems(&self) -> Vec<(String, InventorySystems)> {
+        let (inventories, all) = (self.inventories(), self.systems.borrow());
+        inventories.keys().filter_map(|name| Some((name.clone(), all.get(name)?.clone()))).collect()
+    }
+
+    /// Waits until each inventory was tried, if that decides which runbooks are offered.
+    pub async fn await_systems(&self) {
+        let choice = self.choice.lock().clone();
+        if blocking(move || choice.is_beside_own()).await.unwrap_or_default() {
+            let is_tried = |all: &HashMap<_, _>| self.inventories().keys().all(|name| all.contains_key(name));
+            let _ = self.systems.subscribe().wait_for(is_tried).await;
+        }
+    }
+
+    /// Whether a runbook is for an inventory. One that is beside the project's own needs its system there.
+    pub fn is_for(&self, entry: &Entry, inventory: &str) -> bool {
+        let has_system = |systems: &InventorySystems| systems.present.contains(area(&entry.name));
+        !entry.is_beside_own || self.systems.borrow().get(inventory).is_some_and(has_system)
     }
 
     /// Follows the release link, if it has moved.
@@ -55,10 +94,15 @@ impl Folder {
     /// The runbooks as their files are now, by name.
     pub async fn runbooks(&self) -> Result<Arc<[Entry]>, Problem> {
         let mut shelf = Arc::clone(&self.shelf).lock_owned().await;
-        let (link, named) = (self.link.clone(), self.named.lock().clone());
+        let (link, choice) = (self.link.clone(), self.choice.lock().clone());
+        let systems: BTreeSet<String> = self.systems().iter().flat_map(|(_, systems)| systems.possible()).collect();
         let read = blocking(move || {
             link.enter();
-            shelf.read(&named).into_iter().map(|entry| Entry { file: link.name(&entry.file), ..entry }).collect()
+            shelf
+                .read(&choice, &systems)
+                .into_iter()
+                .map(|entry| Entry { file: link.name(&entry.file), ..entry })
+                .collect()
         });
         let all: Arc<[Entry]> = read.await?;
         let mut offered = self.offered.lock();

@@ -40,6 +40,11 @@ pub async fn load(journal: &Journal, folder: &Folder, now: Timestamp) -> Result<
         for (((name, sources), recorded), inventory) in inventories.iter().zip(&recorded).zip(&revisions) {
             let rows = recorded.iter().filter_map(|sources| known.get(&(&entry.name, sources)).copied());
             let last = rows.max_by_key(|row| row.checked);
+            // a check that was told its servers shows that the system is there
+            let has_run = last.is_some_and(|row| matches!(row.state, Readiness::Ready | Readiness::NotReady));
+            if !has_run && !folder.is_for(entry, name) {
+                continue;
+            }
             let then = last.and_then(|row| checked.get(&(row.runbook.clone(), row.inventory.clone())));
             let present = entry.revision.map(|runbook| Revision { runbook, inventory: *inventory });
             let changed = then.zip(present).is_some_and(|(then, present)| *then != present);

@@ -19,6 +19,7 @@ mod files;
 pub mod folder;
 pub mod jobs;
 mod last_checks;
+pub mod offer;
 mod pages;
 pub mod problem;
 pub mod release;

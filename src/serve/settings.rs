@@ -1,6 +1,6 @@
 //! Reads and validates `serve.yaml`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use indexmap::IndexMap;
@@ -10,13 +10,15 @@ use serde::Deserialize;
 use super::access::settings::{Limits, Names, Oidc, Rule, Tls, Token, User};
 use super::access::validate::validate;
 use super::approval_rule::{ApprovalRule, Required};
-use super::entries::{Entry, of_area};
+use super::entries::{Entry, entries};
 use super::jobs::JobSettings;
 use super::jobs::schedule::ScheduleSettings;
+use super::offer::RunbookChoice;
 use super::retention::Retention;
 use super::watch::WatchSettings;
 use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::digest::Digest;
+use refloat_base::health::area;
 use refloat_base::span::Sources;
 use refloat_notify as notify;
 use refloat_project as project;
@@ -48,7 +50,7 @@ pub struct Settings {
     pub limits: Option<Limits>,
     /// Inventories by name, each with sources as `-i` takes them.
     pub inventories: Option<IndexMap<String, OneOrMany<String>>>,
-    /// Runbook files, folders, names and areas; by default the folder `runbooks`.
+    /// Runbook files, folders, names and areas; by default the folder `runbooks`, and the built-in ones that apply.
     pub runbooks: Option<Vec<Sp<String>>>,
     /// Checks and drills at fixed times, by name.
     pub schedules: Option<IndexMap<String, ScheduleSettings>>,
@@ -63,6 +65,9 @@ pub struct Settings {
     /// A digest of each key's value, to detect changes.
     #[serde(skip)]
     pub written: BTreeMap<String, Digest>,
+    /// Whether healthy clusters are watched, and the file does not allow one to lack a recovery.
+    #[serde(skip)]
+    pub watches_all: bool,
 }
 
 impl Settings {
@@ -73,7 +78,9 @@ impl Settings {
         notify::hide_secrets(file, sources);
         let tree = tree?;
         let written = tree.entries().iter().map(|(key, value)| (key.value.clone(), digest(value))).collect();
-        let settings = Self { written, ..text::decode(&tree, diags)? };
+        let mut settings = Self { written, ..text::decode(&tree, diags)? };
+        let healthy = settings.watch.and_then(|watch| watch.healthy);
+        settings.watches_all = healthy.is_some_and(|time| !diags.allows("no-recovery", Some(time.span)));
         validate(&settings, diags);
         settings.notify.as_ref().inspect(|notify| notify.validate(diags));
         settings.notify.as_ref().inspect(|notify| notify.validate_inventories(&settings.inventory_names(), diags));
@@ -89,8 +96,7 @@ impl Settings {
     /// a server goes on with it.
     pub fn validate_names(&self, runbooks: &[Entry], diags: &Diagnostics) {
         for named in self.runbooks.iter().flatten() {
-            let found = project::find(named.value.as_ref(), ".yaml");
-            if !found.is_dir() && !text::is_file(&found) && of_area(named.value.as_ref()).is_none() {
+            if !RunbookChoice::can_find(named.value.as_ref()) {
                 let error = Diagnostic::error("no-runbook", named.span, format!("no runbook `{}`", named.value));
                 diags.push(error.help("list them with `refloat runbooks`"));
             }
@@ -129,9 +135,17 @@ impl Settings {
         self.areas().find(|area| error.span == Some(area.span)).map(|area| area.value.as_str())
     }
 
-    /// The paths listed under `runbooks`.
-    pub fn runbook_paths(&self) -> Vec<PathBuf> {
-        self.runbooks.iter().flatten().map(|named| PathBuf::from(&named.value)).collect()
+    pub fn runbook_choice(&self) -> RunbookChoice {
+        let scheduled = self.schedules.iter().flat_map(IndexMap::values).flat_map(ScheduleSettings::runbooks).map(area);
+        RunbookChoice {
+            named: self.runbooks.iter().flatten().map(|named| PathBuf::from(&named.value)).collect(),
+            areas: self.areas().map(|named| named.value.as_str()).chain(scheduled).map(str::to_owned).collect(),
+        }
+    }
+
+    /// The runbooks that are offered whatever the inventories have, without their revisions and errors.
+    pub fn entries(&self) -> Vec<Entry> {
+        entries(&self.runbook_choice(), &BTreeSet::new())
     }
 
     pub fn schema() -> serde_json::Value {

@@ -20,7 +20,7 @@ pub struct WatchSettings {
     /// Time between surveys of a cluster with trouble, an alert, a duty or a run; by default 1m.
     trouble: Option<Sp<Dur>>,
     /// Time between surveys of the other clusters; by default only checks read them.
-    healthy: Option<Sp<Dur>>,
+    pub(crate) healthy: Option<Sp<Dur>>,
     /// Time that a worse state, a failed check, an alarm or the end of an outage must last before channels hear of it; by default 1m, at most 1h.
     #[serde(rename = "for")]
     lasting: Option<Sp<Dur>>,

@@ -140,6 +140,7 @@ fn board_lists_runs_until_they_are_settled() {
     );
     runbook(&team, "web/halfway", &format!("{QUICK}, {ASKS}"));
     let server = team.serve(&[]);
+    assert!(page(&server, "vera", "/").contains("Nothing was checked yet"));
     check(&server, "db/health");
     assert!(page(&server, "vera", "/").contains("All clear"));
 
@@ -172,6 +173,41 @@ fn board_lists_runs_until_they_are_settled() {
     assert_eq!(idle(&server)["duties"][0]["run"]["duties"][0]["host"], "gone");
     let shown = page(&server, "ruth", "/");
     assert!(shown.contains(&format!("/runs/{owes}#duties")) && !shown.contains("All clear"), "{shown}");
+}
+
+#[test]
+fn pending_fence_has_one_button() {
+    let team = Team::new("watch: { healthy: 1s }\n");
+    diagnosis::write_runbooks(&team);
+    // the survey does not ask it, and so takes it for reachable
+    team.write(
+        "inventory.yaml",
+        &format!("{}  gone: {{ connect: {{ via: exec, command: ['false'] }} }}\n", team.read("inventory.yaml")),
+    );
+    let later = "{ id: fence, hosts: gone, reach: later, run: 'true', undo: none }";
+    runbook(&team, "web/owes", &format!("{QUICK}, {later}"));
+    let fence = team.read("runbooks/web/force.yaml").replace("web/force", "web/fence-returned");
+    let fence = fence.replace("outage\"'", "degraded\"'").replace(", discard: false, note: null", "");
+    team.write("runbooks/web/fence-returned.yaml", &fence);
+    let server = team.serve(&[]);
+    let run = server.start_run("ruth", "web/owes");
+    idle(&server);
+
+    let buttons = |lost: &[&str]| {
+        let found =
+            json!({ "state": "degraded", "summary": "Unfenced.", "hosts": [{ "server": "gone" }], "lost": lost });
+        diagnosis::found(&team, &found);
+        server.wait_for("/board", |board| {
+            board["findings"][0]["found"]["recoveries"][0]["params"]["lost"] == lost.join(",")
+        });
+        ["/", "/cluster?inventory=default&survey=web/survey"].map(|path| {
+            let shown = page(&server, "ruth", path);
+            [&format!("/runs/{run}#duties"), " the duties</a>", "Start web/fence-returned"]
+                .map(|it| shown.matches(it).count())
+        })
+    };
+    assert_eq!(buttons(&["gone"]), [[1, 1, 0]; 2]);
+    assert_eq!(buttons(&["gone", "web-2"]), [[1, 1, 1]; 2], "no duty fences web-2");
 }
 
 #[test]

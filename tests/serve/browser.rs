@@ -41,6 +41,12 @@ fn hostile_texts_stay_text_on_every_page() {
 
 #[test]
 #[ignore = "needs a browser"]
+fn restricted_runbook_shows_the_line_to_add() {
+    play("restricted");
+}
+
+#[test]
+#[ignore = "needs a browser"]
 fn trouble_among_twenty_clusters_is_on_the_first_screen() {
     play("clusters");
     publish("clusters.png");

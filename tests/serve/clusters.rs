@@ -398,6 +398,9 @@ fn alert_that_fits_nothing_is_an_alarm() {
     let (team, _bot, mut pager) = site("watch: { for: 0s, healthy: 1h }");
     let server = team.serve(&[]);
     let is_clear = || page(&server, "vera", "/").contains("All clear");
+    for inventory in ["production", "staging"] {
+        check(&server, inventory, "app/mend");
+    }
     until("all is clear", is_clear);
     alert(&server, "firing", "prod").refused(404, "production");
     assert!(!is_clear());
@@ -406,6 +409,19 @@ fn alert_that_fits_nothing_is_an_alarm() {
     alert(&server, "resolved", "prod").refused(404, "production");
     pager.message("Resolved: The alert Few");
     assert!(is_clear());
+}
+
+#[test]
+fn reading_of_a_cluster_is_no_check() {
+    let (team, ..) = site("watch: { healthy: 1h }");
+    let server = team.serve(&[]);
+    server.wait_for("/board", |board| [0, 1].iter().all(|at| board["clusters"][at]["found"]["state"] == "healthy"));
+    let says = || ["Nothing was checked yet", "All clear"].map(|words| page(&server, "vera", "/").contains(words));
+    assert_eq!(says(), [true, false]);
+    check(&server, "production", "app/mend");
+    assert_eq!(says(), [false, false]);
+    check(&server, "staging", "app/mend");
+    until("all is clear", || says() == [false, true]);
 }
 
 #[test]

@@ -249,7 +249,8 @@ fn a_run_that_a_person_has_resumed_stays_theirs() {
 
 #[test]
 fn a_plan_that_changes_after_the_request_is_refused() {
-    let team = team("");
+    // so that the server does not ask the inventory for its systems
+    let team = team("runbooks: [ runbooks ]");
     // no cache at first; the third answer, which is for the run, has another address
     let program = r#"#!/bin/sh
 [ "$1" = --list ] || exit 1

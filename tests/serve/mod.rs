@@ -16,6 +16,7 @@ mod libraries;
 mod logs;
 mod markdown;
 mod notices;
+mod offer;
 mod pages;
 pub mod processes;
 mod remote;

@@ -21,7 +21,6 @@ use refloat_journal::{Filter, Journal, JournalError, Listed};
 use refloat_notify::{Config, Context, Delivery, Message, Notifier, Run, Status};
 use refloat_project::{self as project, FileKind};
 use refloat_report::escape;
-use refloat_serve::folder;
 use refloat_text::OneOrMany;
 
 #[derive(Args, Debug)]
@@ -66,7 +65,7 @@ pub fn context(file: PathBuf) -> Context {
 pub fn read(file: &Path, sources: &mut Sources, diags: &Diagnostics) -> Option<Config> {
     if FileKind::of(file) == FileKind::Server {
         let settings = refloat_serve::settings::Settings::read(file, sources, diags)?;
-        settings.validate_names(&folder::entries(&settings.runbook_paths()), diags);
+        settings.validate_names(&settings.entries(), diags);
         return Some(Config {
             inventory: OneOrMany::default(),
             libraries: OneOrMany::default(),

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use clap::Args;
 
 use super::notify;
+use super::serve::{ServerWarnings, usual_inventory};
 use crate::args::{Common, Output, load};
 use crate::ui::{help_text, print};
 use refloat_base::codes::CODES;
@@ -18,6 +19,7 @@ use refloat_lab::drill::{Stage, load_drill};
 use refloat_lab::test::load_test;
 use refloat_plan::unsupported;
 use refloat_project::{self as project, FileKind, SurveyCheck};
+use refloat_report::escape;
 use refloat_runbook::{Runbook, check_part};
 
 #[derive(Args, Debug)]
@@ -40,9 +42,8 @@ pub fn run(args: &ValidateArgs, common: &Common) -> Exit {
     }
     let (mut sources, diags) = (Sources::default(), Diagnostics::new());
     let inventory = load::inventory(&args.inventory, Refresh::Never, &mut sources, &diags);
-    let mut files = project::files(&args.files, &diags);
-    files.extend(project::config().into_iter().chain(project::server_settings()).filter(|_| args.files.is_empty()));
-    let mut surveys = SurveyCheck::default();
+    let files = files(args, &diags);
+    let (mut surveys, mut unread) = (SurveyCheck::default(), Vec::new());
     for file in &files {
         match FileKind::of(file) {
             FileKind::Part => {
@@ -62,7 +63,12 @@ pub fn run(args: &ValidateArgs, common: &Common) -> Exit {
                 project::check_hooks(file, &mut sources, &diags);
                 project::check_libraries(&diags);
             }
-            FileKind::Server => drop(notify::read(file, &mut sources, &diags)),
+            FileKind::Server => {
+                notify::read(file, &mut sources, &diags);
+                let warnings = ServerWarnings::of(file, &args.inventory, &mut sources);
+                warnings.found.into_iter().for_each(|warning| diags.push(warning));
+                unread.extend(warnings.unread);
+            }
             FileKind::Inventory => {
                 load::inventory(std::slice::from_ref(file), Refresh::Never, &mut sources, &diags);
             }
@@ -87,8 +93,29 @@ pub fn run(args: &ValidateArgs, common: &Common) -> Exit {
         if args.inventory.is_empty() && files.iter().any(|file| FileKind::of(file) == FileKind::Runbook) {
             outln!("Host and group names were not checked: add -i INVENTORY");
         }
+        for name in &unread {
+            outln!(
+                "The server's runbooks were not compared with the inventory {}, which cannot be read here",
+                escape(name)
+            );
+        }
     }
     exit
+}
+
+/// The named files, or else those of the project. One that uses only built-in runbooks has its settings and its inventory.
+fn files(args: &ValidateArgs, diags: &Diagnostics) -> Vec<PathBuf> {
+    if !args.files.is_empty() {
+        return project::files(&args.files, diags);
+    }
+    let mut others: Vec<PathBuf> = project::config().into_iter().chain(project::server_settings()).collect();
+    if !project::runbooks_folder().exists() && project::libraries().is_empty() {
+        others.extend(usual_inventory().filter(|file| FileKind::of(file) == FileKind::Inventory));
+        if !others.is_empty() {
+            return others;
+        }
+    }
+    [project::files(&[], diags), others].concat()
 }
 
 /// Only warnings: params and the environment decide whether a run needs these values.

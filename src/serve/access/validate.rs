@@ -9,7 +9,6 @@ use super::network;
 use super::passwords;
 use super::settings::{Limits, NAME_RULE, Names, Rule, each, is_name};
 use crate::caller::area;
-use crate::folder;
 use crate::settings::Settings;
 use refloat_base::diag::Diagnostics;
 use refloat_base::digest::Digest;
@@ -178,7 +177,7 @@ fn roles(settings: &Settings, diags: &Diagnostics) {
 fn scopes(settings: &Settings, diags: &Diagnostics) {
     let rules = || settings.roles.iter().flatten().map(|rule| &rule.value);
     let has_areas = settings.areas().next().is_some();
-    let runbooks = if has_areas { folder::entries(&settings.runbook_paths()) } else { Vec::new() };
+    let runbooks = if has_areas { settings.entries() } else { Vec::new() };
     let areas: BTreeSet<&str> = runbooks.iter().map(|entry| area(&entry.name)).collect();
     let named = settings.inventories.as_ref().filter(|all| !all.is_empty());
     let inventories = named.map_or_else(|| BTreeSet::from(["default"]), |all| all.keys().map(String::as_str).collect());

@@ -20,6 +20,8 @@ use super::settings::JobSettings;
 use crate::approval_rule::Required;
 use crate::channels::Channels;
 use crate::folder::Folder;
+use crate::offer::OfferTerms;
+use crate::offer::restriction;
 use crate::problem::Problem;
 use crate::reload::LiveSettings;
 use refloat_base::ids::RunId;
@@ -67,7 +69,7 @@ pub struct Assignment {
 #[derive(Debug, Serialize, Deserialize)]
 pub enum Errand {
     /// Prints what applies to the inventory, and touches no host.
-    List,
+    List(OfferTerms),
     /// Runs this survey, and stores its reading.
     Survey(String),
 }
@@ -130,7 +132,10 @@ impl Launcher {
             Work::Run { runbook, inventory, params, reason, .. } => {
                 options.extend(self.subject(inventory, params)?);
                 options.extend(reason.iter().map(|reason| format!("--reason={reason}")));
-                ("run", vec![self.folder.runbook(runbook).await?.file])
+                // the settings may have changed while the job waited
+                let entry = self.folder.runbook(runbook).await?;
+                restriction::require_none(&entry, inventory, &self.logins.current(), &self.folder)?;
+                ("run", vec![entry.file])
             }
             Work::Check { runbooks, inventory, .. } | Work::Diagnose { runbooks, inventory, .. } => {
                 let params = if let Work::Check { params, .. } = &job.work { params } else { &IndexMap::new() };

@@ -216,6 +216,11 @@ impl Jobs {
         diagnoses::again(&self.worker.records, &self.worker.launcher.folder, (inventory, area), cause).await
     }
 
+    /// Whether a server of this project has started a run, as far as its jobs are kept.
+    pub async fn has_started(&self, run: &RunId) -> Result<bool, Problem> {
+        Ok(self.worker.records.has_started(run).await?)
+    }
+
     /// Runs an errand at once, beside all jobs. Returns its output.
     pub async fn errand(
         &self,

@@ -79,6 +79,12 @@ impl Records {
         Ok(all)
     }
 
+    /// Whether a job that is still stored has started this run.
+    pub async fn has_started(&self, run: &RunId) -> Result<bool, JournalError> {
+        let mut all = self.all(OPEN).await?.into_iter().chain(self.all(ENDED).await?);
+        Ok(all.any(|record| record.run.as_ref() == Some(run) && matches!(record.job.work, Work::Run { .. })))
+    }
+
     async fn all(&self, what: &str) -> Result<Vec<Record>, JournalError> {
         Ok(self.journal.documents(&self.kind(what)).await?.into_iter().filter_map(|(_, json)| decode(json)).collect())
     }

@@ -11,7 +11,7 @@ use super::board_lead::Lead;
 use super::form::{Fields, Visit, address, hidden};
 use super::layout::{Page, post};
 use super::live::{self, Section};
-use super::parts::{self, empty};
+use super::parts::{self, empty, prose};
 use super::readiness::rows;
 use crate::caller::{Caller, Role, Scope};
 use crate::jobs::{JobState, Work};
@@ -89,8 +89,17 @@ async fn content(Visit { app, caller, fields }: &Visit, board: &Board) -> Result
         } @else if shown.is_empty() && !own.is_empty() {
             (empty("No runbook matches", "Choose All in one of the filters."))
         }
+        (section("warnings", "Warnings about serve.yaml", &html! {
+            @for warning in &board.warnings { p { (prose(&sentence(warning))) } }
+        }))
     };
     Ok(Section::new("board", &body))
+}
+
+/// A message of `refloat validate` as a sentence.
+fn sentence(message: &str) -> String {
+    let mut letters = message.chars();
+    format!("{}{}.", letters.next().unwrap_or_default().to_ascii_uppercase(), letters.as_str())
 }
 
 /// The name of a filter, and its value for a row.

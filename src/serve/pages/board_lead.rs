@@ -4,6 +4,7 @@ use indexmap::{IndexMap, IndexSet};
 use jiff::Timestamp;
 use maud::{Markup, html};
 
+use super::board_fences::DueDuties;
 use super::form::hidden;
 use super::grid::{grid, lasting};
 use super::layout::post;
@@ -11,7 +12,7 @@ use super::parts::{self, age, prose, run_link};
 use crate::app::App;
 use crate::caller::{Caller, Role, Scope};
 use crate::jobs::FiringAlerts;
-use crate::team::{Alarm, AlarmKind, Awaited, Board, BoardRow, BoardRun, Finding};
+use crate::team::{Alarm, AlarmKind, Awaited, Board, BoardRow, BoardRun, Cluster, Finding};
 use refloat_base::health::{Advised, Diagnosed, Health, area, service};
 use refloat_base::words::count;
 use refloat_journal::Listed;
@@ -54,6 +55,17 @@ impl Lead<'_> {
                     }
                 }
             }
+            @if troubles.is_empty() && alerts.is_empty() && self.is_nothing_checked() {
+                section.card #nothing-checked {
+                    div.banner.quiet {
+                        h2 { "Nothing was checked yet" }
+                        p {
+                            @if clusters.iter().any(|one| one.found.is_some()) { "The server has only read the state of the clusters. " }
+                            "A check changes nothing, and tells whether each runbook would work."
+                        }
+                    }
+                }
+            }
             @if !self.app.is_listed() { p.meta { "Looking for clusters in the inventories…" } }
             (grid(self.board))
             @if let Some(first) = unchecked.first() {
@@ -68,28 +80,39 @@ impl Lead<'_> {
             (super::alert::first(&self.board.runbook_alerts, self.board.at))
             @for one in alerts.iter().filter(|one| !is_explained(one)) { (self.alert(one, false)) }
             (section("alarms", "Alarms", &html! { @for one in alarms { (self.alarm(one)) } }))
-            (self.open_runs(|_| true))
+            (self.open_runs(|_| true, findings.iter().filter_map(|one| self.board.cluster(&one.inventory, &one.found.survey))))
         }
     }
 
     /// Whether something was checked on each inventory, and all of that is ready.
     fn is_all_checked(&self) -> bool {
-        let Board { clusters, rows, .. } = self.board;
-        let rows = rows.iter().filter(|row| row.applies);
-        let checked = rows.clone().filter(|row| row.last.is_some()).map(|row| &row.inventory);
-        let checked: IndexSet<&String> = checked.chain(clusters.iter().map(|one| &one.inventory)).collect();
+        let rows = self.board.rows.iter().filter(|row| row.applies);
+        let checked: IndexSet<&String> =
+            rows.clone().filter(|row| row.last.is_some()).map(|row| &row.inventory).collect();
         let is_good = |row: &BoardRow| {
             checked.contains(&row.inventory) && row.last.as_ref().is_none_or(|last| last.mark() == Mark::Good)
         };
         self.app.is_listed() && !checked.is_empty() && rows.clone().all(is_good)
     }
 
-    /// The lists of such runs that have duties, or need attention.
-    pub fn open_runs(&self, such: impl Fn(&&BoardRun) -> bool) -> Markup {
+    /// Whether runbooks apply, and no check of one has a result. A reading of a cluster is no check.
+    fn is_nothing_checked(&self) -> bool {
+        let mut rows = self.board.rows.iter().filter(|row| row.applies).peekable();
+        rows.peek().is_some() && rows.all(|row| row.last.as_ref().is_none_or(|last| last.state == Readiness::Invalid))
+    }
+
+    /// The lists of such runs that have duties, or need attention. The page shows the details of these clusters, with their buttons.
+    pub fn open_runs<'c>(
+        &self,
+        such: impl Fn(&&BoardRun) -> bool,
+        shown: impl IntoIterator<Item = &'c Cluster>,
+    ) -> Markup {
+        let led: Vec<_> =
+            shown.into_iter().filter_map(|one| Some(DueDuties::of(one, self.board)?.run.run.run.clone())).collect();
         let [duties, attention] =
             [&self.board.duties, &self.board.attention].map(|all| all.iter().filter(&such).collect::<Vec<_>>());
         html! {
-            (section("duties", "Open duties", &folded(&duties, |one| self.duties(one))))
+            (section("duties", "Open duties", &folded(&duties, |one| self.duties(one, !led.contains(&one.run.run)))))
             (section("attention", "Needs attention", &folded(&attention, |one| self.attention(one))))
         }
     }
@@ -120,27 +143,23 @@ impl Lead<'_> {
 
     /// The causes, recoveries and servers of a reading, as parts of a card.
     pub fn details(&self, found: &Diagnosed, inventory: &str) -> Markup {
-        let reading = self
-            .board
-            .cluster(inventory, &found.survey)
-            .filter(|one| one.duties > 0)
-            .and_then(|one| one.reading.as_ref());
-        let back: IndexSet<&str> = reading.iter().flat_map(|reading| &reading.back).map(String::as_str).collect();
+        let due = self.board.cluster(inventory, &found.survey).and_then(|one| DueDuties::of(one, self.board));
+        let is_replaced = |one: &Advised| due.as_ref().is_some_and(|due| due.replaces(one));
         html! {
-            @if !back.is_empty() {
+            @if let Some(due) = &due {
                 div.advice {
-                    p { b { "First: " } "finish the open duties on " (text(&some(&back))) ", which can be reached now." }
-                    a.button.primary href="#duties" { "Show the duties" }
+                    p { b { "First: " } "finish the open duties on " (text(&some(&due.servers))) ", which can be reached now." }
+                    (self.duties_button(due.run, "primary"))
                 }
             }
             @if !found.causes.is_empty() { div { @for cause in &found.causes { p { (badge(Mark::Doubt, cause)) } } } }
-            @for (rank, one) in found.recoveries.iter().enumerate() {
+            @for (rank, one) in found.recoveries.iter().filter(|one| !is_replaced(one)).enumerate() {
                 div.advice { (self.recovery(one, inventory, rank == 0)) }
             }
             @if let Some((columns, rows)) = found.hosts.split_first() { (hosts(columns, rows)) }
             @if let Some(command) = &found.command {
-                p.meta { "At a terminal: " code { (text(command)) } }
-            } @else if matches!(found.state, Health::Degraded | Health::Outage) {
+                @if !found.recoveries.first().is_some_and(is_replaced) { p.meta { "At a terminal: " code { (text(command)) } } }
+            } @else if due.is_none() && matches!(found.state, Health::Degraded | Health::Outage) {
                 p { "No runbook fits these findings." }
             }
         }
@@ -222,6 +241,11 @@ impl Lead<'_> {
                 a.button href={ "/runs/" (run.run) } { (text(runbook)) " is running" }
             } @else if !self.caller.may(Role::Run, &Scope::on(runbook, inventory)) {
                 p.meta { "Starting " (text(runbook)) " needs the role " code { "run" } "." }
+            } @else if self.board.restricted.iter().any(|(name, on)| name == runbook && on == inventory) {
+                div {
+                    a.button href=(start_path(runbook, inventory, params)) { "Open " (text(runbook)) }
+                    p.meta { "Starting it needs a line in serve.yaml." }
+                }
             } @else if self.board.rows.iter().any(|row| row.runbook == runbook) {
                 a.button.(look) href=(start_path(runbook, inventory, params)) { "Start " (text(runbook)) }
             } @else {
@@ -230,20 +254,25 @@ impl Lead<'_> {
         }
     }
 
-    fn duties(&self, one: &BoardRun) -> Markup {
+    fn duties(&self, one: &BoardRun, has_button: bool) -> Markup {
         let mut hosts: IndexMap<&str, IndexSet<&str>> = IndexMap::new();
         for duty in &one.run.duties {
             hosts.entry(&duty.step).or_default().insert(&duty.host);
         }
-        let may_finish = self.caller.may(Role::Run, &self.app.scope(&one.run));
         html! {
             div {
                 (self.about(one))
                 @for (step, hosts) in hosts { p { code { (text(step)) } " on " (text(&some(&hosts))) } }
                 @if let Some(advice) = &one.run.keep_away { p { (badge(Mark::Doubt, advice)) } }
             }
-            a.button href={ "/runs/" (one.run.run) "#duties" } { @if may_finish { "Finish the duties" } @else { "See the duties" } }
+            @if has_button { (self.duties_button(one, "")) }
         }
+    }
+
+    fn duties_button(&self, BoardRun { run, .. }: &BoardRun, look: &str) -> Markup {
+        let label =
+            if self.caller.may(Role::Run, &self.app.scope(run)) { "Finish the duties" } else { "See the duties" };
+        html! { a.button.(look) href={ "/runs/" (run.run) "#duties" } { (label) } }
     }
 
     fn attention(&self, one: &BoardRun) -> Markup {

@@ -108,7 +108,7 @@ async fn content(Visit { app, caller, .. }: &Visit, board: &Board, one: &Cluster
     let body = html! {
         (state(&lead, one))
         @for alerts in alerts { (lead.alert(alerts, one.is_in_trouble())) }
-        (lead.open_runs(|run| run.inventory.as_ref().is_some_and(|inventory| one.is_hit_by(&run.run.runbook, inventory))))
+        (lead.open_runs(|run| run.inventory.as_ref().is_some_and(|inventory| one.is_hit_by(&run.run.runbook, inventory)), [one]))
         (risks::list(one))
         (section("runbooks", "Runbooks", &readiness::rows(&grid::runbooks(one, board), board)))
         section #history {

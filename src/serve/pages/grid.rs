@@ -6,6 +6,7 @@ use indexmap::IndexSet;
 use jiff::Timestamp;
 use maud::{Markup, html};
 
+use super::board_fences::DueDuties;
 use super::parts::{age, moment, relative};
 use crate::team::{Board, BoardRow, Cluster};
 use refloat_base::health::{Health, service};
@@ -115,7 +116,9 @@ fn readiness(one: &Cluster, board: &Board) -> Markup {
         .filter(|last| last.state == Readiness::Ready && !last.outdated && last.spoiled_by().is_none())
         .count();
     html! {
-        @if let Some(best) = best {
+        @if DueDuties::of(one, board).is_some() {
+            "next: finish the duties"
+        } @else if let Some(best) = best {
             "next: " (text(best.runbook.rsplit('/').next().unwrap_or_default()))
         } @else if one.is_in_trouble() {
             "no recommendation"

@@ -5,6 +5,7 @@
 mod alert;
 mod approvals;
 mod board;
+mod board_fences;
 mod board_lead;
 mod cluster;
 mod compare;
@@ -19,6 +20,7 @@ mod live;
 mod parts;
 mod plan;
 mod readiness;
+mod restriction;
 mod risks;
 mod run;
 mod run_controls;

@@ -9,6 +9,7 @@ use super::layout::{Page, post};
 use super::parts::{self, empty, risk, runbook_link, runbook_path};
 use super::plan::plan;
 use super::readiness;
+use super::restriction;
 use super::runbook_text;
 use super::start_form::{self, subject};
 use crate::caller::{Role, Scope};
@@ -44,6 +45,8 @@ pub(super) async fn review(visit: Visit) -> Result<Page, Page> {
     let Visit { app, caller, fields } = &visit;
     let subject = subject(fields);
     let view = or_form(&visit, app.plan(caller, &subject).await).await?;
+    let inventory = app.folder.inventory(subject.inventory.as_deref())?.0;
+    let restriction = app.restriction(&subject.runbook, &inventory).await?;
     let params =
         subject.params.iter().map(|(name, value)| (name.as_str(), if value.is_empty() { "(empty)" } else { value }));
     let given = |name| Some((name, fields.get(name)?));
@@ -53,9 +56,13 @@ pub(super) async fn review(visit: Visit) -> Result<Page, Page> {
     let body = html! {
         p.meta { (runbook_link(&view.runbook)) " " (risk(&view.risk)) }
         h1 { "Review the plan" }
-        p.meta {
-            "Nothing has run yet. Confirmations and approvals are asked for when the run reaches them. "
-            "Start it at " a href="#decide" { "the end of the plan" } "."
+        @if let Some(restriction) = &restriction {
+            (restriction::notice(restriction, &inventory))
+        } @else {
+            p.meta {
+                "Nothing has run yet. Confirmations and approvals are asked for when the run reaches them. "
+                "Start it at " a href="#decide" { "the end of the plan" } "."
+            }
         }
         div.card { (pairs(&facts)) }
         (plan(&view, None))
@@ -63,7 +70,7 @@ pub(super) async fn review(visit: Visit) -> Result<Page, Page> {
             (hidden("plan", &view.plan))
             @for (name, value) in fields.all() { (hidden(name, value)) }
             div.actions #decide {
-                button.primary { "Start the run" }
+                @if restriction.is_none() { button.primary { "Start the run" } }
                 a.button href=(address(&runbook_path(&view.runbook), fields.all())) { "Change the params" }
             }
         }))
@@ -87,10 +94,17 @@ async fn or_form<T>(visit: &Visit, result: Result<T, Problem>) -> Result<T, Page
 }
 
 async fn page(visit: &Visit, name: &str) -> Result<Page, Problem> {
-    let Visit { app, caller, .. } = visit;
+    let Visit { app, caller, fields } = visit;
     let details = app.runbook(caller, name).await?;
     let has_drill = app.folder.runbook(name).await?.drill_file().is_some();
     let form = start_form::form(visit, &details, has_drill).await;
+    let offered = app.inventories(caller, Role::Check, name);
+    let inventory = fields.get("inventory").or(offered.first().map(String::as_str));
+    let inventory = inventory.filter(|chosen| details.inventories.iter().any(|name| name == chosen));
+    let restricted = match inventory {
+        Some(inventory) => app.restriction(name, inventory).await?.map(|it| restriction::notice(&it, inventory)),
+        None => None,
+    };
     let runs =
         app.runs(caller, Filter { runbook: Some(name.to_owned()), limit: Some(10), ..Filter::default() }).await?;
     let all = app.board(caller).await?;
@@ -103,7 +117,7 @@ async fn page(visit: &Visit, name: &str) -> Result<Page, Problem> {
                 p.meta { (risk(view.risk)) " " (view.risk_words) }
             }
             div.actions {
-                @if caller.may(Role::Run, &Scope::anywhere(name)) { a.button.primary href="#start" { "Start a run" } }
+                @if caller.may(Role::Run, &Scope::anywhere(name)) && restricted.is_none() { a.button.primary href="#start" { "Start a run" } }
                 a.button href="#history" { "Last runs" }
             }
         }
@@ -111,6 +125,7 @@ async fn page(visit: &Visit, name: &str) -> Result<Page, Problem> {
             (runbook_text::summary(view))
             section.side #start {
                 h2 { "Start" }
+                @if let Some(notice) = &restricted { (notice) }
                 @if caller.may(Role::Check, &Scope::anywhere(name)) { (form) }
                 @if !caller.may(Role::Run, &Scope::anywhere(name)) { p.meta { "Starting a run needs the role " code { "run" } "." } }
             }

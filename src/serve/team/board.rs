@@ -15,9 +15,11 @@ use crate::app::App;
 use crate::caller::{Caller, Role, Scope, area};
 use crate::jobs::FiringAlerts;
 use crate::last_checks::{self, LastCheck};
+use crate::offer::restriction::is_restricted;
 use crate::problem::Problem;
 use refloat_base::clock::{Clock as _, SystemClock};
 use refloat_base::health::{Diagnosed, Health};
+use refloat_runbook::Risk;
 use refloat_view::{Readiness, ReadinessRow, diagnoses};
 
 /// The state of the clusters, and the readiness of runbooks as of the last checks.
@@ -39,6 +41,12 @@ pub struct Board {
     /// The runs that wait for a person, or have stopped halfway and were neither dismissed nor run again with success.
     pub attention: Vec<BoardRun>,
     pub rows: Vec<BoardRow>,
+    /// The runbooks that the server would refuse to start, each with the inventory.
+    #[serde(skip)]
+    pub restricted: Vec<(String, String)>,
+    /// The gaps in what the server offers, for a caller who may run everything.
+    #[serde(skip)]
+    pub warnings: Vec<String>,
 }
 
 /// The finding of a survey on an inventory.
@@ -80,12 +88,19 @@ impl App {
         let at = SystemClock::default().now().into();
         let mut checks = last_checks::load(&self.journal, &self.folder, at).await?;
         checks.retain(|check| caller.may(Role::View, &Scope::on(&check.entry.name, &check.inventory)));
+        // nobody has asked for it, so it must not count as unchecked
+        checks.retain(|one| {
+            !(one.entry.is_beside_own && one.row.is_none() && self.is_left_out(&one.entry.name, &one.inventory))
+        });
+        let settings = self.settings.current();
+        let restricted = checks.iter().filter(|one| is_restricted(&one.entry, &one.inventory, &settings));
+        let restricted = restricted.map(|one| (one.entry.name.clone(), one.inventory.clone())).collect();
         let row = |LastCheck { entry, inventory, row, changed }| BoardRow {
             applies: match &row {
                 Some(last) if !changed => last.state != Readiness::LeftOut,
                 _ => !self.is_left_out(&entry.name, &inventory),
             },
-            read_only: entry.is_read_only,
+            read_only: entry.risk == Some(Risk::ReadOnly),
             area: area(&entry.name).to_owned(),
             next_check: self.jobs.next_check(&entry.name, &inventory, at),
             runbook: entry.name,
@@ -102,7 +117,24 @@ impl App {
         let clusters = self.clusters(caller).await?;
         let (alarms, findings) = (self.alarms(caller, &clusters).await?, findings(&clusters, &rows));
         let runbook_alerts = self.runbook_alerts(caller).await?;
-        Ok(Board { at, clusters, alarms, findings, alerts, runbook_alerts, duties, attention, rows })
+        let warnings = if caller.may(Role::Run, &Scope::everywhere()) {
+            self.offer_warnings(&self.folder.runbooks().await?)
+        } else {
+            Vec::new()
+        };
+        Ok(Board {
+            at,
+            clusters,
+            alarms,
+            findings,
+            alerts,
+            runbook_alerts,
+            duties,
+            attention,
+            rows,
+            restricted,
+            warnings,
+        })
     }
 }
 

@@ -169,7 +169,9 @@ impl App {
         let mut groups: IndexMap<(&str, Option<&str>), Vec<&Alert>> = IndexMap::new();
         for &alert in alerts {
             let wanted = alert.label(AREA_LABEL);
-            let is_allowed = |inventory: &&str| in_area(entries, wanted).any(|one| may_check(caller, one, inventory));
+            let is_allowed = |on: &&str| {
+                in_area(entries, wanted).any(|one| self.folder.is_for(one, on) && may_check(caller, one, on))
+            };
             let all = || inventories.keys().map(String::as_str);
             let mut meant = Vec::from_iter(alert.label(INVENTORY_LABEL));
             if meant.is_empty() {
@@ -182,7 +184,9 @@ impl App {
         }
         // the alerts that were left out may be about anything
         if is_truncated {
-            for inventory in inventories.keys().filter(|name| entries.iter().any(|one| may_check(caller, one, name))) {
+            let has_work =
+                |on: &&String| entries.iter().any(|one| self.folder.is_for(one, on) && may_check(caller, one, on));
+            for inventory in inventories.keys().filter(has_work) {
                 groups.entry((inventory, None)).or_default();
             }
         }
@@ -230,8 +234,9 @@ impl App {
         let pairs = meant.flat_map(|name| in_area(entries, wanted).map(move |entry| (entry, name)));
         let allowed: Vec<_> = pairs.filter(|(entry, name)| may_check(caller, entry, name)).collect();
         let place = format!("{} on {}", wanted.unwrap_or("any area"), inventory.unwrap_or("any inventory"));
-        let is_idle =
-            allowed.iter().all(|(entry, name)| !is_for_any_alert(entry) || self.is_left_out(&entry.name, name));
+        let is_idle = allowed.iter().all(|(entry, name)| {
+            !is_for_any_alert(entry) || !self.folder.is_for(entry, name) || self.is_left_out(&entry.name, name)
+        });
         unknown(INVENTORY_LABEL, inventory, inventories.keys().map(String::as_str).collect())
             .or_else(|| unknown(AREA_LABEL, wanted, entries.iter().map(|entry| area(&entry.name)).collect()))
             .or_else(|| allowed.is_empty().then(|| format!("{} lacks the role `check` for {place}.", caller.name)))
@@ -249,8 +254,10 @@ impl App {
         let (for_alerts, alerts) = (alerts.is_some(), alerts.unwrap_or_default());
         let entries = self.folder.runbooks().await?;
         let inventory = self.folder.inventory(inventory).map(|(name, _)| name);
-        let chosen =
-            inventory.clone().and_then(|name| Ok((choose(caller, &entries, &name, wanted, for_alerts)?, name)));
+        let chosen = inventory.clone().and_then(|name| {
+            let entries: Vec<Entry> = entries.iter().filter(|one| self.folder.is_for(one, &name)).cloned().collect();
+            Ok((choose(caller, &entries, &name, wanted, for_alerts)?, name))
+        });
         let runbooks = chosen.as_ref().map(|(runbooks, _)| runbooks.as_slice()).unwrap_or_default();
         let act = Act::new(&caller.name, if alerts.is_empty() { "diagnose" } else { "alert" }, runbooks);
         let act = if let Ok(name) = &inventory { act.on(name) } else { act };
@@ -318,8 +325,9 @@ fn choose(
     }
     allowed.retain(|entry| !for_alerts || is_for_any_alert(entry));
     let rank = |entry: &Entry| (entry.diagnoses(), entry.diagnoses() || !entry.lacks_param);
-    let is_best = |entry: &&&Entry| {
-        allowed.iter().all(|other| area(&other.name) != area(&entry.name) || rank(other) <= rank(entry))
-    };
+    // a built-in runbook that has joined an area displaces none of the project's own
+    let competes =
+        |one: &Entry, other: &Entry| area(&one.name) == area(&other.name) && one.is_beside_own == other.is_beside_own;
+    let is_best = |entry: &&&Entry| allowed.iter().all(|other| !competes(entry, other) || rank(other) <= rank(entry));
     Ok(allowed.iter().filter(is_best).map(|entry| entry.name.clone()).collect())
 }

@@ -16,7 +16,7 @@ use crate::jobs::{Job, Work};
 use crate::problem::Problem;
 use refloat_base::hooks::is_pause;
 use refloat_base::secret::MASK;
-use refloat_event::{Mode, RunState, Verdict};
+use refloat_event::{Mode, Opened, RunState, Verdict};
 use refloat_exec::{Mark, Options, Resumes};
 use refloat_journal::{Filter, Listed, RunStatus};
 use refloat_plan as plan;
@@ -203,9 +203,25 @@ impl App {
             }
             let options = self.options(&summary.state).await?;
             let work = decide(&Listed::of(&summary.state), &options)?;
+            if matches!(work, Work::Resume { .. }) {
+                self.refuse_hidden_start(&summary.state).await?;
+            }
             self.jobs.submit(work, &caller.name).await
         };
         Act::on_run(caller, what, &scope, &found.run).perform(&self.journal, Box::pin(work)).await
+    }
+
+    /// Resuming a run from a terminal that has changed nothing would start its runbook past the restriction, and past the rules.
+    async fn refuse_hidden_start(&self, state: &RunState) -> Result<(), Problem> {
+        let Opened { run, runbook, approvers, .. } = state.header();
+        let entry = self.folder.runbook(runbook).await;
+        let needs_rule = entry.is_ok_and(|entry| entry.needs_rule());
+        if needs_rule && approvers.is_none() && !state.leaves_changes() && !self.jobs.has_started(run).await? {
+            return Err(Problem::conflict(
+                "this run began at a terminal and has changed nothing; resume it there, or start a new one with Run again",
+            ));
+        }
+        Ok(())
     }
 }
 

@@ -9,6 +9,7 @@ use serde::Serialize;
 use crate::app::App;
 use crate::caller::{Caller, Role, Scope};
 use crate::folder::blocking;
+use crate::offer::restriction::Restriction;
 use crate::problem::Problem;
 use refloat_base::diag::{Diagnostics, Severity};
 use refloat_base::span::Sources;
@@ -86,6 +87,11 @@ impl App {
         let file = self.folder.runbook(name).await?.file;
         let inventories = self.inventories(caller, Role::View, name);
         blocking(move || details(&file, inventories)).await?
+    }
+
+    /// Why a runbook does not start on an inventory, whoever asks.
+    pub async fn restriction(&self, runbook: &str, inventory: &str) -> Result<Option<Restriction>, Problem> {
+        Ok(Restriction::of(&self.folder.runbook(runbook).await?, inventory, &self.settings.current(), &self.folder))
     }
 }
 

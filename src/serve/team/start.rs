@@ -13,6 +13,7 @@ use crate::app::App;
 use crate::caller::{Caller, Role, Scope};
 use crate::folder;
 use crate::jobs::{Job, Work};
+use crate::offer::restriction;
 use crate::problem::Problem;
 use refloat_base::process;
 use refloat_view::PlanView;
@@ -100,11 +101,14 @@ impl App {
         let act = Act::new(&caller.name, "run", std::slice::from_ref(&subject.runbook));
         let act = self.naming(act, subject.inventory.as_deref());
         let work = async {
+            caller.require(Role::Run, &self.asked(&subject.runbook, subject.inventory.as_deref()))?;
+            let entry = self.folder.runbook(&subject.runbook).await?;
+            let inventory = self.folder.inventory(subject.inventory.as_deref())?.0;
+            restriction::require_none(&entry, &inventory, &self.settings.current(), &self.folder)?;
             if self.plan(caller, &subject).await?.plan != plan {
                 return Err(Problem::conflict("the plan has changed since it was shown; review it again"));
             }
             let reason = check_reason(reason)?;
-            let inventory = self.folder.inventory(subject.inventory.as_deref())?.0;
             let Subject { runbook, params, .. } = subject;
             self.jobs.submit(Work::Run { runbook, inventory, params, plan, reason }, &caller.name).await
         };
@@ -116,6 +120,8 @@ impl App {
         let scope = |runbook: &str| self.asked(runbook, inventory.as_deref());
         let all = self.folder.runbooks().await?;
         if runbooks.is_empty() {
+            let on = self.folder.inventory(inventory.as_deref()).unwrap_or_default().0;
+            let all: Vec<_> = all.iter().filter(|entry| self.folder.is_for(entry, &on)).collect();
             // a caller who may check nothing is refused below
             let role = if all.iter().any(|entry| caller.may(Role::Check, &scope(&entry.name))) {
                 Role::Check

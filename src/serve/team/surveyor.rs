@@ -1,6 +1,7 @@
 //! Starts the processes that list the clusters of each inventory, and read those that are due.
 
 use std::collections::HashMap;
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -9,9 +10,10 @@ use tokio::time::{Instant, sleep, timeout};
 use tokio_util::task::AbortOnDropHandle;
 
 use super::clusters::Cluster;
-use crate::app::App;
+use crate::app::{App, Listing};
 use crate::folder::{Entry, blocking};
 use crate::jobs::Errand;
+use crate::offer::{InventoryListing, InventorySystems, OfferTerms};
 use crate::problem::Problem;
 use crate::watch::Timing;
 use refloat_base::clock::{Clock as _, SystemClock};
@@ -21,10 +23,14 @@ use refloat_base::secret::Redactor;
 use refloat_base::task;
 use refloat_controller as controller;
 use refloat_journal::{LockName, Reading};
-use refloat_project::{self as project, Applicable};
+use refloat_project as project;
+use refloat_report::readiness;
 
 /// The interval at which a dynamic inventory may show new clusters. A change to a file shows at once.
 const LIST_EVERY: Duration = Duration::from_hours(1);
+
+/// The time after which the server goes on with the systems that the journal has seen on an inventory.
+const SLOW_LISTING: Duration = Duration::from_secs(5);
 
 /// Limits on concurrent processes. Healthy clusters have their own, so they do not delay one in trouble.
 static URGENT: Semaphore = Semaphore::const_new(8);
@@ -39,20 +45,27 @@ pub(super) struct Surveyor {
     listers: HashMap<String, (Digest, AbortOnDropHandle<()>)>,
     /// By the ID of a cluster.
     surveys: HashMap<String, AbortOnDropHandle<()>>,
+    /// The warnings that the log has already.
+    logged: Vec<String>,
 }
 
 impl Surveyor {
-    /// Lists each inventory that is new, or whose files or runbooks have changed.
+    /// Lists each inventory that is new, or whose files, runbooks or settings have changed.
     pub async fn list(&mut self, app: &Arc<App>) -> Result<(), Problem> {
         let (entries, inventories) = (app.folder.runbooks().await?, app.folder.inventories());
         self.listers.retain(|name, _| inventories.contains_key(name));
+        // the others follow from a listing
+        let entries: Arc<[Entry]> = entries.iter().filter(|entry| !entry.is_beside_own).cloned().collect();
         let runbooks = serde_json::json!(entries.iter().map(|entry| entry.revision).collect::<Vec<_>>()).to_string();
+        let settings = app.settings.current();
         let revisions = blocking(move || {
             let env = controller::environment();
-            let of = |sources: &[String]| {
-                Digest::of(format!("{} {sources:?} {runbooks}", project::inventory_revision(sources, &env)))
+            let hooks = project::hooks_alone();
+            let of = |name: &str, sources: &[String]| {
+                let (files, terms) = (project::inventory_revision(sources, &env), OfferTerms::new(&settings, name));
+                Digest::of(format!("{files} {sources:?} {runbooks} {hooks:?} {terms:?}"))
             };
-            inventories.iter().map(|(name, sources)| (name.clone(), of(sources))).collect::<Vec<_>>()
+            inventories.iter().map(|(name, sources)| (name.clone(), of(name, sources))).collect::<Vec<_>>()
         });
         for (name, revision) in revisions.await? {
             if self.listers.get(&name).is_none_or(|(listed, _)| *listed != revision) {
@@ -60,6 +73,12 @@ impl Surveyor {
                 self.listers.insert(name, (revision, lister));
             }
         }
+        app.folder.await_systems().await;
+        let warnings = app.offer_warnings(&app.folder.runbooks().await?);
+        for new in warnings.iter().filter(|one| !self.logged.contains(one)) {
+            tracing::warn!("{new}");
+        }
+        self.logged = warnings;
         Ok(())
     }
 
@@ -81,26 +100,55 @@ impl Surveyor {
 async fn keep_listing(app: Arc<App>, inventory: String, entries: Arc<[Entry]>) {
     let mut failing: Option<Instant> = None;
     loop {
-        let listed = list(&app, &inventory, &entries).await;
+        let on_record = systems_on_record(&app, &inventory, &entries).await.unwrap_or_default();
+        let mut listed = pin!(list(&app, &inventory, &entries, on_record.clone()));
+        let listed = if let Ok(listed) = timeout(SLOW_LISTING, &mut listed).await {
+            listed
+        } else {
+            app.folder.note_systems(&inventory, on_record.clone());
+            listed.await
+        };
         failing = listed.is_err().then(|| failing.unwrap_or_else(Instant::now));
         let (watch, trouble) = (app.watch(), app.watch().trouble());
         // its alarm is sent only if the failure lasts
         let again = |since: Instant| watch.after_change(since.elapsed()).map_or(trouble, |soon| soon.min(trouble));
         let pause = failing.map_or(LIST_EVERY, again);
-        let mut listing = app.listings.lock().get(&inventory).cloned().unwrap_or_default();
-        listing.error = listed.map(|new| listing.applicable = new).err().map(|problem| clean(&problem));
+        let before = app.listings.lock().get(&inventory).cloned().unwrap_or_default();
+        let (listing, systems) = match listed {
+            Ok(InventoryListing { applicable, systems, warnings }) => {
+                (Listing { applicable, warnings, error: None }, systems)
+            }
+            Err(problem) => (Listing { error: Some(clean(&problem)), ..before }, on_record),
+        };
         app.listings.lock().insert(inventory.clone(), listing);
+        app.folder.note_systems(&inventory, systems);
         sleep(pause).await;
     }
 }
 
-async fn list(app: &App, inventory: &str, entries: &[Entry]) -> Result<Applicable, Problem> {
-    if !entries.iter().any(Entry::diagnoses) {
-        return Ok(Applicable::default());
+async fn systems_on_record(app: &App, inventory: &str, own: &[Entry]) -> Result<InventorySystems, Problem> {
+    let (sources, readings) = (app.folder.recorded_as(inventory), app.journal.readings().await?);
+    let checks = readiness::load(&app.journal, SystemClock::default().now().into(), readiness::MAX_AGE).await?.runbooks;
+    Ok(InventorySystems::on_record(
+        readings.iter().filter(|one| sources.contains(&one.inventory)),
+        checks.iter().filter(|row| sources.contains(&row.inventory)),
+        |name| own.iter().any(|entry| entry.name == name),
+    ))
+}
+
+async fn list(
+    app: &App,
+    inventory: &str,
+    entries: &[Entry],
+    on_record: InventorySystems,
+) -> Result<InventoryListing, Problem> {
+    let mut terms = OfferTerms::new(&app.settings.current(), inventory);
+    terms.on_record = on_record;
+    if !entries.iter().any(Entry::diagnoses) && !terms.needs_inventory() {
+        return Ok(InventoryListing::default());
     }
     let _turn = ROUTINE.acquire().await;
-    let files = entries.iter().map(|entry| entry.file.clone()).collect();
-    let printed = app.jobs.errand(Errand::List, inventory, files, app.watch().timeout()).await?;
+    let printed = app.jobs.errand(Errand::List(terms), inventory, Vec::new(), app.watch().timeout()).await?;
     serde_json::from_slice(&printed).map_err(|error| Problem::unavailable(format!("bug in refloat: {error}")))
 }
 

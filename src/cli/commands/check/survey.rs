@@ -13,7 +13,6 @@ use refloat_base::exit::Exit;
 use refloat_base::ids::RunId;
 use refloat_check::{Diagnoser, Scope};
 use refloat_journal::Journal;
-use refloat_project::{Applicable, Listed};
 use refloat_serve::jobs::Errand;
 use refloat_transport::shared::Shared;
 use refloat_transport::ssh::Options;
@@ -26,9 +25,12 @@ pub fn run(
     common: &Common,
 ) -> Result<Exit, Exit> {
     let (inventory, sources) = load::fresh(scope.inventory, common)?;
-    let Errand::Survey(survey) = errand else {
-        print::json(&serde_json::json!(Applicable::of(&inventory, files.iter().cloned().map(Listed::read).collect())));
-        return Ok(Exit::Ok);
+    let survey = match errand {
+        Errand::Survey(survey) => survey,
+        Errand::List(terms) => {
+            print::json(&serde_json::json!(terms.list(&inventory)));
+            return Ok(Exit::Ok);
+        }
     };
     runtime::block_on_hosts(async {
         let handle = CancelHandle::quiet();

@@ -38,8 +38,13 @@ pub fn link() -> ReleaseLink {
     std::env::current_dir().map(|real| ReleaseLink::to(&real, entered)).unwrap_or_default()
 }
 
+/// The file or folder that has one of the usual names of an inventory.
+pub fn usual_inventory() -> Option<PathBuf> {
+    USUAL_INVENTORIES.into_iter().map(PathBuf::from).find(|path| path.exists())
+}
+
 /// The sources of each inventory as they are written: from `-i`, else from the settings, else by a usual name.
-fn written(given: &[PathBuf], settings: &Settings) -> Result<Vec<(String, Vec<PathBuf>)>, NoInventory> {
+pub(super) fn written(given: &[PathBuf], settings: &Settings) -> Result<Vec<(String, Vec<PathBuf>)>, NoInventory> {
     let single = |sources: Vec<PathBuf>| vec![("default".to_owned(), sources)];
     Ok(match &settings.inventories {
         _ if !given.is_empty() => single(given.to_vec()),
@@ -47,10 +52,9 @@ fn written(given: &[PathBuf], settings: &Settings) -> Result<Vec<(String, Vec<Pa
             all.iter().map(|(name, sources)| (name.clone(), sources.0.iter().map(PathBuf::from).collect())).collect()
         }
         _ => {
-            let usual = USUAL_INVENTORIES.into_iter().map(PathBuf::from).find(|path| path.exists());
             let of_ansible =
                 Inventory::configured(&controller::environment(), &mut Sources::default(), &Diagnostics::new());
-            let all = [default_inventory::of_settings(), Vec::from_iter(usual), of_ansible];
+            let all = [default_inventory::of_settings(), Vec::from_iter(usual_inventory()), of_ansible];
             single(all.into_iter().find(|sources| !sources.is_empty()).ok_or(NoInventory::Unnamed)?)
         }
     })
@@ -67,7 +71,7 @@ pub async fn follow(folder: Arc<Folder>, given: Vec<PathBuf>, mut settings: watc
     while settings.changed().await.is_ok() {
         let now = Arc::clone(&settings.borrow_and_update());
         match inventories(&given, &now, &folder.link) {
-            Ok(all) => folder.offer(all, now.runbook_paths()),
+            Ok(all) => folder.offer(all, now.runbook_choice()),
             Err(error) => tracing::warn!("the server keeps its inventories and runbooks: {error}"),
         }
     }

@@ -3,10 +3,12 @@
 mod folder;
 mod jobs;
 mod logins;
+mod warnings;
 
 use std::io::IsTerminal as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::Duration;
 
 use clap::Args;
 use tokio::signal::unix::{SignalKind, signal};
@@ -33,6 +35,12 @@ use refloat_serve::reload::LiveSettings;
 use refloat_serve::settings::Settings;
 use refloat_serve::team::{Looker, Watcher, notices};
 use refloat_serve::{self as serve, App, upkeep};
+
+pub use folder::usual_inventory;
+pub use warnings::ServerWarnings;
+
+/// The longest wait for the first look at the inventories, before the server takes requests and jobs.
+const FIRST_LOOK: Duration = Duration::from_secs(10);
 
 #[derive(Args, Debug)]
 #[command(after_help = HELP)]
@@ -85,7 +93,7 @@ pub fn run(args: &ServeArgs, common: &Common) -> Result<Exit, Exit> {
     } else if project::config().is_some() {
         tracing::warn!("the server does not notify the channels of refloat.yaml, since it has its own");
     }
-    let folder = Folder::new(link, inventories, settings.runbook_paths());
+    let folder = Folder::new(link, inventories, settings.runbook_choice());
     // the journal stays where it is when the working folder changes
     let state = common.state.as_ref().map(|state| std::path::absolute(state).unwrap_or_else(|_| state.clone()));
     let common = &Common { state, ..common.clone() };
@@ -122,12 +130,14 @@ async fn serve(args: &ServeArgs, common: &Common, settings: &Arc<Settings>, fold
 
     let (url, since) = (listener.site.url(), SystemClock::default().now());
     let watcher = Watcher::new(Arc::clone(&app), url.clone()).await.or_exit(Exit::Unreachable)?;
+    task::spawn(app.stopping.clone().run_until_cancelled_owned(watcher.run()));
+    // an alert or a schedule would miss the built-in runbooks
+    app.stopping.run_until_cancelled(tokio::time::timeout(FIRST_LOOK, app.folder.await_systems())).await;
     logins::announce(&listener.site, &app.journal).await?;
 
     app.jobs.start();
     task::spawn(app.stopping.clone().run_until_cancelled_owned(upkeep::prune(Arc::clone(&app))));
     task::spawn(upkeep::watch_space(Arc::clone(&app), space::thresholds()));
-    task::spawn(app.stopping.clone().run_until_cancelled_owned(watcher.run()));
     task::spawn(app.stopping.clone().run_until_cancelled_owned(Looker::new(Arc::clone(&app), url.clone()).run()));
     task::spawn(notices::send(Arc::clone(&app), url, since));
 

@@ -116,7 +116,7 @@ impl Schedule {
         let entries = folder.runbooks().await?;
         let inventories = folder.inventories();
         let checks = inventories.keys().map(|inventory| {
-            let names = entries.iter().map(|entry| entry.name.clone());
+            let names = entries.iter().filter(|entry| folder.is_for(entry, inventory)).map(|entry| entry.name.clone());
             let runbooks = names.filter(|name| self.settings.checks(name, inventory)).collect();
             Work::Check { runbooks, inventory: inventory.clone(), params: IndexMap::new() }
         });

@@ -46,7 +46,7 @@ impl ScheduleSettings {
         if let Some(run) = &self.run {
             let error = Diagnostic::error("unknown-key", run.span, "a schedule cannot start a run");
             diags.push(error.help("only a person starts a run; schedule a `check` or a `drill`"));
-        } else if names(self.check.as_ref()).chain(names(self.drill.as_ref())).next().is_none() {
+        } else if self.runbooks().next().is_none() {
             let error = Diagnostic::error("missing-key", self.cron.span, "this schedule does nothing");
             diags.push(error.help("add `check: all` or `drill: all`"));
         }
@@ -121,7 +121,14 @@ impl ScheduleSettings {
     }
 
     pub(super) fn drills(&self, entry: &Entry) -> bool {
-        names(self.drill.as_ref()).any(|name| selects(name, &entry.name)) && entry.drill_file().is_some()
+        // `all` means the project's own, as it does for `refloat drill`
+        let mut names = names(self.drill.as_ref()).filter(|name| *name != "all" || !entry.is_beside_own);
+        names.any(|name| selects(name, &entry.name)) && entry.drill_file().is_some()
+    }
+
+    /// The names and areas that it checks or drills.
+    pub fn runbooks(&self) -> impl Iterator<Item = &str> {
+        names(self.check.as_ref()).chain(names(self.drill.as_ref()))
     }
 }
 

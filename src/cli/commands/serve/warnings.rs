@@ -1,0 +1,48 @@
+//! Finds for `validate` what a server would warn of in this folder.
+
+use std::path::{Path, PathBuf};
+
+use super::folder;
+use crate::args::load;
+use refloat_base::diag::{Diagnostic, Diagnostics};
+use refloat_base::span::Sources;
+use refloat_discovery::Refresh;
+use refloat_serve::folder::entries;
+use refloat_serve::offer::{InventorySystems, OfferTerms, restriction};
+use refloat_serve::settings::Settings;
+
+#[derive(Default)]
+pub struct ServerWarnings {
+    pub found: Vec<Diagnostic>,
+    /// The inventories that are invalid, or dynamic without a cached answer.
+    pub unread: Vec<String>,
+}
+
+impl ServerWarnings {
+    /// `given` stands in for the default inventory. Invalid settings have no warnings.
+    pub fn of(file: &Path, given: &[PathBuf], sources: &mut Sources) -> Self {
+        let (mut all, mut systems, diags) = (Self::default(), Vec::new(), Diagnostics::new());
+        let Some(settings) = Settings::read(file, &mut Sources::default(), &diags).filter(|_| !diags.has_errors())
+        else {
+            return all;
+        };
+        let given = if settings.inventories.is_some() { &[] } else { given };
+        let inventories =
+            folder::written(given, &settings).unwrap_or_else(|_| vec![("default".to_owned(), Vec::new())]);
+        for (name, paths) in inventories {
+            let diags = Diagnostics::new();
+            let inventory = load::inventory(&paths, Refresh::Never, &mut Sources::default(), &diags);
+            if let Some(inventory) = inventory.filter(|_| !diags.has_errors()) {
+                let (found, warnings) = OfferTerms::new(&settings, &name).validate(&inventory, sources);
+                all.found.extend(warnings);
+                systems.push((name, found));
+            } else {
+                all.unread.push(name.clone());
+                systems.push((name, InventorySystems::of(None)));
+            }
+        }
+        let known = systems.iter().flat_map(|(_, found)| found.known()).collect();
+        all.found.extend(restriction::summary(&settings, &entries(&settings.runbook_choice(), &known), &systems));
+        all
+    }
+}

@@ -1,0 +1,32 @@
+//! Picks the one next step for a cluster whose lost servers are back: the duties of the run that gave them up. Pure.
+
+use indexmap::IndexSet;
+
+use crate::team::{Board, BoardRun, Cluster};
+use refloat_base::health::Advised;
+
+/// Open duties on servers that can be reached.
+pub(super) struct DueDuties<'a> {
+    pub run: &'a BoardRun,
+    pub servers: IndexSet<&'a str>,
+}
+
+impl<'a> DueDuties<'a> {
+    pub fn of(cluster: &'a Cluster, board: &'a Board) -> Option<Self> {
+        let back = &cluster.reading.as_ref().filter(|it| cluster.duties > 0 && !it.back.is_empty())?.back;
+        let is_here =
+            |one: &&BoardRun| one.inventory.as_ref().is_some_and(|on| cluster.is_hit_by(&one.run.runbook, on));
+        let mut runs = board.duties.iter().filter(is_here);
+        let is_due = |one: &&BoardRun| one.run.duties.iter().any(|duty| back.contains(&duty.host));
+        // a run may have known a server by its address
+        let run = runs.clone().find(is_due).or_else(|| runs.next())?;
+        Some(Self { run, servers: back.iter().map(String::as_str).collect() })
+    }
+
+    /// Whether a recovery would only fence these servers too.
+    pub fn replaces(&self, recovery: &Advised) -> bool {
+        let fenced = recovery.params.iter().filter(|(name, _)| *name != "servers");
+        recovery.runbook.ends_with("/fence-returned")
+            && fenced.flat_map(|(_, hosts)| hosts.split(',')).all(|host| self.servers.contains(host.trim()))
+    }
+}
