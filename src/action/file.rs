@@ -246,6 +246,7 @@ impl Action for File {
             follow: if self.follow { "follow" } else { "" },
             identical: self.identical,
             show_values: self.show_values,
+            keeps: !cx.is_final,
             checker: None,
             edit_of: None,
             in_place: Arc::default(),
@@ -277,6 +278,8 @@ pub(super) struct Target {
     follow: &'static str,
     identical: bool,
     show_values: bool,
+    /// Whether the old file is kept for an undo.
+    pub(super) keeps: bool,
     /// The command that must accept the staged copy.
     checker: Option<String>,
     /// For an edit: the digest of the old content, and the diff.
@@ -321,6 +324,14 @@ keep() {
     label "$path" >"$refloat_kept.new/label"
     LC_ALL=C mv -- "$refloat_kept.new" "$refloat_kept"
   fi
+  back_up
+}
+"#;
+
+/// The same for a step with `undo: none`. The old file may be a key that is deleted on purpose, so the folder stays empty.
+const KEEP_NOTHING: &str = r#"
+keep() {
+  [ -d "$refloat_kept" ] || (umask 077; LC_ALL=C; exec mkdir -- "$refloat_kept")
   back_up
 }
 "#;
@@ -508,6 +519,7 @@ impl Target {
             follow: if follow { "follow" } else { "" },
             identical: false,
             show_values: false,
+            keeps: !cx.is_final,
             checker,
             edit_of: Some((Digest::of(""), String::new())),
             in_place: Arc::default(),
@@ -549,8 +561,9 @@ impl Target {
 
     fn commit(&self, writer: &HostWriter<'_>) -> Work {
         let (call, script) = if self.content.is_some() { ("file-commit", COMMIT) } else { ("file-remove", REMOVE) };
+        let keep = if self.keeps { KEEP } else { KEEP_NOTHING };
         let mut script =
-            self.script((call, &format!("{BACKUP}{KEEP}{script}")), &super::staged_path(&self.path, writer));
+            self.script((call, &format!("{BACKUP}{keep}{script}")), &super::staged_path(&self.path, writer));
         script.args.extend(self.edit_of.iter().map(|(read, _)| read.to_string()));
         let stdin = self.edit_of.as_ref().map(|(_, diff)| diff.as_bytes().to_vec()).unwrap_or_default();
         Work { kept: vec![*writer.key()], ..Command { stdin, ..script.ask(&self.work) }.into() }
@@ -707,7 +720,7 @@ impl Ready for Target {
         let path = &self.path;
         let back = format!("restore {path} from {kept}/was");
         // without that folder the step changed nothing, so the file must stay
-        Some(match &self.content {
+        self.keeps.then(|| match &self.content {
             Some(_) => format!(
                 "{back}; if {kept} exists and is empty, delete {path}; if it does not exist, leave {path} as it is"
             ),

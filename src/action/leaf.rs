@@ -88,6 +88,8 @@ pub struct Cx<'a> {
     pub route: Route,
     /// Whether a later step starts its service on this host.
     pub start_follows: bool,
+    /// Whether its step has `undo: none`.
+    pub is_final: bool,
 }
 
 /// The places where placeholders may stand for unknown values, so that the rest can be shown.

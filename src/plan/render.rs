@@ -160,6 +160,7 @@ fn ready(
     let nowhere = Placement::at("");
     let route = action.transfer().map(|transfer| route(transfer, step, placement.unwrap_or(&nowhere), scope, holes));
     action.prepare(&Cx {
+        is_final: matches!(step.undo, refloat_runbook::Undo::None),
         route: route.transpose()?.unwrap_or_default(),
         scope: &View::new(scope, placement.map(|placement| placement.subject.as_str()), None),
         login,

@@ -67,3 +67,23 @@ fn a_file_beside_the_runbook_is_sent_byte_for_byte() {
     fs::write(bench.beside("parts/blob.bin"), "{").expect("a file");
     bench.run(json).failed("the content is not JSON");
 }
+
+#[test]
+fn undo_none_keeps_no_old_file() {
+    for action in [
+        "file: { path: KEY, state: absent }",
+        "file: { path: KEY, content: new }",
+        "edit: { path: KEY, key: a, value: new }",
+    ] {
+        for (undo, copies) in [(", undo: none", 0), ("", 1)] {
+            let env = crate::support::TestEnv::with_runbook("");
+            let step =
+                format!("{{ hosts: a-2, {action}{undo} }}").replace("KEY", &env.path("key.ini").display().to_string());
+            env.write("r.yaml", &format!("runbook: a/b\nrisk: reversible\nsteps: [ {step} ]"));
+            env.write("key.ini", "a = 0ld-key\n");
+            env.ends(0, "run r.yaml -i i.yaml");
+            let kept = env.program("find", &["other-home", "-name", "was"]).output().expect("find").stdout;
+            assert_eq!(String::from_utf8_lossy(&kept).lines().count(), copies, "{step}");
+        }
+    }
+}

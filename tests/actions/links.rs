@@ -66,6 +66,7 @@ fn prepared(key: &str, text: &str) -> Box<dyn Ready> {
     let Some(Leaf::Action(action)) = registry::decode(key, &tree, &diags) else { panic!("an action") };
     let login = Login::default();
     let cx = Cx {
+        is_final: false,
         start_follows: false,
         scope: &Nothing,
         login: &login,

@@ -194,6 +194,6 @@ impl Ready for Editing {
     }
 
     fn undo_by_hand(&self, _outputs: &serde_json::Value, kept: &str) -> Option<String> {
-        Some(format!("if {kept}/was exists, restore {} from it", self.path))
+        self.file.keeps.then(|| format!("if {kept}/was exists, restore {} from it", self.path))
     }
 }

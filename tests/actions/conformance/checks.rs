@@ -312,6 +312,7 @@ async fn checking_changes_nothing_and_holds_when_it_is_done() {
         ..Login::default()
     };
     let cx = Cx {
+        is_final: false,
         start_follows: false,
         idle_timeout: None,
         scope: &world,

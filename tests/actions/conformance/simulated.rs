@@ -275,6 +275,7 @@ async fn ask(question: &str, link: &Counting, login: &Login) -> String {
 async fn transcript(link: &Counting, login: &Login, services: bool, words: &dyn Fn(&str) -> String) -> Vec<String> {
     let world = World::new();
     let cx = Cx {
+        is_final: false,
         start_follows: false,
         idle_timeout: None,
         scope: &world,
