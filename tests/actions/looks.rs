@@ -202,3 +202,9 @@ fn keys_of_gather_are_refused_with_advice() {
         );
     }
 }
+
+#[test]
+fn look_in_a_loop_names_its_item() {
+    let env = with_steps("read-only", "  - { hosts: a-1, for_each: [ shop, blog ], look: { state: echo down } }\n");
+    has_all(&env.ends(0, RUN).all(), &["state for shop (exit 0)", "state for blog (exit 0)"]);
+}

@@ -174,6 +174,12 @@ impl Surface<'_> {
         });
         let command = || probe.shell_text(&*self.scope(Some(&placement.subject), None));
         let title = (probe.in_look && name == ONLY_ENTRY).then(command).flatten().map(|command| clip(&command));
+        let item = self.at.scope.items().filter(|items| items.round_of.is_none() && !self.step.sensitive);
+        let item = item.and_then(|items| items.of.get(&placement.subject).or(items.of.get("")));
+        let of_item = |item: &Value| {
+            format!("{name} for {}", clip(&item.to_text().unwrap_or_else(|| item.to_json().to_string())))
+        };
+        let title = title.or_else(|| item.filter(|_| probe.in_look).map(of_item));
         Reading { value, heard: heard.filter(|_| self.step.show), title, trouble }
     }
 
