@@ -214,6 +214,9 @@ fn label_chooses_no_code_and_no_host() {
         &["look: { a: { port: '{{params.name}}:80' } }"],
         &["look: 'curl -s https://{{params.name}}/health'"],
         &["look: 'curl -fsS -m 3 {{params.name}}'"],
+        &["look: 'wget --spider \"{{params.name}}\"'"],
+        &["look: 'kubectl -n a exec app -- {{params.name}}'"],
+        &["look: 'timeout 5 /etc/init.d/{{params.name}} status'"],
         &["look: 'uptime; {{params.name}} status'"],
         &["look: { a: { command: { argv: [ '{{params.name}}', status ] } } }"],
         &["id: it, set: { a: '{{params.name}}', b: x }", "look: 'ls {{raw(outputs.it.a)}} {{raw(outputs.it.b)}}'"],
@@ -227,6 +230,8 @@ fn label_chooses_no_code_and_no_host() {
         "look: { a: { http: 'http://{{host.address}}/pods/{{params.name}}?q={{params.name}}' } }",
         "look: 'curl -s -H {{params.name}} localhost/{{params.name}} | grep -F {{params.name}}'",
         "look: 'ls {{raw(params.size)}}'",
+        "look: 'curl -H \"Pod: {{params.name}}\" localhost'",
+        "look: 'kubectl exec {{params.name}} -- grep {{params.name}} /log; docker exec -it {{params.name}} df'",
     ] {
         assert_eq!(validate(&[step]), 1, "{step}");
     }

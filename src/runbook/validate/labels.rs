@@ -150,21 +150,36 @@ pub(super) const PROGRAM: Sink = ("choose a program", "list the param's `values`
 /// `before` is the source of the text up to the insertion.
 fn sink(kind: InsertionKind, before: &str, context: Context) -> Option<Sink> {
     static IN_HOST: LazyLock<Regex> = LazyLock::new(|| pattern(r#"://(\{\{[^}]*\}\}|[^\s/?#'"{])*$"#));
-    static FETCHED: LazyLock<Regex> = LazyLock::new(|| {
-        pattern(r#"\b(curl|wget)( +(-[fsSLkvIiq]+|[^-\s|;&][^\s|;&]*|-[^\s|;&]+ +[^-\s|;&][^\s|;&]*))* +["']?$"#)
-    });
-    static STARTED: LazyLock<Regex> =
-        LazyLock::new(|| pattern(r#"(^|[^\\]\n|[;|&`]|\$\(|\b(sudo|exec|then|do|else) )\s*"?[\w./-]*$"#));
-    let is_shell = context == Context::Shell;
-    let is_word = kind == InsertionKind::ShellWord || is_shell && before.ends_with('"');
-    match kind {
-        InsertionKind::Raw => Some(RAW),
-        InsertionKind::UrlHost => Some(HOST),
+    // the value may be all of a word in quotes
+    let opened = before.strip_suffix(['"', '\'']).filter(|_| context == Context::Shell);
+    match (kind, opened.or((kind == InsertionKind::ShellWord).then_some(before))) {
+        (InsertionKind::Raw, _) => Some(RAW),
+        (InsertionKind::UrlHost, _) => Some(HOST),
         _ if IN_HOST.is_match(before) && !before.ends_with(':') => Some(HOST),
-        _ if is_shell && FETCHED.is_match(before) => Some(HOST),
-        _ if is_word && STARTED.is_match(before) => Some(PROGRAM),
-        InsertionKind::ShellWord | InsertionKind::Other => None,
+        (_, Some(before)) if url_follows(before) => Some(HOST),
+        (_, Some(before)) if program_follows(before) => Some(PROGRAM),
+        _ => None,
     }
+}
+
+/// Whether the next word of a script is an argument of curl or wget, and not known to be data.
+fn url_follows(script: &str) -> bool {
+    static FETCH: LazyLock<Regex> = LazyLock::new(|| pattern(r"\b(curl|wget) ((\\\n|[^|;&\n])*\s)?$"));
+    static DATA: LazyLock<Regex> = LazyLock::new(|| {
+        pattern(r"\s(-[A-Za-z]*[AbdFHmouX]|--(data[\w-]*|form[\w-]*|header|json|output|url-query|user[\w-]*))\s+$")
+    });
+    FETCH.is_match(script) && !DATA.is_match(script)
+}
+
+/// Whether a script goes on with the name of a program, or the rest of that.
+fn program_follows(script: &str) -> bool {
+    static START: LazyLock<Regex> = LazyLock::new(|| {
+        let command = r"^|[^\\]\n|[;|&`]|\$\(";
+        let container = r"\b(kubectl|oc) [^|;&\n]*\bexec [^|;&\n]* -- |\b(docker|podman) exec( -[it]+)* [^-\s]\S* ";
+        let prefix = r"do|else|env|exec|if|nice|nohup|sudo|sudo -u \S+|then|time|timeout \S+";
+        pattern(&format!(r"({command}|{container})\s*(({prefix}) +)*[\w./-]*$"))
+    });
+    START.is_match(script)
 }
 
 fn pattern(text: &str) -> Regex {
