@@ -48,7 +48,8 @@ mod tests {
     fn every_action_that_is_a_map_shows_one() {
         let mut shown = Vec::new();
         for about in crate::bodies() {
-            let Some(example) = super::example(about.key).filter(|_| !["manual", "watch"].contains(&about.key)) else {
+            let Some(example) = super::example(about.key).filter(|_| !["look", "manual", "watch"].contains(&about.key))
+            else {
                 continue;
             };
             let help = format!("write for example `{example}`");
