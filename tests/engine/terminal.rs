@@ -82,6 +82,7 @@ fn converse(env: &TestEnv, who: &str) {
     terminal.types("yes");
     let (code, screen) = terminal.end();
     assert_eq!(code, Some(0), "{screen}");
+    assert!(screen.split(READY).next().is_some_and(|before| before.contains("They are old.")), "{screen}");
     assert!(env.read("log").ends_with("typed-words\n"));
     let report = report(env).to_string();
     assert!(
@@ -93,7 +94,7 @@ fn converse(env: &TestEnv, who: &str) {
 }
 
 fn talk(hosts: &str) -> TestEnv {
-    let keys = "env: { WORD: '{{params.word}}', TOKEN: '{{params.key}}' }, cwd: /usr";
+    let keys = "env: { WORD: '{{params.word}}', TOKEN: '{{params.key}}' }, cwd: /usr, title: Mend the rows, why: They are old.";
     let step =
         format!("id: it, {hosts}, terminal: true, {keys}, run: {{ command: 'HERE/console; true', ok_codes: [ 3 ] }}");
     env(&[&step, "confirm: { message: Go on? }"])

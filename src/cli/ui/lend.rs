@@ -23,7 +23,10 @@ impl Lent {
         let modes = tcgetattr(stdin()).ok();
         muted.inspect(|muted| muted.set(false));
         signals::leave_interrupts(true);
-        errln!("\nThis command has your terminal until it ends, {}", refloat_report::escape(heading));
+        errln!(
+            "\nThis command has your terminal until it ends, {}",
+            refloat_report::escape_lines(heading).join("\n  ")
+        );
         Self { modes, _screen: screen }
     }
 }

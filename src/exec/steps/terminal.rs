@@ -69,7 +69,9 @@ impl Run {
     /// Lends the operator's terminal to a command, until that ends.
     async fn lend(&self, action: &dyn Action, step: &Step, part: &Part<'_>, command: &Command) -> Done {
         let heading = format!("{}: {}", place(&part.placement.executor, command), part.ready.summary());
-        let heading = self.redactor().redact(heading);
+        let purpose = step.title.iter().chain(&step.why).map(String::as_str);
+        let heading =
+            self.redactor().redact([heading.as_str()].into_iter().chain(purpose).collect::<Vec<_>>().join("\n"));
         let began = Instant::now();
         let lent = self.operator.lend_terminal(self.log.with_state(RunState::last_seq), heading.as_str()).await;
         let exit = part.writer.at_terminal(command, step.surroundings.timeout.map(stretch)).await;
