@@ -208,6 +208,7 @@ fn pending_fence_has_one_button() {
     };
     assert_eq!(buttons(&["gone"]), [[1, 1, 0]; 2]);
     assert_eq!(buttons(&["gone", "web-2"]), [[1, 1, 1]; 2], "no duty fences web-2");
+    assert!(page(&server, "ruth", "/").contains("Then: "));
 }
 
 #[test]

@@ -5,11 +5,11 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
 use std::sync::Arc;
 
-use refloat::base::clock::SystemClock;
-use refloat::base::health::area;
+use refloat::base::clock::{Clock as _, SystemClock};
+use refloat::base::health::{Health, area};
 use refloat::base::ids::RunId;
 use refloat::base::secret::Redactor;
-use refloat::journal::Journal;
+use refloat::journal::{Journal, Reading};
 use serde_json::{Value, json};
 
 use super::api::{QUICK, metrics, runbook};
@@ -104,9 +104,9 @@ fn only_systems_of_an_inventory_are_listed_and_checked() {
     let rows = |on: &'static str| {
         list(&board["rows"]).iter().filter(move |row| row["inventory"] == on).map(|row| &row["runbook"])
     };
-    assert_eq!(Vec::from_iter(rows("web")), ["consul/rolling-restart", "db/health", "web/restart"]);
+    assert_eq!(rows("web").collect::<Vec<_>>(), ["consul/rolling-restart", "db/health", "web/restart"]);
     assert!(rows("production").any(|name| name == FORCE), "{board}");
-    assert_eq!(Vec::from_iter(list(&board["clusters"]).iter().map(|one| &one["inventory"])), ["production"]);
+    assert_eq!(list(&board["clusters"]).iter().map(|one| &one["inventory"]).collect::<Vec<_>>(), ["production"]);
     let gauges = metrics(&server, "vera");
     assert!(!gauges.contains("vault") && !gauges.contains("consul/single-server"), "{gauges}");
 
@@ -138,7 +138,7 @@ fn no_built_in_runbook_of_a_system_lacks_a_param() {
     refloat::register();
     let lacking =
         refloat::project::built_in().filter(|one| !refloat::project::is_example(&one.file) && one.lacks_param(&[]));
-    assert_eq!(Vec::from_iter(lacking.map(|one| one.name())), [""; 0]);
+    assert_eq!(lacking.map(|one| one.name()).collect::<Vec<_>>(), [""; 0]);
 }
 
 #[test]
@@ -164,6 +164,24 @@ fn destructive_built_in_runbook_starts_only_with_a_line() {
         assert_eq!(force(&server, "default").status, status, "{line}");
         assert_eq!(warnings(&team).is_empty(), !line.is_empty());
     }
+}
+
+#[tokio::test]
+async fn restricted_recovery_is_recommended() {
+    // so that no newer reading comes
+    let team = with_consul("watch: { trouble: 1h, for: 0s }");
+    let clock = Arc::new(SystemClock::default());
+    let sources = [team.path("inventory.yaml").display().to_string()];
+    let mut reading = Reading::failed(&sources, "consul/survey", "", clock.now());
+    let recovery = json!({ "runbook": FORCE, "params": {}, "does": "Force the quorum", "loses": null });
+    reading.found.state = Health::Outage;
+    reading.found.recoveries.push(serde_json::from_value(recovery).expect("a recovery"));
+    let journal = Journal::open(&team.path("state"), clock, Redactor::default()).expect("a journal");
+    journal.add_reading(reading).await.expect("stored");
+    let server = team.serve(&[]);
+    let shown = page(&server, "ruth", "/");
+    let words = ["Force the quorum", "Open consul/quorum-loss", "Starting it needs a line in serve.yaml"];
+    assert!(words.iter().all(|words| shown.contains(words)) && !shown.contains("Start consul/"), "{shown}");
 }
 
 #[test]

@@ -154,7 +154,7 @@ impl Lead<'_> {
             }
             @if !found.causes.is_empty() { div { @for cause in &found.causes { p { (badge(Mark::Doubt, cause)) } } } }
             @for (rank, one) in found.recoveries.iter().filter(|one| !is_replaced(one)).enumerate() {
-                div.advice { (self.recovery(one, inventory, rank == 0)) }
+                div.advice { (self.recovery(one, inventory, rank == 0, due.is_some())) }
             }
             @if let Some((columns, rows)) = found.hosts.split_first() { (hosts(columns, rows)) }
             @if let Some(command) = &found.command {
@@ -197,17 +197,18 @@ impl Lead<'_> {
         html! { div.actions { (post(self.caller, "/dismissals", &html! { (hidden("id", id)) button { (label) } })) } }
     }
 
-    fn recovery(&self, one: &Advised, inventory: &str, is_best: bool) -> Markup {
+    /// A recovery that `follows` open duties does not compete with their button.
+    fn recovery(&self, one: &Advised, inventory: &str, is_best: bool, follows: bool) -> Markup {
         let look = if one.loses.is_some() {
             "danger"
-        } else if is_best {
+        } else if is_best && !follows {
             "primary"
         } else {
             ""
         };
         html! {
             div {
-                p { b { @if is_best { "Recommended: " } @else { "Otherwise: " } } (text(&one.does)) }
+                p { b { @if !is_best { "Otherwise: " } @else if follows { "Then: " } @else { "Recommended: " } } (text(&one.does)) }
                 @if let Some(loses) = &one.loses { p.loss { "May lose: " (text(loses)) } } @else { p.meta { "Loses nothing." } }
             }
             (self.start(&one.runbook, inventory, &one.params, look))
