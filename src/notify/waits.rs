@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::findings::FORGOTTEN;
 use refloat_base::clock::Timestamp;
 
-/// The number of repetitions in a wait. Two looks alone could both hit an election.
+/// The number of repetitions in a wait, after the first. Two looks alone could both hit an election.
 const REPEATS: u32 = 4;
 
 /// The least time after which a repetition without a result is asked for again.
@@ -88,10 +88,11 @@ impl Wait {
         self.check == *check && self.news == news
     }
 
-    /// Each request without a result doubles the pause.
+    /// The first repetition follows at once. Each request without a result doubles the pause.
     fn is_due(&self, now: Timestamp, lasting: Duration) -> bool {
         let (last, pause) = match self.asked {
             Some(asked) => (asked, asked.since(self.seen).max(PATIENCE)),
+            None if self.lasted.is_zero() => return true,
             None => (self.seen, (lasting / REPEATS).min(lasting.saturating_sub(self.lasted))),
         };
         // a clock may have been set back
@@ -141,10 +142,16 @@ mod tests {
     }
 
     #[test]
+    fn elections_in_step_with_the_repetitions_are_not_told() {
+        let alerts: Vec<i64> = (0..10).map(|n| n * 15).collect();
+        assert_eq!(told(&alerts, |second| second % 15 == 0, |_| true), None);
+    }
+
+    #[test]
     fn time_without_checks_confirms_nothing() {
         let is_running = |second| !(5..600).contains(&second);
         assert_eq!(told(&[0], |second| second % 600 < 8, is_running), None);
-        assert_eq!(told(&[0], |_| true, is_running), Some(630));
+        assert_eq!(told(&[0], |_| true, is_running), Some(629));
     }
 
     #[test]
@@ -159,15 +166,17 @@ mod tests {
         let mut waits = Waits::default();
         waits.confirm(&check("db/fix"), Failure, at(0), FOR);
         let asked: Vec<i64> = (0..700).filter(|second| !waits.ask(at(*second), FOR).is_empty()).collect();
-        assert_eq!(asked, [15, 75, 150, 300, 600]);
+        assert_eq!(asked, [0, 60, 120, 240, 480]);
     }
 
     #[test]
     fn checks_are_repeated_together() {
         let mut waits = Waits::default();
-        waits.confirm(&check("db/fix"), Failure, at(0), FOR);
-        waits.confirm(&check("db/other"), Failure, at(9), FOR);
-        assert_eq!(waits.ask(at(15), FOR), [check("db/fix"), check("db/other")]);
+        for (runbook, second) in [("db/fix", 0), ("db/other", 1), ("db/fix", 2), ("db/other", 9)] {
+            waits.confirm(&check(runbook), Failure, at(second), FOR);
+        }
+        assert_eq!(waits.ask(at(16), FOR), []);
+        assert_eq!(waits.ask(at(17), FOR), [check("db/fix"), check("db/other")]);
         assert_eq!(waits.ask(at(24), FOR), []);
     }
 }

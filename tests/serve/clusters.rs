@@ -276,6 +276,7 @@ fn failed_check_is_repeated_before_it_is_told() {
     team.write("staging/unfit", "");
     check(&server, "production", "app/mend");
     check(&server, "staging", "app/mend");
+    assert!(server.get("vera", "/runs?kind=check").json()["runs"][3].is_object(), "each was repeated at once");
     team.ends(1, "check app/mend -i staging.yaml --config serve.yaml");
     assert_eq!(bot.about(""), [Value::Null; 0]);
     // the wait outlasts its server, and two others share it
@@ -284,7 +285,7 @@ fn failed_check_is_repeated_before_it_is_told() {
     shorten_wait(&team);
     let servers = [team.serve(&[]), team.serve(&[])];
     assert_eq!(bot.message("app/mend is not ready")["inventory"], "production");
-    until_checked(&servers[0], 6);
+    until_checked(&servers[0], 7);
     assert_eq!(bot.about("").len(), 1);
 }
 
@@ -294,16 +295,18 @@ fn check_that_waits_under_a_mute_is_told_after_it() {
     let server = team.serve(&[]);
     team.write("production/unfit", "");
     check(&server, "production", "app/mend");
-    let mute = |duration: &str| {
+    let mute = |server: &Server, duration: &str| {
         let new = json!({ "inventory": "production", "survey": "app/survey", "duration": duration, "reason": "work" });
         server.post("ruth", "/mutes", &new).json()
     };
-    mute("1h");
+    mute(&server, "1h");
+    drop(server);
     shorten_wait(&team);
-    until_checked(&server, 2);
+    let server = team.serve(&[]);
+    until_checked(&server, 3);
     assert_eq!(bot.about("not ready"), [Value::Null; 0]);
     // it ends while no server runs
-    let end: jiff::Timestamp = mute("1s")["mute"]["until"].as_str().expect("a time").parse().expect("a time");
+    let end: jiff::Timestamp = mute(&server, "1s")["mute"]["until"].as_str().expect("a time").parse().expect("a time");
     drop(server);
     until("the mute has ended", || jiff::Timestamp::from(SystemClock::default().now()) > end);
     let _server = team.serve(&[]);

@@ -15,6 +15,7 @@ mod moved;
 mod postgres;
 mod progress;
 mod records;
+mod repeats;
 pub mod schedule;
 mod settings;
 mod standing;
@@ -219,6 +220,11 @@ impl Jobs {
     /// Whether a server of this project has started a run, as far as its jobs are kept.
     pub async fn has_started(&self, run: &RunId) -> Result<bool, Problem> {
         Ok(self.worker.records.has_started(run).await?)
+    }
+
+    /// Queues the checks that are due to be repeated.
+    pub async fn repeat_checks(&self) -> Result<(), Problem> {
+        repeats::queue(&self.worker.records, &self.worker.launcher).await
     }
 
     /// Runs an errand at once, beside all jobs. Returns its output.

@@ -17,6 +17,7 @@ use super::diagnoses;
 use super::job::{Job, JobState, Lane, now};
 use super::progress::{Progress, Stage};
 use super::records::{Record, Records};
+use super::repeats;
 use super::schedule::failures;
 use super::standing;
 use refloat_base::exit::Exit;
@@ -201,6 +202,11 @@ impl Worker {
             && let Err(problem) = diagnoses::after_run(&self.records, &self.launcher.folder, run).await
         {
             tracing::warn!("cannot queue the diagnosis after run {run}: {problem}");
+        }
+        if matches!(record.job.work.lane(), Lane::Checks | Lane::Diagnoses)
+            && let Err(problem) = repeats::queue(&self.records, &self.launcher).await
+        {
+            tracing::warn!("cannot repeat the checks of {}: {problem}", record.job.label());
         }
         self.close(record, progress.runs, end).await.map(drop)
     }

@@ -1,6 +1,6 @@
 //! Keeps the state of each cluster current, and tells the channels of its changes and of alarms.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -12,11 +12,11 @@ use super::surveyor::Surveyor;
 use crate::app::App;
 use crate::caller::Caller;
 use crate::folder::Entry;
-use crate::jobs::{JobState, SERVER_NOTE, Work};
+use crate::jobs::SERVER_NOTE;
 use crate::problem::Problem;
 use refloat_base::clock::{Clock as _, SystemClock, Timestamp};
 use refloat_journal::Reading;
-use refloat_notify::{Hold, Notifier, Repeat, Requests, Served, ServedInventory, Server, Topic, Warning, Watched};
+use refloat_notify::{Hold, Notifier, Requests, Served, ServedInventory, Server, Topic, Warning, Watched};
 use refloat_report::{escape, escape_lines, readiness};
 use refloat_view::diagnoses;
 
@@ -123,30 +123,7 @@ impl Watcher {
             }
         }
         self.raise_alarms(clusters, is_listed).await?;
-        self.repeat_checks(&notifier).await
-    }
-
-    /// Queues the checks whose news has yet to last: one job for those with the same inventory and params.
-    async fn repeat_checks(&self, notifier: &Notifier) -> Result<(), Problem> {
-        let App { journal, folder, jobs, .. } = &*self.app;
-        let entries = folder.runbooks().await?;
-        for inventory in folder.inventories().keys() {
-            let mut calls: BTreeMap<_, Vec<String>> = BTreeMap::new();
-            for Repeat { runbook, params } in
-                notifier.due_checks(journal, inventory, self.app.watch().lasting()).await?
-            {
-                if entries.iter().any(|entry| entry.name == runbook) {
-                    calls.entry(params).or_default().push(runbook);
-                }
-            }
-            for (params, runbooks) in calls {
-                let work = Work::Check { runbooks, inventory: inventory.clone(), params: params.into_iter().collect() };
-                if jobs.open().await?.iter().all(|job| job.work != work || job.state != JobState::Queued) {
-                    jobs.submit(work, "refloat serve").await?;
-                }
-            }
-        }
-        Ok(())
+        self.app.jobs.repeat_checks().await
     }
 
     /// A cluster without a reading keeps its alerts as they are.
