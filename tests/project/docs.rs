@@ -183,9 +183,10 @@ const RELEASED_TOPICS: &str = "access ansible api approvals architecture assista
     writing-runbooks";
 
 /// The released pages that were merged into others, with the anchors that they had.
-const MERGED_TOPICS: [(&str, &str); 2] = [
+const MERGED_TOPICS: [(&str, &str); 3] = [
     ("labs", "labs-and-kits power-and-reboots new-addresses kits a-whole-kit commands names"),
     ("logs", "logs a-slow-or-failed-connection spans json-logs-of-the-server secrets"),
+    ("schedules", "schedules-and-jobs jobs when-a-server-stops"),
 ];
 
 /// What `refloat help` prints for a topic.

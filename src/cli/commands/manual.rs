@@ -25,7 +25,7 @@ pub struct ManArgs {
 const TOPICS: &str = "topics";
 
 /// The topics whose page is now a section of another page, and that page.
-const ALIASES: &[(&str, &str)] = &[("labs", "drills"), ("logs", "environment")];
+const ALIASES: &[(&str, &str)] = &[("labs", "drills"), ("logs", "environment"), ("schedules", "serve")];
 
 /// Prints the page that `refloat help TOPIC` asks for, where the topic is no verb.
 pub fn topic(topic: &str, command: &Command, manual: &Dir<'_>) -> Exit {
