@@ -213,6 +213,18 @@ fn other_alerts_rehearse_nothing_and_keep_their_names() {
 }
 
 #[test]
+fn alert_without_a_runbook_pages_nobody() {
+    let (mut inbox, team, _silent) = Inbox::with_team("watch: { for: 0s }\nrunbooks: [ web/full ]\n");
+    let team = prepare(team);
+    let server = team.serve(&[]);
+    post(&server, "chris", "firing", &[json!({ "labels": { "alertname": "Plain" } })]).json();
+    post(&server, "chris", "firing", &[json!({ "labels": { "alertname": "Astray", "refloat_area": "typo" } })]);
+    inbox.message("Astray");
+    assert!(inbox.about("Plain").is_empty());
+    assert!(page(&server, "vera", "/").contains("Plain"));
+}
+
+#[test]
 fn mute_holds_the_message_back() {
     let (mut inbox, team, _silent) = Inbox::with_team("");
     let team = prepare(team);

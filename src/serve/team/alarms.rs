@@ -21,6 +21,9 @@ pub struct Alarm {
     pub about: About,
     /// Whether a dismissal ends it.
     pub dismissible: bool,
+    /// Whether it only shows on the board.
+    #[serde(skip)]
+    pub is_quiet: bool,
 }
 
 /// The part of the monitoring that has failed.
@@ -51,7 +54,7 @@ impl AlarmKind {
 
 impl Alarm {
     fn new(kind: AlarmKind, id: String, about: About, subject: String, text: &str) -> Self {
-        Self { id, kind, subject, text: text.to_owned(), about, dismissible: false }
+        Self { id, kind, subject, text: text.to_owned(), about, dismissible: false, is_quiet: false }
     }
 
     fn of_cluster(one: &Cluster) -> Option<Self> {
@@ -87,7 +90,11 @@ impl App {
             // a wrong name may be meant for any inventory
             let inventory = stray.inventory.filter(|name| self.folder.inventories().contains_key(name));
             let about = About::inventory(inventory.as_deref().filter(|name| caller.knows(name)));
-            Alarm { dismissible: true, ..Alarm::new(AlarmKind::Alert, stray.id, about, subject, text) }
+            Alarm {
+                dismissible: true,
+                is_quiet: stray.is_expected,
+                ..Alarm::new(AlarmKind::Alert, stray.id, about, subject, text)
+            }
         }));
         let listings = self.listings.lock().clone();
         for name in self.folder.inventories().keys() {

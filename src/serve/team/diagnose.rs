@@ -212,19 +212,22 @@ impl App {
             groups.entry((alert.label(INVENTORY_LABEL), alert.label(AREA_LABEL))).or_default().push(alert);
         }
         let strays = groups.into_iter().filter_map(|(labels, alerts)| {
-            let (why, id) = (self.misfit(caller, entries, labels)?, Digest::of(json!(labels).to_string()).short());
-            Some(Stray::new(id, why, labels.0, &alerts.iter().map(|one| one.signal()).collect::<Vec<_>>()))
+            let (why, is_expected) = self.misfit(caller, entries, labels)?;
+            let (id, signals) = (Digest::of(json!(labels).to_string()).short(), alerts.iter().map(|one| one.signal()));
+            let mut stray = Stray::new(id, why, labels.0, &signals.collect::<Vec<_>>());
+            stray.is_expected = is_expected;
+            Some(stray)
         });
         strays.collect()
     }
 
-    /// Why an alert with these labels leads to no runbook.
+    /// Why an alert with these labels leads to no runbook, and whether that is to be expected of some alerts.
     fn misfit(
         &self,
         caller: &Caller,
         entries: &[Entry],
         (inventory, wanted): (Option<&str>, Option<&str>),
-    ) -> Option<String> {
+    ) -> Option<(String, bool)> {
         let inventories = self.folder.inventories();
         let unknown = |label: &str, value: Option<&str>, known: IndexSet<&str>| {
             let value = shown(value.filter(|value| !known.contains(value))?);
@@ -237,10 +240,12 @@ impl App {
         let is_idle = allowed.iter().all(|(entry, name)| {
             !is_for_any_alert(entry) || !self.folder.is_for(entry, name) || self.is_left_out(&entry.name, name)
         });
+        let is_expected = wanted.is_none() && allowed.iter().any(|(entry, _)| entry.alert.is_some());
         unknown(INVENTORY_LABEL, inventory, inventories.keys().map(String::as_str).collect())
             .or_else(|| unknown(AREA_LABEL, wanted, entries.iter().map(|entry| area(&entry.name)).collect()))
             .or_else(|| allowed.is_empty().then(|| format!("{} lacks the role `check` for {place}.", caller.name)))
-            .or_else(|| is_idle.then(|| format!("No runbook applies to {place}.")))
+            .map(|why| (why, false))
+            .or_else(|| is_idle.then(|| (format!("No runbook applies to {place}."), is_expected)))
     }
 
     /// `alerts` is none for the request of a person.

@@ -28,6 +28,9 @@ pub(super) struct Stray {
     /// The inventory that their label names.
     #[serde(default)]
     pub inventory: Option<String>,
+    /// Whether they only lack a runbook, on a server that gets alerts for its runbooks. That is no fault of the monitoring.
+    #[serde(default)]
+    pub is_expected: bool,
     alerts: BTreeSet<String>,
     /// The name of each alert. Earlier versions stored none.
     #[serde(default)]
@@ -40,7 +43,16 @@ impl Stray {
         let firing = alerts.iter().filter(|one| one.firing).take(ALERTS);
         let names: BTreeMap<_, _> = firing.map(|one| (one.series.clone(), one.name.clone())).collect();
         let (alerts, received) = (names.keys().cloned().collect(), SystemClock::default().now().into());
-        Self { id, cause: named(names.values()), why, inventory: inventory.map(clip), alerts, names, received }
+        Self {
+            id,
+            cause: named(names.values()),
+            why,
+            inventory: inventory.map(clip),
+            is_expected: false,
+            alerts,
+            names,
+            received,
+        }
     }
 
     /// Stands for the alerts that their sender has left out.

@@ -165,7 +165,7 @@ impl Watcher {
                 text: format!("{}\n\nThe board: {}/", escape_lines(text).join("\n"), self.url),
                 is_pending: self.raised[id].elapsed() < lasting,
             };
-            let warnings = alarms.iter().filter(|one| one.kind == kind).map(warning).collect();
+            let warnings = alarms.iter().filter(|one| one.kind == kind && !one.is_quiet).map(warning).collect();
             app.channels.hold(&app.journal, &format!("{group} alarms"), warnings).await?;
         }
         Ok(())
