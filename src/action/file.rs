@@ -263,6 +263,7 @@ fn backup_path(path: &str, wanted: bool, cx: &Cx<'_>) -> String {
 
 /// A rendered file.
 #[derive(Clone, Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "the options are independent")]
 pub(super) struct Target {
     path: String,
     /// `None` deletes the file.

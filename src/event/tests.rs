@@ -502,6 +502,7 @@ fn foreseen(unit: Unit, forecast: Forecast) -> EventKind {
     EventKind::UnitForeseen { unit, forecast, perhaps: None, sends: None }
 }
 
+#[expect(clippy::too_many_lines, reason = "it has an arm for each kind of event")]
 fn any_kind() -> impl Strategy<Value = EventKind> {
     let seed = (any_text(), any_text(), any::<String>(), any::<u64>(), any_json(), any_unit(), any_outcome());
     (seed, 0..25).prop_map(|((one, two, name, n, value, unit, outcome), which)| {

@@ -244,7 +244,7 @@ mod tests {
 
     #[test]
     fn an_invalid_name_is_answered_with_the_nearest_valid_one() {
-        assert_eq!(name("web/api-is-down").as_deref(), Ok("web/api-is-down"));
+        assert_eq!(name("web/api-is-down").unwrap(), "web/api-is-down");
         for (text, better) in [
             ("runbooks/web/x.yaml", "`web/x`"),
             ("Web/API is down", "`web/api-is-down`"),
@@ -252,7 +252,7 @@ mod tests {
             ("", "digits and dashes"),
             ("/etc/x", "digits and dashes"),
         ] {
-            let why = name(text).unwrap_err();
+            let why = name(text).unwrap_err().to_string();
             assert!(why.ends_with(better), "{text}: {why}");
         }
     }
