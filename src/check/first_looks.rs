@@ -4,11 +4,13 @@ use std::sync::Arc;
 
 use refloat_base::diag::{Diagnostic, Diagnostics, Severity};
 use refloat_base::span::Sources;
+use refloat_base::words::shorten;
 use refloat_event::{Forecast, Foreseen, RunState, SkipReason, Symptom};
 use refloat_exec::{Cancel, first_looks};
 use refloat_inventory::Inventory;
 use refloat_project::{self as project, Filled, Inputs, Unfilled};
 use refloat_runbook::{Body, Judge, LabelError, LabelFault, Labels, Runbook, Step};
+use refloat_template::Sketch;
 use refloat_transport::Transport;
 use refloat_view::{AlertFindings, AlertVerdict};
 
@@ -16,7 +18,7 @@ use super::planned::Planned;
 
 /// A runbook with the params of an alert, or its findings if nothing can run.
 pub struct AlertPlan {
-    filled: Result<Filled, AlertFindings>,
+    filled: Result<Filled, Box<AlertFindings>>,
     /// The errors of an invalid runbook.
     pub errors: Vec<Diagnostic>,
 }
@@ -29,7 +31,8 @@ impl AlertPlan {
         let mut errors = diags.into_sorted();
         errors.retain(|finding| finding.severity == Severity::Error);
         errors.dedup();
-        let unlooked = |verdict, why| AlertFindings::unlooked(project::runbook_name(inputs.runbook), verdict, why);
+        let unlooked =
+            |verdict, why| Box::new(AlertFindings::unlooked(project::runbook_name(inputs.runbook), verdict, why));
         let filled = filled.map_err(|why| {
             let verdict = match why {
                 Unfilled::Label(LabelError { fault: LabelFault::NoHost { .. }, .. }) => AlertVerdict::NoSuchHost,
@@ -48,7 +51,7 @@ impl AlertPlan {
     pub async fn look(self, transport: Arc<dyn Transport>, cancel: Cancel) -> AlertFindings {
         let Filled { made, params } = match self.filled {
             Ok(filled) => filled,
-            Err(findings) => return findings,
+            Err(findings) => return *findings,
         };
         let book = &made.plan.runbook;
         let found = match first_looks(Arc::clone(&made.plan), transport, cancel).await {
@@ -66,11 +69,16 @@ fn findings(book: &Runbook, state: &RunState) -> AlertFindings {
         |one: &Foreseen| matches!(one.forecast, Forecast::Skipped { code, .. } if code != SkipReason::Unreachable);
     let met = state.forecasts().iter().filter(|one| !is_passed(one));
     let met: Vec<(&Step, &Foreseen)> = met.filter_map(|one| Some((step_of(one)?, one))).collect();
-    let next = met.iter().find(|(step, _)| step.needs_person());
+    // a run would end at a symptom that is absent
+    let goes_on = |(_, one): &&(&Step, &Foreseen)| {
+        state.symptom() != Some(Symptom::Absent) || !matches!(one.forecast, Forecast::Absent { .. })
+    };
+    let reached = || met.iter().take_while(goes_on);
+    let next = reached().find(|(step, _)| step.needs_person());
     let mut reasons: Vec<String> =
         met.iter().filter(|(step, _)| !step.needs_person()).filter_map(|(step, one)| reason(step, one)).collect();
     reasons.dedup();
-    let mut said: Vec<String> = met.iter().filter_map(|(step, one)| said(step, &one.forecast)).collect();
+    let mut said: Vec<String> = reached().filter_map(|(step, one)| said(step, &one.forecast)).collect();
     said.dedup();
     let shown = refloat_report::shown_unkept(state);
     let has_symptom = steps.iter().any(|step| matches!(step.body, Body::Judge(Judge::Symptom, _)));
@@ -95,7 +103,7 @@ fn findings(book: &Runbook, state: &RunState) -> AlertFindings {
         reason: (!reasons.is_empty()).then(|| reasons.join("\n")),
         shown,
         said,
-        next: next.map(|(step, _)| step.heading().to_owned()),
+        next: next.map(|(step, _)| gist(step)),
     }
 }
 
@@ -117,4 +125,14 @@ fn reason(step: &Step, one: &Foreseen) -> Option<String> {
 fn said(step: &Step, forecast: &Forecast) -> Option<String> {
     let speaks = matches!(step.body.key(), "note" | "end" | "causes");
     if let Forecast::Known { what } = forecast { speaks.then(|| what.to_string()) } else { None }
+}
+
+/// A gate or change in a few words.
+fn gist(step: &Step) -> String {
+    let words = match (&step.title, &step.body) {
+        (None, Body::Gate(gate)) => Sketch::default().of(gate.message.source()),
+        (None, Body::Action(action)) => refloat_plan::sketch(&**action, step, None),
+        _ => step.heading().to_owned(),
+    };
+    shorten(words.lines().next().unwrap_or_default(), 100)
 }

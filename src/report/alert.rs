@@ -22,7 +22,7 @@ pub fn alert_text(found: &AlertFindings, run: &CommandLine, look: Look) -> Strin
     }
     lines.extend(found.said.iter().flat_map(|said| indented(said)));
     if found.verdict.has_params() {
-        let next = found.next.as_ref().map(|next| format!(" A run goes on with: {}.", escape(next)));
+        let next = found.next.as_ref().map(|next| format!(" A run goes on with: {}", escape(next)));
         lines.push(look.paint(DIM, &format!("Nothing was changed.{}", next.unwrap_or_default())));
         lines.push(format!("  {}", escape(&run.line())));
     }

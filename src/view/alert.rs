@@ -26,7 +26,7 @@ pub struct AlertFindings {
     pub shown: Vec<ShownView>,
     /// Its notes, and the message of an `end` that holds.
     pub said: Vec<String>,
-    /// The title of the gate or change before which it has stopped.
+    /// The gate or change before which it has stopped: its title, question or command.
     pub next: Option<String>,
 }
 

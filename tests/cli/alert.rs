@@ -28,7 +28,7 @@ defaults: { hosts: host }
 ";
 
 const SYMPTOM: &str = "id: full, symptom: { path: 'HERE/{{host.name}}.full' }";
-const CHANGE: &str = "id: clean, run: 'touch HERE/changed', undo: none";
+const CHANGE: &str = "id: clean, title: Clean up, run: 'touch HERE/changed', undo: none";
 
 /// `SEE(x)` is a look that notes x in the file `seen`.
 fn env(steps: &[&str]) -> TestEnv {
@@ -66,8 +66,9 @@ fn alert_looks_at_its_host() {
     env.write("web-2.full", "");
     let sick = found(&env, "web-2:9100", "a");
     assert_eq!((&sick["verdict"], &sick["params"]), (&json!("present"), &json!({ "host": "web-2", "name": "a" })));
-    assert_eq!((&sick["shown"][0]["text"], &sick["next"]), (&json!("web-2 a"), &json!("clean")));
-    assert_eq!(found(&env, "web-1", "b")["verdict"], "absent");
+    assert_eq!((&sick["shown"][0]["text"], &sick["next"]), (&json!("web-2 a"), &json!("Clean up")));
+    let well = found(&env, "web-1", "b");
+    assert_eq!((&well["verdict"], &well["next"]), (&json!("absent"), &Value::Null));
     assert_eq!(seen(&env), "web-2 a web-1 b");
     assert!(!env.path("changed").exists());
     let said = env.ends(0, "alert alertname=Full instance=web-2 name=a");

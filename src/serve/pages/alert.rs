@@ -20,7 +20,7 @@ use refloat_base::words::{count, shorten};
 use refloat_journal::Listed;
 use refloat_report::html::{badge, pairs, section, shown, text, tone};
 use refloat_runbook::ALERT_NAME;
-use refloat_view::{AlertFindings, AlertVerdict, Named, PARAM_FIELD};
+use refloat_view::{AlertFindings, Named, PARAM_FIELD};
 
 /// The most alerts on the board.
 const ON_BOARD: usize = 8;
@@ -160,7 +160,7 @@ fn verdict(alert: &RunbookAlert, findings: Option<&AlertFindings>, now: Timestam
         div.banner.(tone(mark)) role="status" {
             h2 { (badge(mark, &format!("{}{rest}", first.to_uppercase()))) }
             @if let Some(reason) = findings.and_then(|found| found.reason.as_ref()) { p.lines { (text(reason)) } }
-            @for said in findings.iter().filter(|found| goes_on(found)).flat_map(|found| &found.said) { p.lines { (prose(said)) } }
+            @for said in findings.iter().flat_map(|found| &found.said) { p.lines { (prose(said)) } }
             @if let Some((looked, verdict)) = alert.looked.zip(alert.verdict) {
                 p.meta {
                     "Last look: " (age(looked, now)) ". "
@@ -172,11 +172,6 @@ fn verdict(alert: &RunbookAlert, findings: Option<&AlertFindings>, now: Timestam
     }
 }
 
-/// Whether a run would pass the symptom. If not, the advice of later steps does not hold.
-fn goes_on(findings: &AlertFindings) -> bool {
-    findings.verdict != AlertVerdict::Absent
-}
-
 /// The way to a run. Its form holds the params and the reason, so the plan is one click away.
 fn next(details: &AlertDetails, findings: &AlertFindings, runs: &[Listed], caller: &Caller) -> Markup {
     let AlertDetails { alert, reason, .. } = details;
@@ -185,12 +180,12 @@ fn next(details: &AlertDetails, findings: &AlertFindings, runs: &[Listed], calle
     fields.extend(params);
     let form =
         address(&runbook_path(&alert.runbook), fields.iter().map(|(name, value)| (name.as_str(), value.as_str())));
-    let next = findings.next.as_ref().filter(|_| goes_on(findings));
+    let next = findings.next.as_ref();
     html! {
         div.advice {
             div {
                 p { b { (text(findings.title.as_deref().unwrap_or(&alert.runbook))) } }
-                @if let Some(step) = next { p.meta { "A run looks again, and then comes to: " code { (text(step)) } } }
+                @if let Some(step) = next { p.meta { "A run looks again, and then comes to: " q { (text(step)) } } }
             }
             @if let Some(run) = runs.iter().find(|run| run.state == Listed::RUNNING) {
                 a.button href={ "/runs/" (run.run) } { (text(&alert.runbook)) " is running" }
