@@ -178,6 +178,7 @@ pub const CODES: &[Code] = &[
     error("retry-once", "a retry could apply a step twice"),
     warning("reversible-no-undo", "a step of a reversible runbook has no `undo`"),
     error("risk", "a step changes more than the `risk` of the runbook allows"),
+    warning("runbooks-unreadable", "a server cannot read the folder `runbooks`, or one in it"),
     error("same-id", "two steps have the same id"),
     error("same-machine", "two hosts are the same machine"),
     error("same-variant", "two variants of a drill, or two cases of a test, have the same name"),

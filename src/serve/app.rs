@@ -53,10 +53,12 @@ impl App {
 
     /// The warnings that `refloat validate` has about the runbooks that this server offers.
     pub fn offer_warnings(&self, entries: &[Entry]) -> Vec<String> {
-        let restricted = restriction::summary(&self.settings.current(), entries, &self.folder.systems());
+        let settings = self.settings.current();
+        let restricted = restriction::summary(&settings, entries, &self.folder.systems());
+        let unreadable = settings.runbook_choice().unreadable();
         let (inventories, listings) = (self.folder.inventories(), self.listings.lock());
         let others = inventories.keys().filter_map(|name| listings.get(name)).flat_map(|one| one.warnings.clone());
-        restricted.iter().map(in_one_line).chain(others).collect()
+        unreadable.iter().chain(&restricted).map(in_one_line).chain(others).collect()
     }
 
     pub fn shortage(&self) -> Option<Shortage> {

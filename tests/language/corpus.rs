@@ -119,12 +119,13 @@ fn every_mistake_is_reported_once_and_at_its_place() {
 
 /// Codes that no file of a user can have, and the test that shows each instead.
 const ELSEWHERE: &[&str] = &[
-    // serve::offer: it speaks of a whole project, as do the two after `limit`
+    // serve::offer: it speaks of a whole project, as do the three after `limit`
     "escapes-approval",
     // author::limit: it speaks of an option
     "limit",
     "needs-approval-rule",
     "no-recovery",
+    "runbooks-unreadable",
     // plan::restore::tests::a_plan_of_another_form_is_refused: it speaks of what lies in the journal
     "stored-plan",
     // shells::undo_none_needs_no_why: it is only listed, for runbooks that allow it

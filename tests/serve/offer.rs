@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::os::unix::fs::PermissionsExt as _;
+use std::os::unix::fs::{PermissionsExt as _, symlink};
 use std::sync::Arc;
 
 use refloat::base::clock::{Clock as _, SystemClock};
@@ -318,7 +318,23 @@ fn runbook_that_escapes_a_rule_is_a_warning() {
     let wipe = |hosts: &str| format!("{{ id: wipe, hosts: {hosts}, run: 'true', undo: none }}");
     let words = "one person can start the destructive runbook ops/wipe on hosts of default that `approvals` protects";
     let gate = "{ id: sure, confirm: { message: Sure?, approvers: 1 } }";
+    let pick = |from: &str| format!("{{ pick: {{ one: {{ from: {from}, lowest: host.name }} }} }}, {}", wipe("one"));
+    let (flag, all) = ("params: { ask: { type: bool, default: false } }", Some("node-1, node-2, node-3"));
+    let (when, first) = ("when: params.ask", wipe("node-1"));
+    let part = "runbook: ops/clear\nrisk: reversible\nparams: { them: { type: hosts } }";
+    team.write("runbooks/ops/clear.yaml", &format!("{part}\nsteps: [ {} ]\n", wipe("them")));
+    let uses = |hosts: &str| format!("{{ use: {{ runbook: ops/clear, params: {{ them: {hosts} }} }} }}");
     for (risk, head, steps, hosts) in [
+        ("destructive", "", pick("web"), None),
+        ("destructive", "", pick("consul_servers"), all),
+        ("destructive", "params: { many: { type: hosts, default: web } }", wipe("many"), all),
+        ("destructive", "params: { many: { type: hosts, default: web, of: web } }", wipe("many"), None),
+        ("destructive", "", uses("web"), None),
+        ("destructive", "params: { many: { type: hosts, default: web } }", uses("many"), all),
+        ("destructive", "", format!("{first}, {gate}"), Some("node-1")),
+        ("destructive", flag, format!("{}, {first}", gate.replace("id: sure", when)), Some("node-1")),
+        ("destructive", flag, format!("{{ {when}, steps: [ {gate} ] }}, {first}"), Some("node-1")),
+        ("destructive", flag, format!("{{ {when}, steps: [ {gate}, {first} ] }}"), None),
         ("destructive", "", wipe("web"), None),
         ("reversible", "", wipe("node-1"), None),
         ("destructive   # refloat: allow(escapes-approval) it only clears a cache", "", wipe("node-1"), None),
@@ -334,6 +350,22 @@ fn runbook_that_escapes_a_rule_is_a_warning() {
     }
     let server = team.serve(&[]);
     until("the warning", || server.output().contains(words));
+}
+
+#[test]
+fn dangling_link_keeps_the_restriction() {
+    let team = with_consul("");
+    fs::remove_dir_all(team.path("runbooks")).expect("removed");
+    team.write("serve.yaml", &team.read("serve.yaml").replace(", areas: [db]", ""));
+    for link in ["runbooks", "runbooks/web"] {
+        symlink("gone", team.path(link)).expect("linked");
+        let (server, words) = (team.serve(&[]), format!("read the folder {link}:"));
+        force(&server, "default").refused(403, RULE);
+        assert!(page(&server, "ruth", "/").contains(&words));
+        assert!(team.refloat(&["validate"]).all().contains(&words));
+        fs::remove_file(team.path(link)).expect("removed");
+        fs::create_dir(team.path(link)).expect("created");
+    }
 }
 
 #[test]

@@ -3,10 +3,12 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
+use std::{fs, io};
 
 use serde::{Deserialize, Serialize};
 
-use refloat_base::diag::Diagnostics;
+use super::listing::warning;
+use refloat_base::diag::{Diagnostic, Diagnostics};
 use refloat_base::health::area;
 use refloat_project::{self as project, FileKind};
 use refloat_text as text;
@@ -27,9 +29,21 @@ pub struct RunbookChoice {
 }
 
 impl RunbookChoice {
-    /// Whether built-in runbooks join the project's own unasked.
+    /// Whether built-in runbooks join the project's own unasked. A folder that cannot be read may have such.
     pub fn is_beside_own(&self) -> bool {
-        self.named.is_empty() && project::has_own_runbooks()
+        self.named.is_empty() && (project::has_own_runbooks() || self.unreadable().is_some())
+    }
+
+    /// A warning if the folder `runbooks`, or one in it, is there and cannot be read.
+    pub fn unreadable(&self) -> Option<Diagnostic> {
+        // the project takes a link that leads nowhere for no folder
+        let folders = [PathBuf::from("runbooks"), project::runbooks_folder()];
+        let (folder, error) = folders.into_iter().filter(|_| self.named.is_empty()).find_map(first_unreadable)?;
+        let message = format!("cannot read the folder {}: {error}", folder.display());
+        Some(
+            warning("runbooks-unreadable", message)
+                .help("correct its link or its permissions; the server lacks its runbooks"),
+        )
     }
 
     /// The files to offer if the inventories have these systems, and [`Self::is_beside_own`] as it was for them.
@@ -52,6 +66,17 @@ impl RunbookChoice {
     pub fn can_find(named: &Path) -> bool {
         let found = project::find(named, ".yaml");
         found.is_dir() || text::is_file(&found) || of_area(named).is_some()
+    }
+}
+
+fn first_unreadable(path: PathBuf) -> Option<(PathBuf, io::Error)> {
+    let is_dangling = path.is_symlink() && !path.exists() && path.extension().is_none();
+    if !path.is_dir() && !is_dangling {
+        return None;
+    }
+    match fs::read_dir(&path) {
+        Ok(entries) => entries.flatten().find_map(|entry| first_unreadable(entry.path())),
+        Err(error) => Some((path, error)),
     }
 }
 

@@ -9,6 +9,7 @@
 //! Earlier versions offered no built-in runbook in the second case. So that an upgrade gives nobody a new way to lose data, the
 //! destructive ones are [restricted](restriction) there.
 
+mod changes;
 mod choice;
 mod escapes;
 mod listing;

@@ -42,6 +42,7 @@ impl ServerWarnings {
             }
         }
         let known = systems.iter().flat_map(|(_, found)| found.known()).collect();
+        all.found.extend(settings.runbook_choice().unreadable());
         all.found.extend(restriction::summary(&settings, &entries(&settings.runbook_choice(), &known), &systems));
         all
     }
