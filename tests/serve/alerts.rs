@@ -122,6 +122,57 @@ fn alert_leads_to_its_host_and_a_run() {
 }
 
 #[test]
+fn later_start_is_a_new_alert() {
+    let team = prepare(Team::new(""));
+    let server = team.serve(&[]);
+    let tell = |status: &str, starts: u8, ends: Option<u8>| {
+        let (mut alert, at) = (full("web-2", "/srv"), |hour: u8| format!("2026-01-05T{hour:02}:00:00Z"));
+        (alert["startsAt"], alert["endsAt"]) = (json!(at(starts)), json!(ends.map(at)));
+        post(&server, "chris", status, &[alert]).json();
+    };
+    tell("firing", 1, None);
+    assert_eq!(looked(&server, 1)[0]["verdict"], "present");
+    fs::remove_file(team.path("web-2/full")).expect("removed");
+    tell("firing", 3, None);
+    assert_eq!(looked(&server, 1)[0]["verdict"], "absent");
+    for ends in [Some(2), None] {
+        tell("resolved", 1, ends);
+        assert_eq!(firing(&server).len(), 1, "{ends:?}");
+    }
+    tell("resolved", 1, Some(4));
+    assert!(firing(&server).is_empty());
+}
+
+#[test]
+fn ended_alert_hides_the_inventory_without_its_host() {
+    let team = prepare(Team::new("inventories: { production: inventory.yaml, staging: staging.yaml }\n"));
+    team.write("staging.yaml", "inventory: staging\nhosts: { other: { connect: { via: local } } }\n");
+    let server = team.serve(&[]);
+    post(&server, "chris", "firing", &[full("web-2", "/srv")]).json();
+    let alert = looked(&server, 1).remove(0);
+    let id = alert["id"].as_str().expect("an ID");
+    assert_eq!(send(&server, "ruth", "POST", "/dismissals", &format!("id={id}")).status, 303);
+    // its look needs a round of the server, which also archives
+    post(&server, "chris", "firing", &[full("web-1", "/srv")]).json();
+    server.wait_for("/board", |board| {
+        board["runbook_alerts"].as_array().is_some_and(|all| all.iter().all(|one| one["queued"].is_null()))
+    });
+    assert_eq!(firing(&server).iter().map(|one| &one["inventory"]).collect::<Vec<_>>(), ["production"]);
+}
+
+#[test]
+fn repeated_alert_gets_a_look_after_a_mended_file() {
+    let team = prepare(Team::new(""));
+    team.write("runbooks/web/full.yaml", &FULL.replace("run: rm", "hosts: nobody, run: rm"));
+    let (server, alerts) = (team.serve(&[]), [full("web-2", "/srv")]);
+    for verdict in ["invalid", "present"] {
+        post(&server, "chris", "firing", &alerts).json();
+        assert_eq!(looked(&server, 1)[0]["verdict"], verdict);
+        team.write("runbooks/web/full.yaml", FULL);
+    }
+}
+
+#[test]
 fn hostile_labels_do_nothing() {
     let team = prepare(Team::new(""));
     let server = team.serve(&[]);
@@ -214,7 +265,7 @@ fn other_alerts_rehearse_nothing_and_keep_their_names() {
 
 #[test]
 fn alert_without_a_runbook_pages_nobody() {
-    let (mut inbox, team, _silent) = Inbox::with_team("watch: { for: 0s }\nrunbooks: [ web/full ]\n");
+    let (mut inbox, team, _silent) = Inbox::with_team("watch: { for: 0s }\nrunbooks: [ web/full, db/health ]\n");
     let team = prepare(team);
     let server = team.serve(&[]);
     post(&server, "chris", "firing", &[json!({ "labels": { "alertname": "Plain" } })]).json();

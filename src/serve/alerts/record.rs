@@ -1,6 +1,6 @@
 //! The record of an alert for one runbook on one inventory, and its changes. Pure.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 
 use indexmap::IndexMap;
 use jiff::{SignedDuration, Timestamp};
@@ -89,7 +89,7 @@ pub struct Received<'a> {
     pub series: String,
     pub labels: &'a Labels,
     pub is_firing: bool,
-    /// The time at which it began or ended, by its sender's clock.
+    /// The time at which it began or ended, by its sender's clock. An end without a time has that of its start.
     pub at: Option<Timestamp>,
 }
 
@@ -168,19 +168,32 @@ impl AlertRecord {
         Self { alert, series: received.series.clone(), used, starts: received.at, told: Vec::new(), told_at: None }
     }
 
-    /// The record after `new` was received. An alert that had ended begins again, without its findings.
+    /// The record after `new` was received. An alert that had ended, or has a later start, begins again without its findings.
     pub fn fire(stored: Option<Self>, new: &Self) -> Self {
         let Some(mut record) = stored.filter(|stored| stored.alert.is_firing()) else { return new.clone() };
+        if !record.is_repeated_by(new) {
+            return Self { told_at: record.told_at, ..new.clone() };
+        }
         let now = new.alert.updated;
         let is_old = record.alert.looked.is_some_and(|looked| now.duration_since(looked) >= LOOK_AGAIN_AFTER);
-        // the runbook maps other labels now
-        if is_old || record.used != new.used {
+        // the file may be mended, or map other labels now
+        if is_old || record.alert.verdict == Some(AlertVerdict::Invalid) || record.used != new.used {
             record.alert.queued.get_or_insert(now);
         }
         if now.duration_since(record.alert.updated) >= SAME_DELIVERY {
             record.alert.updated = now;
         }
         Self { used: new.used.clone(), starts: record.starts.max(new.starts), ..record }
+    }
+
+    /// Whether `new` is this firing once more, and not a later one whose sender has left out the end between them.
+    pub fn is_repeated_by(&self, new: &Self) -> bool {
+        self.alert.is_firing() && self.starts.zip(new.starts).is_none_or(|(own, other)| other <= own)
+    }
+
+    /// The same for the records of one alert and one runbook on all inventories.
+    fn family(&self) -> (&str, &str) {
+        (&self.series, &self.alert.runbook)
     }
 
     /// Whether an end at that time is its own, and not the late one of an earlier alert with these labels.
@@ -203,19 +216,25 @@ impl AlertRecord {
     }
 }
 
-/// Those that fire. An inventory without the host is left out, unless no other has it.
+/// Those that fire. An inventory without the host is left out, unless no other has it or had it.
 pub fn worth_showing(all: &[AlertRecord]) -> Vec<&AlertRecord> {
     let distance = |record: &AlertRecord| match record.alert.verdict {
         Some(AlertVerdict::LeftOut) => 2,
-        Some(AlertVerdict::NoSuchHost) => 1,
+        Some(AlertVerdict::NoSuchHost) if !record.told.iter().any(|told| told.has_params()) => 1,
         _ => 0,
     };
-    let (firing, mut nearest) = (all.iter().filter(|record| record.alert.is_firing()), HashMap::new());
-    for record in firing.clone() {
-        let known = nearest.entry((&record.series, &record.alert.runbook)).or_insert(u8::MAX);
+    let mut nearest = HashMap::new();
+    for record in all {
+        let known = nearest.entry(record.family()).or_insert(u8::MAX);
         *known = distance(record).min(*known);
     }
-    firing.filter(|record| nearest[&(&record.series, &record.alert.runbook)] == distance(record)).collect()
+    all.iter().filter(|record| record.alert.is_firing() && nearest[&record.family()] == distance(record)).collect()
+}
+
+/// Those that have ended on all inventories. Until then, an ended record still tells [`worth_showing`] who has the host.
+pub fn over(all: &[AlertRecord]) -> Vec<&AlertRecord> {
+    let firing: HashSet<_> = all.iter().filter(|record| record.alert.is_firing()).map(AlertRecord::family).collect();
+    all.iter().filter(|record| !firing.contains(&record.family())).collect()
 }
 
 #[cfg(test)]
@@ -239,10 +258,27 @@ pub(super) mod tests {
         record
     }
 
+    fn repetition(first: &AlertRecord, at: i64) -> AlertRecord {
+        AlertRecord { starts: first.starts, ..record("a", "a/b", "prod", at) }
+    }
+
+    #[test]
+    fn inventory_that_had_the_host_hides_the_others() {
+        use AlertVerdict::{NoSuchHost, Present};
+        let on = |inventory, verdict| looked(record("a", "a/b", inventory, 0), verdict);
+        let mut all = [on("test", NoSuchHost), AlertRecord { told: vec![Present], ..on("prod", NoSuchHost) }];
+        assert_eq!(worth_showing(&all), [&all[1]]);
+        all[1] = on("prod", Present);
+        all[1].end(AlertState::Resolved, minute(1));
+        assert!(worth_showing(&all).is_empty() && over(&all).is_empty());
+        all[0].end(AlertState::Resolved, minute(1));
+        assert_eq!(over(&all).len(), 2);
+    }
+
     #[test]
     fn repeated_alert_waits_for_its_next_look() {
         let first = looked(record("a", "a/b", "prod", 0), AlertVerdict::Present);
-        let repeated = |at| AlertRecord::fire(Some(first.clone()), &record("a", "a/b", "prod", at)).alert;
+        let repeated = |at| AlertRecord::fire(Some(first.clone()), &repetition(&first, at)).alert;
         assert_eq!((repeated(4).queued, repeated(4).updated), (None, minute(4)));
         assert_eq!((repeated(5).queued, repeated(5).verdict), (Some(minute(5)), Some(AlertVerdict::Present)));
     }

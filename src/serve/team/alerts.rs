@@ -1,6 +1,6 @@
 //! Receives and shows the alerts that a runbook is for. Their findings are output, so they need the role `view`.
 
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap};
 
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -146,9 +146,9 @@ fn act_on(caller: &Caller, what: &str, alert: &RunbookAlert) -> Act {
 
 /// The act of a request with new alerts. A repeated alert is none.
 fn act_of_new(caller: &Caller, open: &[AlertRecord], received: &[AlertRecord]) -> Option<Act> {
-    let known: HashSet<&String> = open.iter().filter(|one| one.alert.is_firing()).map(|one| &one.alert.id).collect();
-    let new: Vec<&RunbookAlert> =
-        received.iter().map(|one| &one.alert).filter(|one| !known.contains(&one.id)).collect();
+    let known: HashMap<&String, &AlertRecord> = open.iter().map(|one| (&one.alert.id, one)).collect();
+    let is_new = |one: &&AlertRecord| known.get(&one.alert.id).is_none_or(|known| !known.is_repeated_by(one));
+    let new: Vec<&RunbookAlert> = received.iter().filter(is_new).map(|one| &one.alert).collect();
     let runbooks: BTreeSet<String> = new.iter().map(|one| one.runbook.clone()).collect();
     let (act, inventory) = (Act::new(&caller.name, "alert", &Vec::from_iter(runbooks)), &new.first()?.inventory);
     Some(if new.iter().all(|one| one.inventory == *inventory) { act.on(inventory) } else { act })

@@ -100,7 +100,8 @@ impl Alert {
 
     fn received(&self) -> Received<'_> {
         let Signal { series, firing, since, .. } = self.signal();
-        Received { series, labels: &self.labels, is_firing: firing, at: since }
+        let at = since.or_else(|| self.starts_at.as_ref()?.parse().ok());
+        Received { series, labels: &self.labels, is_firing: firing, at }
     }
 }
 

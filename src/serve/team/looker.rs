@@ -10,7 +10,7 @@ use tokio::time::{Instant, sleep, sleep_until, timeout};
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::alerts::news::{self, Pauses};
-use crate::alerts::{AlertRecord, AlertStore, RunbookAlert, queue};
+use crate::alerts::{AlertRecord, AlertStore, RunbookAlert, over, queue};
 use crate::app::App;
 use crate::caller::Caller;
 use crate::jobs::now;
@@ -110,10 +110,12 @@ impl Looker {
         self.slots = queue::slots(app.jobs.has_urgent().await?);
         self.waiting = queue::waiting(&open).into();
         let runs = app.recent_runs(&Caller::reader()).await?;
-        for AlertRecord { alert, .. } in open.iter().filter(|record| !self.looks.contains_key(&record.alert.id)) {
-            if !alert.is_firing() {
-                store.archive(&alert.id).await?;
-            } else if alert.queued.is_none() && runs.iter().any(|run| has_overtaken(run, alert)) {
+        let is_idle = |record: &&AlertRecord| !self.looks.contains_key(&record.alert.id);
+        for AlertRecord { alert, .. } in over(&open).into_iter().filter(is_idle) {
+            store.archive(&alert.id).await?;
+        }
+        for AlertRecord { alert, .. } in open.iter().filter(is_idle) {
+            if alert.is_firing() && alert.queued.is_none() && runs.iter().any(|run| has_overtaken(run, alert)) {
                 app.queue_look(&alert.id).await?;
             }
         }
