@@ -18,7 +18,7 @@ impl Journal {
         inventory: impl Fn(&Listed) -> K,
     ) -> Result<Settlements, JournalError> {
         let dismissed =
-            if runs.iter().any(Listed::has_stopped) { self.documents(DISMISSED).await? } else { Vec::new() };
+            if runs.iter().any(Listed::can_be_dismissed) { self.documents(DISMISSED).await? } else { Vec::new() };
         Ok(Settlements::of(runs, &dismissed.into_iter().collect(), inventory))
     }
 

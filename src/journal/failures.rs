@@ -1,7 +1,7 @@
 //! Decides when a failure ends: by a later run that does its work, or by a person who dismisses it. The board, the channels,
 //! the metrics and prune all ask here. Pure.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::hash::Hash;
 
 use serde_json::{Value, json};
@@ -19,7 +19,11 @@ pub enum Settled {
 
 /// The failures that have ended.
 #[derive(Debug, Default)]
-pub struct Settlements(HashMap<RunId, Settled>);
+pub struct Settlements {
+    failures: HashMap<RunId, Settled>,
+    /// The runs whose symptom has remained, and is not known to be gone.
+    open_symptoms: HashSet<RunId>,
+}
 
 impl Settlements {
     /// `inventory` is the same for runs on the same hosts.
@@ -31,26 +35,39 @@ impl Settlements {
         let mut newest_first: Vec<&Listed> = runs.iter().collect();
         newest_first.sort_by(|one, other| other.run.cmp(&one.run));
         let (mut all, mut successes) = (HashMap::new(), HashMap::<_, Vec<&Listed>>::new());
+        let (mut open_symptoms, mut cures) = (HashSet::new(), HashMap::<_, Vec<&Listed>>::new());
         for run in newest_first {
+            let is_dismissed = || dismissed.get(run.run.as_str()) == Some(&ending(run));
+            let cures = cures.entry((&run.runbook, inventory(run))).or_default();
+            if run.has_cured() {
+                cures.push(run);
+            } else if run.has_left_symptom() && !is_dismissed() && !cures.iter().any(|it| it.ends_symptom_of(run)) {
+                open_symptoms.insert(run.run.clone());
+            }
             let later = successes.entry((&run.runbook, inventory(run))).or_default();
             if run.has_succeeded() {
                 later.push(run);
             } else if run.has_stopped() {
                 let repaired = later.iter().find(|later| later.makes_good(run)).map(|by| Settled::By(by.run.clone()));
-                let dismissed = (dismissed.get(run.run.as_str()) == Some(&ending(run))).then_some(Settled::Dismissed);
+                let dismissed = is_dismissed().then_some(Settled::Dismissed);
                 all.extend(dismissed.or(repaired).map(|how| (run.run.clone(), how)));
             }
         }
-        Self(all)
+        Self { failures: all, open_symptoms }
     }
 
     pub fn get(&self, run: &RunId) -> Option<&Settled> {
-        self.0.get(run)
+        self.failures.get(run)
     }
 
     /// Whether a run has stopped before its work was done, and nothing has settled that.
     pub fn is_open(&self, run: &Listed) -> bool {
-        run.has_stopped() && !self.0.contains_key(&run.run)
+        run.has_stopped() && !self.failures.contains_key(&run.run)
+    }
+
+    /// Whether a run has left its symptom, and neither a later run nor a dismissal has ended that.
+    pub fn has_open_symptom(&self, run: &Listed) -> bool {
+        self.open_symptoms.contains(&run.run)
     }
 }
 

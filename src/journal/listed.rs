@@ -263,10 +263,36 @@ impl Listed {
 
     /// Whether it has done the work of an earlier run on the same inventory. With other params, that is not certain.
     pub fn makes_good(&self, earlier: &Self) -> bool {
+        self.has_succeeded() && !self.undone && self.repeats(earlier)
+    }
+
+    /// Whether it is a run on real hosts that has come to its end with its symptom still there.
+    pub fn has_left_symptom(&self) -> bool {
+        self.kind() == "run" && self.state == refloat_event::SYMPTOM_REMAINS
+    }
+
+    /// Whether it has left no symptom of its runbook, or found none.
+    pub fn has_cured(&self) -> bool {
+        self.code == Some(Code::SymptomAbsent)
+            || self.verdict.is_some_and(Verdict::is_good) && self.code != Some(Code::SymptomRemains)
+    }
+
+    /// Whether it shows that the symptom of an earlier run on the same inventory is gone.
+    pub fn ends_symptom_of(&self, earlier: &Self) -> bool {
+        self.has_cured() && !self.partial && self.repeats(earlier)
+    }
+
+    /// Whether a person may take it off the board.
+    pub fn can_be_dismissed(&self) -> bool {
+        self.has_stopped() || self.has_left_symptom()
+    }
+
+    /// Whether it has the runbook and the params of an earlier run.
+    fn repeats(&self, earlier: &Self) -> bool {
         let chosen = |run: &Self| run.chosen_digest.or(run.params_digest);
         let differs = self.params_digest.zip(earlier.params_digest).is_some_and(|(own, other)| own != other)
             && chosen(self) != chosen(earlier);
-        self.has_succeeded() && !self.undone && self.runbook == earlier.runbook && !differs
+        self.runbook == earlier.runbook && !differs
     }
 
     /// The duties that count. The row of an earlier version also lists those of a run that stopped before its first change.

@@ -87,6 +87,25 @@ fn symptom_without_a_survey_is_an_incident_until_it_is_gone() {
 }
 
 #[test]
+fn run_with_other_params_ends_no_incident() {
+    let env = env();
+    let sick = format!("{}-{{{{params.name}}}}", env.path("sick").display());
+    let head = "runbook: disk/trim\nrisk: reversible\nparams: { name: { type: string } }\ndefaults: { hosts: web-1 }";
+    let mend = format!("test -e {} || rm {sick}", env.path("stuck").display());
+    let steps = format!("{{ symptom: {{ path: '{sick}' }} }}, {{ run: '{mend}', undo: none }}");
+    env.write("runbooks/disk/trim.yaml", &format!("{head}\nsteps: [ {steps} ]\n"));
+    let run = |name: &str| env.refloat(&["run", "disk/trim", "-i", "i.yaml", "-p", &format!("name={name}")]);
+    env.write("sick-a", "");
+    env.write("stuck", "");
+    run("a");
+    run("b");
+    std::fs::remove_file(env.path("stuck")).unwrap();
+    run("a");
+    let incident = json(&env, 0, "report --incident");
+    assert_eq!(states(&incident), ["started", "symptom remains", "started", "refused", "started", "recovered"]);
+}
+
+#[test]
 fn a_check_counts_as_a_diagnosis() {
     let env = env();
     lose(&env, &["web-2"]);

@@ -176,6 +176,30 @@ fn board_lists_runs_until_they_are_settled() {
 }
 
 #[test]
+fn symptom_that_remains_needs_attention() {
+    let team = Team::new("");
+    let head = "runbook: web/vain\nrisk: reversible\nparams: { one: { type: host, default: web-1 } }";
+    let steps = "{ hosts: one, symptom: { command: test -e ~/sick } }, { hosts: one, run: 'true', undo: none }";
+    team.write("runbooks/web/vain.yaml", &format!("{head}\nsteps: [ {steps} ]\n"));
+    team.write("web-1/sick", "");
+    let server = team.serve(&[]);
+    check(&server, "db/health");
+    let [first, second] = [(); 2].map(|()| {
+        let run = server.start_run("ruth", "web/vain");
+        idle(&server);
+        run
+    });
+    assert!(!page(&server, "vera", "/").contains("All clear"));
+    server.post("ruth", &format!("/runs/{second}/dismiss"), &json!({})).json();
+    team.refloat(&["run", "web/vain", "-i", "inventory.yaml", "-p", "one=web-2"]);
+    let board = idle(&server);
+    assert!(board["attention"][0]["run"]["run"] == first && board["attention"][1].is_null(), "{board}");
+    std::fs::remove_file(team.path("web-1/sick")).expect("removed");
+    server.start_run("ruth", "web/vain");
+    assert_eq!(idle(&server)["attention"], json!([]));
+}
+
+#[test]
 fn pending_fence_has_one_button() {
     let team = Team::new("watch: { healthy: 1s }\n");
     diagnosis::write_runbooks(&team);

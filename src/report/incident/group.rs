@@ -5,8 +5,7 @@ use std::time::Duration;
 
 use refloat_base::clock::Timestamp;
 use refloat_base::health::{Health, area, service};
-use refloat_base::reason::Code;
-use refloat_event::{Mode, Verdict};
+use refloat_event::Mode;
 use refloat_journal::{Listed, PastDiagnosis, places};
 
 /// The time without news after which new trouble is a new incident.
@@ -74,27 +73,20 @@ pub struct Incident {
 
 #[derive(Debug)]
 struct SymptomRun {
-    runbook: String,
-    ended: Timestamp,
+    run: Listed,
     /// Whether its symptom may still be there, and no survey watches it.
     is_open: bool,
 }
 
 impl SymptomRun {
     fn is_in_area_of(&self, one: &PastDiagnosis) -> bool {
-        area(&self.runbook) == area(&one.survey)
+        area(&self.run.runbook) == area(&one.survey)
     }
 
     /// Whether a diagnosis says what it has left.
     fn is_followed_by(&self, one: &PastDiagnosis) -> bool {
-        if self.is_open { self.is_in_area_of(one) } else { one.at.since(self.ended) <= CLOSING }
+        if self.is_open { self.is_in_area_of(one) } else { one.at.since(self.run.ended()) <= CLOSING }
     }
-}
-
-/// Whether a run has left no symptom of its runbook, or found none.
-fn has_cured(run: &Listed) -> bool {
-    run.code == Some(Code::SymptomAbsent)
-        || run.verdict.is_some_and(Verdict::is_good) && run.code != Some(Code::SymptomRemains)
 }
 
 /// A time in which a service took no writes.
@@ -149,18 +141,13 @@ impl Incident {
     }
 
     fn add_symptom(&mut self, run: &Listed) {
-        let is_open = !has_cured(run);
-        self.symptoms.retain(|earlier| is_open || earlier.runbook != run.runbook);
-        self.symptoms.extend(run.had_symptom.then(|| SymptomRun {
-            runbook: run.runbook.clone(),
-            ended: run.ended(),
-            is_open,
-        }));
+        self.symptoms.retain(|earlier| !run.ends_symptom_of(&earlier.run));
+        self.symptoms.extend(run.had_symptom.then(|| SymptomRun { run: run.clone(), is_open: !run.has_cured() }));
     }
 
     /// Leaves to a survey what it watches. Returns whether this is the closing diagnosis of a run.
     fn close_symptoms(&mut self, one: &PastDiagnosis) -> bool {
-        let closed = self.symptoms.extract_if(.., |run| run.is_followed_by(one) && one.at >= run.ended).count();
+        let closed = self.symptoms.extract_if(.., |it| it.is_followed_by(one) && one.at >= it.run.ended()).count();
         for run in &mut self.symptoms {
             run.is_open &= !run.is_in_area_of(one);
         }

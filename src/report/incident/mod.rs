@@ -12,6 +12,7 @@ use super::events::verdict_mark;
 use refloat_base::clock::{Timestamp, millis};
 use refloat_base::health::service;
 use refloat_base::ids::RunId;
+use refloat_base::reason::Code;
 use refloat_event::{Event, EventKind, Mode, Note, Resumed, RunState, Vote};
 use refloat_journal::{Filter, Journal, JournalError, Listed, PastDiagnosis, places};
 use refloat_view::{IncidentCopy, IncidentEvent, IncidentView, Mark, OutageView};
@@ -170,12 +171,15 @@ fn ran(run: &Listed, events: &[Event]) -> Vec<IncidentEvent> {
         }
         // other sessions end as the run did before
         EventKind::RunClosed(closed) if verb == Resumed::RESUME => {
-            let (state, why) = (closed.verdict.words(), closed.reason.as_str().lines().next());
-            let end = line(event.at, "run", state, verdict_mark(closed.verdict), format!("{book}: {state}"));
-            Some(IncidentEvent {
-                more: why.filter(|_| !closed.verdict.is_good()).map(str::to_owned).into_iter().collect(),
-                ..end
-            })
+            let lingers = closed.reason.code == Some(Code::SymptomRemains);
+            let then = lingers.then(|| RunState::fold(events.iter().take_while(|it| it.seq <= event.seq)).ok());
+            let (state, mark) = match then.flatten() {
+                Some(then) => (then.end_words(closed.verdict), Mark::Doubt),
+                None => (closed.verdict.words(), verdict_mark(closed.verdict)),
+            };
+            let why = closed.reason.as_str().lines().next().filter(|_| lingers || !closed.verdict.is_good());
+            let end = line(event.at, "run", state, mark, format!("{book}: {state}"));
+            Some(IncidentEvent { more: why.map(str::to_owned).into_iter().collect(), ..end })
         }
         EventKind::Noted { note: Some(Note::LossAccepted { .. }), text, .. } => {
             Some(line(event.at, "loss", "accepted", Mark::Doubt, text.to_string()))

@@ -31,7 +31,7 @@ pub enum Awaited {
 }
 
 impl App {
-    /// The runs with open duties, and those that wait for a person or have stopped halfway. Newest first.
+    /// The runs with open duties, and those that need attention. Newest first.
     pub(super) async fn open_runs(&self, caller: &Caller) -> Result<(Vec<BoardRun>, Vec<BoardRun>), Problem> {
         // first, so that a run that a job takes up meanwhile is not listed as stopped
         let in_jobs: HashSet<String> = self.jobs.open().await?.into_iter().flat_map(|job| job.runs).collect();
@@ -43,7 +43,7 @@ impl App {
             let waits_for = if run.state == Listed::RUNNING { self.awaited(&run).await? } else { None };
             let one = BoardRun { run, inventory, waits_for };
             duties.extend(owes(&one.run).then(|| one.clone()));
-            attention.extend((waits_for.is_some() || is_open).then_some(one));
+            attention.extend((waits_for.is_some() || is_open || settlements.has_open_symptom(&one.run)).then_some(one));
         }
         Ok((duties, attention))
     }
@@ -72,7 +72,7 @@ impl App {
         let scope = self.scope(&found);
         let work = async {
             caller.require(Role::Run, &scope)?;
-            if !found.has_stopped() {
+            if !found.can_be_dismissed() {
                 let (kind, state) = (found.kind(), &found.state);
                 return Err(Problem::conflict(format!("this {kind} cannot be dismissed; its state: {state}")));
             }

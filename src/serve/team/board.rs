@@ -38,7 +38,7 @@ pub struct Board {
     pub runbook_alerts: Vec<RunbookAlert>,
     /// The runs with open duties, newest first.
     pub duties: Vec<BoardRun>,
-    /// The runs that wait for a person, or have stopped halfway and were neither dismissed nor run again with success.
+    /// The runs that wait for a person, have stopped halfway or have left their symptom, until a dismissal or a later run ends that.
     pub attention: Vec<BoardRun>,
     pub rows: Vec<BoardRow>,
     /// The runbooks that the server would refuse to start, each with the inventory.

@@ -113,7 +113,7 @@ fn dismiss(run: &str, common: &Common) -> Result<Exit, Exit> {
     runtime::with_journal(common, async |location| {
         let journal = Journal::read_at(location)?;
         let row = journal.summary(&journal.find(run).await?).await?.listed();
-        if !row.has_stopped() {
+        if !row.can_be_dismissed() {
             print::error(format!("this {} cannot be dismissed; its state: {}", row.kind(), row.state));
             return Ok(Exit::Refused);
         }
