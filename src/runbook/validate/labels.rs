@@ -4,7 +4,7 @@ use std::collections::HashSet;
 use std::ops::Range;
 use std::sync::LazyLock;
 
-use regex::Regex;
+use regex::{Captures, Regex};
 
 use crate::{Body, Runbook, Step, Use, ValueType};
 use refloat_base::diag::Diagnostic;
@@ -20,6 +20,8 @@ pub(super) struct Foreign {
     outputs: HashSet<(String, Option<String>)>,
     /// Whether the items of some loop do.
     items: bool,
+    /// Environment variables of some step.
+    env: HashSet<String>,
 }
 
 impl Foreign {
@@ -54,6 +56,8 @@ impl Foreign {
             }
             runbook.own_steps().into_iter().for_each(|step| all.add_outputs(step));
         }
+        let env = runbook.own_steps().into_iter().flat_map(|step| &step.surroundings.env);
+        all.env = env.filter(|(_, text)| all.is_in(*text)).map(|(name, _)| name.clone()).collect();
         all
     }
 
@@ -132,6 +136,35 @@ impl Foreign {
         template.all_insertions().iter().filter_map(misuse).collect()
     }
 
+    /// The errors of a script that reads labels from variables: those of `env`, and those that it sets.
+    pub(super) fn misuses_of_variables(
+        &self,
+        script: &dyn AnyText,
+        locate: impl Fn(Range<usize>) -> Span,
+    ) -> Vec<Diagnostic> {
+        static SET: LazyLock<Regex> = LazyLock::new(|| pattern(r#"(\w+)=["']?[^\s{]*(\{\{[^}]*\}\})"#));
+        static READ: LazyLock<Regex> = LazyLock::new(|| pattern(r"\$\{?(\w+)"));
+        if self.env.is_empty() && !self.is_in(script) {
+            return Vec::new();
+        }
+        let (source, references) = (script.source().as_str(), script.references());
+        let is_foreign =
+            |at: Range<usize>| references.iter().any(|it| at.contains(&it.range.start) && self.is_read_by(it));
+        let set: Vec<_> =
+            SET.captures_iter(source).filter(|it| it.get(2).is_some_and(|at| is_foreign(at.range()))).collect();
+        let misuse = |read: Captures<'_>| {
+            let (at, name) = (read.get(0)?.range(), &read[1]);
+            let before = &source[..at.start];
+            let kind =
+                if before.matches('"').count() % 2 == 0 { InsertionKind::ShellWord } else { InsertionKind::Other };
+            let (what, help) = sink(kind, before, Context::Shell)?;
+            let message = format!("`${name}` has the text of an alert's label, and cannot {what}");
+            Some(Diagnostic::error("foreign-label", locate(at), message).help(help))
+        };
+        let has_label = |read: &Captures<'_>| self.env.contains(&read[1]) || set.iter().any(|it| it[1] == read[1]);
+        READ.captures_iter(source).filter(has_label).filter_map(misuse).collect()
+    }
+
     /// The error of a text that names a program to start, or a host to connect to.
     pub(super) fn misuse_as(&self, text: &dyn AnyText, (what, help): Sink) -> Option<Diagnostic> {
         let message = format!("the text of an alert's label cannot {what}");
@@ -146,6 +179,15 @@ const RAW: Sink = ("be inserted raw", "remove `raw`, or list the param's `values
 pub(super) const HOST: Sink =
     ("choose the host of a request", "map the label to a param of the type `host`, or list the param's `values`");
 pub(super) const PROGRAM: Sink = ("choose a program", "list the param's `values`");
+
+pub(super) const USER: Sink = ("choose a user", "list the param's `values`");
+
+/// What a variable decides for the programs that know its name.
+pub(super) fn sink_of_variable(name: &str) -> Option<Sink> {
+    static PLACE: LazyLock<Regex> = LazyLock::new(|| pattern(r"(?i)^PGHOST|_(ADDR|ENDPOINTS?|HOST|PROXY|SERVER|URL)$"));
+    let is_code = ["BASH_ENV", "KUBECONFIG", "PATH", "PYTHONPATH"].contains(&name) || name.starts_with("LD_");
+    PLACE.is_match(name).then_some(HOST).or(is_code.then_some(PROGRAM))
+}
 
 /// `before` is the source of the text up to the insertion.
 fn sink(kind: InsertionKind, before: &str, context: Context) -> Option<Sink> {
@@ -176,7 +218,8 @@ fn program_follows(script: &str) -> bool {
     static START: LazyLock<Regex> = LazyLock::new(|| {
         let command = r"^|[^\\]\n|[;|&`]|\$\(";
         let container = r"\b(kubectl|oc) [^|;&\n]*\bexec [^|;&\n]* -- |\b(docker|podman) exec( -[it]+)* [^-\s]\S* ";
-        let prefix = r"do|else|env|exec|if|nice|nohup|sudo|sudo -u \S+|then|time|timeout \S+";
+        let starters = r"do|else|env|exec|if|nice|nohup|sudo|sudo -u \S+|then|time|timeout \S+";
+        let prefix = format!(r"{starters}|\.|source|eval|(ba|da|z)?sh( -[ceux]+)*|perl|python3?|ruby");
         pattern(&format!(r"({command}|{container})\s*(({prefix}) +)*[\w./-]*$"))
     });
     START.is_match(script)

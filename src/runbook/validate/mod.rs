@@ -34,6 +34,7 @@ use refloat_base::span::{SourceId, Sources};
 use refloat_inventory::{HostName, Inventory, Selector};
 
 use super::model::{Body, Runbook, Step, Use};
+use super::surroundings::Sudo;
 use super::uses::HOSTS;
 pub use diagnose::validate_survey;
 use labels::Foreign;
@@ -185,6 +186,7 @@ impl Check<'_> {
         if !matches!(step.body, Body::Use(_)) {
             step.surroundings.texts(&mut |text| self.texts.check(text, &self.known, &NameScope::host()));
         }
+        self.labels_around(step);
         step.when.iter().for_each(|e| self.texts.truth(e, &self.known, &place));
         self.guards(&step.done_when, &place);
         match &step.body {
@@ -217,6 +219,19 @@ impl Check<'_> {
         self.guards(&step.backed_up, &place);
         self.known.leave_each(outside);
         self.texts.reader = around;
+    }
+
+    /// No label chooses the user of a step, or a variable that programs obey.
+    fn labels_around(&self, step: &Step) {
+        if let Some(Sudo::User(user)) = &step.surroundings.sudo {
+            self.texts.not_foreign(user, labels::USER);
+        }
+        for (name, text) in &step.surroundings.env {
+            // a value with `://` has been judged as a URL
+            if let Some(sink) = labels::sink_of_variable(name).filter(|_| !text.source().contains("://")) {
+                self.texts.not_foreign(text, sink);
+            }
+        }
     }
 
     /// The number of a step's hosts, where the inventory alone decides.

@@ -56,6 +56,11 @@ impl<'a> Texts<'a> {
         if let Some(template) = text.template() {
             self.labels(template, |range| self.locate(source, range));
         }
+        if text.context() == Some(Context::Shell) {
+            for error in self.foreign.misuses_of_variables(text, |range| self.locate(source, range)) {
+                self.diags.push(error);
+            }
+        }
         // what is wrong already would only be found again
         if !self.diags.has_errors_within(source.span) {
             self.try_out(text, known, place);
