@@ -6,7 +6,7 @@ use indexmap::IndexSet;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::findings::Unchecked;
+use super::findings::{Gap, Unchecked};
 use super::legacy;
 use super::outcome::Forecast;
 use super::records::{Foreseen, HostStatus};
@@ -178,7 +178,9 @@ impl RunState {
                 Forecast::Holds => Symptom::Present,
                 _ => Symptom::Unknown,
             });
-            each.reduce(Symptom::and)
+            // the walk does not enter a group or runbook whose hosts only an alert gives
+            let is_awaited = || self.unchecked.0.iter().any(|one| one.step == *step && one.code == Gap::NoAlert);
+            each.reduce(Symptom::and).or_else(|| is_awaited().then_some(Symptom::Unknown))
         };
         let asks = self.header.outline.iter().filter(|known| known.action == "symptom");
         asks.filter_map(|known| of_step(&known.step)).reduce(Symptom::and)

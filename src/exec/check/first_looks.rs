@@ -24,6 +24,11 @@ pub async fn first_looks(
     Ok(Box::pin(in_memory(plan, dry, transport, cancel)).await?.1)
 }
 
+/// Whether the looks go on after a step that has no answer.
+pub(super) fn only_informs(step: &Step) -> bool {
+    step.body.is_look() || matches!(step.body, Body::Judge(Judge::Symptom, _))
+}
+
 impl Check<'_> {
     /// Cuts off all later steps, also those of `always` and of the runbooks around this one.
     pub(super) fn stop_looking(&self, step: &Step) {
@@ -31,9 +36,8 @@ impl Check<'_> {
         self.at.end.reach(&step.path, Ending::HandedOver);
     }
 
-    /// Ends the walk where a run would end: at an `end` that holds, or at an obstacle. A symptom and a look are none.
+    /// Ends the walk where a run would end: at an `end` that holds, or at an obstacle.
     pub(super) fn stop_like_a_run(&self, step: &Step) {
-        let informs = step.body.is_look() || matches!(step.body, Body::Judge(Judge::Symptom, _));
         let is_blocked = self.run.log.with_state(|state| {
             let mut own = state.forecasts().iter().rev().take_while(|one| one.unit.step == step.path);
             own.any(|one| match one.forecast {
@@ -46,7 +50,7 @@ impl Check<'_> {
         let holds = self.dry.known().ends.pop().is_some();
         match step.ending() {
             Some(ending) if holds => self.at.end.reach(&step.path, ending),
-            _ if is_blocked && !informs => self.stop_looking(step),
+            _ if is_blocked && !only_informs(step) => self.stop_looking(step),
             _ => {}
         }
     }

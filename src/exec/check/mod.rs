@@ -7,6 +7,7 @@
 
 mod acting;
 mod asking;
+mod awaited;
 mod controller;
 mod excuses;
 pub(super) mod first_looks;
@@ -215,6 +216,9 @@ impl Driver for DryRun {
                     Ok(Ended::Skipped(why))
                 }
                 Err((_, Halt::Stop(stop))) if stop.kind != StopKind::Cancelled => {
+                    if self.first_looks && !first_looks::only_informs(step) {
+                        check.stop_looking(step);
+                    }
                     check.obstructed(step, stop.into()).await.map(|()| Ended::Ok).map_err(here)
                 }
                 ended => ended,

@@ -16,7 +16,7 @@ use refloat_action::probe::{Probe, ProbeKind};
 use refloat_base::digest::Digest;
 use refloat_base::health::Health;
 use refloat_base::reason::Reason;
-use refloat_event::{Forecast, Foreseen, Gap, Note, RunState, Symptom, Unchecked};
+use refloat_event::{Forecast, Gap, Note, RunState, Symptom, Unchecked};
 use refloat_plan::{self as plan, Needed, PlacedStep, Role, View};
 use refloat_runbook::{Body, Step};
 
@@ -54,7 +54,7 @@ fn walked(state: &RunState) -> HashMap<(String, String), Today> {
 }
 
 /// The reasons for which steps are unchecked, each with its hosts.
-type Gaps<'a> = IndexMap<(&'a str, Gap, String), IndexSet<String>>;
+pub(super) type Gaps<'a> = IndexMap<(&'a str, Gap, String), IndexSet<String>>;
 
 impl Check<'_> {
     pub(super) async fn look_at_outage(&self) -> Result<(), Halt> {
@@ -95,22 +95,9 @@ impl Check<'_> {
         }
         gaps.retain(|(path, ..), _| changing.iter().any(|step| step.path == *path));
         let steps = book.all_steps();
-        for step in steps.iter().filter(|step| self.awaits_alert(step)) {
-            gaps.retain(|(path, gap, _), _| *path != step.path || *gap != Gap::UnknownValues);
-            gaps.entry((&step.path, Gap::NoAlert, Gap::NoAlert.words().to_owned())).or_default();
-        }
+        self.add_awaiting(&steps, &all, &mut gaps).await?;
         gaps.sort_by_cached_key(|(path, ..), _| steps.iter().position(|step| step.path == *path));
         self.note_unchecked(gaps, changing.len()).await
-    }
-
-    /// Whether a step would read or change a host, but lacks a param that only an alert gives.
-    fn awaits_alert(&self, step: &Step) -> bool {
-        let waits = |one: &Foreseen| match &one.forecast {
-            Forecast::UnknownUntil { step: until, .. } => one.unit.step == step.path && self.run.plan.awaits(until),
-            _ => false,
-        };
-        let asks = step.touches_hosts() || !step.own_guards().is_empty();
-        asks && self.run.log.with_state(|state| state.forecasts().iter().any(waits))
     }
 
     /// Whether the hosts are in trouble now, so that what they lack says nothing about another outage.
