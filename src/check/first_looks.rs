@@ -78,20 +78,27 @@ fn findings(book: &Runbook, state: &RunState) -> AlertFindings {
     let mut reasons: Vec<String> =
         met.iter().filter(|(step, _)| !step.needs_person()).filter_map(|(step, one)| reason(step, one)).collect();
     reasons.dedup();
-    let mut said: Vec<String> = reached().filter_map(|(step, one)| said(step, &one.forecast)).collect();
+    let mut said: Vec<String> = reached().filter_map(|(step, one)| said(book, step, &one.forecast)).collect();
     said.dedup();
     let shown = refloat_report::shown_unkept(state);
     let has_symptom = steps.iter().any(|step| matches!(step.body, Body::Judge(Judge::Symptom, _)));
     let is_cut_short = state.closed().is_none_or(|(_, closed)| !closed.verdict.is_final()) && state.ready().is_none();
-    let has_seen_nothing = shown.iter().all(|one| one.failed) && !(shown.is_empty() && reasons.is_empty());
     let verdict = match state.symptom() {
         Some(Symptom::Present) => AlertVerdict::Present,
         Some(Symptom::Absent) => AlertVerdict::Absent,
-        _ if has_symptom || is_cut_short || has_seen_nothing => AlertVerdict::Unknown,
+        _ if has_symptom || is_cut_short || shown.iter().all(|one| one.failed) => AlertVerdict::Unknown,
         _ => AlertVerdict::Looked,
     };
+    if verdict == AlertVerdict::Present && met.iter().any(|(_, one)| matches!(one.forecast, Forecast::Absent { .. })) {
+        let hosts = state.symptom_hosts().join(", ");
+        reasons.insert(0, format!("It holds on {hosts}, but not for all hosts and items, so a run would be refused:"));
+    }
     if reasons.is_empty() && verdict == AlertVerdict::Unknown {
-        let otherwise = if has_symptom { "the symptom was not reached" } else { "every look has failed" };
+        let otherwise = match (has_symptom, shown.is_empty()) {
+            (true, _) => "the symptom was not reached",
+            (false, true) => "the runbook begins with no symptom and no look",
+            (false, false) => "every look has failed",
+        };
         let closed = state.closed().filter(|_| is_cut_short).map(|(_, closed)| closed.reason.text.to_string());
         reasons.push(closed.unwrap_or_else(|| otherwise.to_owned()));
     }
@@ -121,9 +128,10 @@ fn reason(step: &Step, one: &Foreseen) -> Option<String> {
     Some(format!("{}{host}: {words}", step.heading()))
 }
 
-/// The words of a `note`, or of an `end` that holds.
-fn said(step: &Step, forecast: &Forecast) -> Option<String> {
-    let speaks = matches!(step.body.key(), "note" | "end" | "causes");
+/// The words of a `note`, or of an `end` that holds for the whole run.
+fn said(book: &Runbook, step: &Step, forecast: &Forecast) -> Option<String> {
+    let speaks =
+        matches!(step.body.key(), "note" | "causes") || step.ending().is_some() && book.ended_by(step).is_none();
     if let Forecast::Known { what } = forecast { speaks.then(|| what.to_string()) } else { None }
 }
 

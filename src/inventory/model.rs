@@ -169,8 +169,10 @@ impl Host {
     /// Its name, its address, and the entries of its var `known_as`.
     pub fn names(&self) -> Vec<String> {
         let mut names = vec![self.name.to_string(), self.address.clone()];
-        if let Some(Node::List(more)) = self.vars.value("known_as").as_deref().map(|tree| &tree.value) {
-            names.extend(more.iter().filter_map(|name| name.text()).map(str::to_owned));
+        match self.vars.value("known_as").as_deref().map(|tree| &tree.value) {
+            Some(Node::List(more)) => names.extend(more.iter().filter_map(|name| name.text()).map(str::to_owned)),
+            Some(Node::Str(one)) => names.push(one.clone()),
+            _ => {}
         }
         names
     }

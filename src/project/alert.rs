@@ -85,7 +85,7 @@ fn named_host(param: &str, value: &str, hosts: &[&Host]) -> Result<String, Label
     };
     let mut found = with(&|host| [value, wanted].contains(&host.name.as_str()));
     if found.is_empty() {
-        found = with(&|host| host.names().iter().any(|name| is_same(name, wanted)));
+        found = with(&|host| host.names().iter().any(|name| is_same(without_port(name), wanted)));
     }
     match found.as_slice() {
         [one] => Ok(one.clone()),

@@ -203,11 +203,12 @@ runbook: a/b
 risk: read-only
 alert:
   match: { alertname: [ Full, Filling ], env: [ prod, '' ] }
-  params: { mount: labels.mountpoint, pod: labels.pod, port: labels.port }
+  params: { mount: labels.mountpoint, pod: labels.pod, port: labels.port, share: labels.share }
 params:
   mount: { type: path, default: / }
   pod: { type: string, optional: true }
   port: { type: int, optional: true, max: 65535 }
+  share: { type: float, optional: true, max: 1 }
 steps: [ { note: x } ]
 ";
 
@@ -253,6 +254,7 @@ steps: [ { note: x } ]
             ("pod", &long, "longer than"),
             ("port", "80; id", "expected a whole number"),
             ("port", "70000", "65535 or less"),
+            ("share", "NaN", "1 or less"),
         ] {
             let error = rule().values(&labels(&[("mountpoint", "/"), (label, value)])).expect_err(value);
             assert!(error.label == label && error.to_string().contains(words), "{value}: {error}");

@@ -601,12 +601,12 @@ impl Limits {
             _ => None,
         };
         if let (Some(n), Some(min)) = (number, self.min)
-            && n < min
+            && (n < min || n.is_nan())
         {
             return Err(ValueError::TooSmall { min, found: n });
         }
         if let (Some(n), Some(max)) = (number, self.max)
-            && n > max
+            && (n > max || n.is_nan())
         {
             return Err(ValueError::TooLarge { max, found: n });
         }

@@ -10,7 +10,7 @@ connect: { via: exec, command: [ env, 'N={{name}}' ] }
 hosts:
   web-1: { address: 10.0.0.1, vars: { known_as: [ web-1.example.com ] } }
   web-2: { address: 'fd00::2' }
-  web-3: { address: 10.0.0.3 }
+  web-3: { address: 10.0.0.3, vars: { known_as: 'three.example.com:9100' } }
   web-4: { address: 10.0.0.3 }
   db-1: { address: 10.0.0.9 }
 groups: { web: { hosts: 'web-*' } }
@@ -87,6 +87,7 @@ fn label_names_one_host() {
         ("[fd00:0::2]:9100", "web-2"),
         ("fd00::2", "web-2"),
         ("web-4:9100", "web-4"),
+        ("three.example.com", "web-3"),
     ] {
         assert_eq!(found(&env, label, "a")["params"]["host"], host, "{label}");
     }
@@ -122,6 +123,7 @@ fn looks_end_where_a_run_would_wait_or_end() {
         ("require: { path: HERE/never }", "first"),
         ("require: { that: params.size > 0 }", "first"),
         ("end: { as: done }", "first"),
+        ("when: 'int(params.name) > 0', steps: [ { confirm: { message: Go on } } ]", "first"),
         ("use: { runbook: web/done }", "first last"),
         ("when: 'false', end: { as: done }", "first last"),
         ("look: 'false'", "first last"),
@@ -155,6 +157,7 @@ fn silent_host_gives_no_verdict() {
         alert(&env, "web-1", "a").is(6, "\"verdict\": \"unknown\"");
     }
     alert(&env(&["look: 'false'"]), "web-1", "a").is(6, "every look has failed");
+    alert(&env(&[CHANGE]), "web-1", "a").is(6, "no symptom and no look");
 }
 
 #[test]
@@ -197,6 +200,38 @@ fn nightly_check_asks_all_hosts_that_an_alert_may_name() {
 }
 
 #[test]
+fn nightly_check_is_blocked_if_no_host_answers() {
+    let env = env(&[SYMPTOM, "SEE(a)"]);
+    env.write("inventory.yaml", &INVENTORY.replace("'fd00::2'", "'fd00::2', connect: { command: [ 'false' ] }"));
+    env.ends(0, "check web/full").is(0, "the host cannot be asked");
+    env.write("inventory.yaml", &INVENTORY.replace("[ env,", "[ 'false',"));
+    env.ends(1, "check web/full").is(1, "ready: no");
+}
+
+#[test]
+fn nightly_check_counts_the_steps_behind_use_and_pick() {
+    let env = env(&[
+        "use: { runbook: web/inner, params: { at: host } }",
+        "pick: { peer: { from: 'web:!host' } }",
+        "hosts: peer, SEE(peer)",
+    ]);
+    let head = "runbook: web/inner\nrisk: reversible\nparams: { at: { type: host } }\ndefaults: { hosts: at }";
+    write(&env, "inner", head, &[SYMPTOM, CHANGE]);
+    let said = env.ends(0, "check web/full");
+    said.is(0, "symptom: unknown");
+    said.is(0, "unchecked: 3 steps");
+    env.write("inventory.yaml", &INVENTORY.replace("[ env,", "[ 'false',"));
+    env.ends(1, "check web/full").is(1, "ready: no");
+}
+
+#[test]
+fn partial_symptom_says_that_a_run_is_refused() {
+    let env = env(&[&format!("hosts: web, {SYMPTOM}")]);
+    env.write("web-2.full", "");
+    alert(&env, "web-1", "a").is(0, "It holds on web-2, but not for all");
+}
+
+#[test]
 fn label_chooses_no_code_and_no_host() {
     let validate = |steps: &[&str]| {
         let env = env(&[]);
@@ -218,6 +253,11 @@ fn label_chooses_no_code_and_no_host() {
         &["look: 'wget --spider \"{{params.name}}\"'"],
         &["look: 'kubectl -n a exec app -- {{params.name}}'"],
         &["look: 'timeout 5 /etc/init.d/{{params.name}} status'"],
+        &["env: { U: '{{params.name}}' }, look: 'curl \"http://$U/\"'"],
+        &["look: 'U={{params.name}}; curl -s \"${U}\"'"],
+        &["env: { CONSUL_HTTP_ADDR: '{{params.name}}' }, look: consul members"],
+        &["sudo: '{{params.name}}', look: id"],
+        &["look: 'sh {{params.name}}'"],
         &["look: 'uptime; {{params.name}} status'"],
         &["look: { a: { command: { argv: [ '{{params.name}}', status ] } } }"],
         &["id: it, set: { a: '{{params.name}}', b: x }", "look: 'ls {{raw(outputs.it.a)}} {{raw(outputs.it.b)}}'"],
@@ -231,6 +271,7 @@ fn label_chooses_no_code_and_no_host() {
         "look: { a: { http: 'http://{{host.address}}/pods/{{params.name}}?q={{params.name}}' } }",
         "look: 'curl -s -H {{params.name}} localhost/{{params.name}} | grep -F {{params.name}}'",
         "look: 'ls {{raw(params.size)}}'",
+        "env: { POD: '{{params.name}}' }, look: 'kubectl logs \"$POD\"; curl \"localhost/$POD\"'",
         "look: 'curl -H \"Pod: {{params.name}}\" localhost'",
         "look: 'kubectl exec {{params.name}} -- grep {{params.name}} /log; docker exec -it {{params.name}} df'",
     ] {
@@ -262,6 +303,8 @@ fn rules_are_compared_with_runbooks() {
     assert_eq!(compare(1, &RULES.replace("Full", "Fully"))["misfits"][0]["alert"], "Full");
     assert_eq!(compare(1, &RULES.replace("(instance)", "(node)"))["misfits"][0]["label"], "instance");
     assert_eq!(compare(1, &RULES.replace("name: data", "team: a"))["misfits"][0]["label"], "name");
+    let passed = RULES.replace("name: data", "name: '{{ $labels.device }}'");
+    assert_eq!(compare(1, &passed)["misfits"][0]["label"], "name");
     env.write("prometheus.yml", "global: { external_labels: { name: shop } }");
     env.ends(0, "alert --rules rules.yml prometheus.yml").is(0, "1 of 2 alerts with a runbook");
     env.ends(3, "alert --rules inventory.yaml").is(3, "has no `groups` of rules");

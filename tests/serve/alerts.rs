@@ -265,8 +265,9 @@ fn other_alerts_rehearse_nothing_and_keep_their_names() {
 
 #[test]
 fn alert_without_a_runbook_pages_nobody() {
-    let (mut inbox, team, _silent) = Inbox::with_team("watch: { for: 0s }\nrunbooks: [ web/full, db/health ]\n");
+    let (mut inbox, team, _silent) = Inbox::with_team("watch: { for: 0s }\nrunbooks: [ web/full, db/full ]\n");
     let team = prepare(team);
+    team.write("runbooks/db/full.yaml", &FULL.replace("web/full", "db/full"));
     let server = team.serve(&[]);
     post(&server, "chris", "firing", &[json!({ "labels": { "alertname": "Plain" } })]).json();
     post(&server, "chris", "firing", &[json!({ "labels": { "alertname": "Astray", "refloat_area": "typo" } })]);

@@ -131,8 +131,11 @@ impl AlertingRules {
         alert.matches.iter().find(|(label, values)| !may_fit(label, values)).map(|(label, _)| label.as_str())
     }
 
-    fn may_have(&self, rule: &Rule, label: &str) -> bool {
-        rule.labels.contains_key(label) || self.external.contains(label) || rule.kept.may_have(label)
+    fn may_have<'a>(&self, rule: &'a Rule, label: &'a str) -> bool {
+        // `{{ $labels.NAME }}` passes a label of the query on
+        let passed = |value: &'a String| value.strip_prefix("{{")?.strip_suffix("}}")?.trim().strip_prefix("$labels.");
+        let own = rule.labels.get(label).map_or(Some(label), |value| passed(value).filter(|name| !name.contains(' ')));
+        self.external.contains(label) || own.is_none_or(|name| rule.kept.may_have(name))
     }
 }
 
