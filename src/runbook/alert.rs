@@ -28,6 +28,7 @@ const MAX_LABEL: usize = 1024;
 #[schemars(rename = "alert", deny_unknown_fields)]
 pub(super) struct Fields {
     /// Labels that an alert must have, each with one of these values. `alertname` is required.
+    #[schemars(extend("required" = [ALERT_NAME]))]
     r#match: Sp<IndexMap<Sp<String>, OneOrMany<Sp<String>>>>,
     /// The label that fills a param, as `labels.NAME`.
     #[serde(default)]

@@ -185,7 +185,9 @@ fn every_shipped_runbook_says_what_it_needs() {
     env.write("i.yaml", "inventory: dead\nhosts: { a-1: { connect: { via: exec, command: [ \"false\" ] } } }\n");
     // most everyday examples run on any host, or on the controller
     crate::support::copy_runbooks(&env.path("shipped"));
+    let peers = env.read("shipped/runbooks/examples/peers-json.yaml");
     std::fs::remove_dir_all(env.path("shipped/runbooks/examples")).expect("a folder");
+    env.write("shipped/runbooks/examples/peers-json.yaml", &peers);
     let said = env.refloat(&["check", "-i", "i.yaml", "shipped/runbooks"]);
     said.is(3, "no runbook applies to this inventory");
     assert_eq!(said.out.matches("no group consul_servers").count(), 1, "{}", said.out);
