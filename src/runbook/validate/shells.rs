@@ -260,12 +260,11 @@ fn settings<'a>(command: &'a Command<'a>, earlier: &'a [Command<'a>]) -> Option<
     let state = &command.state;
     state.programs.iter().find_map(|here| {
         let program = last_segment(&here.name);
-        let is_read = |name: &str| {
-            SETTINGS.iter().any(|(programs, names)| is_listed(programs, program) && is_listed(names, name))
-        };
+        let lists: Vec<_> = SETTINGS.iter().filter(|(programs, _)| is_listed(programs, program)).collect();
+        let is_read = |name: &str| lists.iter().any(|(_, names)| is_listed(names, name));
         // a command that has one of them, or names it, was written with them in mind
         let mut own = state.passes_on.iter().chain(state.needs.iter().map(|read| &read.name));
-        if state.loads.is_some() || own.any(|name| is_read(name)) {
+        if lists.is_empty() || state.loads.is_some() || own.any(|name| is_read(name)) {
             return None;
         }
         let exported = |other: &'a Command<'a>| {
