@@ -45,7 +45,7 @@ params: { place: { type: path }, words: { type: list } }
 steps:
   - id: sick
     hosts: "a:b:c"
-    symptom: { read: /proc/uptime, that: "true" }
+    symptom: { read: /proc/sys/kernel/ostype, that: "true" }
   - id: safe
     hosts: "a:b:c"
     require: { path: "{{params.place}}/forbidden", that: "not result.exists" }
