@@ -77,7 +77,7 @@ impl Refusals {
 
     /// Those that are about one of these hosts.
     pub fn among(&self, hosts: &[String]) -> Self {
-        Self(self.iter().filter(|it| !it.hosts.among(hosts).is_empty()).cloned().collect())
+        Self(self.iter().filter(|it| !it.hosts.intersection(hosts).is_empty()).cloned().collect())
     }
 
     pub fn hosts(&self) -> HostSet {

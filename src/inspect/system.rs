@@ -196,7 +196,7 @@ struct Common<S, T> {
 impl<S, T> Common<S, T> {
     fn new(hosts: &HostSet, reachable: &HostSet, servers: Vec<S>, targets: T, refusals: &Refusals) -> Self {
         let verdict = refusals.verdict(reachable);
-        let unfit = refusals.hosts().among(hosts);
+        let unfit = refusals.hosts().intersection(hosts);
         Self {
             each: hosts.iter().cloned().zip(servers).collect(),
             targets,

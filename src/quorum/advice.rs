@@ -195,9 +195,11 @@ pub struct Groups {
     /// Unreachable servers whose Raft port answers.
     pub alive: HostSet,
     /// Servers without an obstacle.
-    pub able: HostSet,
+    #[serde(rename = "able")]
+    pub operable: HostSet,
     /// Servers that a partition cuts off.
-    pub cut: HostSet,
+    #[serde(rename = "cut")]
+    pub partitioned: HostSet,
     /// Servers whose last entry is known.
     pub read: HostSet,
     /// Servers without an entry.
@@ -219,7 +221,8 @@ pub struct Groups {
     /// Servers that lead.
     pub leaders: HostSet,
     /// Servers that know a leader.
-    pub led: HostSet,
+    #[serde(rename = "led")]
+    pub with_leader: HostSet,
     /// Servers that know a leader, have not moved, and have their vote.
     pub working: HostSet,
     /// Servers that elect a leader once all of them run.

@@ -55,7 +55,7 @@ impl View<'_> {
         // a snapshot has no entries that would show another copy to be a part of it
         way.backup = names(&self.those(|it| it.is_reachable() && it.kind() != Kind::Empty));
         for hosts in [&mut way.loses, &mut way.gives_up] {
-            *hosts = HostSet::of([server.clone()]).with(hosts);
+            *hosts = HostSet::of([server.clone()]).union(hosts);
         }
         let others = if way.warning.is_empty() { String::new() } else { format!(", and {}", way.warning) };
         let warning = format!("all writes after the snapshot of {server} at index {index}{others}");

@@ -26,8 +26,7 @@ impl HostSet {
         }
     }
 
-    /// The union.
-    pub fn with(&self, others: &[String]) -> Self {
+    pub fn union(&self, others: &[String]) -> Self {
         Self::of(self.iter().chain(others))
     }
 
@@ -36,8 +35,7 @@ impl HostSet {
         self.iter().filter(|host| !others.contains(host)).collect()
     }
 
-    /// The intersection.
-    pub fn among(&self, others: &[String]) -> Self {
+    pub fn intersection(&self, others: &[String]) -> Self {
         self.iter().filter(|host| others.contains(host)).collect()
     }
 

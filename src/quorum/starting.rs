@@ -30,7 +30,7 @@ impl Way {
         };
         let loses = those(|_, fit| fit >= Fit::Doubtful);
         Self {
-            hosts: names(first).with(&names(later)),
+            hosts: names(first).union(&names(later)),
 
             backup: those(|copy, fit| copy.is_reachable() && fit >= Fit::Stale),
             first: names(first),

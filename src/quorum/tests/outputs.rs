@@ -59,7 +59,7 @@ fn kinds(world: &World, advice: &Advice) -> Verdict {
         (&are.outsiders, 1 << OUTSIDER, "`are.outsiders` is wrong"),
         (&are.silent, world.silent, "`are.silent` is wrong"),
         (&are.alive, world.silent & world.up & world.in_sight(), "`are.alive` is wrong"),
-        (&are.able, able, "`are.able` is wrong"),
+        (&are.operable, able, "`are.able` is wrong"),
         (&are.read, world.shown(), "`are.read` is wrong"),
         (&are.empty, seen & !world.with_data(), "`are.empty` is wrong"),
         (&are.damaged, seen & world.damaged, "`are.damaged` is wrong"),
@@ -68,7 +68,7 @@ fn kinds(world: &World, advice: &Advice) -> Verdict {
         (&advice.causes["silent"], world.silent, "the cause `silent` is wrong"),
         (&advice.causes["disk_full"], world.full & world.reachable(), "the cause `disk_full` is wrong"),
         (&advice.causes["crash"], world.blocked & world.reachable(), "the cause `crash` is wrong"),
-        (&advice.causes["partition"], set(&are.cut), "the cause `partition` is wrong"),
+        (&advice.causes["partition"], set(&are.partitioned), "the cause `partition` is wrong"),
     ] {
         require(set(found) == truth, rule)?;
     }
@@ -81,11 +81,11 @@ fn kinds(world: &World, advice: &Advice) -> Verdict {
     ] {
         require(within(set(&advice.causes[code]), truth), rule)?;
     }
-    require(are.cut.is_empty() || world.far | world.deaf != 0, "a sound network is called cut")
+    require(are.partitioned.is_empty() || world.far | world.deaf != 0, "a sound network is called cut")
 }
 
 fn leaders(world: &World, advice: &Advice, lost: Set) -> Verdict {
-    let (led, working) = (set(&advice.are.led), set(&advice.are.working));
+    let (led, working) = (set(&advice.are.with_leader), set(&advice.are.working));
     require(within(led, world.naming() & !lost), "a server without a leader is called led")?;
     require(within(working, led), "a server without a leader is called working")?;
     let leader = advice.leader.as_deref().map(number);
@@ -105,7 +105,7 @@ fn leaders(world: &World, advice: &Advice, lost: Set) -> Verdict {
 }
 
 fn configuration(world: &World, advice: &Advice, lost: Set) -> Verdict {
-    let (are, led, copies) = (&advice.are, set(&advice.are.led), world.shown() & !lost);
+    let (are, led, copies) = (&advice.are, set(&advice.are.with_leader), world.shown() & !lost);
     let Some(newest) = advice.newest.as_deref().map(number) else {
         require(led != 0 || copies == 0, "no copy is called the newest")?;
         return require(advice.members.is_empty() && are.members.is_empty(), "there are members without a copy");

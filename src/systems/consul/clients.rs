@@ -178,7 +178,7 @@ async fn ask(host: &Host<'_>, it: &Server) -> Agent {
 pub(super) async fn read(hosts: &[Host<'_>], servers: &mut [Server]) {
     let serving = those(servers, |it| it.serves == Some(Serves::Ok));
     let clients = those(servers, |it| !serving.is_empty() && it.own.is_client && it.running && it.is_up);
-    let sample = serving.with(&clients.iter().take(SAMPLE).collect::<HostSet>());
+    let sample = serving.union(&clients.iter().take(SAMPLE).collect::<HostSet>());
     let each = hosts.iter().zip(servers).filter(|(_, it)| it.is_in(&sample));
     join_all(each.map(|(host, it)| async move { it.own.agent = ask(host, it).await }).collect::<Vec<_>>()).await;
 }

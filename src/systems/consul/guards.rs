@@ -47,7 +47,7 @@ pub(super) fn settings(servers: &[Server], params: &Params, way: Option<Way>, re
     refusals.extend(denied.map(|it| NoLogin::Denied { rights: it.own.denied.clone() }));
 
     let changed =
-        params.changed.with(&params.new).with(&params.left).with(&params.failed.only_if(way == Some(Way::Rejoin)));
+        params.changed.union(&params.new).union(&params.left).union(&params.failed.only_if(way == Some(Way::Rejoin)));
     for it in servers.iter().filter(|it| it.is_in(&changed)) {
         refusals.of_host(&it.name, it.own.outsider.clone().map(|what| CannotChange::Outsider { what }));
         refusals.of_host(&it.name, it.own.unmounted.as_ref().map(|_| CannotChange::NotMounted));
@@ -113,7 +113,7 @@ pub(super) fn remove(
     };
     let others = |known: &dyn Fn(&Server) -> bool| {
         let known: HostSet = servers.iter().filter(|it| known(it)).map(|it| it.rpc_address.clone()).collect();
-        peers.without(&known.with(&params.force.unlisted))
+        peers.without(&known.union(&params.force.unlisted))
     };
     // one that Raft has dropped already is fine, unless a server that nobody knows could be it
     let strangers = others(&|_| true);

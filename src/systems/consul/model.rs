@@ -369,7 +369,7 @@ pub struct Targets {
 
 impl Targets {
     pub(super) fn of(servers: &[Server], params: &Params) -> Self {
-        let is_other = |it: &Server| it.own.outsider.is_none() && !it.is_in(&params.new.with(&params.failed));
+        let is_other = |it: &Server| it.own.outsider.is_none() && !it.is_in(&params.new.union(&params.failed));
         let following =
             those(servers, |it| is_other(it) && it.own.told_leader.as_ref().is_some_and(|at| !at.is_empty()));
         Self { up: those(servers, |it| it.is_up), guide: following.iter().min().cloned(), following, ..Self::default() }

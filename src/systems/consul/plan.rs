@@ -84,7 +84,7 @@ pub(super) fn plan(
     let mut found = Cluster::of(servers, params);
     let mut targets = Targets::of(servers, params);
     let mut refusals = Refusals::default();
-    let mut needs = params.changed.with(&params.new).with(&params.left);
+    let mut needs = params.changed.union(&params.new).union(&params.left);
     let mut restarted = HostSet::new();
     guards::settings(servers, params, way, &mut refusals);
     match way {

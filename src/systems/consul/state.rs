@@ -185,7 +185,7 @@ async fn read_links(host: &Host<'_>, server: &mut Server, all: &[Server], as_cli
         |is_up: bool| all.iter().filter(|it| it.is_up == is_up).map(|it| it.rpc_address.clone()).collect::<HostSet>();
     let Reading { log, leader, ports, serves, .. } = &mut server.reading;
     let members: Vec<String> = log.servers.iter().map(|member| member.address.clone()).collect();
-    let near = places(true).with(&members).without(&places(false));
+    let near = places(true).union(&members).without(&places(false));
     let far = places(false);
     // a server that does not reach the leader gives up after 7 s
     let client = host.with_env(&[("CONSUL_HTTP_TOKEN", Some(""))]).within(9);

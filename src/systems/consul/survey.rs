@@ -40,7 +40,7 @@ pub(super) fn judge(servers: &Servers, params: &Params, context: &Context, clust
     let survey = Survey { to_restart, fences, repair, ..sort(servers, &advice) };
     cluster.ways =
         proposal::judge(&proposals(servers, &advice, &survey), advice.state, &servers.reachable(), &mut found, |it| {
-            let hosts = it.servers.as_ref().or(survey.servers.as_ref()).map(|hosts| hosts.with(&it.params.agents));
+            let hosts = it.servers.as_ref().or(survey.servers.as_ref()).map(|hosts| hosts.union(&it.params.agents));
             let servers = servers.limited_to(hosts.as_ref());
             plan::plan(&servers, &plan::Answers::default(), Some(it.way), &it.params, context, &Earlier::default())
                 .refusals
@@ -58,7 +58,7 @@ fn findings(servers: &Servers, advice: &Advice, down: &HostSet, so_far: Findings
     causes.keep_away(&Fences::of(servers));
     let are = &advice.are;
     let best = servers.named(advice.newest.as_ref());
-    causes.explain(Cause::RequestsFail, &are.cut.without(advice.leader.as_slice()));
+    causes.explain(Cause::RequestsFail, &are.partitioned.without(advice.leader.as_slice()));
     let followers = causes.unexplained(Cause::RequestsFail).without(advice.leader.as_slice());
     causes.add(followers, Found::NoForwarding { leader: best.map(|it| it.own.serf_address.clone()) });
     causes.add_for_rest(Found::NotMounted {
@@ -71,12 +71,12 @@ fn findings(servers: &Servers, advice: &Advice, down: &HostSet, so_far: Findings
             causes.remark(Found::EmptyId { host: it.name.clone(), data_dir: it.data_dir.clone(), id });
         }
     }
-    let unplaced = those(servers, |it| are.led.is_empty() && it.is_in(&are.moved) && it.address_guessed);
-    causes.add(unplaced.among(advice.newest.as_slice()), Found::AddressUnread);
+    let unplaced = those(servers, |it| are.with_leader.is_empty() && it.is_in(&are.moved) && it.address_guessed);
+    causes.add(unplaced.intersection(advice.newest.as_slice()), Found::AddressUnread);
 
     let blocked = those(servers, |it| it.cause == Some(Cause::RequestsHang));
     let stalled = those(servers, |it| it.log_stalls && it.obstacle.is_none());
-    if !blocked.with(&stalled).is_empty() {
+    if !blocked.union(&stalled).is_empty() {
         causes.explain(Cause::RequestsHang, &servers.names());
     }
     causes.add(blocked, Found::DiskHangs);
@@ -103,14 +103,14 @@ fn is_new(it: &Server, best: Option<&Server>, advice: &Advice) -> bool {
 
 /// The servers to start without a leader. The run asks the unknown copies first, and then knows which of them it needs.
 fn to_start(Advice { are, ask, start, readdress, .. }: &Advice) -> HostSet {
-    if !are.led.is_empty() {
+    if !are.with_leader.is_empty() {
         HostSet::new()
     } else if !ask.hosts.is_empty() {
-        are.able.without(&are.empty.with(&are.damaged))
+        are.operable.without(&are.empty.union(&are.damaged))
     } else if start.hosts.is_empty() {
-        are.electors.with(&readdress.hosts)
+        are.electors.union(&readdress.hosts)
     } else {
-        start.hosts.with(&start.gives_up.among(&are.able))
+        start.hosts.union(&start.gives_up.intersection(&are.operable))
     }
 }
 
@@ -120,14 +120,15 @@ fn sort(servers: &Servers, advice: &Advice) -> Survey {
     let best = servers.named(advice.newest.as_ref());
     let doubted = at_stake(servers, advice);
     // servers that have left, or have data from before a recovery, could elect one of their own
-    let strays = join.hosts.without(&are.members).among(&are.read);
-    let one_by_one = servers.names().among(&join.hosts).among(&are.empty.with(&strays.only_if(strays.len() > 1)));
-    let new = those(servers, |it| is_new(it, best, advice)).among(&one_by_one);
-    let to_start = servers.reachable().among(&to_start(advice));
+    let strays = join.hosts.without(&are.members).intersection(&are.read);
+    let one_by_one =
+        servers.names().intersection(&join.hosts).intersection(&are.empty.union(&strays.only_if(strays.len() > 1)));
+    let new = those(servers, |it| is_new(it, best, advice)).intersection(&one_by_one);
+    let to_start = servers.reachable().intersection(&to_start(advice));
     // Consul forgets only a server that has failed in its gossip
     let is_alive = |it: &Server| best.and_then(|best| best.own.roster.as_ref()).is_some_and(|all| all.is_alive(it));
     let own = those(servers, |it| it.own.outsider.is_none());
-    let voting = advice.survivors.with(&advice.lost);
+    let voting = advice.survivors.union(&advice.lost);
     Survey {
         best: HostSet::of(&advice.newest),
         raft_protocol: best.and_then(|it| it.own.raft_protocol.clone()),
@@ -139,10 +140,10 @@ fn sort(servers: &Servers, advice: &Advice) -> Survey {
         },
         join_loses: summaries::loss_with_doubts(join, &doubted),
         replace_loses: summaries::loss_with_doubts(&advice.replace, &doubted),
-        returning: start.hosts.with(&join.hosts).without(&one_by_one).only_if(!are.led.is_empty()),
+        returning: start.hosts.union(&join.hosts).without(&one_by_one).only_if(!are.with_leader.is_empty()),
         joining: are
-            .able
-            .among(advice.cause(Cause::CatchingUp))
+            .operable
+            .intersection(advice.cause(Cause::CatchingUp))
             .only_if(*leads && advice.cause(Cause::Settings).is_empty()),
         removable: those(servers, |it| it.is_in(&advice.remove.hosts) && !is_alive(it)),
         // with three servers, Consul mends the address by itself once they have joined
@@ -151,7 +152,7 @@ fn sort(servers: &Servers, advice: &Advice) -> Survey {
         in_pods: servers.iter().any(|it| it.own.in_pod),
         discard: !are.damaged.is_empty() && force.gives_up.without(&are.damaged).is_empty(),
         forced: (voting.len() < servers.len()).then_some(voting),
-        unknown_copies: are.silent.with(&are.damaged).with(&causes::gone(advice)).without(&advice.survivors),
+        unknown_copies: are.silent.union(&are.damaged).union(&causes::gone(advice)).without(&advice.survivors),
         needs_token: servers
             .iter()
             .any(|it| it.own.acls_deny && matches!(it.own.token, Some(TokenKind::None | TokenKind::Recovery))),
@@ -189,7 +190,7 @@ fn proposals(servers: &Servers, advice: &Advice, survey: &Survey) -> Vec<Proposa
         Params { changed: servers.names(), data_is_useless: !advice.are.damaged.is_empty(), ..Params::default() };
     let agents = Params { agents: survey.apart.clone(), ..Params::default() };
     let only_votes_lack =
-        !joining.is_empty() && !misplaced && returning.with(one_by_one).with(useless).with(new).is_empty();
+        !joining.is_empty() && !misplaced && returning.union(one_by_one).union(useless).union(new).is_empty();
     let restart = Params { only: survey.to_restart.clone(), ..Params::default() };
     let shadowed = Params { agents: survey.shadowed.clone(), ..Params::default() };
     let is_old = servers.iter().any(|it| awaits_upgrade(it, servers));
@@ -209,14 +210,14 @@ fn proposals(servers: &Servers, advice: &Advice, survey: &Survey) -> Vec<Proposa
         Proposal::new("restart", "consul/rolling-restart", Way::Restart, restart).when(!survey.to_restart.is_empty()),
         Proposal::new("readdress", "consul/single-server-new-address", Way::Change, Params::default()).when(*misplaced),
         Proposal::new("wait", "consul/proof", Way::Settings, Params::default())
-            .among(Some(advice.are.led.clone()))
+            .among(Some(advice.are.with_leader.clone()))
             .when(only_votes_lack && survey.fences.due.is_empty()),
         Proposal::new("add", "consul/add-servers", Way::Add, Params { new: new.clone(), ..Params::default() })
             .when(!new.is_empty()),
         rejoin("rejoin", one_by_one, false),
         rejoin("replace", useless, true),
         Proposal::new("remove", "consul/failed-server-remove", Way::Remove, remove)
-            .when(advice.leads && !removable.with(gone).is_empty() && joining.is_empty()),
+            .when(advice.leads && !removable.union(gone).is_empty() && joining.is_empty()),
         Proposal::new("join_agents", "consul/join-agents", Way::Join, agents).when(!survey.apart.is_empty()),
         Proposal::new("deregister", "consul/deregister-old-nodes", Way::Settings, shadowed)
             .when(!survey.shadowed.is_empty()),

@@ -15,8 +15,8 @@ use refloat_quorum::{self as quorum, Advice, CauseCode as _, HostSet, State};
 pub(super) fn at_stake(servers: &Servers, Advice { start, join, replace, newest, .. }: &Advice) -> HostSet {
     let newest = servers.iter().find(|it| it.is_in(newest.as_slice())).map(|it| &it.reading.log);
     let is_unproven = |it: &Server| newest.is_some_and(|log| log.terms.is_empty() && log.term != it.reading.log.term);
-    let backup = start.backup.with(&join.backup).with(&replace.backup);
-    let loses = start.loses.with(&join.loses).with(&replace.loses);
+    let backup = start.backup.union(&join.backup).union(&replace.backup);
+    let loses = start.loses.union(&join.loses).union(&replace.loses);
     those(servers, |it| it.reading.state != State::Silent && it.is_in(&backup) && (it.is_in(&loses) || is_unproven(it)))
 }
 
@@ -39,11 +39,11 @@ fn starting(servers: &Servers, only: HostSet) -> quorum::Cluster {
 pub(super) fn ask(servers: &Servers, params: &Params, found: &mut Cluster, targets: &mut Targets) {
     found.advice = quorum::advise(&quorum::Cluster { can_ask: true, ..starting(servers, params.left.clone()) });
     let Advice { are, ask, .. } = &found.advice;
-    targets.following = are.led.clone();
+    targets.following = are.with_leader.clone();
     targets.paused = ask.stop.clone();
     targets.to_ask = ask.hosts.clone();
     // Consul refuses old data lest it meet a newer cluster, and without a leader there is none
-    targets.too_old = those(servers, |it| it.is_in(&params.left) && it.reading.too_old && are.led.is_empty());
+    targets.too_old = those(servers, |it| it.is_in(&params.left) && it.reading.too_old && are.with_leader.is_empty());
 }
 
 pub(super) fn start(
@@ -60,47 +60,48 @@ pub(super) fn start(
         *reading = params.answers.iter().find(|it| it.name == reading.name).unwrap_or(reading).clone();
         reading.state = if paused.contains(&reading.name) { State::Stopped } else { reading.state };
     }
-    found.advice = quorum::advise(&starting(&now, left.with(paused)));
+    found.advice = quorum::advise(&starting(&now, left.union(paused)));
     let advice @ Advice { are, start, join, readdress, .. } = &found.advice;
     let in_state = |state: State| those(&now, |it| it.reading.state == state);
-    let is_led = !are.led.is_empty();
-    let misplaced = left.among(&readdress.hosts);
+    let is_led = !are.with_leader.is_empty();
+    let misplaced = left.intersection(&readdress.hosts);
     // copies that are still unknown may do
-    let may_do = !are.unknown.is_empty() && start.hosts.with(&in_state(State::Running)).len() >= advice.majority;
+    let may_do = !are.unknown.is_empty() && start.hosts.union(&in_state(State::Running)).len() >= advice.majority;
     let may_elect = !are.electors.is_empty() || !misplaced.is_empty() || may_do;
     if let Some(difference) = entries::difference(&now) {
         return refusals.add(CannotStart::EntriesDiffer { difference });
     }
-    refusals.on(those(servers, |it| it.is_in(&are.led) && it.own.datacenter.is_none()), NoDatacenter::NotTold);
+    refusals.on(those(servers, |it| it.is_in(&are.with_leader) && it.own.datacenter.is_none()), NoDatacenter::NotTold);
     refusals.on(those(servers, |it| it.is_in(left) && it.own.store.is_none() && !it.is_in(asked)), CannotStart::NoData);
-    let is_placed = |it: &Server| it.is_in(&are.led) || it.is_in(&start.hosts) || it.is_in(&join.hosts);
+    let is_placed = |it: &Server| it.is_in(&are.with_leader) || it.is_in(&start.hosts) || it.is_in(&join.hosts);
     refusals.on(
         those(servers, |it| is_led && it.is_in(left) && it.is_in(&are.read) && !is_placed(it)),
         CannotStart::NeedsRepair,
     );
-    let are_strays = !is_led && start.hosts.is_empty() && may_elect && left.among(&are.members).is_empty();
+    let are_strays = !is_led && start.hosts.is_empty() && may_elect && left.intersection(&are.members).is_empty();
     refusals.when(are_strays || !advice.cause(Cause::TwoHistories).is_empty(), CannotStart::NoMembers);
-    let is_idle = |it: &Server| !is_led && !it.is_in(left) && it.reading.state == State::Stopped && it.is_in(&are.able);
+    let is_idle =
+        |it: &Server| !is_led && !it.is_in(left) && it.reading.state == State::Stopped && it.is_in(&are.operable);
     refusals.on(
         those(servers, |it| is_idle(it) && (it.is_in(&start.gives_up) || !may_elect && it.own.store.is_some())),
         CannotStart::AnotherIsStopped,
     );
     refusals.when(!is_led && !may_elect, CannotStart::TooFew);
     // the runbook first starts that copy again, and then refuses
-    targets.to_keep_running = asked.with(paused).among(advice.newest.as_slice()).only_if(!may_elect);
+    targets.to_keep_running = asked.union(paused).intersection(advice.newest.as_slice()).only_if(!may_elect);
 
     if !targets.to_keep_running.is_empty() {
         found.hopeless = std::mem::take(refusals);
     }
-    let overruled = left.among(&join.backup.with(&are.unknown.among(&in_state(State::Stopped))));
-    targets.force.to_back_up = start.backup.with(&readdress.backup).with(&overruled);
-    let given_up = at_stake(servers, advice).among(left).with(&readdress.loses);
-    targets.given_up = given_up.without(&start.loses.with(&are.silent));
+    let overruled = left.intersection(&join.backup.union(&are.unknown.intersection(&in_state(State::Stopped))));
+    targets.force.to_back_up = start.backup.union(&readdress.backup).union(&overruled);
+    let given_up = at_stake(servers, advice).intersection(left).union(&readdress.loses);
+    targets.given_up = given_up.without(&start.loses.union(&are.silent));
     // consul/failed-server-rejoin adds those without data
-    let others = are.empty.with(&are.ahead).without(&start.first);
-    targets.returning = left.with(&start.later).with(paused).without(&others);
+    let others = are.empty.union(&are.ahead).without(&start.first);
+    targets.returning = left.union(&start.later).union(paused).without(&others);
     targets.to_readmit = those(servers, |it| it.is_in(&targets.returning) && is_passed_over(it, servers));
-    targets.first = start.first.with(&misplaced);
+    targets.first = start.first.union(&misplaced);
     targets.to_stop = start.stop.clone();
     targets.electors = are.electors.without(&are.silent);
 }
@@ -134,15 +135,15 @@ pub(super) fn rejoin(
     let is_unplaced =
         |it: &Server| it.reading.state == State::Stopped && it.own.store.is_some() && !it.is_in(&start.hosts);
     // such a copy may lead a second cluster, or overrule this one
-    let is_unreadable = |it: &Server| it.disk.error.is_some() && it.is_in(&are.able) && advice.newest.is_some();
+    let is_unreadable = |it: &Server| it.disk.error.is_some() && it.is_in(&are.operable) && advice.newest.is_some();
     let unreadable = failed_that(&|it| !discard && is_unplaced(it) && is_unreadable(it));
-    let mut given_up = failed.among(&join.loses.with(&replace.loses));
+    let mut given_up = failed.intersection(&join.loses.union(&replace.loses));
     if !discard {
         let doubted = failed_that(&|it| it.is_in(&join.backup) || is_unplaced(it) && !it.is_in(&join.hosts));
-        targets.force.to_back_up = start.backup.with(&doubted).without(&unreadable);
-        given_up = given_up.with(&start.loses).with(&failed.among(&are.read));
+        targets.force.to_back_up = start.backup.union(&doubted).without(&unreadable);
+        given_up = given_up.union(&start.loses).union(&failed.intersection(&are.read));
     }
-    targets.given_up = at_stake(servers, advice).among(&given_up);
+    targets.given_up = at_stake(servers, advice).intersection(&given_up);
     targets.to_stop = failed_that(&|it| discard || it.is_in(&unreadable));
     targets.to_empty = failed_that(&|it| it.is_in(&targets.to_stop) || it.has_data == Some(false) && !it.running);
     targets.unreadable = unreadable;

@@ -114,8 +114,8 @@ impl System for Etcd {
             cluster.plan = Some(Plan::Survey(Box::new(sorted)));
         }
         let survey::Survey { mut advice, targets, .. } = survey;
-        let is_rehearsed = context.is_check && *way == Some(Way::Force) && !advice.are.led.is_empty();
-        let needs = advice.are.silent.only_if(is_rehearsed).with(&params.only.only_if(*way == Some(Way::Restart)));
+        let is_rehearsed = context.is_check && *way == Some(Way::Force) && !advice.are.with_leader.is_empty();
+        let needs = advice.are.silent.only_if(is_rehearsed).union(&params.only.only_if(*way == Some(Way::Restart)));
         if way.is_none() {
             let has_read = all.iter().all(|it| it.has_read_log || !it.live.works);
             let checked = Checked::of([

@@ -168,7 +168,7 @@ impl Server {
     async fn locate(&mut self, host: &Host<'_>) {
         let own: Vec<String> = self.own.peer_url.split(',').map(str::to_owned).collect();
         let listed = self.own.entry.clone().map(|it| it.urls).filter(|it| !it.is_empty()).unwrap_or(own.clone());
-        if self.is_known() && HostSet::of(&own).among(&listed).len() < own.len().max(listed.len()) {
+        if self.is_known() && HostSet::of(&own).intersection(&listed).len() < own.len().max(listed.len()) {
             let at = address(&listed[0]);
             let scheme = listed[0].split(':').next().unwrap_or_default();
             let (name, port) = split_place(&at);
@@ -324,7 +324,7 @@ impl Server {
         let kin = |one: &Self| those(all, |it| shares_id(one, it) || one.members().iter().any(|m| it.has_url_of(m)));
         let own = kin(self);
         self.members().len() > 1
-            && all.iter().map(kin).any(|other| other.len() > own.len() && own.among(&other).is_empty())
+            && all.iter().map(kin).any(|other| other.len() > own.len() && own.intersection(&other).is_empty())
     }
 }
 

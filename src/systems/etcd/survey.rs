@@ -111,19 +111,20 @@ impl<'a> Survey<'a> {
         let advice = quorum::advise(&cluster);
         let copies = quorum::copies(&cluster, &Rebuild { listed, with_database, left_out });
         let Advice { are, start, join, readdress, newest, .. } = &advice;
-        let able =
-            known.without(&advice.cause(Cause::FileAccess).with(&those(all, |it| it.condition.full)).with(&are.cut));
+        let able = known.without(
+            &advice.cause(Cause::FileAccess).union(&those(all, |it| it.condition.full)).union(&are.partitioned),
+        );
         let able = able.without(advice.cause(Cause::Address));
         let intact = copies.intact.clone();
         let best = newest.clone();
         let silent = are.silent.clone();
-        let learners = intact.among(&those(all, Server::is_learner));
-        let moved = intact.among(&those(all, |it| it.moved));
+        let learners = intact.intersection(&those(all, Server::is_learner));
+        let moved = intact.intersection(&those(all, |it| it.moved));
         let holders = intact.without(&learners);
-        let electors = are.electors.with(&start.first);
-        let placed = join.hosts.with(&readdress.hosts).with(&those(all, |it| it.reading.state == State::Running));
-        let returning = able.among(&start.hosts.with(&moved.among(&placed)));
-        let ranks = [&led.among(&holders), &electors, &holders, &holders.without(&moved), &HostSet::of(&best)];
+        let electors = are.electors.union(&start.first);
+        let placed = join.hosts.union(&readdress.hosts).union(&those(all, |it| it.reading.state == State::Running));
+        let returning = able.intersection(&start.hosts.union(&moved.intersection(&placed)));
+        let ranks = [&led.intersection(&holders), &electors, &holders, &holders.without(&moved), &HostSet::of(&best)];
         let guide = known.iter().rev().max_by_key(|name| ranks.map(|rank| rank.contains(name))).cloned();
         let targets = Targets { best, guide, silent, known, intact, learners, returning, moved, ..Targets::default() };
         Self { all, gaps, params, cluster, advice, copies, targets, led, holders, able }
@@ -134,13 +135,13 @@ impl<'a> Survey<'a> {
     }
 
     pub fn among(&self, names: &[String], holds: impl Fn(&Server) -> bool) -> HostSet {
-        those(self.all, holds).among(names)
+        those(self.all, holds).intersection(names)
     }
 
     /// Whether there is a leader, or a start gives one.
     pub fn elects(&self) -> bool {
         let Advice { leads, are, start, readdress, .. } = &self.advice;
-        *leads || !are.electors.with(&start.hosts).with(&readdress.hosts).is_empty()
+        *leads || !are.electors.union(&start.hosts).union(&readdress.hosts).is_empty()
     }
 
     /// The copies that were removed and do not know it, unless their logs are shown to end before that.
@@ -220,13 +221,14 @@ impl<'a> Survey<'a> {
                 causes.remark(Found::WalGoesFurther { host, index, last });
             }
         }
-        causes.add(led.among(advice.cause(Cause::Damaged)), Found::ServesWithoutFiles);
-        causes.add(led.among(advice.cause(Cause::NotAsked)), Found::NotCompared);
+        causes.add(led.intersection(advice.cause(Cause::Damaged)), Found::ServesWithoutFiles);
+        causes.add(led.intersection(advice.cause(Cause::NotAsked)), Found::NotCompared);
         let corrupt = those(all, |it| it.has_alarm("CORRUPT"));
         if let Some(revision) = self.named(&corrupt).iter().map(|it| it.live.revision).min() {
             causes.add(corrupt, Found::Corrupt { revision });
         }
-        let waiting = self.among(&intact.among(&self.able).without(led), |it| it.reading.state == State::Running);
+        let waiting =
+            self.among(&intact.intersection(&self.able).without(led), |it| it.reading.state == State::Running);
         causes.add(waiting.only_if(self.elects() && self.targets.returning.is_empty()), Found::NotServingYet);
         causes.finish()
     }
@@ -238,11 +240,11 @@ impl<'a> Survey<'a> {
     /// Keeps a member that has no data and needs a repair from holding up the others.
     pub fn pass_over_unfit(&self, found: &mut Proposed, guards: impl Fn(Way, &Params) -> Refusals) {
         let can_join = |name: &&String| guards(Way::Replace, &replacing(Some(name), found, self.params)).is_empty();
-        found.replace = HostSet::of(found.replace.iter().find(can_join)).with(&found.replace);
+        found.replace = HostSet::of(found.replace.iter().find(can_join)).union(&found.replace);
 
         let anew = starting_anew(found, self.params);
-        let unfit = guards(Way::Force, &anew).hosts().among(&self.copies.broken);
-        let lost = anew.lost.with(&unfit);
+        let unfit = guards(Way::Force, &anew).hosts().intersection(&self.copies.broken);
+        let lost = anew.lost.union(&unfit);
         if found.force && !unfit.is_empty() && guards(Way::Force, &Params { lost: lost.clone(), ..anew }).is_empty() {
             found.able = found.able.without(&lost);
             found.lost = Some(lost);
@@ -253,7 +255,7 @@ impl<'a> Survey<'a> {
     pub fn sort(&self) -> Proposed {
         let Self { all, advice, copies: Copies { broken, rivals, doubtful, .. }, targets, led, able, .. } = self;
         let Advice { are, start, join, readdress, force, gone, .. } = advice;
-        let clear = those(all, Server::is_unmanaged).with(rivals).with(&those(all, Server::is_barred)).is_empty();
+        let clear = those(all, Server::is_unmanaged).union(rivals).union(&those(all, Server::is_barred)).is_empty();
         // a silent host may be a member that is gone, at an address that is not known
         let may_be_silent = !self.among(&are.silent, |it| it.own.entry.is_none()).is_empty();
         // a host at its address may be that member, with settings that were misread
@@ -262,13 +264,13 @@ impl<'a> Survey<'a> {
         let is_sure =
             gone.is_empty() || !may_be_silent && those(all, |it| it.own.entry.is_none() && is_at(it)).is_empty();
         let leads = clear && advice.leads;
-        let here = led.among(&self.holders).with(broken).with(&are.alive);
+        let here = led.intersection(&self.holders).union(broken).union(&are.alive);
         // etcd adds no member while another is away, and takes only one learner
-        let away = those(all, |it| it.own.entry.is_some()).without(&here).with(advice.cause(Cause::Unlisted));
+        let away = those(all, |it| it.own.entry.is_some()).without(&here).union(advice.cause(Cause::Unlisted));
         let lacks_vote =
             |it: &Server| leads && it.live.works && (it.reading.role == Role::Server || !broken.is_empty());
 
-        let at_risk = advice.replace.loses.with(&self.dropped());
+        let at_risk = advice.replace.loses.union(&self.dropped());
         Proposed {
             replace_loses: summaries::etcd_replacement(&at_risk, !advice.replace.loses.is_empty()),
             replace_risks: at_risk,
@@ -278,7 +280,7 @@ impl<'a> Survey<'a> {
             returning: targets.returning.only_if(clear && self.elects()),
             learners: self.among(&targets.learners, lacks_vote),
             best: HostSet::of(&advice.newest),
-            replace: broken.among(able).without(&are.ahead).only_if(leads && is_sure && away.is_empty()),
+            replace: broken.intersection(able).without(&are.ahead).only_if(leads && is_sure && away.is_empty()),
             gone: gone.iter().filter(|_| leads && is_sure).map(|it| it.id.clone()).collect(),
             force: clear && force.refused.is_none(),
             split: force.refused == Some(Refusal::Partition),

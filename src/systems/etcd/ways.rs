@@ -125,7 +125,7 @@ impl Survey<'_> {
         let Self { advice: Advice { start, join, readdress, .. }, targets, copies, able, .. } = &*self;
         let returning = &targets.returning;
         let guide = self.named(targets.guide.as_slice());
-        let promoted = self.among(&targets.learners.among(able), |_| self.params.promote);
+        let promoted = self.among(&targets.learners.intersection(able), |_| self.params.promote);
         let is_idle = returning.is_empty() && promoted.is_empty();
         let stopped = self.among(&copies.intact, |it| !it.subject.running);
         refuse.on(&copies.rivals, CannotStart::TwoHistories);
@@ -136,15 +136,16 @@ impl Survey<'_> {
                 || self.all.len() > 1 && (address.starts_with("localhost") || address.starts_with("127."))
                 || live.works && !guide.iter().any(|it| it.reading.ports.open.contains(address))
         };
-        refuse.on(self.among(&targets.moved.among(returning), is_astray), CannotStart::NotAtItsUrl);
-        let awake = self.among(&self.holders.among(able), |it| it.reading.state == State::Running);
-        let to = &mut Targets { moved: targets.moved.among(returning), ..targets.clone() };
-        to.serving = returning.without(&targets.learners).with(&promoted).with(&awake);
-        to.first = start.first.with(&targets.moved.among(&readdress.hosts));
-        to.to_back_up = to.known.among(&start.backup.with(&readdress.backup).with(&join.backup.among(returning)));
-        to.given_up = to.to_back_up.among(&join.loses.with(&readdress.loses));
+        refuse.on(self.among(&targets.moved.intersection(returning), is_astray), CannotStart::NotAtItsUrl);
+        let awake = self.among(&self.holders.intersection(able), |it| it.reading.state == State::Running);
+        let to = &mut Targets { moved: targets.moved.intersection(returning), ..targets.clone() };
+        to.serving = returning.without(&targets.learners).union(&promoted).union(&awake);
+        to.first = start.first.union(&targets.moved.intersection(&readdress.hosts));
+        to.to_back_up =
+            to.known.intersection(&start.backup.union(&readdress.backup).union(&join.backup.intersection(returning)));
+        to.given_up = to.to_back_up.intersection(&join.loses.union(&readdress.loses));
         to.learners = promoted;
-        to.to_stop = copies.broken.with(&start.stop);
+        to.to_stop = copies.broken.union(&start.stop);
         self.targets = std::mem::take(to);
         self.require_room_for_backups(refuse);
         Outcome::new(None, (is_idle && stopped.is_empty()).then_some(CannotStart::NotNeeded))
@@ -161,14 +162,14 @@ impl Survey<'_> {
         let Params { member, remove, discard_data, .. } = self.params;
         let Copies { broken, foreign, .. } = &self.copies;
         let Advice { are, leads, force, join, replace, newest, .. } = &self.advice;
-        let fresh = member.among(&self.targets.known);
-        let staying = self.led.among(&self.holders).without(member);
-        let to_stop = fresh.with(broken); // each broken member would keep etcd from adding one
+        let fresh = member.intersection(&self.targets.known);
+        let staying = self.led.intersection(&self.holders).without(member);
+        let to_stop = fresh.union(broken); // each broken member would keep etcd from adding one
         let ids = |hosts: &HostSet| {
             self.named(hosts).iter().filter_map(|it| Some(it.own.entry.clone()?.id)).collect::<HostSet>()
         };
-        let leaving = ids(&to_stop).with(remove);
-        let running = ids(&staying).with(&ids(&are.alive));
+        let leaving = ids(&to_stop).union(remove);
+        let running = ids(&staying).union(&ids(&are.alive));
         let members = self.named(newest.as_slice()).into_iter().flat_map(Server::members);
         let (old, kept): (Vec<&Member>, _) =
             members.partition(|it| leaving.contains(&it.id) || remove.contains(&it.name));
@@ -190,13 +191,14 @@ impl Survey<'_> {
             WAL_BYTES + 2 * self.named(&self.targets.known).iter().fold(0, |most, it| it.live.db_size.max(most));
         self.require_room(&fresh, needs, false, refuse);
         let usable = self.among(&fresh, |it| !discard_data && (!it.is_in(broken) || *leads && it.is_in(&are.ahead)));
-        let unnamed = member.with(remove).is_empty().then_some(CannotReplace::Unnamed);
+        let unnamed = member.union(remove).is_empty().then_some(CannotReplace::Unnamed);
         let dropped = self.dropped();
         let voters = those(self.all, |it| it.reading.role == Role::Server);
         let to = &mut self.targets;
         to.guide = to.guide.take().filter(|it| staying.contains(it)).or(staying.first().cloned());
-        to.given_up = fresh.among(&foreign.with(&force.gives_up).with(&join.loses).with(&replace.loses).with(&dropped));
-        to.serving = voters.among(&fresh.with(to.guide.as_slice()));
+        to.given_up = fresh
+            .intersection(&foreign.union(&force.gives_up).union(&join.loses).union(&replace.loses).union(&dropped));
+        to.serving = voters.intersection(&fresh.union(to.guide.as_slice()));
         to.fresh = fresh;
         to.to_stop = to_stop;
         let plan = Plan::Replace { members: initial_cluster(&new, &kept), removed: old.into_iter().cloned().collect() };
@@ -204,14 +206,14 @@ impl Survey<'_> {
     }
 
     pub fn compact(&mut self, refuse: &mut Refusals) -> Outcome {
-        let working = self.led.among(&self.copies.intact);
+        let working = self.led.intersection(&self.copies.intact);
         let is_one = self.copies.foreign.is_empty();
         refuse.when(!self.advice.leads || !is_one, CannotCompact::NoLeader);
         refuse.on(self.among(&working, |it| it.has_alarm("CORRUPT")), CannotCompact::Corrupt);
         // defragmenting writes a new file with the pages that are in use
         let needs = |it: &Server| if it.live.db_used > 0 { it.live.db_used } else { it.live.db_size };
         refuse.on(self.among(&working, |it| it.own.free_bytes <= needs(it)), CannotCompact::NoRoom);
-        self.targets.serving = working.among(&self.holders).without(&self.targets.moved);
+        self.targets.serving = working.intersection(&self.holders).without(&self.targets.moved);
         self.targets.working = working;
         Outcome::new(None, (!self.all.iter().any(Server::is_over_quota)).then_some(CannotCompact::NotNeeded))
     }
@@ -266,7 +268,7 @@ impl Survey<'_> {
     }
 
     pub fn restore(&mut self, run: &str, refuse: &mut Refusals) -> Outcome {
-        self.targets.given_up = those(self.all, Server::is_copy).with(&self.copies.doubtful);
+        self.targets.given_up = those(self.all, Server::is_copy).union(&self.copies.doubtful);
         let newer = Some(self.targets.given_up.clone()).filter(|it| !it.is_empty() && !self.params.discard_data);
         Outcome::new(
             Some(Plan::NewCluster(Box::new(self.new_cluster(run, refuse)))),
@@ -283,8 +285,8 @@ impl Survey<'_> {
             return Plan::NewCluster(Box::new(plan)).into();
         };
         let name = &reading.name;
-        let newer = doubtful.with(foreign);
-        refuse.when(*suffice && self.holders.among(&self.led).is_empty(), CannotRebuild::Majority);
+        let newer = doubtful.union(foreign);
+        refuse.when(*suffice && self.holders.intersection(&self.led).is_empty(), CannotRebuild::Majority);
         refuse
             .on(self.among(foreign, |it| it.live.works && self.params.history.is_empty()), CannotRebuild::TwoClusters);
 
@@ -307,7 +309,7 @@ impl Survey<'_> {
         plan.kept = Some(Kept { term: best.disk.term, index: best.disk.index, mark: best.disk.mark.clone() });
         plan.note.kept.clone_from(&plan.kept);
         let spent = self.among(&self.copies.broken, |it| !it.is_copy() && it.own.disk.fenced != Some(true));
-        self.targets.given_up = self.advice.force.loses.with(&newer).with(&spent);
+        self.targets.given_up = self.advice.force.loses.union(&newer).union(&spent);
         plan.spent = spent;
         Plan::NewCluster(Box::new(plan)).into()
     }

@@ -88,7 +88,7 @@ pub(super) fn plan(
         }
         Some(Way::Start) => {
             found.advice =
-                quorum::advise(&quorum::Cluster { only: Some(params.named.with(paused)), can_ask: false, ..cluster });
+                quorum::advise(&quorum::Cluster { only: Some(params.named.union(paused)), can_ask: false, ..cluster });
         }
         _ => found.advice = quorum::advise(&cluster),
     }
@@ -98,7 +98,7 @@ pub(super) fn plan(
     let founder = voters.min_by_key(|it| !it.own.bootstraps).map(|it| &it.name);
     let leading = answers.left.as_ref().and_then(|left| snapshot::leading(all, left, advice));
     let guide = if matches!(way, None | Some(Way::Restore)) { leading.or(founder) } else { advice.newest.as_ref() };
-    let (awaited, following) = (params.named.clone(), advice.are.led.clone());
+    let (awaited, following) = (params.named.clone(), advice.are.with_leader.clone());
     let targets = Targets { guide: guide.cloned(), awaited, following, ..Targets::default() };
 
     let mut plan = Plan { all, params, advice, targets, refuse };
@@ -143,8 +143,8 @@ pub(super) fn plan(
         Some(Way::Restore) => {
             let mut with_data = HostSet::new();
             if let Some(leader) = leading {
-                plan.targets.awaited = advice.are.led.clone();
-                plan.targets.restore = seed::Targets::through(leader, advice.are.led.clone());
+                plan.targets.awaited = advice.are.with_leader.clone();
+                plan.targets.restore = seed::Targets::through(leader, advice.are.with_leader.clone());
             } else {
                 with_data = plan.restore();
                 plan.refuse.append(&answers.joins.refusals);
@@ -174,7 +174,7 @@ pub(super) fn plan(
     found.safety_copies = answers.sizes.plan(all, &work, &targets.force.to_back_up, &mut refusals);
     found.forced.kib = answers.sizes.kib(targets.force.newest.as_ref());
     found.client = outputs::client(all.named(targets.guide.as_ref()));
-    let needs = targets.awaited.only_if(way == Some(Way::Force)).with(&params.only.only_if(way == Some(Way::Restart)));
+    let needs = targets.awaited.only_if(way == Some(Way::Force)).union(&params.only.only_if(way == Some(Way::Restart)));
     Picture { servers: Vec::new(), cluster: found, targets, refusals, needs, may_pass: false }
 }
 

@@ -89,12 +89,12 @@ pub(super) fn judge(
 
 /// The leader, if Raft has it at an old address and Nomad does not correct that yet.
 fn moved_leader(Advice { are, members, .. }: &Advice) -> HostSet {
-    are.moved.among(&are.leaders).only_if(members.len() < 3)
+    are.moved.intersection(&are.leaders).only_if(members.len() < 3)
 }
 
 /// The newest copy, if it seems to have moved to an address that is only a guess.
 fn unplaced(all: &[Server], advice: &Advice) -> HostSet {
-    those(all, |it| it.address_guessed).among(&advice.are.moved).among(advice.newest.as_slice())
+    those(all, |it| it.address_guessed).intersection(&advice.are.moved).intersection(advice.newest.as_slice())
 }
 
 fn waits_for_vault(it: &Server) -> bool {
@@ -105,7 +105,7 @@ fn findings(all: &Servers, advice: &Advice, has_token: bool, so_far: Findings) -
     let mut causes = Causes::new(&PRODUCT, all, advice, so_far);
     causes.keep_away(&Fences::of(all));
     let own = all.names().without(&advice.are.outsiders);
-    if let Some(cut) = all.named(advice.are.cut.first()) {
+    if let Some(cut) = all.named(advice.are.partitioned.first()) {
         let [rpc, gossip] = [&cut.rpc_address, &cut.own.serf_address].map(|at| split_place(at).1.to_owned());
         causes.add_for_rest(Found::Partition { rpc, gossip });
     }
@@ -125,7 +125,7 @@ fn findings(all: &Servers, advice: &Advice, has_token: bool, so_far: Findings) -
     causes.add_for_rest(Found::NotInstalled);
     causes.add_for_rest(Found::Bootstraps);
 
-    let with_acls = those(all, |it| it.own.acls).among(&own);
+    let with_acls = those(all, |it| it.own.acls).intersection(&own);
     if !has_token {
         causes.add(with_acls, Found::NoToken);
     } else if refuses_token(all) {
@@ -135,7 +135,7 @@ fn findings(all: &Servers, advice: &Advice, has_token: bool, so_far: Findings) -
     let moved = moved_leader(advice).without(&unplaced(all, advice)).without(advice.cause(Cause::Address));
     causes.add(moved.only_if(advice.readdress.hosts.is_empty()), Found::LeaderMoved);
     causes.add(those(all, waits_for_vault), Found::WaitsForVault);
-    causes.add(those(all, |it| it.own.lacks_keys).among(&own), Found::NoKeyring);
+    causes.add(those(all, |it| it.own.lacks_keys).intersection(&own), Found::NoKeyring);
     let closed =
         all.iter().filter(|it| it.is_in(advice.cause(Cause::NotAsked))).filter_map(|it| it.own.api_place.as_ref());
     causes.add(HostSet::of(closed), Found::ApiClosed);
@@ -146,14 +146,18 @@ fn findings(all: &Servers, advice: &Advice, has_token: bool, so_far: Findings) -
 /// Sorts the servers by the runbook that they need.
 fn sort(all: &Servers, advice: &Advice) -> Survey {
     let Advice { are, ask, start, readdress, leads, .. } = advice;
-    let copies = are.able.among(&are.read.with(&are.unknown));
+    let copies = are.operable.intersection(&are.read.union(&are.unknown));
     // a join gives these their vote or their clients
-    let waiting =
-        are.led.among(&are.able).without(&in_place(all, advice)).without(&moved_leader(advice)).without(&are.cut);
-    let voting = all.names().among(&advice.survivors.with(&advice.lost));
+    let waiting = are
+        .with_leader
+        .intersection(&are.operable)
+        .without(&in_place(all, advice))
+        .without(&moved_leader(advice))
+        .without(&are.partitioned);
+    let voting = all.names().intersection(&advice.survivors.union(&advice.lost));
     Survey {
         waits_for: all.iter().any(waits_for_vault).then_some("vault/survey").into_iter().collect(),
-        to_start: those(all, |it| it.state == State::Stopped).among(if ask.hosts.is_empty() {
+        to_start: those(all, |it| it.state == State::Stopped).intersection(if ask.hosts.is_empty() {
             &start.hosts
         } else {
             &copies
@@ -164,10 +168,10 @@ fn sort(all: &Servers, advice: &Advice) -> Survey {
             summaries::loss_after_asking(&ask.hosts)
         },
         misplaced: !readdress.hosts.is_empty() && unplaced(all, advice).is_empty(),
-        returning: advice.join.hosts.with(&waiting.only_if(*leads && readdress.hosts.is_empty())),
+        returning: advice.join.hosts.union(&waiting.only_if(*leads && readdress.hosts.is_empty())),
         voting: (voting.len() < all.len()).then_some(voting),
         gone: causes::gone(advice),
-        unknown_copies: are.silent.with(&are.damaged).with(&causes::gone(advice)).without(&advice.survivors),
+        unknown_copies: are.silent.union(&are.damaged).union(&causes::gone(advice)).without(&advice.survivors),
         outsider: is_outsider(all, advice),
         ..Survey::default()
     }
@@ -200,7 +204,7 @@ fn proposals(all: &Servers, advice: &Advice, survey: &Survey) -> Vec<Proposal<Wa
         mild("rejoin", PRODUCT.rejoin, Way::Rejoin, returning, false),
         mild("replace", PRODUCT.rejoin, Way::Rejoin, &replace.hosts, true),
         Proposal::new("remove", "nomad/remove-servers", Way::Remove, removal)
-            .when(advice.leads && !remove.hosts.with(gone).is_empty()),
+            .when(advice.leads && !remove.hosts.union(gone).is_empty()),
         Proposal::new("force", PRODUCT.force, Way::Force, forced)
             .among(survey.voting.clone())
             .when(!advice.force.hosts.is_empty())

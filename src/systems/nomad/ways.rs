@@ -64,7 +64,7 @@ impl Plan<'_> {
 
     fn check_address(&mut self, hosts: &[String]) {
         let unplaced = those(self.all, |it| it.own_rpc_address.is_none() && cannot_run(it).is_none());
-        self.refuse.on(unplaced.among(hosts), Unplaced::NoAddress);
+        self.refuse.on(unplaced.intersection(hosts), Unplaced::NoAddress);
     }
 
     fn in_state(&self, state: State) -> HostSet {
@@ -96,7 +96,7 @@ impl Plan<'_> {
         let has_data = |it: &Server| has_copy(it) || it.is_in(newest.as_slice());
         let knowing = those(all, |it| has_data(it) && it.own.knows_token == Some(true));
         // without a leader nobody can log in, so such a recovery may begin without a token
-        match (&params.token, are.led.is_empty()) {
+        match (&params.token, are.with_leader.is_empty()) {
             _ if !with_token || !all.iter().any(|it| has_data(it) && it.own.acls) => {}
             (None, is_down) => self.refuse.when(!is_down, NoLogin::Missing),
             (_, true) => self.refuse.when(knowing.is_empty(), NoLogin::Unknown),
@@ -110,20 +110,21 @@ impl Plan<'_> {
         let may_be_empty = |it: &Server| !has_copy(it) || it.has_data.is_none() && all.len() > 1;
         self.refuse
             .on(those(all, |it| it.is_in(named) && it.own.bootstraps && may_be_empty(it)), CannotJoin::Bootstraps);
-        self.refuse.on(named.among(&advice.are.cut), Partition::Cut);
+        self.refuse.on(named.intersection(&advice.are.partitioned), Partition::Cut);
     }
 
     /// Refuses unless Nomad can be stopped on these servers, and the survivors will read peers.json.
     pub fn reads_peers(&mut self, survivors: HostSet, to_stop: &HostSet) {
         self.check(&survivors, cannot_read_peers);
-        self.refuse.on(to_stop.among(&self.in_state(State::Hung)), CannotRestart::NoAnswer);
+        self.refuse.on(to_stop.intersection(&self.in_state(State::Hung)), CannotRestart::NoAnswer);
         self.targets.awaited = survivors;
     }
 
     /// Plans a way that gives no server up, and returns its output `more`.
     pub fn mild(&mut self, way: Way, paused: &[String]) -> Option<More> {
         let Self { params: Params { named, .. }, advice: Advice { are, ask, newest, readdress, .. }, .. } = *self;
-        let has_leader = !are.led.is_empty() && self.advice.cause(Cause::TwoLeaders).is_empty() && newest.is_some();
+        let has_leader =
+            !are.with_leader.is_empty() && self.advice.cause(Cause::TwoLeaders).is_empty() && newest.is_some();
         self.refuse.when(!has_leader && !matches!(way, Way::Ask | Way::Start | Way::Readdress), NoLeader::NotOne);
         if matches!(way, Way::Ask | Way::Add | Way::Rejoin) {
             self.can_start();
@@ -133,74 +134,82 @@ impl Plan<'_> {
             Way::Rejoin => return Some(self.rejoin()),
             Way::Remove => return Some(self.remove()),
             Way::Add => {
-                self.refuse.on(named.without(&are.led).without(&are.empty.without(&are.members)), CannotAdd::IsKnown);
+                self.refuse
+                    .on(named.without(&are.with_leader).without(&are.empty.without(&are.members)), CannotAdd::IsKnown);
             }
             Way::Ask => {
-                self.targets.to_ask = named.among(&ask.hosts);
+                self.targets.to_ask = named.intersection(&ask.hosts);
                 self.targets.paused = if self.targets.to_ask.is_empty() { HostSet::new() } else { ask.stop.clone() };
                 self.targets.restore.leaderless =
-                    if are.led.is_empty() { self.in_state(State::Running) } else { HostSet::new() };
+                    if are.with_leader.is_empty() { self.in_state(State::Running) } else { HostSet::new() };
             }
             Way::Readdress => {
                 let moved = HostSet::of(newest);
                 self.reads_peers(moved.clone(), &moved);
                 self.check_address(&moved);
-                self.targets.force.to_back_up = moved.with(&readdress.backup);
+                self.targets.force.to_back_up = moved.union(&readdress.backup);
             }
-            _ => self.targets.awaited.clone_from(&are.led),
+            _ => self.targets.awaited.clone_from(&are.with_leader),
         }
         None
     }
 
     fn start(&mut self, paused: &[String]) -> More {
         let Self { params: Params { named, answers, .. }, advice: Advice { are, start, join, newest, .. }, .. } = *self;
-        let stopped = named.among(&self.in_state(State::Stopped)).without(paused);
+        let stopped = named.intersection(&self.in_state(State::Stopped)).without(paused);
         let copies = those(self.all, has_copy);
         self.refuse.on(named.without(&copies), CannotStart::NoData);
-        self.refuse.on(self.advice.cause(Cause::TwoHistories).with(&named.among(&are.ahead)), CannotStart::NewerData);
+        self.refuse
+            .on(self.advice.cause(Cause::TwoHistories).union(&named.intersection(&are.ahead)), CannotStart::NewerData);
         self.refuse.when(
-            are.electors.with(&are.led).with(&are.unknown).with(&are.alive).is_empty() && answers.is_empty(),
+            are.electors.union(&are.with_leader).union(&are.unknown).union(&are.alive).is_empty() && answers.is_empty(),
             CannotStart::TooFew,
         );
-        self.refuse.when(named.among(&join.hosts).len() > 1, CannotStart::Strays);
+        self.refuse.when(named.intersection(&join.hosts).len() > 1, CannotStart::Strays);
         if self.refuse.is_empty() && (answers.is_empty() || start.hosts.is_empty()) {
-            self.refuse.on(stopped.without(&start.hosts.with(&join.hosts.without(&join.loses))), CannotStart::NoMember);
+            self.refuse
+                .on(stopped.without(&start.hosts.union(&join.hosts.without(&join.loses))), CannotStart::NoMember);
         }
-        let running = self.in_state(State::Running).among(&copies).without(&are.cut.with(&start.stop));
+        let running = self.in_state(State::Running).intersection(&copies).without(&are.partitioned.union(&start.stop));
         let to = &mut self.targets;
-        let guides = running.with(&are.led).with(&start.first);
+        let guides = running.union(&are.with_leader).union(&start.first);
         // the leader, else a server that will elect one
-        to.guide = guides.iter().cloned().min_by_key(|it| (!are.led.contains(it), newest.as_ref() != Some(it)));
+        to.guide = guides.iter().cloned().min_by_key(|it| (!are.with_leader.contains(it), newest.as_ref() != Some(it)));
         to.to_stop = start.stop.clone();
         to.first = start.first.clone();
         to.later = start.later.clone();
-        to.removed = stopped.among(&join.hosts);
-        to.force.to_back_up = start.backup.with(&to.removed);
-        to.awaited = named.without(&stopped.with(&start.stop).with(paused)).with(&start.hosts).with(&to.removed);
-        More::Start { may_split: are.led.is_empty() && are.silent.overlaps(&are.members) }
+        to.removed = stopped.intersection(&join.hosts);
+        to.force.to_back_up = start.backup.union(&to.removed);
+        to.awaited = named.without(&stopped.union(&start.stop).union(paused)).union(&start.hosts).union(&to.removed);
+        More::Start { may_split: are.with_leader.is_empty() && are.silent.overlaps(&are.members) }
     }
 
     fn rejoin(&mut self) -> More {
         let Self { all, params: Params { named, force, .. }, advice: Advice { are, start, join, .. }, .. } = *self;
         // only Nomad itself finds some damage
         let failing = those(all, |it| force.discard_data && has_copy(it) && it.is_in(self.advice.cause(Cause::Crash)));
-        let useless = named.among(&are.damaged.with(&are.ahead).with(&failing).with(&self.advice.replace.hosts));
+        let useless =
+            named.intersection(&are.damaged.union(&are.ahead).union(&failing).union(&self.advice.replace.hosts));
         self.refuse.on(those(all, |it| it.is_in(&useless) && !force.discard_data), CannotRejoin::UselessData);
-        let emptied = self.entries(&named.among(&useless.with(&are.empty.among(&self.in_state(State::Stopped)))));
+        let emptied =
+            self.entries(&named.intersection(&useless.union(&are.empty.intersection(&self.in_state(State::Stopped)))));
         // an unknown copy may also overrule the leader
-        let leader = self.advice.leader.clone().filter(|_| !named.among(&are.unknown).is_empty());
-        self.targets.force.to_back_up = start.backup.with(&join.backup).among(&named.with(leader.as_slice()));
-        self.targets.given_up = named.among(&useless.with(&start.loses).with(&join.loses));
+        let leader = self.advice.leader.clone().filter(|_| !named.intersection(&are.unknown).is_empty());
+        self.targets.force.to_back_up = start.backup.union(&join.backup).intersection(&named.union(leader.as_slice()));
+        self.targets.given_up = named.intersection(&useless.union(&start.loses).union(&join.loses));
         self.targets.to_stop = useless;
         // Nomad soon removes the entry of a server with a new ID, and that of a leader with a new address
         let mut live = 0;
         let mut down = Vec::new();
-        let running = self.in_state(State::Running).with(&self.in_state(State::Hung));
+        let running = self.in_state(State::Running).union(&self.in_state(State::Hung));
         for Member { id, address, .. } in self.advice.members.iter().filter(|it| it.voter) {
             let own = those(all, |it| it.reading.id.as_ref() == Some(id));
             let there = those(all, |it| it.rpc_address == *address);
-            let replacing = there.without(&own).among(&running).with(&own.among(&are.leaders.among(&are.moved)));
-            let is_down = own.among(&are.led).is_empty() && there.among(&are.alive).is_empty();
+            let replacing = there
+                .without(&own)
+                .intersection(&running)
+                .union(&own.intersection(&are.leaders.intersection(&are.moved)));
+            let is_down = own.intersection(&are.with_leader).is_empty() && there.intersection(&are.alive).is_empty();
             down.extend((replacing.is_empty() && is_down).then(|| id.clone()));
             live += usize::from(replacing.is_empty() && !is_down);
         }
@@ -229,20 +238,20 @@ impl Plan<'_> {
         let own = all.iter().filter(|it| !it.is_in(&are.outsiders) && !it.is_in(&are.silent));
         let with_data = those(all, |it| has_copy(it) || it.is_in(&are.damaged));
         self.targets.awaited = own.clone().map(|it| it.reading.name.clone()).collect();
-        let is_led = params.beside_leader && !are.led.is_empty();
+        let is_led = params.beside_leader && !are.with_leader.is_empty();
         self.targets.restore = seed::Targets::emptying(self.targets.awaited.clone(), is_led);
         self.targets.restore.leaderless = self.targets.restore.leaderless.without(&self.in_state(State::Hung));
         self.refuse.on(&are.silent, CannotRestore::Silent);
         self.refuse.on(self.advice.cause(Cause::Unlisted), CannotRestore::Unlisted);
         if !params.force.discard_data {
-            self.refuse.on(&are.led, CannotRestore::HasLeader);
-            self.refuse.on(with_data.without(&are.led), CannotRestore::HasData);
+            self.refuse.on(&are.with_leader, CannotRestore::HasLeader);
+            self.refuse.on(with_data.without(&are.with_leader), CannotRestore::HasData);
         }
         let is_sick = |it: &Server| it.expired.is_some() || it.reading.unfenceable;
         let awaited = self.targets.awaited.clone();
         self.check(&awaited, |it| is_sick(it).then_some(CannotRestore::NeedsRepair));
         self.check_address(&awaited);
-        self.refuse.on(&are.cut, Partition::Cut);
+        self.refuse.on(&are.partitioned, Partition::Cut);
         let expects: Vec<&str> = own.filter_map(|it| it.own.config.expect.as_deref()).filter(|n| *n != "0").collect();
         let elects = (expects.len().clamp(1, 2)..=expects.len()).any(|n| expects.iter().all(|it| it.parse() == Ok(n)));
         self.refuse.when(!elects, CannotRestore::NoElection);

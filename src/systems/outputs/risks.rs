@@ -68,7 +68,7 @@ pub fn output(risks: &Risks) -> Outlook {
         let mut unchecked: IndexMap<String, HostSet> = IndexMap::new();
         for (_, hosts, why) in risks.unchecked.iter().filter(|it| it.0 == code) {
             let all = unchecked.entry(why.to_string()).or_default();
-            *all = all.with(hosts);
+            *all = all.union(hosts);
         }
         let unchecked = unchecked.into_iter().map(|(why, hosts)| json!({ "hosts": hosts, "unchecked": why }));
         (code, entries(risks, code).map(|entry| json!(entry)).chain(unchecked).collect::<Vec<_>>())

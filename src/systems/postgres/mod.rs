@@ -198,7 +198,7 @@ fn plan(
             refusals
         }
     };
-    let restarted = targets.to_restart.with(targets.candidate.as_slice());
+    let restarted = targets.to_restart.union(targets.candidate.as_slice());
     for server in servers {
         refusals.append(&server.next_start.among(&restarted));
     }

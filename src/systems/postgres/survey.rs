@@ -27,8 +27,11 @@ pub fn waiting<'a>(view: &View<'a>) -> (Set<'a>, Vec<String>) {
 pub fn findings(view: &View<'_>, advice: &Advice<'_>, fences: &Fences) -> Findings {
     let mut found = Findings::default();
     fences.warn(&mut found);
-    found.add(cut(view, &advice.out).names().among(&fences.due), Common::StillBlocked { due: fences.due.clone() });
-    found.add(cut(view, &advice.out).names().among(&fences.fenced), Common::Unblock);
+    found.add(
+        cut(view, &advice.out).names().intersection(&fences.due),
+        Common::StillBlocked { due: fences.due.clone() },
+    );
+    found.add(cut(view, &advice.out).names().intersection(&fences.fenced), Common::Unblock);
     if let Some(SetAside { copy, hosts }) = view.writers.0.iter().find_map(|it| it.empty_start()) {
         found.add(hosts, Common::StartedEmpty { product: "PostgreSQL", copy: copy.clone(), raft: None });
     }

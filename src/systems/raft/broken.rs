@@ -22,7 +22,8 @@ pub struct Repair {
 
 impl Repair {
     pub fn of<D>(servers: &RaftServers<D>, without_id: &HostSet, mut cluster: quorum::Cluster) -> Self {
-        let broken = those(servers, |it| !it.broken_files.is_empty() && it.has_obstacle(Cause::Crash)).with(without_id);
+        let broken =
+            those(servers, |it| !it.broken_files.is_empty() && it.has_obstacle(Cause::Crash)).union(without_id);
         if broken.is_empty() {
             return Self::default();
         }
@@ -30,15 +31,15 @@ impl Repair {
             reading.obstacle = None;
         }
         let Advice { start, join, are, at_risk, .. } = quorum::advise(&cluster);
-        let hosts = start.hosts.with(&join.hosts.among(&broken).among(&are.read));
-        let broken = broken.among(&hosts);
+        let hosts = start.hosts.union(&join.hosts.intersection(&broken).intersection(&are.read));
+        let broken = broken.intersection(&hosts);
         let files = servers.iter().filter(|it| it.is_in(&broken)).flat_map(|it| &it.broken_files);
         Self {
-            hosts: servers.reachable().among(&hosts).only_if(!broken.is_empty()),
+            hosts: servers.reachable().intersection(&hosts).only_if(!broken.is_empty()),
             files: crate::text::distinct(files),
             loses: crate::words::summaries::losses(&[&start, &join]),
-            at_risk: at_risk["start"].with(&at_risk["join"]),
-            without_id: without_id.among(&broken),
+            at_risk: at_risk["start"].union(&at_risk["join"]),
+            without_id: without_id.intersection(&broken),
             broken,
         }
     }

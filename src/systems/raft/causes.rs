@@ -51,7 +51,7 @@ impl<'a, D> Causes<'a, D> {
         if self.advice.cause(Cause::Partition).overlaps(due) {
             self.add_for_rest(Common::StillBlocked { due: due.clone() });
         }
-        self.add(self.unexplained(Cause::Partition).among(&fences.fenced), Common::Unblock);
+        self.add(self.unexplained(Cause::Partition).intersection(&fences.fenced), Common::Unblock);
         self.blocked = self.found.hosts(Cause::Partition);
         if fences.has_two_sides(self.advice) {
             self.add_for_rest(Raft::OldSideLeads { due: due.clone() });
@@ -150,7 +150,7 @@ impl<'a, D> Causes<'a, D> {
         match servers.first().and_then(|it| it.pod.scale_up.clone()) {
             Some(command) => self.add(gone.only_if(lacks_voters), Raft::ScaledDown { command }),
             None if gone.len() > servers.gaps.left_out.len() => {
-                self.add(gone.only_if(lacks_voters && advice.are.led.is_empty()), Raft::Unasked);
+                self.add(gone.only_if(lacks_voters && advice.are.with_leader.is_empty()), Raft::Unasked);
             }
             None => {}
         }
@@ -169,7 +169,7 @@ impl<'a, D> Causes<'a, D> {
         let crashed = self.advice.cause(Cause::Crash);
         for it in servers.iter().filter(|it| it.is_in(crashed)) {
             if !it.broken_files.is_empty() {
-                let alike = those(servers, |other| other.broken_files == it.broken_files).among(crashed);
+                let alike = those(servers, |other| other.broken_files == it.broken_files).intersection(crashed);
                 self.add(alike, Raft::BrokenFile { product, files: it.broken_files.clone() });
             }
             if let Some(usual) = self.usual_version(it) {
@@ -191,7 +191,7 @@ impl<'a, D> Causes<'a, D> {
     }
 
     fn lacking_memory(&self) -> HostSet {
-        those(self.servers, |it| it.profile.trouble.lacks_memory).among(self.advice.cause(Cause::Crash))
+        those(self.servers, |it| it.profile.trouble.lacks_memory).intersection(self.advice.cause(Cause::Crash))
     }
 
     fn of_advice(&mut self) {
@@ -260,12 +260,12 @@ impl<'a, D> Causes<'a, D> {
         if self.blocked.is_empty() {
             self.remark(WayOn::OneSide);
         }
-        if 2 * advice.cause(Cause::Diverged).len() >= advice.are.led.len() {
+        if 2 * advice.cause(Cause::Diverged).len() >= advice.are.with_leader.len() {
             self.remark(WayOn::NoMajority);
         }
         let has_sound_copy = servers.iter().any(|it| it.is_in(&advice.are.read) && !it.profile.trouble.is_of_data);
         for cause in [Cause::Crash, Cause::Unread] {
-            let has_way = self.lacking_memory().with(&those(servers, |it| it.fails_on_data));
+            let has_way = self.lacking_memory().union(&those(servers, |it| it.fails_on_data));
             let open = self.found.hosts(cause).without(&has_way);
             if stores_elsewhere || open.is_empty() {
                 continue;

@@ -8,12 +8,12 @@ use refloat_quorum::{Advice, FromSnapshot, HostSet};
 
 /// The servers that a forced quorum gives up to keep this one.
 fn all_but(server: &String, advice: &Advice) -> HostSet {
-    advice.survivors.with(&advice.lost).without(std::slice::from_ref(server))
+    advice.survivors.union(&advice.lost).without(std::slice::from_ref(server))
 }
 
 pub(super) fn add<D>(causes: &mut Causes<'_, D>) {
     let Causes { product, servers, advice, .. } = *causes;
-    causes.remark(WayOn::KeepOverruled { cause: Cause::NewerData, product, led: advice.are.led.clone() });
+    causes.remark(WayOn::KeepOverruled { cause: Cause::NewerData, product, led: advice.are.with_leader.clone() });
     match entries::difference(servers) {
         Some(difference) => causes.add_for_rest(Raft::EntriesDiffer { difference }),
         None => offer_each_history(causes),

@@ -166,7 +166,7 @@ pub fn judge<D>(
     }
     let late = Late {
         due: true,
-        loses: advice.fence.loses.with(&back.side()).only_if(!advice.fence.loses.is_empty()),
+        loses: advice.fence.loses.union(&back.side()).only_if(!advice.fence.loses.is_empty()),
         id: back.id().unwrap_or("no ID").to_owned(),
         question: questions::fence(&name, &advice.fence),
         ..Late::default()
@@ -200,7 +200,7 @@ impl<D> Returned<'_, D> {
         let is_new = self.read.in_pod && old.is_some_and(|old| !old.is_empty() && !self.is_among(old));
         let is_ours = self.is_among(&self.members) || are.empty.contains(&self.reading.name);
         // `leads` would not count its own vote
-        is_new && is_ours && !are.led.is_empty() && fence.loses.is_empty()
+        is_new && is_ours && !are.with_leader.is_empty() && fence.loses.is_empty()
     }
 
     /// Whether the survivor's log has it as a member.

@@ -116,7 +116,7 @@ impl Targets {
         let kept = those(servers, |it| !it.is_in(lost));
         let newest = advice.newest.clone().filter(|name| kept.contains(name)).or_else(|| kept.first().cloned());
         let fenceable = those(servers, |it| it.is_in(lost) && it.state != State::Silent);
-        let to_back_up = HostSet::of(&newest).with(&advice.force.backup).without(&fenceable);
+        let to_back_up = HostSet::of(&newest).union(&advice.force.backup).without(&fenceable);
         let in_pods = those(servers, |it| it.is_in(lost) && it.pod.pod_state.is_some());
         Self { newest, fenceable, in_pods, to_back_up }
     }
@@ -146,7 +146,7 @@ pub struct Read {
 pub async fn read<D>(hosts: &[Host<'_>], servers: &[RaftServer<D>], advice: &Advice, params: &Params) -> Read {
     let targets = Targets::of(servers, advice, params);
     let Some(n) = servers.iter().position(|it| it.is_in(targets.newest.as_slice())) else { return Read::default() };
-    let unfenced = params.unlisted.with(&pod_ports(servers, &targets.in_pods.without(&targets.fenceable)));
+    let unfenced = params.unlisted.union(&pod_ports(servers, &targets.in_pods.without(&targets.fenceable)));
     let mut found = Read { answering: ports(&hosts[n], "2", &unfenced).await.not_down.into(), ..Read::default() };
     let host = hosts[n].within(120);
     if advice.force.from_snapshot.is_some() {
@@ -191,7 +191,7 @@ impl<D> Force<'_, D> {
         refusals.extend(servers.gaps.refusal());
         self.check_members(newest, &targets, refusals);
         refusals.append(&compare::refusals(servers.iter().map(|it| &it.reading), &advice.survivors));
-        refusals.on(read.answering.among(&params.unlisted), CannotForce::UnlistedAnswers);
+        refusals.on(read.answering.intersection(&params.unlisted), CannotForce::UnlistedAnswers);
         refusals.on(read.answering.without(&params.unlisted), CannotForce::LostAnswers);
         if is_comparable {
             self.check_data(newest, refusals);
@@ -208,7 +208,7 @@ impl<D> Force<'_, D> {
             word: self.cluster.unwrap_or("yes").into(),
             peers: self.survivors().map(peer).collect(),
             addresses: self.survivors().filter_map(|it| it.address.clone()).collect(),
-            inner_ports: pod_ports(servers, &targets.in_pods).with(&params.unlisted).to_vec(),
+            inner_ports: pod_ports(servers, &targets.in_pods).union(&params.unlisted).to_vec(),
             ports: servers.iter().map(|it| (it.name.clone(), port(it))).collect(),
             entries: servers.iter().map(|it| (it.name.clone(), entry(it))).collect(),
             behind: targets.fenceable.without(&advice.force.gives_up).only_if(is_comparable),
@@ -267,10 +267,10 @@ impl<D> Force<'_, D> {
         let Self {
             advice: Advice { are, members, gone, survivors, lost, force, .. }, product, params, servers, ..
         } = *self;
-        let voting = survivors.with(lost);
+        let voting = survivors.union(lost);
         refusals.on(servers.names().without(&voting), CannotForce::NotVoting { voting });
         refusals.when(self.survivors().count() == 0, CannotForce::NoSurvivor);
-        let without_log = are.empty.with(&are.damaged.only_if(force.from_snapshot.is_none()));
+        let without_log = are.empty.union(&are.damaged.only_if(force.from_snapshot.is_none()));
         refusals.on(self.survivors_that(|it| it.is_in(&without_log)), CannotForce::NoLog);
         let is_twin = |it: &RaftServer<D>| self.survivors().any(|other| other.name != it.name && other.id == it.id);
         refusals.on(self.survivors_that(is_twin), CannotForce::SameId);
@@ -316,7 +316,7 @@ impl<D> Force<'_, D> {
         if params.discard_data {
             return;
         }
-        let newer = advice.force.gives_up.among(&params.lost);
+        let newer = advice.force.gives_up.intersection(&params.lost);
         refusals.when(!newer.is_empty(), CannotForce::LostIsNewer { product, newer });
         refusals.on(
             those(servers, |it| it.is_in(&params.lost) && it.state == State::Silent && it.pod.is_stopped()),

@@ -29,7 +29,7 @@ pub struct Targets {
 
 impl Targets {
     pub fn all(&self) -> HostSet {
-        self.sick.with(&self.followers).with(&self.last)
+        self.sick.union(&self.followers).union(&self.last)
     }
 }
 
@@ -44,9 +44,9 @@ pub fn plan<D>(
     let are = &advice.are;
     let chosen = those(servers, |it| if only.is_empty() { !it.is_in(&are.outsiders) } else { it.is_in(only) });
     let such = |holds: &dyn Fn(&RaftServer<D>) -> bool| those(servers, |it| it.is_in(&chosen) && holds(it));
-    refusals.on(chosen.among(&are.outsiders), CannotRoll::Outsider);
+    refusals.on(chosen.intersection(&are.outsiders), CannotRoll::Outsider);
     refusals.on(such(&|it| it.pod.pod_state.is_some()), NeverRolls::InPods);
-    refusals.on(chosen.among(&are.silent), CannotRoll::Silent);
+    refusals.on(chosen.intersection(&are.silent), CannotRoll::Silent);
     refusals.on(such(&|it| it.state == State::Stopped), CannotRoll::Stopped { product });
     refusals.on(such(&|it| it.profile.trouble.loading.is_some()), CannotRoll::Starting);
     let lacks_files = |it: &RaftServer<D>| {
@@ -58,14 +58,15 @@ pub fn plan<D>(
     refusals.on(such(&|it| it.has_peers_json == Some(true)), CannotRoll::PeersFile);
     refusals.when(are.leaders.len() > 1, CannotRoll::TwoLeaders);
 
-    let working = those(servers, |it| it.serves != Some(Serves::Hung)).among(&are.working).among(&are.voters);
-    let last = chosen.among(&are.leaders);
+    let working =
+        those(servers, |it| it.serves != Some(Serves::Hung)).intersection(&are.working).intersection(&are.voters);
+    let last = chosen.intersection(&are.leaders);
     let targets = Targets {
         sick: chosen.without(&working).without(&last),
-        followers: chosen.among(&working).without(&last),
+        followers: chosen.intersection(&working).without(&last),
         last,
     };
-    if !are.led.is_empty() {
+    if !are.with_leader.is_empty() {
         let mut voters = advice.members.iter().filter(|it| it.voter).count();
         let meant_to_vote = those(servers, |it| it.role == Role::Server);
         let mut voting = working;

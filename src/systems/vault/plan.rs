@@ -99,12 +99,12 @@ pub(super) fn plan(
         Some(Way::Remove) => plan.remove(),
     }
     let ways::Plan { mut found, targets, mut refusals, .. } = plan;
-    refusals.append(&answers.next_start.among(&targets.waking.with(&targets.restore.restored)));
+    refusals.append(&answers.next_start.among(&targets.waking.union(&targets.restore.restored)));
     let restarted = targets.waking.only_if(!matches!(way, Some(Way::Start | Way::Restart)));
     let work =
         safety_copy::Work { product: &PRODUCT, params: &params.force.copy, restarted: &restarted, run: &context.run };
     found.safety_copies = answers.sizes.plan(servers, &work, &targets.force.to_back_up, &mut refusals);
     found.forced.kib = answers.sizes.kib(targets.force.newest.as_ref());
-    let needs = targets.waking.only_if(way == Some(Way::Force)).with(&params.only.only_if(way == Some(Way::Restart)));
+    let needs = targets.waking.only_if(way == Some(Way::Force)).union(&params.only.only_if(way == Some(Way::Restart)));
     Picture { servers: Vec::new(), cluster: found, targets, refusals, needs, may_pass: false }
 }

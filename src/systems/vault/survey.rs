@@ -59,7 +59,7 @@ fn of_storage(causes: &mut Causes<'_, Details>) {
 fn of_split(causes: &mut Causes<'_, Details>) {
     let advice @ Advice { are, .. } = causes.advice;
     let is_split = are.leaders.overlaps(&are.stale);
-    let leaders = advice.cause(Cause::TwoLeaders).with(&are.leaders.only_if(is_split));
+    let leaders = advice.cause(Cause::TwoLeaders).union(&are.leaders.only_if(is_split));
     let active = are.leaders.clone();
     if is_split && advice.state == Health::Degraded {
         return causes.add(
@@ -71,7 +71,7 @@ fn of_split(causes: &mut Causes<'_, Details>) {
     causes.add(&are.stale, Found::Stale);
     if are.stale.overlaps(&advice.join.loses) {
         causes.remark(Found::NotComparable);
-        causes.remark(WayOn::KeepOverruled { cause: Cause::Stale, product: &PRODUCT, led: are.led.clone() });
+        causes.remark(WayOn::KeepOverruled { cause: Cause::Stale, product: &PRODUCT, led: are.with_leader.clone() });
     }
 }
 
@@ -93,7 +93,7 @@ fn of_service(causes: &mut Causes<'_, Details>) {
     let refusing =
         those(servers, |it| may_lead && it.own.request == Some(Serves::Refused) && !it.own.waits).without(&failed);
     let closed = each(servers, |it| blocked_api(it, servers));
-    if !refusing.with(&failed).with(&closed).is_empty() {
+    if !refusing.union(&failed).union(&closed).is_empty() {
         causes.explain(Cause::RequestsFail, &servers.names());
     }
     let hangs =
@@ -121,7 +121,7 @@ fn input(servers: &Servers) -> quorum::Cluster {
     let concerns = [
         (Cause::CertificateExpired, those(servers, |it| it.own.expiries != [None, None])),
         (Cause::Certificate, those(servers, |it| it.certificate_fault(servers).is_some())),
-        (Cause::CatchingUp, those(servers, |it| it.is_in(&are.led) && !it.is_in(&are.cut) && lags(it))),
+        (Cause::CatchingUp, those(servers, |it| it.is_in(&are.with_leader) && !it.is_in(&are.partitioned) && lags(it))),
         (Cause::Interrupted, those(servers, |it| it.own.restoring)),
         (Cause::Stale, are.stale),
     ];
@@ -137,11 +137,11 @@ pub fn judge(servers: &Servers, context: &Context, cluster: &mut Cluster) -> Fin
     let advice @ Advice { are, join, replace, readdress, .. } = &cluster.advice;
     let may_act = !input.halted && !are.leaders.overlaps(&are.stale);
     let outside = those(servers, |it| !it.own.active && !super::ways::is_in_place(it, advice))
-        .among(&join.hosts.with(&replace.hosts));
+        .intersection(&join.hosts.union(&replace.hosts));
     // the active server joins again last, once the others can take over
     let moved = those(servers, |it| it.own.active)
-        .among(&are.moved)
-        .among(&are.able)
+        .intersection(&are.moved)
+        .intersection(&are.operable)
         .without(&readdress.hosts)
         .only_if(outside.is_empty());
     let may_move = may_act && !moved.is_empty() && are.working.len() >= advice.majority;
@@ -165,18 +165,23 @@ pub fn judge(servers: &Servers, context: &Context, cluster: &mut Cluster) -> Fin
     summaries::conclude(&PRODUCT, &mut cluster.advice, &found, &checked);
 
     let advice @ Advice { are, start, join, replace, .. } = &cluster.advice;
-    let voting = advice.survivors.with(&advice.lost);
+    let voting = advice.survivors.union(&advice.lost);
     let survey = Survey {
         summary: summaries::vault(servers, advice),
         hosts: servers.iter().zip(&advice.table).map(|(it, row)| outputs::row(it, row)).collect(),
         waits_for: servers.iter().any(|it| it.own.waits).then_some("consul/survey").into_iter().collect(),
         leads: advice.leads && may_act,
-        to_unseal: servers.names().among(&start.hosts),
+        to_unseal: servers.names().intersection(&start.hosts),
         outsiders: outside.without(&are.members).without(&are.empty),
         to_rejoin: if may_move { moved } else { outside },
         rejoin_loses: summaries::losses(&[join, replace]),
         voting: (voting.len() != servers.len()).then_some(voting),
-        missing: are.silent.with(&are.cut).with(&are.damaged).with(&causes::gone(advice)).without(&advice.survivors),
+        missing: are
+            .silent
+            .union(&are.partitioned)
+            .union(&are.damaged)
+            .union(&causes::gone(advice))
+            .without(&advice.survivors),
         outsider: is_outsider(servers, advice),
         to_restart: restart::due(&PRODUCT, servers, advice, &found).only_if(may_act && !input.stores_elsewhere),
         fences,

@@ -62,7 +62,7 @@ impl Plan<'_> {
     /// Refuses unless these servers would start again and take keys.
     fn restart(&mut self, waking: &HostSet) {
         self.targets.waking = waking.clone();
-        let up = &waking.among(&self.targets.up);
+        let up = &waking.intersection(&self.targets.up);
         self.refuse(up, |it| it.own.manager.is_none(), CannotRestart::NoService);
         self.explain(up, |it| it.volume.unmounted.as_ref(), |path| CannotRestart::NotMounted { path });
         self.explain(
@@ -108,7 +108,7 @@ impl Plan<'_> {
         targets.later = start.later.iter().skip(start.first.is_empty().into()).cloned().collect();
         targets.may_lead =
             those(servers, |it| it.is_in(&waking) || it.own.unsealed).without(&start.stop).without(&are.stale);
-        targets.unread = are.members.without(&are.read.with(&are.empty));
+        targets.unread = are.members.without(&are.read.union(&are.empty));
         targets.to_stop = start.stop.clone();
         targets.force.to_back_up = start.backup.clone();
         targets.left = closed.without(&waking);
@@ -120,7 +120,7 @@ impl Plan<'_> {
         // those that were named, or all if nothing else is left
         let left = &if only.is_empty() && !waking.is_empty() { HostSet::new() } else { targets.left.clone() };
         self.refuse(&are.stale, |it| it.own.active, CannotStart::StaleIsActive);
-        self.refusals.on(left.among(&are.stale), CannotStart::Stale);
+        self.refusals.on(left.intersection(&are.stale), CannotStart::Stale);
         self.explain(left, |it| it.own.seal_trouble.as_ref(), |trouble| CannotStart::Seal { trouble });
         let votes = those(servers, |it| {
             it.is_in(&are.voters) && (it.is_in(&closed) || it.own.unsealed || is_alive(it, servers))
@@ -140,7 +140,7 @@ impl Plan<'_> {
     pub fn readdress(&mut self) {
         let way = &self.advice.readdress;
         self.found.needless.extend(way.hosts.is_empty().then_some(NeedsNoMove::NotMoved));
-        self.targets.force.to_back_up = way.hosts.with(&way.backup);
+        self.targets.force.to_back_up = way.hosts.union(&way.backup);
         self.restart(&way.hosts);
     }
 
@@ -154,18 +154,20 @@ impl Plan<'_> {
         let staying = those(servers, |it| it.is_in(&are.working) && !it.is_in(joining) && !it.reading.full);
         // a sealed server answers on its API, but not on its Raft port
         let running = those(servers, |it| it.is_in(&staying) || !it.is_up && is_open(&it.rpc_address, servers));
-        let has_quorum = running.among(&are.voters).without(&are.cut).len() >= advice.majority;
-        let is_needed = !joining.among(&are.leaders.with(&are.working)).is_empty() && sound.len() < joining.len();
-        self.targets.contact = are.leaders.without(joining).with(&staying).first().cloned();
+        let has_quorum = running.intersection(&are.voters).without(&are.partitioned).len() >= advice.majority;
+        let is_needed =
+            !joining.intersection(&are.leaders.union(&are.working)).is_empty() && sound.len() < joining.len();
+        self.targets.contact = are.leaders.without(joining).union(&staying).first().cloned();
         self.targets.may_lead = those(servers, |it| it.own.unsealed && !it.is_in(&are.stale) && !it.is_in(joining));
-        let is_led = advice.leader.is_some() && are.leaders.among(&are.stale).is_empty() && !advice.members.is_empty();
+        let is_led =
+            advice.leader.is_some() && are.leaders.intersection(&are.stale).is_empty() && !advice.members.is_empty();
         self.refusals.when(!is_led, CannotRejoin::NoLeader);
         self.refusals
             .when(is_led && (self.targets.contact.is_none() || is_needed && !has_quorum), CannotRejoin::Quorum);
-        self.refuse(joining, |it| it.is_in(&are.cut) || it.reading.full, CannotRejoin::CutOrFull);
+        self.refuse(joining, |it| it.is_in(&are.partitioned) || it.reading.full, CannotRejoin::CutOrFull);
         self.refuse(joining, |it| !it.is_up, CannotRejoin::Silent);
         self.refuse(
-            &are.ahead.with(&are.unknown).with(&are.outsiders),
+            &are.ahead.union(&are.unknown).union(&are.outsiders),
             |it| !discard && it.is_in(joining),
             CannotRejoin::MayBeNewer,
         );
@@ -173,8 +175,8 @@ impl Plan<'_> {
         self.refuse(joining, |it| it.node_id.is_some() && has_twin(it), CannotRejoin::SameId);
         self.restart(joining);
         self.begin_empty(joining);
-        let strangers = joining.without(&are.members.with(&are.empty));
-        self.found.loses = joining.among(&join.loses.with(&replace.loses).with(&strangers));
+        let strangers = joining.without(&are.members.union(&are.empty));
+        self.found.loses = joining.intersection(&join.loses.union(&replace.loses).union(&strangers));
     }
 
     pub fn remove(&mut self) {
@@ -182,7 +184,7 @@ impl Plan<'_> {
         let Advice { are, members, leader, .. } = self.advice;
         let known: Vec<String> = members.iter().map(|it| it.id.clone()).collect();
         let places: HostSet = members.iter().filter(|it| ids.contains(&it.id)).map(|it| it.address.clone()).collect();
-        let gone = are.empty.with(&are.damaged).with(&are.silent.without(&are.alive));
+        let gone = are.empty.union(&are.damaged).union(&are.silent.without(&are.alive));
         let is_meant = |it: &Server| {
             it.node_id.as_ref().is_some_and(|id| ids.contains(id))
                 || it.own.copy.servers.is_empty() && places.contains(&it.rpc_address)
@@ -191,11 +193,11 @@ impl Plan<'_> {
         unfit.when(ids.is_empty() || ids.iter().any(|id| !known.contains(id)), CannotRemove::UnknownId { known });
         unfit.on(those(self.servers, |it| is_meant(it) && !it.is_in(&gone)), CannotRemove::HasData);
         unfit.when(
-            self.servers.iter().any(|it| !places.among(&it.own.tried.not_down).is_empty()),
+            self.servers.iter().any(|it| !places.intersection(&it.own.tried.not_down).is_empty()),
             CannotRemove::Answers,
         );
         self.found.needless = unfit;
-        self.targets.waking = are.leaders.among(leader.as_slice()).without(&are.stale);
+        self.targets.waking = are.leaders.intersection(leader.as_slice()).without(&are.stale);
         self.refusals.when(self.targets.waking.is_empty(), CannotRemove::NoLeader);
     }
 
@@ -234,11 +236,11 @@ impl Plan<'_> {
         let are = &self.advice.are;
         let force::Params { lost, discard_data, .. } = &self.params.force;
         let ruined = those(self.servers, |it| it.is_in(&are.damaged) && it.reading.log.floor.is_none());
-        let usable = self.targets.up.without(&are.empty.with(&ruined));
+        let usable = self.targets.up.without(&are.empty.union(&ruined));
         self.refusals.when(!discard_data && is_led, CannotRestore::IsActive);
         self.refusals.when(!discard_data && !is_led && !usable.is_empty(), CannotRestore::HasData { usable });
 
-        self.refusals.on(are.silent.without(lost), CannotRestore::Silent { all: lost.with(&are.silent) });
+        self.refusals.on(are.silent.without(lost), CannotRestore::Silent { all: lost.union(&are.silent) });
         self.explain(
             lost,
             |it| it.own.settings_trouble.as_ref().filter(|_| it.has_data != Some(false)),
@@ -258,7 +260,7 @@ impl Plan<'_> {
         let port = |it: &Server| place(split_place(&it.own.api_places[0]).0, split_place(&it.rpc_address).1);
         self.found.forced.ports = self.servers.iter().map(|it| (it.reading.name.clone(), port(it))).collect();
         force.newest.clone_from(&seed);
-        force.fenceable = lost.among(up);
+        force.fenceable = lost.intersection(up);
         self.targets.others = waking.without(seed.as_slice());
         self.targets.waking = HostSet::of(&seed);
     }

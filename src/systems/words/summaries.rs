@@ -66,10 +66,10 @@ pub fn loss_after_asking(asked: &HostSet) -> String {
 
 /// The loss of a way, with those of its backups that no log shows to be older.
 pub fn loss_with_doubts(way: &quorum::Way, doubted: &HostSet) -> String {
-    match way.backup.among(doubted) {
+    match way.backup.intersection(doubted) {
         more if more.is_empty() => way.warning.clone(),
         more if way.loses.is_empty() => format!("{}, if the disks of the others went back in time", writes_of(&more)),
-        more => writes_of(&way.loses.with(&more)),
+        more => writes_of(&way.loses.union(&more)),
     }
 }
 
