@@ -7,10 +7,47 @@ use serde::{Serialize, Serializer};
 
 use refloat_quorum::HostSet;
 
+/// The harm that a refusal prevents, the worst first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub enum Hazard {
+    /// Writes would be lost or overruled, or their backup could not be made.
+    DataLoss,
+    /// A second cluster or primary could take writes.
+    SplitBrain,
+    /// A service that works would stop.
+    Outage,
+    /// The hosts are not those that the person means, or another recovery fits them.
+    WrongTarget,
+    /// The recovery would fail.
+    Failure,
+    /// A reading or a login is missing, so the other hazards cannot be judged.
+    NoEvidence,
+}
+
+impl Hazard {
+    /// The heading of its refusals in `refloat show`.
+    pub fn heading(self) -> &'static str {
+        match self {
+            Self::DataLoss => "Data could be lost",
+            Self::SplitBrain => "Two sides could take writes",
+            Self::Outage => "A working service would stop",
+            Self::WrongTarget => "It does not fit these servers",
+            Self::Failure => "It would fail",
+            Self::NoEvidence => "Something cannot be checked",
+        }
+    }
+}
+
+/// A reason without its evidence, as `refloat show` lists it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub struct ListedReason {
+    pub hazard: Hazard,
+    pub summary: &'static str,
+}
+
 /// A product's reason with its evidence. It is displayed with the way on.
 pub trait Reason: fmt::Display + fmt::Debug + Send + Sync + 'static {
-    /// The reason without its evidence, as `refloat show` lists it.
-    fn summary(&self) -> &'static str;
+    fn listed(&self) -> ListedReason;
 
     /// Whether it is about a token or password. A diagnosis may lack one that the run will have.
     fn lacks_login(&self) -> bool {

@@ -7,7 +7,7 @@ use serde_json::{Value as Json, json};
 
 use super::backups::Backups;
 use super::host::{Asker, Host, typed};
-use super::refusal::{Refusals, Verdict};
+use super::refusal::{ListedReason, Refusals, Verdict};
 use super::shape::Shape;
 use refloat_base::BoxFuture;
 use refloat_quorum::HostSet;
@@ -48,8 +48,8 @@ pub trait System: Sized + Sync + 'static {
         std::future::ready(Outlook::default())
     }
 
-    /// The summaries of all reasons for which a way may be refused, in groups.
-    fn reasons(way: Self::Way) -> Vec<&'static [&'static str]>;
+    /// All reasons for which a way may be refused.
+    fn reasons(way: Self::Way) -> Vec<&'static [ListedReason]>;
 
     /// Outputs with the keys that the default ones lack.
     fn examples() -> (Vec<Self::Server>, Vec<Self::Cluster>);
@@ -141,8 +141,8 @@ pub struct Output {
 pub trait AnySystem: Sync {
     fn name(&self) -> &'static str;
     fn names(&self) -> Names;
-    /// The summaries of all reasons for which a way may be refused.
-    fn reasons(&self, way: &str) -> Vec<&'static str>;
+    /// All reasons for which a way may be refused, by their hazards.
+    fn reasons(&self, way: &str) -> Vec<ListedReason>;
 
     /// Fails if a param, a var or an earlier output has the wrong type.
     fn inspect<'a>(&self, input: Input<'a>) -> BoxFuture<'a, Result<Output, serde_json::Error>>;
@@ -238,9 +238,11 @@ impl<S: System> AnySystem for S {
         S::NAME
     }
 
-    fn reasons(&self, way: &str) -> Vec<&'static str> {
+    fn reasons(&self, way: &str) -> Vec<ListedReason> {
         let all = way_named::<S>(way).into_iter().flat_map(S::reasons).flatten();
-        all.copied().collect::<IndexSet<_>>().into_iter().collect()
+        let mut reasons: Vec<ListedReason> = all.copied().collect::<IndexSet<_>>().into_iter().collect();
+        reasons.sort_by_key(|reason| reason.hazard);
+        reasons
     }
 
     fn names(&self) -> Names {

@@ -34,7 +34,7 @@ pub fn procedure(book: &Runbook, views: &[StepView]) -> Vec<StageView> {
         stage.changes.extend(changes(step, view, &around, is_conditional));
         stage.guards.extend(guards(step));
         let reasons = step.inspection().map(Inspect::reasons).unwrap_or_default();
-        stage.refusals.extend(reasons.into_iter().filter(|reason| listed.insert(*reason)));
+        stage.refusals.extend(reasons.into_iter().map(|reason| reason.summary).filter(|reason| listed.insert(*reason)));
         add_point(&mut stage.no_return, no_return_words(step, title));
         stages.push(stage);
     }

@@ -149,7 +149,7 @@ fn body(step: &Step, targets: &dyn TargetResolver<'_>, lines: &mut Vec<Line>) {
             told(action.describe(), lines);
             if let Some(reasons) = action.inspection().map(Inspect::reasons).filter(|all| !all.is_empty()) {
                 lines.push(say("Refuses if:"));
-                lines.extend(reasons.into_iter().map(|reason| Line::Point(reason.to_owned())));
+                lines.extend(reasons.into_iter().map(|reason| Line::Point(reason.summary.to_owned())));
             }
         }
         Body::Gather(probes) => {

@@ -28,6 +28,7 @@ use super::raft::earlier::Earlier;
 use super::raft::{fence, force, given_up, kept, safety_copy, seed, sequence};
 use super::system::{Picture, Request, System};
 use super::words::refusals::consul::NotRead;
+use crate::refusal::ListedReason;
 use model::{Details, Servers};
 
 pub struct Consul;
@@ -136,7 +137,7 @@ impl System for Consul {
         super::outputs::risks::output(&risks::read(request, servers).await)
     }
 
-    fn reasons(way: Way) -> Vec<&'static [&'static str]> {
+    fn reasons(way: Way) -> Vec<&'static [ListedReason]> {
         plan::reasons(way)
     }
 

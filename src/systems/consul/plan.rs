@@ -6,7 +6,7 @@ use crate::outputs::consul::{self as outputs, Cluster};
 use crate::raft::earlier::Earlier;
 use crate::raft::force::Force;
 use crate::raft::{fence, force, given_up, restart, safety_copy, seed};
-use crate::refusal::Refusals;
+use crate::refusal::{ListedReason, Refusals};
 use crate::system::{Context, Picture};
 use crate::words::refusals::consul::{
     CannotAdd, CannotChange, CannotJoin, CannotRejoin, CannotRemove, CannotRestart, CannotRestore, CannotStart, Mute,
@@ -35,7 +35,7 @@ pub struct Answers {
     pub refusals: Refusals,
 }
 
-pub(super) fn reasons(way: Way) -> Vec<&'static [&'static str]> {
+pub(super) fn reasons(way: Way) -> Vec<&'static [ListedReason]> {
     let own = match way {
         Way::Answer => return vec![NotRead::ALL],
         Way::Start => return vec![CannotStart::ALL, NoDatacenter::ALL, NoRoom::ALL, NotRead::ALL],

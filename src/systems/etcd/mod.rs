@@ -30,6 +30,7 @@ use super::words::refusals::etcd::{
 };
 use super::words::refusals::raft::{CannotEnter, Incomplete, NeedsItsVote, NotGivenUp, WouldNotStart};
 use super::words::summaries::{self, Checked};
+use crate::refusal::ListedReason;
 use earlier::Earlier;
 use model::{Server, Setup, Way};
 
@@ -144,7 +145,7 @@ impl System for Etcd {
         super::outputs::risks::output(&risks::read(request, all).await)
     }
 
-    fn reasons(way: Way) -> Vec<&'static [&'static str]> {
+    fn reasons(way: Way) -> Vec<&'static [ListedReason]> {
         let own = match way {
             Way::Settings => return vec![Problem::ALL],
             Way::Fence => return vec![CannotRetire::ALL, NeedsItsVote::ALL],

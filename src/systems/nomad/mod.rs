@@ -22,6 +22,7 @@ use super::raft::earlier::Earlier;
 use super::raft::{fence, force, given_up, kept, safety_copy, seed, sequence};
 use super::system::{Picture, Request, System};
 use super::words::tables;
+use crate::refusal::ListedReason;
 use model::{Params, Server, Servers, Targets, Vars, Way};
 use refloat_quorum::State;
 use settings::Logs;
@@ -138,7 +139,7 @@ impl System for Nomad {
         super::outputs::risks::output(&risks::read(request, &read.servers).await)
     }
 
-    fn reasons(way: Way) -> Vec<&'static [&'static str]> {
+    fn reasons(way: Way) -> Vec<&'static [ListedReason]> {
         plan::reasons(way)
     }
 

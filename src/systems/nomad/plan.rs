@@ -7,7 +7,7 @@ use crate::outputs::nomad::{self as outputs, Cluster, More};
 use crate::raft::earlier::Earlier;
 use crate::raft::force::Force;
 use crate::raft::{compare, fence, force, given_up, restart, safety_copy, seed};
-use crate::refusal::Refusals;
+use crate::refusal::{ListedReason, Refusals};
 use crate::system::{Context, Picture};
 use crate::words::refusals::nomad::{
     CannotAdd, CannotChange, CannotJoin, CannotLeave, CannotRejoin, CannotRemove, CannotRestart, CannotRestore,
@@ -31,7 +31,7 @@ pub struct Answers {
     pub next_start: Refusals,
 }
 
-pub(super) fn reasons(way: Way) -> Vec<&'static [&'static str]> {
+pub(super) fn reasons(way: Way) -> Vec<&'static [ListedReason]> {
     let joining = [CannotRun::ALL, CannotJoin::ALL, Partition::ALL, NoLogin::ALL];
     let own = match way {
         Way::Settings => return vec![WrongCluster::ALL],

@@ -24,6 +24,7 @@ use super::words::refusals::postgres::{
     Unsupported,
 };
 use super::words::refusals::raft::WouldNotStart;
+use crate::refusal::ListedReason;
 use advice::view::View;
 use model::{Earlier, Params, Server, Targets, Vars, Way};
 use refloat_quorum::HostSet;
@@ -98,8 +99,8 @@ impl System for Postgres {
         super::outputs::risks::output(&risks::read(request, servers).await)
     }
 
-    fn reasons(way: Way) -> Vec<&'static [&'static str]> {
-        let under_patroni = |own: &[&'static [&'static str]]| {
+    fn reasons(way: Way) -> Vec<&'static [ListedReason]> {
+        let under_patroni = |own: &[&'static [ListedReason]]| {
             [own, &[NoPatroni::ALL, CannotDrive::ALL, Unread::ALL, CannotChange::ALL]].concat()
         };
         let own = match way {

@@ -11,7 +11,7 @@ use super::hints::{Hints, Standing};
 use crate::address::{ip, place};
 use crate::host::{Host, Printed, Script, ask_if};
 use crate::members::{Entry, Member, Seen, bare, machine};
-use crate::refusal::Refusals;
+use crate::refusal::{ListedReason, Refusals};
 use crate::system::{AnySystem, Input, Names, Output, Picture, Request, System};
 use crate::text::distinct;
 use refloat_base::BoxFuture;
@@ -206,7 +206,7 @@ impl<S: Finder> System for Search<S> {
         }
     }
 
-    fn reasons((): ()) -> Vec<&'static [&'static str]> {
+    fn reasons((): ()) -> Vec<&'static [ListedReason]> {
         Vec::new()
     }
 
@@ -230,7 +230,7 @@ impl<S: Finder> AnySystem for WithMembers<S> {
         names
     }
 
-    fn reasons(&self, way: &str) -> Vec<&'static str> {
+    fn reasons(&self, way: &str) -> Vec<ListedReason> {
         AnySystem::reasons(&self.0, way)
     }
 

@@ -10,7 +10,7 @@ use super::{Product, RaftServer, RaftServers, causes, compare, read, those};
 use crate::address::{ip, place, split_place};
 use crate::cause::Cause;
 use crate::host::Host;
-use crate::refusal::Refusals;
+use crate::refusal::{ListedReason, Refusals};
 use crate::words::questions;
 use crate::words::refusals::raft::{CannotEnter, CannotForce, Incomplete, NeedsNoForce, NoRoom, WouldNotStart};
 use refloat_facts::raft::RaftLog;
@@ -178,7 +178,7 @@ pub struct Force<'a, D> {
 }
 
 /// The reasons for which every forced quorum may be refused.
-pub const REASONS: [&[&str]; 6] =
+pub const REASONS: [&[ListedReason]; 6] =
     [NeedsNoForce::ALL, CannotForce::ALL, Incomplete::ALL, CannotEnter::ALL, NoRoom::ALL, WouldNotStart::ALL];
 
 impl<D> Force<'_, D> {

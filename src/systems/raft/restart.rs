@@ -5,7 +5,7 @@ use serde::Serialize;
 use super::{Product, RaftServer, compare, those};
 use crate::cause::Cause;
 use crate::findings::Findings;
-use crate::refusal::Refusals;
+use crate::refusal::{ListedReason, Refusals};
 use crate::system::Context;
 use crate::trouble::VAGUE;
 use crate::words::refusals::raft::{CannotRoll, NeverRolls, WouldNotStart};
@@ -14,7 +14,7 @@ use refloat_quorum::{Advice, HostSet, Kind, Role, Serves, State};
 /// The age below which a server without an answer may still be starting.
 const START_SECONDS: u64 = 600;
 
-pub const REASONS: [&[&str]; 3] = [CannotRoll::ALL, NeverRolls::ALL, WouldNotStart::ALL];
+pub const REASONS: [&[ListedReason]; 3] = [CannotRoll::ALL, NeverRolls::ALL, WouldNotStart::ALL];
 
 /// The servers of a restart, in its order.
 #[derive(Clone, Debug, Default, Serialize)]

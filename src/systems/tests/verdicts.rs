@@ -26,7 +26,7 @@ fn each_refusal_is_listed() {
         let recording = Recording::of(&name, &case);
         for way in system.names().ways {
             for refusal in recording.output(Some(way), naming(&recording.hosts()[1])).refusals.iter() {
-                assert!(system.reasons(way).contains(&refusal.reason.summary()), "{name}, {way}: {refusal}");
+                assert!(system.reasons(way).contains(&refusal.reason.listed()), "{name}, {way}: {refusal}");
                 count += 1;
             }
         }

@@ -21,6 +21,7 @@ use super::outputs::vault::{self as outputs, Cluster, Each};
 use super::raft::earlier::Earlier;
 use super::raft::{fence, force, given_up, kept, safety_copy, sequence};
 use super::system::{Picture, Request, System};
+use crate::refusal::ListedReason;
 use model::{Params, Targets, Way};
 use server::Servers;
 
@@ -108,7 +109,7 @@ impl System for Vault {
         super::outputs::risks::output(&risks::read(request, servers).await)
     }
 
-    fn reasons(way: Way) -> Vec<&'static [&'static str]> {
+    fn reasons(way: Way) -> Vec<&'static [ListedReason]> {
         plan::reasons(way)
     }
 

@@ -7,7 +7,7 @@ use crate::outputs::vault::Cluster;
 use crate::proposal;
 use crate::raft::earlier::Earlier;
 use crate::raft::{fence, force, given_up, restart, safety_copy};
-use crate::refusal::Refusals;
+use crate::refusal::{ListedReason, Refusals};
 use crate::system::{Context, Picture};
 use crate::words::refusals::raft::{CannotEnter, CannotFence, NeedsItsVote, NoRoom, NotGivenUp, WouldNotStart};
 use crate::words::refusals::vault::{
@@ -29,7 +29,7 @@ pub struct Answers {
     pub next_start: Refusals,
 }
 
-pub(super) fn reasons(way: Way) -> Vec<&'static [&'static str]> {
+pub(super) fn reasons(way: Way) -> Vec<&'static [ListedReason]> {
     let own = match way {
         Way::Fence => return vec![NeedsItsVote::ALL, CannotFence::ALL, OutOfReach::ALL],
         Way::Settings => Vec::new(),

@@ -1,11 +1,18 @@
 //! The reasons for which ways are refused. `refloat show` lists their doc comments.
 
-/// Declares an enum of reasons, each with its evidence and its sentence. A method of `Reason` after the name is true for all.
+macro_rules! listed {
+    ($hazard:ident, $summary:literal) => {
+        $crate::refusal::ListedReason { hazard: $crate::refusal::Hazard::$hazard, summary: $summary.trim_ascii() }
+    };
+}
+
+/// Declares an enum of reasons, each with its evidence, its `Hazard` and its sentence. A method of `Reason` after the name is true for all.
 macro_rules! reasons {
     (
         $(#[$about:meta])*
         pub enum $name:ident $(: $flag:ident)? {
-            $(#[doc = $summary:literal] $variant:ident $({ $($field:ident: $type:ty),* })? => $text:literal $(, $value:expr)*;)*
+            $(#[doc = $summary:literal] $variant:ident $({ $($field:ident: $type:ty),* })?
+                as $hazard:ident => $text:literal $(, $value:expr)*;)*
         }
     ) => {
         $(#[$about])*
@@ -15,8 +22,7 @@ macro_rules! reasons {
         }
 
         impl $name {
-            /// The summaries of all.
-            pub const ALL: &[&str] = &[$($summary.trim_ascii()),*];
+            pub const ALL: &[$crate::refusal::ListedReason] = &[$(listed!($hazard, $summary)),*];
         }
 
         impl std::fmt::Display for $name {
@@ -28,9 +34,9 @@ macro_rules! reasons {
         }
 
         impl refloat_inspect::refusal::Reason for $name {
-            fn summary(&self) -> &'static str {
+            fn listed(&self) -> $crate::refusal::ListedReason {
                 match self {
-                    $(Self::$variant { .. } => $summary.trim_ascii(),)*
+                    $(Self::$variant { .. } => listed!($hazard, $summary),)*
                 }
             }
 

@@ -6,11 +6,12 @@ reasons! {
     /// The token would not do.
     pub enum NoLogin: lacks_login {
         /// ACLs are on, and there is no token.
-        Missing => "ACLs are on: export a management token as NOMAD_TOKEN";
+        Missing as Failure => "ACLs are on: export a management token as NOMAD_TOKEN";
         /// No server knows the token.
-        Unknown => "no reachable server knows NOMAD_TOKEN; export a management token of this cluster, or unset it";
+        Unknown as Failure =>
+            "no reachable server knows NOMAD_TOKEN; export a management token of this cluster, or unset it";
         /// The token is no management token.
-        NoManagement => "NOMAD_TOKEN is no management token there";
+        NoManagement as Failure => "NOMAD_TOKEN is no management token there";
     }
 }
 
@@ -18,10 +19,10 @@ reasons! {
     /// A server would start another cluster.
     pub enum CannotJoin {
         /// An empty server would elect itself.
-        Bootstraps =>
+        Bootstraps as Failure =>
             "with `bootstrap_expect = 1`, an empty server starts a cluster of its own; change that setting first";
         /// A peers.json may wait to be read.
-        PeersFile =>
+        PeersFile as Failure =>
             "a recovery may have left raft/peers.json, which Nomad would read; resume or undo that run, or remove \
              the file";
     }
@@ -31,13 +32,15 @@ reasons! {
     /// A server would not stop, or not start with peers.json.
     pub enum CannotRestart {
         /// Nomad runs, and does not say whether it has a leader.
-        NoAnswer => "Nomad runs and does not say whether it has a leader; check `nomad_addr`, or stop it there";
+        NoAnswer as Failure =>
+            "Nomad runs and does not say whether it has a leader; check `nomad_addr`, or stop it there";
         /// The settings of a survivor cannot be read.
-        SettingsUnread => "its settings cannot be read, so it may not start again";
+        SettingsUnread as Failure => "its settings cannot be read, so it may not start again";
         /// A survivor has no usable data or no node-id.
-        NoData => "a survivor has no usable data or no node-id; name it in `lost`";
+        NoData as Failure => "a survivor has no usable data or no node-id; name it in `lost`";
         /// A survivor lacks peers.info, and would ignore peers.json.
-        NoPeersInfo => "raft/peers.info was not found, so Nomad would delete peers.json unread; start Nomad there once";
+        NoPeersInfo as Failure =>
+            "raft/peers.info was not found, so Nomad would delete peers.json unread; start Nomad there once";
     }
 }
 
@@ -45,7 +48,7 @@ reasons! {
     /// The way needs a working cluster.
     pub enum NoLeader {
         /// There is no leader, or several.
-        NotOne => "Nomad has no leader, or several; `refloat diagnose` says what to do first";
+        NotOne as Failure => "Nomad has no leader, or several; `refloat diagnose` says what to do first";
     }
 }
 
@@ -53,7 +56,7 @@ reasons! {
     /// A server is not new.
     pub enum CannotAdd {
         /// A new server has data, or Raft still counts it.
-        IsKnown => "it has data, or Raft still counts it; use nomad/rejoin";
+        IsKnown as Failure => "it has data, or Raft still counts it; use nomad/rejoin";
     }
 }
 
@@ -61,15 +64,17 @@ reasons! {
     /// A start would give no leader, or the wrong one.
     pub enum CannotStart {
         /// A server has no usable data.
-        NoData => "it has no usable data; nomad/rejoin adds it when there is a leader";
+        NoData as Failure => "it has no usable data; nomad/rejoin adds it when there is a leader";
         /// A server may have writes that the others lack.
-        NewerData => "it may have writes that the others lack, and these would be overwritten; see `refloat diagnose`";
+        NewerData as Failure =>
+            "it may have writes that the others lack, and these would be overwritten; see `refloat diagnose`";
         /// Too few voters have their data and their address.
-        TooFew => "too few voters have their data and their address; bring more back, or use nomad/quorum-loss";
+        TooFew as Failure =>
+            "too few voters have their data and their address; bring more back, or use nomad/quorum-loss";
         /// Several servers outside Raft could elect their own leader.
-        Strays => "several of them are not in Raft, and could elect a leader of their own; use nomad/rejoin";
+        Strays as Failure => "several of them are not in Raft, and could elect a leader of their own; use nomad/rejoin";
         /// Raft does not have a server at its address.
-        NoMember => "it is not in Raft at its address; leave it out, and see `refloat diagnose` afterwards";
+        NoMember as Failure => "it is not in Raft at its address; leave it out, and see `refloat diagnose` afterwards";
     }
 }
 
@@ -77,7 +82,7 @@ reasons! {
     /// A server cannot come back as it is.
     pub enum CannotRejoin {
         /// Its data is damaged, or may be newer (overrule: discard_data).
-        UselessData =>
+        UselessData as Failure =>
             "its data is corrupt, or may have writes that the cluster lacks. To move it aside, add `-p \
              discard_data=true`";
     }
@@ -87,9 +92,9 @@ reasons! {
     /// The servers to remove are not clear.
     pub enum CannotRemove {
         /// No server is named.
-        Unnamed => "name the servers in `failed`, or their addresses in `unlisted`";
+        Unnamed as Failure => "name the servers in `failed`, or their addresses in `unlisted`";
         /// An address in `unlisted` is that of a known server.
-        IsListed => "an address in `unlisted` belongs to this server of the inventory; name it in `failed`";
+        IsListed as Failure => "an address in `unlisted` belongs to this server of the inventory; name it in `failed`";
     }
 }
 
@@ -97,34 +102,36 @@ reasons! {
     /// A restore would fail, or lose more than it must.
     pub enum CannotRestore {
         /// A server cannot be reached.
-        Silent => "it cannot be reached, and may have newer data. Bring it back, or put an empty server in its place";
+        Silent as Failure =>
+            "it cannot be reached, and may have newer data. Bring it back, or put an empty server in its place";
         /// A member that the inventory lacks may still run.
-        Unlisted => "it is in Raft and may still run; add it to the inventory";
+        Unlisted as Failure => "it is in Raft and may still run; add it to the inventory";
         /// The servers have a leader, through which the restore cannot go (overrule: discard_data).
-        HasLeader =>
+        HasLeader as Failure =>
             "it has a leader, which takes a snapshot only with a management token in NOMAD_TOKEN. To stop all \
              servers instead and move their data aside, add `-p discard_data=true`";
         /// A server may have newer data (overrule: discard_data).
-        HasData =>
+        HasData as Failure =>
             "it may have newer data than any snapshot, which nomad/start or nomad/quorum-loss may keep: see \
              `refloat diagnose`. To give it up, add `-p discard_data=true`";
         /// `bootstrap_expect` would give no leader, or several.
-        NoElection =>
+        NoElection as Failure =>
             "give all voters the same `bootstrap_expect`, at most their number, and 1 only to a lone server. \
              Otherwise they elect no leader, or several";
         /// A certificate has expired, or a disk takes no writes.
-        NeedsRepair => "it needs a repair first; see `refloat diagnose`";
+        NeedsRepair as Failure => "it needs a repair first; see `refloat diagnose`";
         /// Keys and earlier copies cannot be listed.
-        FilesUnknown { why: NoAnswer } => "cannot look for keys and copies: {why}";
+        FilesUnknown { why: NoAnswer } as Failure => "cannot look for keys and copies: {why}";
         /// The snapshot is missing, damaged or of another product.
-        NoSnapshot { snapshot: String, why: String } => "{snapshot} {why}: check `snapshot` and `snapshot_host`";
+        NoSnapshot { snapshot: String, why: String } as Failure =>
+            "{snapshot} {why}: check `snapshot` and `snapshot_host`";
         /// The snapshot has no root keys (overrule: without_keys).
-        NoKeys =>
+        NoKeys as Failure =>
             "the snapshot has no root keys, so no variable can be read. Take one that was saved without `-redact`; \
              for one from before Nomad 1.9, put the files of server/keystore back. To do without, add `-p \
              without_keys=true`";
         /// The snapshot lacks the management token.
-        TokenNotInIt =>
+        TokenNotInIt as Failure =>
             "ACLs are on: export a management token that is in the snapshot as NOMAD_TOKEN. If you have none and \
              the snapshot has its keys, unset it";
     }
@@ -134,19 +141,19 @@ reasons! {
     /// A server could not run.
     pub enum CannotRun {
         /// A server that must run cannot be reached.
-        Silent => "it cannot be reached, and may have newer data; bring it back first";
+        Silent as Failure => "it cannot be reached, and may have newer data; bring it back first";
         /// A server is of another region.
-        OtherRegion => "it is of another region";
+        OtherRegion as Failure => "it is of another region";
         /// The settings of a server cannot be read.
-        SettingsUnread => "its settings cannot be read; see `refloat diagnose`";
+        SettingsUnread as Failure => "its settings cannot be read; see `refloat diagnose`";
         /// No service runs a Nomad server.
-        NoService => "no service runs a Nomad server; configure one, or set `nomad_service`";
+        NoService as Failure => "no service runs a Nomad server; configure one, or set `nomad_service`";
         /// A data volume is not mounted.
-        NotMounted => "the volume for Nomad's data is not mounted; mount it first";
+        NotMounted as Failure => "the volume for Nomad's data is not mounted; mount it first";
         /// A data disk is full.
-        DiskFull => "the disk for Nomad's data is full; free some space first";
+        DiskFull as Failure => "the disk for Nomad's data is full; free some space first";
         /// Nomad cannot use its files.
-        FileAccess => "Nomad cannot use its files; correct their owner, or the mount";
+        FileAccess as Failure => "Nomad cannot use its files; correct their owner, or the mount";
     }
 }
 
@@ -154,7 +161,7 @@ reasons! {
     /// A server cannot be written into Raft.
     pub enum Unplaced {
         /// The settings of a server do not give its address.
-        NoAddress => "its settings do not give its address; set `nomad_address` in the inventory";
+        NoAddress as Failure => "its settings do not give its address; set `nomad_address` in the inventory";
     }
 }
 
@@ -162,7 +169,7 @@ reasons! {
     /// The network is cut.
     pub enum Partition {
         /// The servers do not reach each other.
-        Cut => "these and the other servers do not reach each other; repair the network first";
+        Cut as Failure => "these and the other servers do not reach each other; repair the network first";
     }
 }
 
@@ -170,7 +177,7 @@ reasons! {
     /// The servers are not one cluster.
     pub enum WrongCluster {
         /// The servers are of several regions.
-        Mixed => "these servers are in several regions; name those of one: `-p servers=GROUP`";
+        Mixed as Failure => "these servers are in several regions; name those of one: `-p servers=GROUP`";
     }
 }
 
@@ -178,7 +185,7 @@ reasons! {
     /// refloat cannot stop and start this Nomad.
     pub enum Unsupported: rules_out {
         /// Nomad runs in a container.
-        Container => "Nomad runs under a container, {NEEDS_SERVICE}";
+        Container as Failure => "Nomad runs under a container, {NEEDS_SERVICE}";
     }
 }
 
@@ -186,9 +193,9 @@ reasons! {
     /// A server must stay as it is.
     pub enum CannotChange {
         /// Nomad runs outside systemd and runit.
-        NoService { other: String } => "Nomad runs under {other}, {NEEDS_SERVICE}";
+        NoService { other: String } as Failure => "Nomad runs under {other}, {NEEDS_SERVICE}";
         /// A node-id cannot be read.
-        IdUnknown { why: String } => "its node-id is unknown: {why}";
+        IdUnknown { why: String } as Failure => "its node-id is unknown: {why}";
     }
 }
 
@@ -196,9 +203,9 @@ reasons! {
     /// A returned server cannot be taken out of Raft.
     pub enum CannotLeave {
         /// The members of the recovered cluster cannot be read.
-        MembersUnread => "the members of the recovered cluster cannot be read; try again";
+        MembersUnread as Failure => "the members of the recovered cluster cannot be read; try again";
         /// The settings of the returned server cannot be read.
-        SettingsUnread { host: String, why: String } =>
+        SettingsUnread { host: String, why: String } as Failure =>
             "The settings of {host} cannot all be read: {why}. Correct that, or fence it by hand and close the duty";
     }
 }

@@ -9,7 +9,7 @@ reasons! {
     /// The runbooks are not made for this setup.
     pub enum Unsupported: rules_out {
         /// Another program, such as Patroni, is in charge.
-        Managed { manager: String, managed: HostSet } =>
+        Managed { manager: String, managed: HostSet } as Failure =>
             "{} is in charge of PostgreSQL on {managed}, and would work against this run. Recover with it instead; for Patroni, `refloat diagnose` says how",
             manager;
     }
@@ -19,7 +19,7 @@ reasons! {
     /// A question has failed.
     pub enum Unread {
         /// A server cannot be read.
-        Server { why: String } => "{why}";
+        Server { why: String } as Failure => "{why}";
     }
 }
 
@@ -27,17 +27,17 @@ reasons! {
     /// No recovery can begin.
     pub enum CannotChange {
         /// Another program, such as Patroni, is in charge.
-        PartlyManaged { manager: String, managed: HostSet } =>
+        PartlyManaged { manager: String, managed: HostSet } as Failure =>
             "{}",
             Unsupported::Managed { manager: manager.clone(), managed: managed.clone() };
         /// PostgreSQL refuses its own user.
-        Denied { denied: HostSet } =>
+        Denied { denied: HostSet } as Failure =>
             "PostgreSQL refuses its own user on {denied}. Let that user in by the local socket, in pg_hba.conf or \
              its .pgpass";
         /// No copy can be read.
-        NoCopyRead { problems: Refusals } => "no copy can be read. {}", in_one_line(problems);
+        NoCopyRead { problems: Refusals } as Failure => "no copy can be read. {}", in_one_line(problems);
         /// No reachable server has usable data.
-        NoData =>
+        NoData as Failure =>
             "no server that can be reached has usable data of a cluster. Bring one back, restore a backup, or set \
              pg_service if PostgreSQL has another unit";
     }
@@ -47,19 +47,21 @@ reasons! {
     /// A start would fail, or overrule newer data.
     pub enum CannotStart {
         /// No server needs only a start.
-        AllRun => "nothing is stopped that a start would bring back";
+        AllRun as Failure => "nothing is stopped that a start would bring back";
         /// No primary with its data can be reached.
-        NoPrimary =>
+        NoPrimary as Failure =>
             "no primary with its data can be reached, or it is fenced. Bring it back, or run postgres/failover";
         /// Another server may have newer data.
-        NewerData { ahead: HostSet, head: HostSet } =>
+        NewerData { ahead: HostSet, head: HostSet } as Failure =>
             "{ahead} may have newer data than {head}: see `refloat diagnose`";
         /// The disk of the primary is full.
-        DiskFull { head: HostSet } => "the disk of {head} is full. Free some space, but delete nothing in pg_wal";
+        DiskFull { head: HostSet } as Failure =>
+            "the disk of {head} is full. Free some space, but delete nothing in pg_wal";
         /// The disk of the primary is read-only.
-        DiskReadOnly { head: HostSet } => "the disk of {head} is read-only. Check it, and mount it for writing";
+        DiskReadOnly { head: HostSet } as Failure =>
+            "the disk of {head} is read-only. Check it, and mount it for writing";
         /// A standby streams from an unknown server.
-        OtherPrimary { fed: HostSet } =>
+        OtherPrimary { fed: HostSet } as Failure =>
             "{fed} streams from a server that refloat cannot ask, and that may be the primary";
     }
 }
@@ -68,17 +70,19 @@ reasons! {
     /// Commits must go on as they do.
     pub enum CannotSwitch {
         /// Commits wait for no lost standby.
-        NoneIsLost => "commits wait for no lost standby";
+        NoneIsLost as Failure => "commits wait for no lost standby";
         /// The commits were not released.
-        NotReleased { head: HostSet } => "this runbook has not released the commits of {head}";
+        NotReleased { head: HostSet } as Failure => "this runbook has not released the commits of {head}";
         /// No primary answers.
-        NoPrimary => "{NO_PRIMARY}";
+        NoPrimary as Failure => "{NO_PRIMARY}";
         /// Another server may have taken over.
-        OtherPrimary { head: HostSet } => "another server may have taken the place of {head}: see `refloat diagnose`";
+        OtherPrimary { head: HostSet } as Failure =>
+            "another server may have taken the place of {head}: see `refloat diagnose`";
         /// Too few synchronous standbys stream.
-        TooFew => "too few synchronous standbys stream, so commits would wait. Bring them back first";
+        TooFew as Failure => "too few synchronous standbys stream, so commits would wait. Bring them back first";
         /// A synchronous standby is only stopped (overrule: force).
-        OnlyStopped { stopped: HostSet } => "{stopped} is only stopped. Run postgres/start, or add force=true";
+        OnlyStopped { stopped: HostSet } as Failure =>
+            "{stopped} is only stopped. Run postgres/start, or add force=true";
     }
 }
 
@@ -86,48 +90,52 @@ reasons! {
     /// A failover would fail, or lose more than it must.
     pub enum CannotFailOver {
         /// The primary still answers a standby.
-        PrimaryAnswers { fed: HostSet } => "the server that {fed} streams from still answers";
+        PrimaryAnswers { fed: HostSet } as Failure => "the server that {fed} streams from still answers";
         /// No standby with data can be reached.
-        NoStandby => "no standby with data can be reached. Bring one back, or start the primary with postgres/start";
+        NoStandby as Failure =>
+            "no standby with data can be reached. Bring one back, or start the primary with postgres/start";
         /// `primary` names a standby.
-        NamedStandby { named: HostSet } => "{named} is a standby. `refloat diagnose` says which server was the primary";
+        NamedStandby { named: HostSet } as Failure =>
+            "{named} is a standby. `refloat diagnose` says which server was the primary";
         /// The servers are two clusters.
-        TwoClusters { foreign: HostSet, copies: HostSet } =>
+        TwoClusters { foreign: HostSet, copies: HostSet } as Failure =>
             "{foreign} and {copies} are two clusters. Give each an inventory of its own";
         /// A synchronous standby is not named (overrule: discard_data).
-        MissingStandby { hints: Vec<Hint>, newest: HostSet } =>
+        MissingStandby { hints: Vec<Hint>, newest: HostSet } as Failure =>
             "{} may have confirmed commits that {newest} lacks. Add it to the servers, also if it is down, or go on \
              without it with discard_data=true",
             words::listed(&hints.iter().collect::<Vec<_>>());
         /// The stopped primary has more commits (overrule: discard_data).
-        PrimaryIsNewer { newer: HostSet } =>
+        PrimaryIsNewer { newer: HostSet } as Failure =>
             "{newer} has commits that no standby has. Start it with postgres/start, or give them up with \
              discard_data=true";
         /// pg_resetwal has run on a server (overrule: discard_data).
-        Reset { reset: HostSet, newest: HostSet } =>
+        Reset { reset: HostSet, newest: HostSet } as Failure =>
             "{reset} and {newest} cannot be compared after pg_resetwal. To give up what only {reset} has, add \
              discard_data=true";
         /// A server has commits of another history (overrule: discard_data).
-        OtherHistory { split: HostSet, newest: HostSet } =>
+        OtherHistory { split: HostSet, newest: HostSet } as Failure =>
             "{split} has commits that {newest} lacks, as after a disk went back in time. Give them up with \
              discard_data=true";
         /// A standby has commits only in its memory (overrule: discard_data).
-        Overwritten { overwritten: HostSet } =>
+        Overwritten { overwritten: HostSet } as Failure =>
             "{overwritten} has replayed commits that its WAL no longer has. Save them with pg_dump while it runs, \
              and add discard_data=true";
         /// A damaged copy may be the newest (overrule: discard_data).
-        Damaged { damaged: HostSet } =>
+        Damaged { damaged: HostSet } as Failure =>
             "the data of {damaged} is corrupt, and may be the newest. Repair it, or give it up with \
              discard_data=true";
         /// An unreadable copy may be the newest (overrule: discard_data).
-        Unread { errors: Vec<String>, unknown: HostSet } =>
+        Unread { errors: Vec<String>, unknown: HostSet } as Failure =>
             "the data of {unknown} cannot be read, and may be the newest: {}. Repair that, or give it up with \
              discard_data=true",
             errors.join("; ");
         /// The newest standby needs a repair before it can lead.
-        Obstacle { obstacle: CannotLead, newest: HostSet } => "{newest} has the newest data, but {}", obstacle;
+        Obstacle { obstacle: CannotLead, newest: HostSet } as Failure =>
+            "{newest} has the newest data, but {}", obstacle;
         /// A standby that may become the newest cannot lead.
-        Unfit { obstacle: CannotLead, name: String } => "{name} may become the newest standby, but {}", obstacle;
+        Unfit { obstacle: CannotLead, name: String } as Failure =>
+            "{name} may become the newest standby, but {}", obstacle;
     }
 }
 
@@ -135,21 +143,22 @@ reasons! {
     /// A standby cannot be promoted as it is.
     pub enum CannotLead {
         /// Its disk is full.
-        DiskFull => "its disk is full. Free some space there";
+        DiskFull as Failure => "its disk is full. Free some space there";
         /// Its disk is read-only.
-        DiskReadOnly => "its disk is read-only. Check it, and mount it for writing";
+        DiskReadOnly as Failure => "its disk is read-only. Check it, and mount it for writing";
         /// It hangs.
-        Hangs => "it hangs. Stop it";
+        Hangs as Failure => "it hangs. Stop it";
         /// Its WAL is damaged.
-        WalDamaged => "its WAL is corrupt. Start the primary";
+        WalDamaged as Failure => "its WAL is corrupt. Start the primary";
         /// Its WAL was overwritten.
-        WalOverwritten => "its WAL was overwritten. Save its data with pg_dump, and stop it";
+        WalOverwritten as Failure => "its WAL was overwritten. Save its data with pg_dump, and stop it";
         /// Its limits are lower than the primary's.
-        TooLow { settings: Vec<String> } => "it needs the primary's {}. Set that, and restart it", settings.join(", ");
+        TooLow { settings: Vec<String> } as Failure =>
+            "it needs the primary's {}. Set that, and restart it", settings.join(", ");
         /// It has default_transaction_read_only on.
-        ReadOnly => "it has default_transaction_read_only on. Turn that off";
+        ReadOnly as Failure => "it has default_transaction_read_only on. Turn that off";
         /// It listens only on localhost.
-        LocalOnly =>
+        LocalOnly as Failure =>
             "it listens only on localhost. Set listen_addresses and restart it, or set pg_address if that is meant";
     }
 }
@@ -158,13 +167,14 @@ reasons! {
     /// The choice of the standby no longer holds.
     pub enum CannotPromote {
         /// The standbys cannot be compared again.
-        Unread { problems: Refusals } => "the standbys cannot be compared again. {}", in_one_line(problems);
+        Unread { problems: Refusals } as Failure => "the standbys cannot be compared again. {}", in_one_line(problems);
         /// The standby has less WAL than when it was chosen.
-        HasLess { name: String } => "{name} has less WAL than when it was chosen. Run `refloat diagnose` again";
+        HasLess { name: String } as Failure =>
+            "{name} has less WAL than when it was chosen. Run `refloat diagnose` again";
         /// Another standby has received more by now.
-        AnotherIsNewer => "another standby has received more by now. Run postgres/failover again";
+        AnotherIsNewer as Failure => "another standby has received more by now. Run postgres/failover again";
         /// The old primary answers again.
-        PrimaryIsBack => "the old primary answers again";
+        PrimaryIsBack as Failure => "the old primary answers again";
     }
 }
 
@@ -172,7 +182,7 @@ reasons! {
     /// A promotion has lost more than was agreed.
     pub enum FellShort {
         /// The new primary has left the old timeline too early.
-        Wal { name: String, position: String } =>
+        Wal { name: String, position: String } as Failure =>
             "{name} was promoted before it had replayed its WAL up to {position}, as with a recovery target or a \
              corrupt record. Keep clients away from it, and copy its pg_wal now, which may still have those commits. \
              Then see `refloat diagnose`";
@@ -183,7 +193,7 @@ reasons! {
     /// The step lacks its input.
     pub enum NoFailover {
         /// No earlier inspection has chosen a standby.
-        Earlier => "`again` must name an inspection that has required `failover`";
+        Earlier as Failure => "`again` must name an inspection that has required `failover`";
     }
 }
 
@@ -191,20 +201,22 @@ reasons! {
     /// A fence could hit the wrong server.
     pub enum CannotRetire {
         /// The returned server cannot be read.
-        Unread { why: String } => "it cannot be read now: {}", why;
+        Unread { why: String } as Failure => "it cannot be read now: {}", why;
         /// Another program is in charge of it.
-        NotManaged => "it cannot be read, or another program is in charge of it. Stop it by hand, and close the duty";
+        NotManaged as Failure =>
+            "it cannot be read, or another program is in charge of it. Stop it by hand, and close the duty";
         /// It has another cluster.
-        OtherCluster =>
+        OtherCluster as Failure =>
             "refloat finds another cluster there. If it also has the old one, stop that by hand. Close the duty";
         /// It was promoted after this failover.
-        PromotedLater => "it was promoted after this failover. Close the duty";
+        PromotedLater as Failure => "it was promoted after this failover. Close the duty";
         /// No promoted copy can be reached.
-        MayBeBest => "no promoted copy can be reached, so this server may have the best one. See `refloat diagnose`";
+        MayBeBest as Failure =>
+            "no promoted copy can be reached, so this server may have the best one. See `refloat diagnose`";
         /// It was promoted too, and may be the only primary.
-        PromotedToo => "it was promoted too, and may be the only primary. See `refloat diagnose`";
+        PromotedToo as Failure => "it was promoted too, and may be the only primary. See `refloat diagnose`";
         /// It has taken writes, and no other primary runs.
-        OnlyPrimary => "it has taken writes, and is the only primary that runs. See `refloat diagnose`";
+        OnlyPrimary as Failure => "it has taken writes, and is the only primary that runs. See `refloat diagnose`";
     }
 }
 
@@ -212,36 +224,40 @@ reasons! {
     /// A server cannot become a standby.
     pub enum CannotRejoin {
         /// The server is the only primary.
-        OnlyPrimary { name: String } => "{name} is the only primary";
+        OnlyPrimary { name: String } as Failure => "{name} is the only primary";
         /// It already follows the primary (overrule: new_copy).
-        Follows { name: String } => "{name} follows the primary";
+        Follows { name: String } as Failure => "{name} follows the primary";
         /// It cannot be reached, or has no cluster.
-        NoCluster { name: String } => "{name} cannot be reached, or has no cluster: make one with pg_createcluster";
+        NoCluster { name: String } as Failure =>
+            "{name} cannot be reached, or has no cluster: make one with pg_createcluster";
         /// Its volume is not mounted.
-        NotMounted { unmounted: String } => "{unmounted} is not mounted. Mount it, or take it out of /etc/fstab";
+        NotMounted { unmounted: String } as Failure =>
+            "{unmounted} is not mounted. Mount it, or take it out of /etc/fstab";
         /// Its data cannot be read (overrule: discard_data).
-        Unread { name: String, unread: String } =>
+        Unread { name: String, unread: String } as Failure =>
             "the data of {name} cannot be read: {unread}. Repair that, or set it aside with discard_data=true";
         /// Its WAL cannot be compared (overrule: discard_data).
-        NotCompared { why: String, name: String, head: HostSet } =>
+        NotCompared { why: String, name: String, head: HostSet } as Failure =>
             "{name} may have commits that {head} lacks: their WAL cannot be compared ({}). Repair that, or set its \
              data aside with discard_data=true",
             why;
         /// No primary answers.
-        NoPrimary => "{NO_PRIMARY}";
+        NoPrimary as Failure => "{NO_PRIMARY}";
         /// It is a primary, newer, or of another cluster (overrule: discard_data).
-        HasOwnData { name: String, head: HostSet } =>
+        HasOwnData { name: String, head: HostSet } as Failure =>
             "{name} runs as a primary, has newer data than {head}, or has another cluster. To set its data aside, \
              add discard_data=true";
         /// Another server may have newer data (overrule: discard_data).
-        NewerData { ahead: HostSet, head: HostSet } =>
+        NewerData { ahead: HostSet, head: HostSet } as Failure =>
             "{ahead} may have newer data than {head}: see `refloat diagnose`";
         /// Its disk or that of the primary is full.
-        DiskFull { name: String, head: HostSet } => "the disk of {name} or of {head} is full. Free some space first";
+        DiskFull { name: String, head: HostSet } as Failure =>
+            "the disk of {name} or of {head} is full. Free some space first";
         /// Its disk is read-only.
-        DiskReadOnly { name: String } => "the disk of {name} is read-only. Check it, and mount it for writing";
+        DiskReadOnly { name: String } as Failure =>
+            "the disk of {name} is read-only. Check it, and mount it for writing";
         /// It lacks pg_basebackup.
-        NoProgram { name: String } => "{name} lacks pg_basebackup. Install it beside its program postgres";
+        NoProgram { name: String } as Failure => "{name} lacks pg_basebackup. Install it beside its program postgres";
     }
 }
 
@@ -249,7 +265,7 @@ reasons! {
     /// The login for replication would not do.
     pub enum NoLogin: lacks_login {
         /// The primary does not let it replicate.
-        Refused { error: String, name: String, head: HostSet } =>
+        Refused { error: String, name: String, head: HostSet } as Failure =>
             "{name} cannot replicate from {head}: {}. Repair the network or pg_hba.conf, set pg_address, or export \
              POSTGRES_REPLICATION_PASSWORD",
             error;
@@ -266,9 +282,10 @@ reasons! {
     /// A restart would not help, or could make a second primary.
     pub enum CannotRestart {
         /// Each server listens on all its addresses.
-        AllListen => "PostgreSQL listens on all addresses of its settings";
+        AllListen as Failure => "PostgreSQL listens on all addresses of its settings";
         /// Another server may have taken over.
-        OtherPrimary { head: HostSet } => "another server may have taken the place of {head}: see `refloat diagnose`";
+        OtherPrimary { head: HostSet } as Failure =>
+            "another server may have taken the place of {head}: see `refloat diagnose`";
     }
 }
 
@@ -276,9 +293,9 @@ reasons! {
     /// There is no such query to end.
     pub enum CannotCancel {
         /// No client holds others up on the primary.
-        NoBlocker => "no client holds others up on the primary";
+        NoBlocker as Failure => "no client holds others up on the primary";
         /// Another process than `pid` holds them up.
-        OtherBlocker { now: String } => "the sessions now wait for {now}. Run `refloat diagnose` again";
+        OtherBlocker { now: String } as Failure => "the sessions now wait for {now}. Run `refloat diagnose` again";
     }
 }
 
@@ -286,7 +303,7 @@ reasons! {
     /// A server needs no fence by the note of a failover.
     pub enum NotGivenUp {
         /// It is no running primary on the timeline that the last failover has ended, or that failover left no note.
-        Another =>
+        Another as Failure =>
             "it is no running primary that the last failover has given up. To give its data up anyway, run \
              postgres/rejoin with `-p discard_data=true`";
     }
@@ -296,7 +313,7 @@ reasons! {
     /// The runbook is for another setup.
     pub enum NoPatroni: rules_out {
         /// No server is run by Patroni.
-        NotFound => "Patroni is not in charge of these servers";
+        NotFound as Failure => "Patroni is not in charge of these servers";
     }
 }
 
@@ -304,25 +321,26 @@ reasons! {
     /// A recovery through Patroni would fail, or lose data.
     pub enum CannotDrive {
         /// Some servers are not run by Patroni.
-        NotManaged => "Patroni is not found there, and is in charge of the others; leave it out of `servers`";
+        NotManaged as Failure =>
+            "Patroni is not found there, and is in charge of the others; leave it out of `servers`";
         /// Patroni gets no answer from its store.
-        NoStore => "Patroni gets no answer from its store; recover that first";
+        NoStore as Failure => "Patroni gets no answer from its store; recover that first";
         /// Patroni runs on each server, and no pause keeps PostgreSQL stopped.
-        AllRun => "Patroni runs on each server, and no pause keeps PostgreSQL stopped";
+        AllRun as Failure => "Patroni runs on each server, and no pause keeps PostgreSQL stopped";
         /// The primary is not in reach, so Patroni would promote a standby.
-        WouldPromote =>
+        WouldPromote as Failure =>
             "no server in reach was the primary, so Patroni would promote a standby: see postgres/patroni-failover";
         /// Patroni might rewind the server, or promote the wrong one.
-        WouldLose => "a start there could lose commits: see `refloat diagnose`";
+        WouldLose as Failure => "a start there could lose commits: see `refloat diagnose`";
         /// Patroni is paused, and another member has its lock.
-        Locked { name: String } =>
+        Locked { name: String } as Failure =>
             "{name} has Patroni's lock, and may be a primary. Bring it back or add it to the servers. If it is down, \
              the lock expires: diagnose again";
         /// Patroni is about to elect a primary.
-        Elects => "Patroni is about to elect a primary by itself; wait, and diagnose again";
+        Elects as Failure => "Patroni is about to elect a primary by itself; wait, and diagnose again";
         /// The old primary is stopped, and its Patroni may start it.
-        MayStart => "it was the primary, and its Patroni runs and may start it. Wait, or stop Patroni there";
+        MayStart as Failure => "it was the primary, and its Patroni runs and may start it. Wait, or stop Patroni there";
         /// The Patroni of the primary is stopped.
-        NoLock => "Patroni does not run on the primary: see postgres/patroni-start";
+        NoLock as Failure => "Patroni does not run on the primary: see postgres/patroni-start";
     }
 }
