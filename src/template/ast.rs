@@ -31,16 +31,14 @@ impl Ex {
     fn name(&self) -> Option<String> {
         match &self.kind {
             ExKind::Literal(_) => None,
-            ExKind::Path(path) => {
-                let says_nothing = |key: &str| {
-                    ["outputs", "params", "vars", "targets", "one", "value", "stdout", "answer"].contains(&key)
-                        || key.parse::<i64>().is_ok()
-                };
-                let mut keys = path.segments.iter().rev().filter(|key| !says_nothing(key));
-                let last = keys.next()?;
-                let owner =
-                    keys.next().filter(|_| ["id", "name", "address", "path", "file", "dir"].contains(&last.as_str()));
-                Some(owner.map_or_else(|| last.clone(), |owner| format!("{owner}_{last}")))
+            ExKind::Path(path) => name_of(path.segments.iter().map(String::as_str)),
+            // `copies[host.name].folder` is a folder
+            ExKind::Call(call)
+                if let ("get", [_, key]) = (call.helper.name, &call.args[..])
+                    && let Some(path) = key.literal().and_then(Value::as_str)
+                    && let Some(name) = name_of(path.split('.')) =>
+            {
+                Some(name)
             }
             // the first argument of these is the list or the condition
             ExKind::Call(call) if matches!(call.helper.name, "map" | "cond") => {
@@ -63,6 +61,18 @@ impl Ex {
             ExKind::Call(call) => call.args.iter().map(Self::origin).max().unwrap_or(Origin::Literal),
         }
     }
+}
+
+/// The last key of a path that says something, after its owner if it is a common one.
+fn name_of<'a>(path: impl DoubleEndedIterator<Item = &'a str>) -> Option<String> {
+    let says_nothing = |key: &str| {
+        ["outputs", "params", "vars", "targets", "one", "value", "stdout", "answer"].contains(&key)
+            || key.parse::<i64>().is_ok()
+    };
+    let mut keys = path.rev().filter(|key| !says_nothing(key));
+    let last = keys.next()?;
+    let owner = keys.next().filter(|_| ["id", "name", "address", "path", "file", "dir"].contains(&last));
+    Some(owner.map_or_else(|| last.to_owned(), |owner| format!("{owner}_{last}")))
 }
 
 /// The origin of a value, ordered by distance from the expression's author.

@@ -2,7 +2,7 @@
 
 use std::sync::{Arc, LazyLock};
 
-use super::ast::Ex;
+use super::ast::{Ex, ExKind};
 use super::compiled::{CompiledExpr, refuse_invalid};
 use super::context::Context;
 use super::data::Data;
@@ -59,6 +59,18 @@ impl Expr {
     /// As it is written, on one line.
     pub fn words(&self) -> String {
         self.source.trim().lines().map(str::trim).collect::<Vec<_>>().join(" ")
+    }
+
+    /// Whether one of the two is written as `not` and the other, so that they never hold together.
+    pub fn is_opposite_of(&self, other: &Self) -> bool {
+        let negates = |one: &Self, other: &Self| match (&one.compiled.ex, &other.compiled.ex) {
+            (Some(Ex { kind: ExKind::Call(call), .. }), Some(plain)) if call.helper.name == "not" => {
+                let written = other.source.value.get(plain.range.clone());
+                written.is_some() && call.args.iter().any(|arg| one.source.value.get(arg.range.clone()) == written)
+            }
+            _ => false,
+        };
+        negates(self, other) || negates(other, self)
     }
 
     fn look<'a>(&'a self, scope: &'a dyn Scope) -> Option<Inspection<'a>> {

@@ -36,15 +36,10 @@ impl Sketch<'_> {
             let value = Evaluator::new(self.scope?, source).eval(ex, false).ok()?;
             (value.gap().is_none() && !value.holds_secret() && !value.is_null()).then_some(value)
         };
-        let name = |ex: &Ex| match (ex.placeholder(), self.item) {
-            _ if let Some(both) = alternatives(ex) => both,
-            (name, Some(item)) if name == "ITEM" => item.to_owned(),
-            (name, _) => name,
-        };
         let one = |node: &Node| match node {
             Node::Text { text, .. } => text.clone(),
-            Node::Insert { ex, .. } => known(ex).and_then(|value| text(&value, ex)).unwrap_or_else(|| name(ex)),
-            Node::Block(block) if block.kind.opens_frame() => name(&block.arg),
+            Node::Insert { ex, .. } => known(ex).and_then(|value| text(&value, ex)).unwrap_or_else(|| self.unknown(ex)),
+            Node::Block(block) if block.kind.opens_frame() => self.unknown(&block.arg),
             Node::Block(block) => {
                 let body = self.nodes(&block.body, source);
                 let other = block.inverse.as_ref().map(|(_, nodes)| self.nodes(nodes, source));
@@ -58,17 +53,26 @@ impl Sketch<'_> {
         };
         nodes.iter().map(one).collect()
     }
+
+    /// The placeholder for a value: `[a|b]` for `a if … else b`, and the pieces of a `concat` in a row.
+    fn unknown(self, ex: &Ex) -> String {
+        let piece = |ex: &Ex| ex.literal().and_then(Value::to_text).unwrap_or_else(|| self.unknown(ex));
+        if let ExKind::Call(call) = &ex.kind {
+            match (call.helper.name, &call.args[..]) {
+                ("cond", [_, yes, no]) => return format!("[{}|{}]", piece(yes), piece(no)),
+                ("concat", pieces) => return pieces.iter().map(piece).collect(),
+                _ => {}
+            }
+        }
+        match (ex.placeholder(), self.item) {
+            (name, Some(item)) if name == "ITEM" => item.to_owned(),
+            (name, _) => name,
+        }
+    }
 }
 
 fn text(value: &Value, ex: &Ex) -> Option<String> {
     let Some(list) = value.as_list() else { return value.to_text() };
     let between = if ex.helper() == Some("words") { " " } else { ", " };
     Some(list.iter().map(Value::to_text).collect::<Option<Vec<_>>>()?.join(between))
-}
-
-/// `[a|b]` for `"a" if … else "b"`.
-fn alternatives(ex: &Ex) -> Option<String> {
-    let ExKind::Call(call) = &ex.kind else { return None };
-    let ("cond", [_, yes, no]) = (call.helper.name, &call.args[..]) else { return None };
-    Some(format!("[{}|{}]", yes.literal()?.to_text()?, no.literal()?.to_text()?))
 }
