@@ -105,7 +105,12 @@ impl Action for Directory {
 
     fn brief(&self) -> String {
         let verb = if matches!(self.state, State::Present) { "create" } else { "delete" };
-        format!("{verb} the folder {}", self.path.source().value)
+        let content = match self.state {
+            State::Absent if self.permanent => " and all that is in it, for good",
+            State::Absent if self.recursive => " and all that is in it",
+            State::Absent | State::Present => "",
+        };
+        format!("{verb} the folder {}{content}", self.path.source().value)
     }
 
     fn describe(&self) -> Description {

@@ -68,7 +68,11 @@ impl Action for Download {
 
     fn describe(&self) -> Description {
         let (path, name) = (written(&self.path), written(&self.r#as));
-        Description::new(format!("copies {path} from the host and keeps it with the run as {name}"))
+        Description::new(format!("downloads {path} into the journal, which is not encrypted, as {name}"))
+    }
+
+    fn brief(&self) -> String {
+        format!("download {} into the journal, as {}", self.path.source().value, self.r#as.source().value)
     }
 
     fn prepare(&self, cx: &Cx<'_>) -> Result<Box<dyn Ready>, EvalError> {

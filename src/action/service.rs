@@ -212,7 +212,8 @@ impl Action for Service {
         let boot = self.enabled.map(|on| if on { "enable" } else { "disable" });
         let mask = self.masked.map(|on| if on { "mask" } else { "unmask" });
         let verbs: Vec<&str> = [state, boot, mask].into_iter().flatten().collect();
-        format!("{} the service {}", verbs.join(" and "), self.name.source().value)
+        let kill = self.kill_after.map(|after| format!(", and kill it if it still runs after {}", seconds(after)));
+        format!("{} the service {}{}", verbs.join(" and "), self.name.source().value, kill.unwrap_or_default())
     }
 
     fn describe(&self) -> Description {

@@ -215,7 +215,11 @@ impl Action for CopyFile {
     }
 
     fn brief(&self) -> String {
-        let from = self.transfer.selector().map(|hosts| format!(" from {}", hosts.words())).unwrap_or_default();
+        let from = match &self.transfer.host {
+            SourceHost::Receiver => String::new(),
+            SourceHost::Subject => " from each host".to_owned(),
+            SourceHost::Named(hosts) => format!(" from {}", hosts.words()),
+        };
         format!("copy {}{from} to {}", self.transfer.from.source().value, self.transfer.to.source().value)
     }
 
