@@ -21,6 +21,7 @@ trap 'rm -rf "$work"' EXIT
 trap 'exit 130' INT TERM HUP
 book=runbooks/consul/quorum-loss.yaml
 late=runbooks/consul/parts/late-fence.part.yaml
+evict=runbooks/raft/parts/evict-returned.part.yaml
 
 # Filters a file through a command, which must change it.
 edit() { # FILE COMMAND...
@@ -190,7 +191,7 @@ no_force() {
 }
 
 silent_fence() {
-    never "$late" accept-fence
+    never "$evict" accept-fence
 }
 
 duty_stops_leader() {
@@ -215,7 +216,7 @@ older_copy() {
 }
 
 fence_until_boot() {
-    edit "$late" sed 's/ enabled: false,//; s/enabled: false }/enabled: true }/; /move-returned/d'
+    edit "$evict" sed 's/ enabled: false,//; s/enabled: false }/enabled: true }/; /move-returned/d'
     edit runbooks/raft/parts/stop-returned.part.yaml sed '/enabled: false/d'
 }
 
