@@ -1,13 +1,18 @@
 //! The products that refloat knows. Each reads its servers through [`host`], judges them by [`examine`], and gets its
 //! advice from a pure function of [`refloat_quorum`]. The step `inspect` gives the result to runbooks.
 
-pub mod address;
+#[macro_use]
+mod reasons;
+#[macro_use]
 pub mod cause;
+
+pub mod address;
 pub mod consul;
 pub mod copies;
 pub mod etcd;
 pub mod examine;
 pub mod findings;
+pub mod keep_away;
 pub mod members;
 pub mod nomad;
 pub mod outputs;

@@ -5,7 +5,7 @@ use serde::Serialize;
 
 use super::findings::Findings;
 use super::refusal::{Reason, Refusals, Verdict};
-use super::words::causes::common::Common;
+use crate::cause::common::Common;
 use refloat_quorum::{Health, HostSet};
 
 /// A way with the params that its runbook would get.

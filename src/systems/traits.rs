@@ -3,12 +3,12 @@
 use indexmap::IndexMap;
 
 use crate::cause::Cause;
+use crate::cause::common::Common;
 use crate::examine::Subject;
 use crate::findings::Findings;
 use crate::host::{Host, Printed, Script};
 use crate::text::distinct;
 use crate::trouble::VAGUE;
-use crate::words::causes::common::Common;
 use refloat_facts::settings::Settings;
 
 const TRAITS: Script = Script { name: "traits.sh", text: include_str!("traits.sh") };

@@ -6,7 +6,7 @@ use super::fact::LastExitOf;
 use super::findings::Findings;
 use super::host::{Answer, Host, Response};
 use super::text::mentions;
-use super::words::causes::common::Common;
+use crate::cause::common::Common;
 use refloat_facts::last_exit::{LastExit, Logged};
 
 /// Errors that follow from any outage, and explain none. In lower case.

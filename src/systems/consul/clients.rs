@@ -10,14 +10,14 @@ use serde_json::{Map, Value as Json};
 use super::model::{Member, Server, Servers};
 use crate::address::split_place;
 use crate::cause::Cause;
+use crate::cause::common::Common;
+use crate::consul::causes::Client;
 use crate::findings::Findings;
 use crate::host::{Answer, Host, NoAnswer, Printed, Response, Script, ask_if};
 use crate::raft::those;
 use crate::text::{distinct, mentions};
 use crate::trouble;
-use crate::words::causes::common::Common;
-use crate::words::causes::consul::Client;
-use crate::words::summaries::{self, Checked};
+use crate::words::Checked;
 use refloat_quorum::{HostSet, Serves};
 
 const DNS: Script = Script { name: "dns.sh", text: include_str!("dns.sh") };
@@ -198,7 +198,7 @@ pub(super) async fn read_work(hosts: &[Host<'_>], servers: &mut [Server], stoppe
     let each = hosts.iter().zip(servers).filter(|(_, it)| it.is_in(stopped) && it.running && !it.own.mute);
     let each = each.map(|(host, it)| async move {
         let services = get::<Map<String, Json>>(host, "/v1/agent/services").await.unwrap_or_default();
-        it.work = summaries::services(&services.keys().cloned().collect::<Vec<_>>());
+        it.work = super::words::services(&services.keys().cloned().collect::<Vec<_>>());
     });
     join_all(each.collect::<Vec<_>>()).await;
 }

@@ -4,17 +4,17 @@ use futures_util::future::join_all;
 
 use super::model::{Details, Holds, Params, Server, Servers, Targets, TokenKind, Way};
 use crate::cause::Cause;
-use crate::host::Host;
-use crate::outputs::consul::Cluster;
-use crate::raft::earlier::Earlier;
-use crate::raft::{fence, read, seed, those};
-use crate::refusal::Refusals;
-use crate::text::distinct;
-use crate::words::refusals::consul::{
+use crate::consul::outputs::Cluster;
+use crate::consul::refusals::{
     CannotAdd, CannotChange, CannotJoin, CannotRemove, CannotRestart, Mute, NoDatacenter, NoLogin, NoMembers,
     WouldLead, WrongCluster,
 };
-use crate::words::refusals::raft::NeedsItsVote;
+use crate::host::Host;
+use crate::raft::earlier::Earlier;
+use crate::raft::refusals::NeedsItsVote;
+use crate::raft::{fence, read, seed, those};
+use crate::refusal::Refusals;
+use crate::text::distinct;
 use refloat_quorum::{Advice, HostSet, State};
 
 /// Refuses hosts of another datacenter, a key or token that no server has, and a change of a host that is no server.

@@ -1,13 +1,16 @@
 //! Consul. `settings` reads how each server is set up, and `state` how it is doing. `survey` and `ways` say what the
 //! advice means for its runbooks.
 
+pub mod causes;
 mod clients;
 mod config;
 mod data;
 mod guards;
 mod members;
 pub mod model;
+pub mod outputs;
 mod plan;
+pub mod refusals;
 mod restore;
 mod risks;
 mod settings;
@@ -15,6 +18,7 @@ mod state;
 mod survey;
 mod token;
 mod ways;
+pub mod words;
 
 pub use clients::DnsFault;
 pub use config::Config;
@@ -23,13 +27,13 @@ pub use state::ending;
 
 use super::cause::Cause;
 use super::host::{Host, ask_if};
-use super::outputs::consul::{self as outputs, Cluster, Each};
 use super::raft::earlier::Earlier;
 use super::raft::{fence, force, given_up, kept, safety_copy, seed, sequence};
 use super::system::{Picture, Request, System};
-use super::words::refusals::consul::NotRead;
+use crate::consul::refusals::NotRead;
 use crate::refusal::ListedReason;
 use model::{Details, Servers};
+use outputs::{Cluster, Each};
 
 pub struct Consul;
 
@@ -134,7 +138,7 @@ impl System for Consul {
     }
 
     async fn risks(request: &Request<'_, Self>, (servers, _): &Self::Read) -> super::system::Outlook {
-        super::outputs::risks::output(&risks::read(request, servers).await)
+        crate::risks::outputs::output(&risks::read(request, servers).await)
     }
 
     fn reasons(way: Way) -> Vec<&'static [ListedReason]> {

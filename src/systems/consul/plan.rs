@@ -2,19 +2,17 @@
 
 use super::model::{Details, PRODUCT, Params, Servers, Targets, Way, cluster};
 use super::{Consul, guards, restore, ways};
-use crate::outputs::consul::{self as outputs, Cluster};
-use crate::raft::earlier::Earlier;
-use crate::raft::force::Force;
-use crate::raft::{fence, force, given_up, restart, safety_copy, seed};
-use crate::refusal::{ListedReason, Refusals};
-use crate::system::{Context, Picture};
-use crate::words::refusals::consul::{
+use crate::consul::outputs::{self, Cluster};
+use crate::consul::refusals::{
     CannotAdd, CannotChange, CannotJoin, CannotRejoin, CannotRemove, CannotRestart, CannotRestore, CannotStart, Mute,
     NoDatacenter, NoLogin, NoMembers, NotRead, WouldLead, WrongCluster,
 };
-use crate::words::refusals::raft::{
-    CannotEnter, CannotFence, NeedsItsVote, NoRoom, NotGivenUp, Stranger, WouldNotStart,
-};
+use crate::raft::earlier::Earlier;
+use crate::raft::force::Force;
+use crate::raft::refusals::{CannotEnter, CannotFence, NeedsItsVote, NoRoom, NotGivenUp, Stranger, WouldNotStart};
+use crate::raft::{fence, force, given_up, restart, safety_copy, seed};
+use crate::refusal::{ListedReason, Refusals};
+use crate::system::{Context, Picture};
 use refloat_quorum::{self as quorum, HostSet};
 
 /// The answers that only the run of a way asks for.

@@ -7,6 +7,7 @@ use super::model::{Params, Server, Servers, Targets};
 use super::plan::Answers;
 use super::token;
 use crate::address::split_place;
+use crate::consul::refusals::{CannotRestore, Mute, NoDatacenter, WouldLead};
 use crate::examine::Subject;
 use crate::fact::LastExitOf;
 use crate::host::Host;
@@ -15,7 +16,6 @@ use crate::raft::those;
 use crate::refusal::Refusals;
 use crate::system::Context;
 use crate::text::distinct;
-use crate::words::refusals::consul::{CannotRestore, Mute, NoDatacenter, WouldLead};
 
 fn leader_of(it: &Server) -> Option<&String> {
     it.own.told_leader.as_ref().filter(|at| !at.is_empty())

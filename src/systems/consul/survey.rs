@@ -4,21 +4,21 @@ use super::model::{PRODUCT, Params, Server, Servers, TokenKind, Way};
 use super::ways::at_stake;
 use super::{clients, plan};
 use crate::cause::Cause;
+use crate::consul::causes::Found;
+use crate::consul::outputs::{self, Cluster, Survey};
 use crate::findings::Findings;
-use crate::outputs::consul::{self as outputs, Cluster, Survey};
 use crate::proposal;
 use crate::proposal::Proposal;
 use crate::raft::broken::Repair;
 use crate::raft::causes::Causes;
 use crate::raft::earlier::Earlier;
+use crate::raft::evidence::Raft;
 use crate::raft::force::is_outsider;
 use crate::raft::given_up::Fences;
+use crate::raft::summaries;
 use crate::raft::{causes, force, kept, restart, those};
 use crate::system::Context;
 use crate::text::distinct;
-use crate::words::causes::consul::Found;
-use crate::words::causes::raft::Raft;
-use crate::words::summaries;
 use refloat_quorum::{self as quorum, Advice, HostSet, State};
 
 pub(super) fn judge(servers: &Servers, params: &Params, context: &Context, cluster: &mut Cluster) -> Findings {

@@ -3,11 +3,11 @@
 use super::model::{Params, Server, Servers, Targets, cluster};
 use crate::address::split_place;
 use crate::cause::Cause;
-use crate::outputs::consul::Cluster;
+use crate::consul::outputs::Cluster;
+use crate::consul::refusals::{CannotRejoin, CannotStart, NoDatacenter, NoMembers, WouldLead};
 use crate::raft::earlier::Picked;
 use crate::raft::{compare, entries, those};
 use crate::refusal::Refusals;
-use crate::words::refusals::consul::{CannotRejoin, CannotStart, NoDatacenter, NoMembers, WouldLead};
 use refloat_quorum::{self as quorum, Advice, CauseCode as _, HostSet, State};
 
 /// The copies that a start, a join or a replacement may overrule, unless the newest log is shown to have their entries. It

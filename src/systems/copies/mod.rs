@@ -4,6 +4,8 @@
 
 pub mod history;
 pub mod logs;
+pub mod outputs;
+pub mod words;
 
 use jiff::Timestamp;
 

@@ -3,7 +3,7 @@
 use indexmap::IndexMap;
 use serde::Deserialize;
 
-use crate::outputs::etcd::Kept;
+use crate::etcd::outputs::Kept;
 use refloat_quorum::HostSet;
 
 /// The inspection before a new cluster was made.

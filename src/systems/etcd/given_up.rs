@@ -7,13 +7,13 @@ use serde::{Deserialize, Serialize};
 use super::model::{Server, Targets, those};
 use crate::address::split_place;
 use crate::copies::history;
+use crate::etcd::outputs::{Kept, NewCluster};
 use crate::host::Host;
-use crate::outputs::etcd::{Kept, NewCluster};
+use crate::keep_away::{self as words, Until};
 use crate::raft::given_up::{Fences, read_note};
+use crate::raft::refusals::NotGivenUp;
 use crate::refusal::Refusals;
 use crate::text::distinct;
-use crate::words::keep_away::{self as words, Until};
-use crate::words::refusals::raft::NotGivenUp;
 use refloat_base::ids::RunId;
 use refloat_quorum::{HostSet, Position};
 

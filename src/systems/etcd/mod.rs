@@ -1,38 +1,43 @@
 //! etcd. `settings` and `state` read its members; `survey` and `ways` say what the advice means for its runbooks.
 
+pub mod causes;
 mod config;
 mod earlier;
 mod gateway;
 pub mod given_up;
 mod members;
 pub mod model;
+pub mod outputs;
+pub mod refusals;
 mod risks;
 mod settings;
 mod state;
 mod survey;
 mod ways;
+pub mod words;
 
 use futures_util::future::join_all;
 
 use super::cause::Cause;
 use super::copies::logs::{self, Site};
 use super::host::Host;
-use super::outputs::etcd::{self as outputs, Cluster, Plan};
 use super::proposal;
 use super::raft::census::Gaps;
 use super::raft::compare::LogAt;
 use super::raft::{census, kept, restart};
 use super::refusal::Refusals;
 use super::system::{Context, Picture, Request, System};
-use super::words::refusals::etcd::{
+use crate::etcd::refusals::{
     CannotChange, CannotCompact, CannotForm, CannotRebuild, CannotReplace, CannotRestore, CannotRetire, CannotStart,
     DiskFull, NoLogin, Problem, Unsupported,
 };
-use super::words::refusals::raft::{CannotEnter, Incomplete, NeedsItsVote, NotGivenUp, WouldNotStart};
-use super::words::summaries::{self, Checked};
+use crate::raft::refusals::{CannotEnter, Incomplete, NeedsItsVote, NotGivenUp, WouldNotStart};
+use crate::raft::summaries;
 use crate::refusal::ListedReason;
+use crate::words::Checked;
 use earlier::Earlier;
 use model::{Server, Setup, Way};
+use outputs::{Cluster, Plan};
 
 pub struct Etcd;
 
@@ -142,7 +147,7 @@ impl System for Etcd {
     }
 
     async fn risks(request: &Request<'_, Self>, (all, ..): &Self::Read) -> super::system::Outlook {
-        super::outputs::risks::output(&risks::read(request, all).await)
+        crate::risks::outputs::output(&risks::read(request, all).await)
     }
 
     fn reasons(way: Way) -> Vec<&'static [ListedReason]> {

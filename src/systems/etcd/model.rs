@@ -4,11 +4,11 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
 use super::config::Config;
+use crate::etcd::refusals::Problem;
 use crate::examine::{Condition, Signs, Subject};
 use crate::fact::EtcdLogAt;
 use crate::raft::compare::Profile;
 use crate::tls::Tls;
-use crate::words::refusals::etcd::Problem;
 use refloat_facts::etcd::{EtcdLog, Member};
 use refloat_facts::settings::Settings;
 use refloat_facts::volume::Volume;

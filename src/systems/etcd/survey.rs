@@ -3,17 +3,17 @@
 use super::model::{Params, Server, Targets, Way, those};
 use super::state::anchor;
 use crate::cause::Cause;
+use crate::etcd::causes::Found;
+use crate::etcd::outputs::{self, Proposed, Salvage};
 use crate::findings::Findings;
 use crate::members::bare;
-use crate::outputs::etcd::{self as outputs, Proposed, Salvage};
 use crate::proposal::Proposal;
 use crate::raft::causes::Causes;
 use crate::raft::census::Gaps;
+use crate::raft::summaries;
 use crate::raft::{Product, RaftServer, RaftServers, kept, restart};
 use crate::refusal::Refusals;
 use crate::text::distinct;
-use crate::words::causes::etcd::Found;
-use crate::words::summaries;
 use refloat_quorum::{self as quorum, Advice, Copies, Health, HostSet, MovedVotes, Rebuild, Refusal, Role, State};
 
 pub(super) static PRODUCT: Product = Product {
@@ -272,7 +272,7 @@ impl<'a> Survey<'a> {
 
         let at_risk = advice.replace.loses.union(&self.dropped());
         Proposed {
-            replace_loses: summaries::etcd_replacement(&at_risk, !advice.replace.loses.is_empty()),
+            replace_loses: super::words::replacement(&at_risk, !advice.replace.loses.is_empty()),
             replace_risks: at_risk,
             hosts: all.iter().zip(&advice.table).map(|(it, row)| outputs::row(it, row, advice, &self.copies)).collect(),
             over_quota: clear && all.iter().any(Server::is_over_quota),

@@ -6,17 +6,16 @@ use super::model::{Params, Server, Setup, Targets, Way, address, those};
 use super::state::WAL_BYTES;
 use super::survey::{PRODUCT, Survey, shared};
 use crate::cause::Cause;
-use crate::outputs::etcd::{Kept, NewCluster, Plan};
+use crate::etcd::outputs::{Kept, NewCluster, Plan};
+use crate::etcd::refusals::{
+    CannotChange, CannotCompact, CannotForm, CannotRebuild, CannotReplace, CannotRestore, CannotRetire, CannotStart,
+    DiskFull, NoLogin, Problem, Unsupported,
+};
 use crate::proposal;
 use crate::raft::safety_copy::fits;
 use crate::raft::{compare, fence, restart};
 use crate::refusal::{Reason, Refusals};
 use crate::system::Context;
-use crate::words::refusals::etcd::{
-    CannotChange, CannotCompact, CannotForm, CannotRebuild, CannotReplace, CannotRestore, CannotRetire, CannotStart,
-    DiskFull, NoLogin, Problem, Unsupported,
-};
-use crate::words::tables;
 use refloat_facts::LogState;
 use refloat_facts::etcd::Member;
 use refloat_quorum::{self as quorum, Advice, Copies, HostSet, Position, Role, State};
@@ -71,7 +70,7 @@ impl Survey<'_> {
         }
         let mut refuse = Refusals::default();
         let outcome = match way {
-            Way::Settings => Plan::Settings { table: tables::etcd(self.all) }.into(),
+            Way::Settings => Plan::Settings { table: crate::etcd::words::overview(self.all) }.into(),
             Way::Start => self.start(&mut refuse),
             Way::Restart => self.restart(context, &mut refuse),
             Way::Replace => self.replace(&mut refuse),

@@ -1,29 +1,32 @@
 //! Nomad. `settings` reads how each server is set up, and `state` how it is doing. `survey` and `ways` say what the
 //! advice means for its runbooks.
 
+pub mod causes;
 mod data;
 mod members;
 pub mod model;
+pub mod outputs;
 mod plan;
+pub mod refusals;
 mod risks;
 mod settings;
 mod snapshot;
 mod state;
 mod survey;
 mod ways;
+pub mod words;
 mod workload;
 
 use futures_util::future::join_all;
 
 use super::cause::Cause;
 use super::host::{Host, Script, ask_if};
-use super::outputs::nomad::{self as outputs, Cluster, Each};
 use super::raft::earlier::Earlier;
 use super::raft::{fence, force, given_up, kept, safety_copy, seed, sequence};
 use super::system::{Picture, Request, System};
-use super::words::tables;
 use crate::refusal::ListedReason;
 use model::{Params, Server, Servers, Targets, Vars, Way};
+use outputs::{Cluster, Each};
 use refloat_quorum::State;
 use settings::Logs;
 
@@ -126,7 +129,7 @@ impl System for Nomad {
             picture.may_pass = survey::judge(&read, params, context, &mut picture.cluster).has(Cause::Election);
         }
         if earlier.is_none() {
-            picture.cluster.overview = tables::nomad(&read.servers);
+            picture.cluster.overview = words::overview(&read.servers);
         }
         // a lost server may come back as a client, whose service stays
         for it in read.servers.iter_mut().filter(|it| picture.cluster.late.due && !it.own.is_server) {
@@ -136,7 +139,7 @@ impl System for Nomad {
     }
 
     async fn risks(request: &Request<'_, Self>, read: &Self::Read) -> super::system::Outlook {
-        super::outputs::risks::output(&risks::read(request, &read.servers).await)
+        crate::risks::outputs::output(&risks::read(request, &read.servers).await)
     }
 
     fn reasons(way: Way) -> Vec<&'static [ListedReason]> {

@@ -3,19 +3,17 @@
 use super::model::{PRODUCT, Params, Server, Servers, Targets, Way};
 use super::ways::Plan;
 use super::{Nomad, Read, snapshot, survey};
-use crate::outputs::nomad::{self as outputs, Cluster, More};
-use crate::raft::earlier::Earlier;
-use crate::raft::force::Force;
-use crate::raft::{compare, fence, force, given_up, restart, safety_copy, seed};
-use crate::refusal::{ListedReason, Refusals};
-use crate::system::{Context, Picture};
-use crate::words::refusals::nomad::{
+use crate::nomad::outputs::{self, Cluster, More};
+use crate::nomad::refusals::{
     CannotAdd, CannotChange, CannotJoin, CannotLeave, CannotRejoin, CannotRemove, CannotRestart, CannotRestore,
     CannotRun, CannotStart, NoLeader, NoLogin, Partition, Unplaced, Unsupported, WrongCluster,
 };
-use crate::words::refusals::raft::{
-    CannotEnter, CannotFence, NeedsItsVote, NoRoom, NotGivenUp, Stranger, WouldNotStart,
-};
+use crate::raft::earlier::Earlier;
+use crate::raft::force::Force;
+use crate::raft::refusals::{CannotEnter, CannotFence, NeedsItsVote, NoRoom, NotGivenUp, Stranger, WouldNotStart};
+use crate::raft::{compare, fence, force, given_up, restart, safety_copy, seed};
+use crate::refusal::{ListedReason, Refusals};
+use crate::system::{Context, Picture};
 use refloat_quorum::{self as quorum, Advice, HostSet};
 
 /// The answers that only the run of a way asks for.

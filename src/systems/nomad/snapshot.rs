@@ -5,12 +5,12 @@ use serde::{Deserialize, Serialize};
 use super::model::{Params, Server};
 use super::ways::Plan;
 use crate::host::{Answer, Host, Printed, Script, ask_if};
-use crate::outputs::nomad::Restore;
+use crate::nomad::outputs::Restore;
+use crate::nomad::refusals::CannotRestore;
+use crate::nomad::words::NomadRestore;
 use crate::raft::seed::{Joins, Seed};
 use crate::raft::snapshot::SnapshotMeta;
 use crate::system::Context;
-use crate::words::questions::NomadRestore;
-use crate::words::refusals::nomad::CannotRestore;
 use refloat_quorum::{Advice, HostSet};
 
 const LEFT: Script = Script {

@@ -5,19 +5,19 @@ use super::{Read, plan, workload};
 use crate::address::split_place;
 use crate::cause::Cause;
 use crate::findings::Findings;
-use crate::outputs::nomad::{self as outputs, Cluster, More, Survey};
+use crate::nomad::causes::Found;
+use crate::nomad::outputs::{self, Cluster, More, Survey};
 use crate::proposal;
 use crate::proposal::Proposal;
 use crate::raft::broken::Repair;
 use crate::raft::causes::Causes;
 use crate::raft::earlier::Earlier;
+use crate::raft::evidence::Raft;
 use crate::raft::force::is_outsider;
 use crate::raft::given_up::Fences;
+use crate::raft::summaries;
 use crate::raft::{causes, force, kept, restart, those};
 use crate::system::Context;
-use crate::words::causes::nomad::Found;
-use crate::words::causes::raft::Raft;
-use crate::words::summaries;
 use refloat_quorum::{self as quorum, Advice, HostSet, Role, Serves, State};
 
 pub(super) fn cluster(all: &Servers) -> quorum::Cluster {
@@ -61,7 +61,7 @@ pub(super) fn judge(
     fences.findings(&PRODUCT, all, &mut found);
     kept::findings(&PRODUCT, all, &mut found);
     input.concerns.extend(found.concerns());
-    input.alarm = workload::is_down(all).then(|| summaries::NOMAD_RUNS_NOTHING.to_owned());
+    input.alarm = workload::is_down(all).then(|| super::words::NOMAD_RUNS_NOTHING.to_owned());
     cluster.advice = quorum::advise(&input);
     let advice = &cluster.advice;
     let mut found = findings(all, advice, params.token.is_some(), found);

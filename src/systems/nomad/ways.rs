@@ -3,13 +3,13 @@
 use super::model::{Params, Server, Servers, Targets, Way};
 use super::survey::in_place;
 use crate::cause::Cause;
-use crate::outputs::nomad::{More, Rejoin, Remove};
-use crate::raft::{seed, those};
-use crate::refusal::{Reason, Refusals};
-use crate::words::refusals::nomad::{
+use crate::nomad::outputs::{More, Rejoin, Remove};
+use crate::nomad::refusals::{
     CannotAdd, CannotChange, CannotJoin, CannotRejoin, CannotRemove, CannotRestart, CannotRestore, CannotRun,
     CannotStart, NoLeader, NoLogin, Partition, Unplaced, Unsupported,
 };
+use crate::raft::{seed, those};
+use crate::refusal::{Reason, Refusals};
 use refloat_facts::volume::Volume;
 use refloat_quorum::{Advice, HostSet, Kind, Member, Role, State};
 

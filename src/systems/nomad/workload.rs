@@ -8,8 +8,8 @@ use url::form_urlencoded::byte_serialize;
 use super::model::{Server, Servers};
 use crate::findings::Findings;
 use crate::host::{Answer, Host, ask_if};
-use crate::words::causes::nomad::Work;
-use crate::words::summaries::{self, Checked};
+use crate::nomad::causes::Work;
+use crate::words::Checked;
 use refloat_quorum::Serves;
 
 /// The most jobs that are read.
@@ -120,7 +120,7 @@ async fn jobs_on(host: &Host<'_>, it: &Server) -> Option<Vec<String>> {
 pub(super) async fn read_work(hosts: &[Host<'_>], servers: &mut [Server]) {
     let both = hosts.iter().zip(servers).filter(|(_, it)| it.own.is_server && it.own.config.client == Some(true));
     let each = both
-        .map(|(host, it)| async move { it.work = Some(summaries::allocations(jobs_on(host, it).await.as_deref())) });
+        .map(|(host, it)| async move { it.work = Some(super::words::allocations(jobs_on(host, it).await.as_deref())) });
     join_all(each.collect::<Vec<_>>()).await;
 }
 

@@ -6,10 +6,10 @@ use serde::Deserialize;
 
 use super::model::{Role, Server, Vars};
 use crate::host::Host;
+use crate::keep_away::{self as words, Until};
+use crate::postgres::refusals::NotGivenUp;
 use crate::raft::given_up::{Fences, read_note};
 use crate::refusal::Refusals;
-use crate::words::keep_away::{self as words, Until};
-use crate::words::refusals::postgres::NotGivenUp;
 use refloat_base::ids::RunId;
 use refloat_quorum::HostSet;
 

@@ -5,8 +5,8 @@ use super::advice::set::Set;
 use super::model::{Hint, Role, Server, Source};
 use crate::address::ip;
 use crate::members::{Entry, Member, Seen};
-use crate::outputs::postgres::Members;
-use crate::words::postgres as words;
+use crate::postgres::outputs::Members;
+use crate::postgres::words;
 
 fn member(hint: &Hint) -> Option<Member> {
     let name = hint.addresses.iter().find(|name| ip(name).is_none());

@@ -2,31 +2,34 @@
 //! say what that means for the runbooks.
 
 pub mod advice;
+pub mod causes;
 pub mod given_up;
 mod members;
 pub mod model;
+pub mod outputs;
 mod patroni;
 pub mod pause;
 mod read;
+pub mod refusals;
 mod repmgr;
 mod risks;
 pub mod survey;
 pub mod ways;
+pub mod words;
 
-use super::outputs::postgres::{self as outputs, Cluster, Plan, Survey};
 use super::proposal;
 use super::refusal::Refusals;
 use super::system::{Context, Picture, Request, System};
-use super::words::postgres as words;
-use super::words::refusals::postgres::{
+use crate::postgres::refusals::{
     CannotCancel, CannotChange, CannotDrive, CannotFailOver, CannotLead, CannotPromote, CannotRejoin, CannotRestart,
     CannotRetire, CannotStart, CannotSwitch, FellShort, NoFailover, NoLogin, NoPatroni, NotGivenUp, Unread,
     Unsupported,
 };
-use super::words::refusals::raft::WouldNotStart;
+use crate::raft::refusals::WouldNotStart;
 use crate::refusal::ListedReason;
 use advice::view::View;
 use model::{Earlier, Params, Server, Targets, Vars, Way};
+use outputs::{Cluster, Plan, Survey};
 use refloat_quorum::HostSet;
 
 pub struct Postgres;
@@ -96,7 +99,7 @@ impl System for Postgres {
     }
 
     async fn risks(request: &Request<'_, Self>, servers: &Self::Read) -> super::system::Outlook {
-        super::outputs::risks::output(&risks::read(request, servers).await)
+        crate::risks::outputs::output(&risks::read(request, servers).await)
     }
 
     fn reasons(way: Way) -> Vec<&'static [ListedReason]> {

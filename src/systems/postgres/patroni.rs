@@ -6,14 +6,12 @@ use super::advice::view::View;
 use super::model::{Params, Patroni, Role, Server, Targets, Way};
 use super::{pause, ways};
 use crate::findings::Findings;
-use crate::outputs::postgres::{Cluster, Patronized};
+use crate::postgres::causes::Found;
+use crate::postgres::outputs::{Cluster, Patronized};
+use crate::postgres::refusals::{CannotChange, CannotDrive, CannotFailOver, CannotRejoin, CannotStart, NoPatroni};
+use crate::postgres::words;
 use crate::proposal::Proposal;
 use crate::refusal::Refusals;
-use crate::words::causes::postgres::Found;
-use crate::words::postgres as words;
-use crate::words::refusals::postgres::{
-    CannotChange, CannotDrive, CannotFailOver, CannotRejoin, CannotStart, NoPatroni,
-};
 use refloat_quorum::HostSet;
 
 fn says(it: &Server, holds: impl Fn(&Patroni) -> bool) -> bool {

@@ -11,9 +11,9 @@ use crate::risks::backups::Places;
 use crate::risks::certificates::TlsFiles;
 use crate::risks::cluster::{Compared, VERSION};
 use crate::risks::server::SECONDS;
+use crate::risks::words::{Found, Unchecked};
 use crate::risks::{self, Code, Risks, next_start};
 use crate::system::Request;
-use crate::words::risks::{Found, Unchecked};
 use refloat_facts::settings::Settings;
 
 /// A slot that holds less may only wait for a reader that restarts.

@@ -6,15 +6,15 @@ use super::advice::view::{View, lacks, mark_error};
 use super::model::{Blocker, Failure, Params, Role, Server, Way};
 use super::pause::Resume;
 use crate::cause::Cause;
+use crate::cause::common::Common;
 use crate::copies::SetAside;
 use crate::findings::Findings;
+use crate::postgres::causes::{Found, Without};
 use crate::proposal::Proposal;
 use crate::raft::given_up::Fences;
 use crate::text::distinct;
 use crate::traits;
 use crate::trouble::{self, Trouble};
-use crate::words::causes::common::Common;
-use crate::words::causes::postgres::{Found, Without};
 use refloat_quorum::HostSet;
 
 /// The servers whose Patroni gets no answer from its store, and the kinds of those stores.

@@ -4,14 +4,14 @@ use super::advice::set::Set;
 use super::advice::view::{View, apart, left_at, mark_error, skips};
 use super::model::{Params, Role, Server, Targets, WayBack};
 use super::survey;
-use crate::outputs::postgres::{Cluster, Failover, Plan, Rejoin};
-use crate::refusal::Refusals;
-use crate::words::keep_away::Until;
-use crate::words::postgres as words;
-use crate::words::refusals::postgres::{
+use crate::keep_away::Until;
+use crate::postgres::outputs::{Cluster, Failover, Plan, Rejoin};
+use crate::postgres::refusals::{
     CannotCancel, CannotChange, CannotFailOver, CannotPromote, CannotRejoin, CannotRestart, CannotRetire, CannotStart,
     CannotSwitch, FellShort, NoLogin, Unread, Unsupported,
 };
+use crate::postgres::words;
+use crate::refusal::Refusals;
 
 fn problem(it: &Server) -> String {
     if it.problem.is_empty() { &it.unread } else { &it.problem }.clone()

@@ -37,7 +37,7 @@ impl Repair {
         Self {
             hosts: servers.reachable().intersection(&hosts).only_if(!broken.is_empty()),
             files: crate::text::distinct(files),
-            loses: crate::words::summaries::losses(&[&start, &join]),
+            loses: crate::raft::summaries::losses(&[&start, &join]),
             at_risk: at_risk["start"].union(&at_risk["join"]),
             without_id: without_id.intersection(&broken),
             broken,

@@ -3,11 +3,11 @@
 use super::given_up::Fences;
 use super::{Product, RaftServer, RaftServers, compare, copies, fenced, those};
 use crate::cause::Cause;
+use crate::cause::common::Common;
 use crate::findings::{Evidence, Findings};
+use crate::raft::evidence::{General, Raft, WayOn};
 use crate::traits;
 use crate::trouble::{self, Reply, Trouble};
-use crate::words::causes::common::Common;
-use crate::words::causes::raft::{General, Raft, WayOn};
 use refloat_quorum::{Advice, HostSet, Role, Serves, State};
 
 /// Collects the findings of a survey. A product adds its own first; each cause of the advice that is then still unexplained

@@ -7,9 +7,9 @@ use super::hints::{Hints, Source, Standing, joins};
 use crate::address::ip;
 use crate::host::{Host, Printed, Script, ask_if};
 use crate::members::{Member, bare};
+use crate::raft::refusals::Incomplete;
 use crate::settings::{Keys, Sources};
 use crate::system::{Context, Request, System};
-use crate::words::refusals::raft::Incomplete;
 use refloat_facts::settings::Settings;
 use refloat_quorum::{self as quorum, HostSet, Reading, Role, State};
 

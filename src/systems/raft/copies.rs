@@ -3,7 +3,7 @@
 use super::causes::Causes;
 use super::{RaftServer, entries};
 use crate::cause::Cause;
-use crate::words::causes::raft::{Raft, WayOn};
+use crate::raft::evidence::{Raft, WayOn};
 use refloat_quorum::{Advice, FromSnapshot, HostSet};
 
 /// The servers that a forced quorum gives up to keep this one.

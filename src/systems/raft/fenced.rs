@@ -5,7 +5,7 @@ use super::compare::Profile;
 use crate::cause::Cause;
 use crate::fact::RaftLogAt;
 use crate::host::{Answer, Host, NoAnswer, Printed, Script};
-use crate::words::causes::raft::Raft;
+use crate::raft::evidence::Raft;
 use refloat_facts::LogState;
 use refloat_quorum::{Aside, Position};
 

@@ -10,9 +10,9 @@ use super::{Product, RaftServer, RaftServers, causes, compare, read, those};
 use crate::address::{ip, place, split_place};
 use crate::cause::Cause;
 use crate::host::Host;
+use crate::raft::questions;
+use crate::raft::refusals::{CannotEnter, CannotForce, Incomplete, NeedsNoForce, NoRoom, WouldNotStart};
 use crate::refusal::{ListedReason, Refusals};
-use crate::words::questions;
-use crate::words::refusals::raft::{CannotEnter, CannotForce, Incomplete, NeedsNoForce, NoRoom, WouldNotStart};
 use refloat_facts::raft::RaftLog;
 use refloat_quorum::{self as quorum, Advice, FromSnapshot, HostSet, Member, Refusal, Role, State};
 

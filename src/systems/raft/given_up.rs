@@ -8,14 +8,14 @@ use serde::{Deserialize, Serialize};
 use super::force::{Forced, LastEntry, Targets};
 use super::{Product, RaftServer, those};
 use crate::address::split_place;
+use crate::cause::common::Common;
 use crate::copies::{self, history};
 use crate::findings::Findings;
 use crate::host::{Answer, Host, NoAnswer};
+use crate::keep_away::{self as words, Until};
+use crate::raft::evidence::Raft;
+use crate::raft::refusals::NotGivenUp;
 use crate::refusal::Refusals;
-use crate::words::causes::common::Common;
-use crate::words::causes::raft::Raft;
-use crate::words::keep_away::{self as words, Until};
-use crate::words::refusals::raft::NotGivenUp;
 use refloat_base::ids::RunId;
 use refloat_quorum::{self as quorum, Advice, HostSet, Kind, Position, State};
 

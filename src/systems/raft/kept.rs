@@ -2,12 +2,12 @@
 
 use super::compare::LogAt;
 use super::{Product, RaftServer, given_up};
+use crate::cause::common::Common;
 use crate::copies::logs::{self, Site};
 use crate::copies::{Listing, SetAside};
 use crate::findings::Findings;
 use crate::host::{Answer, Host};
 use crate::system::Context;
-use crate::words::causes::common::Common;
 
 /// Reads them once the servers and the note of the last forced quorum are read.
 pub async fn read<D: Send + Sync>(hosts: &[Host<'_>], servers: &mut [RaftServer<D>], context: &Context) {

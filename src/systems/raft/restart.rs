@@ -5,10 +5,10 @@ use serde::Serialize;
 use super::{Product, RaftServer, compare, those};
 use crate::cause::Cause;
 use crate::findings::Findings;
+use crate::raft::refusals::{CannotRoll, NeverRolls, WouldNotStart};
 use crate::refusal::{ListedReason, Refusals};
 use crate::system::Context;
 use crate::trouble::VAGUE;
-use crate::words::refusals::raft::{CannotRoll, NeverRolls, WouldNotStart};
 use refloat_quorum::{Advice, HostSet, Kind, Role, Serves, State};
 
 /// The age below which a server without an answer may still be starting.

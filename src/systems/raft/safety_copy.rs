@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use super::{Product, RaftServer};
 use crate::host::{Answer, Host, NoAnswer, Printed, Script};
+use crate::raft::refusals::NoRoom;
 use crate::refusal::Refusals;
-use crate::words::refusals::raft::NoRoom;
 
 const SIZES: Script = Script { name: "du -sk", text: include_str!("sizes.sh") };
 /// The room for peers.json and the first new entries.

@@ -11,10 +11,10 @@ use super::read;
 use crate::address::{ip, place, split_place};
 use crate::host::Host;
 use crate::members::bare;
+use crate::raft::questions;
+use crate::raft::refusals::Stranger;
 use crate::refusal::Refusals;
 use crate::system::Context;
-use crate::words::questions;
-use crate::words::refusals::raft::Stranger;
 use refloat_quorum::HostSet;
 
 /// The hosts of a restore. It either goes through a leader, or stops and empties the servers.

@@ -2,7 +2,7 @@
 
 use super::compare::Profile;
 use crate::findings::Findings;
-use crate::words::causes::raft::Unstable;
+use crate::raft::evidence::Unstable;
 use refloat_quorum::HostSet;
 
 /// The elections within two minutes that make a cluster unstable. A restart of each of three servers has fewer.

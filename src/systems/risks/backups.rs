@@ -8,9 +8,9 @@ use jiff::Timestamp;
 use super::server::SECONDS;
 use super::{Code, Risks};
 use crate::host::{Answer, Host, NoAnswer, Printed, Script};
+use crate::risks::words::{Found, Unchecked};
 use crate::system::{Request, System};
 use crate::text::distinct;
-use crate::words::risks::{Found, Unchecked};
 use refloat_inspect::backups::{Backups, Mistake};
 use refloat_quorum::HostSet;
 

@@ -5,8 +5,8 @@ use std::cmp::Reverse;
 use jiff::Timestamp;
 
 use super::{Code, Risks, Server};
+use crate::risks::words::{Ending, Found, Unchecked};
 use crate::tls;
-use crate::words::risks::{Ending, Found, Unchecked};
 use refloat_facts::certificate::{Certificate, Link};
 
 /// Most programs that renew a certificate of 90 days do so 30 days before its end.

@@ -3,7 +3,7 @@
 use indexmap::{IndexMap, IndexSet};
 
 use super::{Code, Risks, Server};
-use crate::words::risks::{Found, Unchecked};
+use crate::risks::words::{Found, Unchecked};
 use refloat_quorum::{HostSet, Reading};
 
 /// The name under which versions are compared.

@@ -1,7 +1,7 @@
 //! The copies that runs have kept. Old ones take room, and have the secrets of their day.
 
 use super::{Code, Risks, Server};
-use crate::words::risks::{Found, Unchecked};
+use crate::risks::words::{Found, Unchecked};
 
 const OLD_DAYS: u64 = 30;
 

@@ -8,13 +8,15 @@ pub mod certificates;
 pub mod cluster;
 mod copies;
 pub mod next_start;
+pub mod outputs;
 pub mod server;
+pub mod words;
 
 use futures_util::future::join_all;
 use serde::Serialize;
 
 use crate::copies::Listing;
-use crate::words::risks::{Found, Unchecked};
+use crate::risks::words::{Found, Unchecked};
 use refloat_quorum::HostSet;
 pub use server::Server;
 

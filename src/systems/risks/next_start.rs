@@ -4,10 +4,10 @@ use futures_util::future::{OptionFuture, join_all};
 
 use super::Server;
 use crate::host::{Answer, Host, NoAnswer, Printed, Script, ask_if};
+use crate::raft::refusals::WouldNotStart;
 use crate::refusal::Refusals;
+use crate::risks::words::Found;
 use crate::text::distinct;
-use crate::words::refusals::raft::WouldNotStart;
-use crate::words::risks::Found;
 
 const ABSENT: Script = Script { name: "absent.sh", text: include_str!("absent.sh") };
 /// The time limit of a guard's questions.

@@ -6,11 +6,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use refloat_quorum::Health;
-use refloat_systems::outputs::postgres::Cluster;
 use refloat_systems::postgres::advice::advise;
 use refloat_systems::postgres::advice::set::Set;
 use refloat_systems::postgres::advice::view::{View, sample};
 use refloat_systems::postgres::model::{Fork, Params, Role, Server, Targets};
+use refloat_systems::postgres::outputs::Cluster;
 use refloat_systems::postgres::ways;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -2,9 +2,9 @@
 
 use refloat_quorum::{Health, HostSet};
 use refloat_systems::findings::Findings;
+use refloat_systems::nomad::refusals::{NoLogin, Partition, Unsupported};
 use refloat_systems::proposal::{Proposal, judge};
 use refloat_systems::refusal::{Refusals, Verdict};
-use refloat_systems::words::refusals::nomad::{NoLogin, Partition, Unsupported};
 use serde_json::{Value as Json, json};
 
 use super::recording::Recording;

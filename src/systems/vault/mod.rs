@@ -1,10 +1,13 @@
 //! Vault. `settings` reads how each server is set up, and `state` how it is doing. `survey` and `ways` say
 //! what the advice means for its runbooks.
 
+pub mod causes;
 mod config;
 mod members;
 mod model;
+pub mod outputs;
 mod plan;
+pub mod refusals;
 mod risks;
 mod seal;
 pub mod server;
@@ -12,17 +15,18 @@ mod settings;
 mod state;
 mod survey;
 mod ways;
+pub mod words;
 
 pub use state::ending;
 
 use super::cause::Cause;
 use super::host::{Host, Script};
-use super::outputs::vault::{self as outputs, Cluster, Each};
 use super::raft::earlier::Earlier;
 use super::raft::{fence, force, given_up, kept, safety_copy, sequence};
 use super::system::{Picture, Request, System};
 use crate::refusal::ListedReason;
 use model::{Params, Targets, Way};
+use outputs::{Cluster, Each};
 use server::Servers;
 
 /// A snapshot is an archive that begins with meta.json.
@@ -106,7 +110,7 @@ impl System for Vault {
     }
 
     async fn risks(request: &Request<'_, Self>, (servers, _): &Self::Read) -> super::system::Outlook {
-        super::outputs::risks::output(&risks::read(request, servers).await)
+        crate::risks::outputs::output(&risks::read(request, servers).await)
     }
 
     fn reasons(way: Way) -> Vec<&'static [ListedReason]> {

@@ -3,18 +3,17 @@
 use super::model::{PRODUCT, Params, Targets, Way};
 use super::server::{Servers, cluster};
 use super::{Vault, ways};
-use crate::outputs::vault::Cluster;
 use crate::proposal;
 use crate::raft::earlier::Earlier;
+use crate::raft::refusals::{CannotEnter, CannotFence, NeedsItsVote, NoRoom, NotGivenUp, WouldNotStart};
 use crate::raft::{fence, force, given_up, restart, safety_copy};
 use crate::refusal::{ListedReason, Refusals};
 use crate::system::{Context, Picture};
-use crate::words::refusals::raft::{CannotEnter, CannotFence, NeedsItsVote, NoRoom, NotGivenUp, WouldNotStart};
-use crate::words::refusals::vault::{
+use crate::vault::outputs::Cluster;
+use crate::vault::refusals::{
     CannotGiveUp, CannotRejoin, CannotRemove, CannotRestart, CannotRestore, CannotStart, Migrating, NeedsNoJoin,
     NeedsNoMove, NoCopy, OutOfReach, Unsupported, WouldLead,
 };
-use crate::words::tables;
 use refloat_quorum::{self as quorum, Advice};
 
 /// The answers that only the run of a way asks for.
@@ -71,7 +70,12 @@ pub(super) fn plan(
 ) -> Picture<Vault> {
     let advice = if way == Some(Way::Settings) { Advice::default() } else { advise(servers, way, params) };
     let threshold = servers.iter().find_map(|it| it.own.seal_status.t.filter(|keys| *keys > 0));
-    let found = Cluster { advice: advice.clone(), overview: tables::vault(servers), threshold, ..Cluster::default() };
+    let found = Cluster {
+        advice: advice.clone(),
+        overview: crate::vault::words::overview(servers),
+        threshold,
+        ..Cluster::default()
+    };
     let targets = Targets { up: servers.reachable(), ..Targets::default() };
     let mut plan = ways::Plan { servers, params, advice: &advice, found, targets, refusals: Refusals::default() };
     match way {

@@ -6,19 +6,20 @@ use super::server::{Details, Server, Servers, cluster};
 use super::state::{blocked_api, is_alive};
 use crate::cause::Cause;
 use crate::findings::Findings;
-use crate::outputs::vault::{self as outputs, Cluster, Survey};
 use crate::proposal;
 use crate::proposal::Proposal;
 use crate::raft::causes::Causes;
 use crate::raft::earlier::Earlier;
+use crate::raft::evidence::WayOn;
 use crate::raft::force::is_outsider;
 use crate::raft::given_up::{self, Fences};
+use crate::raft::summaries;
 use crate::raft::{causes, force, kept, restart, those};
 use crate::system::{Context, Picture};
 use crate::text::distinct;
-use crate::words::causes::raft::WayOn;
-use crate::words::causes::vault::Found;
-use crate::words::summaries::{self, Checked};
+use crate::vault::causes::Found;
+use crate::vault::outputs::{self, Cluster, Survey};
+use crate::words::Checked;
 use refloat_quorum::{self as quorum, Advice, Health, Serves};
 
 fn each(servers: &[Server], of: impl Fn(&Server) -> Option<String>) -> Vec<String> {
@@ -167,7 +168,7 @@ pub fn judge(servers: &Servers, context: &Context, cluster: &mut Cluster) -> Fin
     let advice @ Advice { are, start, join, replace, .. } = &cluster.advice;
     let voting = advice.survivors.union(&advice.lost);
     let survey = Survey {
-        summary: summaries::vault(servers, advice),
+        summary: super::words::summary(servers, advice),
         hosts: servers.iter().zip(&advice.table).map(|(it, row)| outputs::row(it, row)).collect(),
         waits_for: servers.iter().any(|it| it.own.waits).then_some("consul/survey").into_iter().collect(),
         leads: advice.leads && may_act,

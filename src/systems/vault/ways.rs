@@ -5,13 +5,13 @@ use super::server::{Server, Servers, cluster};
 use super::state::{is_alive, is_open};
 use crate::address::{place, split_place};
 use crate::cause::Cause;
-use crate::outputs::vault::Cluster;
 use crate::raft::earlier::Earlier;
 use crate::raft::force::LastEntry;
 use crate::raft::{compare, fence, force, restart, seed, those};
 use crate::refusal::{Reason, Refusals};
 use crate::system::Context;
-use crate::words::refusals::vault::{
+use crate::vault::outputs::Cluster;
+use crate::vault::refusals::{
     CannotGiveUp, CannotRejoin, CannotRemove, CannotRestart, CannotRestore, CannotStart, Migrating, NeedsNoJoin,
     NeedsNoMove, NoCopy, OutOfReach, Unsupported, WouldLead,
 };

@@ -6,7 +6,7 @@ use super::roll;
 use super::set::Set;
 use crate::postgres::model::Role::{Absent, Blank, Damaged, Fenced, Primary, Standby, Unknown};
 use crate::postgres::model::{Failure, Fork, Hint, Server, Source};
-use crate::words::refusals::postgres::CannotLead;
+use crate::postgres::refusals::CannotLead;
 
 /// The first fork of a server that the other lacks.
 fn own_fork(it: &Server, other: &Server) -> Option<Fork> {

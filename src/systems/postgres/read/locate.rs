@@ -9,9 +9,9 @@ use crate::address::{place, split_place};
 use crate::fact::LastExitOf;
 use crate::host::{Host, Http, ask_if};
 use crate::postgres::model::{Hint, Manager, Patroni, Server, Source};
+use crate::postgres::words::sentences;
 use crate::settings::Sources;
 use crate::text::mentions;
-use crate::words::postgres::sentences;
 use refloat_facts::settings::Settings;
 
 crate::settings! {

@@ -5,9 +5,9 @@ use jiff::Timestamp;
 use serde::Serialize;
 use serde_json::json;
 
+use crate::risks::words::{Found, percent};
 use crate::risks::{Code, Risks};
 use crate::system::Outlook;
-use crate::words::risks::{Found, percent};
 use refloat_quorum::HostSet;
 
 #[derive(Default, Serialize)]
@@ -75,6 +75,6 @@ pub fn output(risks: &Risks) -> Outlook {
     };
     let unread = risks.unchecked.iter().filter(|it| it.0 == Code::CopiesOld);
     let unread: Vec<_> = unread.map(|(_, hosts, why)| format!("{hosts}: {why}")).collect();
-    let copies = super::copies::output(&risks.copies, &unread);
+    let copies = crate::copies::outputs::output(&risks.copies, &unread);
     Outlook { risks: json!(IndexMap::from(Code::ALL.map(of))), copies }
 }

@@ -2,9 +2,9 @@
 
 use crate::host::NoAnswer;
 use crate::raft::Product;
+use crate::raft::questions::FENCE;
 use crate::raft::safety_copy::Lack;
-use crate::words::questions::FENCE;
-use crate::words::risks::Found;
+use crate::risks::words::Found;
 use refloat_quorum::HostSet;
 
 reasons! {

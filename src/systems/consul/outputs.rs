@@ -3,17 +3,16 @@
 use serde::{Serialize, Serializer};
 use serde_json::json;
 
-use super::{Commands, Messages, merged};
 use crate::cause::Cause;
 use crate::consul::model::{Holds, Params, Server};
 use crate::findings::Findings;
+use crate::outputs::{Commands, Messages, merged};
 use crate::proposal::Ways;
 use crate::raft::broken::Repair;
 use crate::raft::safety_copy::SafetyCopies;
 use crate::raft::seed::Seed;
 use crate::raft::{fence, force};
 use crate::refusal::Refusals;
-use crate::words::tables;
 use refloat_quorum::{Advice, HostSet, Reading};
 
 /// The causes beside those of Raft, in the order in which they are shown.
@@ -21,7 +20,7 @@ const CAUSES: &[Cause] =
     &[Cause::NoForwarding, Cause::LogStore, Cause::OtherCluster, Cause::Clients, Cause::Dns, Cause::Catalog];
 
 pub fn messages(found: &Findings) -> Messages {
-    Messages::of(found, &[super::RAFT_CAUSES, CAUSES])
+    Messages::of(found, &[crate::outputs::RAFT_CAUSES, CAUSES])
 }
 
 /// The outputs of a server.
@@ -71,7 +70,7 @@ impl Cluster {
             datacenter: servers.iter().filter(|it| it.own.outsider.is_none()).find_map(|it| it.own.datacenter.clone()),
             has_canary: servers.iter().any(|it| !it.is_in(&params.force.lost) && it.own.canary == Some(Holds::Yes)),
             expected_voters: servers.iter().filter(|it| !it.own.observer && !it.own.shares_zone).count(),
-            overview: tables::consul(servers),
+            overview: crate::consul::words::overview(servers),
             ..Self::default()
         }
     }
@@ -124,7 +123,7 @@ pub fn commands(survivor: &Server, late: &fence::Late) -> Commands {
 
 pub fn examples() -> (Vec<Each>, Vec<Cluster>) {
     (
-        vec![Each(super::full_server())],
-        vec![Cluster { advice: super::full_advice(), survey: Some(Survey::default()), ..Cluster::default() }],
+        vec![Each(crate::outputs::full_server())],
+        vec![Cluster { advice: crate::outputs::full_advice(), survey: Some(Survey::default()), ..Cluster::default() }],
     )
 }

@@ -6,8 +6,8 @@ use crate::cause::Cause;
 use crate::examine::Loading;
 use crate::raft::census::Shortfall;
 use crate::raft::entries::Difference;
+use crate::raft::refusals::Incomplete;
 use crate::raft::{Product, hints};
-use crate::words::refusals::raft::Incomplete;
 use refloat_base::words::bytes;
 use refloat_quorum::HostSet;
 

@@ -2,14 +2,14 @@
 
 use std::fmt;
 
-use crate::outputs::postgres::Rejoin;
 use crate::postgres::advice::set::Set;
 use crate::postgres::advice::view::{View, apart, lacks, mark_error};
 use crate::postgres::advice::{Advice, roll};
 use crate::postgres::model::{Blocker, Hint, Manager, Params, Role, Server, Source, WayBack};
+use crate::postgres::outputs::Rejoin;
 use crate::postgres::survey::connected;
 use crate::system::Context;
-use crate::words::summaries::Checked;
+use crate::words::Checked;
 use refloat_quorum::Health;
 
 /// Lists the sentences whose conditions hold.

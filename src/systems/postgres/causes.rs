@@ -5,8 +5,8 @@ use std::fmt;
 use crate::cause::Cause;
 use crate::postgres::model::{Hint, LockQueue, Server};
 use crate::postgres::pause::Resume;
-use crate::words::postgres as words;
-use crate::words::refusals::postgres::CannotLead;
+use crate::postgres::refusals::CannotLead;
+use crate::postgres::words;
 use refloat_quorum::HostSet;
 
 evidence! {

@@ -1,8 +1,8 @@
 //! The reasons against PostgreSQL's ways.
 
 use crate::postgres::model::Hint;
+use crate::postgres::words;
 use crate::refusal::Refusals;
-use crate::words::postgres as words;
 use refloat_quorum::HostSet;
 
 reasons! {

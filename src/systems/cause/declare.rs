@@ -1,4 +1,4 @@
-//! The evidence for each cause, and its sentence.
+//! Declares causes, with their evidence and sentences.
 
 /// Declares an enum of evidence. Each variant has its cause and its sentence, which can name the hosts of the finding.
 macro_rules! evidence {
@@ -36,11 +36,3 @@ macro_rules! evidence {
         }
     };
 }
-
-pub mod common;
-pub mod consul;
-pub mod etcd;
-pub mod nomad;
-pub mod postgres;
-pub mod raft;
-pub mod vault;

@@ -3,9 +3,9 @@
 use serde::{Serialize, Serializer};
 use serde_json::{Value as Json, json};
 
-use super::{Messages, merged};
 use crate::cause::Cause;
 use crate::findings::Findings;
+use crate::outputs::{Messages, merged};
 use crate::proposal::Ways;
 use crate::raft::safety_copy::SafetyCopies;
 use crate::raft::{fence, force};
@@ -18,7 +18,7 @@ const CAUSES: &[Cause] =
     &[Cause::Unsupported, Cause::WaitsFor, Cause::Stale, Cause::Seal, Cause::ApiRefuses, Cause::Moved];
 
 pub fn messages(found: &Findings) -> Messages {
-    Messages::of(found, &[super::RAFT_CAUSES, CAUSES])
+    Messages::of(found, &[crate::outputs::RAFT_CAUSES, CAUSES])
 }
 
 /// The outputs of a server.
@@ -124,10 +124,10 @@ pub fn row(it: &Server, row: &quorum::Row) -> Json {
 }
 
 pub fn examples() -> (Vec<Each>, Vec<Cluster>) {
-    let mut server: Server = super::full_server();
+    let mut server: Server = crate::outputs::full_server();
     server.own.copy = server.log.clone();
     (
         vec![Each(server)],
-        vec![Cluster { advice: super::full_advice(), survey: Some(Survey::default()), ..Cluster::default() }],
+        vec![Cluster { advice: crate::outputs::full_advice(), survey: Some(Survey::default()), ..Cluster::default() }],
     )
 }

@@ -1,4 +1,4 @@
-//! The reasons for which ways are refused. `refloat show` lists their doc comments.
+//! Declares the reasons for which recoveries are refused. `refloat show` lists their doc comments.
 
 macro_rules! listed {
     ($hazard:ident, $summary:literal) => {
@@ -46,10 +46,3 @@ macro_rules! reasons {
         }
     };
 }
-
-pub mod consul;
-pub mod etcd;
-pub mod nomad;
-pub mod postgres;
-pub mod raft;
-pub mod vault;

@@ -2,8 +2,8 @@
 
 use serde_json::{Value as Json, json};
 
+use crate::copies::words;
 use crate::copies::{Copy, End, Listing, Standing};
-use crate::words::copies as words;
 
 fn index(end: Option<&End>) -> Option<u64> {
     if let Some(End::Index(index)) = end { Some(*index) } else { None }
@@ -30,7 +30,7 @@ fn entry(it: &Copy) -> Json {
 }
 
 /// `unread` has the reasons why there may be more.
-pub(super) fn output(all: &[(String, Listing)], unread: &[String]) -> Json {
+pub fn output(all: &[(String, Listing)], unread: &[String]) -> Json {
     let kept: Vec<Json> = all.iter().flat_map(|(_, it)| &it.copies).map(entry).collect();
     let live = all.iter().find(|(_, it)| it.end.is_some()).map(|(host, it)| {
         json!({

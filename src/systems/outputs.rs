@@ -1,12 +1,4 @@
-//! Maps findings and plans to the outputs of the step `inspect`. Their names and types are promised.
-
-pub mod consul;
-mod copies;
-pub mod etcd;
-pub mod nomad;
-pub mod postgres;
-pub mod risks;
-pub mod vault;
+//! The outputs of the step `inspect` that products share. Their names and types are promised.
 
 use indexmap::IndexMap;
 use serde::Serialize;
@@ -19,7 +11,7 @@ use super::text::distinct;
 use refloat_quorum::{self as quorum, Advice, FromSnapshot};
 
 /// The causes of every product with Raft, in the order in which they are shown.
-const RAFT_CAUSES: &[Cause] = &[
+pub(crate) const RAFT_CAUSES: &[Cause] = &[
     Cause::TwoLeaders,
     Cause::Silent,
     Cause::PodStopped,
@@ -62,11 +54,11 @@ const RAFT_CAUSES: &[Cause] = &[
 
 /// The sentences of each cause, by its code. They are empty if the cause is absent.
 #[derive(Clone, Debug, Default, Serialize)]
-pub struct Messages(IndexMap<Cause, String>);
+pub struct Messages(pub(crate) IndexMap<Cause, String>);
 
 impl Messages {
     /// A cause that `promised` lacks comes last, and only if it is found.
-    fn of(found: &Findings, promised: &[&[Cause]]) -> Self {
+    pub(crate) fn of(found: &Findings, promised: &[&[Cause]]) -> Self {
         let all = promised
             .concat()
             .into_iter()
@@ -85,15 +77,15 @@ impl Messages {
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct Commands {
     /// The product's client on the newest survivor, as `env` takes it.
-    client: Vec<String>,
+    pub client: Vec<String>,
     /// Its arguments to take the server out of gossip.
-    forget: Vec<String>,
+    pub forget: Vec<String>,
     /// Its arguments to take the server out of Raft.
-    remove: Vec<String>,
+    pub remove: Vec<String>,
 }
 
 /// The keys of two maps. Those of the second count more.
-fn merged(base: impl Serialize, more: Json) -> Json {
+pub(crate) fn merged(base: impl Serialize, more: Json) -> Json {
     let mut all = json!(base);
     if let (Json::Object(all), Json::Object(more)) = (&mut all, more) {
         all.extend(more);
@@ -102,14 +94,14 @@ fn merged(base: impl Serialize, more: Json) -> Json {
 }
 
 /// An advice with the keys that only some have.
-fn full_advice() -> Advice {
+pub(crate) fn full_advice() -> Advice {
     let mut advice = Advice::default();
     advice.force.from_snapshot = Some(FromSnapshot { server: String::new(), index: 0, term: 0 });
     advice
 }
 
 /// A server with the keys that only some have.
-fn full_server<D: Default>() -> RaftServer<D> {
+pub(crate) fn full_server<D: Default>() -> RaftServer<D> {
     let mut it = RaftServer { is_up: true, ..RaftServer::default() };
     it.reading.log.floor = Some(quorum::Floor::default());
     it.reading.ports.untried.push(String::new());

@@ -1,7 +1,7 @@
 //! The evidence that only etcd has.
 
 use crate::cause::Cause;
-use crate::words::refusals::etcd::{Problem, RENEW};
+use crate::etcd::refusals::{Problem, RENEW};
 
 evidence! {
     /// A finding or a remark.

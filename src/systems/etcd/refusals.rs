@@ -1,7 +1,7 @@
 //! The reasons against etcd's ways.
 
-use super::raft::NoRoom;
 use crate::host::NoAnswer;
+use crate::raft::refusals::NoRoom;
 use crate::raft::safety_copy::Lack;
 use refloat_quorum::HostSet;
 

@@ -3,20 +3,20 @@
 use serde::{Deserialize, Serialize, Serializer};
 use serde_json::{Value as Json, json};
 
-use super::Messages;
 use crate::cause::Cause;
 use crate::etcd::model::Server;
+use crate::etcd::refusals::Problem;
 use crate::findings::Findings;
+use crate::outputs::Messages;
 use crate::proposal::Ways;
 use crate::refusal::Refusals;
-use crate::words::refusals::etcd::Problem;
 use refloat_quorum::{self as quorum, Advice, HostSet};
 
 /// The causes beside those of Raft, in the order in which they are shown.
 const CAUSES: &[Cause] = &[Cause::NotManaged, Cause::Login, Cause::Corrupt];
 
 pub fn messages(found: &Findings) -> Messages {
-    Messages::of(found, &[super::RAFT_CAUSES, CAUSES])
+    Messages::of(found, &[crate::outputs::RAFT_CAUSES, CAUSES])
 }
 
 #[derive(Default, Serialize)]
@@ -133,5 +133,5 @@ pub fn examples() -> Vec<Cluster> {
         Plan::NewCluster(Box::default()),
         Plan::Fence { due: false },
     ];
-    all.map(|plan| Cluster { advice: super::full_advice(), plan: Some(plan), ..Cluster::default() }).into()
+    all.map(|plan| Cluster { advice: crate::outputs::full_advice(), plan: Some(plan), ..Cluster::default() }).into()
 }

@@ -3,17 +3,17 @@
 use serde::{Serialize, Serializer};
 use serde_json::{Value as Json, json};
 
-use super::Messages;
 use crate::cause::Cause;
 use crate::findings::Findings;
+use crate::outputs::Messages;
 use crate::postgres::advice::Advice;
 use crate::postgres::advice::view::View;
 use crate::postgres::model::{Blocker, Server, WayBack};
 use crate::postgres::survey;
+use crate::postgres::words;
 use crate::proposal::Ways;
 use crate::raft::given_up::Fences;
 use crate::refusal::Refusals;
-use crate::words::postgres as words;
 use refloat_quorum::{Health, HostSet};
 
 /// The causes in the order in which they are shown.

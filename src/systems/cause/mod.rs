@@ -1,5 +1,9 @@
 //! The causes that a survey can find. Their codes are promised, and `docs/causes.md` explains each.
 
+#[macro_use]
+mod declare;
+pub mod common;
+
 use serde::{Deserialize, Serialize};
 
 use refloat_quorum::CauseCode;

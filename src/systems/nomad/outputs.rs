@@ -3,10 +3,10 @@
 use serde::{Serialize, Serializer};
 use serde_json::json;
 
-use super::{Commands, Messages, merged};
 use crate::cause::Cause;
 use crate::findings::Findings;
 use crate::nomad::model::{Details, Server};
+use crate::outputs::{Commands, Messages, merged};
 use crate::proposal::Ways;
 use crate::raft::broken::Repair;
 use crate::raft::safety_copy::SafetyCopies;
@@ -26,7 +26,7 @@ const CAUSES: &[Cause] = &[
 ];
 
 pub fn messages(found: &Findings) -> Messages {
-    Messages::of(found, &[super::RAFT_CAUSES, CAUSES])
+    Messages::of(found, &[crate::outputs::RAFT_CAUSES, CAUSES])
 }
 
 /// The outputs of a server.
@@ -153,7 +153,8 @@ pub fn examples() -> (Vec<Each>, Vec<Cluster>) {
         More::Restore(Restore::default()),
     ];
     (
-        vec![Each(super::full_server())],
-        all.map(|more| Cluster { advice: super::full_advice(), more: Some(more), ..Cluster::default() }).into(),
+        vec![Each(crate::outputs::full_server())],
+        all.map(|more| Cluster { advice: crate::outputs::full_advice(), more: Some(more), ..Cluster::default() })
+            .into(),
     )
 }

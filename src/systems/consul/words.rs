@@ -1,0 +1,45 @@
+//! The tables and summaries of Consul.
+
+use super::model::{Server, Store};
+use crate::words::{or, some_of, table};
+
+/// The settings of the servers, as a table.
+pub fn overview(servers: &[Server]) -> String {
+    let files = servers.iter().map(|it @ Server { own, .. }| {
+        let store = match own.store {
+            Some(Store::Bolt) => "raft.db",
+            Some(Store::Wal) => "raft/wal",
+            None => "none",
+        };
+        [
+            it.name.clone(),
+            or(own.version.as_ref(), "?"),
+            or(own.datacenter.as_ref(), "?"),
+            it.user.clone(),
+            it.data_dir.clone(),
+            store.to_owned(),
+            or(it.service_log.as_ref(), ""),
+            or(own.log_level.as_ref(), "info"),
+        ]
+    });
+    let ports = servers.iter().map(|it @ Server { own, .. }| {
+        let acls = if own.acls == Some(true) { "on" } else { "off" };
+        let leaves = if own.stop_leaves { "yes" } else { "no" };
+        [&it.name, &own.http_addr, acls, &it.rpc_address, &own.serf_address, &it.service, leaves].map(str::to_owned)
+    });
+    let mut parts = vec![
+        table(["server", "Consul", "datacenter", "runs as", "data", "Raft log", "its log", "level"], files),
+        table(["server", "API", "ACLs", "server RPC", "gossip", "service", "a stop is a leave"], ports),
+    ];
+    for it in servers {
+        parts.extend(
+            it.settings_error.iter().map(|why| format!("Not all settings of {} could be read: {why}", it.name)),
+        );
+    }
+    parts.join("\n")
+}
+
+/// The work of a Consul agent with these services.
+pub fn services(names: &[String]) -> Option<String> {
+    (!names.is_empty()).then(|| format!("the health checks of {}, so that clients no longer find them", some_of(names)))
+}

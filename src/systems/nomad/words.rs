@@ -1,0 +1,57 @@
+//! The tables, summaries and questions of Nomad.
+
+use super::model::Server;
+use crate::text::distinct;
+use crate::words::{or, some_of, table};
+use refloat_base::words::count;
+
+pub const NOMAD_RUNS_NOTHING: &str = "Nomad has a leader, but no client takes work, so its jobs do not run.";
+
+/// The settings of the servers, as a table.
+pub fn overview(servers: &[Server]) -> String {
+    let rows = servers.iter().filter(|it| it.own.is_server).map(|it| {
+        let api = or(it.own.env["NOMAD_ADDR"].as_ref(), "");
+        [&it.name, &it.service, &it.user, &it.rpc_address, &api, &it.data_dir].map(Clone::clone)
+    });
+    let unread = servers.iter().filter_map(|it| {
+        Some(format!("The settings of {} cannot all be read: {}. ", it.name, it.settings_error.as_ref()?))
+    });
+    table(["server", "service", "user", "Raft", "API", "data"], rows) + &unread.collect::<String>()
+}
+
+/// The work of a Nomad client with these jobs, if they are known.
+pub fn allocations(jobs: Option<&[String]>) -> String {
+    let end = "which Nomad then counts as lost and places anew, while their tasks may run on";
+    match jobs {
+        Some([]) => "a client that runs no allocation".to_owned(),
+        Some(jobs) => {
+            format!("a client with {} of {}, {end}", count(jobs.len(), "allocation"), some_of(&distinct(jobs)))
+        }
+        None => format!("a client with its allocations, {end}"),
+    }
+}
+
+/// A warning before a restore of Nomad.
+pub enum NomadRestore<'a> {
+    HasData(&'a str),
+    HasCopy(&'a str, &'a str),
+    NewCluster,
+    NoKeys,
+    WrappedKeys(&'a [String]),
+}
+
+impl NomadRestore<'_> {
+    pub fn line(&self) -> String {
+        match self {
+            Self::HasData(name) => format!("{name} has data that may be newer. It is moved aside."),
+            Self::HasCopy(name, file) => format!("{name} has {file} from an earlier recovery, which may be newer."),
+            Self::NewCluster => "Nomad has a leader now, of another cluster than the snapshot's.".into(),
+            Self::NoKeys => {
+                "The root keys are gone: no old variable can be read, and workloads need new identities.".into()
+            }
+            Self::WrappedKeys(by) => {
+                format!("Its root keys need {}, with the `keyring` block of that time.", by.join(", "))
+            }
+        }
+    }
+}

@@ -1,0 +1,40 @@
+//! The words on the state of a cluster with Raft, and on what its recoveries lose.
+
+use crate::cause::Cause;
+use crate::findings::Findings;
+use crate::raft::Product;
+use crate::text::distinct;
+use crate::words::Checked;
+use refloat_quorum::{self as quorum, Advice, HostSet};
+
+/// Completes the summary of a survey.
+pub fn conclude(product: &Product, advice: &mut Advice, found: &Findings, checked: &Checked) {
+    let starting = found.hosts(Cause::Starting);
+    if !starting.is_empty() && !advice.leads {
+        advice.summary = format!("{product} is starting on {starting}, and has no leader yet.");
+    }
+    checked.qualify(advice.state, &mut advice.summary);
+}
+
+pub fn writes_of(hosts: &HostSet) -> String {
+    format!("writes that only {hosts} may have")
+}
+
+/// The loss of a start that first asks these copies.
+pub fn loss_after_asking(asked: &HostSet) -> String {
+    format!("{}, if the copies disagree; the run asks you first", writes_of(asked))
+}
+
+/// The loss of a way, with those of its backups that no log shows to be older.
+pub fn loss_with_doubts(way: &quorum::Way, doubted: &HostSet) -> String {
+    match way.backup.intersection(doubted) {
+        more if more.is_empty() => way.warning.clone(),
+        more if way.loses.is_empty() => format!("{}, if the disks of the others went back in time", writes_of(&more)),
+        more => writes_of(&way.loses.union(&more)),
+    }
+}
+
+/// The losses of several ways.
+pub fn losses(ways: &[&quorum::Way]) -> String {
+    distinct(ways.iter().map(|way| &way.warning).filter(|it| !it.is_empty())).join(", and ")
+}

@@ -1,0 +1,36 @@
+//! The tables and summaries of Vault.
+
+use super::server::{Server, Servers};
+use crate::trouble::Reply;
+use crate::words::{or, table};
+use refloat_quorum::{Advice, Health, State};
+
+/// The settings of the servers, as a table.
+pub fn overview(servers: &[Server]) -> String {
+    let rows = servers.iter().map(|it| {
+        let [version, id] = [&it.own.seal_status.version, &it.node_id].map(|it| or(it.as_ref(), "?"));
+        [&it.name, &version, &it.own.seal, &it.service, &it.data_dir, &it.own.http_addr, &it.rpc_address, &id]
+            .map(String::clone)
+    });
+    let unread = servers.iter().filter_map(|it| Some(format!("{} not read: {}\n", it.name, it.own.unread.as_ref()?)));
+    table(["server", "Vault", "seal", "service", "data", "API", "Raft", "node ID"], rows) + &unread.collect::<String>()
+}
+
+pub fn summary(servers: &Servers, advice: &Advice) -> String {
+    match advice.state {
+        Health::Outage if servers.iter().any(|it| it.own.waits) => "Vault waits for Consul.".to_owned(),
+        Health::Outage if servers.iter().any(Server::lacks_token) => "Consul refuses Vault's token.".to_owned(),
+        Health::Outage if advice.leader.is_none() && servers.iter().any(Server::wants_lock) => {
+            "Vault waits for its lock in Consul.".to_owned()
+        }
+        Health::Outage
+            if servers.iter().all(|it| it.profile.trouble.reply == Some(Reply::Error) && !it.own.unsealed) =>
+        {
+            "Vault answers with errors on every server.".to_owned()
+        }
+        Health::Outage if servers.iter().all(|it| it.state == State::Stopped) => {
+            "Vault is sealed or stopped on every server.".to_owned()
+        }
+        _ => advice.summary.clone(),
+    }
+}

@@ -1,0 +1,46 @@
+//! The pieces of sentences and tables that all products use. Words are made last, and nothing reads them back.
+
+use refloat_base::words::shorten;
+use refloat_quorum::Health;
+
+/// The parts of a service, each with whether a survey has checked it.
+pub struct Checked(Vec<(&'static str, bool)>);
+
+impl Checked {
+    pub fn of(parts: impl Into<Vec<(&'static str, bool)>>) -> Self {
+        Self(parts.into())
+    }
+
+    /// Adds to the summary of a healthy system what it does not cover.
+    pub fn qualify(&self, state: Health, summary: &mut String) {
+        let open: Vec<&str> = self.0.iter().filter(|(_, is_checked)| !is_checked).map(|(name, _)| *name).collect();
+        if state == Health::Healthy && !open.is_empty() {
+            summary.extend([" Not checked: ", &open.join(", "), "."]);
+        }
+    }
+}
+
+/// Says that a part of a server was not compared, with the first line of the reason.
+pub fn uncompared(part: &str, why: impl std::fmt::Display) -> String {
+    format!("{part} not compared: {}", shorten(why.to_string().lines().next().unwrap_or_default(), 120))
+}
+
+/// Lists the first few names, and counts the others.
+pub fn some_of(names: &[String]) -> String {
+    match names.split_at_checked(5) {
+        Some((first, rest @ [_, ..])) => format!("{} and {} more", first.join(", "), rest.len()),
+        _ => names.join(", "),
+    }
+}
+
+/// Lines with columns that are as wide as their widest cell.
+pub fn table<const N: usize>(head: [&str; N], rows: impl Iterator<Item = [String; N]>) -> String {
+    let rows: Vec<[String; N]> = std::iter::once(head.map(Into::into)).chain(rows).collect();
+    let width = |n: usize| rows.iter().map(|row| row[n].chars().count()).max().unwrap_or(0);
+    let cells = |row: &[String; N]| (0..N).map(|n| format!("{:1$}", row[n], width(n))).collect::<Vec<_>>().join("  ");
+    rows.iter().map(|row| cells(row).trim_end().to_owned() + "\n").collect()
+}
+
+pub fn or(text: Option<&String>, other: &str) -> String {
+    text.map_or(other, String::as_str).to_owned()
+}
