@@ -274,7 +274,7 @@ pub fn examine(subject: &Subject, signs: &Signs, observed: &Observed) -> Conditi
     let link = volume.broken_link.as_ref().filter(|_| !answers && observed.copy != LogState::Read);
     let hidden = volume.unmounted.as_ref().or(link);
     let causes = [
-        hidden.map(|path| (Cause::NotMounted, format!("{path} is not mounted"))),
+        hidden.map(|path| (Cause::NOT_MOUNTED, format!("{path} is not mounted"))),
         observed.setup.clone(),
         signs
             .denied
@@ -282,19 +282,19 @@ pub fn examine(subject: &Subject, signs: &Signs, observed: &Observed) -> Conditi
             .flatten()
             .flatten()
             .next()
-            .map(|file| (Cause::FileAccess, format!("{user} cannot read {file}"))),
-        (volume.writable == Some(false)).then(|| (Cause::FileAccess, format!("{data_dir} is read-only"))),
-        damage.clone().map(|why| (Cause::Damaged, why)),
-        full.then(|| (Cause::DiskFull, format!("no space is left for {data_dir}"))),
-        observed.expired.clone().map(|why| (Cause::CertificateExpired, why)),
+            .map(|file| (Cause::FILE_ACCESS, format!("{user} cannot read {file}"))),
+        (volume.writable == Some(false)).then(|| (Cause::FILE_ACCESS, format!("{data_dir} is read-only"))),
+        damage.clone().map(|why| (Cause::DAMAGED, why)),
+        full.then(|| (Cause::DISK_FULL, format!("no space is left for {data_dir}"))),
+        observed.expired.clone().map(|why| (Cause::CERTIFICATE_EXPIRED, why)),
         observed
             .interrupted
-            .then(|| (Cause::Interrupted, failure.unwrap_or("raft/peers.json waits to be read").to_owned())),
-        observed.too_old.clone().map(|why| (Cause::TooOld, why)),
-        crash.clone().map(|why| (Cause::Crash, why)),
-        signs.disk_hangs().then(|| (Cause::RequestsHang, "its disk hangs".to_owned())),
+            .then(|| (Cause::INTERRUPTED, failure.unwrap_or("raft/peers.json waits to be read").to_owned())),
+        observed.too_old.clone().map(|why| (Cause::TOO_OLD, why)),
+        crash.clone().map(|why| (Cause::CRASH, why)),
+        signs.disk_hangs().then(|| (Cause::REQUESTS_HANG, "its disk hangs".to_owned())),
         observed.other.clone(),
-        is_missing.then(|| (Cause::NotInstalled, "it is not installed".to_owned())),
+        is_missing.then(|| (Cause::NOT_INSTALLED, "it is not installed".to_owned())),
     ];
     let (cause, why) = causes.into_iter().flatten().next().unzip();
     let state = match signs.api {

@@ -30,6 +30,7 @@ pub mod words;
 
 pub use refloat_inspect::{fact, host, refusal, settings, system};
 
+use cause::Cause;
 use raft::finder::WithMembers;
 use system::AnySystem;
 
@@ -41,4 +42,18 @@ pub fn all() -> &'static [&'static dyn AnySystem] {
         &postgres::Postgres,
         &WithMembers(vault::Vault),
     ]
+}
+
+/// All declared causes.
+pub fn causes() -> impl Iterator<Item = Cause> {
+    let files = [
+        cause::common::DECLARED,
+        raft::evidence::DECLARED,
+        consul::causes::DECLARED,
+        etcd::causes::DECLARED,
+        nomad::causes::DECLARED,
+        postgres::causes::DECLARED,
+        vault::causes::DECLARED,
+    ];
+    files.into_iter().flatten().copied().flatten().copied()
 }

@@ -12,44 +12,44 @@ use refloat_quorum::{self as quorum, Advice, FromSnapshot};
 
 /// The causes of every product with Raft, in the order in which they are shown.
 pub(crate) const RAFT_CAUSES: &[Cause] = &[
-    Cause::TwoLeaders,
-    Cause::Silent,
-    Cause::PodStopped,
-    Cause::ScaledDown,
-    Cause::Partition,
-    Cause::NotMounted,
-    Cause::FileAccess,
-    Cause::DiskFull,
-    Cause::CertificateExpired,
-    Cause::Certificate,
-    Cause::Address,
-    Cause::Settings,
-    Cause::BrokenFile,
-    Cause::Crash,
-    Cause::NotInstalled,
-    Cause::Interrupted,
-    Cause::Starting,
-    Cause::Overloaded,
-    Cause::ErrorReply,
-    Cause::NoAnswer,
-    Cause::SlowDisk,
-    Cause::Flapping,
-    Cause::RequestsHang,
-    Cause::RequestsFail,
-    Cause::NotAsked,
-    Cause::Diverged,
-    Cause::NewerData,
-    Cause::TwoHistories,
-    Cause::Damaged,
-    Cause::RolledBack,
-    Cause::UnreadNote,
-    Cause::Unlisted,
-    Cause::Unasked,
-    Cause::Unread,
-    Cause::NoData,
-    Cause::CatchingUp,
-    Cause::Election,
-    Cause::Missing,
+    Cause::TWO_LEADERS,
+    Cause::SILENT,
+    Cause::POD_STOPPED,
+    Cause::SCALED_DOWN,
+    Cause::PARTITION,
+    Cause::NOT_MOUNTED,
+    Cause::FILE_ACCESS,
+    Cause::DISK_FULL,
+    Cause::CERTIFICATE_EXPIRED,
+    Cause::CERTIFICATE,
+    Cause::ADDRESS,
+    Cause::SETTINGS,
+    Cause::BROKEN_FILE,
+    Cause::CRASH,
+    Cause::NOT_INSTALLED,
+    Cause::INTERRUPTED,
+    Cause::STARTING,
+    Cause::OVERLOADED,
+    Cause::ERROR_REPLY,
+    Cause::NO_ANSWER,
+    Cause::SLOW_DISK,
+    Cause::FLAPPING,
+    Cause::REQUESTS_HANG,
+    Cause::REQUESTS_FAIL,
+    Cause::NOT_ASKED,
+    Cause::DIVERGED,
+    Cause::NEWER_DATA,
+    Cause::TWO_HISTORIES,
+    Cause::DAMAGED,
+    Cause::ROLLED_BACK,
+    Cause::UNREAD_NOTE,
+    Cause::UNLISTED,
+    Cause::UNASKED,
+    Cause::UNREAD,
+    Cause::NO_DATA,
+    Cause::CATCHING_UP,
+    Cause::ELECTION,
+    Cause::MISSING,
 ];
 
 /// The sentences of each cause, by its code. They are empty if the cause is absent.
@@ -57,12 +57,13 @@ pub(crate) const RAFT_CAUSES: &[Cause] = &[
 pub struct Messages(pub(crate) IndexMap<Cause, String>);
 
 impl Messages {
-    /// A cause that `promised` lacks comes last, and only if it is found.
-    pub(crate) fn of(found: &Findings, promised: &[&[Cause]]) -> Self {
-        let all = promised
+    /// The causes come in the order of `shown`, and then the rest of those that the product has `declared`. Any other
+    /// comes last, and only if it is found.
+    pub(crate) fn of(found: &Findings, shown: &[&[Cause]], declared: &[&[Cause]]) -> Self {
+        let all = [shown.concat(), declared.concat()]
             .concat()
             .into_iter()
-            .chain([Cause::NotServing, Cause::Refused])
+            .chain([Cause::NOT_SERVING, Cause::REFUSED])
             .chain(found.all().iter().map(|it| it.evidence.cause()));
         let text = |cause| {
             let findings = found.of(cause).map(|it| it.evidence.sentence(&it.hosts));

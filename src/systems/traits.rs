@@ -135,9 +135,9 @@ fn differences<'a>(
 pub fn remark(found: &mut Findings, servers: &[(&String, &Traits, bool)]) {
     let sound: Vec<&Traits> = servers.iter().filter(|(.., is_sound)| *is_sound).map(|(_, it, _)| *it).collect();
     let is_about =
-        |cause: Cause, host| found.hosts(cause).contains(host) || cause == Cause::Election && found.has(cause);
+        |cause: Cause, host| found.hosts(cause).contains(host) || cause == Cause::ELECTION && found.has(cause);
     let cause_of =
-        |host| [Cause::Crash, Cause::NotServing].into_iter().chain(VAGUE).find(|cause| is_about(*cause, host));
+        |host| [Cause::CRASH, Cause::NOT_SERVING].into_iter().chain(VAGUE).find(|cause| is_about(*cause, host));
     let sick = servers
         .iter()
         .filter(|(.., is_sound)| !is_sound)

@@ -17,14 +17,14 @@ const SYMPTOMS: &str = "no cluster leader|no leader|election timeout|heartbeat t
 const TELLING: [&str; 3] = ["audit", "too many open files", "x509:"];
 /// The causes that only a server's own words explain.
 pub(crate) const VAGUE: [Cause; 8] = [
-    Cause::Overloaded,
-    Cause::ErrorReply,
-    Cause::NoAnswer,
-    Cause::RequestsFail,
-    Cause::NoForwarding,
-    Cause::RequestsHang,
-    Cause::CatchingUp,
-    Cause::Election,
+    Cause::OVERLOADED,
+    Cause::ERROR_REPLY,
+    Cause::NO_ANSWER,
+    Cause::REQUESTS_FAIL,
+    Cause::NO_FORWARDING,
+    Cause::REQUESTS_HANG,
+    Cause::CATCHING_UP,
+    Cause::ELECTION,
 ];
 
 /// The reply of a server that has not served a request. Without any, it is silent.
@@ -145,12 +145,12 @@ pub fn quote(found: &mut Findings, sick: &[(&String, &Trouble)], is_led: bool) {
     sick.sort_by_key(|(_, trouble)| (trouble.log.is_none(), trouble.request.is_none()));
     for (host, Trouble { request, meanwhile, log, .. }) in sick {
         let is_about =
-            |cause: &Cause| found.hosts(*cause).contains(host) || *cause == Cause::Election && found.has(*cause);
+            |cause: &Cause| found.hosts(*cause).contains(host) || *cause == Cause::ELECTION && found.has(*cause);
         let cause = match VAGUE.into_iter().find(is_about) {
             Some(cause) => cause,
             None if is_led && log.is_some() && !found.all().iter().any(|it| it.hosts.contains(host)) => {
                 found.add([host.clone()], Common::NotServing);
-                Cause::NotServing
+                Cause::NOT_SERVING
             }
             None => continue,
         };

@@ -18,6 +18,17 @@ from typing import Any
 
 ROOT = Path(__file__).resolve().parents[2]
 SYSTEMS = {"consul": "Consul", "etcd": "etcd", "nomad": "Nomad", "postgres": "PostgreSQL", "vault": "Vault"}
+# The heading of each topic in docs/causes.md. It has no table of the causes that no survey lists.
+CAUSE_TOPICS = {
+    "Network": "Hosts and network",
+    "Start": "A server cannot start",
+    "Serving": "A server runs and does not serve",
+    "Clients": "Clients are not served",
+    "Data": "The data",
+    "Access": "refloat cannot read or change a server",
+    "Postgres": "Only PostgreSQL",
+    "NoSurvey": "",
+}
 FILES = {
     "inventory": "Inventory",
     "config": "refloat.yaml",
@@ -224,18 +235,26 @@ def cause_codes(program: str, system: str) -> set[str]:
     return set(end["outputs"]["causes"])
 
 
+def declared_causes() -> Iterator[tuple[str, str, str]]:
+    """Yields the code, the topic and the doc comment of each cause that `src/systems` declares."""
+    for file in ROOT.glob("src/systems/**/*.rs"):
+        text = file.read_text(encoding="utf-8")
+        for comment, code, topic in re.findall(r'((?: +/// .*\n)+) +#\[cause\(\w+ = "(\w+)", (\w+)\)\]', text):
+            if topic not in CAUSE_TOPICS:
+                sys.exit(f"{file}: the topic of `{code}` must be one of {', '.join(CAUSE_TOPICS)}")
+            yield code, topic, " ".join(re.findall(r"/// (.*)", comment)).removesuffix(".")
+
+
 def causes(program: str) -> str:
-    declared = {product: cause_codes(program, system) for system, product in SYSTEMS.items()}
-    listed = {code for row in rows_of("causes") for code in row[1].split()}
-    if differing := listed ^ {code for own in declared.values() for code in own}:
-        sys.exit(f"causes.tsv and the surveys differ in {sorted(differing)}")
-    groups: dict[str, list[list[str]]] = {}
-    for group, cell, meaning in rows_of("causes"):
-        codes = cell.split()
-        systems = [product for product, own in declared.items() if own.intersection(codes)]
-        named = "all" if len(systems) == len(SYSTEMS) else ", ".join(systems)
-        groups.setdefault(group, []).append([", ".join(f"`{code}`" for code in codes), named, meaning])
-    return "".join(f"## {group}\n\n" + table(["code", "surveys", "meaning"], rows) for group, rows in groups.items())
+    surveyed = {product: cause_codes(program, system) for system, product in SYSTEMS.items()}
+    rows: dict[str, list[list[str]]] = {topic: [] for topic in CAUSE_TOPICS}
+    for code, topic, meaning in sorted(declared_causes()):
+        systems = [product for product, codes in surveyed.items() if code in codes]
+        if not systems and topic != "NoSurvey":
+            sys.exit(f"no survey has the cause `{code}`: add it to RAFT_CAUSES, or to CAUSES in NAME/outputs.rs")
+        rows[topic].append([f"`{code}`", "all" if len(systems) == len(SYSTEMS) else ", ".join(systems), meaning])
+    head = ["code", "surveys", "meaning"]
+    return "".join(f"## {title}\n\n" + table(head, rows[topic]) for topic, title in CAUSE_TOPICS.items() if title)
 
 
 def versions() -> str:

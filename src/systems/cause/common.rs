@@ -8,14 +8,38 @@ use crate::traits::Difference;
 use refloat_base::words::shorten;
 use refloat_quorum::HostSet;
 
+/// The causes that this file declares.
+pub const DECLARED: &[&[Cause]] = &[SHARED_CAUSES, Common::DECLARED];
+
+// Each product has its own evidence for these.
+causes! {
+    SHARED_CAUSES:
+    /// Consul: a client agent knows no server or fails a read, or all clients have failed. Nomad: no client is ready
+    /// and eligible.
+    #[cause(CLIENTS = "clients", Clients)]
+    /// etcd needs [a password](etcd.md#tls-and-users); PostgreSQL's primary refuses a standby.
+    #[cause(LOGIN = "login", Access)]
+    /// The group has a server of another datacenter or region without a leader, or a PostgreSQL with another system
+    /// identifier.
+    #[cause(OTHER_CLUSTER = "other_cluster", Data)]
+    /// A server votes although its fence is still open.
+    #[cause(OPEN_FENCE = "open_fence", NoSurvey)]
+    /// Consul has been off for so long that it refuses to start. A recovery mends that.
+    #[cause(TOO_OLD = "too_old", NoSurvey)]
+    /// Another service must recover first: Vault's Consul, the Vault that wraps Nomad's keyring, or Patroni's store.
+    #[cause(WAITS_FOR = "waits_for", Serving)]
+}
+
 evidence! {
     /// A refused recovery, what an earlier one has left, and a server's own words.
     pub enum Common(hosts) {
-        Refused { runbook: &'static str, refusals: Refusals } as Cause::Refused =>
+        /// The recovery that the cluster needs [would be refused](inspect.md#verdicts). The diagnosis gives its reason.
+        #[cause(REFUSED = "refused", Access)]
+        Refused { runbook: &'static str, refusals: Refusals } =>
             "{runbook} is needed, and would be refused: {}. After a repair, diagnose again.",
             refusals.iter().map(ToString::to_string).collect::<Vec<_>>().join(". Also, ");
         StartedEmpty { product: &'static str, copy: Box<Copy>, raft: Option<&'static Product> }
-            as Cause::RolledBack =>
+            as Cause::ROLLED_BACK =>
             "{product} has started empty since run {} set its data aside, and serves without that data. It is in \
              {}:{}{}. {} To go on without it, move the copies of that run to another folder on {hosts}.",
             copy.run,
@@ -23,15 +47,17 @@ evidence! {
             copy.path,
             copy.end.as_ref().map(|end| format!(", up to {end}")).unwrap_or_default(),
             bring_back(copy, *raft);
-        StillBlocked { due: HostSet } as Cause::Partition =>
+        StillBlocked { due: HostSet } as Cause::PARTITION =>
             "{hosts} and the other servers do not reach each other. Leave that so until you have fenced {due}, which a \
              recovery has given up.";
-        Unblock as Cause::Partition =>
+        Unblock as Cause::PARTITION =>
             "{hosts} and the other servers do not reach each other. The fence of {hosts} is done, so you can remove the \
              block there now.";
-        Away as Cause::Silent => "{hosts} cannot be reached.";
-        KeepAway { sentence: String } as Cause::Silent => "{sentence}";
-        NotServing as Cause::NotServing => "{hosts} runs and does not serve.";
+        Away as Cause::SILENT => "{hosts} cannot be reached.";
+        KeepAway { sentence: String } as Cause::SILENT => "{sentence}";
+        /// The cluster has a leader, and no other cause explains this server. The diagnosis quotes its log.
+        #[cause(NOT_SERVING = "not_serving", Serving)]
+        NotServing => "{hosts} runs and does not serve.";
         RequestSays { cause: Cause, host: String, line: String } as *cause =>
             "A request to {host} says: “{}”.",
             shorten(line, WIDTH);

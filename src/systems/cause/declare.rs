@@ -1,11 +1,29 @@
 //! Declares causes, with their evidence and sentences.
 
-/// Declares an enum of evidence. Each variant has its cause and its sentence, which can name the hosts of the finding.
+/// Declares a list of causes. Each has its text for the manual, and `#[cause(CONSTANT = "code", Topic)]`. The topics are in
+/// `tests/manual/generate.py`.
+macro_rules! causes {
+    ($list:ident: $($(#[doc = $manual:literal])+ #[cause($constant:ident = $code:literal, $topic:ident)])*) => {
+        impl Cause {
+            $($(#[doc = $manual])+ pub const $constant: Self = Self($code);)*
+        }
+
+        pub const $list: &[Cause] = &[$(Cause::$constant),*];
+    };
+}
+
+/// Declares an enum of evidence. Each variant has a sentence, which can name the hosts of the finding.
+///
+/// A variant either declares a new cause, as in [`causes!`], or is further evidence `as` one that exists. `DECLARED` lists
+/// the new ones.
 macro_rules! evidence {
     (
         $(#[$about:meta])*
         pub enum $name:ident($hosts:ident) {
-            $($variant:ident $({ $($field:ident: $type:ty),* })? as $cause:expr => $text:literal $(, $value:expr)*;)*
+            $(
+                $($(#[doc = $manual:literal])+ #[cause($constant:ident = $code:literal, $topic:ident)])?
+                $variant:ident $({ $($field:ident: $type:ty),* })? $(as $cause:expr)? => $text:literal $(, $value:expr)*;
+            )*
         }
     ) => {
         $(#[$about])*
@@ -14,12 +32,20 @@ macro_rules! evidence {
             $($variant $({ $($field: $type),* })?,)*
         }
 
+        impl Cause {
+            $($($(#[doc = $manual])+ pub const $constant: Self = Self($code);)?)*
+        }
+
+        impl $name {
+            pub const DECLARED: &[Cause] = &[$($(Cause::$constant,)?)*];
+        }
+
         impl $crate::findings::Evidence for $name {
             fn cause(&self) -> Cause {
                 match self {
                     $(Self::$variant $({ $($field),* })? => {
                         $($(let _ = $field;)*)?
-                        $cause
+                        $(Cause::$constant)? $($cause)?
                     })*
                 }
             }

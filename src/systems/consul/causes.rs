@@ -5,32 +5,39 @@ use crate::consul::DnsFault;
 use crate::words::some_of;
 use refloat_base::words::shorten;
 
+/// The causes that this file declares.
+pub const DECLARED: &[&[Cause]] = &[Found::DECLARED, Client::DECLARED];
+
 evidence! {
     /// A finding or a remark.
     pub enum Found(hosts) {
-        NoForwarding { leader: Option<String> } as Cause::NoForwarding =>
+        /// Consul: a follower does not pass requests on to the leader.
+        #[cause(NO_FORWARDING = "no_forwarding", Serving)]
+        NoForwarding { leader: Option<String> } =>
             "Requests to {hosts} do not reach the leader. If this lasts, run `consul join {}` there.",
             leader.as_deref().unwrap_or("LEADER");
-        NotMounted { points: Vec<String> } as Cause::NotMounted =>
+        NotMounted { points: Vec<String> } as Cause::NOT_MOUNTED =>
             "The volume for Consul's data is not mounted on {hosts}, and may have the newest data. Stop Consul \
              there if it runs, and mount {}.",
             points.join(", ");
-        EmptyId { host: String, data_dir: String, id: String } as Cause::Crash =>
+        EmptyId { host: String, data_dir: String, id: String } as Cause::CRASH =>
             "On {host}, {data_dir}/node-id is empty. Write its ID in Raft, {id}, into that file.";
-        IgnoresWal as Cause::LogStore =>
+        /// Consul: `raft_logstore` says `boltdb`, but the log is in `raft/wal`.
+        #[cause(LOG_STORE = "log_store", Start)]
+        IgnoresWal =>
             "Consul would ignore the log in raft/wal on {hosts}, and start without its last writes. Set \
              `raft_logstore.backend` to \"wal\" there.";
-        AddressUnread as Cause::Address =>
+        AddressUnread as Cause::ADDRESS =>
             "The address of {hosts} cannot be read while Consul is stopped. Start it there, or set `consul_address` \
              in the inventory.";
-        LogStalls as Cause::RequestsHang =>
+        LogStalls as Cause::REQUESTS_HANG =>
             "The Raft log of {hosts} is behind, and has not grown for 8 seconds. Check the disk there.";
-        OldProtocol as Cause::Settings =>
+        OldProtocol as Cause::SETTINGS =>
             "{hosts} uses Raft protocol 3 on data of protocol 2, so it elects itself and steps down at once.";
-        DiskHangs as Cause::RequestsHang =>
+        DiskHangs as Cause::REQUESTS_HANG =>
             "Consul has waited for its disk for 5 seconds on {hosts}. Check that disk. If the other servers are a \
              majority, stop Consul there.";
-        OtherDatacenter { site: String } as Cause::OtherCluster =>
+        OtherDatacenter { site: String } as Cause::OTHER_CLUSTER =>
             "{hosts} knows no leader, and is of another datacenter. To look at that one, add `-p \
              datacenter={site}`.";
     }
@@ -39,30 +46,34 @@ evidence! {
 evidence! {
     /// A fault that clients see.
     pub enum Client(hosts) {
-        KnowsNoServer as Cause::Clients =>
+        KnowsNoServer as Cause::CLIENTS =>
             "The client agent on {hosts} knows no server, so its DNS and its API fail. Give it a `retry_join`, and \
              join it.";
-        ReadFails { error: String } as Cause::Clients =>
+        ReadFails { error: String } as Cause::CLIENTS =>
             "A read through the client agent on {hosts} fails: “{}”.",
             shorten(error, 240);
-        Stopped as Cause::Clients =>
+        Stopped as Cause::CLIENTS =>
             "The client agent on {hosts} does not run, so its services are not found. That is no trouble of the cluster.";
-        AllLost { count: usize } as Cause::Clients =>
+        AllLost { count: usize } as Cause::CLIENTS =>
             "All {count} client agents have failed in the gossip of {hosts}. Check that they run, and reach the \
              servers on the gossip port with TCP and UDP. `consul force-leave NAME` forgets one that is gone.";
-        DnsFails { fault: DnsFault } as Cause::Dns =>
+        /// Consul: an agent's DNS port is closed, does not answer, or answers SERVFAIL.
+        #[cause(DNS = "dns", Clients)]
+        DnsFails { fault: DnsFault } =>
             "DNS fails on {hosts}: {}.",
             match fault {
                 DnsFault::Closed => "nothing listens on its port. Check `ports.dns`, and the firewall",
                 DnsFault::Silent => "a query gets no answer. Check the firewall, and the load of the agent",
                 DnsFault::ServerFailure => "a query gets SERVFAIL. Read the agent's log, and check its default token",
             };
-        NotInCatalog { names: Vec<String> } as Cause::Catalog =>
+        /// Consul: the catalog lacks a service of an agent, or shows its failed check as passing.
+        #[cause(CATALOG = "catalog", Clients)]
+        NotInCatalog { names: Vec<String> } =>
             "The catalog lacks services of {hosts}, or shows their failed checks as passing: {}.",
             some_of(names);
-        NameIsTaken { node: String, id: String } as Cause::Catalog =>
+        NameIsTaken { node: String, id: String } as Cause::CATALOG =>
             "It keeps the name {node} for an earlier node, {id}.";
-        CheckAgentToken as Cause::Catalog =>
+        CheckAgentToken as Cause::CATALOG =>
             "After a recovery, that mends itself within minutes. Otherwise check the agent's token and its log.";
     }
 }

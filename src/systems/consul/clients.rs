@@ -229,7 +229,7 @@ pub(super) fn findings(servers: &[Server], found: &mut Findings) {
         match (other_id, sync_error(it)) {
             (Some(id), _) => found.remark(Client::NameIsTaken { node: it.own.node_name.clone(), id }),
             (None, Some(line)) => {
-                found.remark(Common::LogSays { cause: Cause::Catalog, host: it.name.clone(), line: line.clone() });
+                found.remark(Common::LogSays { cause: Cause::CATALOG, host: it.name.clone(), line: line.clone() });
             }
             (None, None) => found.remark(Client::CheckAgentToken),
         }
@@ -242,7 +242,7 @@ pub(super) fn name_stopped(servers: &[Server], found: &mut Findings) {
     found.add(stopped.iter().map(|it| &it.name).collect::<HostSet>(), Client::Stopped);
     for (host, line) in stopped.iter().filter_map(|it| Some((it.name.clone(), it.signs.failure()?.to_owned()))).take(1)
     {
-        found.remark(Common::LogSays { cause: Cause::Clients, host, line });
+        found.remark(Common::LogSays { cause: Cause::CLIENTS, host, line });
     }
 }
 

@@ -181,7 +181,7 @@ pub(super) fn reads_peers(servers: &[Server], params: &Params, advice: &Advice, 
         survivors(&|it| it.own_rpc_address.as_ref().is_some_and(|own| *own != it.rpc_address)),
         CannotRestart::OtherAddress,
     );
-    refusals.on(survivors(&|it| needs_log && it.cause == Some(Cause::Damaged)), CannotRestart::Damaged);
+    refusals.on(survivors(&|it| needs_log && it.cause == Some(Cause::DAMAGED)), CannotRestart::Damaged);
     protocol
 }
 

@@ -132,7 +132,7 @@ impl System for Consul {
         let mut picture =
             plan::plan(&servers, &answers, *way, params, context, earlier.as_ref().unwrap_or(&Earlier::default()));
         if way.is_none() {
-            picture.may_pass = survey::judge(&servers, params, context, &mut picture.cluster).has(Cause::Election);
+            picture.may_pass = survey::judge(&servers, params, context, &mut picture.cluster).has(Cause::ELECTION);
         }
         Picture { servers: servers.all.into_iter().map(Each).collect(), ..picture }
     }

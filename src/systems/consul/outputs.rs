@@ -17,10 +17,10 @@ use refloat_quorum::{Advice, HostSet, Reading};
 
 /// The causes beside those of Raft, in the order in which they are shown.
 const CAUSES: &[Cause] =
-    &[Cause::NoForwarding, Cause::LogStore, Cause::OtherCluster, Cause::Clients, Cause::Dns, Cause::Catalog];
+    &[Cause::NO_FORWARDING, Cause::LOG_STORE, Cause::OTHER_CLUSTER, Cause::CLIENTS, Cause::DNS, Cause::CATALOG];
 
 pub fn messages(found: &Findings) -> Messages {
-    Messages::of(found, &[crate::outputs::RAFT_CAUSES, CAUSES])
+    Messages::of(found, &[crate::outputs::RAFT_CAUSES, CAUSES], super::causes::DECLARED)
 }
 
 /// The outputs of a server.

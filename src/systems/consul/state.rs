@@ -120,7 +120,7 @@ impl RaftProduct for Consul {
             observed.too_old = Some("it has been off for longer than server_rejoin_age_max".to_owned());
         }
         if it.own.wants_bolt && it.disk.store.as_deref() == Some("wal") && it.disk.state != LogState::Empty {
-            observed.setup = Some((Cause::LogStore, "its log is in raft/wal, and its backend is boltdb".to_owned()));
+            observed.setup = Some((Cause::LOG_STORE, "its log is in raft/wal, and its backend is boltdb".to_owned()));
         }
         // Consul does not sync a new node-id. With a leader, the simplest repair is a new copy.
         let is_torn = error.contains("setup node ID") && !error.contains("failed to write");
@@ -145,7 +145,7 @@ impl RaftProduct for Consul {
             it.reading.address = Some(at.clone());
         }
         it.profile.gossip = Some(it.own.serf_address.clone());
-        if it.node_id.as_deref() == Some("") && it.has_obstacle(Cause::Crash) {
+        if it.node_id.as_deref() == Some("") && it.has_obstacle(Cause::CRASH) {
             let own = it.log.servers.iter().find(|entry| entry.address == it.rpc_address && entry.id != entry.address);
             it.own.lost_id = own.map(|entry| entry.id.clone());
         }

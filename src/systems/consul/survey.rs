@@ -58,8 +58,8 @@ fn findings(servers: &Servers, advice: &Advice, down: &HostSet, so_far: Findings
     causes.keep_away(&Fences::of(servers));
     let are = &advice.are;
     let best = servers.named(advice.newest.as_ref());
-    causes.explain(Cause::RequestsFail, &are.partitioned.without(advice.leader.as_slice()));
-    let followers = causes.unexplained(Cause::RequestsFail).without(advice.leader.as_slice());
+    causes.explain(Cause::REQUESTS_FAIL, &are.partitioned.without(advice.leader.as_slice()));
+    let followers = causes.unexplained(Cause::REQUESTS_FAIL).without(advice.leader.as_slice());
     causes.add(followers, Found::NoForwarding { leader: best.map(|it| it.own.serf_address.clone()) });
     causes.add_for_rest(Found::NotMounted {
         points: distinct(servers.iter().filter_map(|it| it.own.unmounted.as_ref())),
@@ -74,10 +74,10 @@ fn findings(servers: &Servers, advice: &Advice, down: &HostSet, so_far: Findings
     let unplaced = those(servers, |it| are.with_leader.is_empty() && it.is_in(&are.moved) && it.address_guessed);
     causes.add(unplaced.intersection(advice.newest.as_slice()), Found::AddressUnread);
 
-    let blocked = those(servers, |it| it.cause == Some(Cause::RequestsHang));
+    let blocked = those(servers, |it| it.cause == Some(Cause::REQUESTS_HANG));
     let stalled = those(servers, |it| it.log_stalls && it.obstacle.is_none());
     if !blocked.union(&stalled).is_empty() {
-        causes.explain(Cause::RequestsHang, &servers.names());
+        causes.explain(Cause::REQUESTS_HANG, &servers.names());
     }
     causes.add(blocked, Found::DiskHangs);
     causes.add(stalled, Found::LogStalls);
@@ -143,8 +143,8 @@ fn sort(servers: &Servers, advice: &Advice) -> Survey {
         returning: start.hosts.union(&join.hosts).without(&one_by_one).only_if(!are.with_leader.is_empty()),
         joining: are
             .operable
-            .intersection(advice.cause(Cause::CatchingUp))
-            .only_if(*leads && advice.cause(Cause::Settings).is_empty()),
+            .intersection(advice.cause(Cause::CATCHING_UP))
+            .only_if(*leads && advice.cause(Cause::SETTINGS).is_empty()),
         removable: those(servers, |it| it.is_in(&advice.remove.hosts) && !is_alive(it)),
         // with three servers, Consul mends the address by itself once they have joined
         misplaced: *leads && !advice.readdress.hosts.is_empty() && advice.members.len() == 1 && own.len() < 3,

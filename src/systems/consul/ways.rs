@@ -31,7 +31,7 @@ pub(super) fn advise_force(servers: &Servers, params: &Params) -> Advice {
 fn starting(servers: &Servers, only: HostSet) -> quorum::Cluster {
     let mut cluster = quorum::Cluster { only: Some(only), ..cluster(servers) };
     for reading in &mut cluster.servers {
-        reading.obstacle.take_if(|code| code == Cause::Crash.code());
+        reading.obstacle.take_if(|code| code == Cause::CRASH.code());
     }
     cluster
 }
@@ -79,7 +79,7 @@ pub(super) fn start(
         CannotStart::NeedsRepair,
     );
     let are_strays = !is_led && start.hosts.is_empty() && may_elect && left.intersection(&are.members).is_empty();
-    refusals.when(are_strays || !advice.cause(Cause::TwoHistories).is_empty(), CannotStart::NoMembers);
+    refusals.when(are_strays || !advice.cause(Cause::TWO_HISTORIES).is_empty(), CannotStart::NoMembers);
     let is_idle =
         |it: &Server| !is_led && !it.is_in(left) && it.reading.state == State::Stopped && it.is_in(&are.operable);
     refusals.on(
@@ -169,7 +169,7 @@ pub(super) fn rejoin(
             NoMembers::NotCompared { guide: guide.name.clone() },
         );
     }
-    refusals.on(failed_that(&|it| !discard && it.is_in(advice.cause(Cause::NewerData))), CannotRejoin::NewerData);
+    refusals.on(failed_that(&|it| !discard && it.is_in(advice.cause(Cause::NEWER_DATA))), CannotRejoin::NewerData);
     refusals.on(
         failed_that(&|it| it.own.bootstraps && (it.has_data != Some(true) || it.is_in(&targets.to_stop))),
         WouldLead::Bootstraps,

@@ -142,7 +142,7 @@ impl System for Etcd {
             targets,
             refusals,
             needs,
-            may_pass: way.is_none() && found.has(Cause::Election),
+            may_pass: way.is_none() && found.has(Cause::ELECTION),
         }
     }
 

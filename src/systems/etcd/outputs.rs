@@ -13,10 +13,10 @@ use crate::refusal::Refusals;
 use refloat_quorum::{self as quorum, Advice, HostSet};
 
 /// The causes beside those of Raft, in the order in which they are shown.
-const CAUSES: &[Cause] = &[Cause::NotManaged, Cause::Login, Cause::Corrupt];
+const CAUSES: &[Cause] = &[Cause::NOT_MANAGED, Cause::LOGIN, Cause::CORRUPT];
 
 pub fn messages(found: &Findings) -> Messages {
-    Messages::of(found, &[crate::outputs::RAFT_CAUSES, CAUSES])
+    Messages::of(found, &[crate::outputs::RAFT_CAUSES, CAUSES], super::causes::DECLARED)
 }
 
 #[derive(Default, Serialize)]
@@ -109,7 +109,7 @@ impl Serialize for Problem {
 pub fn row(it: &Server, row: &quorum::Row, advice: &Advice, copies: &quorum::Copies) -> Json {
     let why = match &row.why {
         _ if it.is_in(&copies.foreign) && !it.condition.full => "another history",
-        _ if it.is_in(advice.cause(Cause::NoAnswer)) => "it does not answer",
+        _ if it.is_in(advice.cause(Cause::NO_ANSWER)) => "it does not answer",
         _ if it.is_in(&copies.broken) && it.is_copy() => "removed from the cluster",
         why => why,
     };

@@ -228,12 +228,12 @@ impl Server {
         let problem = own.problem.clone().filter(|_| !(live.works && own.settings.kept));
         let barred = own.expired.clone().or(live.barred.then(|| live.why.clone()));
         let setup =
-            problem.map(|why| (Cause::NotManaged, why.to_string())).or(barred.map(|why| (Cause::Certificate, why)));
+            problem.map(|why| (Cause::NOT_MANAGED, why.to_string())).or(barred.map(|why| (Cause::CERTIFICATE, why)));
         let copy_why = disk.error.clone().or((disk.fenced == Some(true)).then(|| "fenced".into()));
         let copy_why = copy_why.or(disk.damage.clone()).or((ending == Ending::Damage).then(|| error.to_owned()));
         let is_bare = live.works && own.problem.is_none() && is_spent(disk.state);
-        let setup = setup.or(is_bare.then(|| (Cause::Damaged, copy_why.clone().unwrap_or("no data".into()))));
-        let other = is_shut.then(|| (Cause::RequestsFail, "the others do not reach its client port".into()));
+        let setup = setup.or(is_bare.then(|| (Cause::DAMAGED, copy_why.clone().unwrap_or("no data".into()))));
+        let other = is_shut.then(|| (Cause::REQUESTS_FAIL, "the others do not reach its client port".into()));
         let observed = Observed { copy, copy_why, ending, setup, other, ..Observed::default() };
         self.condition = examine::examine(&subject, &signs, &observed);
     }

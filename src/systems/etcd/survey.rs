@@ -54,7 +54,7 @@ impl Server {
 
     /// Whether its peers or refloat refuse its certificate.
     pub(super) fn is_barred(&self) -> bool {
-        self.reading.role != Role::Outsider && self.reading.has_obstacle(Cause::Certificate)
+        self.reading.role != Role::Outsider && self.reading.has_obstacle(Cause::CERTIFICATE)
     }
 
     pub(super) fn is_unmanaged(&self) -> bool {
@@ -103,7 +103,7 @@ impl<'a> Survey<'a> {
         let closed = all.iter().filter(|it| it.is_in(&led) && !it.is_learner()).map(|it| it.live.closed).min();
         let unproven =
             those(all, |it| closed == Some(true) && it.live.closed || it.reading.marks.contains_key("hashed"));
-        cluster.concerns.insert(Cause::NotAsked.into(), unproven);
+        cluster.concerns.insert(Cause::NOT_ASKED.into(), unproven);
         cluster.concerns.extend(of_clients(all, gaps).concerns());
         let listed = all.iter().filter_map(|it| Some((it.reading.name.clone(), it.own.entry.clone()?.id))).collect();
         let with_database = those(all, |it| it.own.disk.db != Some(false));
@@ -112,9 +112,9 @@ impl<'a> Survey<'a> {
         let copies = quorum::copies(&cluster, &Rebuild { listed, with_database, left_out });
         let Advice { are, start, join, readdress, newest, .. } = &advice;
         let able = known.without(
-            &advice.cause(Cause::FileAccess).union(&those(all, |it| it.condition.full)).union(&are.partitioned),
+            &advice.cause(Cause::FILE_ACCESS).union(&those(all, |it| it.condition.full)).union(&are.partitioned),
         );
-        let able = able.without(advice.cause(Cause::Address));
+        let able = able.without(advice.cause(Cause::ADDRESS));
         let intact = copies.intact.clone();
         let best = newest.clone();
         let silent = are.silent.clone();
@@ -192,12 +192,12 @@ impl<'a> Survey<'a> {
                 );
             }
         }
-        if let Some(Server { subject, .. }) = self.named(advice.cause(Cause::FileAccess)).first() {
+        if let Some(Server { subject, .. }) = self.named(advice.cause(Cause::FILE_ACCESS)).first() {
             causes.add_for_rest(Found::FileAccess { file: subject.volume.denied.clone(), user: subject.user.clone() });
         }
         causes.keep_away(&super::given_up::fences(all));
         causes.add(
-            causes.unexplained(Cause::Silent).only_if(advice.leads && are.alive.is_empty()),
+            causes.unexplained(Cause::SILENT).only_if(advice.leads && are.alive.is_empty()),
             Found::SilentBesideLeader,
         );
         causes.add_for_rest(Found::Certificate);
@@ -210,10 +210,10 @@ impl<'a> Survey<'a> {
             Found::Crash,
         );
         // the others get new data anyway
-        causes.explain(Cause::Crash, &servers.names().without(&are.unknown));
+        causes.explain(Cause::CRASH, &servers.names().without(&are.unknown));
 
         causes.add(foreign, Found::TwoHistories { newest: advice.newest.clone().unwrap_or_default() });
-        causes.explain(Cause::Diverged, &servers.names().only_if(!foreign.is_empty()));
+        causes.explain(Cause::DIVERGED, &servers.names().only_if(!foreign.is_empty()));
         if let Some(Salvage { host, file, index, log_index }) = self.salvage() {
             let file = shlex::try_quote(&file).unwrap_or_default().into_owned();
             causes.remark(Found::FromDatabase { name: host.clone(), index, file });
@@ -221,8 +221,8 @@ impl<'a> Survey<'a> {
                 causes.remark(Found::WalGoesFurther { host, index, last });
             }
         }
-        causes.add(led.intersection(advice.cause(Cause::Damaged)), Found::ServesWithoutFiles);
-        causes.add(led.intersection(advice.cause(Cause::NotAsked)), Found::NotCompared);
+        causes.add(led.intersection(advice.cause(Cause::DAMAGED)), Found::ServesWithoutFiles);
+        causes.add(led.intersection(advice.cause(Cause::NOT_ASKED)), Found::NotCompared);
         let corrupt = those(all, |it| it.has_alarm("CORRUPT"));
         if let Some(revision) = self.named(&corrupt).iter().map(|it| it.live.revision).min() {
             causes.add(corrupt, Found::Corrupt { revision });
@@ -266,7 +266,7 @@ impl<'a> Survey<'a> {
         let leads = clear && advice.leads;
         let here = led.intersection(&self.holders).union(broken).union(&are.alive);
         // etcd adds no member while another is away, and takes only one learner
-        let away = those(all, |it| it.own.entry.is_some()).without(&here).union(advice.cause(Cause::Unlisted));
+        let away = those(all, |it| it.own.entry.is_some()).without(&here).union(advice.cause(Cause::UNLISTED));
         let lacks_vote =
             |it: &Server| leads && it.live.works && (it.reading.role == Role::Server || !broken.is_empty());
 

@@ -176,7 +176,7 @@ impl Survey<'_> {
         refuse.when(staying.is_empty(), CannotReplace::NoLeader);
         let is_misspelt = |word: &String| !old.iter().any(|it| [&it.id, &it.name].contains(&word));
         refuse.when(remove.iter().any(is_misspelt), CannotReplace::NoMember);
-        let answers = |it: &Member| self.advice.cause(Cause::Unlisted).contains(&address(&it.urls.join(",")));
+        let answers = |it: &Member| self.advice.cause(Cause::UNLISTED).contains(&address(&it.urls.join(",")));
         let runs = old.iter().any(|it| running.contains(&it.id) || answers(it));
         refuse.when(runs, CannotReplace::StillRuns);
         let stays = |it: &Server| !member.is_empty() && !old.iter().any(|old| it.own.entry.as_ref() == Some(old));
@@ -251,7 +251,7 @@ impl Survey<'_> {
             |own: &Setup| fresh.iter().filter(|it| it.own.name == own.name || it.own.address == own.address).count();
         refuse.on(self.among(&names, |it| twins(&it.own) > 1), CannotForm::Twins);
         refuse.on(&are.alive, CannotForm::Alive);
-        refuse.on(self.advice.cause(Cause::Unlisted), CannotForm::Unlisted);
+        refuse.on(self.advice.cause(Cause::UNLISTED), CannotForm::Unlisted);
         let is_partial = names.len() + are.outsiders.len() < self.all.len();
         let next = is_partial.then_some("not all hosts are members: `refloat diagnose` says how to add them again");
         let bumps =

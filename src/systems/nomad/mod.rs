@@ -126,7 +126,7 @@ impl System for Nomad {
     fn judge(Request { way, params, context, earlier, .. }: &Request<'_, Self>, mut read: Read) -> Picture<Self> {
         let mut picture = plan::plan(&read, *way, params, context, earlier.as_ref().unwrap_or(&Earlier::default()));
         if way.is_none() {
-            picture.may_pass = survey::judge(&read, params, context, &mut picture.cluster).has(Cause::Election);
+            picture.may_pass = survey::judge(&read, params, context, &mut picture.cluster).has(Cause::ELECTION);
         }
         if earlier.is_none() {
             picture.cluster.overview = words::overview(&read.servers);
@@ -168,7 +168,7 @@ async fn prepare(host: &Host<'_>, it: &mut Server, params: &Params) {
 
 /// Lets a named server start again: only that tells whether the reason of its crash is gone.
 fn trust_start(it: &mut Server, params: &Params) {
-    if it.is_in(&params.named) && (it.has_obstacle(Cause::Crash) || it.has_obstacle(Cause::CertificateExpired)) {
+    if it.is_in(&params.named) && (it.has_obstacle(Cause::CRASH) || it.has_obstacle(Cause::CERTIFICATE_EXPIRED)) {
         it.reading.obstacle = None;
     }
 }

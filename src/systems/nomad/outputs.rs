@@ -16,17 +16,17 @@ use refloat_quorum::{self as quorum, Advice, HostSet};
 
 /// The causes beside those of Raft, in the order in which they are shown.
 const CAUSES: &[Cause] = &[
-    Cause::InCharge,
-    Cause::Token,
-    Cause::Bootstraps,
-    Cause::WaitsFor,
-    Cause::OtherCluster,
-    Cause::Clients,
-    Cause::Jobs,
+    Cause::IN_CHARGE,
+    Cause::TOKEN,
+    Cause::BOOTSTRAPS,
+    Cause::WAITS_FOR,
+    Cause::OTHER_CLUSTER,
+    Cause::CLIENTS,
+    Cause::JOBS,
 ];
 
 pub fn messages(found: &Findings) -> Messages {
-    Messages::of(found, &[crate::outputs::RAFT_CAUSES, CAUSES])
+    Messages::of(found, &[crate::outputs::RAFT_CAUSES, CAUSES], super::causes::DECLARED)
 }
 
 /// The outputs of a server.

@@ -128,15 +128,15 @@ impl RaftProduct for Nomad {
 
     fn observe(it: &Server, all: &[Server], usual: Observed) -> Observed {
         let is_missing = it.own.in_charge.is_none() && !(it.own.is_server && it.has_service);
-        let missing = is_missing.then(|| (Cause::NotInstalled, "no service runs a Nomad server".to_owned()));
+        let missing = is_missing.then(|| (Cause::NOT_INSTALLED, "no service runs a Nomad server".to_owned()));
         let setup =
-            it.settings_error.clone().filter(|_| !it.own.is_server).map(|why| (Cause::Settings, why)).or(missing);
+            it.settings_error.clone().filter(|_| !it.own.is_server).map(|why| (Cause::SETTINGS, why)).or(missing);
         let mut observed = Observed { ending: ending(it.signs.failure().unwrap_or_default(), it), setup, ..usual };
         if it.own.bootstraps
             && all.len() > 1
             && examine::examine(&Self::subject(it), &it.signs, &observed).copy != LogState::Read
         {
-            observed.setup.get_or_insert((Cause::Bootstraps, "it has bootstrap_expect = 1".into()));
+            observed.setup.get_or_insert((Cause::BOOTSTRAPS, "it has bootstrap_expect = 1".into()));
         }
         observed
     }
@@ -154,7 +154,7 @@ impl RaftProduct for Nomad {
         let led = hosts.iter().zip(&mut *servers).filter(|(_, it)| it.leader.is_some());
         join_all(led.map(|(host, it)| try_request(host, it)).collect::<Vec<_>>()).await;
         // the version of a server that has crashed may differ
-        let has_crash = servers.iter().any(|it| it.has_obstacle(Cause::Crash));
+        let has_crash = servers.iter().any(|it| it.has_obstacle(Cause::CRASH));
         let up = hosts.iter().zip(&mut *servers).filter(|(host, _)| has_crash && host.is_up());
         let versions = up.map(|(host, it)| async move { it.profile.version = super::risks::version(host, it).await });
         join_all(versions.collect::<Vec<_>>()).await;

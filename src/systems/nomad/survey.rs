@@ -109,7 +109,7 @@ fn findings(all: &Servers, advice: &Advice, has_token: bool, so_far: Findings) -
         let [rpc, gossip] = [&cut.rpc_address, &cut.own.serf_address].map(|at| split_place(at).1.to_owned());
         causes.add_for_rest(Found::Partition { rpc, gossip });
     }
-    for row in advice.table.iter().filter(|row| advice.cause(Cause::FileAccess).contains(&row.server)) {
+    for row in advice.table.iter().filter(|row| advice.cause(Cause::FILE_ACCESS).contains(&row.server)) {
         causes.remark(Found::FileError { host: row.server.clone(), why: row.why.clone() });
     }
     for it in all.iter().filter(|it| it.is_in(&own)) {
@@ -132,12 +132,12 @@ fn findings(all: &Servers, advice: &Advice, has_token: bool, so_far: Findings) -
         causes.add(with_acls, Found::TokenRefused);
     }
     causes.add(unplaced(all, advice), Found::AddressUnread);
-    let moved = moved_leader(advice).without(&unplaced(all, advice)).without(advice.cause(Cause::Address));
+    let moved = moved_leader(advice).without(&unplaced(all, advice)).without(advice.cause(Cause::ADDRESS));
     causes.add(moved.only_if(advice.readdress.hosts.is_empty()), Found::LeaderMoved);
     causes.add(those(all, waits_for_vault), Found::WaitsForVault);
     causes.add(those(all, |it| it.own.lacks_keys).intersection(&own), Found::NoKeyring);
     let closed =
-        all.iter().filter(|it| it.is_in(advice.cause(Cause::NotAsked))).filter_map(|it| it.own.api_place.as_ref());
+        all.iter().filter(|it| it.is_in(advice.cause(Cause::NOT_ASKED))).filter_map(|it| it.own.api_place.as_ref());
     causes.add(HostSet::of(closed), Found::ApiClosed);
     causes.add(those(all, is_down_elsewhere), Found::OtherRegion);
     causes.finish()

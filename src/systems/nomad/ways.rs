@@ -124,7 +124,7 @@ impl Plan<'_> {
     pub fn mild(&mut self, way: Way, paused: &[String]) -> Option<More> {
         let Self { params: Params { named, .. }, advice: Advice { are, ask, newest, readdress, .. }, .. } = *self;
         let has_leader =
-            !are.with_leader.is_empty() && self.advice.cause(Cause::TwoLeaders).is_empty() && newest.is_some();
+            !are.with_leader.is_empty() && self.advice.cause(Cause::TWO_LEADERS).is_empty() && newest.is_some();
         self.refuse.when(!has_leader && !matches!(way, Way::Ask | Way::Start | Way::Readdress), NoLeader::NotOne);
         if matches!(way, Way::Ask | Way::Add | Way::Rejoin) {
             self.can_start();
@@ -160,7 +160,7 @@ impl Plan<'_> {
         let copies = those(self.all, has_copy);
         self.refuse.on(named.without(&copies), CannotStart::NoData);
         self.refuse
-            .on(self.advice.cause(Cause::TwoHistories).union(&named.intersection(&are.ahead)), CannotStart::NewerData);
+            .on(self.advice.cause(Cause::TWO_HISTORIES).union(&named.intersection(&are.ahead)), CannotStart::NewerData);
         self.refuse.when(
             are.electors.union(&are.with_leader).union(&are.unknown).union(&are.alive).is_empty() && answers.is_empty(),
             CannotStart::TooFew,
@@ -187,7 +187,7 @@ impl Plan<'_> {
     fn rejoin(&mut self) -> More {
         let Self { all, params: Params { named, force, .. }, advice: Advice { are, start, join, .. }, .. } = *self;
         // only Nomad itself finds some damage
-        let failing = those(all, |it| force.discard_data && has_copy(it) && it.is_in(self.advice.cause(Cause::Crash)));
+        let failing = those(all, |it| force.discard_data && has_copy(it) && it.is_in(self.advice.cause(Cause::CRASH)));
         let useless =
             named.intersection(&are.damaged.union(&are.ahead).union(&failing).union(&self.advice.replace.hosts));
         self.refuse.on(those(all, |it| it.is_in(&useless) && !force.discard_data), CannotRejoin::UselessData);
@@ -242,7 +242,7 @@ impl Plan<'_> {
         self.targets.restore = seed::Targets::emptying(self.targets.awaited.clone(), is_led);
         self.targets.restore.leaderless = self.targets.restore.leaderless.without(&self.in_state(State::Hung));
         self.refuse.on(&are.silent, CannotRestore::Silent);
-        self.refuse.on(self.advice.cause(Cause::Unlisted), CannotRestore::Unlisted);
+        self.refuse.on(self.advice.cause(Cause::UNLISTED), CannotRestore::Unlisted);
         if !params.force.discard_data {
             self.refuse.on(&are.with_leader, CannotRestore::HasLeader);
             self.refuse.on(with_data.without(&are.with_leader), CannotRestore::HasData);

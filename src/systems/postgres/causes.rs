@@ -9,140 +9,164 @@ use crate::postgres::refusals::CannotLead;
 use crate::postgres::words;
 use refloat_quorum::HostSet;
 
+/// The causes that this file declares.
+pub const DECLARED: &[&[Cause]] = &[Found::DECLARED];
+
 evidence! {
     /// A finding or a remark.
     pub enum Found(hosts) {
-        WaitsForStore { store: Option<String> } as Cause::WaitsFor =>
+        WaitsForStore { store: Option<String> } as Cause::WAITS_FOR =>
             "Patroni on {hosts} gets no answer from {}, and lets no server lead without it. Recover that first.",
             store.as_deref().unwrap_or("its store");
-        MayPromote { silent: HostSet } as Cause::WaitsFor =>
+        MayPromote { silent: HostSet } as Cause::WAITS_FOR =>
             "Patroni then promotes a standby by itself. So first keep {} powered off or away from clients: with the old \
              members of that store, a second primary can run there.",
             silent;
         IfYouCannot { cause: Cause, way: Without } as *cause => "If you cannot, {}.", way;
-        Salvage { reset: HostSet } as Cause::NoData =>
+        Salvage { reset: HostSet } as Cause::NO_DATA =>
             "Without one, copy the data folder of {} elsewhere. Then remove standby.signal there, start it, and save \
              what pg_resetwal has left with pg_dump.",
             reset;
-        Damaged as Cause::Damaged =>
+        Damaged as Cause::DAMAGED =>
             "The data of {hosts} is corrupt. If its files were only moved, put them back. Do not run pg_resetwal: \
              that drops commits which the other servers may have.";
-        Managed { manager: String } as Cause::Managed =>
+        /// A container or another program runs PostgreSQL. Recover with its tools; refloat [works through
+        /// Patroni](postgres-failover.md#patroni).
+        #[cause(MANAGED = "managed", Access)]
+        Managed { manager: String } =>
             "{} is in charge of PostgreSQL on {hosts}, so refloat only reads. Make any change with that program. \
              Before it promotes or rebuilds a server, compare the timelines and positions, and copy the data of each \
              server that is ahead.",
             manager;
-        UnderPatroni as Cause::Managed => "Patroni is in charge of PostgreSQL on {hosts}, so refloat works through it.";
+        UnderPatroni as Cause::MANAGED => "Patroni is in charge of PostgreSQL on {hosts}, so refloat works through it.";
         StopFailsOver { cause: Cause } as *cause =>
             "Before you stop the primary, run `patronictl pause --wait`. Otherwise Patroni promotes a standby, and may \
              drop the commits that it lacks.";
-        PatroniIsSilent as Cause::Managed =>
+        PatroniIsSilent as Cause::MANAGED =>
             "The API of Patroni on {hosts} does not answer, so it is unknown whether it will elect a primary. Read its log.";
-        PatroniElects as Cause::Election =>
+        PatroniElects as Cause::ELECTION =>
             "Patroni on {hosts} is about to elect a primary, once the lock of the last one has expired. Wait for that.";
-        PatroniPassesOver { why: String } as Cause::CannotLead => "Patroni promotes none of {hosts}: “{why}”.";
-        NotArchived { file: String } as Cause::ArchiveGap =>
+        /// The newest standby [cannot be promoted](postgres-failover.md#what-is-refused) as it is.
+        #[cause(CANNOT_LEAD = "cannot_lead", Postgres)]
+        PatroniPassesOver { why: String } => "Patroni promotes none of {hosts}: “{why}”.";
+        /// An old primary has [WAL that the archive lacks](postgres-failover.md#a-gap-in-the-archive).
+        #[cause(ARCHIVE_GAP = "archive_gap", Postgres)]
+        NotArchived { file: String } =>
             "{hosts} was the primary, and has not archived its WAL from {} on. No earlier backup can be replayed past \
              that. Its rejoin keeps those segments.",
             file;
-        KeptWal { folder: String } as Cause::ArchiveGap =>
+        KeptWal { folder: String } as Cause::ARCHIVE_GAP =>
             "The archive lacks the WAL in {folder} on {hosts}, so no earlier backup can be replayed past it. Run \
              archive_command for each file there, or take a new base backup. Then delete that folder.";
-        RepmgrOutdated { repairs: Vec<(String, String)> } as Cause::Repmgr =>
+        /// [repmgr's records](postgres-failover.md#repmgr) no longer have the real roles.
+        #[cause(REPMGR = "repmgr", Postgres)]
+        RepmgrOutdated { repairs: Vec<(String, String)> } =>
             "repmgr's records of {hosts} are outdated, so its next switchover would fail. As the owner of the data, \
              run in this order, and stop if one fails: {}.",
             repairs.iter().map(|(host, command)| format!("on {host}, `{command}`")).collect::<Vec<_>>().join("; ");
-        ServerUnread { why: String } as Cause::Unread => "{hosts}: {why}.";
-        DataUnread { why: String } as Cause::Unread =>
+        ServerUnread { why: String } as Cause::UNREAD => "{hosts}: {why}.";
+        DataUnread { why: String } as Cause::UNREAD =>
             "The data of {hosts} cannot be read, and may be the newest: {why}.";
-        RepairIt as Cause::Unread => "Repair that.";
-        WalUnread { why: String, head: HostSet } as Cause::Unread =>
+        RepairIt as Cause::UNREAD => "Repair that.";
+        WalUnread { why: String, head: HostSet } as Cause::UNREAD =>
             "{hosts} may have commits that {head} lacks: their WAL cannot be compared ({}). Repair that, or run \
              postgres/rejoin with discard_data=true.",
             why;
-        Denied as Cause::NotAsked =>
+        Denied as Cause::NOT_ASKED =>
             "PostgreSQL refuses its own user on {hosts}. Let that user in by the local socket, in pg_hba.conf or \
              its .pgpass.";
-        TwoPrimaries { newest: Option<String> } as Cause::TwoPrimaries =>
+        /// Split brain: two primaries take writes. [Stop one](on-call.md#there-are-two-leaders).
+        #[cause(TWO_PRIMARIES = "two_primaries", Data)]
+        TwoPrimaries { newest: Option<String> } =>
             "{hosts} all run as primaries, and {}. Finish the open duty if a failover has left one, or run \
              postgres/rejoin with discard_data=true for each that must give way.",
             newest.as_ref().map_or("no side has all commits".to_owned(), |it| it.clone() + " is the newest");
-        Ahead { head: HostSet } as Cause::NewerData =>
+        Ahead { head: HostSet } as Cause::NEWER_DATA =>
             "{hosts} may have newer data than the primary. To keep it, stop {head} and diagnose again. To give it \
              up, run postgres/rejoin with discard_data=true.";
-        Overwritten as Cause::TwoHistories =>
+        Overwritten as Cause::TWO_HISTORIES =>
             "{hosts} has replayed commits that the primary lost, as after a disk went back in time, and has them \
              only while it runs. Save them with pg_dump, and run postgres/rejoin with discard_data=true.";
-        Reset { primary: Box<Server>, way: Without, head: HostSet } as Cause::TwoHistories =>
+        Reset { primary: Box<Server>, way: Without, head: HostSet } as Cause::TWO_HISTORIES =>
             "pg_resetwal has run on {head}, so it may lack commits of {hosts}, and its data may be inconsistent. It \
              has {}. To keep the data of {hosts}, {}. To keep that of {head}, {}run postgres/rejoin with \
              discard_data=true for each other server.",
             since_reset(primary),
             way,
             if primary.running { "" } else { "start it by hand, and " };
-        Forked { sides: Vec<Server>, head: HostSet } as Cause::TwoHistories =>
+        Forked { sides: Vec<Server>, head: HostSet } as Cause::TWO_HISTORIES =>
             "The history has forked, and each side has commits of its own: {}. Decide which side stays. Let only \
              its primary run (postgres/start starts {head}), and run postgres/rejoin with discard_data=true for the \
              other side: that sets its data aside.",
             sides.iter().map(side).collect::<Vec<_>>().join("; ");
-        Forgotten { head: HostSet } as Cause::TwoHistories =>
+        Forgotten { head: HostSet } as Cause::TWO_HISTORIES =>
             "{hosts} has WAL that {head} has written anew, as after a disk went back in time. To keep it, stop \
              {head} and run postgres/failover; to give it up, run postgres/rejoin. Both need discard_data=true.";
-        Split { newest: HostSet } as Cause::TwoHistories =>
+        Split { newest: HostSet } as Cause::TWO_HISTORIES =>
             "{hosts} has commits that {newest} lacks, as after a reset or a restore. To give them up, run \
              postgres/failover with discard_data=true.";
-        NotCompared { way: Option<Without>, head: HostSet } as Cause::NotCompared =>
+        /// The WAL that would [show a standby to be merely
+        /// behind](postgres-failover.md#a-primary-that-went-back-in-time) is gone.
+        #[cause(NOT_COMPARED = "not_compared", Postgres)]
+        NotCompared { way: Option<Without>, head: HostSet } =>
             "{hosts} cannot be compared with {head}: the WAL of that time is gone. If {head} was neither reset nor \
              restored since, a new copy by postgres/rejoin is right. Otherwise, to keep the data of {hosts}, save \
              it with pg_dump{}.",
             way.as_ref().map(|way| ", or ".to_owned() + &way.to_string()).unwrap_or_default();
-        SilentButConnected { connected: HostSet, head: HostSet } as Cause::Silent =>
+        SilentButConnected { connected: HostSet, head: HostSet } as Cause::SILENT =>
             "{hosts} cannot be reached, but {head} still lists {} as connected. If it does so for over a minute, \
              only SSH fails there.",
             connected;
-        Silent { has_primary: bool } as Cause::Silent =>
+        Silent { has_primary: bool } as Cause::SILENT =>
             "{hosts} cannot be reached. If you can, bring {} back: that loses nothing{}.",
             if hosts.len() == 1 { "it" } else { "them" },
             if *has_primary { ", unless a failover has left an open duty there" } else { "" };
-        MayBeRewound as Cause::Silent =>
+        MayBeRewound as Cause::SILENT =>
             "{hosts} cannot be reached. If it was the primary, Patroni may drop the commits that only it has when it \
              returns: to keep them, keep Patroni from starting there, and diagnose again. Bringing a standby back \
              loses nothing.";
-        FedByStranger as Cause::Unlisted =>
+        FedByStranger as Cause::UNLISTED =>
             "The server that {hosts} streams from answers, but refloat cannot ask it. Repair SSH there, or add it \
              to the group postgres.";
-        Cut { head: HostSet } as Cause::Partition =>
+        Cut { head: HostSet } as Cause::PARTITION =>
             "{hosts} cannot connect to {head}. Repair the network, the firewall or listen_addresses.";
-        LockedOut { are_in_line: bool, error: String } as Cause::Login =>
+        LockedOut { are_in_line: bool, error: String } as Cause::LOGIN =>
             "The primary does not let {hosts} replicate. If the password has changed or is missing, export \
              POSTGRES_REPLICATION_PASSWORD and run postgres/rejoin for each{}. Otherwise repair pg_hba.conf or TLS. \
              The error: {}",
             if *are_in_line { ": that loses nothing" } else { "" },
             error;
-        DiskFull as Cause::DiskFull =>
+        DiskFull as Cause::DISK_FULL =>
             "The disk for the data is full on {hosts}. Free or add space, but delete nothing in pg_wal.";
-        NotMounted { path: String } as Cause::Unmounted => "{path} is not mounted on {hosts}.";
-        MountIt as Cause::Unmounted => "Mount it: that loses nothing.";
-        FileDenied { user: String, file: String } as Cause::FileAccess => "{user} cannot read {file} on {hosts}.";
-        DiskReadOnly as Cause::FileAccess => "The disk for the data is read-only on {hosts}.";
-        RepairAccess as Cause::FileAccess => "Repair the owner, the mode or the volume: that loses nothing.";
-        Hangs as Cause::NoAnswer =>
+        /// PostgreSQL's code for `not_mounted`.
+        #[cause(UNMOUNTED = "unmounted", Start)]
+        NotMounted { path: String } => "{path} is not mounted on {hosts}.";
+        MountIt as Cause::UNMOUNTED => "Mount it: that loses nothing.";
+        FileDenied { user: String, file: String } as Cause::FILE_ACCESS => "{user} cannot read {file} on {hosts}.";
+        DiskReadOnly as Cause::FILE_ACCESS => "The disk for the data is read-only on {hosts}.";
+        RepairAccess as Cause::FILE_ACCESS => "Repair the owner, the mode or the volume: that loses nothing.";
+        Hangs as Cause::NO_ANSWER =>
             "PostgreSQL hangs on {hosts}: a query gets no answer. Check its disk. If this lasts, stop or kill its \
              processes, and diagnose again.";
-        Mute as Cause::NoAnswer =>
+        Mute as Cause::NO_ANSWER =>
             "PostgreSQL runs on {hosts}, and does not answer its own user. It may still be starting; otherwise read \
              its log.";
-        CommitsStall as Cause::RequestsHang =>
+        CommitsStall as Cause::REQUESTS_HANG =>
             "Commits on {hosts} wait for its disk. Check that; if it stays so, stop PostgreSQL there.";
-        WalStalls as Cause::RequestsHang => "{hosts} waits for its disk, and receives no more WAL. Check that disk.";
-        PortClosed as Cause::RequestsFail =>
+        WalStalls as Cause::REQUESTS_HANG => "{hosts} waits for its disk, and receives no more WAL. Check that disk.";
+        PortClosed as Cause::REQUESTS_FAIL =>
             "PostgreSQL runs on {hosts}, and does not answer at its address. Repair the firewall or \
              listen_addresses, or set pg_address.";
-        Unbound { addresses: Vec<String> } as Cause::Unbound =>
+        /// PostgreSQL does not listen on an address that its settings name and its host has.
+        #[cause(UNBOUND = "unbound", Clients)]
+        Unbound { addresses: Vec<String> } =>
             "PostgreSQL does not listen on {} on {hosts}, as after a start before the network. Its settings are \
              right, so a restart mends that.",
             addresses.join(", ");
-        LockQueue { queue: LockQueue } as Cause::LockQueue =>
+        /// PostgreSQL: five sessions have waited over 30 s for a table or a row. Before version 14, the age of their
+        /// queries counts.
+        #[cause(LOCK_QUEUE = "lock_queue", Clients)]
+        LockQueue { queue: LockQueue } =>
             "{} sessions wait for locks on {hosts}, for up to {} s. {}",
             queue.sessions,
             queue.seconds,
@@ -150,89 +174,122 @@ evidence! {
                 Some(blocker) => format!("Most of them wait for {}.", words::session(blocker)),
                 None => "No single query can be ended to free them: look at pg_locks and pg_prepared_xacts.".to_owned(),
             };
-        Lags { seconds: u64 } as Cause::Lag =>
+        /// PostgreSQL: a standby has over 16 MiB of WAL to replay, and its last commit is over a minute old.
+        #[cause(LAG = "lag", Clients)]
+        Lags { seconds: u64 } =>
             "The replay on {hosts} is {seconds} s behind, so clients read old data there, and a failover takes \
              longer. Check its disk and its CPU.";
-        ConnectionsFull as Cause::ConnectionsFull =>
+        /// Only reserved connections are left, or none.
+        #[cause(CONNECTIONS_FULL = "connections_full", Postgres)]
+        ConnectionsFull =>
             "All connections for clients are taken on {hosts}, so new ones are refused. End idle sessions, or raise \
              max_connections, on the standbys first.";
-        Expired { file: String } as Cause::CertificateExpired =>
+        Expired { file: String } as Cause::CERTIFICATE_EXPIRED =>
             "The certificate {}, or one of its chain, has expired on {hosts}, so clients that verify it fail. Renew \
              it, and reload PostgreSQL.",
             file;
-        Wraparound { left: i64, reserved: i64, holders: Vec<String> } as Cause::Wraparound =>
+        /// Fewer than 100 million transaction IDs are left; below 3 million (1 million before version 14) it is an
+        /// outage.
+        #[cause(WRAPAROUND = "wraparound", Postgres)]
+        Wraparound { left: i64, reserved: i64, holders: Vec<String> } =>
             "{hosts} has {} transaction IDs left, and takes no writes below {} million. {}Run VACUUM in each \
              database. A failover does not help.",
             left,
             reserved / 1_000_000,
             holders.iter().flat_map(|it| ["End or drop ", it, ", once its owner agrees to lose what it holds. "]).collect::<String>();
-        ArchiveFails { file: String } as Cause::ArchiveFails =>
+        /// `archive_command` has failed, or WAL has waited a minute for it.
+        #[cause(ARCHIVE_FAILS = "archive_fails", Postgres)]
+        ArchiveFails { file: String } =>
             "{hosts} has not archived its WAL from {} on, and keeps it until the disk is full. Repair \
              archive_command: its log has the error.",
             file;
-        StartFailed as Cause::Crash => "The last start failed on {hosts}. Correct what its log names.";
-        StartFailedBesidePrimary as Cause::Crash =>
+        StartFailed as Cause::CRASH => "The last start failed on {hosts}. Correct what its log names.";
+        StartFailedBesidePrimary as Cause::CRASH =>
             "The last start failed on {hosts}. Correct what its log names, or give its data up: a standby's by \
              postgres/rejoin with new_copy=true, the primary's by postgres/failover with discard_data=true.";
-        CrashLoop { way: Without } as Cause::Crash =>
+        CrashLoop { way: Without } as Cause::CRASH =>
             "PostgreSQL keeps crashing on {hosts}, and ends all sessions each time. Correct what its log names. If \
              you cannot, {}.",
             way;
-        CannotLead { obstacle: CannotLead } as Cause::CannotLead =>
+        CannotLead { obstacle: CannotLead } as Cause::CANNOT_LEAD =>
             "{hosts} is the standby to promote, but {obstacle}.";
-        NotInstalled as Cause::NotInstalled =>
+        NotInstalled as Cause::NOT_INSTALLED =>
             "{hosts} has no cluster in /etc/postgresql, and no unit that starts PostgreSQL. Make one, or set \
              pg_service.";
-        OtherCluster { copies: HostSet } as Cause::OtherCluster =>
+        OtherCluster { copies: HostSet } as Cause::OTHER_CLUSTER =>
             "{hosts} has another cluster than {copies}. Name the right one with -p cluster. If it was installed \
              anew, stop it, and run postgres/rejoin with discard_data=true.";
-        MoreClusters { unit: String, others: Vec<String> } as Cause::MoreClusters =>
+        /// The primary's host has other replicated clusters, which were not read. The state can still be `healthy`.
+        #[cause(MORE_CLUSTERS = "more_clusters", Postgres)]
+        MoreClusters { unit: String, others: Vec<String> } =>
             "This is only about {}. For {}, add -p cluster.",
             unit,
             others.join(", ");
-        NoData as Cause::NoData =>
+        NoData as Cause::NO_DATA =>
             "No reachable server has usable data. Is its disk mounted? `refloat copies` lists the copies that \
              earlier recoveries have kept. If the data is gone, restore a backup.";
-        CommitsWait as Cause::CommitsWait =>
+        /// The primary has not switched to its next synchronous standby yet.
+        #[cause(COMMITS_WAIT = "commits_wait", Postgres)]
+        CommitsWait =>
             "Commits wait, although enough standbys stream. The primary turns to the next after wal_sender_timeout.";
-        Released { needed: usize, names: Vec<String> } as Cause::Released =>
+        /// Commits no longer wait for a synchronous standby.
+        #[cause(RELEASED = "released", Postgres)]
+        Released { needed: usize, names: Vec<String> } =>
             "Commits do not wait for a standby until {} of {} stream again.",
             needed,
             names.join(", ");
-        Delayed as Cause::Delayed =>
+        /// A delayed standby streams again once it has applied the WAL that it has.
+        #[cause(DELAYED = "delayed", Postgres)]
+        Delayed =>
             "{hosts} receives no WAL until it has applied what it holds back. That takes at most its \
              recovery_min_apply_delay.";
-        ReadOnly as Cause::ReadOnly => "default_transaction_read_only is on at {hosts}.";
-        PausedForSettings { settings: Vec<String> } as Cause::Paused =>
+        /// `default_transaction_read_only` is on.
+        #[cause(READ_ONLY = "read_only", Postgres)]
+        ReadOnly => "default_transaction_read_only is on at {hosts}.";
+        /// Replay is paused, perhaps because a setting is lower than the primary's.
+        #[cause(PAUSED = "paused", Postgres)]
+        PausedForSettings { settings: Vec<String> } =>
             "Replay is paused on {hosts}. It needs the primary's {}: set that, and restart it. \
              pg_wal_replay_resume() would shut it down.",
             settings.join(", ");
-        Paused as Cause::Paused =>
+        Paused as Cause::PAUSED =>
             "Replay is paused on {hosts}. If that keeps data from a mistake on the primary, save it with pg_dump \
              first. Run pg_wal_replay_resume() to let it go on.";
-        ReplayBlocked as Cause::ReplayBlocked =>
+        /// A query holds up replay, and `max_standby_streaming_delay` allows more than 30 s.
+        #[cause(REPLAY_BLOCKED = "replay_blocked", Postgres)]
+        ReplayBlocked =>
             "A query holds up the replay on {hosts}, so clients read old data there. End it, or lower \
              max_standby_streaming_delay.";
-        IdleSlots { slots: Vec<String> } as Cause::IdleSlot =>
+        /// A slot that nothing reads keeps WAL. The state can still be `healthy`.
+        #[cause(IDLE_SLOT = "idle_slot", Postgres)]
+        IdleSlots { slots: Vec<String> } =>
             "Nothing reads the slot {} on {hosts}. Such a slot keeps WAL until the disk is full: drop it if no \
              standby or subscriber needs it.",
             slots.join(", ");
-        Missing { hints: Vec<Hint>, needs_primary: bool } as Cause::Missing =>
+        Missing { hints: Vec<Hint>, needs_primary: bool } as Cause::MISSING =>
             "{} is none of these servers{}. Add it, also if it is down. If it is gone for good, {}.",
             words::listed(&hints.iter().collect::<Vec<_>>()),
             if *needs_primary { ", and may have the newest commits" } else { ", and does not stream" },
             if *needs_primary { "run postgres/failover with discard_data=true" } else { "remove it there" };
-        Alone as Cause::Missing => "No standby streams from {hosts}. If it should have any, name them too.";
-        ManagerStopped as Cause::ManagerStopped =>
+        Alone as Cause::MISSING => "No standby streams from {hosts}. If it should have any, name them too.";
+        /// Patroni does not run, so it will not fail over.
+        #[cause(MANAGER_STOPPED = "manager_stopped", Postgres)]
+        ManagerStopped =>
             "Patroni does not run on {hosts}, so it neither promotes nor demotes PostgreSQL there. A start by hand \
              may promote a standby or rewind this server: postgres/start compares the copies first. If a start has \
              failed, Patroni's log says why.";
-        ManagerPaused { resume: Resume } as Cause::ManagerPaused =>
+        /// Patroni is paused, so it will not fail over. [A resume can lose
+        /// commits](postgres-failover.md#while-patroni-is-paused).
+        #[cause(MANAGER_PAUSED = "manager_paused", Postgres)]
+        ManagerPaused { resume: Resume } =>
             "Patroni is paused, so it neither fails over nor starts PostgreSQL. {resume}";
-        PrimaryIsAsynchronous { head: HostSet } as Cause::Asynchronous =>
+        /// Only some servers have `synchronous_standby_names`, which a failover does not copy. The state can still be
+        /// `healthy`.
+        #[cause(ASYNCHRONOUS = "asynchronous", Postgres)]
+        PrimaryIsAsynchronous { head: HostSet } =>
             "Commits on {head} wait for no standby, although {hosts} has synchronous_standby_names. If they should \
              wait, set that on {head} too.";
-        StandbyIsAsynchronous as Cause::Asynchronous =>
+        StandbyIsAsynchronous as Cause::ASYNCHRONOUS =>
             "{hosts} has no synchronous_standby_names, so commits would wait for no standby after a failover. Set \
              it there too.";
     }

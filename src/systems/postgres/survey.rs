@@ -148,17 +148,17 @@ fn of_copies(view: &View<'_>, Advice { out, locked_out, .. }: &Advice<'_>, found
         rivals.names().only_if(rivals.but(&[skipped, overwritten]).any(|it| lacks(it, head.one()))),
         Found::Forked { sides: head.and(&[rivals]).each(Server::clone), head: head.names() },
     );
-    let forgotten = forgotten.that(|it| !found.hosts(Cause::TwoHistories).contains(&it.name));
+    let forgotten = forgotten.that(|it| !found.hosts(Cause::TWO_HISTORIES).contains(&it.name));
     found.add(forgotten.names(), Found::Forgotten { head: head.names() });
     let split = split.that(|it| {
-        !(found.hosts(Cause::TwoHistories).contains(&it.name) || head.has(it) && found.has(Cause::TwoHistories))
+        !(found.hosts(Cause::TWO_HISTORIES).contains(&it.name) || head.has(it) && found.has(Cause::TWO_HISTORIES))
     });
     found.add(split.names(), Found::Split { newest: newest.names() });
     found.add(
         uncompared.names(),
         Found::NotCompared { way: uncompared.has(newest.one()).then(|| overrule(head.one())), head: head.names() },
     );
-    let unexplained = silent.names().without(&found.hosts(Cause::Silent));
+    let unexplained = silent.names().without(&found.hosts(Cause::SILENT));
     if connected(view).some() {
         found.add(unexplained, Found::SilentButConnected { connected: connected(view).names(), head: head.names() });
     } else if driven.some() && head.one().timeline > 1 {
@@ -167,7 +167,7 @@ fn of_copies(view: &View<'_>, Advice { out, locked_out, .. }: &Advice<'_>, found
         found.add(unexplained, Found::Silent { has_primary: view.primaries.some() });
     }
     found.add(fed.names().only_if(!writers.some()), Found::FedByStranger);
-    found.add(cut.names().without(&found.hosts(Cause::Partition)), Found::Cut { head: head.names() });
+    found.add(cut.names().without(&found.hosts(Cause::PARTITION)), Found::Cut { head: head.names() });
     found.add(
         locked_out.names(),
         Found::LockedOut {
@@ -322,19 +322,19 @@ fn without(view: &View<'_>, advice: &Advice<'_>, it: &Server) -> Without {
 fn ways_on(view: &View<'_>, advice: &Advice<'_>, found: &mut Findings) {
     let View { installed, head, newest, .. } = view;
     let repairs = [
-        (Cause::Unread, view.unread.and(&[&installed.that(|it| !it.unread.is_empty())])),
-        (Cause::Unmounted, installed.that(|it| !it.unmounted.is_empty())),
-        (Cause::FileAccess, installed.that(|it| it.disk_read_only || !it.closed.is_empty() && !it.answers)),
-        (Cause::DiskFull, installed.that(|it| it.disk_full)),
-        (Cause::RequestsFail, installed.that(|it| it.shut && it.unbound.is_empty())),
-        (Cause::Partition, cut(view, &advice.out)),
-        (Cause::CannotLead, newest.clone()),
-        (Cause::Crash, newest.that(|_| !head.some())),
+        (Cause::UNREAD, view.unread.and(&[&installed.that(|it| !it.unread.is_empty())])),
+        (Cause::UNMOUNTED, installed.that(|it| !it.unmounted.is_empty())),
+        (Cause::FILE_ACCESS, installed.that(|it| it.disk_read_only || !it.closed.is_empty() && !it.answers)),
+        (Cause::DISK_FULL, installed.that(|it| it.disk_full)),
+        (Cause::REQUESTS_FAIL, installed.that(|it| it.shut && it.unbound.is_empty())),
+        (Cause::PARTITION, cut(view, &advice.out)),
+        (Cause::CANNOT_LEAD, newest.clone()),
+        (Cause::CRASH, newest.that(|_| !head.some())),
     ];
     // the advice for these causes may be to stop it
-    for cause in [Cause::NewerData, Cause::TwoHistories, Cause::NoAnswer, Cause::RequestsHang] {
+    for cause in [Cause::NEWER_DATA, Cause::TWO_HISTORIES, Cause::NO_ANSWER, Cause::REQUESTS_HANG] {
         let is_meant =
-            matches!(cause, Cause::NewerData | Cause::TwoHistories) || found.hosts(cause).overlaps(&head.names());
+            matches!(cause, Cause::NEWER_DATA | Cause::TWO_HISTORIES) || found.hosts(cause).overlaps(&head.names());
         if is_meant && head.any(|it| it.running && it.patroni.is_some() && !it.manager_paused && !it.manager_stopped) {
             found.remark(Found::StopFailsOver { cause });
         }

@@ -23,7 +23,7 @@ pub struct Repair {
 impl Repair {
     pub fn of<D>(servers: &RaftServers<D>, without_id: &HostSet, mut cluster: quorum::Cluster) -> Self {
         let broken =
-            those(servers, |it| !it.broken_files.is_empty() && it.has_obstacle(Cause::Crash)).union(without_id);
+            those(servers, |it| !it.broken_files.is_empty() && it.has_obstacle(Cause::CRASH)).union(without_id);
         if broken.is_empty() {
             return Self::default();
         }

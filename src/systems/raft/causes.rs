@@ -48,11 +48,11 @@ impl<'a, D> Causes<'a, D> {
     pub fn keep_away(&mut self, fences: &Fences) {
         fences.warn(&mut self.found);
         let due = &fences.due;
-        if self.advice.cause(Cause::Partition).overlaps(due) {
+        if self.advice.cause(Cause::PARTITION).overlaps(due) {
             self.add_for_rest(Common::StillBlocked { due: due.clone() });
         }
-        self.add(self.unexplained(Cause::Partition).intersection(&fences.fenced), Common::Unblock);
-        self.blocked = self.found.hosts(Cause::Partition);
+        self.add(self.unexplained(Cause::PARTITION).intersection(&fences.fenced), Common::Unblock);
+        self.blocked = self.found.hosts(Cause::PARTITION);
         if fences.has_two_sides(self.advice) {
             self.add_for_rest(Raft::OldSideLeads { due: due.clone() });
         }
@@ -98,7 +98,7 @@ impl<'a, D> Causes<'a, D> {
     /// Tells a start, an overload and an error from silence.
     fn of_mute_servers(&mut self) {
         let Self { product, servers, advice, .. } = *self;
-        let mute = servers.iter().filter(|it| it.is_in(advice.cause(Cause::NoAnswer)));
+        let mute = servers.iter().filter(|it| it.is_in(advice.cause(Cause::NO_ANSWER)));
         for it in mute.clone() {
             if let Some(loading) = it.profile.trouble.loading.clone() {
                 self.add([it.name.clone()], Raft::Starting { product, loading });
@@ -126,7 +126,7 @@ impl<'a, D> Causes<'a, D> {
         let untried = are.alive.without(&answering);
         if !answering.is_empty() {
             let in_pods = servers.iter().any(|it| it.pod.pod_state.is_some());
-            self.add(self.advice.cause(Cause::Silent), Raft::SilentButAnswers { product, answering, in_pods });
+            self.add(self.advice.cause(Cause::SILENT), Raft::SilentButAnswers { product, answering, in_pods });
         } else if !untried.is_empty() {
             self.add_for_rest(Raft::SilentAndUntried);
         } else if *leads && !are.silent.without(&are.members).is_empty() {
@@ -166,7 +166,7 @@ impl<'a, D> Causes<'a, D> {
         let Self { product, servers, .. } = *self;
         self.add(those(servers, |it| it.fails_on_data), Raft::FailsOnData { product });
         self.add(self.lacking_memory(), Raft::OutOfMemory { product });
-        let crashed = self.advice.cause(Cause::Crash);
+        let crashed = self.advice.cause(Cause::CRASH);
         for it in servers.iter().filter(|it| it.is_in(crashed)) {
             if !it.broken_files.is_empty() {
                 let alike = those(servers, |other| other.broken_files == it.broken_files).intersection(crashed);
@@ -186,21 +186,21 @@ impl<'a, D> Causes<'a, D> {
 
     /// The version of the servers that have not crashed, if this one has another.
     fn usual_version(&self, it: &RaftServer<D>) -> Option<String> {
-        let is_sound = |other: &&RaftServer<D>| other.role != Role::Outsider && !other.has_obstacle(Cause::Crash);
+        let is_sound = |other: &&RaftServer<D>| other.role != Role::Outsider && !other.has_obstacle(Cause::CRASH);
         it.profile.other_version(self.servers.iter().filter(is_sound).map(|other| &other.profile))
     }
 
     fn lacking_memory(&self) -> HostSet {
-        those(self.servers, |it| it.profile.trouble.lacks_memory).intersection(self.advice.cause(Cause::Crash))
+        those(self.servers, |it| it.profile.trouble.lacks_memory).intersection(self.advice.cause(Cause::CRASH))
     }
 
     fn of_advice(&mut self) {
         let Self { product, advice, .. } = *self;
-        let unread = advice.table.iter().find(|row| advice.cause(Cause::Unread).contains(&row.server));
+        let unread = advice.table.iter().find(|row| advice.cause(Cause::UNREAD).contains(&row.server));
         // where the program is not found, its folder is a guess
-        let guessed = advice.cause(Cause::NotInstalled).only_if(!advice.cause(Cause::NoData).is_empty());
+        let guessed = advice.cause(Cause::NOT_INSTALLED).only_if(!advice.cause(Cause::NO_DATA).is_empty());
         if !guessed.is_empty() {
-            self.explain(Cause::NoData, advice.cause(Cause::NoData));
+            self.explain(Cause::NO_DATA, advice.cause(Cause::NO_DATA));
         }
         self.add(guessed, General::FolderGuessed { product });
         let general = [
@@ -254,17 +254,17 @@ impl<'a, D> Causes<'a, D> {
     /// Says what to do if a repair is not possible.
     fn ways_on(&mut self) {
         let Self { product, servers, advice, stores_elsewhere, .. } = *self;
-        self.remark(WayOn::EmptyVolume { cause: Cause::NotMounted });
-        self.remark(WayOn::EmptyVolume { cause: Cause::FileAccess });
+        self.remark(WayOn::EmptyVolume { cause: Cause::NOT_MOUNTED });
+        self.remark(WayOn::EmptyVolume { cause: Cause::FILE_ACCESS });
         self.remark(WayOn::LargerVolume);
         if self.blocked.is_empty() {
             self.remark(WayOn::OneSide);
         }
-        if 2 * advice.cause(Cause::Diverged).len() >= advice.are.with_leader.len() {
+        if 2 * advice.cause(Cause::DIVERGED).len() >= advice.are.with_leader.len() {
             self.remark(WayOn::NoMajority);
         }
         let has_sound_copy = servers.iter().any(|it| it.is_in(&advice.are.read) && !it.profile.trouble.is_of_data);
-        for cause in [Cause::Crash, Cause::Unread] {
+        for cause in [Cause::CRASH, Cause::UNREAD] {
             let has_way = self.lacking_memory().union(&those(servers, |it| it.fails_on_data));
             let open = self.found.hosts(cause).without(&has_way);
             if stores_elsewhere || open.is_empty() {
@@ -275,7 +275,7 @@ impl<'a, D> Causes<'a, D> {
                 let Trouble { is_of_data, names_store, .. } = it.profile.trouble;
                 (is_of_data || names_store) && self.usual_version(it).is_none()
             };
-            self.remark(if cause == Cause::Crash && !those(servers, blames_data).overlaps(&open) {
+            self.remark(if cause == Cause::CRASH && !those(servers, blames_data).overlaps(&open) {
                 WayOn::NoSignOfDamage
             } else if advice.leads {
                 WayOn::Rejoin { cause, product }

@@ -116,7 +116,7 @@ fn serves(it: &Reading) -> bool {
 
 /// Whether a server runs and does not serve, or has crashed. Only then are the traits of the servers read.
 pub fn is_sick(it: &Reading) -> bool {
-    is_peer(it) && !serves(it) && (it.state != State::Stopped || it.has_obstacle(Cause::Crash))
+    is_peer(it) && !serves(it) && (it.state != State::Stopped || it.has_obstacle(Cause::CRASH))
 }
 
 /// Adds the obstacles to the readings. Only a survey of a cluster with a fault compares credentials: a setup that
@@ -207,7 +207,7 @@ pub fn compare(readings: &mut [Reading], profiles: &[Profile], found: &[Credenti
     let mut unusable = Vec::new();
     for ((it, profile), own) in readings.iter_mut().zip(profiles).zip(found).filter(|((it, _), _)| is_peer(it)) {
         it.uncompared.clone_from(&own.uncompared);
-        let has_crashed = it.has_obstacle(Cause::Crash);
+        let has_crashed = it.has_obstacle(Cause::CRASH);
         if it.obstacle.is_some() && !has_crashed {
             continue;
         }
@@ -218,23 +218,23 @@ pub fn compare(readings: &mut [Reading], profiles: &[Profile], found: &[Credenti
         let twin = own.id.as_ref().filter(|_| found.iter().filter(|other| other.id == own.id).count() > 1);
         let keyring = profile.keyring.as_ref().map_or("its keyring", |(file, _)| file);
         let faults = [
-            (Cause::Address, address_fault(it, profile, all)),
+            (Cause::ADDRESS, address_fault(it, profile, all)),
             (
-                Cause::Settings,
+                Cause::SETTINGS,
                 twin.map(|id| format!("another server has the same ID, {id}; change it on the one that copied it")),
             ),
             (
-                Cause::Settings,
+                Cause::SETTINGS,
                 has_other_key(own, found)
                     .then(|| format!("its gossip key differs; copy {keyring} from a sound server")),
             ),
-            (Cause::Certificate, own.tls.fault(&tls).filter(|_| !serves(it))),
+            (Cause::CERTIFICATE, own.tls.fault(&tls).filter(|_| !serves(it))),
         ];
         if let Some((code, why)) =
             faults.into_iter().find_map(|(code, why)| Some((code, why?))).filter(|_| !has_crashed)
         {
-            unusable.extend(it.address.clone().filter(|_| code == Cause::Address));
-            it.serves = it.serves.or((code == Cause::Certificate).then_some(Serves::Refused));
+            unusable.extend(it.address.clone().filter(|_| code == Cause::ADDRESS));
+            it.serves = it.serves.or((code == Cause::CERTIFICATE).then_some(Serves::Refused));
             it.obstacle = Some(code.into());
             it.why = Some(why);
         } else if has_crashed
@@ -266,7 +266,7 @@ pub fn compare(readings: &mut [Reading], profiles: &[Profile], found: &[Credenti
 /// The reasons why these servers must not get into Raft.
 pub fn refusals<'a>(readings: impl Iterator<Item = &'a Reading>, among: &[String]) -> Refusals {
     let mut all = Refusals::default();
-    for it in readings.filter(|it| among.contains(&it.name) && it.has_obstacle(Cause::Address)) {
+    for it in readings.filter(|it| among.contains(&it.name) && it.has_obstacle(Cause::ADDRESS)) {
         all.of_host(&it.name, Some(CannotEnter::Address { why: it.why.clone().unwrap_or_default() }));
     }
     all

@@ -13,12 +13,12 @@ fn all_but(server: &String, advice: &Advice) -> HostSet {
 
 pub(super) fn add<D>(causes: &mut Causes<'_, D>) {
     let Causes { product, servers, advice, .. } = *causes;
-    causes.remark(WayOn::KeepOverruled { cause: Cause::NewerData, product, led: advice.are.with_leader.clone() });
+    causes.remark(WayOn::KeepOverruled { cause: Cause::NEWER_DATA, product, led: advice.are.with_leader.clone() });
     match entries::difference(servers) {
         Some(difference) => causes.add_for_rest(Raft::EntriesDiffer { difference }),
         None => offer_each_history(causes),
     }
-    let damaged = servers.iter().filter(|it| it.is_in(advice.cause(Cause::Damaged)));
+    let damaged = servers.iter().filter(|it| it.is_in(advice.cause(Cause::DAMAGED)));
     let floors = damaged.filter_map(|it| Some((it.log.floor.as_ref()?.index, &it.name)));
     if let Some(FromSnapshot { server, index, .. }) = advice.force.from_snapshot.clone() {
         causes.add(&advice.are.damaged, Raft::SoundSnapshot { product, server, index });
@@ -35,7 +35,7 @@ fn offer_each_history<D>(causes: &mut Causes<'_, D>) {
         |it: &RaftServer<D>| it.log.servers.iter().any(|member| it.id.as_ref().is_none_or(|id| *id == member.id));
     // only peers.json takes these params, and a lone voter needs none
     let is_alone = |it: &RaftServer<D>| is_listed(it) && it.log.servers.iter().filter(|it| it.voter).count() < 2;
-    for side in [advice.cause(Cause::TwoHistories), &HostSet::of(&advice.newest)] {
+    for side in [advice.cause(Cause::TWO_HISTORIES), &HostSet::of(&advice.newest)] {
         let copies = servers.iter().filter(|it| it.is_in(side) && it.is_in(&advice.are.read));
         let newest = copies
             .filter(|it| it.profile.raft_log().is_some() && !is_alone(it))

@@ -11,94 +11,165 @@ use crate::raft::{Product, hints};
 use refloat_base::words::bytes;
 use refloat_quorum::HostSet;
 
+/// The causes that this file declares.
+pub const DECLARED: &[&[Cause]] = &[General::DECLARED, Raft::DECLARED, Unstable::DECLARED, WayOn::DECLARED];
+
 evidence! {
     /// A cause of the advice about which no more is known.
     pub enum General(hosts) {
-        TwoLeaders { product: &'static Product } as Cause::TwoLeaders =>
+        /// Split brain: two parts of the cluster take writes. [Stop one](on-call.md#there-are-two-leaders).
+        #[cause(TWO_LEADERS = "two_leaders", Data)]
+        TwoLeaders { product: &'static Product } =>
             "Both {} lead and take writes. Decide which side keeps its data by what clients have written there, and not \
              by its index. Back both up, and stop {product} on the other. Keep it stopped, with its data, and diagnose \
              again.",
             hosts.join(" and ");
-        Silent as Cause::Silent =>
+        /// The host is unreachable over SSH. Bring it back if you can.
+        #[cause(SILENT = "silent", Network)]
+        Silent =>
             "{hosts} cannot be reached. If you can, bring {} back: that loses nothing.",
             if hosts.len() == 1 { "it" } else { "them" };
-        Partition as Cause::Partition =>
+        /// Two servers do not reach each other, in one direction or both.
+        #[cause(PARTITION = "partition", Network)]
+        Partition =>
             "{hosts} and the other servers do not reach each other on the Raft port. Repair the network or the \
              firewall.";
-        NotMounted { product: &'static Product } as Cause::NotMounted =>
+        /// The volume of the data is not mounted, or the folder is a link to nothing.
+        #[cause(NOT_MOUNTED = "not_mounted", Start)]
+        NotMounted { product: &'static Product } =>
             "The data volume is not mounted on {hosts}, and may have the newest data. Stop {product} there if it \
              runs, and mount it.";
-        FileAccess { product: &'static Product } as Cause::FileAccess =>
+        /// The server's user cannot read its data, or the volume is read-only.
+        #[cause(FILE_ACCESS = "file_access", Start)]
+        FileAccess { product: &'static Product } =>
             "{product} cannot use its files on {hosts}. Repair their owner, mode or volume: that loses nothing.";
-        DiskFull { product: &'static Product } as Cause::DiskFull =>
+        /// Less than 1 MiB or 10 inodes are free. PostgreSQL needs 16 MiB, Consul's `raft/wal` one segment, and an etcd
+        /// member that must join 150 MiB. After a crash for lack of space, any server needs 64 MiB.
+        #[cause(DISK_FULL = "disk_full", Start)]
+        DiskFull { product: &'static Product } =>
             "The disk for {product}'s data is full on {hosts}. Free some space, but delete nothing in its folder.";
-        CertificateExpired { product: &'static Product } as Cause::CertificateExpired =>
+        /// A certificate of the chain has expired.
+        #[cause(CERTIFICATE_EXPIRED = "certificate_expired", Start)]
+        CertificateExpired { product: &'static Product } =>
             "A certificate has expired on {hosts}. Renew it, and restart {product} there.";
-        Certificate { product: &'static Product } as Cause::Certificate =>
+        /// Peers refuse a certificate for its issuer, chain or name. For etcd also: it has expired, or lacks the name
+        /// that clients use.
+        #[cause(CERTIFICATE = "certificate", Start)]
+        Certificate { product: &'static Product } =>
             "TLS between {hosts} and the other servers fails. Correct the certificate or the CA file, and restart \
              {product} there.";
-        Address { product: &'static Product } as Cause::Address =>
+        /// Peers cannot use a server's address: it is loopback, or another server has it too. No recovery writes it
+        /// into Raft. For Consul and Nomad also: it is unknown, or cannot be corrected yet.
+        #[cause(ADDRESS = "address", Network)]
+        Address { product: &'static Product } =>
             "The other servers cannot use the address of {hosts}. Correct it in the settings, and restart {product} \
              there.";
-        Settings { product: &'static Product } as Cause::Settings =>
+        /// Two servers have the same ID or different gossip keys, or new ones differ in `bootstrap_expect`. For Consul
+        /// also: the only server has data of Raft protocol 2. For Nomad also: the settings cannot be read.
+        #[cause(SETTINGS = "settings", Start)]
+        Settings { product: &'static Product } =>
             "The settings of {hosts} do not fit those of the other servers. Correct them, and restart {product} \
              there.";
-        Crash { product: &'static Product } as Cause::Crash =>
+        /// The last start ended with another error, which the diagnosis quotes. The cause stays until the settings or
+        /// the data change. Also: the server [keeps being restarted](diagnose.md#a-sick-server).
+        #[cause(CRASH = "crash", Start)]
+        Crash { product: &'static Product } =>
             "{product} ends with an error on {hosts}. Correct what its log names, and start it.";
-        NotInstalled { product: &'static Product } as Cause::NotInstalled =>
+        /// The host has no such server.
+        #[cause(NOT_INSTALLED = "not_installed", Start)]
+        NotInstalled { product: &'static Product } =>
             "{product} is not installed on {hosts}, or has no service there. Install and configure it, and do not start \
              it. Another supervisor needs `connect.services`.";
-        Interrupted as Cause::Interrupted =>
+        /// A `raft/peers.json` would be read at the next start, or Vault's restore has not ended. Resume or undo that
+        /// run.
+        #[cause(INTERRUPTED = "interrupted", Start)]
+        Interrupted =>
             "A raft/peers.json waits on {hosts}, and counts at the next start. If your own run left it, resume or undo \
              that: `refloat runs`. Otherwise remove it.";
-        NoAnswer { product: &'static Product } as Cause::NoAnswer =>
+        /// The process runs, and its API does not answer.
+        #[cause(NO_ANSWER = "no_answer", Serving)]
+        NoAnswer { product: &'static Product } =>
             "{product} runs on {hosts} and does not answer. Check the address of its API, or restart it.";
-        RequestsHang { product: &'static Product } as Cause::RequestsHang =>
+        /// A read does not end, the server waits for its disk, or Consul's log is behind and does not grow.
+        #[cause(REQUESTS_HANG = "requests_hang", Serving)]
+        RequestsHang { product: &'static Product } =>
             "Requests to {hosts} get no answer. If all do so, the leader's disk may hang: check it. If the others \
              are a majority, stop {product} there so that another server leads.";
-        RequestsFail as Cause::RequestsFail => "Requests to {hosts} fail. Read the log there.";
-        NotAsked as Cause::NotAsked =>
+        /// A read fails, or the server does not answer at its address. Also: Nomad cannot decrypt its keyring; no audit
+        /// device of Vault can write.
+        #[cause(REQUESTS_FAIL = "requests_fail", Serving)]
+        RequestsFail => "Requests to {hosts} fail. Read the log there.";
+        /// A request that verifies health could not be made: Consul's default token is invalid, etcd gives no hash or
+        /// alarms, or PostgreSQL refuses its own user.
+        #[cause(NOT_ASKED = "not_asked", Access)]
+        NotAsked =>
             "refloat could not send a client's request to {hosts}, so it cannot tell whether clients are served.";
-        Diverged { product: &'static Product } as Cause::Diverged =>
+        /// Servers follow one leader, and [their data differs](safety.md#copies-that-differ).
+        #[cause(DIVERGED = "diverged", Data)]
+        Diverged { product: &'static Product } =>
             "The data of {hosts} differs from that of the others, so answers depend on the server. Compare what \
              each answers, and decide which is right. Replace the other with {} and discard_data=true, which sets \
              its data aside.",
             product.rejoin;
-        NewerData { product: &'static Product } as Cause::NewerData =>
+        /// A server outside the cluster may have writes that the cluster lacks.
+        #[cause(NEWER_DATA = "newer_data", Data)]
+        NewerData { product: &'static Product } =>
             "{hosts} may have writes that the cluster lacks, and must not start with them. To give them up, run {} \
              with discard_data=true.",
             product.rejoin;
-        TwoHistories { product: &'static Product, newest: String } as Cause::TwoHistories =>
+        /// Each of two copies may have writes that the other lacks. Decide which one stays.
+        #[cause(TWO_HISTORIES = "two_histories", Data)]
+        TwoHistories { product: &'static Product, newest: String } =>
             "{hosts} and {newest} have different histories, as after a recovery without a fence. Decide whose data \
              stays, and name the others as `lost` of {}.",
             product.force;
-        Damaged { product: &'static Product, has_other_copy: bool } as Cause::Damaged =>
+        /// The newest copy is corrupt, though [its snapshot may be intact](safety.md#starting-from-a-snapshot). For
+        /// PostgreSQL: any copy is corrupt. For etcd also: a member serves, but its files are gone or corrupt.
+        #[cause(DAMAGED = "damaged", Data)]
+        Damaged { product: &'static Product, has_other_copy: bool } =>
             "The data of {hosts} is corrupt, and is the newest. Repair it: a snapshot beside a corrupt log may be \
              sound. Or give it up: run {}.",
             if *has_other_copy { format!("{} with discard_data=true", product.force) } else { product.restore.into() };
-        RolledBack as Cause::RolledBack =>
+        /// A survivor has lost writes since a forced quorum. [Restore](restore.md) that run's backup, or delete
+        /// `DATA_DIR.last-entry.json` to give them up. Also: the only data left is a copy that an earlier run set
+        /// aside. Restore that copy, unless you have a newer backup. Also: the cluster [has started
+        /// empty](safety.md#a-cluster-that-has-started-empty) beside such a copy.
+        #[cause(ROLLED_BACK = "rolled_back", Data)]
+        RolledBack =>
             "{hosts} has lost writes since a recovery read its data. That run may have kept them beside the data, \
              there as *.before-RUN or elsewhere as *.fenced-RUN. `refloat copies` shows the index of each: stop the \
              server, move its present data aside, and put the newest copy back. To give them up, delete \
              *.last-entry.json beside the data folder.";
-        UnreadNote as Cause::UnreadNote =>
+        /// `DATA_DIR.last-entry.json` cannot be read.
+        #[cause(UNREAD_NOTE = "unread_note", Data)]
+        UnreadNote =>
             "The file *.last-entry.json beside the data folder of {hosts} cannot be read, so a disk that has gone \
              back in time would not show. Repair that file. If you cannot, check that no copy in *.before-RUN or \
              *.fenced-RUN is newer than the data in use. Then delete only *.last-entry.json.";
-        Unlisted as Cause::Unlisted =>
+        /// A member that the inventory lacks may still run.
+        #[cause(UNLISTED = "unlisted", Network)]
+        Unlisted =>
             "{hosts} is in Raft and may still run, but the inventory lacks it. Add it to the group of servers.";
-        Unread { why: String } as Cause::Unread =>
+        /// A [copy](safety.md#copies) cannot be read, and may be the newest.
+        #[cause(UNREAD = "unread", Data)]
+        Unread { why: String } =>
             "The Raft log of {hosts} cannot be read, and may be the newest: {why}. Repair that if you can.";
-        FolderGuessed { product: &'static Product } as Cause::Unread =>
+        FolderGuessed { product: &'static Product } as Cause::UNREAD =>
             "refloat finds no {product} on {hosts}, so it only guessed the data folder, and the data may be elsewhere. Start \
              its supervisor, or describe the service in the inventory, under `connect.services`.";
-        NoData { product: &'static Product } as Cause::NoData =>
+        /// No reachable server has usable data. Check the mounts, and then restore a backup.
+        #[cause(NO_DATA = "no_data", Data)]
+        NoData { product: &'static Product } =>
             "No reachable server has usable data. Is its disk mounted? `refloat copies` lists the copies that \
              earlier recoveries have kept. If the data is gone, restore a backup with {}.",
             product.restore;
-        CatchingUp as Cause::CatchingUp =>
+        /// A vote should come by itself. Look again in a few seconds.
+        #[cause(CATCHING_UP = "catching_up", Serving)]
+        CatchingUp =>
             "The leader has not yet given a vote to {hosts} at the current address. If this lasts, read the logs.";
-        Election as Cause::Election =>
+        /// A leader should come by itself. Look again in a few seconds.
+        #[cause(ELECTION = "election", Serving)]
+        Election =>
             "Enough servers run to elect a leader, so an election may be under way. If this lasts, read their logs.";
     }
 }
@@ -106,82 +177,101 @@ evidence! {
 evidence! {
     /// A finding with evidence of its own.
     pub enum Raft(hosts) {
-        NeverFenced { product: &'static Product, run: String } as Cause::OpenFence =>
+        NeverFenced { product: &'static Product, run: String } as Cause::OPEN_FENCE =>
             "Run {run} has given up {hosts}, but never fenced the old data, which may be in use again. If \
              the fence refuses because the old servers have taken over, check that the writes since that run are \
              there, and keep them: {}/fence-returned with `-p keep=true`.",
             product.force.split('/').next().unwrap_or_default();
-        OldSideLeads { due: HostSet } as Cause::TwoLeaders =>
+        OldSideLeads { due: HostSet } as Cause::TWO_LEADERS =>
             "Both {} lead and take writes. A recovery has given up {due}: fence that side, and keep it away from the other \
              and from clients until then.",
             hosts.join(" and ");
-        SilentButAnswers { product: &'static Product, answering: HostSet, in_pods: bool } as Cause::Silent =>
+        SilentButAnswers { product: &'static Product, answering: HostSet, in_pods: bool } as Cause::SILENT =>
             "{hosts} cannot be reached, but {product} answers on {answering}. If it has just booted, diagnose again; \
              otherwise repair {} there.",
             if *in_pods { "`kubectl exec`" } else { "SSH" };
-        SilentAndUntried as Cause::Silent => "{hosts} cannot be reached.";
-        SilentFormerMember as Cause::Silent =>
+        SilentAndUntried as Cause::SILENT => "{hosts} cannot be reached.";
+        SilentFormerMember as Cause::SILENT =>
             "{hosts} cannot be reached. With data from before a recovery, a server may lead a second cluster: if a \
              recovery has left a duty for it, finish that as soon as it is back.";
-        PortUntried { product: &'static Product, untried: HostSet, why: String } as Cause::Silent =>
+        PortUntried { product: &'static Product, untried: HostSet, why: String } as Cause::SILENT =>
             "{product} may still run on {untried}, whose port could not be tried: {why}.";
-        NoNode { host: String, why: String } as Cause::Silent => "{host} has no node: {why}.";
-        PodStopped as Cause::PodStopped =>
+        NoNode { host: String, why: String } as Cause::SILENT => "{host} has no node: {why}.";
+        /// A [pod](containers.md#stop-and-start) does not run, and still has its volume.
+        #[cause(POD_STOPPED = "pod_stopped", Network)]
+        PodStopped =>
             "The container of {hosts} does not run, and its volume cannot be read. That volume is not lost, so its \
              data may be the newest. Mend it: `kubectl describe pod` and `kubectl logs` say why it does not start.";
-        ScaledDown { command: String } as Cause::ScaledDown =>
+        /// A [pod](containers.md#stop-and-start) was scaled away, and still has its volume.
+        #[cause(SCALED_DOWN = "scaled_down", Network)]
+        ScaledDown { command: String } =>
             "The StatefulSet was scaled down, and Raft still counts the other servers. Their claims are there, so \
              scaling up loses nothing: `{command}`";
-        Unasked as Cause::Unasked =>
+        /// The cluster has members that refloat [has not asked](diagnose.md#start-from-a-host).
+        #[cause(UNASKED = "unasked", Network)]
+        Unasked =>
             "Raft also has {hosts}, which the inventory lacks, so refloat has not asked there and cannot fence. If \
              these servers still exist, add them and diagnose again: they may work without the others, or have \
              newer data.";
-        LeftOut { reason: Incomplete } as Cause::Unasked => "{reason}.";
-        Missing { shortfall: Shortfall } as Cause::Missing => "{shortfall}";
-        FailsOnData { product: &'static Product } as Cause::Crash =>
+        LeftOut { reason: Incomplete } as Cause::UNASKED => "{reason}.";
+        /// There are [fewer servers than there should be](diagnose.md#missing-servers), or a PostgreSQL primary [lacks
+        /// a standby](postgres-failover.md#finding-the-servers).
+        #[cause(MISSING = "missing", Network)]
+        Missing { shortfall: Shortfall } => "{shortfall}";
+        FailsOnData { product: &'static Product } as Cause::CRASH =>
             "{product} ends at each start on {hosts}. A new copy may mend that.";
-        OutOfMemory { product: &'static Product } as Cause::Crash =>
+        OutOfMemory { product: &'static Product } as Cause::CRASH =>
             "{product} was killed on {hosts} for lack of memory. Raise its memory limit, or give it a larger host.";
-        Starting { product: &'static Product, loading: Loading } as Cause::Starting =>
+        /// The server is still loading its snapshot or log. [Wait](on-call.md#it-has-been-loading-for-ten-minutes),
+        /// since a restart would begin that again.
+        #[cause(STARTING = "starting", Serving)]
+        Starting { product: &'static Product, loading: Loading } =>
             "{product} is starting on {hosts}, and has read {} of {} of {}.",
             bytes(loading.read_bytes),
             bytes(loading.size_bytes),
             loading.file;
-        WaitForStart as Cause::Starting => "Wait: a restart would begin that anew.";
-        Overloaded { product: &'static Product } as Cause::Overloaded =>
+        WaitForStart as Cause::STARTING => "Wait: a restart would begin that anew.";
+        /// Its API answers 429 to this host, and may serve others.
+        #[cause(OVERLOADED = "overloaded", Serving)]
+        Overloaded { product: &'static Product } =>
             "{product} on {hosts} turns requests away for their number, and may serve other clients. Find the \
              client that sends so many, or raise the limit.";
-        ErrorReply { product: &'static Product } as Cause::ErrorReply =>
+        /// Its API answers with an error. If all servers do, that is an outage.
+        #[cause(ERROR_REPLY = "error_reply", Serving)]
+        ErrorReply { product: &'static Product } =>
             "{product} runs on {hosts}, and answers with an error.";
-        BrokenFile { product: &'static Product, files: Vec<String> } as Cause::BrokenFile =>
+        /// Consul, Nomad: the start fails on a [file that the product can recreate](diagnose.md#corrupt-files). A
+        /// recovery moves it aside.
+        #[cause(BROKEN_FILE = "broken_file", Start)]
+        BrokenFile { product: &'static Product, files: Vec<String> } =>
             "{product} does not start on {hosts} with the corrupt file {}. It makes a new one if that is moved \
              aside. Its Raft data is not at fault.",
             files.join(" and ");
-        OtherVersion { host: String, own: String, usual: String } as Cause::Crash =>
+        OtherVersion { host: String, own: String, usual: String } as Cause::CRASH =>
             "{host} has version {own}, and the others {usual}. If an upgrade has failed, go back to that.";
-        UnequalExpectations { product: &'static Product, values: Vec<(String, usize)> } as Cause::Settings =>
+        UnequalExpectations { product: &'static Product, values: Vec<(String, usize)> } as Cause::SETTINGS =>
             "The servers form no cluster, since their `bootstrap_expect` differs: {}. Give all the same value, and \
              restart {product} where it changes.",
             values.iter().map(|(host, count)| format!("{count} on {host}")).collect::<Vec<_>>().join(", ");
-        DataDiffers { snapshot: &'static str } as Cause::Diverged =>
+        DataDiffers { snapshot: &'static str } as Cause::DIVERGED =>
             "The data of {hosts} differs from that of the others at the same index, so answers depend on the \
              server. Before any restart, run `{snapshot} save -stale FILE` on each server. Decide which is right, \
              and give its file to all with `{snapshot} restore FILE`: writes that only the others have are lost.";
-        EntriesDiffer { difference: Difference } as Cause::TwoHistories => "{difference}";
-        SoundSnapshot { product: &'static Product, server: String, index: u64 } as Cause::Damaged =>
+        EntriesDiffer { difference: Difference } as Cause::TWO_HISTORIES => "{difference}";
+        SoundSnapshot { product: &'static Product, server: String, index: u64 } as Cause::DAMAGED =>
             "The data of {hosts} is corrupt, but {server} has a sound snapshot up to index {index}, and no copy \
              that was read is newer. {} can start from it, and later writes are lost. If you have a later backup, \
              use {}.",
             product.force,
             product.restore;
-        SearchFailed { host: String, why: String } as Cause::NoData => "{host}: {why}.";
-        FencedCopy { product: &'static Product, index: u64, files: Vec<String>, ending: String } as Cause::RolledBack =>
+        SearchFailed { host: String, why: String } as Cause::NO_DATA => "{host}: {why}.";
+        FencedCopy { product: &'static Product, index: u64, files: Vec<String>, ending: String } as Cause::ROLLED_BACK =>
             "No data in use is sound, but {hosts} has a sound copy up to index {index} from an earlier recovery. To \
              go on with it, stop {product} there, and copy its data folder elsewhere. Then put {}, likewise any \
              node-id{ending}, enable its service, and diagnose again. If your own backup is newer, restore that with {}.",
             files.iter().map(|file| format!("{file}{ending} in place of {file}")).collect::<Vec<_>>().join(" and "),
             product.restore;
-        KeptBackup { product: &'static Product, file: String, data_dir: String } as Cause::RolledBack =>
+        KeptBackup { product: &'static Product, file: String, data_dir: String } as Cause::ROLLED_BACK =>
             "No data in use is sound, but {hosts} has a backup of its data from an earlier recovery. To go on with \
              it, stop {product} there, and copy {data_dir} elsewhere. Then put the files of {file} in place of those \
              in {data_dir}, enable its service, and diagnose again. If your own backup is newer, restore that with {}.",
@@ -192,10 +282,14 @@ evidence! {
 evidence! {
     /// A trouble that comes and goes.
     pub enum Unstable(hosts) {
-        SlowDisk as Cause::SlowDisk =>
+        /// Only etcd: five writes in two minutes have waited over a second, the last within a minute.
+        #[cause(SLOW_DISK = "slow_disk", Clients)]
+        SlowDisk =>
             "Writes on {hosts} keep waiting over a second for the disk, so clients wait and leaders change. Find \
              what else uses that disk, or move the data to a faster one.";
-        Flapping { elections: usize } as Cause::Flapping =>
+        /// The servers have won four elections in two minutes, the last within a minute.
+        #[cause(FLAPPING = "flapping", Clients)]
+        Flapping { elections: usize } =>
             "The leader keeps changing, and requests fail each time: {hosts} won {elections} elections in two \
              minutes. Check the disks, the CPU and the network of the servers.";
     }
@@ -207,11 +301,11 @@ evidence! {
         EmptyVolume { cause: Cause } as *cause =>
             "If the volume is lost, keep the server stopped, since it would vote without its data. Then mount an empty \
              one and diagnose again.";
-        LargerVolume as Cause::DiskFull => "If you cannot, move that folder to a larger volume.";
-        OneSide as Cause::Partition =>
+        LargerVolume as Cause::DISK_FULL => "If you cannot, move that folder to a larger volume.";
+        OneSide as Cause::PARTITION =>
             "If you cannot, shut down the hosts of one side and diagnose again. Let the side with a leader run, or else \
              the one with the highest index, and keep the disks of the other.";
-        NoMajority as Cause::Diverged => "No majority agrees, so the leader's data may be the wrong one.";
+        NoMajority as Cause::DIVERGED => "No majority agrees, so the leader's data may be the wrong one.";
         Rejoin { cause: Cause, product: &'static Product } as *cause =>
             "If its data is beyond repair, copy the leader's data: run {} with discard_data=true.",
             product.rejoin;
@@ -221,17 +315,17 @@ evidence! {
         Restore { cause: Cause, product: &'static Product } as *cause =>
             "If its data is beyond repair, restore a backup with {}.",
             product.restore;
-        NoSignOfDamage as Cause::Crash => "Nothing shows that its data is corrupt.";
+        NoSignOfDamage as Cause::CRASH => "Nothing shows that its data is corrupt.";
         NewHost { cause: Cause } as *cause =>
             "No other sound copy was read. If the host is beyond repair, move its data to a new one.";
         KeepOverruled { cause: Cause, product: &'static Product, led: HostSet } as *cause =>
             "To keep them instead, and give up the writes that only the working cluster has, close any open duty, \
              stop {product} on {led}, move the Raft data aside there, and diagnose again.";
-        KeepHistory { server: String, index: u64, lost: HostSet, has_left: bool } as Cause::TwoHistories =>
+        KeepHistory { server: String, index: u64, lost: HostSet, has_left: bool } as Cause::TWO_HISTORIES =>
             "To keep {server}, at index {index}: `-p lost={} -p discard_data=true`{}.",
             lost.join(","),
             if *has_left { " and `-p allow_outsider=true`" } else { "" };
-        FromSnapshot { product: &'static Product, server: String, index: u64, lost: HostSet } as Cause::Damaged =>
+        FromSnapshot { product: &'static Product, server: String, index: u64, lost: HostSet } as Cause::DAMAGED =>
             "To start from the sound snapshot of {server} at index {index}, run {} with `-p lost={} -p \
              discard_data=true`.",
             product.force,

@@ -149,7 +149,7 @@ pub fn judge<D>(
     refusals.when(!advice.fence.hosts.contains(&name), CannotFence::Outsider);
     // without its data, nobody can tell whether it has got a vote again
     refusals.when(
-        back.reading.has_obstacle(Cause::NotMounted) && !read.joins_only_empty,
+        back.reading.has_obstacle(Cause::NOT_MOUNTED) && !read.joins_only_empty,
         CannotFence::NotMounted { product },
     );
 

@@ -64,5 +64,5 @@ pub(super) fn add<D>(causes: &mut Causes<'_, D>) {
         None => Raft::KeptBackup { product, file: copy.file.clone(), data_dir: it.data_dir.clone() },
     };
     causes.add([it.name.clone()], evidence);
-    causes.explain(Cause::NoData, advice.cause(Cause::NoData));
+    causes.explain(Cause::NO_DATA, advice.cause(Cause::NO_DATA));
 }

@@ -308,7 +308,7 @@ impl<D> Force<'_, D> {
         refusals.extend(advice.force.refused.map(|refusal| match refusal {
             Refusal::Unread => CannotForce::Unread { product },
             Refusal::TwoHistories => {
-                CannotForce::TwoHistories { others: advice.cause(Cause::TwoHistories).clone(), newest }
+                CannotForce::TwoHistories { others: advice.cause(Cause::TWO_HISTORIES).clone(), newest }
             }
             Refusal::OlderMayWin => CannotForce::OlderMayWin { newest },
             _ => CannotForce::NeedsRepair,

@@ -51,7 +51,7 @@ pub fn plan<D>(
     refusals.on(such(&|it| it.profile.trouble.loading.is_some()), CannotRoll::Starting);
     let lacks_files = |it: &RaftServer<D>| {
         let has_fault =
-            [Cause::NotMounted, Cause::FileAccess, Cause::Damaged].into_iter().any(|cause| it.has_obstacle(cause));
+            [Cause::NOT_MOUNTED, Cause::FILE_ACCESS, Cause::DAMAGED].into_iter().any(|cause| it.has_obstacle(cause));
         has_fault || it.full || it.has_data == Some(false) || it.log.state == Some(Kind::Damaged)
     };
     refusals.on(such(&|it| it.state != State::Stopped && lacks_files(it)), CannotRoll::NoFiles);
@@ -94,11 +94,11 @@ pub fn plan<D>(
 /// changed files, or has long run and hangs beside a leader.
 pub fn due<D>(product: &'static Product, servers: &[RaftServer<D>], advice: &Advice, found: &Findings) -> HostSet {
     let is_vague = |it: &RaftServer<D>| {
-        let mut causes = VAGUE.into_iter().chain([Cause::NotServing]).filter(|cause| *cause != Cause::RequestsHang);
-        causes.any(|cause| it.is_in(&found.hosts(cause)) || cause == Cause::Election && found.has(cause))
+        let mut causes = VAGUE.into_iter().chain([Cause::NOT_SERVING]).filter(|cause| *cause != Cause::REQUESTS_HANG);
+        causes.any(|cause| it.is_in(&found.hosts(cause)) || cause == Cause::ELECTION && found.has(cause))
     };
     let may_help = |it: &RaftServer<D>| {
-        let hangs = advice.leads && it.is_in(&found.hosts(Cause::NoAnswer)) && it.age_seconds > Some(START_SECONDS);
+        let hangs = advice.leads && it.is_in(&found.hosts(Cause::NO_ANSWER)) && it.age_seconds > Some(START_SECONDS);
         hangs || it.profile.traits.full_limit().is_some() || it.profile.traits.unread_files().next().is_some()
     };
     let runs = |it: &RaftServer<D>| compare::is_sick(it) && it.state != State::Stopped && it.obstacle.is_none();

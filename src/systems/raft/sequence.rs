@@ -194,7 +194,7 @@ async fn read_terms<D>(host: &Host<'_>, it: &mut RaftServer<D>, oldest_term: Opt
 /// from memory, so they do not show that.
 fn spread_hangs<D>(servers: &mut [RaftServer<D>]) {
     let led = servers.iter().filter(|it| it.leader.is_some());
-    let (stuck, sound): (Vec<_>, Vec<_>) = led.partition(|it| it.log_stalls || it.cause == Some(Cause::RequestsHang));
+    let (stuck, sound): (Vec<_>, Vec<_>) = led.partition(|it| it.log_stalls || it.cause == Some(Cause::REQUESTS_HANG));
     let hung = those(servers, |it| {
         let voters = it.log.servers.iter().filter(|member| member.voter);
         let storing = voters.clone().filter(|voter| sound.iter().any(|it| it.address.as_ref() == Some(&voter.address)));

@@ -242,7 +242,7 @@ impl<D> RaftServers<D> {
             own
         };
         quorum::Cluster {
-            concerns: self.gaps.missing.iter().map(|it| (Cause::Missing.into(), HostSet::of([&it.host]))).collect(),
+            concerns: self.gaps.missing.iter().map(|it| (Cause::MISSING.into(), HostSet::of([&it.host]))).collect(),
             halted: self.gaps.halts,
             servers: self.iter().map(reading).collect(),
             product: Some(product.name.to_owned()),

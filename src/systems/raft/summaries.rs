@@ -9,7 +9,7 @@ use refloat_quorum::{self as quorum, Advice, HostSet};
 
 /// Completes the summary of a survey.
 pub fn conclude(product: &Product, advice: &mut Advice, found: &Findings, checked: &Checked) {
-    let starting = found.hosts(Cause::Starting);
+    let starting = found.hosts(Cause::STARTING);
     if !starting.is_empty() && !advice.leads {
         advice.summary = format!("{product} is starting on {starting}, and has no leader yet.");
     }

@@ -71,13 +71,13 @@ fn crash_counts_until_shown_mended() {
 #[test]
 fn first_cause_wins() {
     let cause = |change| after(Some("bad key"), change).cause.unwrap();
-    assert_eq!(cause(|_| {}), Cause::Crash);
-    assert_eq!(cause(|it| it.findings.interrupted = true), Cause::Interrupted);
-    assert_eq!(cause(|it| (it.findings.interrupted, it.subject.volume.full) = (true, Some(true))), Cause::DiskFull);
-    assert_eq!(cause(|it| (it.findings.ending, it.subject.volume.full) = (Ending::Damage, Some(true))), Cause::Damaged);
+    assert_eq!(cause(|_| {}), Cause::CRASH);
+    assert_eq!(cause(|it| it.findings.interrupted = true), Cause::INTERRUPTED);
+    assert_eq!(cause(|it| (it.findings.interrupted, it.subject.volume.full) = (true, Some(true))), Cause::DISK_FULL);
+    assert_eq!(cause(|it| (it.findings.ending, it.subject.volume.full) = (Ending::Damage, Some(true))), Cause::DAMAGED);
     assert_eq!(
         cause(|it| (it.findings.ending, it.subject.volume.writable) = (Ending::Damage, Some(false))),
-        Cause::FileAccess
+        Cause::FILE_ACCESS
     );
 }
 
@@ -85,7 +85,7 @@ fn first_cause_wins() {
 fn unmounted_copy_is_unknown() {
     let found =
         after(None, |it| (it.findings.copy, it.subject.volume.unmounted) = (LogState::Empty, Some("/d".into())));
-    assert_eq!((found.copy, found.obstacle()), (LogState::Unknown, Some(Cause::NotMounted)));
+    assert_eq!((found.copy, found.obstacle()), (LogState::Unknown, Some(Cause::NOT_MOUNTED)));
 }
 
 #[test]
@@ -101,7 +101,7 @@ fn loop_shows_between_two_crashes() {
         (it.signs.api, it.signs.exit) = (Api::Answers, Some(exit));
     }
     let found = after(None, |it| restarted(it, &[15, 35]));
-    assert_eq!((found.state, found.cause), (Running, Some(Cause::Crash)));
+    assert_eq!((found.state, found.cause), (Running, Some(Cause::CRASH)));
     assert!(found.why.unwrap().ends_with("its memory limit is 1 GiB"));
     assert_eq!(after(None, |it| restarted(it, &[15])).cause, None);
     assert_eq!(after(None, |it| restarted(it, &[50, 70])).cause, None);

@@ -15,10 +15,10 @@ use refloat_quorum::{self as quorum, Advice, HostSet};
 
 /// The causes beside those of Raft, in the order in which they are shown.
 const CAUSES: &[Cause] =
-    &[Cause::Unsupported, Cause::WaitsFor, Cause::Stale, Cause::Seal, Cause::ApiRefuses, Cause::Moved];
+    &[Cause::UNSUPPORTED, Cause::WAITS_FOR, Cause::STALE, Cause::SEAL, Cause::API_REFUSES, Cause::MOVED];
 
 pub fn messages(found: &Findings) -> Messages {
-    Messages::of(found, &[crate::outputs::RAFT_CAUSES, CAUSES])
+    Messages::of(found, &[crate::outputs::RAFT_CAUSES, CAUSES], super::causes::DECLARED)
 }
 
 /// The outputs of a server.

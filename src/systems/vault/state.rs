@@ -200,11 +200,11 @@ impl RaftProduct for Vault {
         let corrupt = it.own.unseal_failed.clone().filter(|_| it.disk.state == LogState::Read && !it.own.unsealed);
         let copies = all.iter().filter(|it| it.disk.state == LogState::Read).count();
         let setup = [
-            (Cause::FileAccess, it.own.unusable.as_deref()),
-            (Cause::ApiRefuses, it.own.refusal.as_deref()),
-            (Cause::Seal, it.own.seal_trouble.as_deref()),
-            (Cause::WaitsFor, it.own.waits.then_some("Consul shows it no leader")),
-            (Cause::NoData, it.finds_no_data().then_some("no data in its storage")),
+            (Cause::FILE_ACCESS, it.own.unusable.as_deref()),
+            (Cause::API_REFUSES, it.own.refusal.as_deref()),
+            (Cause::SEAL, it.own.seal_trouble.as_deref()),
+            (Cause::WAITS_FOR, it.own.waits.then_some("Consul shows it no leader")),
+            (Cause::NO_DATA, it.finds_no_data().then_some("no data in its storage")),
         ];
         Observed {
             copy: if corrupt.is_some() { LogState::Damaged } else { it.disk.state },

@@ -34,7 +34,7 @@ fn of_storage(causes: &mut Causes<'_, Details>) {
     let sealed =
         those(servers, |it| it.own.seal_status.sealed == Some(true) && it.stores_elsewhere() && !it.finds_no_data());
     if servers.iter().any(Server::is_opaque) {
-        causes.explain(Cause::Unread, &servers.names());
+        causes.explain(Cause::UNREAD, &servers.names());
     } else if !sealed.is_empty() {
         causes.remark(Found::UnsealByHand { sealed });
     }
@@ -60,7 +60,7 @@ fn of_storage(causes: &mut Causes<'_, Details>) {
 fn of_split(causes: &mut Causes<'_, Details>) {
     let advice @ Advice { are, .. } = causes.advice;
     let is_split = are.leaders.overlaps(&are.stale);
-    let leaders = advice.cause(Cause::TwoLeaders).union(&are.leaders.only_if(is_split));
+    let leaders = advice.cause(Cause::TWO_LEADERS).union(&are.leaders.only_if(is_split));
     let active = are.leaders.clone();
     if is_split && advice.state == Health::Degraded {
         return causes.add(
@@ -72,7 +72,7 @@ fn of_split(causes: &mut Causes<'_, Details>) {
     causes.add(&are.stale, Found::Stale);
     if are.stale.overlaps(&advice.join.loses) {
         causes.remark(Found::NotComparable);
-        causes.remark(WayOn::KeepOverruled { cause: Cause::Stale, product: &PRODUCT, led: are.with_leader.clone() });
+        causes.remark(WayOn::KeepOverruled { cause: Cause::STALE, product: &PRODUCT, led: are.with_leader.clone() });
     }
 }
 
@@ -86,7 +86,7 @@ fn of_service(causes: &mut Causes<'_, Details>) {
     causes.add_for_rest(Found::NoAnswer);
     causes.add_for_rest(Found::Expired);
     causes.add_for_rest(Found::Certificate);
-    causes.add(causes.unexplained(Cause::CatchingUp).without(&advice.are.leaders), Found::CatchingUp);
+    causes.add(causes.unexplained(Cause::CATCHING_UP).without(&advice.are.leaders), Found::CatchingUp);
 
     // without an active server, all requests fail
     let may_lead = servers.iter().any(|it| it.own.active || is_alive(it, servers));
@@ -95,12 +95,12 @@ fn of_service(causes: &mut Causes<'_, Details>) {
         those(servers, |it| may_lead && it.own.request == Some(Serves::Refused) && !it.own.waits).without(&failed);
     let closed = each(servers, |it| blocked_api(it, servers));
     if !refusing.union(&failed).union(&closed).is_empty() {
-        causes.explain(Cause::RequestsFail, &servers.names());
+        causes.explain(Cause::REQUESTS_FAIL, &servers.names());
     }
     let hangs =
-        servers.iter().any(|it| it.own.request == Some(Serves::Hung)) || !advice.cause(Cause::NoAnswer).is_empty();
+        servers.iter().any(|it| it.own.request == Some(Serves::Hung)) || !advice.cause(Cause::NO_ANSWER).is_empty();
     if hangs || !failed.is_empty() {
-        causes.explain(Cause::Election, &servers.names());
+        causes.explain(Cause::ELECTION, &servers.names());
     }
     causes.add(refusing, Found::RequestsFail);
     causes.add(closed, Found::ApiClosed);
@@ -120,11 +120,14 @@ fn input(servers: &Servers) -> quorum::Cluster {
     let lags = |it: &Server| leader.is_some() && (it.own.lags || works && it.own.request != Some(Serves::Ok));
     // Raft has certificates of its own, and a renewal of the listener's may need an unsealed Vault
     let concerns = [
-        (Cause::CertificateExpired, those(servers, |it| it.own.expiries != [None, None])),
-        (Cause::Certificate, those(servers, |it| it.certificate_fault(servers).is_some())),
-        (Cause::CatchingUp, those(servers, |it| it.is_in(&are.with_leader) && !it.is_in(&are.partitioned) && lags(it))),
-        (Cause::Interrupted, those(servers, |it| it.own.restoring)),
-        (Cause::Stale, are.stale),
+        (Cause::CERTIFICATE_EXPIRED, those(servers, |it| it.own.expiries != [None, None])),
+        (Cause::CERTIFICATE, those(servers, |it| it.certificate_fault(servers).is_some())),
+        (
+            Cause::CATCHING_UP,
+            those(servers, |it| it.is_in(&are.with_leader) && !it.is_in(&are.partitioned) && lags(it)),
+        ),
+        (Cause::INTERRUPTED, those(servers, |it| it.own.restoring)),
+        (Cause::STALE, are.stale),
     ];
     input.concerns.extend(concerns.map(|(code, hosts)| (code.into(), hosts)));
     input
@@ -213,7 +216,7 @@ fn proposals(servers: &Servers, advice: &Advice, survey: &Survey) -> Vec<Proposa
     let returned = force::Params { lost: survey.fences.due.clone(), ..force::Params::default() };
     // sealed servers do no harm, and their rejoin moves the old data aside; but it cannot pass a block
     let is_blocked =
-        advice.cause(Cause::Partition).overlaps(&returned.lost) && survey.fences.can_begin(servers, advice);
+        advice.cause(Cause::PARTITION).overlaps(&returned.lost) && survey.fences.can_begin(servers, advice);
     let needs_fence = is_blocked || survey.fences.has_two_sides(advice);
     vec![
         Proposal::new("fence", "vault/fence-returned", Way::Returned, Params { force: returned, ..Params::default() })

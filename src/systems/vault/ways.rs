@@ -286,7 +286,7 @@ impl Plan<'_> {
         // it is stopped all the same, since it may unseal itself
         let why = |it: &Server| {
             let is_unread = it.own.settings_trouble.is_some() || it.volume.error.is_some();
-            let is_unmounted = it.reading.has_obstacle(Cause::NotMounted);
+            let is_unmounted = it.reading.has_obstacle(Cause::NOT_MOUNTED);
             it.reading.why.clone().filter(|_| is_unmounted).or(it.own.unread.clone().filter(|_| is_unread))
         };
         if let Some(why) = self.servers.iter().find(|it| it.is_in(back)).and_then(why) {

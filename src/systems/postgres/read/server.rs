@@ -313,7 +313,7 @@ async fn condition(host: &Host<'_>, it: &mut Server, files: &Lines, mut subject:
         [&doubt, &volume.unmounted, &volume.denied].map(|it| it.clone().unwrap_or_default());
     it.looping |= !failed && result.crash.is_some();
     it.logged = log.errors.iter().find(|error| !log::is_routine(error)).cloned();
-    let crash = found.failure().filter(|_| result.cause == Some(Cause::Crash) && it.too_low.is_empty());
+    let crash = found.failure().filter(|_| result.cause == Some(Cause::CRASH) && it.too_low.is_empty());
     it.failure = crash.map(|reason| log::failure(reason, &log.lines));
     let quoted = log::last_error(&log.lines).filter(|_| it.running || failed && log::is_translated(&log.lines));
     let quoted = quoted.filter(|_| failed || !it.looping);
