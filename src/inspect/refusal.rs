@@ -22,6 +22,8 @@ pub enum Hazard {
     Failure,
     /// A reading or a login is missing, so the other hazards cannot be judged.
     NoEvidence,
+    /// The step is written wrongly. That is no guard of a recovery, so `refloat show` leaves it out.
+    WrongUse,
 }
 
 impl Hazard {
@@ -34,6 +36,7 @@ impl Hazard {
             Self::WrongTarget => "It does not fit these servers",
             Self::Failure => "It would fail",
             Self::NoEvidence => "Something cannot be checked",
+            Self::WrongUse => "The step is written wrongly",
         }
     }
 }
@@ -43,6 +46,8 @@ impl Hazard {
 pub struct ListedReason {
     pub hazard: Hazard,
     pub summary: &'static str,
+    /// The param without which a runbook cannot meet it.
+    pub param: Option<&'static str>,
 }
 
 /// A product's reason with its evidence. It is displayed with the way on.

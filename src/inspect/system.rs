@@ -49,7 +49,7 @@ pub trait System: Sized + Sync + 'static {
     }
 
     /// All reasons for which a way may be refused.
-    fn reasons(way: Self::Way) -> Vec<&'static [ListedReason]>;
+    fn reasons(way: Self::Way) -> Vec<ListedReason>;
 
     /// Outputs with the keys that the default ones lack.
     fn examples() -> (Vec<Self::Server>, Vec<Self::Cluster>);
@@ -100,10 +100,26 @@ pub struct Picture<S: System> {
     pub targets: S::Targets,
     /// The reasons against the way, each with the way on.
     pub refusals: Refusals,
+    /// The reasons that are among the outputs, such as `needless`. A later step of the runbook refuses for them.
+    pub deferred: Refusals,
     /// The hosts that must be reachable.
     pub needs: HostSet,
     /// Whether a survey has found a state that passes in a moment, as an election does. A second reading then decides.
     pub may_pass: bool,
+}
+
+impl<S: System> Default for Picture<S> {
+    fn default() -> Self {
+        Self {
+            servers: Vec::new(),
+            cluster: S::Cluster::default(),
+            targets: S::Targets::default(),
+            refusals: Refusals::default(),
+            deferred: Refusals::default(),
+            needs: HostSet::new(),
+            may_pass: false,
+        }
+    }
 }
 
 /// The names that a product has in the language.
@@ -135,6 +151,7 @@ pub struct Output {
     /// The outputs for the cluster, with those that every product has.
     pub outputs: Json,
     pub refusals: Refusals,
+    pub deferred: Refusals,
     pub needs: HostSet,
 }
 
@@ -223,14 +240,12 @@ async fn output<S: System>(request: &Request<'_, S>) -> (Output, bool) {
     let read = S::read(request).await;
     let Context { risks, copies, .. } = request.context;
     let outlook = if risks || copies { S::risks(request, &read).await } else { Outlook::default() };
-    let Picture { servers, cluster, targets, refusals, needs, may_pass } = S::judge(request, read);
+    let Picture { servers, cluster, targets, refusals, deferred, needs, may_pass } = S::judge(request, read);
     let hosts = || request.hosts.iter().map(|(host, _)| host);
     let reachable = hosts().filter(|host| host.is_up()).map(|host| host.name).collect();
     let common = Common::new(&hosts().map(|host| host.name).collect(), &reachable, servers, targets, &refusals);
-    (
-        Output { outputs: json!(Outputs { own: cluster, common: Common { outlook, ..common } }), refusals, needs },
-        may_pass,
-    )
+    let outputs = json!(Outputs { own: cluster, common: Common { outlook, ..common } });
+    (Output { outputs, refusals, deferred, needs }, may_pass)
 }
 
 impl<S: System> AnySystem for S {
@@ -239,8 +254,8 @@ impl<S: System> AnySystem for S {
     }
 
     fn reasons(&self, way: &str) -> Vec<ListedReason> {
-        let all = way_named::<S>(way).into_iter().flat_map(S::reasons).flatten();
-        let mut reasons: Vec<ListedReason> = all.copied().collect::<IndexSet<_>>().into_iter().collect();
+        let all: IndexSet<_> = way_named::<S>(way).into_iter().flat_map(S::reasons).collect();
+        let mut reasons = Vec::from_iter(all);
         reasons.sort_by_key(|reason| reason.hazard);
         reasons
     }

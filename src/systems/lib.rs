@@ -19,6 +19,7 @@ pub mod outputs;
 pub mod postgres;
 pub mod proposal;
 pub mod raft;
+pub mod recovery;
 pub mod risks;
 pub mod text;
 pub mod tls;

@@ -2,7 +2,11 @@
 
 macro_rules! listed {
     ($hazard:ident, $summary:literal) => {
-        $crate::refusal::ListedReason { hazard: $crate::refusal::Hazard::$hazard, summary: $summary.trim_ascii() }
+        $crate::refusal::ListedReason {
+            hazard: $crate::refusal::Hazard::$hazard,
+            summary: $summary.trim_ascii(),
+            param: None,
+        }
     };
 }
 

@@ -17,7 +17,7 @@ pub use asker::{LinkAsker, revealed};
 use super::Description;
 use super::controller_action::{ControllerAction, ControllerOutcome};
 use refloat_base::diag::Diagnostics;
-use refloat_inspect::refusal::ListedReason;
+use refloat_inspect::refusal::{Hazard, ListedReason};
 use refloat_inspect::shape::Shape;
 use refloat_inspect::system::{AnySystem, Names};
 use refloat_inventory::Selector;
@@ -88,7 +88,8 @@ fn is_known(kind: &str, name: &Sp<String>, known: &[impl AsRef<str>], diags: &Di
 impl Inspect {
     /// The reasons for which its way may be refused.
     pub fn reasons(&self) -> Vec<ListedReason> {
-        self.way.as_ref().map(|way| self.system.reasons(way)).unwrap_or_default()
+        let all = self.way.iter().flat_map(|way| self.system.reasons(way));
+        all.filter(|reason| reason.hazard != Hazard::WrongUse).collect()
     }
 
     /// `earlier` has the inspections before it, by their IDs.

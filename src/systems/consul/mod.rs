@@ -87,7 +87,7 @@ impl System for Consul {
             Some(Way::Settings | Way::Join | Way::Restore) => {}
             Some(Way::Add | Way::Remove | Way::Start) => state::read_gossip(&hosts, &mut servers).await,
             Some(Way::Answer) => state::read_answer(&hosts, &mut servers, context).await,
-            _ => sequence::read(request, &hosts, &mut servers).await,
+            _ => sequence::read(request, &hosts, &mut servers, *way).await,
         }
         if matches!(way, None | Some(Way::Returned | Way::Force | Way::Restore)) {
             given_up::read(&hosts, &mut servers).await;
@@ -141,8 +141,8 @@ impl System for Consul {
         crate::risks::outputs::output(&risks::read(request, servers).await)
     }
 
-    fn reasons(way: Way) -> Vec<&'static [ListedReason]> {
-        plan::reasons(way)
+    fn reasons(way: Way) -> Vec<ListedReason> {
+        plan::reasons(way).concat()
     }
 
     fn examples() -> (Vec<Each>, Vec<Cluster>) {

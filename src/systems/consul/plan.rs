@@ -158,5 +158,5 @@ pub(super) fn plan(
         safety_copy::Work { product: &PRODUCT, params: &params.force.copy, restarted: &restarted, run: &context.run };
     found.safety_copies = answers.sizes.plan(servers, &work, &targets.force.to_back_up, &mut refusals);
     found.forced.kib = answers.sizes.kib(targets.force.newest.as_ref());
-    Picture { servers: Vec::new(), cluster: found, targets, refusals, needs, may_pass: false }
+    Picture { servers: Vec::new(), cluster: found, targets, refusals, needs, ..Picture::default() }
 }

@@ -73,7 +73,7 @@ reasons! {
     /// The step lacks its input.
     pub enum NotRead {
         /// No earlier inspection has read a server.
-        Earlier as NoEvidence => "no earlier inspection has read it";
+        Earlier as WrongUse => "no earlier inspection has read it";
     }
 }
 

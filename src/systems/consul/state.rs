@@ -69,6 +69,7 @@ async fn broken_files(host: &Host<'_>, it: &Server) -> Vec<String> {
 
 impl RaftProduct for Consul {
     type Details = Details;
+    type Depth = Option<Way>;
 
     async fn status(host: &Host<'_>, it: &mut Server) -> Status {
         let stats = ask_if(!it.own.mute, Stats::ask(host, INFO)).await.and_then(Result::ok);

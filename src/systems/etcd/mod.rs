@@ -142,6 +142,7 @@ impl System for Etcd {
             targets,
             refusals,
             needs,
+            deferred: crate::refusal::Refusals::default(),
             may_pass: way.is_none() && found.has(Cause::ELECTION),
         }
     }
@@ -150,28 +151,8 @@ impl System for Etcd {
         crate::risks::outputs::output(&risks::read(request, all).await)
     }
 
-    fn reasons(way: Way) -> Vec<&'static [ListedReason]> {
-        let own = match way {
-            Way::Settings => return vec![Problem::ALL],
-            Way::Fence => return vec![CannotRetire::ALL, NeedsItsVote::ALL],
-            Way::Returned => return vec![NotGivenUp::ALL],
-            Way::Start => vec![CannotStart::ALL],
-            Way::Restart => restart::REASONS.into(),
-            Way::Replace => vec![CannotReplace::ALL, DiskFull::ALL, CannotEnter::ALL],
-            Way::Compact => vec![CannotCompact::ALL],
-            Way::Force => vec![
-                CannotRebuild::ALL,
-                CannotForm::ALL,
-                DiskFull::ALL,
-                Incomplete::ALL,
-                CannotEnter::ALL,
-                WouldNotStart::ALL,
-            ],
-            Way::Restore => {
-                vec![CannotRestore::ALL, CannotForm::ALL, Incomplete::ALL, CannotEnter::ALL, WouldNotStart::ALL]
-            }
-        };
-        [own, vec![NoLogin::ALL, CannotChange::ALL, Problem::ALL, Unsupported::ALL]].concat()
+    fn reasons(way: Way) -> Vec<ListedReason> {
+        reasons(way).concat()
     }
 
     fn examples() -> (Vec<Setup>, Vec<Cluster>) {
@@ -191,4 +172,28 @@ async fn read_copies(hosts: &[Host<'_>], all: &mut [Server], context: &Context) 
     for (it, copies) in all.iter_mut().zip(listed) {
         it.profile.copies = copies;
     }
+}
+
+fn reasons(way: Way) -> Vec<&'static [ListedReason]> {
+    let own = match way {
+        Way::Settings => return vec![Problem::ALL],
+        Way::Fence => return vec![CannotRetire::ALL, NeedsItsVote::ALL],
+        Way::Returned => return vec![NotGivenUp::ALL],
+        Way::Start => vec![CannotStart::ALL],
+        Way::Restart => restart::REASONS.into(),
+        Way::Replace => vec![CannotReplace::ALL, DiskFull::ALL, CannotEnter::ALL],
+        Way::Compact => vec![CannotCompact::ALL],
+        Way::Force => vec![
+            CannotRebuild::ALL,
+            CannotForm::ALL,
+            DiskFull::ALL,
+            Incomplete::ALL,
+            CannotEnter::ALL,
+            WouldNotStart::ALL,
+        ],
+        Way::Restore => {
+            vec![CannotRestore::ALL, CannotForm::ALL, Incomplete::ALL, CannotEnter::ALL, WouldNotStart::ALL]
+        }
+    };
+    [own, vec![NoLogin::ALL, CannotChange::ALL, Problem::ALL, Unsupported::ALL]].concat()
 }

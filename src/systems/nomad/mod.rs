@@ -82,7 +82,7 @@ impl System for Nomad {
         };
         let hosts: Vec<_> = hosts.iter().zip(servers.iter()).map(|((host, _), it)| client(host, it, params)).collect();
         if !matches!(way, Some(Way::Settings | Way::Start)) {
-            sequence::read(request, &hosts, &mut servers).await;
+            sequence::read(request, &hosts, &mut servers, *way).await;
         }
         if matches!(way, None | Some(Way::Returned | Way::Force | Way::Restore)) {
             given_up::read(&hosts, &mut servers).await;
@@ -142,8 +142,8 @@ impl System for Nomad {
         crate::risks::outputs::output(&risks::read(request, &read.servers).await)
     }
 
-    fn reasons(way: Way) -> Vec<&'static [ListedReason]> {
-        plan::reasons(way)
+    fn reasons(way: Way) -> Vec<ListedReason> {
+        plan::reasons(way).concat()
     }
 
     fn examples() -> (Vec<Each>, Vec<Cluster>) {

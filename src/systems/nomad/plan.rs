@@ -173,7 +173,7 @@ pub(super) fn plan(
     found.forced.kib = answers.sizes.kib(targets.force.newest.as_ref());
     found.client = outputs::client(all.named(targets.guide.as_ref()));
     let needs = targets.awaited.only_if(way == Some(Way::Force)).union(&params.only.only_if(way == Some(Way::Restart)));
-    Picture { servers: Vec::new(), cluster: found, targets, refusals, needs, may_pass: false }
+    Picture { servers: Vec::new(), cluster: found, targets, refusals, needs, ..Picture::default() }
 }
 
 /// Refuses unless a returned server can be stopped, and taken out of Raft.

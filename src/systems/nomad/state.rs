@@ -78,6 +78,7 @@ async fn try_request(host: &Host<'_>, it: &mut Server) {
 
 impl RaftProduct for Nomad {
     type Details = Details;
+    type Depth = Option<Way>;
 
     async fn status(host: &Host<'_>, it: &mut Server) -> Status {
         read_service(host, it).await;

@@ -102,28 +102,8 @@ impl System for Postgres {
         crate::risks::outputs::output(&risks::read(request, servers).await)
     }
 
-    fn reasons(way: Way) -> Vec<&'static [ListedReason]> {
-        let under_patroni = |own: &[&'static [ListedReason]]| {
-            [own, &[NoPatroni::ALL, CannotDrive::ALL, Unread::ALL, CannotChange::ALL]].concat()
-        };
-        let own = match way {
-            Way::Members => return Vec::new(),
-            Way::Read => return vec![Unread::ALL],
-            Way::Promote => return vec![CannotPromote::ALL, NoFailover::ALL],
-            Way::Promoted => return vec![Unread::ALL, FellShort::ALL, NoFailover::ALL],
-            Way::Fence => return vec![CannotRetire::ALL, NoFailover::ALL],
-            Way::Returned => return vec![NotGivenUp::ALL],
-            Way::PatroniStart => return under_patroni(&[CannotStart::ALL]),
-            Way::PatroniFailover => return under_patroni(&[CannotFailOver::ALL, CannotLead::ALL]),
-            Way::PatroniRejoin => return under_patroni(&[CannotRejoin::ALL]),
-            Way::Cancel => return vec![CannotCancel::ALL],
-            Way::Restart => vec![CannotRestart::ALL, WouldNotStart::ALL],
-            Way::Start => vec![CannotStart::ALL],
-            Way::Synchronous => vec![CannotSwitch::ALL],
-            Way::Rejoin => vec![CannotRejoin::ALL, NoLogin::ALL],
-            Way::Failover => vec![CannotFailOver::ALL, CannotLead::ALL, WouldNotStart::ALL],
-        };
-        [own, vec![Unsupported::ALL, Unread::ALL, CannotChange::ALL]].concat()
+    fn reasons(way: Way) -> Vec<ListedReason> {
+        reasons(way).concat()
     }
 
     fn examples() -> (Vec<Server>, Vec<Cluster>) {
@@ -211,5 +191,29 @@ fn plan(
         Some(Way::Failover) if is_rehearsed => view.all.names().without(&params.primary),
         _ => HostSet::new(),
     };
-    Picture { servers: Vec::new(), cluster, targets, refusals, needs, may_pass: false }
+    Picture { servers: Vec::new(), cluster, targets, refusals, needs, ..Picture::default() }
+}
+
+fn reasons(way: Way) -> Vec<&'static [ListedReason]> {
+    let under_patroni = |own: &[&'static [ListedReason]]| {
+        [own, &[NoPatroni::ALL, CannotDrive::ALL, Unread::ALL, CannotChange::ALL]].concat()
+    };
+    let own = match way {
+        Way::Members => return Vec::new(),
+        Way::Read => return vec![Unread::ALL],
+        Way::Promote => return vec![CannotPromote::ALL, NoFailover::ALL],
+        Way::Promoted => return vec![Unread::ALL, FellShort::ALL, NoFailover::ALL],
+        Way::Fence => return vec![CannotRetire::ALL, NoFailover::ALL],
+        Way::Returned => return vec![NotGivenUp::ALL],
+        Way::PatroniStart => return under_patroni(&[CannotStart::ALL]),
+        Way::PatroniFailover => return under_patroni(&[CannotFailOver::ALL, CannotLead::ALL]),
+        Way::PatroniRejoin => return under_patroni(&[CannotRejoin::ALL]),
+        Way::Cancel => return vec![CannotCancel::ALL],
+        Way::Restart => vec![CannotRestart::ALL, WouldNotStart::ALL],
+        Way::Start => vec![CannotStart::ALL],
+        Way::Synchronous => vec![CannotSwitch::ALL],
+        Way::Rejoin => vec![CannotRejoin::ALL, NoLogin::ALL],
+        Way::Failover => vec![CannotFailOver::ALL, CannotLead::ALL, WouldNotStart::ALL],
+    };
+    [own, vec![Unsupported::ALL, Unread::ALL, CannotChange::ALL]].concat()
 }

@@ -11,7 +11,7 @@ use super::hints::{Hints, Standing};
 use crate::address::{ip, place};
 use crate::host::{Host, Printed, Script, ask_if};
 use crate::members::{Entry, Member, Seen, bare, machine};
-use crate::refusal::{ListedReason, Refusals};
+use crate::refusal::ListedReason;
 use crate::system::{AnySystem, Input, Names, Output, Picture, Request, System};
 use crate::text::distinct;
 use refloat_base::BoxFuture;
@@ -196,17 +196,10 @@ impl<S: Finder> System for Search<S> {
 
     fn judge(request: &Request<'_, Self>, cluster: Found) -> Picture<Self> {
         let servers = request.hosts.iter().map(|_| S::Server::default()).collect();
-        Picture {
-            servers,
-            cluster,
-            targets: S::Targets::default(),
-            refusals: Refusals::default(),
-            needs: HostSet::new(),
-            may_pass: false,
-        }
+        Picture { servers, cluster, ..Picture::default() }
     }
 
-    fn reasons((): ()) -> Vec<&'static [ListedReason]> {
+    fn reasons((): ()) -> Vec<ListedReason> {
         Vec::new()
     }
 

@@ -244,7 +244,7 @@ reasons! {
     /// A fence could hit the wrong server or the wrong data.
     pub enum CannotFence {
         /// The step is not on a lost server.
-        NoSubject as WrongTarget => "`require: fence` belongs in a step on the lost servers";
+        NoSubject as WrongUse => "`require: fence` belongs in a step on the lost servers";
         /// It is unknown whether the returned server has joined anew.
         JoinUnknown { why: String } as NoEvidence => "cannot tell whether it has joined anew: {why}";
         /// The returned host is no voter of this cluster.

@@ -17,9 +17,11 @@ use refloat_facts::LogState;
 use refloat_facts::settings::Settings;
 use refloat_quorum::{Reading, Role, Serves, State};
 
-/// The steps in which a product differs from the others, in their order. `way` is `None` in a survey.
+/// The steps in which a product differs from the others, in their order.
 pub trait RaftProduct: Hinting {
     type Details: Clone + Default + Send + Sync;
+    /// The product's own questions that a survey or a recovery wants asked.
+    type Depth: Copy + Send + Sync;
 
     /// Asks the API of a server.
     fn status(host: &Host<'_>, it: &mut Server<Self>) -> impl Future<Output = Status> + Send;
@@ -34,7 +36,7 @@ pub trait RaftProduct: Hinting {
         host: &Host<'_>,
         it: &mut Server<Self>,
         all: &[Server<Self>],
-        way: Option<Self::Way>,
+        depth: Self::Depth,
     ) -> impl Future<Output = ()> + Send;
 
     /// Adds what only the product can tell to the input of the examination.
@@ -44,11 +46,7 @@ pub trait RaftProduct: Hinting {
     fn complete(it: &mut Server<Self>, all: &[Server<Self>]);
 
     /// Asks the questions that depend on the readings of all servers.
-    fn relate(
-        _hosts: &[Host<'_>],
-        _all: &mut [Server<Self>],
-        _way: Option<Self::Way>,
-    ) -> impl Future<Output = ()> + Send {
+    fn relate(_hosts: &[Host<'_>], _all: &mut [Server<Self>], _depth: Self::Depth) -> impl Future<Output = ()> + Send {
         std::future::ready(())
     }
 
@@ -65,10 +63,15 @@ pub trait RaftProduct: Hinting {
 type Server<P> = RaftServer<<P as RaftProduct>::Details>;
 
 /// Gives each server its reading. `hosts` have the variables of the product's client.
-pub async fn read<P: RaftProduct>(request: &Request<'_, P>, hosts: &[Host<'_>], servers: &mut RaftServers<P::Details>) {
-    let way = request.way;
+pub async fn read<P: RaftProduct>(
+    request: &Request<'_, P>,
+    hosts: &[Host<'_>],
+    servers: &mut RaftServers<P::Details>,
+    depth: P::Depth,
+) {
+    let is_survey = request.way.is_none();
     let known = servers.to_vec();
-    let each = hosts.iter().zip(servers.iter_mut()).map(|(host, it)| ask::<P>(host, it, &known, way));
+    let each = hosts.iter().zip(servers.iter_mut()).map(|(host, it)| ask::<P>(host, it, &known, depth));
     join_all(each.collect::<Vec<_>>()).await;
 
     let known = servers.to_vec();
@@ -84,7 +87,7 @@ pub async fn read<P: RaftProduct>(request: &Request<'_, P>, hosts: &[Host<'_>], 
         hosts.iter().zip(servers.iter_mut()).map(|(host, it)| read_terms(host, it, oldest_term)).collect::<Vec<_>>(),
     )
     .await;
-    P::relate(hosts, servers, way).await;
+    P::relate(hosts, servers, depth).await;
     spread_hangs(servers);
     // one that is silent may serve others, and one that answers with an error does not
     for it in servers.iter_mut().filter(|it| it.state == State::Hung && it.profile.trouble.reply == Some(Reply::Error))
@@ -92,19 +95,19 @@ pub async fn read<P: RaftProduct>(request: &Request<'_, P>, hosts: &[Host<'_>], 
         it.reading.serves = Some(Serves::Refused);
     }
 
-    if way.is_none() && servers.iter().any(|it| compare::is_sick(it)) {
+    if is_survey && servers.iter().any(|it| compare::is_sick(it)) {
         let peers = hosts.iter().zip(servers.iter_mut()).filter(|(_, it)| compare::is_peer(it));
         join_all(peers.map(|(host, it)| look_closer::<P>(host, it)).collect::<Vec<_>>()).await;
     }
     let profiles = servers.iter_mut().map(|it| (&mut it.reading, it.profile.clone())).collect();
-    compare::check(hosts, profiles, way.is_none()).await;
+    compare::check(hosts, profiles, is_survey).await;
     let readings: Vec<_> = servers.iter().map(|it| it.reading.clone()).collect();
-    let compared = ask_if(way.is_none(), P::compare_data(hosts, servers, &request.params));
+    let compared = ask_if(is_survey, P::compare_data(hosts, servers, &request.params));
     let (gaps, _) = tokio::join!(census::gaps(request, hosts, readings.iter().collect()), compared);
     servers.gaps = gaps;
 }
 
-async fn ask<P: RaftProduct>(host: &Host<'_>, it: &mut Server<P>, all: &[Server<P>], way: Option<P::Way>) {
+async fn ask<P: RaftProduct>(host: &Host<'_>, it: &mut Server<P>, all: &[Server<P>], depth: P::Depth) {
     let peers = format!("{}/peers.json", it.raft_dir);
     let copies = it.copies_at();
     let (status, peers, noted) = tokio::join!(P::status(host, it), host.path(&peers), read::note(host, &copies));
@@ -120,7 +123,7 @@ async fn ask<P: RaftProduct>(host: &Host<'_>, it: &mut Server<P>, all: &[Server<
     it.profile.log = Some(LogAt::Raft(it.log_at()));
     it.profile.trouble = it.signs.trouble(it.profile.trouble.request.take(), it.profile.trouble.reply);
     if host.is_up() {
-        P::ask_more(host, it, all, way).await;
+        P::ask_more(host, it, all, depth).await;
     }
 }
 

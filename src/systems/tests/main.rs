@@ -15,6 +15,7 @@ mod nomad;
 mod pods;
 mod postgres;
 mod recording;
+mod refusals;
 mod restart;
 mod risks;
 mod sick;

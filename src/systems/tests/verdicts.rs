@@ -26,7 +26,10 @@ fn each_refusal_is_listed() {
         let recording = Recording::of(&name, &case);
         for way in system.names().ways {
             for refusal in recording.output(Some(way), naming(&recording.hosts()[1])).refusals.iter() {
-                assert!(system.reasons(way).contains(&refusal.reason.listed()), "{name}, {way}: {refusal}");
+                assert!(
+                    system.reasons(way).iter().any(|own| own.summary == refusal.reason.listed().summary),
+                    "{name}, {way}: {refusal}"
+                );
                 count += 1;
             }
         }

@@ -64,7 +64,7 @@ impl System for Vault {
         let mut answers = plan::Answers::default();
         let hosts: Vec<Host<'_>> = hosts.iter().map(|(host, _)| host.clone()).collect();
         if *way != Some(Way::Settings) {
-            sequence::read(request, &hosts, &mut servers).await;
+            sequence::read(request, &hosts, &mut servers, *way).await;
         }
         let has_raft = !servers.iter().any(server::Server::stores_elsewhere);
         if has_raft && matches!(way, None | Some(Way::Returned | Way::Force | Way::Restore)) {
@@ -113,8 +113,8 @@ impl System for Vault {
         crate::risks::outputs::output(&risks::read(request, servers).await)
     }
 
-    fn reasons(way: Way) -> Vec<&'static [ListedReason]> {
-        plan::reasons(way)
+    fn reasons(way: Way) -> Vec<ListedReason> {
+        plan::reasons(way).concat()
     }
 
     fn examples() -> (Vec<Each>, Vec<Cluster>) {

@@ -110,5 +110,5 @@ pub(super) fn plan(
     found.safety_copies = answers.sizes.plan(servers, &work, &targets.force.to_back_up, &mut refusals);
     found.forced.kib = answers.sizes.kib(targets.force.newest.as_ref());
     let needs = targets.waking.only_if(way == Some(Way::Force)).union(&params.only.only_if(way == Some(Way::Restart)));
-    Picture { servers: Vec::new(), cluster: found, targets, refusals, needs, may_pass: false }
+    Picture { servers: Vec::new(), cluster: found, targets, refusals, needs, ..Picture::default() }
 }

@@ -173,6 +173,7 @@ fn serves(it: &Server, all: &[Server]) -> Option<Serves> {
 
 impl RaftProduct for Vault {
     type Details = Details;
+    type Depth = Option<Way>;
 
     /// Its API was asked with its settings.
     fn status(_: &Host<'_>, it: &mut Server) -> impl Future<Output = Status> + Send {

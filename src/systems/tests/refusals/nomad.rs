@@ -1,0 +1,5 @@
+use super::Scene;
+
+pub fn scenes() -> Vec<Scene> {
+    Vec::new()
+}
