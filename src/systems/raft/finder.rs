@@ -17,7 +17,6 @@ use crate::text::distinct;
 use refloat_base::BoxFuture;
 use refloat_facts::launch::Launch;
 use refloat_facts::raft::RaftLog;
-use refloat_quorum::HostSet;
 
 /// The most clients that are asked for their servers.
 const ASKED_CLIENTS: usize = 3;
