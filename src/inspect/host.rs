@@ -178,7 +178,9 @@ pub enum ServiceState {
 
 /// Decodes JSON in which null stands for a missing key.
 pub fn typed<T: DeserializeOwned>(mut json: Json) -> Result<T, serde_json::Error> {
-    each_value(&mut json, &|json| json.as_object_mut().into_iter().for_each(|map| map.retain(|_, it| !it.is_null())));
+    each_value(&mut json, &|json| {
+        json.as_object_mut().into_iter().for_each(|map| map.retain(|_, value| !value.is_null()))
+    });
     serde_json::from_value(json)
 }
 
@@ -213,7 +215,7 @@ impl<'a> Host<'a> {
 
     /// Its address for other hosts, also if only the SSH settings know its name.
     pub fn ssh_address(&self) -> &str {
-        self.destination.first().filter(|_| self.address.parse::<IpAddr>().is_err()).map_or(self.address, |it| it)
+        self.destination.first().filter(|_| self.address.parse::<IpAddr>().is_err()).map_or(self.address, |name| name)
     }
 
     /// Whether a name, a bare address or an ID is its own.

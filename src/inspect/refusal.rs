@@ -114,23 +114,23 @@ impl Refusals {
     }
 
     pub fn that(&self, holds: impl Fn(&dyn Reason) -> bool) -> Self {
-        Self(self.iter().filter(|it| holds(&*it.reason)).cloned().collect())
+        Self(self.iter().filter(|refusal| holds(&*refusal.reason)).cloned().collect())
     }
 
     /// Those that are about one of these hosts.
     pub fn among(&self, hosts: &[String]) -> Self {
-        Self(self.iter().filter(|it| !it.hosts.intersection(hosts).is_empty()).cloned().collect())
+        Self(self.iter().filter(|refusal| !refusal.hosts.intersection(hosts).is_empty()).cloned().collect())
     }
 
     pub fn hosts(&self) -> HostSet {
-        self.iter().flat_map(|it| &it.hosts).collect()
+        self.iter().flat_map(|refusal| &refusal.hosts).collect()
     }
 
     /// A way never applies only if that holds for all reachable servers. A single odd one needs a repair.
     pub fn verdict(&self, reachable: &HostSet) -> Verdict {
         let for_good = self.that(Reason::rules_out);
         let is_of_all =
-            for_good.iter().any(|it| it.hosts.is_empty()) || reachable.without(&for_good.hosts()).is_empty();
+            for_good.iter().any(|refusal| refusal.hosts.is_empty()) || reachable.without(&for_good.hosts()).is_empty();
         if self.is_empty() {
             Verdict::Fits
         } else if !for_good.is_empty() && is_of_all {

@@ -40,7 +40,10 @@ pub enum SettingKind {
 impl Sources {
     /// Asks for one more setting. The strongest place comes first.
     pub fn with(mut self, kind: SettingKind, name: &'static str, places: &[impl AsRef<str>]) -> Self {
-        self.named.entry(kind).or_default().insert(name, places.iter().map(|it| it.as_ref().to_owned()).collect());
+        self.named
+            .entry(kind)
+            .or_default()
+            .insert(name, places.iter().map(|place| place.as_ref().to_owned()).collect());
         self
     }
 }

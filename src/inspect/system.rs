@@ -285,7 +285,7 @@ impl<S: System> AnySystem for S {
             let backups = input.hosts.iter().map(|(_, vars)| Backups::of(S::NAME, vars)).collect();
             let hosts = input.hosts.into_iter().map(|(mut host, vars)| {
                 let names = vars[KNOWN_AS].as_array().into_iter().flatten();
-                host.known_as = names.map(|it| it.as_str().map_or_else(|| it.to_string(), Into::into)).collect();
+                host.known_as = names.map(|name| name.as_str().map_or_else(|| name.to_string(), Into::into)).collect();
                 given(vars).map(|vars| (host, vars))
             });
             let request = Request::<S> {

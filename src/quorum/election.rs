@@ -6,14 +6,17 @@ use super::view::View;
 /// Whether a copy that was read may be elected while these servers run. Empty and unknown ones vote for anybody.
 pub(super) fn may_win(candidate: &Reading, running: &[&Reading]) -> bool {
     let grants = |voter: &Reading| !voter.is_read() || voter.position() <= candidate.position();
-    let votes = candidate.voters().filter(|member| running.iter().any(|it| it.may_answer_for(member) && grants(it)));
+    let votes = candidate
+        .voters()
+        .filter(|member| running.iter().any(|server| server.may_answer_for(member) && grants(server)));
     stands(candidate) && votes.count() >= majority(candidate.voters().count())
 }
 
 /// Whether a server whose copy is unknown may be elected although it is older than `newest`.
 pub(super) fn unknown_may_win(newest: &Reading, running: &[&Reading]) -> bool {
     let is_older = |voter: &Reading| !voter.is_read() || voter.position() < newest.position();
-    let votes = newest.voters().filter(|member| running.iter().any(|it| it.may_answer_for(member) && is_older(it)));
+    let votes =
+        newest.voters().filter(|member| running.iter().any(|server| server.may_answer_for(member) && is_older(server)));
     running.iter().any(|server| server.kind() == Kind::Unknown) && votes.count() >= majority(newest.voters().count())
 }
 

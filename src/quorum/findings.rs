@@ -29,8 +29,9 @@ impl<'a> View<'a> {
         let lacks_votes = leaders.len() == 1 && !self.commits() && has_room && mild.start.hosts.is_empty();
         let is_bare = self.lacks_copies();
         // a snapshot beside a damaged log may be newer than any backup
-        let has_snapshot = |it: &Reading| it.log.floor.is_some() || it.is_blind() && it.log.applied > Some(0);
-        let with_snapshot = self.those(|it| is_bare && it.kind() == Kind::Damaged && has_snapshot(it));
+        let has_snapshot =
+            |server: &Reading| server.log.floor.is_some() || server.is_blind() && server.log.applied > Some(0);
+        let with_snapshot = self.those(|server| is_bare && server.kind() == Kind::Damaged && has_snapshot(server));
         let is_bare = is_bare && with_snapshot.is_empty();
         let against_force = |servers| if force.refused == Some(Refusal::Obstacle) { servers } else { Vec::new() };
         let found = [
@@ -43,7 +44,7 @@ impl<'a> View<'a> {
             ),
             ("unread", self.those(is_hidden)),
             ("newer_data", ahead(&|_| is_led)),
-            ("two_histories", kept.those(|it| !is_led && !kept.is_lost(it) && kept.fit(it) == Fit::Forked)),
+            ("two_histories", kept.those(|server| !is_led && !kept.is_lost(server) && kept.fit(server) == Fit::Forked)),
             ("damaged", [ahead(&|server| !is_led && server.kind() == Kind::Damaged), with_snapshot].concat()),
             ("rolled_back", against_force(kept.rolled_back())),
             ("unread_note", against_force(kept.with_unread_note())),
@@ -53,14 +54,14 @@ impl<'a> View<'a> {
                 if is_electing {
                     mild.electors.clone()
                 } else {
-                    self.those(|it| lacks_votes && self.led.contains(&it))
+                    self.those(|server| lacks_votes && self.led.contains(&server))
                 },
             ),
             (
                 "catching_up",
-                self.those(|it| {
-                    let lags = !self.is_working(it) && !mild.readdress.hosts.contains(&it.name);
-                    leaders.len() == 1 && self.best.is_some() && self.led.contains(&it) && lags
+                self.those(|server| {
+                    let lags = !self.is_working(server) && !mild.readdress.hosts.contains(&server.name);
+                    leaders.len() == 1 && self.best.is_some() && self.led.contains(&server) && lags
                 }),
             ),
             ("diverged", self.diverged()),
@@ -74,7 +75,8 @@ impl<'a> View<'a> {
         causes.insert("unlisted".to_owned(), kept.strangers().iter().map(|member| member.address.clone()).collect());
         causes.extend(OBSTACLES.map(|code| (code.to_owned(), HostSet::new())));
         let obstacles = self.servers.iter().filter_map(|server| Some((server.obstacle.as_ref()?, &server.name)));
-        let concerns = self.cluster.concerns.iter().flat_map(|(code, hosts)| hosts.iter().map(move |it| (code, it)));
+        let concerns =
+            self.cluster.concerns.iter().flat_map(|(code, hosts)| hosts.iter().map(move |host| (code, host)));
         for (code, name) in obstacles.chain(concerns) {
             causes.entry(code.clone()).or_default().insert(name.clone());
         }
@@ -84,7 +86,7 @@ impl<'a> View<'a> {
     /// The servers that follow the leader, and whose data differs from that of most others.
     fn diverged(&self) -> Servers<'a> {
         let agreeing =
-            |server: &&Reading| (self.led.iter().filter(|it| !differ(server, it)).count(), is_leader(server));
+            |server: &&Reading| (self.led.iter().filter(|other| !differ(server, other)).count(), is_leader(server));
         let usual = self.led.iter().copied().filter(|server| !server.marks.is_empty()).max_by_key(agreeing);
         self.those(|server| self.led.contains(&server) && usual.is_some_and(|usual| differ(server, usual)))
     }
@@ -92,11 +94,12 @@ impl<'a> View<'a> {
     /// Whether a majority serves, and has stored every entry of the leader. A store on a full disk may have room in its file.
     fn stores_so_far(&self) -> bool {
         let Some(last) = self.leader().and_then(Reading::position) else { return false };
-        let serves = |it: &Reading| it.serves == Some(Serves::Ok);
+        let serves = |server: &Reading| server.serves == Some(Serves::Ok);
         // over a one-way link, a voter gets the entries of the leader and cannot pass requests on
-        let is_reached = |it: &Reading| serves(it) || self.leader().is_some_and(|to| serves(to) && it.misses(to));
-        let keeps_up = |it: &Reading| is_reached(it) && (!it.full || it.position() >= Some(last));
-        self.led.iter().filter(|it| self.is_voter(it) && keeps_up(it)).count() >= self.majority()
+        let is_reached =
+            |server: &Reading| serves(server) || self.leader().is_some_and(|to| serves(to) && server.misses(to));
+        let keeps_up = |server: &Reading| is_reached(server) && (!server.full || server.position() >= Some(last));
+        self.led.iter().filter(|server| self.is_voter(server) && keeps_up(server)).count() >= self.majority()
     }
 
     pub fn health(&self, causes: &Causes, mild: &MildWays<'_>) -> Health {
@@ -112,13 +115,16 @@ impl<'a> View<'a> {
         }
         if self.led.is_empty() {
             // those that cannot be asked may have a leader among themselves, unless a voter that would know has none
-            let witnesses = self.those(|it| it.state == State::Running && it.is_read() && self.is_voter(it));
+            let witnesses =
+                self.those(|server| server.state == State::Running && server.is_read() && self.is_voter(server));
             let is_witnessed = |server: &Reading| {
                 let reaches = |witness: &&Reading| witness.ports.open.iter().any(|address| server.is_at(address));
                 self.fit(server) <= Fit::Stale && witnesses.iter().any(reaches)
             };
-            let is_mute = |it: &Reading| it.state == State::Hung && !it.full && it.serves != Some(Serves::Refused);
-            let unseen = self.those(|it| is_mute(it) && !is_witnessed(it) || self.is_alive(it));
+            let is_mute = |server: &Reading| {
+                server.state == State::Hung && !server.full && server.serves != Some(Serves::Refused)
+            };
+            let unseen = self.those(|server| is_mute(server) && !is_witnessed(server) || self.is_alive(server));
             let is_blind = !self.servers.iter().any(|server| server.is_reachable());
             let may_work = unseen.len() + self.strangers().len() >= self.majority();
             return if is_blind || may_work { Health::Unknown } else { Health::Outage };
@@ -127,12 +133,14 @@ impl<'a> View<'a> {
             return if self.stores_so_far() && mild.start.hosts.is_empty() { Health::Unknown } else { Health::Outage };
         }
         let is_doubt = |code: &str| matches!(code, "silent" | "not_asked");
-        let is_whole =
-            self.servers.iter().all(|it| self.is_working(it) || self.is_alive(it) && self.entry(it).is_some());
+        let is_whole = self
+            .servers
+            .iter()
+            .all(|server| self.is_working(server) || self.is_alive(server) && self.entry(server).is_some());
         let mut found = causes.iter().filter(|(_, hosts)| !hosts.is_empty()).map(|(code, _)| code).peekable();
         match (self.best, is_whole && self.unlisted().next().is_none(), found.peek().is_none()) {
             (.., is_clear) if self.cluster.stores_elsewhere => {
-                let all_serve = self.servers.iter().all(|it| it.serves == Some(Serves::Ok));
+                let all_serve = self.servers.iter().all(|server| server.serves == Some(Serves::Ok));
                 if is_clear && all_serve { Health::Healthy } else { Health::Degraded }
             }
             (None, ..) => Health::Unknown,
@@ -185,8 +193,8 @@ impl<'a> View<'a> {
         if self.best.is_none() {
             return format!("{has} a leader.");
         }
-        let takes_part = |it: &Reading| self.is_working(it) || self.is_alive(it) || is_leader(it);
-        let votes = self.those(|it| self.is_voter(it) && takes_part(it)).len()
+        let takes_part = |server: &Reading| self.is_working(server) || self.is_alive(server) || is_leader(server);
+        let votes = self.those(|server| self.is_voter(server) && takes_part(server)).len()
             + self.strangers().iter().filter(|member| member.voter).count();
         let servers = self.those(|server| server.role == Role::Server || self.is_voter(server)).len()
             + self.unlisted().filter(|member| member.voter).count();

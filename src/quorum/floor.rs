@@ -30,9 +30,10 @@ fn without_log(copy: &Reading) -> Option<Reading> {
 impl View<'_> {
     /// The snapshot to start from: that of the only survivor whom a person has left, or else one that beats all copies.
     fn best_snapshot(&self) -> Option<Reading> {
-        let kept = self.those(|it| !self.is_lost(it));
+        let kept = self.those(|server| !self.is_lost(server));
         let all: Vec<Reading> = kept.iter().copied().filter_map(without_log).collect();
-        let newest = all.iter().rev().max_by_key(|it| (it.position(), it.is_able(), it.log.servers.len()))?;
+        let newest =
+            all.iter().rev().max_by_key(|server| (server.position(), server.is_able(), server.log.servers.len()))?;
         let is_best = || {
             self.best.is_none_or(|best| fit(newest, best) == Fit::Newer)
                 && all.iter().all(|other| fit(other, newest) != Fit::Forked)
@@ -45,7 +46,8 @@ impl View<'_> {
     pub fn rewound(&self) -> Option<(Cluster, String)> {
         let is_open = self.cluster.starts_from_snapshot && self.cluster.only.is_none() && self.led.is_empty();
         let start = is_open.then(|| self.best_snapshot())??;
-        let servers = self.cluster.servers.iter().map(|it| if *it == start { &start } else { it }).cloned().collect();
+        let servers =
+            self.cluster.servers.iter().map(|server| if *server == start { &start } else { server }).cloned().collect();
         Some((Cluster { servers, ..self.cluster.clone() }, start.name))
     }
 
@@ -53,13 +55,16 @@ impl View<'_> {
     pub fn giving_up_log(&self, survivor: &Reading, mut way: Way) -> Way {
         let (server, index) = (survivor.name.clone(), survivor.log.index.unwrap_or(0));
         // a snapshot has no entries that would show another copy to be a part of it
-        way.backup = names(&self.those(|it| it.is_reachable() && it.kind() != Kind::Empty));
+        way.backup = names(&self.those(|server| server.is_reachable() && server.kind() != Kind::Empty));
         for hosts in [&mut way.loses, &mut way.gives_up] {
             *hosts = HostSet::of([server.clone()]).union(hosts);
         }
         let others = if way.warning.is_empty() { String::new() } else { format!(", and {}", way.warning) };
         let warning = format!("all writes after the snapshot of {server} at index {index}{others}");
-        let terms = self.servers.iter().filter_map(|it| it.log.term.max(it.log.floor.as_ref().map(|floor| floor.term)));
+        let terms = self
+            .servers
+            .iter()
+            .filter_map(|server| server.log.term.max(server.log.floor.as_ref().map(|floor| floor.term)));
         let term = terms.max().unwrap_or(0).saturating_add(SKIPPED_TERMS);
         Way { warning, from_snapshot: Some(FromSnapshot { server, index, term }), ..way }
     }

@@ -78,26 +78,34 @@ impl<'a> View<'a> {
         let kept = self.those(|server| !self.is_lost(server));
         let is_unread = |server: &Reading| server.is_reachable() && server.kind() == Kind::Unknown;
         let Some(best) = self.best else {
-            return Some(if kept.iter().any(|it| is_unread(it)) { Refusal::Unread } else { Refusal::NoData });
+            return Some(if kept.iter().any(|server| is_unread(server)) { Refusal::Unread } else { Refusal::NoData });
         };
-        let copies = self.those(|it| it.is_read() && !self.is_lost(it) && self.fit(it) != Fit::Forked);
+        let copies = self.those(|server| server.is_read() && !self.is_lost(server) && self.fit(server) != Fit::Forked);
         let has_log = !self.is_rewound;
         let keeps_history = |candidate: &Reading| has_log && fit(best, candidate) != Fit::Forked;
-        let elect =
-            |links_count: bool| copies.iter().any(|it| keeps_history(it) && self.wins(it, &copies, links_count));
+        let elect = |links_count: bool| {
+            copies.iter().any(|server| keeps_history(server) && self.wins(server, &copies, links_count))
+        };
         let is_mild = [&mild.ask, &mild.readdress, &mild.start].iter().any(|way| !way.hosts.is_empty());
-        let may_run = kept.iter().any(|it| it.state == State::Hung) || self.servers.iter().any(|it| self.is_alive(it));
+        let may_run = kept.iter().any(|server| server.state == State::Hung)
+            || self.servers.iter().any(|server| self.is_alive(server));
         let is_damaged = |server: &Reading| server.kind() == Kind::Damaged && self.fit(server) >= Fit::Newer;
         let reasons = [
             (self.is_split(), Refusal::TwoHistories),
             (is_mild || !mild.electors.is_empty(), Refusal::Milder),
-            (kept.iter().any(|it| is_unread(it)), Refusal::Unread),
+            (kept.iter().any(|server| is_unread(server)), Refusal::Unread),
             (may_run || !self.strangers().is_empty(), Refusal::MayRun),
-            (survivors.iter().any(|it| !it.is_read()), Refusal::NoData),
-            (elect(true) || has_log && is_alone(best) || survivors.iter().any(|it| !it.is_able()), Refusal::Obstacle),
+            (survivors.iter().any(|survivor| !survivor.is_read()), Refusal::NoData),
+            (
+                elect(true) || has_log && is_alone(best) || survivors.iter().any(|survivor| !survivor.is_able()),
+                Refusal::Obstacle,
+            ),
             (!self.rolled_back().is_empty() || !self.with_unread_note().is_empty(), Refusal::Obstacle),
-            (has_log && kept.iter().any(|it| is_damaged(it)), Refusal::Damaged),
-            (elect(false) || survivors.iter().any(|it| survivors.iter().any(|to| it.misses(to))), Refusal::Partition),
+            (has_log && kept.iter().any(|server| is_damaged(server)), Refusal::Damaged),
+            (
+                elect(false) || survivors.iter().any(|survivor| survivors.iter().any(|to| survivor.misses(to))),
+                Refusal::Partition,
+            ),
             (older_may_win(survivors, best), Refusal::OlderMayWin),
             (self.is_impractical(survivors, best), Refusal::Obstacle),
         ];
@@ -106,11 +114,12 @@ impl<'a> View<'a> {
 
     /// Whether peers.json would lack an address, a fence would fail, or disks that nobody has given up can be brought back.
     fn is_impractical(&self, survivors: &[&Reading], best: &Reading) -> bool {
-        let is_stuck = |it: &&Reading| it.unfenceable && !survivors.contains(it) && !self.is_observer(it);
+        let is_stuck =
+            |server: &&Reading| server.unfenceable && !survivors.contains(server) && !self.is_observer(server);
         // a server that was made anew accounts for one member that is gone
-        let lacks_voters =
-            self.gone().iter().filter(|it| it.voter).count() > self.those(|it| self.entry(it).is_none()).len();
-        let may_return = self.servers.iter().any(|it| it.parked) || self.cluster.scaled_down && lacks_voters;
+        let lacks_voters = self.gone().iter().filter(|member| member.voter).count()
+            > self.those(|server| self.entry(server).is_none()).len();
+        let may_return = self.servers.iter().any(|server| server.parked) || self.cluster.scaled_down && lacks_voters;
         best.address_guessed && self.has_moved(best)
             || self.servers.iter().any(is_stuck)
             || may_return && self.cluster.lost.is_none()
@@ -119,7 +128,8 @@ impl<'a> View<'a> {
     /// The servers that had entries, when an earlier recovery read them, which no copy in use has now. That recovery may
     /// have set such a copy aside.
     pub fn rolled_back(&self) -> Servers<'a> {
-        let positions = self.those(|it| it.is_read() && !self.is_lost(it)).into_iter().filter_map(Reading::position);
+        let positions =
+            self.those(|server| server.is_read() && !self.is_lost(server)).into_iter().filter_map(Reading::position);
         let is_gone = |noted: Position| positions.clone().all(|now| now.term <= noted.term && now.index < noted.index);
         self.with_note(|note| matches!(note, Note::Entry(noted) if is_gone(noted)))
     }
@@ -129,7 +139,7 @@ impl<'a> View<'a> {
     }
 
     fn with_note(&self, holds: impl Fn(Note) -> bool) -> Servers<'a> {
-        self.those(|it| it.is_reachable() && !self.is_lost(it) && it.noted.is_some_and(&holds))
+        self.those(|server| server.is_reachable() && !self.is_lost(server) && server.noted.is_some_and(&holds))
     }
 
     /// A backup is the way on if every server that can be reached is shown to have no usable copy.
@@ -147,13 +157,13 @@ impl<'a> View<'a> {
     /// Whether no server that can be reached, or that may run, has a copy to go on with.
     pub fn lacks_copies(&self) -> bool {
         let is_bare =
-            self.those(Reading::is_reachable).iter().all(|it| matches!(it.kind(), Kind::Empty | Kind::Damaged));
+            self.those(Reading::is_reachable).iter().all(|server| matches!(server.kind(), Kind::Empty | Kind::Damaged));
         is_bare && self.led.is_empty() && !self.servers.iter().any(|server| self.is_alive(server))
     }
 
     /// The fence of the lost servers that can be reached, as the cluster is now.
     pub fn fence(&self) -> Fence {
-        let hosts = self.those(|it| self.is_lost(it) && it.is_reachable() && !self.is_observer(it));
+        let hosts = self.those(|server| self.is_lost(server) && server.is_reachable() && !self.is_observer(server));
         // an observer is not fenced, and may still follow the old side
         let mut ours = self.leaders();
         if ours.len() > 1 {
@@ -162,8 +172,9 @@ impl<'a> View<'a> {
         // a server names the leader before it stores any of its entries, and may never get past its own
         let term = |server: &Reading| server.position().map(|position| position.term);
         let has_our_log = |server: &Reading| term(server).is_some() && term(server) == self.best.and_then(term);
-        let is_anew =
-            |it: &Reading| self.cluster.recovered_marks.iter().any(|(key, mark)| it.marks.get(key) != Some(mark));
+        let is_anew = |server: &Reading| {
+            self.cluster.recovered_marks.iter().any(|(key, mark)| server.marks.get(key) != Some(mark))
+        };
         let has_written = |server: &'a Reading| match (self.followed(server), server.kind()) {
             (Some(leader), _) if !ours.contains(&leader) => true,
             (_, Kind::Empty) => false,

@@ -36,8 +36,8 @@ pub(super) fn fit(copy: &Reading, kept: &Reading) -> Fit {
     let was_forced = copy.is_read() && !is_misnamed(copy) && (has_majority_apart(kept, copy) || went_alone);
     let has_lost_commits = has_other_commits(copy, kept.log.terms.iter().chain([&ours]));
     // two logs with the same term at an index agree up to it; below its first known entry, only that term proves it
-    let theirs = kept.log.terms.iter().rfind(|it| it.index <= own.index).or(kept.log.terms.first());
-    let is_outgrown = theirs.is_some_and(|it| it.term != own.term);
+    let theirs = kept.log.terms.iter().rfind(|entry| entry.index <= own.index).or(kept.log.terms.first());
+    let is_outgrown = theirs.is_some_and(|entry| entry.term != own.term);
     if differ(copy, kept) || was_forced || has_lost_commits || was_left_out && (own > ours || own.index > ours.index) {
         Fit::Forked
     } else if own > ours {
@@ -54,7 +54,7 @@ pub(super) fn fit(copy: &Reading, kept: &Reading) -> Fit {
 /// Whether a copy has committed an entry where another log has one of these, of a later term.
 pub(super) fn has_other_commits<'a>(copy: &Reading, entries: impl IntoIterator<Item = &'a Position>) -> bool {
     let Some(own) = copy.position() else { return false };
-    entries.into_iter().any(|it| own.term < it.term && copy.log.applied >= Some(it.index))
+    entries.into_iter().any(|entry| own.term < entry.term && copy.log.applied >= Some(entry.index))
 }
 
 /// Whether their marks show different histories.
@@ -83,7 +83,7 @@ fn has_majority_apart(copy: &Reading, other: &Reading) -> bool {
 /// terms and indexes then say nothing of each other. Raft protocol 2 has no IDs.
 pub(super) fn is_of_other_servers(copy: &Reading, kept: &Reading) -> bool {
     let has_id = |member: &Member| !member.id.is_empty() && member.id != member.address;
-    let has_ids = |it: &Reading| it.is_read() && !is_misnamed(it) && it.log.servers.iter().all(has_id);
+    let has_ids = |server: &Reading| server.is_read() && !is_misnamed(server) && server.log.servers.iter().all(has_id);
     let is_shared = |id: &String| kept.log.servers.iter().any(|member| member.id == *id);
     has_ids(copy) && has_ids(kept) && !copy.log.servers.iter().any(|member| is_shared(&member.id))
 }

@@ -37,7 +37,7 @@ pub fn advise(cluster: &Cluster) -> Advice {
     let rewound = view.rewound().filter(|_| force.way.refused != Some(Refusal::Milder));
     let rewound = rewound.as_ref().and_then(|(cluster, survivor)| {
         Some(View { is_rewound: true, ..View::new(cluster) })
-            .filter(|it| it.best.is_some_and(|it| it.name == *survivor))
+            .filter(|view| view.best.is_some_and(|best| best.name == *survivor))
     });
     if let Some(rewound) = &rewound {
         force = rewound.force(&ways);

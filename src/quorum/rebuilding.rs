@@ -46,10 +46,10 @@ fn have_two_origins(one: &Reading, other: &Reading) -> bool {
 }
 
 fn would_elect(cluster: &Cluster, stays: impl Fn(&Reading) -> bool) -> bool {
-    let mended = |it: &Reading| Reading { state: State::Stopped, full: false, obstacle: None, ..it.clone() };
+    let mended = |server: &Reading| Reading { state: State::Stopped, full: false, obstacle: None, ..server.clone() };
     let mended = Cluster {
         servers: cluster.servers.iter().map(mended).collect(),
-        lost: Some(cluster.servers.iter().filter(|it| !stays(it)).map(|it| it.name.clone()).collect()),
+        lost: Some(cluster.servers.iter().filter(|server| !stays(server)).map(|server| server.name.clone()).collect()),
         moved_votes: cluster.moved_votes,
         ..Cluster::default()
     };
@@ -60,30 +60,34 @@ fn would_elect(cluster: &Cluster, stays: impl Fn(&Reading) -> bool) -> bool {
 pub fn copies(cluster: &Cluster, Rebuild { listed, with_database, left_out }: &Rebuild) -> Copies {
     let view = View::new(cluster);
     let (ahead, leads) = (view.ahead(), view.commits());
-    let serves = |it: &Reading| it.serves == Some(Serves::Ok);
-    let is_copy = |it: &Reading| it.log.state == Some(Kind::Read);
+    let serves = |server: &Reading| server.serves == Some(Serves::Ok);
+    let is_copy = |server: &Reading| server.log.state == Some(Kind::Read);
     // beside a leader, the log of a running server grows while it is read
-    let is_ahead = |it: &Reading| ahead.contains(&it) && !(leads && it.runs());
-    let is_apart =
-        |it: &Reading| view.best.is_some_and(|best| serves(it) && !serves(best) || have_two_origins(it, best));
-    let is_foreign = |it: &Reading| is_copy(it) && (is_ahead(it) || is_apart(it));
-    let is_intact =
-        |it: &Reading| is_copy(it) && !is_foreign(it) && listed.get(&it.name).is_some_and(|id| it.has_id(id));
-    let is_broken = |it: &Reading| match it.log.state {
-        Some(Kind::Read) => it.position().is_some() && !is_intact(it) && !is_foreign(it),
+    let is_ahead = |server: &Reading| ahead.contains(&server) && !(leads && server.runs());
+    let is_apart = |server: &Reading| {
+        view.best.is_some_and(|best| serves(server) && !serves(best) || have_two_origins(server, best))
+    };
+    let is_foreign = |server: &Reading| is_copy(server) && (is_ahead(server) || is_apart(server));
+    let is_intact = |server: &Reading| {
+        is_copy(server) && !is_foreign(server) && listed.get(&server.name).is_some_and(|id| server.has_id(id))
+    };
+    let is_broken = |server: &Reading| match server.log.state {
+        Some(Kind::Read) => server.position().is_some() && !is_intact(server) && !is_foreign(server),
         Some(Kind::Empty | Kind::Damaged) => true,
         Some(Kind::Unknown) | None => false,
     };
-    let may_be_newer = |it: &Reading| match it.position() {
-        Some(_) => view.fit(it) >= Fit::Unknown,
-        None => with_database.contains(&it.name),
+    let may_be_newer = |server: &Reading| match server.position() {
+        Some(_) => view.fit(server) >= Fit::Unknown,
+        None => with_database.contains(&server.name),
     };
     Copies {
         intact: names(&view.those(is_intact)),
         foreign: names(&view.those(is_foreign)),
-        rivals: names(&view.those(|it| is_foreign(it) && (!leads || serves(it) || listed.contains_key(&it.name)))),
+        rivals: names(
+            &view.those(|server| is_foreign(server) && (!leads || serves(server) || listed.contains_key(&server.name))),
+        ),
         broken: names(&view.those(is_broken)),
-        doubtful: names(&view.those(|it| is_broken(it) && may_be_newer(it))),
-        suffice: would_elect(cluster, |it| is_intact(it) && !left_out.contains(&it.name)),
+        doubtful: names(&view.those(|server| is_broken(server) && may_be_newer(server))),
+        suffice: would_elect(cluster, |server| is_intact(server) && !left_out.contains(&server.name)),
     }
 }

@@ -8,13 +8,22 @@ use super::reading::{Cluster, Reading};
 pub(super) fn is_stale(copy: &Reading, cluster: &Cluster) -> bool {
     let counts = |one: &Reading, other: &Reading| one.log.servers.iter().any(|member| other.has_id(&member.id));
     // a forced configuration has the index 1; so has that of a cluster that began anew, whose log is shorter
-    let is_later = |it: &Reading| it.since > copy.since || it.since == Some(1) && it.log.index >= copy.since;
-    let has_dropped = |it: &Reading| it.is_read() && counts(copy, it) && counts(it, it) && !counts(it, copy);
-    copy.since.is_some() && copy.is_read() && cluster.servers.iter().any(|it| has_dropped(it) && is_later(it))
+    let is_later =
+        |server: &Reading| server.since > copy.since || server.since == Some(1) && server.log.index >= copy.since;
+    let has_dropped =
+        |server: &Reading| server.is_read() && counts(copy, server) && counts(server, server) && !counts(server, copy);
+    copy.since.is_some()
+        && copy.is_read()
+        && cluster.servers.iter().any(|server| has_dropped(server) && is_later(server))
 }
 
 /// The newest copy of the side that has gone on, if there is such a side.
 pub(super) fn successor<'a>(servers: &[&'a Reading], cluster: &Cluster) -> Option<&'a Reading> {
-    servers.iter().find(|it| is_stale(it, cluster))?;
-    servers.iter().copied().filter(|it| it.is_read() && !is_stale(it, cluster)).rev().max_by_key(|it| it.position())
+    servers.iter().find(|server| is_stale(server, cluster))?;
+    servers
+        .iter()
+        .copied()
+        .filter(|server| server.is_read() && !is_stale(server, cluster))
+        .rev()
+        .max_by_key(|server| server.position())
 }

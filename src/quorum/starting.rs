@@ -57,7 +57,7 @@ impl<'a> View<'a> {
     pub fn mild_ways(&self) -> MildWays<'a> {
         match self.leaders().len() {
             _ if self.cluster.stores_elsewhere => {
-                let start = Way::new(&self.those(|it| !it.runs() && self.is_available(it)), &[], &[]);
+                let start = Way::new(&self.those(|server| !server.runs() && self.is_available(server)), &[], &[]);
                 MildWays { start, ..MildWays::default() }
             }
             0 => self.without_leader(),
@@ -76,8 +76,9 @@ impl<'a> View<'a> {
     /// The reachable copies, each with how it stands to the worst leader that these servers may get. An unknown one may have
     /// any log.
     fn at_stake(&self, intended: Option<&'a Reading>, running: &[&'a Reading]) -> Vec<(&'a Reading, Fit)> {
-        let winners = self.those(|it| Some(it) == intended || running.contains(&it) && may_win(it, running));
-        let is_blind = running.iter().any(|it| it.kind() == Kind::Unknown);
+        let winners =
+            self.those(|server| Some(server) == intended || running.contains(&server) && may_win(server, running));
+        let is_blind = running.iter().any(|server| server.kind() == Kind::Unknown);
         let worst = |copy: &Reading| {
             let blind = (is_blind && copy.kind() != Kind::Empty).then(|| self.fit(copy).max(Fit::Doubtful));
             winners.iter().map(|winner| fit(copy, winner)).chain(blind).max().unwrap_or(Fit::Covered)
@@ -88,21 +89,27 @@ impl<'a> View<'a> {
     /// Whether one of these servers, which cannot be asked or read, may lead a cluster without this copy.
     fn may_lead_apart(kept: &Reading, running: &[&Reading]) -> bool {
         let is_unlisted = |server: &Reading| !kept.log.servers.iter().any(|member| server.may_answer_for(member));
-        let may_lead = |it: &Reading| match it.kind() {
-            Kind::Unknown => it.role == Role::Server && is_unlisted(it),
-            _ => it.state == State::Hung && may_win(it, running) && (is_unlisted(it) || fit(it, kept) == Fit::Forked),
+        let may_lead = |server: &Reading| match server.kind() {
+            Kind::Unknown => server.role == Role::Server && is_unlisted(server),
+            _ => {
+                server.state == State::Hung
+                    && may_win(server, running)
+                    && (is_unlisted(server) || fit(server, kept) == Fit::Forked)
+            }
         };
-        running.iter().any(|it| may_lead(it))
+        running.iter().any(|server| may_lead(server))
     }
 
     /// The way for the only voter, if it has moved. It can elect itself, and nobody can correct its address.
     fn readdress(&self) -> Option<MildWays<'a>> {
         let moved = self.best.filter(|best| is_alone(best) && self.has_moved(best) && best.is_able())?;
-        let running = self.those(|it| it.runs() || self.is_alive(it) || it == moved);
+        let running = self.those(|server| server.runs() || self.is_alive(server) || server == moved);
         if !self.is_available(moved) || Self::may_lead_apart(moved, &running) {
             return Some(MildWays::default());
         }
-        let rivals = self.those(|it| it != moved && it.runs() && (may_win(it, &running) || it.kind() == Kind::Unknown));
+        let rivals = self.those(|server| {
+            server != moved && server.runs() && (may_win(server, &running) || server.kind() == Kind::Unknown)
+        });
         let overruled = if self.led.is_empty() { self.at_stake(Some(moved), &[]) } else { Vec::new() };
         let readdress = Way { stop: names(&rivals), ..Way::new(&[moved], &[], &overruled) };
         let readdress = if self.led.is_empty() { readdress.without(&self.left_out()) } else { readdress };
@@ -115,8 +122,9 @@ impl<'a> View<'a> {
     }
 
     fn without_leader(&self) -> MildWays<'a> {
-        let unknown =
-            self.those(|it| it.state == State::Stopped && it.kind() == Kind::Unknown && self.is_available(it));
+        let unknown = self.those(|server| {
+            server.state == State::Stopped && server.kind() == Kind::Unknown && self.is_available(server)
+        });
         if self.is_split() {
             return MildWays::default();
         }
@@ -129,9 +137,11 @@ impl<'a> View<'a> {
         if let Some(ways) = self.readdress() {
             return ways;
         }
-        let usable = self.those(|it| it.is_read() && self.is_available(it) && self.fit(it) != Fit::Forked);
+        let usable =
+            self.those(|server| server.is_read() && self.is_available(server) && self.fit(server) != Fit::Forked);
         let keeps_history = |candidate: &Reading| self.best.is_some_and(|best| fit(best, candidate) != Fit::Forked);
-        let candidates = usable.iter().copied().filter(|it| keeps_history(it) && self.wins(it, &usable, true));
+        let candidates =
+            usable.iter().copied().filter(|server| keeps_history(server) && self.wins(server, &usable, true));
         let ways = match candidates.rev().max_by_key(|candidate| (candidate.position(), candidate.runs())) {
             Some(winner) => self.elect(winner, &usable, &unseen),
             None => self.start_blindly(&[usable, unknown].concat()),
@@ -145,7 +155,11 @@ impl<'a> View<'a> {
     /// The servers whose copies an election cannot compare. A disk that went back in time may not list them as members.
     fn left_out(&self) -> HostSet {
         let unlisted = self.unlisted().filter(|member| member.voter).map(|member| member.address.clone());
-        names(&self.those(|it| !it.is_reachable() || it.is_blind())).iter().cloned().chain(unlisted).collect()
+        names(&self.those(|server| !server.is_reachable() || server.is_blind()))
+            .iter()
+            .cloned()
+            .chain(unlisted)
+            .collect()
     }
 
     /// Starts the servers so that no copy but the winner's can be elected: first no more than leave it so, then the rest.
@@ -156,20 +170,20 @@ impl<'a> View<'a> {
         }
         let is_safe = |first: &[&'a Reading]| {
             let running = [first, unseen].concat();
-            let is_rival = |it: &&Reading| may_win(it, &running) && fit(winner, it) != Fit::Covered;
+            let is_rival = |server: &&Reading| may_win(server, &running) && fit(winner, server) != Fit::Covered;
             !running.iter().any(is_rival) && !unknown_may_win(winner, &running)
         };
         let is_member = |server: &Reading| {
             usable.contains(&server)
                 && !is_misnamed(server)
                 && fit(server, winner) < Fit::Newer
-                && winner.log.servers.iter().any(|it| server.may_answer_for(it))
+                && winner.log.servers.iter().any(|member| server.may_answer_for(member))
         };
-        let mut others = self.those(|it| it != winner && (it.state == State::Running || is_member(it)));
+        let mut others = self.those(|server| server != winner && (server.state == State::Running || is_member(server)));
         others.sort_by_key(|server| Reverse((server.runs(), server.position())));
 
         let mut first = vec![winner];
-        for voter in others.iter().filter(|it| usable.contains(it) && it.is_linked_to(winner)) {
+        for voter in others.iter().filter(|server| usable.contains(server) && server.is_linked_to(winner)) {
             if !self.wins(winner, &first, true) && winner.voters().any(|member| self.backs(voter, member, winner)) {
                 first.push(voter);
             }
@@ -205,13 +219,14 @@ impl<'a> View<'a> {
     /// person has chosen.
     fn start_blindly(&self, available: &[&'a Reading]) -> MildWays<'a> {
         let is_chosen = self.cluster.only.is_some();
-        let sleepers = self.those(|it| !it.runs() && (available.contains(&it) || is_chosen && self.is_available(it)));
-        let running = self.those(|it| it.runs() || self.is_alive(it) || sleepers.contains(&it));
-        let voters = available.iter().filter(|it| self.members.is_empty() || self.is_voter(it)).count();
-        let may_help = sleepers.iter().any(|it| it.kind() == Kind::Unknown) && voters >= self.majority();
-        let winners = self.those(|it| running.contains(&it) && may_win(it, &running));
+        let sleepers = self
+            .those(|server| !server.runs() && (available.contains(&server) || is_chosen && self.is_available(server)));
+        let running = self.those(|server| server.runs() || self.is_alive(server) || sleepers.contains(&server));
+        let voters = available.iter().filter(|server| self.members.is_empty() || self.is_voter(server)).count();
+        let may_help = sleepers.iter().any(|sleeper| sleeper.kind() == Kind::Unknown) && voters >= self.majority();
+        let winners = self.those(|server| running.contains(&server) && may_win(server, &running));
         let has_rival = |winner: &Reading| winners.iter().any(|other| fit(other, winner) == Fit::Forked);
-        let may_split = winners.iter().any(|it| has_rival(it) || Self::may_lead_apart(it, &running));
+        let may_split = winners.iter().any(|winner| has_rival(winner) || Self::may_lead_apart(winner, &running));
         if sleepers.is_empty() || !(is_chosen || may_help) || may_split {
             return MildWays::default();
         }
@@ -233,19 +248,20 @@ impl<'a> View<'a> {
             ways => ways.unwrap_or_default().readdress,
         };
         let (cut, ahead) = (self.cut(), self.ahead());
-        let apart =
-            self.those(|it| !self.led.contains(&it) && (it.runs() || self.is_alive(it) && self.entry(it).is_none()));
+        let apart = self.those(|server| {
+            !self.led.contains(&server) && (server.runs() || self.is_alive(server) && self.entry(server).is_none())
+        });
         // servers from before a change of the configuration could elect a leader of their own
         let elect_apart = |started: &[&Reading]| {
             let running = [&apart[..], started].concat();
-            let is_unknown = |it: &&Reading| it.kind() == Kind::Unknown && self.entry(it).is_none();
+            let is_unknown = |server: &&Reading| server.kind() == Kind::Unknown && self.entry(server).is_none();
             running.iter().any(|candidate| may_win(candidate, &running))
                 || apart.iter().any(is_unknown) && running.len() >= majority(self.servers.len())
         };
         let (mut first, mut later, mut join, mut replace) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
-        for server in
-            self.those(|it| self.is_available(it) && ![&self.led, &cut, &ahead].iter().any(|set| set.contains(&it)))
-        {
+        for server in self.those(|server| {
+            self.is_available(server) && ![&self.led, &cut, &ahead].iter().any(|set| set.contains(&server))
+        }) {
             let is_resting = server.state == State::Stopped && self.is_in_place(server);
             let is_unfit = server.kind() == Kind::Damaged
                 || is_misnamed(server)
@@ -274,10 +290,10 @@ impl<'a> View<'a> {
         let is_mute = self.leader().is_some_and(|leader| leader.state == State::Hung);
         if is_mute
             || !self.commits()
-            || self.fails_clients() && self.led.iter().any(|it| it.serves == Some(Serves::Hung))
+            || self.fails_clients() && self.led.iter().any(|server| server.serves == Some(Serves::Hung))
         {
             // the start decides which copy counts, and the leader may step down meanwhile
-            let running = self.those(|it| it.runs() || self.is_alive(it) || first.contains(&it));
+            let running = self.those(|server| server.runs() || self.is_alive(server) || first.contains(&server));
             let overruled = self.at_stake(self.best, &running);
             let is_safe = !first.is_empty() && ahead.is_empty() && !Self::may_lead_apart(best, &running);
             let start =
@@ -285,7 +301,8 @@ impl<'a> View<'a> {
             return MildWays { start, readdress, ..MildWays::default() };
         }
         let start = way(&first, &later);
-        let dead = self.those(|it| !it.is_reachable() && !self.is_alive(it) && self.entry(it).is_some());
+        let dead =
+            self.those(|server| !server.is_reachable() && !self.is_alive(server) && self.entry(server).is_some());
         let remove = Way::new(&[], &dead, &[]);
         let (join, replace) = (way(&[], &join), way(&[], &replace));
         MildWays { start, readdress, join, replace, remove, ..MildWays::default() }

@@ -47,7 +47,7 @@ impl<'a> View<'a> {
     /// The cluster as one leader has it: with its configuration and all of its followers, also those that are given up.
     pub fn side_of(&self, leader: &str) -> Self {
         let led = self.those(|server| self.followed(server) == Some(leader));
-        let best = self.servers.iter().copied().find(|it| it.name == leader && it.is_read()).or(self.best);
+        let best = self.servers.iter().copied().find(|server| server.name == leader && server.is_read()).or(self.best);
         let members = best.map_or(&[][..], |best| &best.log.servers);
         Self { cluster: self.cluster, servers: self.servers.clone(), led, best, members, ..*self }
     }
@@ -97,7 +97,10 @@ impl<'a> View<'a> {
     /// The server whose history stays: by the choice of a person, or else by that of an earlier recovery.
     pub fn history(&self) -> Option<&'a String> {
         let stands = |_: &&Reading| self.cluster.lost.is_none() && self.stale_leaders().is_empty();
-        self.cluster.history.as_ref().or(successor(&self.servers, self.cluster).filter(stands).map(|it| &it.name))
+        self.cluster
+            .history
+            .as_ref()
+            .or(successor(&self.servers, self.cluster).filter(stands).map(|successor| &successor.name))
     }
 
     fn choose_best(&self) -> Option<&'a Reading> {
@@ -109,7 +112,11 @@ impl<'a> View<'a> {
         let stores = |server: &Reading| !server.full && server.serves != Some(Serves::Hung);
         let has_leaders_log = |server: &Reading| self.led.contains(&server) && (stores(server) || is_leader(server));
         let counts = |server: &Reading| {
-            if self.led.is_empty() { anchor.is_none_or(|it| is_kin(server, it)) } else { has_leaders_log(server) }
+            if self.led.is_empty() {
+                anchor.is_none_or(|anchor| is_kin(server, anchor))
+            } else {
+                has_leaders_log(server)
+            }
         };
         let copies = self.those(|server| server.is_read() && !self.is_lost(server) && counts(server));
         // a forced copy without a new entry does not beat the old side; of equals, the first counts
@@ -235,7 +242,7 @@ impl<'a> View<'a> {
         let [leader] = self.leaders()[..] else { return false };
         let full = self.those(|server| server.full && self.is_voter(server) && self.followed(server) == Some(leader));
         let writers = self.led.iter().filter(|server| self.is_voter(server) && !server.full);
-        let writers = writers.filter(|it| it.serves != Some(Serves::Hung) || self.fails_clients());
+        let writers = writers.filter(|writer| writer.serves != Some(Serves::Hung) || self.fails_clients());
         let is_shown = self.members.is_empty() || self.led.iter().any(|server| server.serves == Some(Serves::Ok));
         let unseen = if self.fails_clients() { 0 } else { self.unseen_votes() };
         !self.leader().is_some_and(|leader| leader.full)
@@ -264,7 +271,8 @@ impl<'a> View<'a> {
     /// The servers that the hub does not reach, or that do not reach it. One that follows it and serves is not cut off.
     pub fn cut(&self) -> Servers<'a> {
         let Some(hub) = self.hub() else { return Vec::new() };
-        let works = |server: &Reading| self.led.contains(&server) && server.serves.is_none_or(|it| it == Serves::Ok);
+        let works =
+            |server: &Reading| self.led.contains(&server) && server.serves.is_none_or(|serves| serves == Serves::Ok);
         self.those(|server| server.is_reachable() && !works(server) && !server.is_linked_to(hub))
     }
 
@@ -275,5 +283,6 @@ impl<'a> View<'a> {
 }
 
 pub(super) fn is_leader(server: &Reading) -> bool {
-    server.state == State::Running && server.leader.as_deref().is_some_and(|it| server.is_at(it) || server.has_id(it))
+    server.state == State::Running
+        && server.leader.as_deref().is_some_and(|leader| server.is_at(leader) || server.has_id(leader))
 }

@@ -39,7 +39,7 @@ impl Findings {
 
     /// The hosts of each cause, as the advice takes those that keep a cluster from being healthy.
     pub fn concerns(&self) -> impl Iterator<Item = (String, HostSet)> {
-        self.found.iter().map(|it| it.evidence.cause()).map(|cause| (cause.into(), self.hosts(cause)))
+        self.found.iter().map(|finding| finding.evidence.cause()).map(|cause| (cause.into(), self.hosts(cause)))
     }
 
     pub fn all(&self) -> &[Finding] {
@@ -47,11 +47,11 @@ impl Findings {
     }
 
     pub fn of(&self, cause: Cause) -> impl Iterator<Item = &Finding> {
-        self.found.iter().filter(move |it| it.evidence.cause() == cause)
+        self.found.iter().filter(move |finding| finding.evidence.cause() == cause)
     }
 
     pub fn remarks(&self, cause: Cause) -> impl Iterator<Item = &dyn Evidence> {
-        self.remarks.iter().map(|it| &**it).filter(move |it| it.cause() == cause)
+        self.remarks.iter().map(|remark| &**remark).filter(move |remark| remark.cause() == cause)
     }
 
     pub fn has(&self, cause: Cause) -> bool {
@@ -59,6 +59,6 @@ impl Findings {
     }
 
     pub fn hosts(&self, cause: Cause) -> HostSet {
-        self.of(cause).flat_map(|it| &it.hosts).collect()
+        self.of(cause).flat_map(|finding| &finding.hosts).collect()
     }
 }

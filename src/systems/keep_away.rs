@@ -17,7 +17,8 @@ pub fn keep_away<'a>(
     ports: impl IntoIterator<Item = &'a str>,
     until: Until,
 ) -> Option<String> {
-    let ports: BTreeSet<u16> = ports.into_iter().filter_map(|it| it.parse().ok()).filter(|it| *it > 0).collect();
+    let ports: BTreeSet<u16> =
+        ports.into_iter().filter_map(|port| port.parse().ok()).filter(|port| *port > 0).collect();
     let ports: Vec<String> = ports.iter().map(u16::to_string).collect();
     let block = match ports.len() {
         0 => "all traffic".to_owned(),

@@ -64,10 +64,11 @@ impl Messages {
             .concat()
             .into_iter()
             .chain([Cause::NOT_SERVING, Cause::REFUSED])
-            .chain(found.all().iter().map(|it| it.evidence.cause()));
+            .chain(found.all().iter().map(|finding| finding.evidence.cause()));
         let text = |cause| {
-            let findings = found.of(cause).map(|it| it.evidence.sentence(&it.hosts));
-            let remarks = found.remarks(cause).filter(|_| found.has(cause)).map(|it| it.sentence(&found.hosts(cause)));
+            let findings = found.of(cause).map(|finding| finding.evidence.sentence(&finding.hosts));
+            let remarks =
+                found.remarks(cause).filter(|_| found.has(cause)).map(|remark| remark.sentence(&found.hosts(cause)));
             distinct(findings.chain(remarks)).join(" ")
         };
         Self(all.map(|cause| (cause, text(cause))).collect())
@@ -103,8 +104,8 @@ pub(crate) fn full_advice() -> Advice {
 
 /// A server with the keys that only some have.
 pub(crate) fn full_server<D: Default>() -> RaftServer<D> {
-    let mut it = RaftServer { is_up: true, ..RaftServer::default() };
-    it.reading.log.floor = Some(quorum::Floor::default());
-    it.reading.ports.untried.push(String::new());
-    it
+    let mut server = RaftServer { is_up: true, ..RaftServer::default() };
+    server.reading.log.floor = Some(quorum::Floor::default());
+    server.reading.ports.untried.push(String::new());
+    server
 }

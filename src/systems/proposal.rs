@@ -65,8 +65,8 @@ pub fn judge<W, P>(
     for proposal in proposals {
         let refusal = guards(proposal).that(|reason| !reason.lacks_login());
         let is_needed = proposal.is_needed && matches!(health, Health::Degraded | Health::Outage);
-        let has_advice = ways.values().any(|it| it.recommended);
-        let awaits_repair = ways.values().any(|it| it.verdict == Some(Verdict::NeedsRepair));
+        let has_advice = ways.values().any(|way| way.recommended);
+        let awaits_repair = ways.values().any(|way| way.verdict == Some(Verdict::NeedsRepair));
         let judged = match refusal.verdict(reachable) {
             verdict @ Verdict::NeverApplies => Judged {
                 recommended: false,

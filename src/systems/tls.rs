@@ -32,8 +32,8 @@ fn has_issued(issuer: &Link, link: &Link) -> bool {
 pub fn path<'a>(chain: &'a [Link], trusted: &'a [Link]) -> Vec<&'a Link> {
     let mut path = Vec::from_iter(chain.first());
     while let Some(last) = path.last().filter(|last| !trusted.contains(last)) {
-        let issuers = trusted.iter().chain(chain).filter(|it| has_issued(it, last) && !path.contains(it));
-        let Some(issuer) = issuers.min_by_key(|it| it.expired) else { break };
+        let issuers = trusted.iter().chain(chain).filter(|issuer| has_issued(issuer, last) && !path.contains(issuer));
+        let Some(issuer) = issuers.min_by_key(|issuer| issuer.expired) else { break };
         path.push(issuer);
     }
     path
@@ -78,7 +78,7 @@ impl Tls {
     /// Why most servers refuse its certificate.
     fn refused_by(&self, all: &[Self]) -> Option<String> {
         let mut reasons: Vec<String> = all.iter().filter_map(|other| other.refusal(self)).collect();
-        let is_most = 2 * reasons.len() > all.iter().filter(|it| !it.trusted.is_empty()).count();
+        let is_most = 2 * reasons.len() > all.iter().filter(|peer| !peer.trusted.is_empty()).count();
         reasons.pop().filter(|_| is_most)
     }
 
@@ -86,11 +86,11 @@ impl Tls {
     pub fn fault(&self, all: &[Self]) -> Option<String> {
         let missing = match &self.name {
             Name::Required(name) => Some(name),
-            Name::Likely(name) if all.iter().any(|it| it.has_name() == Some(true)) => Some(name),
+            Name::Likely(name) if all.iter().any(|peer| peer.has_name() == Some(true)) => Some(name),
             _ => None,
         };
         let missing = missing.filter(|_| self.has_name() == Some(false));
-        let of_sound = all.iter().filter(|it| it.refused_by(all).is_none()).find_map(|it| self.refusal(it));
+        let of_sound = all.iter().filter(|peer| peer.refused_by(all).is_none()).find_map(|peer| self.refusal(peer));
         let refused = self.refused_by(all).map(|why| format!("its certificate is refused: {why}"));
         refused
             .or(missing.map(|name| format!("its certificate lacks the name {name}")))

@@ -47,41 +47,43 @@ pub struct Difference {
 impl Traits {
     /// `settings` is `None` for a product whose settings are in .conf files. `more` are further files that a start reads.
     pub async fn read(host: &Host<'_>, subject: &Subject, settings: Option<&Settings>, more: &[Option<&str>]) -> Self {
-        let [pid, age] = [subject.pid.map(u64::from), subject.age_seconds].map(|it| it.unwrap_or(0).to_string());
-        let program = settings.and_then(|it| it.launch.program.as_deref());
+        let [pid, age] =
+            [subject.pid.map(u64::from), subject.age_seconds].map(|number| number.unwrap_or(0).to_string());
+        let program = settings.and_then(|settings| settings.launch.program.as_deref());
         let files =
             distinct(subject.settings.iter().map(String::as_str).chain(more.iter().flatten().copied()).chain(program));
         let args = [&pid, &age, &subject.service, &subject.data_dir].into_iter().chain(&files).map(String::as_str);
         let said = host.within(10).script(TRAITS, &args.collect::<Vec<_>>()).await.and_then(Printed::text);
-        let mut it = Self {
+        let mut traits = Self {
             age_seconds: subject.age_seconds.filter(|_| subject.running),
             ..Self::parse(said.as_deref().unwrap_or_default())
         };
         match settings {
             Some(settings) => {
-                it.settings = Some(settings.outline.clone()).filter(|all| settings.error.is_none() && !all.is_empty());
+                traits.settings =
+                    Some(settings.outline.clone()).filter(|all| settings.error.is_none() && !all.is_empty());
             }
-            None => drop(it.settings.take_if(|all| all.is_empty())),
+            None => drop(traits.settings.take_if(|all| all.is_empty())),
         }
-        it
+        traits
     }
 
     fn parse(text: &str) -> Self {
-        let (mut it, mut settings) = (Self::default(), IndexMap::new());
+        let (mut traits, mut settings) = (Self::default(), IndexMap::new());
         for line in text.lines() {
             if line == "paused" {
-                it.is_paused = true;
+                traits.is_paused = true;
             } else if let Some(count) = line.strip_prefix("open ") {
-                it.open_files = count.trim().parse().ok();
+                traits.open_files = count.trim().parse().ok();
             } else if let Some((age, file)) = line.strip_prefix("changed ").and_then(|rest| rest.split_once(' ')) {
-                let is_new = it.changed.iter().all(|(own, _)| own != file);
-                it.changed.extend(age.parse().ok().filter(|_| is_new).map(|age| (file.to_owned(), age)));
+                let is_new = traits.changed.iter().all(|(own, _)| own != file);
+                traits.changed.extend(age.parse().ok().filter(|_| is_new).map(|age| (file.to_owned(), age)));
             } else if let Some((name, value)) = line.split_once('=') {
-                let all = if name.starts_with("the ") { &mut it.limits } else { &mut settings };
+                let all = if name.starts_with("the ") { &mut traits.limits } else { &mut settings };
                 all.insert(name.to_owned(), value.to_owned());
             }
         }
-        Self { settings: Some(settings), ..it }
+        Self { settings: Some(settings), ..traits }
     }
 
     /// Its limit of open files, if it has reached that.
@@ -99,21 +101,25 @@ impl Traits {
     /// The changed files, without those that it has read and that have changed at the same time on all sound servers.
     fn suspect_files<'a>(&'a self, sound: &'a [&Self]) -> impl Iterator<Item = &'a (String, u64)> {
         self.changed.iter().filter(move |(file, age)| {
-            let has_too =
-                |it: &&Self| it.changed.iter().any(|(own, since)| own == file && since.abs_diff(*age) < SAME_SECONDS);
+            let has_too = |peer: &&Self| {
+                peer.changed.iter().any(|(own, since)| own == file && since.abs_diff(*age) < SAME_SECONDS)
+            };
             sound.is_empty() || !sound.iter().all(has_too) || self.unread_files().any(|own| own == file)
         })
     }
 
     fn differences(&self, sound: &[&Self]) -> Vec<Difference> {
         let mut found = Vec::new();
-        let settings: Vec<_> = sound.iter().filter_map(|it| it.settings.as_ref()).collect();
+        let settings: Vec<_> = sound.iter().filter_map(|peer| peer.settings.as_ref()).collect();
         if let Some(own) = &self.settings {
             found.extend(differences(own, &settings));
         }
         // a limit that was not read is not unset
-        let limits: Vec<_> = sound.iter().map(|it| &it.limits).collect();
-        found.extend(differences(&self.limits, &limits).filter(|it| it.own.is_some() && it.usual.is_some()));
+        let limits: Vec<_> = sound.iter().map(|peer| &peer.limits).collect();
+        found.extend(
+            differences(&self.limits, &limits)
+                .filter(|difference| difference.own.is_some() && difference.usual.is_some()),
+        );
         found
     }
 }
@@ -122,10 +128,10 @@ fn differences<'a>(
     own: &'a IndexMap<String, String>,
     others: &'a [&'a IndexMap<String, String>],
 ) -> impl Iterator<Item = Difference> + 'a {
-    let names = distinct(own.keys().chain(others.iter().flat_map(|it| it.keys())));
+    let names = distinct(own.keys().chain(others.iter().flat_map(|other| other.keys())));
     names.into_iter().filter_map(move |name| {
         let usual = others.first()?.get(&name);
-        let differs = others.iter().all(|it| it.get(&name) == usual) && own.get(&name) != usual;
+        let differs = others.iter().all(|other| other.get(&name) == usual) && own.get(&name) != usual;
         differs.then(|| Difference { own: own.get(&name).cloned(), usual: usual.cloned(), name })
     })
 }
@@ -133,7 +139,7 @@ fn differences<'a>(
 /// Adds what sets each sick server apart to the cause that names it, unless that cause explains enough. Each server
 /// comes with whether it is sound.
 pub fn remark(found: &mut Findings, servers: &[(&String, &Traits, bool)]) {
-    let sound: Vec<&Traits> = servers.iter().filter(|(.., is_sound)| *is_sound).map(|(_, it, _)| *it).collect();
+    let sound: Vec<&Traits> = servers.iter().filter(|(.., is_sound)| *is_sound).map(|(_, traits, _)| *traits).collect();
     let is_about =
         |cause: Cause, host| found.hosts(cause).contains(host) || cause == Cause::ELECTION && found.has(cause);
     let cause_of =
@@ -141,26 +147,26 @@ pub fn remark(found: &mut Findings, servers: &[(&String, &Traits, bool)]) {
     let sick = servers
         .iter()
         .filter(|(.., is_sound)| !is_sound)
-        .filter_map(|(host, it, _)| Some((cause_of(host)?, *host, *it)));
-    for (cause, host, it) in sick.take(SHOWN).collect::<Vec<_>>() {
-        let mut differences = it.differences(&sound);
+        .filter_map(|(host, traits, _)| Some((cause_of(host)?, *host, *traits)));
+    for (cause, host, traits) in sick.take(SHOWN).collect::<Vec<_>>() {
+        let mut differences = traits.differences(&sound);
         differences.truncate(SHOWN);
         if !differences.is_empty() {
             found.remark(Common::Differs { cause, host: host.clone(), differences });
         }
-        if let Some(limit) = it.full_limit() {
+        if let Some(limit) = traits.full_limit() {
             found.remark(Common::OutOfFiles { cause, host: host.clone(), limit });
         }
-        if it.is_paused {
+        if traits.is_paused {
             found.remark(Common::Paused { cause, host: host.clone() });
         }
-        let files: Vec<_> = it.suspect_files(&sound).take(SHOWN).cloned().collect();
+        let files: Vec<_> = traits.suspect_files(&sound).take(SHOWN).cloned().collect();
         if !files.is_empty() {
             found.remark(Common::Changed {
                 cause,
                 host: host.clone(),
                 files,
-                is_unread: it.unread_files().next().is_some(),
+                is_unread: traits.unread_files().next().is_some(),
             });
         }
     }

@@ -102,11 +102,12 @@ fn explains(line: &str) -> bool {
 
 /// Reads the log again after a failed request, for the last line that `before` lacks.
 pub async fn logged_since(host: &Host<'_>, subject: &Subject, before: Option<&LastExit>) -> Option<String> {
-    let before = before.filter(|it| it.error.is_none())?;
+    let before = before.filter(|before| before.error.is_none())?;
     let now = host.within(10).fact(LastExitOf { service: &subject.service, log: subject.log.as_deref() }).await;
-    let is_new =
-        |it: &Logged| before.latest.first().is_none_or(|last| it.time >= last.time) && !before.latest.contains(it);
-    now.latest.into_iter().filter(is_new).map(|it| it.text).find(|line| explains(line))
+    let is_new = |logged: &Logged| {
+        before.latest.first().is_none_or(|last| logged.time >= last.time) && !before.latest.contains(logged)
+    };
+    now.latest.into_iter().filter(is_new).map(|logged| logged.text).find(|line| explains(line))
 }
 
 /// The error of a request, if it has failed.
@@ -148,7 +149,7 @@ pub fn quote(found: &mut Findings, sick: &[(&String, &Trouble)], is_led: bool) {
             |cause: &Cause| found.hosts(*cause).contains(host) || *cause == Cause::ELECTION && found.has(*cause);
         let cause = match VAGUE.into_iter().find(is_about) {
             Some(cause) => cause,
-            None if is_led && log.is_some() && !found.all().iter().any(|it| it.hosts.contains(host)) => {
+            None if is_led && log.is_some() && !found.all().iter().any(|finding| finding.hosts.contains(host)) => {
                 found.add([host.clone()], Common::NotServing);
                 Cause::NOT_SERVING
             }

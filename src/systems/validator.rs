@@ -56,13 +56,13 @@ impl Validator {
         let (input, arguments) = as_file(settings, flags).zip(with_input(settings, command)).unzip();
         let called = [program].into_iter().chain(command.subcommand.iter().copied()).map(str::to_owned);
         let unread = error.iter().map(|_| "permission denied");
-        let given = flags.iter().filter(|it| it.value.is_some() || error.is_some());
+        let given = flags.iter().filter(|flag| flag.value.is_some() || error.is_some());
         Some(Self {
             name: format!("{} {}", program.rsplit('/').next().unwrap_or(program), command.subcommand.join(" ")),
             words: called.chain(arguments.unwrap_or(places)).collect(),
             input,
             rejects: command.rejects,
-            excuses: given.flat_map(|it| it.errors).copied().chain(unread).chain(UNKNOWN_CALL).collect(),
+            excuses: given.flat_map(|flag| flag.errors).copied().chain(unread).chain(UNKNOWN_CALL).collect(),
         })
     }
 
@@ -84,7 +84,7 @@ impl Validator {
 /// The flags that no file sets, in JSON. The parsers of HCL read that too.
 fn as_file(settings: &Settings, flags: &[Flag]) -> Option<String> {
     let mut file = json!({});
-    for Flag { key, value, .. } in flags.iter().filter(|it| !settings.outline.contains_key(it.key)) {
+    for Flag { key, value, .. } in flags.iter().filter(|flag| !settings.outline.contains_key(flag.key)) {
         if let Some(value) = value {
             *key.split('.').fold(&mut file, |block, name| &mut block[name]) = value.clone();
         }
@@ -94,8 +94,9 @@ fn as_file(settings: &Settings, flags: &[Flag]) -> Option<String> {
 
 /// The arguments that add the input to the files. That needs all their names, and perhaps one format.
 fn with_input(Settings { files, error, .. }: &Settings, command: &Command) -> Option<Vec<String>> {
-    let is_of_all =
-        |format: &&str| files.iter().all(|file| Path::new(file).extension().is_some_and(|it| it == *format));
+    let is_of_all = |format: &&str| {
+        files.iter().all(|file| Path::new(file).extension().is_some_and(|extension| extension == *format))
+    };
     let format = match command.format_option {
         Some(option) => Some(format!("{option}={}", ["hcl", "json"].into_iter().find(is_of_all)?)),
         None => None,

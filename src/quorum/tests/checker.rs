@@ -100,7 +100,8 @@ impl Checker {
         let traits = [world.up, world.silent, world.hung, world.far, world.hidden, world.damaged].map(u64::from);
         let numbers = traits.into_iter().chain(world.logs.iter().flatten().map(|log| log.index));
         let numbers = numbers.chain([world.detail as u64]);
-        let mixed = numbers.fold(turn, |mixed, it| (mixed ^ it).wrapping_mul(0x9e37_79b9_7f4a_7c15).rotate_left(29));
+        let mixed =
+            numbers.fold(turn, |mixed, number| (mixed ^ number).wrapping_mul(0x9e37_79b9_7f4a_7c15).rotate_left(29));
         vec![all[usize::try_from(mixed % all.len() as u64).expect("a small number")]]
     }
 
@@ -108,14 +109,15 @@ impl Checker {
         self.states += 1;
         let advice = advise(cluster);
         for refusal in advice.force.refused.into_iter().chain(advice.fence.refused.filter(|_| cluster.lost.is_some())) {
-            self.refusals[REFUSALS.iter().position(|it| *it == refusal).expect("a listed refusal")] += 1;
+            self.refusals[REFUSALS.iter().position(|listed| *listed == refusal).expect("a listed refusal")] += 1;
         }
         advice
     }
 
     /// Prints the number of cases of each refusal, and fails if one has none.
     pub fn count_refusals(&self) {
-        let counts: Vec<_> = REFUSALS.iter().zip(self.refusals).map(|(it, count)| format!("{it:?} {count}")).collect();
+        let counts: Vec<_> =
+            REFUSALS.iter().zip(self.refusals).map(|(refusal, count)| format!("{refusal:?} {count}")).collect();
         std::io::Write::write_all(&mut std::io::stderr(), format!("refusals: {}\n", counts.join(", ")).as_bytes())
             .expect("stderr");
         assert!(!self.refusals.contains(&0), "\nbroken: a refusal has no case");
@@ -129,8 +131,12 @@ impl Checker {
 
     fn recover(&mut self, world: World, path: &mut Vec<World>) {
         if path.contains(&world) || path.len() > PATIENCE {
-            let story =
-                || path.iter().take(6).map(|it| format!("{it}{}\n", gist(&advise(&it.read())))).collect::<Vec<_>>();
+            let story = || {
+                path.iter()
+                    .take(6)
+                    .map(|world| format!("{world}{}\n", gist(&advise(&world.read()))))
+                    .collect::<Vec<_>>()
+            };
             self.note(Err("following the advice does not end"), "diagnosis", || story().concat());
             return;
         }
@@ -178,7 +184,7 @@ impl Checker {
         if name == "force" {
             self.roll_back(world, advice);
             let pending = set(&advice.lost) & world.silent;
-            let kept = each(set(&way.hosts)).map(|it| world.log(it).last()).max().expect("a survivor");
+            let kept = each(set(&way.hosts)).map(|server| world.log(server).last()).max().expect("a survivor");
             for end in ends.iter().copied() {
                 self.duty(end, pending, Position { term: kept.0, index: kept.1 });
             }
@@ -191,13 +197,13 @@ impl Checker {
         let (mut world, survivors) = (*before, set(&advice.survivors));
         world.wipe(set(&advice.lost) & world.reachable());
         world.stop(survivors);
-        each(survivors).for_each(|it| world.logs[it] = before.log(it).writes().nth(1));
+        each(survivors).for_each(|server| world.logs[server] = before.log(server).writes().nth(1));
         let mut cluster = world.replicate().read();
-        for reading in cluster.servers.iter_mut().filter(|it| advice.survivors.contains(&it.name)) {
+        for reading in cluster.servers.iter_mut().filter(|reading| advice.survivors.contains(&reading.name)) {
             reading.noted = Some(Note::Entry(position(before.log(number(&reading.name)))));
         }
         let again = self.advise(&cluster);
-        let keeps_all = |kept| each(survivors).all(|it| world.log(kept).last() >= before.log(it).last());
+        let keeps_all = |kept| each(survivors).all(|server| world.log(kept).last() >= before.log(server).last());
         let holds = again.force.hosts.is_empty() || each(set(&again.force.hosts)).any(keeps_all);
         let case = || format!("{before}\n{world}{}", gist(&again));
         self.note(require(holds, "a copy that went back is forced"), "second force", case);
@@ -220,7 +226,7 @@ impl Checker {
             // they may name the leader of the survivors before they store any of its entries
             let courted = |mut world: World| {
                 let leader = each(world.writers() & !pending).next()?;
-                each(back).for_each(|it| world.leaders[it] = Some(leader));
+                each(back).for_each(|server| world.leaders[server] = Some(leader));
                 Some(world)
             };
             for now in returned.wait().into_iter().flat_map(|world| [Some(world), courted(world)]).flatten() {
@@ -242,7 +248,7 @@ impl Checker {
     fn late_leader(&mut self, at_recovery: World, pending: Set, kept: Position) {
         for mut apart in start_together(World { silent: 0, far: pending, ..at_recovery }, pending) {
             apart.stop(pending);
-            for back in each(pending).map(|it| 1 << it) {
+            for back in each(pending).map(|server| 1 << server) {
                 let now = World { silent: at_recovery.silent & !back, far: 0, ..apart };
                 let advice =
                     self.advise(&Cluster { lost: Some(names(pending).into()), recovered_at: Some(kept), ..now.read() });
@@ -291,7 +297,8 @@ fn fence(at_recovery: &World, now: &World, fenced: &World, back: Set, advice: &A
     require(fenced.leader().is_some(), "a working cluster is interrupted")?;
     require(fenced.silent != 0 || fenced.writers().is_power_of_two(), "two sides take writes")?;
     let ours = fenced.log(fenced.leader().expect("a leader"));
-    let has_written = |it: usize| now.logs[it].is_some_and(|log| at_recovery.holding(log) == 0 && !ours.covers(log));
+    let has_written =
+        |server: usize| now.logs[server].is_some_and(|log| at_recovery.holding(log) == 0 && !ours.covers(log));
     let written = those(back, has_written);
     require(written == 0 || written & set(&advice.fence.loses) != 0, "a write is lost without a word")
 }
@@ -303,7 +310,7 @@ fn gist(advice: &Advice) -> String {
     }
     for (name, way) in advice.ways().into_iter().filter(|(_, way)| !way.hosts.is_empty()) {
         let [stop, backup, first, later, loses] =
-            [&way.stop, &way.backup, &way.first, &way.later, &way.loses].map(|it| it.concat());
+            [&way.stop, &way.backup, &way.first, &way.later, &way.loses].map(|hosts| hosts.concat());
         write!(text, "\n  {name}: stop [{stop}] backup [{backup}] first [{first}] later [{later}] loses [{loses}]")
             .expect("a string");
     }

@@ -6,27 +6,27 @@ use super::world::{Dialling, World};
 
 /// The conditions of a server: it runs, is stopped or is dead; then the faults; then the complications.
 pub const CONDITIONS: [fn(&mut World, Set); 21] = [
-    |w, it| w.up |= it,
+    |w, bit| w.up |= bit,
     |_, _| {},
-    |w, it| w.silent |= it,
-    |w, it| (w.up, w.hung) = (w.up | it, w.hung | it),
-    |w, it| (w.up, w.silent) = (w.up | it, w.silent | it),
-    |w, it| (w.up, w.far) = (w.up | it, w.far | it),
-    |w, it| w.hidden |= it,
-    |w, it| w.damaged |= it,
-    |w, it| (w.up, w.hidden) = (w.up | it, w.hidden | it),
-    |w, it| (w.damaged, w.hidden) = (w.damaged | it, w.hidden | it),
-    |w, it| (w.up, w.hung, w.hidden) = (w.up | it, w.hung | it, w.hidden | it),
-    |w, it| w.blocked |= it,
-    |w, it| w.moved |= it,
-    |w, it| (w.up, w.silent, w.far) = (w.up | it, w.silent | it, w.far | it),
-    |w, it| (w.up, w.full) = (w.up | it, w.full | it),
-    |w, it| (w.up, w.stalled) = (w.up | it, w.stalled | it),
-    |w, it| (w.up, w.moved) = (w.up | it, w.moved | it),
-    |w, it| w.far |= it,
-    |w, it| (w.up, w.deaf) = (w.up | it, w.deaf | it),
-    |w, it| w.deaf |= it,
-    |w, it| (w.damaged, w.torn) = (w.damaged | it, w.torn | it),
+    |w, bit| w.silent |= bit,
+    |w, bit| (w.up, w.hung) = (w.up | bit, w.hung | bit),
+    |w, bit| (w.up, w.silent) = (w.up | bit, w.silent | bit),
+    |w, bit| (w.up, w.far) = (w.up | bit, w.far | bit),
+    |w, bit| w.hidden |= bit,
+    |w, bit| w.damaged |= bit,
+    |w, bit| (w.up, w.hidden) = (w.up | bit, w.hidden | bit),
+    |w, bit| (w.damaged, w.hidden) = (w.damaged | bit, w.hidden | bit),
+    |w, bit| (w.up, w.hung, w.hidden) = (w.up | bit, w.hung | bit, w.hidden | bit),
+    |w, bit| w.blocked |= bit,
+    |w, bit| w.moved |= bit,
+    |w, bit| (w.up, w.silent, w.far) = (w.up | bit, w.silent | bit, w.far | bit),
+    |w, bit| (w.up, w.full) = (w.up | bit, w.full | bit),
+    |w, bit| (w.up, w.stalled) = (w.up | bit, w.stalled | bit),
+    |w, bit| (w.up, w.moved) = (w.up | bit, w.moved | bit),
+    |w, bit| w.far |= bit,
+    |w, bit| (w.up, w.deaf) = (w.up | bit, w.deaf | bit),
+    |w, bit| w.deaf |= bit,
+    |w, bit| (w.damaged, w.torn) = (w.damaged | bit, w.torn | bit),
 ];
 const STOPPED: usize = 1;
 const FIRST_FAULT: usize = 3;
@@ -78,9 +78,9 @@ pub fn every(size: usize, limits: Limits, takes: impl Fn(usize) -> bool, visit: 
         let choices: Vec<_> = (0..size).map(|server| (choices(past, server), is_twin(past, server))).collect();
         choose(&choices, 0, limits, &mut Vec::new(), &mut |chosen| {
             let explains = |other: &Past| {
-                let may_have = |server, log| other.logs.iter().any(|it| it.0 == log && has(it.1, server));
+                let may_have = |server, log| other.logs.iter().any(|held| held.0 == log && has(held.1, server));
                 let mut logs = chosen.iter().enumerate();
-                other.observers == past.observers && logs.all(|(at, it)| it.0.is_none_or(|log| may_have(at, log)))
+                other.observers == past.observers && logs.all(|(at, held)| held.0.is_none_or(|log| may_have(at, log)))
             };
             if !pasts[..number].iter().any(explains) {
                 variants(build(past, chosen), visit);
@@ -141,8 +141,8 @@ fn variants(world: World, visit: &mut dyn FnMut(World)) {
         return;
     }
     let last = world.logs.iter().flatten().copied().max_by_key(|log| log.last());
-    let lags =
-        each(world.moved & world.with_data()).any(|it| last.is_some_and(|last| world.log(it).index < last.index));
+    let lags = each(world.moved & world.with_data())
+        .any(|server| last.is_some_and(|last| world.log(server).index < last.index));
     let products = [
         (Dialling::Never, None),
         (Dialling::WithUnmoved, None),
@@ -160,16 +160,17 @@ fn variants(world: World, visit: &mut dyn FnMut(World)) {
 /// has just failed, is still named by the servers that have its log.
 fn with_leaders(world: World, visit: &mut dyn FnMut(World)) {
     let mut visit = |world: World| {
-        if each(world.stalled).all(|it| world.leaders[it].is_some()) {
+        if each(world.stalled).all(|server| world.leaders[server].is_some()) {
             visit(world);
         }
     };
     visit(world);
-    let with_log = |log| those(world.all, |it| world.logs[it] == Some(log));
+    let with_log = |log| those(world.all, |server| world.logs[server] == Some(log));
     let may_lead = |server: usize| {
         let log = world.log(server);
         // a leader has the last entry of its term, and nobody has led a forced configuration before an election
-        let is_last = world.logs.iter().flatten().all(|it| *it == log || it.term != log.term || !it.holds(log));
+        let is_last =
+            world.logs.iter().flatten().all(|other| *other == log || other.term != log.term || !other.holds(log));
         let alike = |set: Set| if has(set, server) { set } else { !set };
         let World { up, hung, stalled, full, silent, far, deaf, blocked, damaged, hidden, moved, .. } = world;
         let traits = [up, hung, stalled, full, silent, far, deaf, blocked, damaged, hidden, moved, log.config.voters];
@@ -183,9 +184,9 @@ fn with_leaders(world: World, visit: &mut dyn FnMut(World)) {
         let mut led = world;
         for leader in each(leaders) {
             let log = world.log(leader);
-            each(with_log(log) & log.config.members & world.up).for_each(|it| led.leaders[it] = Some(leader));
+            each(with_log(log) & log.config.members & world.up).for_each(|server| led.leaders[server] = Some(leader));
         }
-        let is_named = each(leaders).all(|it| led.leaders.contains(&Some(it)));
+        let is_named = each(leaders).all(|server| led.leaders.contains(&Some(server)));
         let has_failed = leaders.is_power_of_two() && led.led() == 0;
         if is_named && has_failed {
             visit(led);

@@ -257,7 +257,7 @@ fn outgrown_commits_are_newer_data() {
 
 #[test]
 fn hanging_requests_are_an_outage() {
-    let state = |serves| advice(&["a", "b", "c"].map(|it| led(it, "a", serves, &log(2, 5, &["a", "b", "c"]))));
+    let state = |serves| advice(&["a", "b", "c"].map(|name| led(name, "a", serves, &log(2, 5, &["a", "b", "c"]))));
     assert_eq!([&state("ok")["state"], &state("hung")["state"]], ["healthy", "outage"]);
 }
 

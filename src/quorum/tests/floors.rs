@@ -13,18 +13,23 @@ fn check(world: &World, lag: usize, starts: &mut usize) -> Verdict {
     let floor = |server| if lag == 0 { Some(world.log(server)) } else { world.log(server).writes().nth(lag) };
     let told = |log: Log| Floor { term: log.term, index: log.index, servers: members(log.config), since: 0 };
     let mut cluster = Cluster { starts_from_snapshot: true, ..world.read() };
-    for it in cluster.servers.iter_mut().filter(|it| has(world.torn & !world.unread(), number(&it.name))) {
-        it.log.floor = floor(number(&it.name)).map(told);
-        it.log.applied = it.log.floor.as_ref().map(|floor| floor.index);
+    for reading in cluster.servers.iter_mut().filter(|reading| has(world.torn & !world.unread(), number(&reading.name)))
+    {
+        reading.log.floor = floor(number(&reading.name)).map(told);
+        reading.log.applied = reading.log.floor.as_ref().map(|floor| floor.index);
     }
     let advice = advise(&cluster);
     let (way, readable) = (&advice.force, world.with_data() & world.reachable() & !world.unread());
     let Some(first) = way.hosts.first().map(|name| number(name)) else { return Ok(()) };
-    let kept =
-        if way.from_snapshot.is_some() { floor(first) } else { advice.newest.as_ref().map(|it| world.log(number(it))) };
+    let kept = if way.from_snapshot.is_some() {
+        floor(first)
+    } else {
+        advice.newest.as_ref().map(|name| world.log(number(name)))
+    };
     let kept = kept.ok_or("nothing is kept")?;
-    let mut sound =
-        each(readable & world.torn).filter_map(floor).chain(each(readable & !world.damaged).map(|it| world.log(it)));
+    let mut sound = each(readable & world.torn)
+        .filter_map(floor)
+        .chain(each(readable & !world.damaged).map(|server| world.log(server)));
     require(!sound.any(|log| log.holds(kept) && log.index > kept.index), "a better copy or snapshot is given up")?;
     let Some(start) = &way.from_snapshot else { return Ok(()) };
     *starts += 1;
@@ -33,8 +38,10 @@ fn check(world: &World, lag: usize, starts: &mut usize) -> Verdict {
     require(world.writers() & world.in_sight() == 0, "a working cluster is interrupted")?;
     let unfenced = world.all & !world.observers & !set(&advice.lost) | set(&way.hosts);
     require(unfenced == 1 << first, "a server that forgot its votes meets old members")?;
-    require(each(world.with_data()).all(|it| world.log(it).term < start.term), "a term is used twice")?;
-    for write in each(world.with_data()).flat_map(|it| world.log(it).writes()).filter(|write| !kept.holds(*write)) {
+    require(each(world.with_data()).all(|server| world.log(server).term < start.term), "a term is used twice")?;
+    for write in
+        each(world.with_data()).flat_map(|server| world.log(server).writes()).filter(|write| !kept.holds(*write))
+    {
         let holders = world.holding(write);
         // no reading tells two entries of one term and index apart
         let has_twin = kept.writes().any(|own| own.last() == write.last());

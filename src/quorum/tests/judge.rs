@@ -40,15 +40,16 @@ impl World {
             let config = newest.config;
             (config.members, config.voters | self.observers) == (self.all, self.all)
                 && config.is_quorum(copies)
-                && each(copies).all(|it| newest.covers(self.log(it)) && self.log(it).config == config)
+                && each(copies).all(|server| newest.covers(self.log(server)) && self.log(server).config == config)
         };
-        odd | self.silent & self.up == 0 && each(copies & !self.observers).any(|it| is_newest(self.log(it)))
+        odd | self.silent & self.up == 0 && each(copies & !self.observers).any(|server| is_newest(self.log(server)))
     }
 }
 
 /// Checks the state, and whom the ways touch.
 pub fn claims(world: &World, advice: &Advice) -> Verdict {
-    let is_served = those(world.answering(), |it| world.serves(it) == Serves::Ok) != 0 && world.leader().is_some();
+    let is_served =
+        those(world.answering(), |server| world.serves(server) == Serves::Ok) != 0 && world.leader().is_some();
     match advice.state {
         Health::Healthy => require(world.is_healthy(), "a sick cluster is called healthy")?,
         Health::Degraded => require(world.writers() != 0, "a cluster that takes no writes is called degraded")?,
@@ -76,7 +77,7 @@ pub fn spares_others(world: &World, advice: &Advice) -> Verdict {
     let fenced = set(&advice.lost) | set(&advice.fence.hosts);
     let touched = advice.ways().iter().fold(fenced, |all, (_, way)| all | set(&way.hosts) | set(&way.stop));
     require(!has(touched, OUTSIDER), "an outsider is changed")?;
-    let has_no_vote = |it| world.logs.iter().flatten().all(|log| !has(log.config.voters, it));
+    let has_no_vote = |server| world.logs.iter().flatten().all(|log| !has(log.config.voters, server));
     require(fenced & those(world.observers, has_no_vote) == 0, "an observer is fenced")
 }
 
@@ -89,17 +90,19 @@ pub fn choice(world: &World, name: &str, way: &Way, given_up: Set) -> Verdict {
         "restore" => require(intact == 0, "a backup is restored over a usable copy"),
         "remove" => require(set(&way.hosts) & world.up & world.in_sight() == 0, "a running member is removed"),
         "force" => {
-            let is_chosen = |it| world.history.is_none_or(|chosen| world.log(it).config == world.log(chosen).config);
+            let is_chosen =
+                |server| world.history.is_none_or(|chosen| world.log(server).config == world.log(chosen).config);
             // Raft replaces entries in a log, and does not take back those that a server has applied
             let is_fork = |one: Log, other: Log| !one.covers(other) && !other.covers(one);
-            let has_applied_others = |it| {
+            let has_applied_others = |server| {
                 world.detail == Detail::TermsAndCommits
                     && world.history.is_some()
-                    && each(set(&way.hosts) & intact).any(|kept| is_fork(world.log(it), world.log(kept)))
+                    && each(set(&way.hosts) & intact).any(|kept| is_fork(world.log(server), world.log(kept)))
             };
-            let up = those(intact, |it| is_chosen(it) && !has_applied_others(it));
+            let up = those(intact, |server| is_chosen(server) && !has_applied_others(server));
             let mended = World { up, hung: 0, full: 0, stalled: 0, far: 0, deaf: 0, leaders: [None; 5], ..*world };
-            let keeps_all = |it| each(set(&way.hosts) & intact).all(|kept| world.log(it).covers(world.log(kept)));
+            let keeps_all =
+                |server| each(set(&way.hosts) & intact).all(|kept| world.log(server).covers(world.log(kept)));
             require(those(mended.must_win(), keeps_all) == 0, "a quorum is forced though a start would do")
         }
         _ => Ok(()),
@@ -113,8 +116,8 @@ pub fn outcome(before: &World, after: &World, way: &Way) -> Verdict {
     let sides = has_now & !((before.silent | before.unread()) & named);
     require(sides.count_ones() <= had.count_ones().max(1), "two sides take writes")?;
     require(before.leader().is_none() || after.leader().is_some(), "a working cluster is interrupted")?;
-    let is_continued = |log: Log| each(before.writers()).any(|it| log.covers(before.log(it)));
-    let new_leaders = those(has_now, |it| !is_continued(after.log(it)));
+    let is_continued = |log: Log| each(before.writers()).any(|server| log.covers(before.log(server)));
+    let new_leaders = those(has_now, |server| !is_continued(after.log(server)));
     for server in each(before.with_data()) {
         for write in before.log(server).writes() {
             let lacking = if has_now & after.holding(write) == 0 { new_leaders } else { 0 };
@@ -131,7 +134,7 @@ pub fn outcome(before: &World, after: &World, way: &Way) -> Verdict {
             announced(before, before.holding(write), kept, way)?;
         }
     }
-    let overwritten = those(before.torn, |it| after.logs[it] != before.logs[it]);
+    let overwritten = those(before.torn, |server| after.logs[server] != before.logs[server]);
     require(overwritten & !set(&way.backup) == 0, "a corrupt copy is dropped without a backup")
 }
 
@@ -145,10 +148,12 @@ fn announced(world: &World, holders: Set, kept: Option<Log>, way: &Way) -> Verdi
     let reachable = holders & world.reachable();
     require(reachable == 0 || reachable & set(&way.backup) != 0, "a write is lost without a backup")?;
     let (term, index) = kept.map(Log::last).unwrap_or_default();
-    let is_outgrown = |it| world.log(it).term < term && world.log(it).index < index;
+    let is_outgrown = |server| world.log(server).term < term && world.log(server).index < index;
     // Raft compares logs by term and index, so nothing else tells a fork from a log that lags
-    let has_twin = |it| kept.is_some_and(|kept| kept.writes().any(|write| write.last() == world.log(it).last()));
-    let outgrown = those(reachable, |it| is_outgrown(it) && (world.detail == Detail::LastEntry || has_twin(it)));
+    let has_twin =
+        |server| kept.is_some_and(|kept| kept.writes().any(|write| write.last() == world.log(server).last()));
+    let outgrown =
+        those(reachable, |server| is_outgrown(server) && (world.detail == Detail::LastEntry || has_twin(server)));
     let named = set(&way.loses) | set(&way.silent);
     require(holders & named | outgrown & set(&way.backup) != 0, "a write is lost without a word")
 }

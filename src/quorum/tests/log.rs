@@ -165,7 +165,8 @@ impl fmt::Display for Log {
             write!(f, "#{mark}")?;
         }
         if self.parent.is_none_or(|parent| parent.config != self.config) {
-            let member = |it| format!("{}{}", NAMES[it], if has(self.config.voters, it) { "" } else { "?" });
+            let member =
+                |server| format!("{}{}", NAMES[server], if has(self.config.voters, server) { "" } else { "?" });
             write!(f, "{{{}}}", each(self.config.members).map(member).collect::<String>())?;
         }
         Ok(())

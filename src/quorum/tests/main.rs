@@ -60,7 +60,7 @@ fn advice_holds_on_sampled_clusters() {
 #[ignore = "needs an optimized build: quorums.sh"]
 fn campaign_of_quorums() {
     let piece = std::env::var("REFLOAT_PIECE").unwrap_or_else(|_| "2:0:0".to_owned());
-    let numbers: Vec<usize> = piece.split(':').map(|it| it.parse().expect("a number")).collect();
+    let numbers: Vec<usize> = piece.split(':').map(|number| number.parse().expect("a number")).collect();
     let [size @ 1..=5, faults, complications] = numbers[..] else { panic!("a piece is SERVERS:FAULTS:COMPLICATIONS") };
     let turn = (size > 2 && std::env::var_os("REFLOAT_ALL_GUARDS").is_none()).then(seed);
     let taken = Mutex::new(std::collections::HashSet::new());

@@ -19,13 +19,13 @@ impl World {
 
     /// The servers that answer and name a leader.
     fn naming(&self) -> Set {
-        those(self.answering(), |it| self.leaders[it].is_some())
+        those(self.answering(), |server| self.leaders[server].is_some())
     }
 
     /// The copies of which a reading shows that Raft would prefer them to this one.
     fn newer_than(&self, kept: usize) -> Set {
         let told = self.with_data() & self.reachable() & !self.unread() & !self.torn;
-        those(told, |it| self.log(it).last() > self.log(kept).last())
+        those(told, |server| self.log(server).last() > self.log(kept).last())
     }
 }
 
@@ -89,7 +89,7 @@ fn leaders(world: &World, advice: &Advice, lost: Set) -> Verdict {
     require(within(led, world.naming() & !lost), "a server without a leader is called led")?;
     require(within(working, led), "a server without a leader is called working")?;
     let leader = advice.leader.as_deref().map(number);
-    require(leader.is_none_or(|it| has(world.claiming() & world.reachable(), it)), "`leader` does not lead")?;
+    require(leader.is_none_or(|leader| has(world.claiming() & world.reachable(), leader)), "`leader` does not lead")?;
     // a leader that cannot be asked or read may have a majority, or not
     let is_open = world.silent | world.hung | world.stalled | world.unread() | world.deaf | lost == 0;
     let Some(true_leader) = world.leader().filter(|_| world.claiming().is_power_of_two()) else {
@@ -114,12 +114,18 @@ fn configuration(world: &World, advice: &Advice, lost: Set) -> Verdict {
     let is_chosen = led != 0 || world.history.is_some();
     require(is_chosen || world.newer_than(newest) & copies == 0, "`newest` is not the newest")?;
     require(
-        advice.leader.as_deref().map(number).is_none_or(|it| it == newest || !has(copies & world.answering(), it)),
+        advice
+            .leader
+            .as_deref()
+            .map(number)
+            .is_none_or(|server| server == newest || !has(copies & world.answering(), server)),
         "the leader is not `newest`",
     )?;
     let Config { members, voters, moved } = world.log(newest).config;
     let of = |all: &[refloat_quorum::Member], voters_only: bool| {
-        all.iter().filter(|it| it.voter || !voters_only).fold(0, |set, it| set | 1 << number(&it.address))
+        all.iter()
+            .filter(|member| member.voter || !voters_only)
+            .fold(0, |set, member| set | 1 << number(&member.address))
     };
     require((of(&advice.members, false), of(&advice.members, true)) == (members, voters), "`members` is wrong")?;
     require(of(&advice.gone, false) == members & !world.all, "`gone` is wrong")?;
@@ -129,7 +135,10 @@ fn configuration(world: &World, advice: &Advice, lost: Set) -> Verdict {
     require((set(&are.members), set(&are.voters)) == (members & known, voters & known), "`are.members` is wrong")?;
     require(set(&are.moved) == members & world.reachable() & (moved ^ world.moved), "`are.moved` is wrong")?;
     require(within(world.newer_than(newest) & !led & !lost, set(&are.ahead)), "a newer copy is not called ahead")?;
-    require(those(set(&are.ahead), |it| world.logs[it] == world.logs[newest]) == 0, "an equal copy is called ahead")?;
+    require(
+        those(set(&are.ahead), |server| world.logs[server] == world.logs[newest]) == 0,
+        "an equal copy is called ahead",
+    )?;
     let electors = World { up: set(&are.electors), stalled: 0, leaders: [None; 5], ..*world };
     require(electors.up == 0 || electors.must_win() != 0, "`are.electors` elect nobody")
 }
@@ -142,27 +151,31 @@ fn force(world: &World, advice: &Advice, lost: Set) -> Verdict {
     require(survivors & set(&advice.lost) == 0, "a survivor is lost")?;
     require(within(world.all & !world.observers, survivors | set(&advice.lost)), "a server is neither kept nor lost")?;
     let newest = advice.newest.as_deref().map(number);
-    let newer = newest.map_or(0, |it| world.newer_than(it));
+    let newer = newest.map_or(0, |newest| world.newer_than(newest));
     require(within(newer | world.unread(), set(gives_up)), "a newer or unknown copy is not in `gives_up`")?;
-    let older = |newest| those(survivors & world.with_data(), |it| world.log(it).last() < world.log(newest).last());
+    let older =
+        |newest| those(survivors & world.with_data(), |server| world.log(server).last() < world.log(newest).last());
     let copies = world.with_data() & world.reachable();
     let is_true = match refused {
         None => true,
         Some(Refusal::Leader) => world.naming() & kept != 0,
         Some(Refusal::NoData) => survivors == 0 || !within(survivors, world.shown()),
         Some(Refusal::Unread) => world.unread() & kept != 0,
-        Some(Refusal::TwoHistories) => each(copies).any(|it| world.logs[it] != newest.and_then(|it| world.logs[it])),
+        Some(Refusal::TwoHistories) => {
+            each(copies).any(|server| world.logs[server] != newest.and_then(|server| world.logs[server]))
+        }
         Some(Refusal::MayRun) => world.hung | world.silent & world.up != 0,
         Some(Refusal::Milder) => advice.next.is_some() || !advice.are.electors.is_empty(),
         Some(Refusal::Obstacle) => {
-            let config = newest.map(|it| (it, world.log(it).config));
+            let config = newest.map(|server| (server, world.log(server).config));
             // a majority needs no force, but its start waits for a server that hangs or cannot be read
-            let waits = world.hung | world.unread() != 0 && config.is_some_and(|(_, it)| it.is_quorum(copies & kept));
-            world.blocked | world.full != 0 || waits || config.is_some_and(|(own, it)| it.voters == 1 << own)
+            let waits =
+                world.hung | world.unread() != 0 && config.is_some_and(|(_, config)| config.is_quorum(copies & kept));
+            world.blocked | world.full != 0 || waits || config.is_some_and(|(own, config)| config.voters == 1 << own)
         }
         Some(Refusal::Partition) => world.far | world.deaf != 0,
         Some(Refusal::Damaged) => world.damaged & kept != 0,
-        Some(Refusal::OlderMayWin) => newest.is_some_and(|it| Config::of(survivors).is_quorum(older(it))),
+        Some(Refusal::OlderMayWin) => newest.is_some_and(|server| Config::of(survivors).is_quorum(older(server))),
         Some(Refusal::NoLeader | Refusal::Needed) => false,
     };
     require(is_true, "a force is refused for a false reason")

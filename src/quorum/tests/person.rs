@@ -31,7 +31,7 @@ pub fn mend(world: World, advice: &Advice) -> Option<(&'static str, Vec<World>)>
         let hosts = set(advice.causes.get(code)?);
         let mended = if hosts == 0 { Vec::new() } else { remedies(world, code, hosts) };
         let is_wait = matches!(code, "catching_up" | "election" | "requests_hang" | "requests_fail");
-        let ends: Vec<_> = mended.into_iter().filter(|it| is_wait || *it != world).flat_map(World::wait).collect();
+        let ends: Vec<_> = mended.into_iter().filter(|next| is_wait || *next != world).flat_map(World::wait).collect();
         (!ends.is_empty() && !ends.contains(&world)).then_some((code, ends))
     })
 }
@@ -51,14 +51,14 @@ fn remedies(mut world: World, code: &str, hosts: Set) -> Vec<World> {
             let without = |leader| {
                 // both sides are read before one is stopped
                 let mut world = World { hidden: 0, ..world };
-                world.stop(those(world.all, |it| world.leaders[it] == Some(leader)));
+                world.stop(those(world.all, |server| world.leaders[server] == Some(leader)));
                 world
             };
             return each(hosts).map(without).collect();
         }
         "two_histories" if world.history.is_none() => {
             let copies = world.with_data() & world.reachable() & !world.damaged & !world.unread();
-            return each(copies).map(|it| World { history: Some(it), ..world }).collect();
+            return each(copies).map(|server| World { history: Some(server), ..world }).collect();
         }
         "two_histories" | "newer_data" | "damaged" | "diverged" => world.wipe(hosts),
         "requests_hang" => world.stalled = 0,

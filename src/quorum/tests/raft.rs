@@ -9,7 +9,7 @@ impl World {
         let config = self.log(server).config;
         let in_place = !(config.moved ^ self.moved);
         // a snapshot goes to the address in the configuration
-        let needs_snapshot = |it: usize| self.logs[it].map_or(0, |log| log.index) < self.snapshot_of(server);
+        let needs_snapshot = |other: usize| self.logs[other].map_or(0, |log| log.index) < self.snapshot_of(server);
         let found = match (self.dialling, has(in_place, server)) {
             (Dialling::Always, _) => self.all,
             (Dialling::WithUnmoved, true) => in_place | !those(self.all, needs_snapshot),
@@ -21,11 +21,11 @@ impl World {
 
     /// The servers that take themselves for leaders.
     pub fn claiming(&self) -> Set {
-        those(self.up, |it| self.leaders[it] == Some(it))
+        those(self.up, |server| self.leaders[server] == Some(server))
     }
 
     pub fn followers(&self, leader: usize) -> Set {
-        those(self.peers(leader), |it| self.leaders[it] == Some(leader))
+        those(self.peers(leader), |server| self.leaders[server] == Some(leader))
     }
 
     /// Whether a leader has a majority among these servers, and is one of them.
@@ -37,12 +37,13 @@ impl World {
 
     /// The leaders that take writes.
     pub fn writers(&self) -> Set {
-        those(self.up, |it| self.leads_with(it, self.storing()))
+        those(self.up, |server| self.leads_with(server, self.storing()))
     }
 
     /// The servers whose leader has a majority.
     pub fn led(&self) -> Set {
-        each(those(self.up, |it| self.leads_with(it, self.up))).fold(0, |led, it| led | self.followers(it))
+        each(those(self.up, |server| self.leads_with(server, self.up)))
+            .fold(0, |led, server| led | self.followers(server))
     }
 
     fn lists(&self, server: usize, other: usize) -> bool {
@@ -51,7 +52,7 @@ impl World {
 
     fn is_elected_by(&self, candidate: usize, is_willing: impl Fn(usize) -> bool) -> bool {
         let log = self.log(candidate);
-        let grants = |it: usize| self.logs[it].is_none_or(|own| own.last() <= log.last()) && is_willing(it);
+        let grants = |server: usize| self.logs[server].is_none_or(|own| own.last() <= log.last()) && is_willing(server);
         let votes = those(self.peers(candidate) & self.storing(), grants);
         has(votes & log.config.voters, candidate) && log.config.is_quorum(votes)
     }
@@ -59,8 +60,8 @@ impl World {
     /// The servers that may be elected. Empty servers vote for anybody, and those with a leader for any voter they know.
     pub fn may_win(&self) -> Set {
         let led = self.led();
-        those(self.with_data() & self.up & !led, |it| {
-            self.is_elected_by(it, |voter| !has(led, voter) || self.lists(voter, it))
+        those(self.with_data() & self.up & !led, |server| {
+            self.is_elected_by(server, |voter| !has(led, voter) || self.lists(voter, server))
         })
     }
 
@@ -70,7 +71,9 @@ impl World {
         let is_kin = |one: usize, other: usize| {
             self.log(one).mark.zip(self.log(other).mark).is_none_or(|(one, other)| one == other)
         };
-        those(free, |it| self.is_elected_by(it, |voter| has(free, voter) && self.lists(voter, it) && is_kin(voter, it)))
+        those(free, |server| {
+            self.is_elected_by(server, |voter| has(free, voter) && self.lists(voter, server) && is_kin(voter, server))
+        })
     }
 
     /// Elects a server, which takes a write. Its term is new, as the same term would need marks.
@@ -106,7 +109,7 @@ impl World {
             }
         }
         let led = self.led();
-        each(self.all & !led).for_each(|it| self.leaders[it] = None);
+        each(self.all & !led).for_each(|server| self.leaders[server] = None);
         (self.hung, self.stalled) = (self.hung | self.stalled & !led, self.stalled & led);
         self
     }

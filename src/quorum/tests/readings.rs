@@ -16,11 +16,11 @@ fn address(server: usize, moved: Set) -> String {
 }
 
 pub fn names(servers: Set) -> Vec<String> {
-    each(servers).map(|it| NAMES[it].to_owned()).collect()
+    each(servers).map(|server| NAMES[server].to_owned()).collect()
 }
 
 pub fn number(name: &str) -> usize {
-    NAMES.iter().position(|it| name.starts_with(it)).expect("the name or address of a server")
+    NAMES.iter().position(|known| name.starts_with(known)).expect("the name or address of a server")
 }
 
 pub fn set(names: &[String]) -> Set {
@@ -28,7 +28,8 @@ pub fn set(names: &[String]) -> Set {
 }
 
 pub fn members(config: Config) -> Vec<Member> {
-    let member = |it| Member { id: id(it), address: address(it, config.moved), voter: has(config.voters, it) };
+    let member =
+        |server| Member { id: id(server), address: address(server, config.moved), voter: has(config.voters, server) };
     each(config.members).map(member).collect()
 }
 
@@ -42,7 +43,8 @@ pub fn position(log: Log) -> Position {
 
 fn told(log: Log, kind: Kind, detail: Detail) -> quorum::Log {
     let applied = (log.mark.is_some() || detail == Detail::TermsAndCommits).then_some(log.index);
-    let begins_term = |it: &Log| detail != Detail::LastEntry && it.parent.is_none_or(|before| before.term != it.term);
+    let begins_term =
+        |entry: &Log| detail != Detail::LastEntry && entry.parent.is_none_or(|before| before.term != entry.term);
     let mut terms: Vec<_> = log.writes().filter(begins_term).map(position).collect();
     terms.reverse();
     quorum::Log {
@@ -70,7 +72,7 @@ fn blank(server: usize, state: State, role: Role, moved: Set) -> Reading {
 
 impl World {
     pub fn read(&self) -> Cluster {
-        let mut servers: Vec<_> = each(self.all).map(|it| self.reading(it)).collect();
+        let mut servers: Vec<_> = each(self.all).map(|server| self.reading(server)).collect();
         servers.push(outsider());
         // of twins only one order is listed, so the order of the inventory varies
         if self.up.count_ones() % 2 == 1 {
@@ -81,7 +83,7 @@ impl World {
             Dialling::WithUnmoved => MovedVotes::WithUnmoved,
             Dialling::Always => MovedVotes::Always,
         };
-        let history = self.history.map(|it| NAMES[it].to_owned());
+        let history = self.history.map(|server| NAMES[server].to_owned());
         Cluster { servers, moved_votes, can_ask: self.can_ask, history, ..Cluster::default() }
     }
 

@@ -21,12 +21,12 @@ pub fn follow(mut world: World, name: &str, way: &Way, advice: &Advice) -> Vec<W
         "restore" => {
             world.wipe(first);
             let backup = Log::found(world.config_of(first), Some(9));
-            each(first).for_each(|it| world.logs[it] = Some(backup));
+            each(first).for_each(|server| world.logs[server] = Some(backup));
         }
         _ => {}
     }
     let mut worlds = if name == "ask" { vec![world.replicate()] } else { start_together(world, first) };
-    for server in way.later.iter().map(|it| number(it)) {
+    for server in way.later.iter().map(|name| number(name)) {
         worlds = distinct(worlds.into_iter().flat_map(|world| act(world, name, server)));
     }
     distinct(worlds.into_iter().map(|world| World { history: world.history.filter(|_| world.led() == 0), ..world }))
@@ -51,7 +51,8 @@ pub fn start_together(world: World, servers: Set) -> Vec<World> {
         }
         let mut meanwhile = Vec::new();
         world.unfold(&mut meanwhile);
-        for (mut next, server) in meanwhile.into_iter().flat_map(|world| each(left).map(move |it| (world, it))) {
+        for (mut next, server) in meanwhile.into_iter().flat_map(|world| each(left).map(move |server| (world, server)))
+        {
             next.start(server);
             let state = (next, left & !(1 << server));
             states.extend((!states.contains(&state)).then_some(state));
@@ -62,33 +63,33 @@ pub fn start_together(world: World, servers: Set) -> Vec<World> {
 
 /// Acts on one server of `later`. All but `ask` need a leader that commits.
 fn act(mut world: World, name: &str, server: usize) -> Vec<World> {
-    let it = 1 << server;
+    let bit = 1 << server;
     if name == "ask" {
         let stopped = |mut world: World| {
-            world.hidden &= !(it & world.up);
-            world.stop(it);
+            world.hidden &= !(bit & world.up);
+            world.stop(bit);
             world.replicate()
         };
-        return start_together(world, it).into_iter().map(stopped).collect();
+        return start_together(world, bit).into_iter().map(stopped).collect();
     }
     let Some(leader) = world.leader() else { return vec![world] };
     match name {
         "remove" => {
-            world.reconfigure(leader, world.log(leader).config.without(it));
+            world.reconfigure(leader, world.log(leader).config.without(bit));
             world.wait()
         }
         "join" | "replace" => {
-            world.wipe(if name == "replace" { it } else { 0 });
-            start_together(world, it).into_iter().flat_map(|world| world.add(it).wait()).collect()
+            world.wipe(if name == "replace" { bit } else { 0 });
+            start_together(world, bit).into_iter().flat_map(|world| world.add(bit).wait()).collect()
         }
-        _ => start_together(world, it),
+        _ => start_together(world, bit),
     }
 }
 
 impl World {
     /// The leader that takes writes from clients of the hosts that can be reached.
     pub fn leader(&self) -> Option<usize> {
-        each(self.writers()).find(|it| self.followers(*it) & self.answering() != 0)
+        each(self.writers()).find(|server| self.followers(*server) & self.answering() != 0)
     }
 
     fn config_of(&self, voters: Set) -> Config {

@@ -82,11 +82,11 @@ impl World {
     }
 
     pub fn with_data(&self) -> Set {
-        those(self.all, |it| self.logs[it].is_some())
+        those(self.all, |server| self.logs[server].is_some())
     }
 
     pub fn holding(&self, write: Log) -> Set {
-        those(self.all, |it| self.logs[it].is_some_and(|log| log.holds(write)))
+        those(self.all, |server| self.logs[server].is_some_and(|log| log.holds(write)))
     }
 
     pub fn log(&self, server: usize) -> Log {
@@ -104,14 +104,14 @@ impl World {
 
     /// The servers of which a host that can be reached sees at least the port.
     pub fn in_sight(&self) -> Set {
-        each(self.reachable()).fold(0, |seen, it| seen | self.side(it))
+        each(self.reachable()).fold(0, |seen, server| seen | self.side(server))
     }
 
     pub fn stop(&mut self, servers: Set) {
         self.up &= !servers;
         self.hung &= !servers;
         self.stalled &= !servers;
-        each(servers).for_each(|it| self.leaders[it] = None);
+        each(servers).for_each(|server| self.leaders[server] = None);
     }
 
     /// Stops servers, and moves their data aside.
@@ -119,7 +119,7 @@ impl World {
         self.stop(servers);
         self.damaged &= !servers;
         self.torn &= !servers;
-        each(servers).for_each(|it| self.logs[it] = None);
+        each(servers).for_each(|server| self.logs[server] = None);
         self.forget_lost_snapshot();
     }
 
@@ -155,7 +155,7 @@ impl fmt::Display for World {
         ];
         for server in each(self.all) {
             let words: Vec<_> = traits.iter().filter(|(set, _)| has(*set, server)).map(|(_, word)| *word).collect();
-            let leader = self.leaders[server].map(|it| format!(", led by {}", NAMES[it])).unwrap_or_default();
+            let leader = self.leaders[server].map(|leader| format!(", led by {}", NAMES[leader])).unwrap_or_default();
             let log = self.logs[server].map_or(" empty".to_owned(), |log| log.to_string());
             writeln!(f, "  {}: {}{leader};{log}", NAMES[server], words.join(" "))?;
         }
@@ -163,6 +163,6 @@ impl fmt::Display for World {
             writeln!(f, "  moved votes: {:?}, snapshot: {:?}", self.dialling, self.snapshot.map(Log::last))?;
         }
         writeln!(f, "  readings: {:?}", self.detail)?;
-        self.history.map_or(Ok(()), |it| writeln!(f, "  history: {}", NAMES[it]))
+        self.history.map_or(Ok(()), |server| writeln!(f, "  history: {}", NAMES[server]))
     }
 }

@@ -45,7 +45,7 @@ pub struct Kept {
 const START: &str = "start";
 
 fn positions(points: &[Point]) -> Vec<Position> {
-    points.iter().map(|it| Position { term: it.term, index: it.index }).collect()
+    points.iter().map(|point| Position { term: point.term, index: point.index }).collect()
 }
 
 impl History {
@@ -58,11 +58,12 @@ impl History {
     /// `None` unless its last entry was read.
     pub fn of_raft(log: &RaftLog) -> Option<Self> {
         let last = Position { term: log.term?, index: log.index? };
-        let sums = log.checksums.iter().flat_map(|it| (it.index..).zip(&it.crc).map(|(n, crc)| (it.term, n, *crc)));
+        let sums =
+            log.checksums.iter().flat_map(|term| (term.index..).zip(&term.crc).map(|(n, crc)| (term.term, n, *crc)));
         let mark = |(term, n, crc): (u64, u64, u32)| {
             (format!("{term}@{n}"), if crc == 0 { String::new() } else { crc.to_string() })
         };
-        let ids = log.servers.as_ref().map(|all| all.iter().map(|it| it.id.clone()).collect());
+        let ids = log.servers.as_ref().map(|all| all.iter().map(|member| member.id.clone()).collect());
         (last.index > 0 || log.state == LogState::Empty).then(|| Self {
             terms: positions(&log.terms),
             marks: sums.map(mark).collect(),

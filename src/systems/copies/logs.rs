@@ -36,21 +36,23 @@ struct Listed<'a>(&'a Site<'a>, &'a Listing);
 
 /// The listing of each site. Only `context.copies` reads every copy.
 pub async fn read(sites: &[Site<'_>], kept: Option<Kept>, context: &Context) -> Vec<Option<Answer<Listing>>> {
-    let lists = sites.iter().map(|it| super::of_server(it.host, it.data_dir, context.copies));
+    let lists = sites.iter().map(|site| super::of_server(site.host, site.data_dir, context.copies));
     let mut all = join_all(lists.collect::<Vec<_>>()).await;
     let before = all.clone();
-    let own = sites.iter().zip(&before).filter(|(it, _)| it.reading.role != Role::Outsider);
+    let own = sites.iter().zip(&before).filter(|(site, _)| site.reading.role != Role::Outsider);
     let listed: Vec<Listed<'_>> =
-        own.filter_map(|(it, list)| Some(Listed(it, list.as_ref()?.as_ref().ok()?))).collect();
-    let leads = |it: &&Listed<'_>| it.0.leads();
+        own.filter_map(|(site, list)| Some(Listed(site, list.as_ref()?.as_ref().ok()?))).collect();
+    let leads = |server: &&Listed<'_>| server.0.leads();
     let leaders: Vec<_> = listed.iter().filter(leads).collect();
     let leader = if let [only] = leaders[..] { Some(only) } else { None };
 
-    let has_all = sites.iter().filter(|it| it.is_member()).all(|it| listed.iter().any(|own| std::ptr::eq(own.0, it)));
-    let suspects = leader.filter(|it| has_all && it.may_be_new()).map(|_| suspects(&listed)).unwrap_or_default();
+    let has_all =
+        sites.iter().filter(|site| site.is_member()).all(|site| listed.iter().any(|own| std::ptr::eq(own.0, site)));
+    let suspects =
+        leader.filter(|leader| has_all && leader.may_be_new()).map(|_| suspects(&listed)).unwrap_or_default();
     let is_wanted = |copy: &&Copy| context.copies || suspects.contains(&copy.run.as_str());
     let wanted: Vec<_> =
-        listed.iter().flat_map(|it| it.1.copies.iter().filter(is_wanted).map(|own| (it.0, own))).collect();
+        listed.iter().flat_map(|server| server.1.copies.iter().filter(is_wanted).map(|own| (server.0, own))).collect();
     if wanted.is_empty() {
         return all;
     }
@@ -60,11 +62,11 @@ pub async fn read(sites: &[Site<'_>], kept: Option<Kept>, context: &Context) -> 
         Some(Listed(site, _)) => of_log(site.host, &site.log).await,
         None => Err(NoAnswer::Unknown("no server leads".to_owned())),
     };
-    let copies: Vec<_> = wanted.iter().map(|it| it.1).zip(logs).collect();
+    let copies: Vec<_> = wanted.iter().map(|pair| pair.1).zip(logs).collect();
 
     for (site, list) in sites.iter().zip(&mut all) {
         let Some(Ok(list)) = list else { continue };
-        if let Some(leader) = leader.filter(|it| std::ptr::eq(it.0, site)) {
+        if let Some(leader) = leader.filter(|leader| std::ptr::eq(leader.0, site)) {
             list.end = site.reading.log.index.map(End::Index).filter(|_| context.copies);
             list.empty_start = suspects.iter().find_map(|run| empty_start(run, &copies, leader, &live));
         }
@@ -74,8 +76,10 @@ pub async fn read(sites: &[Site<'_>], kept: Option<Kept>, context: &Context) -> 
                 own.path == copy.path
                     || matches!(&own.form, Form::Raft(at) if at.state_file.as_ref() == Some(&copy.path))
             };
-            let log =
-                copies.iter().filter(|it| it.0.host == copy.host && is_its_log(it.0)).find_map(|it| it.1.as_ref());
+            let log = copies
+                .iter()
+                .filter(|pair| pair.0.host == copy.host && is_its_log(pair.0))
+                .find_map(|pair| pair.1.as_ref());
             judge(copy, log, &listed, live.as_ref().ok(), kept.as_ref());
         }
     }
@@ -122,18 +126,18 @@ impl Listed<'_> {
 
 /// The members whose data in use is older than the copies of a run. One of them has carried the history on.
 fn witnesses<'a>(run: &str, listed: &'a [Listed<'a>]) -> Vec<&'a Reading> {
-    let made = |it: &Listed<'_>| it.1.copies.iter().filter(|copy| copy.run == run).map(|copy| copy.made).min();
+    let made = |server: &Listed<'_>| server.1.copies.iter().filter(|copy| copy.run == run).map(|copy| copy.made).min();
     let first = listed.iter().filter_map(made).min();
-    let is_older = |it: &&Listed<'_>| {
-        let was_emptied = it.1.copies.iter().any(|copy| copy.run == run && copy.was_moved() && copy.has_log());
-        !was_emptied && it.1.store.since.zip(made(it).or(first)).is_some_and(|(since, made)| since < made)
+    let is_older = |server: &&Listed<'_>| {
+        let was_emptied = server.1.copies.iter().any(|copy| copy.run == run && copy.was_moved() && copy.has_log());
+        !was_emptied && server.1.store.since.zip(made(server).or(first)).is_some_and(|(since, made)| since < made)
     };
-    listed.iter().filter(|it| it.0.is_member()).filter(is_older).map(|it| it.0.reading).collect()
+    listed.iter().filter(|server| server.0.is_member()).filter(is_older).map(|server| server.0.reading).collect()
 }
 
 /// The runs that have set a log aside, and after which every member has begun anew. The latest comes first.
 fn suspects<'a>(listed: &'a [Listed<'a>]) -> Vec<&'a str> {
-    let logs = listed.iter().flat_map(|it| &it.1.copies).filter(|copy| copy.has_log() && !copy.is_scrap());
+    let logs = listed.iter().flat_map(|server| &server.1.copies).filter(|copy| copy.has_log() && !copy.is_scrap());
     // rejoins, one after the other, also leave no member with its old data
     let latest = logs.clone().map(|copy| &copy.run).max();
     let mut runs: Vec<&str> =
@@ -156,7 +160,7 @@ fn empty_start(
         copies.iter().filter(|(copy, log)| copy.run == run && copy.has_log() && !copy.is_scrap() && has_data(log));
     let (best, log) = own.clone().rev().max_by_key(|(_, log)| log.as_ref().map(|log| log.last))?;
     match live {
-        Ok(live) if own.clone().flat_map(|it| &it.1).any(|log| log.is_part_of(live)) => return None,
+        Ok(live) if own.clone().flat_map(|pair| &pair.1).any(|log| log.is_part_of(live)) => return None,
         _ if leader.lacks_snapshot() => {}
         Ok(live) if live.is_whole => {}
         Ok(_) => return None,
@@ -167,8 +171,8 @@ fn empty_start(
 }
 
 fn judge(copy: &mut Copy, log: Option<&History>, listed: &[Listed<'_>], live: Option<&History>, kept: Option<&Kept>) {
-    let all = listed.iter().flat_map(|it| &it.1.copies);
-    let restored = all.filter(|it| it.is_of_restore()).map(|it| &it.run).max();
+    let all = listed.iter().flat_map(|server| &server.1.copies);
+    let restored = all.filter(|copy| copy.is_of_restore()).map(|copy| &copy.run).max();
     let was_restored = restored >= Some(&copy.run) || copy.kind == "undone";
     let Some(log) = log else {
         if was_restored && copy.standing == Standing::Unknown {
@@ -176,7 +180,7 @@ fn judge(copy: &mut Copy, log: Option<&History>, listed: &[Listed<'_>], live: Op
         }
         return;
     };
-    let witnesses: Vec<String> = witnesses(&copy.run, listed).iter().filter_map(|it| it.id.clone()).collect();
+    let witnesses: Vec<String> = witnesses(&copy.run, listed).iter().filter_map(|witness| witness.id.clone()).collect();
     // a restore of an earlier version has left the note of the old history
     let kept = kept.filter(|kept| restored < Some(&kept.run));
     copy.end = Some(End::Index(log.last.index));

@@ -182,7 +182,7 @@ fn parse(host: &str, text: &str) -> Listing {
                 let mut words = rest.split_whitespace();
                 all.store.size_bytes = words.next().and_then(bytes);
                 // a file system that keeps no time of birth gives 0
-                all.store.since = words.filter_map(|it| it.parse().ok()).filter(|seconds| *seconds > 0).min();
+                all.store.since = words.filter_map(|word| word.parse().ok()).filter(|seconds| *seconds > 0).min();
             }
             "snapshots" => all.store.snapshots = rest.parse().ok(),
             _ => last.into_iter().for_each(|n| describe(&mut all.copies[n], key, rest)),
@@ -210,15 +210,15 @@ fn parse_copy(host: &str, line: &str, now: i64, noted: Option<(i64, Position)>) 
     })
 }
 
-fn describe(it: &mut Copy, key: &str, value: &str) {
-    match (key, &mut it.form) {
-        ("log", _) => it.form = Form::Raft(RaftLogAt { path: value.to_owned(), state_file: None }),
+fn describe(copy: &mut Copy, key: &str, value: &str) {
+    match (key, &mut copy.form) {
+        ("log", _) => copy.form = Form::Raft(RaftLogAt { path: value.to_owned(), state_file: None }),
         ("state", Form::Raft(at)) => at.state_file = Some(value.to_owned()),
-        ("etcd", _) => it.form = Form::Etcd,
-        ("postgres", _) => it.form = Form::Postgres { version: value.parse().unwrap_or(0) },
-        ("bare", Form::Unknown) => (it.form, it.standing) = (Form::Bare, Standing::Empty),
-        ("index", _) => it.end = value.parse().ok().map(End::Index),
-        ("holds", _) if let Ok(entry) = serde_json::from_str(value) => it.form = Form::Archive(entry),
+        ("etcd", _) => copy.form = Form::Etcd,
+        ("postgres", _) => copy.form = Form::Postgres { version: value.parse().unwrap_or(0) },
+        ("bare", Form::Unknown) => (copy.form, copy.standing) = (Form::Bare, Standing::Empty),
+        ("index", _) => copy.end = value.parse().ok().map(End::Index),
+        ("holds", _) if let Ok(entry) = serde_json::from_str(value) => copy.form = Form::Archive(entry),
         _ => {}
     }
 }

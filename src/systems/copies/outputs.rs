@@ -13,32 +13,32 @@ fn lsn(end: Option<&End>) -> Option<&String> {
     if let Some(End::Lsn(lsn)) = end { Some(lsn) } else { None }
 }
 
-fn entry(it: &Copy) -> Json {
+fn entry(copy: &Copy) -> Json {
     json!({
-        "host": it.host,
-        "path": it.path,
-        "run": it.run,
-        "date": it.date().to_string(),
-        "age_seconds": it.age_seconds,
-        "size_bytes": it.size_bytes,
-        "index": index(it.end.as_ref()),
-        "lsn": lsn(it.end.as_ref()),
-        "may_have_writes": it.standing.may_have_writes(),
-        "followed": it.standing == Standing::Followed,
-        "summary": words::copy(it),
+        "host": copy.host,
+        "path": copy.path,
+        "run": copy.run,
+        "date": copy.date().to_string(),
+        "age_seconds": copy.age_seconds,
+        "size_bytes": copy.size_bytes,
+        "index": index(copy.end.as_ref()),
+        "lsn": lsn(copy.end.as_ref()),
+        "may_have_writes": copy.standing.may_have_writes(),
+        "followed": copy.standing == Standing::Followed,
+        "summary": words::copy(copy),
     })
 }
 
 /// `unread` has the reasons why there may be more.
 pub fn output(all: &[(String, Listing)], unread: &[String]) -> Json {
-    let kept: Vec<Json> = all.iter().flat_map(|(_, it)| &it.copies).map(entry).collect();
-    let live = all.iter().find(|(_, it)| it.end.is_some()).map(|(host, it)| {
+    let kept: Vec<Json> = all.iter().flat_map(|(_, listing)| &listing.copies).map(entry).collect();
+    let live = all.iter().find(|(_, listing)| listing.end.is_some()).map(|(host, listing)| {
         json!({
             "host": host,
-            "size_bytes": it.store.size_bytes,
-            "index": index(it.end.as_ref()),
-            "lsn": lsn(it.end.as_ref()),
-            "summary": words::live(host, it),
+            "size_bytes": listing.store.size_bytes,
+            "index": index(listing.end.as_ref()),
+            "lsn": lsn(listing.end.as_ref()),
+            "summary": words::live(host, listing),
         })
     });
     json!({ "kept": kept, "live": live, "unread": unread })

@@ -19,13 +19,13 @@ fn figures(end: Option<&End>, size_bytes: Option<u64>) -> String {
     format!("{end}, {}", size_bytes.map_or("unknown size".to_owned(), bytes))
 }
 
-pub fn live(host: &str, it: &Listing) -> String {
-    format!("The data in use, on {host}: {}.", figures(it.end.as_ref(), it.store.size_bytes))
+pub fn live(host: &str, listing: &Listing) -> String {
+    format!("The data in use, on {host}: {}.", figures(listing.end.as_ref(), listing.store.size_bytes))
 }
 
 /// The end and the size of a copy, and how it relates to the data in use.
-pub fn copy(it: &Copy) -> String {
-    let standing = match it.standing {
+pub fn copy(kept: &Copy) -> String {
+    let standing = match kept.standing {
         Standing::Empty => return "It has no data.".to_owned(),
         Standing::Contained => "The cluster has its writes",
         Standing::Followed => "It has followed the new leader, and has no writes of its own",
@@ -33,5 +33,5 @@ pub fn copy(it: &Copy) -> String {
         Standing::Replaced => "A restore has replaced this data",
         Standing::Unknown => "It cannot be compared with the data in use",
     };
-    format!("{standing}: {}.", figures(it.end.as_ref(), it.size_bytes))
+    format!("{standing}: {}.", figures(kept.end.as_ref(), kept.size_bytes))
 }

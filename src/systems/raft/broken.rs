@@ -22,18 +22,18 @@ pub struct Repair {
 
 impl Repair {
     pub fn of<D>(servers: &RaftServers<D>, without_id: &HostSet, mut cluster: quorum::Cluster) -> Self {
-        let broken =
-            those(servers, |it| !it.broken_files.is_empty() && it.has_obstacle(Cause::CRASH)).union(without_id);
+        let broken = those(servers, |server| !server.broken_files.is_empty() && server.has_obstacle(Cause::CRASH))
+            .union(without_id);
         if broken.is_empty() {
             return Self::default();
         }
-        for reading in cluster.servers.iter_mut().filter(|it| broken.contains(&it.name)) {
+        for reading in cluster.servers.iter_mut().filter(|reading| broken.contains(&reading.name)) {
             reading.obstacle = None;
         }
         let Advice { start, join, are, at_risk, .. } = quorum::advise(&cluster);
         let hosts = start.hosts.union(&join.hosts.intersection(&broken).intersection(&are.read));
         let broken = broken.intersection(&hosts);
-        let files = servers.iter().filter(|it| it.is_in(&broken)).flat_map(|it| &it.broken_files);
+        let files = servers.iter().filter(|server| server.is_in(&broken)).flat_map(|server| &server.broken_files);
         Self {
             hosts: servers.reachable().intersection(&hosts).only_if(!broken.is_empty()),
             files: crate::text::distinct(files),

@@ -98,16 +98,16 @@ impl<'a, D> Causes<'a, D> {
     /// Tells a start, an overload and an error from silence.
     fn of_mute_servers(&mut self) {
         let Self { product, servers, advice, .. } = *self;
-        let mute = servers.iter().filter(|it| it.is_in(advice.cause(Cause::NO_ANSWER)));
-        for it in mute.clone() {
-            if let Some(loading) = it.profile.trouble.loading.clone() {
-                self.add([it.name.clone()], Raft::Starting { product, loading });
+        let mute = servers.iter().filter(|server| server.is_in(advice.cause(Cause::NO_ANSWER)));
+        for server in mute.clone() {
+            if let Some(loading) = server.profile.trouble.loading.clone() {
+                self.add([server.name.clone()], Raft::Starting { product, loading });
                 self.remark(Raft::WaitForStart);
             }
         }
         let replying = |reply| {
             let fits = |trouble: &Trouble| trouble.loading.is_none() && trouble.reply == Some(reply);
-            mute.clone().filter(|it| fits(&it.profile.trouble)).map(|it| &it.name).collect::<HostSet>()
+            mute.clone().filter(|server| fits(&server.profile.trouble)).map(|server| &server.name).collect::<HostSet>()
         };
         self.add(replying(Reply::Overload), Raft::Overloaded { product });
         self.add(replying(Reply::Error), Raft::ErrorReply { product });
@@ -115,39 +115,40 @@ impl<'a, D> Causes<'a, D> {
 
     fn of_silent_hosts(&mut self) {
         let Self { product, servers, advice: Advice { are, leads, .. }, .. } = *self;
-        let silent = servers.iter().filter(|it| it.is_in(&are.silent));
+        let silent = servers.iter().filter(|server| server.is_in(&are.silent));
         // the reason of each server that could not try its port; `None` for one that got an answer
         let tries = |host: &RaftServer<D>| -> Vec<Option<&str>> {
             let at = host.address.clone().unwrap_or_default();
-            let asked = servers.iter().filter(|it| it.ports.not_down.contains(&at) || it.ports.open.contains(&at));
-            asked.map(|it| it.untried(&at)).collect()
+            let asked =
+                servers.iter().filter(|server| server.ports.not_down.contains(&at) || server.ports.open.contains(&at));
+            asked.map(|server| server.untried(&at)).collect()
         };
-        let answering = those(servers, |it| it.is_in(&are.alive) && tries(it).contains(&None));
+        let answering = those(servers, |server| server.is_in(&are.alive) && tries(server).contains(&None));
         let untried = are.alive.without(&answering);
         if !answering.is_empty() {
-            let in_pods = servers.iter().any(|it| it.pod.pod_state.is_some());
+            let in_pods = servers.iter().any(|server| server.pod.pod_state.is_some());
             self.add(self.advice.cause(Cause::SILENT), Raft::SilentButAnswers { product, answering, in_pods });
         } else if !untried.is_empty() {
             self.add_for_rest(Raft::SilentAndUntried);
         } else if *leads && !are.silent.without(&are.members).is_empty() {
             self.add_for_rest(Raft::SilentFormerMember);
         }
-        if let Some(why) = silent.clone().filter(|it| it.is_in(&untried)).flat_map(tries).flatten().next() {
+        if let Some(why) = silent.clone().filter(|server| server.is_in(&untried)).flat_map(tries).flatten().next() {
             self.remark(Raft::PortUntried { product, untried, why: why.to_owned() });
         }
-        for (host, why) in silent.filter_map(|it| Some((it.name.clone(), it.pod.no_node.clone()?))) {
+        for (host, why) in silent.filter_map(|server| Some((server.name.clone(), server.pod.no_node.clone()?))) {
             self.remark(Raft::NoNode { host, why });
         }
-        self.add(those(servers, |it| it.pod.is_stopped() && it.is_in(&are.silent)), Raft::PodStopped);
+        self.add(those(servers, |server| server.pod.is_stopped() && server.is_in(&are.silent)), Raft::PodStopped);
     }
 
     fn of_other_members(&mut self) {
         let Self { servers, advice, .. } = *self;
         let gone = gone(advice);
         // a server that was made anew accounts for one
-        let lacks_voters =
-            advice.gone.iter().filter(|it| it.voter).count() > servers.names().without(&advice.are.members).len();
-        match servers.first().and_then(|it| it.pod.scale_up.clone()) {
+        let lacks_voters = advice.gone.iter().filter(|member| member.voter).count()
+            > servers.names().without(&advice.are.members).len();
+        match servers.first().and_then(|server| server.pod.scale_up.clone()) {
             Some(command) => self.add(gone.only_if(lacks_voters), Raft::ScaledDown { command }),
             None if gone.len() > servers.gaps.left_out.len() => {
                 self.add(gone.only_if(lacks_voters && advice.are.with_leader.is_empty()), Raft::Unasked);
@@ -164,17 +165,17 @@ impl<'a, D> Causes<'a, D> {
 
     fn of_crashes(&mut self) {
         let Self { product, servers, .. } = *self;
-        self.add(those(servers, |it| it.fails_on_data), Raft::FailsOnData { product });
+        self.add(those(servers, |server| server.fails_on_data), Raft::FailsOnData { product });
         self.add(self.lacking_memory(), Raft::OutOfMemory { product });
         let crashed = self.advice.cause(Cause::CRASH);
-        for it in servers.iter().filter(|it| it.is_in(crashed)) {
-            if !it.broken_files.is_empty() {
-                let alike = those(servers, |other| other.broken_files == it.broken_files).intersection(crashed);
-                self.add(alike, Raft::BrokenFile { product, files: it.broken_files.clone() });
+        for server in servers.iter().filter(|server| server.is_in(crashed)) {
+            if !server.broken_files.is_empty() {
+                let alike = those(servers, |other| other.broken_files == server.broken_files).intersection(crashed);
+                self.add(alike, Raft::BrokenFile { product, files: server.broken_files.clone() });
             }
-            if let Some(usual) = self.usual_version(it) {
-                let own = it.profile.version.clone().unwrap_or_default();
-                self.remark(Raft::OtherVersion { host: it.name.clone(), own, usual });
+            if let Some(usual) = self.usual_version(server) {
+                let own = server.profile.version.clone().unwrap_or_default();
+                self.remark(Raft::OtherVersion { host: server.name.clone(), own, usual });
             }
         }
         let values = servers.unequal_expectations();
@@ -185,13 +186,13 @@ impl<'a, D> Causes<'a, D> {
     }
 
     /// The version of the servers that have not crashed, if this one has another.
-    fn usual_version(&self, it: &RaftServer<D>) -> Option<String> {
+    fn usual_version(&self, server: &RaftServer<D>) -> Option<String> {
         let is_sound = |other: &&RaftServer<D>| other.role != Role::Outsider && !other.has_obstacle(Cause::CRASH);
-        it.profile.other_version(self.servers.iter().filter(is_sound).map(|other| &other.profile))
+        server.profile.other_version(self.servers.iter().filter(is_sound).map(|other| &other.profile))
     }
 
     fn lacking_memory(&self) -> HostSet {
-        those(self.servers, |it| it.profile.trouble.lacks_memory).intersection(self.advice.cause(Cause::CRASH))
+        those(self.servers, |server| server.profile.trouble.lacks_memory).intersection(self.advice.cause(Cause::CRASH))
     }
 
     fn of_advice(&mut self) {
@@ -239,15 +240,17 @@ impl<'a, D> Causes<'a, D> {
     }
 
     fn quote_sick_servers(&mut self) {
-        let is_sick = |it: &&RaftServer<D>| {
-            matches!(it.state, State::Running | State::Hung)
-                && it.serves != Some(Serves::Ok)
-                && it.role != Role::Outsider
+        let is_sick = |server: &&RaftServer<D>| {
+            matches!(server.state, State::Running | State::Hung)
+                && server.serves != Some(Serves::Ok)
+                && server.role != Role::Outsider
         };
-        let sick: Vec<_> = self.servers.iter().filter(is_sick).map(|it| (&it.name, &it.profile.trouble)).collect();
+        let sick: Vec<_> =
+            self.servers.iter().filter(is_sick).map(|server| (&server.name, &server.profile.trouble)).collect();
         trouble::quote(&mut self.found, &sick, self.advice.leads);
-        let peers = self.servers.iter().filter(|it| compare::is_peer(it));
-        let peers: Vec<_> = peers.map(|it| (&it.name, &it.profile.traits, it.serves == Some(Serves::Ok))).collect();
+        let peers = self.servers.iter().filter(|server| compare::is_peer(server));
+        let peers: Vec<_> =
+            peers.map(|peer| (&peer.name, &peer.profile.traits, peer.serves == Some(Serves::Ok))).collect();
         traits::remark(&mut self.found, &peers);
     }
 
@@ -263,17 +266,18 @@ impl<'a, D> Causes<'a, D> {
         if 2 * advice.cause(Cause::DIVERGED).len() >= advice.are.with_leader.len() {
             self.remark(WayOn::NoMajority);
         }
-        let has_sound_copy = servers.iter().any(|it| it.is_in(&advice.are.read) && !it.profile.trouble.is_of_data);
+        let has_sound_copy =
+            servers.iter().any(|server| server.is_in(&advice.are.read) && !server.profile.trouble.is_of_data);
         for cause in [Cause::CRASH, Cause::UNREAD] {
-            let has_way = self.lacking_memory().union(&those(servers, |it| it.fails_on_data));
+            let has_way = self.lacking_memory().union(&those(servers, |server| server.fails_on_data));
             let open = self.found.hosts(cause).without(&has_way);
             if stores_elsewhere || open.is_empty() {
                 continue;
             }
             // advice about data needs evidence about data
-            let blames_data = |it: &RaftServer<D>| {
-                let Trouble { is_of_data, names_store, .. } = it.profile.trouble;
-                (is_of_data || names_store) && self.usual_version(it).is_none()
+            let blames_data = |server: &RaftServer<D>| {
+                let Trouble { is_of_data, names_store, .. } = server.profile.trouble;
+                (is_of_data || names_store) && self.usual_version(server).is_none()
             };
             self.remark(if cause == Cause::CRASH && !those(servers, blames_data).overlaps(&open) {
                 WayOn::NoSignOfDamage

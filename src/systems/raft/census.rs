@@ -48,7 +48,7 @@ impl Keys for Values {}
 /// Reads the hints in the settings. They are asked apart from the others, since a start script often works a join list out.
 pub(super) async fn read<S: Hinting>(host: &Host<'_>, vars: &S::Vars) -> (Settings, Hints) {
     let (found, values) = host.settings::<Values>(&S::sources(vars)).await;
-    let mut own: Vec<String> = found.addresses.iter().map(|it| it.ip.clone()).collect();
+    let mut own: Vec<String> = found.addresses.iter().map(|address| address.ip.clone()).collect();
     own.push(found.hostname.clone().unwrap_or(host.name.into()));
     let size = values.size.parse().unwrap_or(0);
     let joins = joins(&values.joins);
@@ -57,11 +57,12 @@ pub(super) async fn read<S: Hinting>(host: &Host<'_>, vars: &S::Vars) -> (Settin
 
 /// Looks host names up, so that no machine counts twice.
 pub(super) async fn resolve(host: &Host<'_>, hints: &mut Hints, known: &[Member]) {
-    let names = hints.joins.iter().chain(known).map(|it| bare(&it.address));
+    let names = hints.joins.iter().chain(known).map(|member| bare(&member.address));
     let names: indexmap::IndexSet<&str> = names.filter(|name| ip(name).is_none() && !name.is_empty()).collect();
     let names: Vec<&str> = names.into_iter().collect();
-    let text =
-        ask_if(!names.is_empty(), host.script(LOOKUP, &names)).await.and_then(|it| it.and_then(Printed::text).ok());
+    let text = ask_if(!names.is_empty(), host.script(LOOKUP, &names))
+        .await
+        .and_then(|answer| answer.and_then(Printed::text).ok());
     for (name, ip) in text.iter().flat_map(|text| text.lines()).filter_map(|line| line.split_once(' ')) {
         hints.resolved.entry(name.into()).or_default().push(ip.into());
     }
@@ -98,7 +99,7 @@ impl Gaps {
 }
 
 fn own<'a>(readings: &'a [&'a Reading]) -> impl Iterator<Item = &'a Reading> + Clone {
-    readings.iter().copied().filter(|it| it.role != Role::Outsider)
+    readings.iter().copied().filter(|reading| reading.role != Role::Outsider)
 }
 
 /// Says why there should be more servers than the hosts and Raft have.
@@ -107,28 +108,29 @@ async fn missing<S: Hinting>(
     clients: &[Host<'_>],
     readings: &[&Reading],
 ) -> Option<Shortfall> {
-    let of_host = |it: &Reading| Member {
-        id: it.id.clone(),
-        name: Some(it.name.clone()),
-        address: it.address.clone().unwrap_or_default(),
+    let of_host = |reading: &Reading| Member {
+        id: reading.id.clone(),
+        name: Some(reading.name.clone()),
+        address: reading.address.clone().unwrap_or_default(),
     };
-    let of_raft = |it: &quorum::Member| Member { id: Some(it.id.clone()), name: None, address: it.address.clone() };
+    let of_raft =
+        |member: &quorum::Member| Member { id: Some(member.id.clone()), name: None, address: member.address.clone() };
     let known = &own(readings)
         .map(of_host)
-        .chain(own(readings).flat_map(|it| &it.log.servers).map(of_raft))
+        .chain(own(readings).flat_map(|reading| &reading.log.servers).map(of_raft))
         .collect::<Vec<_>>();
-    let count = own(readings).map(|it| it.log.servers.len()).fold(own(readings).count(), usize::max);
+    let count = own(readings).map(|reading| reading.log.servers.len()).fold(own(readings).count(), usize::max);
     let mut asked = Vec::new();
     let mut teller = None;
-    for (((host, vars), client), it) in request.hosts.iter().zip(clients).zip(readings) {
-        if it.role == Role::Outsider || !host.is_up() {
+    for (((host, vars), client), reading) in request.hosts.iter().zip(clients).zip(readings) {
+        if reading.role == Role::Outsider || !host.is_up() {
             continue;
         }
         // one server tells the gossip, which may have thousands of clients
-        teller = teller.or((it.state == State::Running && it.leader.is_some()).then_some(client));
+        teller = teller.or((reading.state == State::Running && reading.leader.is_some()).then_some(client));
         asked.push(async move {
             let (_, mut hints) = read::<S>(host, vars).await;
-            hints.own.extend(it.address.clone());
+            hints.own.extend(reading.address.clone());
             ask_if(hints.expected(known, count).0 > count, resolve(host, &mut hints, known)).await;
             (host.name, hints)
         });
@@ -138,7 +140,8 @@ async fn missing<S: Hinting>(
         all.into_iter().map(|(host, hints)| (host, Hints { gossip: gossip.clone().unwrap_or_default(), ..hints }));
     let (host, hints) = all.rev().max_by_key(|(_, hints)| hints.expected(known, count))?;
     let (expected, source) = hints.expected(known, count);
-    let suspects = hints.suspects(known, usize::MAX).into_iter().map(|it| it.name.unwrap_or(it.address)).collect();
+    let suspects =
+        hints.suspects(known, usize::MAX).into_iter().map(|suspect| suspect.name.unwrap_or(suspect.address)).collect();
     (expected > count).then(|| Shortfall {
         system: S::NAME,
         join_list: S::JOIN_LIST,
@@ -153,11 +156,15 @@ async fn missing<S: Hinting>(
 /// The hosts of the inventory that vote in Raft, and are not among the servers.
 fn left_out(context: &Context, readings: &[&Reading]) -> HostSet {
     let is_here = |member: &quorum::Member| {
-        readings.iter().any(|it| it.id.as_ref() == Some(&member.id) || it.address.as_ref() == Some(&member.address))
+        readings
+            .iter()
+            .any(|reading| reading.id.as_ref() == Some(&member.id) || reading.address.as_ref() == Some(&member.address))
     };
-    let newest = own(readings).filter(|it| !it.log.servers.is_empty()).max_by_key(|it| (it.log.term, it.log.index));
-    let away = newest.iter().flat_map(|it| &it.log.servers).filter(|it| it.voter && !is_here(it));
-    let is_away = |name: &String| away.clone().any(|it| it.id == *name || bare(&it.address) == name);
+    let newest = own(readings)
+        .filter(|reading| !reading.log.servers.is_empty())
+        .max_by_key(|reading| (reading.log.term, reading.log.index));
+    let away = newest.iter().flat_map(|reading| &reading.log.servers).filter(|member| member.voter && !is_here(member));
+    let is_away = |name: &String| away.clone().any(|member| member.id == *name || bare(&member.address) == name);
     context.others.iter().filter(|(_, names)| names.iter().any(is_away)).map(|(host, _)| host.clone()).collect()
 }
 
@@ -165,6 +172,6 @@ fn left_out(context: &Context, readings: &[&Reading]) -> HostSet {
 pub async fn gaps<S: Hinting>(request: &Request<'_, S>, clients: &[Host<'_>], readings: Vec<&Reading>) -> Gaps {
     let is_survey = request.way.is_none();
     let left_out = left_out(&request.context, &readings);
-    let halts = is_survey && !left_out.is_empty() && own(&readings).all(|it| it.leader.is_none());
+    let halts = is_survey && !left_out.is_empty() && own(&readings).all(|reading| reading.leader.is_none());
     Gaps { missing: ask_if(is_survey, missing(request, clients, &readings)).await.flatten(), left_out, halts }
 }

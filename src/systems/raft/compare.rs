@@ -60,7 +60,7 @@ pub enum LogAt {
 impl Profile {
     /// The version of the others, if they agree on one and it has another.
     pub(super) fn other_version<'a>(&self, others: impl Iterator<Item = &'a Self>) -> Option<String> {
-        let versions = crate::text::distinct(others.filter_map(|it| it.version.as_ref()));
+        let versions = crate::text::distinct(others.filter_map(|other| other.version.as_ref()));
         let [version] = &versions[..] else { return None };
         self.version.as_ref().is_some_and(|own| own != version).then(|| version.clone())
     }
@@ -95,8 +95,9 @@ async fn read(host: &Host<'_>, reading: &Reading, profile: &Profile) -> Credenti
     };
     let [own, ca] = [&profile.cert, &profile.ca].map(|file| examine::certificate(host, file.as_deref()));
     let (keys, own, ca) = tokio::join!(keys, own, ca);
-    let of_keys = keys.iter().find_map(|it| Some(uncompared("gossip keys", it.as_ref().err()?)));
-    let of_files = own.iter().chain(&ca).find_map(|it| Some(uncompared("certificate", it.error.as_ref()?)));
+    let of_keys = keys.iter().find_map(|key| Some(uncompared("gossip keys", key.as_ref().err()?)));
+    let of_files =
+        own.iter().chain(&ca).find_map(|certificate| Some(uncompared("certificate", certificate.error.as_ref()?)));
     let tls = Tls { own: own.unwrap_or_default(), trusted: ca.unwrap_or_default().chain, name: profile.name.clone() };
     Credentials {
         id: reading.id.clone(),
@@ -106,17 +107,17 @@ async fn read(host: &Host<'_>, reading: &Reading, profile: &Profile) -> Credenti
     }
 }
 
-pub fn is_peer(it: &Reading) -> bool {
-    it.state != State::Silent && it.role != Role::Outsider
+pub fn is_peer(reading: &Reading) -> bool {
+    reading.state != State::Silent && reading.role != Role::Outsider
 }
 
-fn serves(it: &Reading) -> bool {
-    it.serves == Some(Serves::Ok)
+fn serves(reading: &Reading) -> bool {
+    reading.serves == Some(Serves::Ok)
 }
 
 /// Whether a server runs and does not serve, or has crashed. Only then are the traits of the servers read.
-pub fn is_sick(it: &Reading) -> bool {
-    is_peer(it) && !serves(it) && (it.state != State::Stopped || it.has_obstacle(Cause::CRASH))
+pub fn is_sick(reading: &Reading) -> bool {
+    is_peer(reading) && !serves(reading) && (reading.state != State::Stopped || reading.has_obstacle(Cause::CRASH))
 }
 
 /// Adds the obstacles to the readings. Only a survey of a cluster with a fault compares credentials: a setup that
@@ -124,28 +125,29 @@ pub fn is_sick(it: &Reading) -> bool {
 pub async fn check(hosts: &[Host<'_>], servers: Vec<(&mut Reading, Profile)>, is_survey: bool) {
     let (mut readings, profiles): (Vec<Reading>, Vec<Profile>) =
         servers.iter().map(|(reading, profile)| ((**reading).clone(), profile.clone())).unzip();
-    let peers: Vec<bool> = readings.iter().filter(|it| is_peer(it)).map(serves).collect();
+    let peers: Vec<bool> = readings.iter().filter(|reading| is_peer(reading)).map(serves).collect();
     let is_wanted = is_survey && peers.len() > 1 && peers.contains(&false);
     super::latest::reread(hosts, &mut readings, &profiles).await;
     let asked = (0..hosts.len())
         .map(|n| ask_if(is_wanted && is_peer(&readings[n]), read(&hosts[n], &readings[n], &profiles[n])));
-    let is_copy = |it: &Reading| is_peer(it) && it.log.state == Some(Kind::Read);
-    let may_elect = readings.iter().all(|it| !is_peer(it) || it.leader.is_none())
-        && readings.iter().filter(|it| is_copy(it)).count() > 1;
-    let logs = hosts.iter().zip(&readings).zip(&profiles).map(|((host, it), profile)| async move {
-        let Some(at) = profile.raft_log().filter(|_| may_elect && is_copy(it)) else { return RaftLog::default() };
+    let is_copy = |reading: &Reading| is_peer(reading) && reading.log.state == Some(Kind::Read);
+    let may_elect = readings.iter().all(|reading| !is_peer(reading) || reading.leader.is_none())
+        && readings.iter().filter(|reading| is_copy(reading)).count() > 1;
+    let logs = hosts.iter().zip(&readings).zip(&profiles).map(|((host, reading), profile)| async move {
+        let Some(at) = profile.raft_log().filter(|_| may_elect && is_copy(reading)) else { return RaftLog::default() };
         // a disk may hang, and a recovery reads the log again
         host.within(if is_survey { 10 } else { 120 }).fact(at.tail()).await.log
     });
     let (found, logs) = tokio::join!(join_all(asked.collect::<Vec<_>>()), join_all(logs.collect::<Vec<_>>()));
     compare(&mut readings, &profiles, &found.into_iter().map(Option::unwrap_or_default).collect::<Vec<_>>());
     entries::mark(&mut readings, &logs);
-    let is_bare = |it: &Reading| !is_peer(it) || matches!(it.log.state, Some(Kind::Empty | Kind::Damaged));
+    let is_bare =
+        |reading: &Reading| !is_peer(reading) || matches!(reading.log.state, Some(Kind::Empty | Kind::Damaged));
     if is_survey && readings.iter().all(is_bare) {
-        for ((host, it), profile) in hosts.iter().zip(&mut readings).zip(&profiles) {
-            match ask_if(is_peer(it) && host.is_up(), fenced::read(&host.within(10), profile)).await.transpose() {
-                Ok(found) => it.fenced = found.flatten(),
-                Err(why) => it.uncompared = Some(uncompared("fenced copies", why)),
+        for ((host, reading), profile) in hosts.iter().zip(&mut readings).zip(&profiles) {
+            match ask_if(is_peer(reading) && host.is_up(), fenced::read(&host.within(10), profile)).await.transpose() {
+                Ok(found) => reading.fenced = found.flatten(),
+                Err(why) => reading.uncompared = Some(uncompared("fenced copies", why)),
             }
         }
     }
@@ -158,33 +160,34 @@ fn is_local(place: &str) -> bool {
 }
 
 /// Whether some log has it with its ID at its address.
-fn is_listed(it: &Reading, all: &[Reading]) -> bool {
-    let mut members = all.iter().flat_map(|it| &it.log.servers);
-    members.any(|member| it.id.as_ref() == Some(&member.id) && it.address.as_ref() == Some(&member.address))
+fn is_listed(reading: &Reading, all: &[Reading]) -> bool {
+    let mut members = all.iter().flat_map(|reading| &reading.log.servers);
+    members.any(|member| reading.id.as_ref() == Some(&member.id) && reading.address.as_ref() == Some(&member.address))
 }
 
 /// Whether another server has its address, and no less right to it.
-fn shares_address(it: &Reading, all: &[Reading]) -> bool {
-    let mut twins = all.iter().filter(|other| *other != it && is_peer(other) && own_address(other) == own_address(it));
-    twins.any(|twin| is_listed(twin, all) || !is_listed(it, all))
+fn shares_address(reading: &Reading, all: &[Reading]) -> bool {
+    let mut twins =
+        all.iter().filter(|other| *other != reading && is_peer(other) && own_address(other) == own_address(reading));
+    twins.any(|twin| is_listed(twin, all) || !is_listed(reading, all))
 }
 
-fn own_address(it: &Reading) -> Option<&String> {
-    it.address.as_ref().filter(|_| !it.address_guessed)
+fn own_address(reading: &Reading) -> Option<&String> {
+    reading.address.as_ref().filter(|_| !reading.address_guessed)
 }
 
 /// Why no peer can use its address. Servers on one machine may all have loopback addresses.
-fn address_fault(it: &Reading, profile: &Profile, all: &[Reading]) -> Option<String> {
-    let own = own_address(it)?;
-    let others = all.iter().filter(|other| *other != it && other.role != Role::Outsider).filter_map(own_address);
-    let members = it.log.servers.iter().filter(|member| it.id.as_ref() != Some(&member.id));
+fn address_fault(reading: &Reading, profile: &Profile, all: &[Reading]) -> Option<String> {
+    let own = own_address(reading)?;
+    let others = all.iter().filter(|other| *other != reading && other.role != Role::Outsider).filter_map(own_address);
+    let members = reading.log.servers.iter().filter(|member| reading.id.as_ref() != Some(&member.id));
     let is_spread = others.chain(members.map(|member| &member.address)).any(|place| !is_local(place));
     let listens = profile.listens.as_deref().and_then(ip).filter(|ip| ip.is_loopback() && is_spread);
     // a proxy may listen in its place
-    let is_refused = all.iter().any(|other| other.ports.refused.contains(own)) && it.state != State::Stopped;
+    let is_refused = all.iter().any(|other| other.ports.refused.contains(own)) && reading.state != State::Stopped;
     if is_local(own) && is_spread {
         Some(format!("it advertises {own}, which only its own host reaches"))
-    } else if shares_address(it, all) {
+    } else if shares_address(reading, all) {
         Some(format!("it advertises {own}, as another server does"))
     } else {
         listens.filter(|_| is_refused).map(|ip| format!("it advertises {own}, and listens only on {ip}"))
@@ -193,7 +196,7 @@ fn address_fault(it: &Reading, profile: &Profile, all: &[Reading]) -> Option<Str
 
 /// Whether its keys do not fit those of a server that has at least as many others on its side.
 fn has_other_key(own: &Credentials, all: &[Credentials]) -> bool {
-    let known = || all.iter().map(|it| &it.keys[..]).filter(|keys| !keys.is_empty());
+    let known = || all.iter().map(|credentials| &credentials.keys[..]).filter(|keys| !keys.is_empty());
     let fit = |one: &[String], other: &[String]| one.contains(&other[0]) && other.contains(&one[0]);
     let side = |keys: &[String]| known().filter(|other| fit(keys, other)).count();
     !own.keys.is_empty() && known().any(|other| !fit(&own.keys, other) && side(other) >= side(&own.keys))
@@ -202,13 +205,17 @@ fn has_other_key(own: &Credentials, all: &[Credentials]) -> bool {
 /// The pure part of [`check`]. All lists have the same order.
 pub fn compare(readings: &mut [Reading], profiles: &[Profile], found: &[Credentials]) {
     let all = &readings.to_vec();
-    let tls = found.iter().map(|it| it.tls.clone()).collect::<Vec<_>>();
-    let is_led = all.iter().any(|it| is_peer(it) && it.leader.is_some() && it.serves.is_none_or(|_| serves(it)));
+    let tls = found.iter().map(|credentials| credentials.tls.clone()).collect::<Vec<_>>();
+    let is_led = all
+        .iter()
+        .any(|reading| is_peer(reading) && reading.leader.is_some() && reading.serves.is_none_or(|_| serves(reading)));
     let mut unusable = Vec::new();
-    for ((it, profile), own) in readings.iter_mut().zip(profiles).zip(found).filter(|((it, _), _)| is_peer(it)) {
-        it.uncompared.clone_from(&own.uncompared);
-        let has_crashed = it.has_obstacle(Cause::CRASH);
-        if it.obstacle.is_some() && !has_crashed {
+    for ((reading, profile), own) in
+        readings.iter_mut().zip(profiles).zip(found).filter(|((reading, _), _)| is_peer(reading))
+    {
+        reading.uncompared.clone_from(&own.uncompared);
+        let has_crashed = reading.has_obstacle(Cause::CRASH);
+        if reading.obstacle.is_some() && !has_crashed {
             continue;
         }
         // another version may fail on sound data
@@ -218,7 +225,7 @@ pub fn compare(readings: &mut [Reading], profiles: &[Profile], found: &[Credenti
         let twin = own.id.as_ref().filter(|_| found.iter().filter(|other| other.id == own.id).count() > 1);
         let keyring = profile.keyring.as_ref().map_or("its keyring", |(file, _)| file);
         let faults = [
-            (Cause::ADDRESS, address_fault(it, profile, all)),
+            (Cause::ADDRESS, address_fault(reading, profile, all)),
             (
                 Cause::SETTINGS,
                 twin.map(|id| format!("another server has the same ID, {id}; change it on the one that copied it")),
@@ -228,32 +235,36 @@ pub fn compare(readings: &mut [Reading], profiles: &[Profile], found: &[Credenti
                 has_other_key(own, found)
                     .then(|| format!("its gossip key differs; copy {keyring} from a sound server")),
             ),
-            (Cause::CERTIFICATE, own.tls.fault(&tls).filter(|_| !serves(it))),
+            (Cause::CERTIFICATE, own.tls.fault(&tls).filter(|_| !serves(reading))),
         ];
         if let Some((code, why)) =
             faults.into_iter().find_map(|(code, why)| Some((code, why?))).filter(|_| !has_crashed)
         {
-            unusable.extend(it.address.clone().filter(|_| code == Cause::ADDRESS));
-            it.serves = it.serves.or((code == Cause::CERTIFICATE).then_some(Serves::Refused));
-            it.obstacle = Some(code.into());
-            it.why = Some(why);
+            unusable.extend(reading.address.clone().filter(|_| code == Cause::ADDRESS));
+            reading.serves = reading.serves.or((code == Cause::CERTIFICATE).then_some(Serves::Refused));
+            reading.obstacle = Some(code.into());
+            reading.why = Some(why);
         } else if has_crashed
             && is_led
             && profile.trouble.is_of_data
             && is_like_them
-            && it.log.state == Some(Kind::Read)
+            && reading.log.state == Some(Kind::Read)
         {
             // nobody can repair that, and the leader has a new copy
-            it.obstacle = None;
-            it.log.state = Some(Kind::Damaged);
-            it.log.servers = Vec::new();
-            it.fails_on_data = true;
-            it.why = it.why.take().map(|error| format!("it does not start on its data: {error}"));
-        } else if profile.trouble.has_gap && it.state == State::Running && !serves(it) && it.leader.is_none() {
+            reading.obstacle = None;
+            reading.log.state = Some(Kind::Damaged);
+            reading.log.servers = Vec::new();
+            reading.fails_on_data = true;
+            reading.why = reading.why.take().map(|error| format!("it does not start on its data: {error}"));
+        } else if profile.trouble.has_gap
+            && reading.state == State::Running
+            && !serves(reading)
+            && reading.leader.is_none()
+        {
             // it wins each election, and steps down at its first entry
-            it.log.state = Some(Kind::Damaged);
-            it.log.servers = Vec::new();
-            it.why = Some("its log has lost entries that it has applied, and takes no more".to_owned());
+            reading.log.state = Some(Kind::Damaged);
+            reading.log.servers = Vec::new();
+            reading.why = Some("its log has lost entries that it has applied, and takes no more".to_owned());
         }
     }
     // the network is not to blame for these
@@ -266,8 +277,8 @@ pub fn compare(readings: &mut [Reading], profiles: &[Profile], found: &[Credenti
 /// The reasons why these servers must not get into Raft.
 pub fn refusals<'a>(readings: impl Iterator<Item = &'a Reading>, among: &[String]) -> Refusals {
     let mut all = Refusals::default();
-    for it in readings.filter(|it| among.contains(&it.name) && it.has_obstacle(Cause::ADDRESS)) {
-        all.of_host(&it.name, Some(CannotEnter::Address { why: it.why.clone().unwrap_or_default() }));
+    for reading in readings.filter(|reading| among.contains(&reading.name) && reading.has_obstacle(Cause::ADDRESS)) {
+        all.of_host(&reading.name, Some(CannotEnter::Address { why: reading.why.clone().unwrap_or_default() }));
     }
     all
 }

@@ -18,12 +18,12 @@ pub(super) fn add<D>(causes: &mut Causes<'_, D>) {
         Some(difference) => causes.add_for_rest(Raft::EntriesDiffer { difference }),
         None => offer_each_history(causes),
     }
-    let damaged = servers.iter().filter(|it| it.is_in(advice.cause(Cause::DAMAGED)));
-    let floors = damaged.filter_map(|it| Some((it.log.floor.as_ref()?.index, &it.name)));
+    let damaged = servers.iter().filter(|server| server.is_in(advice.cause(Cause::DAMAGED)));
+    let floors = damaged.filter_map(|server| Some((server.log.floor.as_ref()?.index, &server.name)));
     if let Some(FromSnapshot { server, index, .. }) = advice.force.from_snapshot.clone() {
         causes.add(&advice.are.damaged, Raft::SoundSnapshot { product, server, index });
     } else if let Some((index, server)) = floors.max()
-        && servers.named(advice.newest.as_ref()).and_then(|it| it.log.index) < Some(index)
+        && servers.named(advice.newest.as_ref()).and_then(|server| server.log.index) < Some(index)
     {
         causes.remark(WayOn::FromSnapshot { product, server: server.clone(), index, lost: all_but(server, advice) });
     }
@@ -31,21 +31,24 @@ pub(super) fn add<D>(causes: &mut Causes<'_, D>) {
 
 fn offer_each_history<D>(causes: &mut Causes<'_, D>) {
     let Causes { servers, advice, .. } = *causes;
-    let is_listed =
-        |it: &RaftServer<D>| it.log.servers.iter().any(|member| it.id.as_ref().is_none_or(|id| *id == member.id));
+    let is_listed = |server: &RaftServer<D>| {
+        server.log.servers.iter().any(|member| server.id.as_ref().is_none_or(|id| *id == member.id))
+    };
     // only peers.json takes these params, and a lone voter needs none
-    let is_alone = |it: &RaftServer<D>| is_listed(it) && it.log.servers.iter().filter(|it| it.voter).count() < 2;
+    let is_alone = |server: &RaftServer<D>| {
+        is_listed(server) && server.log.servers.iter().filter(|member| member.voter).count() < 2
+    };
     for side in [advice.cause(Cause::TWO_HISTORIES), &HostSet::of(&advice.newest)] {
-        let copies = servers.iter().filter(|it| it.is_in(side) && it.is_in(&advice.are.read));
+        let copies = servers.iter().filter(|server| server.is_in(side) && server.is_in(&advice.are.read));
         let newest = copies
-            .filter(|it| it.profile.raft_log().is_some() && !is_alone(it))
-            .max_by_key(|it| (it.log.term, it.log.index));
-        if let Some((it, index)) = newest.and_then(|it| Some((it, it.log.index?))) {
+            .filter(|server| server.profile.raft_log().is_some() && !is_alone(server))
+            .max_by_key(|server| (server.log.term, server.log.index));
+        if let Some((server, index)) = newest.and_then(|server| Some((server, server.log.index?))) {
             causes.remark(WayOn::KeepHistory {
-                server: it.name.clone(),
+                server: server.name.clone(),
                 index,
-                lost: all_but(&it.name, advice),
-                has_left: !is_listed(it),
+                lost: all_but(&server.name, advice),
+                has_left: !is_listed(server),
             });
         }
     }

@@ -34,17 +34,18 @@ fn differing(found: Found<'_>) -> Option<Found<'_>> {
 
 impl Digests {
     pub async fn compare_servers<D>(&self, hosts: &[Host<'_>], servers: &mut [RaftServer<D>]) {
-        let mut readings: Vec<_> = servers.iter().map(|it| it.reading.clone()).collect();
+        let mut readings: Vec<_> = servers.iter().map(|server| server.reading.clone()).collect();
         self.compare(hosts, &mut readings).await;
-        servers.iter_mut().zip(readings).for_each(|(it, reading)| it.reading = reading);
+        servers.iter_mut().zip(readings).for_each(|(server, reading)| server.reading = reading);
     }
 
     /// Gives the servers marks, if their data is shown to differ. `hosts` and `readings` have the same order.
     pub async fn compare(&self, hosts: &[Host<'_>], readings: &mut [Reading]) {
-        let serves = |it: &Reading| it.role != Role::Outsider && it.serves == Some(Serves::Ok);
-        let mut serving: Vec<_> = hosts.iter().zip(&mut *readings).filter(|(_, it)| serves(it)).collect();
-        let are_one = serving.len() > 1 && serving.iter().all(|(_, it)| it.leader == serving[0].1.leader);
-        let Some(common) = serving.iter().filter_map(|(_, it)| it.log.applied).min().filter(|_| are_one) else {
+        let serves = |reading: &Reading| reading.role != Role::Outsider && reading.serves == Some(Serves::Ok);
+        let mut serving: Vec<_> = hosts.iter().zip(&mut *readings).filter(|(_, reading)| serves(reading)).collect();
+        let are_one = serving.len() > 1 && serving.iter().all(|(_, reading)| reading.leader == serving[0].1.leader);
+        let Some(common) = serving.iter().filter_map(|(_, reading)| reading.log.applied).min().filter(|_| are_one)
+        else {
             return;
         };
         let digests = join_all(serving.iter().map(|(host, _)| (self.up_to)(host, common)).collect::<Vec<_>>()).await;
@@ -60,7 +61,7 @@ impl Digests {
             Ok(None) => return,
             Err(why) => {
                 let remark = uncompared("data", format!("it seemed to differ, and a second reading failed: {why}"));
-                return serving.iter_mut().for_each(|(_, it)| it.why = Some(remark.clone()));
+                return serving.iter_mut().for_each(|(_, reading)| reading.why = Some(remark.clone()));
             }
         };
         for reading in readings {
@@ -76,13 +77,14 @@ impl Digests {
         let Some(found) = differing(self.unchanged(found, common).await?) else { return Ok(None) };
         let latest = self.applied(&found, false).await?.into_iter().fold(0, u64::max);
         let applied = self.applied(&found, true).await?;
-        let found = found.into_iter().zip(applied).filter(|(_, own)| *own >= latest).map(|(it, _)| it).collect();
+        let found =
+            found.into_iter().zip(applied).filter(|(_, own)| *own >= latest).map(|(digest, _)| digest).collect();
         Ok(differing(self.unchanged(found, common).await?).map(|found| (latest, found)))
     }
 
     async fn unchanged<'a>(&self, before: Found<'a>, index: u64) -> Answer<Found<'a>> {
         let now = try_join_all(before.iter().map(|(host, _)| (self.up_to)(host, index)).collect::<Vec<_>>()).await?;
-        Ok(before.into_iter().zip(now).filter(|((_, old), new)| new == old).map(|(it, _)| it).collect())
+        Ok(before.into_iter().zip(now).filter(|((_, old), new)| new == old).map(|(digest, _)| digest).collect())
     }
 
     async fn applied(&self, found: &Found<'_>, settled: bool) -> Answer<Vec<u64>> {

@@ -61,6 +61,6 @@ impl<D> Earlier<D> {
 
     /// Whether one of these servers had this Raft address.
     pub fn was_at(&self, hosts: &[String], address: &str) -> bool {
-        hosts.iter().filter_map(|host| self.each.get(host)).any(|it| it.rpc_address == address)
+        hosts.iter().filter_map(|host| self.each.get(host)).any(|server| server.rpc_address == address)
     }
 }

@@ -15,9 +15,9 @@ const ENTRY: &str = "entry ";
 pub(super) fn mark(readings: &mut [Reading], logs: &[RaftLog]) {
     let sums = |log: &RaftLog| -> BTreeMap<(u64, u64), u32> {
         let terms = log.checksums.iter();
-        terms.flat_map(|it| (it.index..).zip(&it.crc).map(|(index, crc)| ((index, it.term), *crc))).collect()
+        terms.flat_map(|term| (term.index..).zip(&term.crc).map(|(index, crc)| ((index, term.term), *crc))).collect()
     };
-    let all: Vec<_> = readings.iter().zip(logs).map(|(it, log)| (it.name.clone(), sums(log))).collect();
+    let all: Vec<_> = readings.iter().zip(logs).map(|(reading, log)| (reading.name.clone(), sums(log))).collect();
     let pairs = all.iter().flat_map(|(_, one)| all.iter().map(move |(_, other)| (one, other)));
     let differences =
         pairs.filter_map(|(one, other)| one.keys().find(|at| other.get(at).is_some_and(|crc| *crc != one[at])));
@@ -33,19 +33,20 @@ pub(super) fn mark(readings: &mut [Reading], logs: &[RaftLog]) {
         reading.uncompared = log.error.as_ref().map(|why| uncompared("entries", why)).or(reading.uncompared.take());
     }
     let Some((entry, sides)) = sides(&readings.iter().collect::<Vec<_>>()) else { return };
-    for it in readings.iter_mut().filter(|it| it.why.is_none()) {
-        it.why = sides.iter().find(|side| side.contains(&it.name)).map(|side| match &side[..] {
+    for reading in readings.iter_mut().filter(|reading| reading.why.is_none()) {
+        reading.why = sides.iter().find(|side| side.contains(&reading.name)).map(|side| match &side[..] {
             [_] => format!("its {entry} differs"),
-            _ => format!("it agrees with {}", side.without(std::slice::from_ref(&it.name)).join(", ")),
+            _ => format!("it agrees with {}", side.without(std::slice::from_ref(&reading.name)).join(", ")),
         });
     }
 }
 
 /// An entry that differs, and the servers that agree on it. The largest side comes first.
 fn sides(readings: &[&Reading]) -> Option<(String, Vec<HostSet>)> {
-    let entry = readings.iter().flat_map(|it| it.marks.keys()).find(|name| name.starts_with(ENTRY))?;
+    let entry = readings.iter().flat_map(|reading| reading.marks.keys()).find(|name| name.starts_with(ENTRY))?;
     let mut sides: BTreeMap<&str, HostSet> = BTreeMap::new();
-    for (name, mark) in readings.iter().filter_map(|it| Some((&it.name, it.marks.get(entry)?.as_str()?))) {
+    for (name, mark) in readings.iter().filter_map(|reading| Some((&reading.name, reading.marks.get(entry)?.as_str()?)))
+    {
         sides.entry(mark).or_default().insert(name.clone());
     }
     let mut sides: Vec<_> = sides.into_values().collect();
@@ -64,8 +65,8 @@ pub struct Difference {
 }
 
 pub fn difference<D>(servers: &[RaftServer<D>]) -> Option<Difference> {
-    let (entry, sides) = sides(&servers.iter().map(|it| &it.reading).collect::<Vec<_>>())?;
+    let (entry, sides) = sides(&servers.iter().map(|server| &server.reading).collect::<Vec<_>>())?;
     let second = sides.get(1)?;
-    let files = servers.iter().find(|it| it.is_in(second))?.log_at().files();
+    let files = servers.iter().find(|server| server.is_in(second))?.log_at().files();
     Some(Difference { entry, sides, files })
 }

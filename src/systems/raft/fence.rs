@@ -62,13 +62,13 @@ pub async fn read<D>(
     newest: Option<&String>,
 ) -> Read {
     let mut read = Read::default();
-    for (host, it) in hosts.iter().zip(servers) {
-        if back == Some(&it.name) {
-            read.returned = host.within(120).fact(it.log_at().tail()).await.log;
-            read.in_pod = it.pod.pod_state.is_some();
-            read.joined = Some(host.read(&format!("{}/refloat-joined", it.data_dir)).await);
-        } else if newest == Some(&it.name) {
-            read.kept = host.within(120).fact(it.log_at()).await.log;
+    for (host, server) in hosts.iter().zip(servers) {
+        if back == Some(&server.name) {
+            read.returned = host.within(120).fact(server.log_at().tail()).await.log;
+            read.in_pod = server.pod.pod_state.is_some();
+            read.joined = Some(host.read(&format!("{}/refloat-joined", server.data_dir)).await);
+        } else if newest == Some(&server.name) {
+            read.kept = host.within(120).fact(server.log_at()).await.log;
         }
     }
     read
@@ -99,13 +99,13 @@ pub async fn unhealthy(
 ) -> Option<NeedsItsVote> {
     let host = hosts.iter().find(|host| newest.is_some_and(|name| name == host.name))?;
     // it answers with 429 if a server is unhealthy
-    let answer = host.get(api, "/v1/operator/autopilot/health").await.and_then(|it| match it.status {
-        429 => it.body::<Autopilot>(),
-        _ => it.json(),
+    let answer = host.get(api, "/v1/operator/autopilot/health").await.and_then(|response| match response.status {
+        429 => response.body::<Autopilot>(),
+        _ => response.json(),
     });
-    let weight = |it: &Health| if it.healthy { i32::from(!leaves(&it.address)) } else { -1 };
-    match answer.map(|it| it.servers) {
-        Ok(all) if all.iter().filter(|it| it.voter).map(weight).sum::<i32>() > 0 => None,
+    let weight = |server: &Health| if server.healthy { i32::from(!leaves(&server.address)) } else { -1 };
+    match answer.map(|health| health.servers) {
+        Ok(all) if all.iter().filter(|server| server.voter).map(weight).sum::<i32>() > 0 => None,
         Ok(_) => Some(NeedsItsVote::Unhealthy),
         Err(why) => Some(NeedsItsVote::HealthUnknown { why }),
     }
@@ -121,8 +121,8 @@ pub fn judge<D>(
     refusals: &mut Refusals,
 ) -> (Advice, Late) {
     let name = context.subject.clone().unwrap_or_default();
-    let survivor = cluster.servers.iter().find(|it| Some(&it.name) == earlier.newest());
-    let members = survivor.map(|it| it.log.servers.clone()).unwrap_or_default();
+    let survivor = cluster.servers.iter().find(|server| Some(&server.name) == earlier.newest());
+    let members = survivor.map(|server| server.log.servers.clone()).unwrap_or_default();
     let Some(returned) = cluster.servers.iter_mut().find(|server| server.name == name) else {
         refusals.add(CannotFence::NoSubject);
         return Default::default();
@@ -190,13 +190,13 @@ impl<D> Returned<'_, D> {
 
     /// Its ID in Raft. One that was wiped since it joined is there under an earlier ID.
     fn id(&self) -> Option<&str> {
-        let listed = self.members.iter().find(|it| self.reading.address.as_ref() == Some(&it.address));
-        listed.map(|it| it.id.as_str()).or(self.reading.id.as_deref())
+        let listed = self.members.iter().find(|member| self.reading.address.as_ref() == Some(&member.address));
+        listed.map(|member| member.id.as_str()).or(self.reading.id.as_deref())
     }
 
     /// Whether it is a pod with a new claim. That has a new ID, and joins by itself.
     fn is_new_pod(&self, Advice { are, fence, .. }: &Advice) -> bool {
-        let old = self.earlier.newest().and_then(|name| self.earlier.each.get(name)).map(|it| &it.log.servers);
+        let old = self.earlier.newest().and_then(|name| self.earlier.each.get(name)).map(|server| &server.log.servers);
         let is_new = self.read.in_pod && old.is_some_and(|old| !old.is_empty() && !self.is_among(old));
         let is_ours = self.is_among(&self.members) || are.empty.contains(&self.reading.name);
         // `leads` would not count its own vote
@@ -209,8 +209,9 @@ impl<D> Returned<'_, D> {
             return self.is_among(&self.members);
         };
         let name = std::slice::from_ref(&self.reading.name);
-        let is_its_place =
-            |it: &Member| self.reading.address.as_ref() == Some(&it.address) || self.earlier.was_at(name, &it.address);
+        let is_its_place = |member: &Member| {
+            self.reading.address.as_ref() == Some(&member.address) || self.earlier.was_at(name, &member.address)
+        };
         self.is_among(&logged) || self.read.joins_only_empty && logged.iter().any(is_its_place)
     }
 
@@ -218,7 +219,8 @@ impl<D> Returned<'_, D> {
     fn side(&self) -> HostSet {
         let members = &self.reading.log.servers;
         let is_member = |name: &&String| {
-            members.is_empty() || members.iter().any(|it| self.earlier.was_at(std::slice::from_ref(name), &it.address))
+            members.is_empty()
+                || members.iter().any(|member| self.earlier.was_at(std::slice::from_ref(name), &member.address))
         };
         self.earlier.lost.without(&self.earlier.targets.fenceable).iter().filter(is_member).collect()
     }

@@ -48,21 +48,22 @@ pub(super) async fn read(host: &Host<'_>, profile: &Profile) -> Answer<Option<As
 /// Names the newest such copy in place of the cause `no_data`. That one gets the searches that failed.
 pub(super) fn add<D>(causes: &mut Causes<'_, D>) {
     let Causes { product, servers, advice, .. } = *causes;
-    let copies = servers.iter().filter_map(|it| Some((it.fenced.as_ref()?, it)));
+    let copies = servers.iter().filter_map(|server| Some((server.fenced.as_ref()?, server)));
     // a run backs up the copy that it keeps
-    let Some((copy, it)) = copies.max_by_key(|(copy, _)| (run_of(&copy.file), copy.last.is_none(), copy.last)) else {
-        for (host, why) in servers.iter().filter_map(|it| Some((it.name.clone(), it.uncompared.clone()?))) {
+    let Some((copy, server)) = copies.max_by_key(|(copy, _)| (run_of(&copy.file), copy.last.is_none(), copy.last))
+    else {
+        for (host, why) in servers.iter().filter_map(|server| Some((server.name.clone(), server.uncompared.clone()?))) {
             causes.remark(Raft::SearchFailed { host, why });
         }
         return;
     };
     let evidence = match copy.last {
         Some(Position { index, .. }) => {
-            let ending = copy.file.strip_prefix(&it.raft_dir).unwrap_or_default().to_owned();
-            Raft::FencedCopy { product, index, files: it.log_at().files(), ending }
+            let ending = copy.file.strip_prefix(&server.raft_dir).unwrap_or_default().to_owned();
+            Raft::FencedCopy { product, index, files: server.log_at().files(), ending }
         }
-        None => Raft::KeptBackup { product, file: copy.file.clone(), data_dir: it.data_dir.clone() },
+        None => Raft::KeptBackup { product, file: copy.file.clone(), data_dir: server.data_dir.clone() },
     };
-    causes.add([it.name.clone()], evidence);
+    causes.add([server.name.clone()], evidence);
     causes.explain(Cause::NO_DATA, advice.cause(Cause::NO_DATA));
 }

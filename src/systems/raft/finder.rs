@@ -57,19 +57,19 @@ pub fn configuration(log: &RaftLog) -> Vec<Member> {
     log.servers
         .iter()
         .flatten()
-        .map(|it| Member { id: Some(it.id.clone()), name: None, address: it.address.clone() })
+        .map(|peer| Member { id: Some(peer.id.clone()), name: None, address: peer.address.clone() })
         .collect()
 }
 
 /// Takes the names that Serf has saved, which need neither a running server nor a token.
 async fn read_names(host: &Host<'_>, (file, ending): &(String, String), members: &mut [Member], hints: &mut Hints) {
-    let listed = hints.joins.iter().map(|it| place(&it.address, "0"));
-    let places = members.iter().map(|it| it.address.clone()).chain(listed).collect::<Vec<_>>().join(" ");
+    let listed = hints.joins.iter().map(|member| place(&member.address, "0"));
+    let places = members.iter().map(|member| member.address.clone()).chain(listed).collect::<Vec<_>>().join(" ");
     let table = host.script(NAMES, &[file, &places]).await.and_then(Printed::text).unwrap_or_default();
     for (at, name) in table.lines().skip(1).filter_map(|line| line.split_once(' ')) {
         // the members of its Raft are of its region, whatever its settings say now
         let short = name.rsplit_once('.').filter(|_| !ending.is_empty()).map_or(name, |(short, _)| short);
-        for member in members.iter_mut().chain(&mut hints.joins).filter(|it| bare(&it.address) == bare(at)) {
+        for member in members.iter_mut().chain(&mut hints.joins).filter(|member| bare(&member.address) == bare(at)) {
             member.name = Some(name.strip_suffix(ending).unwrap_or(short).to_owned());
         }
         let foreign = Member { address: at.into(), ..Member::default() };
@@ -95,20 +95,20 @@ async fn entry<S: Finder>(
     let partial = members.is_empty();
     ask_if(partial || hints.expected(&members, count).0 > count, census::resolve(host, &mut hints, &members)).await;
     // a name may mean something only on the servers
-    let by_ip = |it: &Member| match hints.places(it)[..] {
+    let by_ip = |member: &Member| match hints.places(member)[..] {
         [name, at] if ip(name).is_none() => {
-            Member { id: None, name: it.name.clone().or(Some(name.into())), address: at.into() }
+            Member { id: None, name: member.name.clone().or(Some(name.into())), address: at.into() }
         }
-        _ => it.clone(),
+        _ => member.clone(),
     };
     hints.joins = hints.joins.iter().map(by_ip).collect();
     if let Some(snapshot) = &snapshot {
         read_names(host, snapshot, &mut members, &mut hints).await;
     }
     // Serf writes its snapshot late
-    for member in members.iter_mut().filter(|it| it.name.is_none()) {
-        let there = hints.gossip.iter().filter(|(it, _)| it.address == bare(&member.address));
-        member.name = there.max_by_key(|(it, _)| it.id == member.id).and_then(|(it, _)| it.name.clone());
+    for member in members.iter_mut().filter(|member| member.name.is_none()) {
+        let there = hints.gossip.iter().filter(|(known, _)| known.address == bare(&member.address));
+        member.name = there.max_by_key(|(known, _)| known.id == member.id).and_then(|(known, _)| known.name.clone());
     }
     let (expected, _) = hints.expected(&members, count);
     let suspects = hints.suspects(&members, if partial { usize::MAX } else { expected.saturating_sub(count) });
@@ -188,7 +188,8 @@ impl<S: Finder> System for Search<S> {
         }
         // if nothing was found, such a refusal is the reason, and fails the step
         for (host, _) in hosts {
-            ask_if(found.servers.is_empty() && !found.without.iter().any(|it| it == host.name), machine(host)).await;
+            ask_if(found.servers.is_empty() && !found.without.iter().any(|name| name == host.name), machine(host))
+                .await;
         }
         found
     }

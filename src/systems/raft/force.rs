@@ -113,24 +113,24 @@ pub struct Targets {
 
 impl Targets {
     fn of<D>(servers: &[RaftServer<D>], advice: &Advice, Params { lost, .. }: &Params) -> Self {
-        let kept = those(servers, |it| !it.is_in(lost));
+        let kept = those(servers, |server| !server.is_in(lost));
         let newest = advice.newest.clone().filter(|name| kept.contains(name)).or_else(|| kept.first().cloned());
-        let fenceable = those(servers, |it| it.is_in(lost) && it.state != State::Silent);
+        let fenceable = those(servers, |server| server.is_in(lost) && server.state != State::Silent);
         let to_back_up = HostSet::of(&newest).union(&advice.force.backup).without(&fenceable);
-        let in_pods = those(servers, |it| it.is_in(lost) && it.pod.pod_state.is_some());
+        let in_pods = those(servers, |server| server.is_in(lost) && server.pod.pod_state.is_some());
         Self { newest, fenceable, in_pods, to_back_up }
     }
 }
 
 /// The Raft port of a server for the controller. A name in Raft may resolve only on the servers, or no longer.
-fn port<D>(it: &RaftServer<D>) -> String {
-    let (name, port) = split_place(&it.rpc_address);
-    place(if ip(name).is_some() { name } else { &it.inventory_address }, port)
+fn port<D>(server: &RaftServer<D>) -> String {
+    let (name, port) = split_place(&server.rpc_address);
+    place(if ip(name).is_some() { name } else { &server.inventory_address }, port)
 }
 
 /// The Raft ports of those of these pods that have an IP address.
 fn pod_ports<D>(servers: &[RaftServer<D>], pods: &[String]) -> HostSet {
-    servers.iter().filter(|it| it.is_in(pods)).map(port).filter(|at| ip(split_place(at).0).is_some()).collect()
+    servers.iter().filter(|server| server.is_in(pods)).map(port).filter(|at| ip(split_place(at).0).is_some()).collect()
 }
 
 /// The answers that only the run of a forced quorum needs.
@@ -145,7 +145,9 @@ pub struct Read {
 
 pub async fn read<D>(hosts: &[Host<'_>], servers: &[RaftServer<D>], advice: &Advice, params: &Params) -> Read {
     let targets = Targets::of(servers, advice, params);
-    let Some(n) = servers.iter().position(|it| it.is_in(targets.newest.as_slice())) else { return Read::default() };
+    let Some(n) = servers.iter().position(|server| server.is_in(targets.newest.as_slice())) else {
+        return Read::default();
+    };
     let unfenced = params.unlisted.union(&pod_ports(servers, &targets.in_pods.without(&targets.fenceable)));
     let mut found = Read { answering: ports(&hosts[n], "2", &unfenced).await.not_down.into(), ..Read::default() };
     let host = hosts[n].within(120);
@@ -161,8 +163,8 @@ pub async fn read<D>(hosts: &[Host<'_>], servers: &[RaftServer<D>], advice: &Adv
 /// Whether the newest copy lacks its own server's ID, as after a leave or a wrong peers.json. That needs `allow_outsider`.
 pub fn is_outsider<D>(servers: &[RaftServer<D>], Advice { newest, members, are, .. }: &Advice) -> bool {
     let lacks = |id: &String| members.iter().all(|member| member.id != *id);
-    let mut own = servers.iter().filter(|it| newest.as_ref() == Some(&it.name));
-    own.any(|it| !are.members.contains(&it.name) || it.id.as_ref().is_some_and(lacks))
+    let mut own = servers.iter().filter(|server| newest.as_ref() == Some(&server.name));
+    own.any(|server| !are.members.contains(&server.name) || server.id.as_ref().is_some_and(lacks))
 }
 
 /// A forced quorum as a person has asked for it.
@@ -190,7 +192,7 @@ impl<D> Force<'_, D> {
         let is_comparable = advice.force.refused != Some(Refusal::Leader);
         refusals.extend(servers.gaps.refusal());
         self.check_members(newest, &targets, refusals);
-        refusals.append(&compare::refusals(servers.iter().map(|it| &it.reading), &advice.survivors));
+        refusals.append(&compare::refusals(servers.iter().map(|server| &server.reading), &advice.survivors));
         refusals.on(read.answering.intersection(&params.unlisted), CannotForce::UnlistedAnswers);
         refusals.on(read.answering.without(&params.unlisted), CannotForce::LostAnswers);
         if is_comparable {
@@ -198,26 +200,29 @@ impl<D> Force<'_, D> {
         }
 
         let needless = self.needless();
-        let peer =
-            |it: &RaftServer<D>| Peer::Server { id: it.id.clone(), address: it.address.clone(), non_voter: false };
-        let entry = |it: &RaftServer<D>| LastEntry { term: it.log.term, index: it.log.index.unwrap_or(0) };
+        let peer = |server: &RaftServer<D>| Peer::Server {
+            id: server.id.clone(),
+            address: server.address.clone(),
+            non_voter: false,
+        };
+        let entry = |server: &RaftServer<D>| LastEntry { term: server.log.term, index: server.log.index.unwrap_or(0) };
         let mut forced = Forced {
             needed: needless.is_empty(),
             needless,
             question: questions::force(self, newest),
             word: self.cluster.unwrap_or("yes").into(),
             peers: self.survivors().map(peer).collect(),
-            addresses: self.survivors().filter_map(|it| it.address.clone()).collect(),
+            addresses: self.survivors().filter_map(|survivor| survivor.address.clone()).collect(),
             inner_ports: pod_ports(servers, &targets.in_pods).union(&params.unlisted).to_vec(),
-            ports: servers.iter().map(|it| (it.name.clone(), port(it))).collect(),
-            entries: servers.iter().map(|it| (it.name.clone(), entry(it))).collect(),
+            ports: servers.iter().map(|server| (server.name.clone(), port(server))).collect(),
+            entries: servers.iter().map(|server| (server.name.clone(), entry(server))).collect(),
             behind: targets.fenceable.without(&advice.force.gives_up).only_if(is_comparable),
             checksums: read.checksums.clone(),
             ..Forced::default()
         };
         self.replace_log(read.damaged.as_ref(), &mut forced, refusals);
         if let Some(newest) = servers.named(targets.newest.as_ref()) {
-            let survivors: Vec<_> = self.survivors().filter_map(|it| it.id.as_ref()).collect();
+            let survivors: Vec<_> = self.survivors().filter_map(|survivor| survivor.id.as_ref()).collect();
             forced.note = Note::of(self.run, newest, advice, &survivors, &forced);
             let away = params.lost.without(&targets.fenceable);
             forced.keep_away = given_up::keep_away(&forced.note, &away, &self.survivors().collect::<Vec<_>>());
@@ -229,7 +234,7 @@ impl<D> Force<'_, D> {
         let Self { product, servers, advice, .. } = *self;
         let mut needless = Refusals::default();
         match advice.force.refused {
-            _ if servers.iter().any(|it| it.leader.is_some() && it.role != Role::Outsider) => {
+            _ if servers.iter().any(|server| server.leader.is_some() && server.role != Role::Outsider) => {
                 needless.add(NeedsNoForce::HasLeader);
             }
             // a host that is not meant to vote is named first
@@ -244,18 +249,18 @@ impl<D> Force<'_, D> {
     fn replace_log(&self, damaged: Option<&RaftLog>, forced: &mut Forced, refusals: &mut Refusals) {
         let Some(FromSnapshot { server, index, term }) = &self.advice.force.from_snapshot else { return };
         refusals.of_host(server, (!self.params.discard_data).then_some(CannotForce::DamagedLog { index: *index }));
-        let Some((it, damaged)) = self.servers.named(Some(server)).zip(damaged) else { return };
-        let Some(floor) = damaged.floor.as_ref().filter(|it| it.index == *index) else {
+        let Some((own, damaged)) = self.servers.named(Some(server)).zip(damaged) else { return };
+        let Some(floor) = damaged.floor.as_ref().filter(|floor| floor.index == *index) else {
             return refusals.of_host(server, Some(CannotForce::SnapshotUnread));
         };
-        let (log, moves) = new_log::plan(&it.raft_dir, damaged, *term, self.run);
+        let (log, moves) = new_log::plan(&own.raft_dir, damaged, *term, self.run);
         forced.new_log = vec![log];
         forced.moves = moves;
         forced.entries.insert(server.clone(), LastEntry { term: Some(floor.term), index: *index });
     }
 
     pub fn survivors(&self) -> impl Iterator<Item = &RaftServer<D>> {
-        self.servers.iter().filter(|it| !it.is_in(&self.params.lost))
+        self.servers.iter().filter(|server| !server.is_in(&self.params.lost))
     }
 
     pub fn survivors_that(&self, holds: impl Fn(&RaftServer<D>) -> bool) -> HostSet {
@@ -271,31 +276,32 @@ impl<D> Force<'_, D> {
         refusals.on(servers.names().without(&voting), CannotForce::NotVoting { voting });
         refusals.when(self.survivors().count() == 0, CannotForce::NoSurvivor);
         let without_log = are.empty.union(&are.damaged.only_if(force.from_snapshot.is_none()));
-        refusals.on(self.survivors_that(|it| it.is_in(&without_log)), CannotForce::NoLog);
-        let is_twin = |it: &RaftServer<D>| self.survivors().any(|other| other.name != it.name && other.id == it.id);
+        refusals.on(self.survivors_that(|server| server.is_in(&without_log)), CannotForce::NoLog);
+        let is_twin =
+            |server: &RaftServer<D>| self.survivors().any(|other| other.name != server.name && other.id == server.id);
         refusals.on(self.survivors_that(is_twin), CannotForce::SameId);
         if members.is_empty() {
             return refusals.add(CannotForce::NoConfiguration { product });
         }
 
-        let addresses = |all: &[Member]| all.iter().map(|it| it.address.clone()).collect::<IndexSet<_>>();
-        let differing =
-            self.survivors_that(|it| it.is_in(&are.read) && addresses(&it.log.servers) != addresses(members));
+        let addresses = |all: &[Member]| all.iter().map(|member| member.address.clone()).collect::<IndexSet<_>>();
+        let differing = self
+            .survivors_that(|server| server.is_in(&are.read) && addresses(&server.log.servers) != addresses(members));
         refusals.on(differing, CannotForce::OtherConfiguration { newest: newest.to_owned() });
-        let fits = |it: &RaftServer<D>| {
-            let entry = members.iter().find(|member| it.id.as_ref() == Some(&member.id));
+        let fits = |server: &RaftServer<D>| {
+            let entry = members.iter().find(|member| server.id.as_ref() == Some(&member.id));
             // only a lone survivor can move without joining anybody
-            let may_move = self.survivors().count() == 1 && !it.address_guessed;
+            let may_move = self.survivors().count() == 1 && !server.address_guessed;
             entry.map_or(may_move && params.allow_outsider, |entry| {
-                may_move || it.address.as_ref() == Some(&entry.address)
+                may_move || server.address.as_ref() == Some(&entry.address)
             })
         };
-        refusals.on(self.survivors_that(|it| !fits(it)), CannotForce::NoMember);
+        refusals.on(self.survivors_that(|server| !fits(server)), CannotForce::NoMember);
 
-        let gone: HostSet = gone.iter().filter(|it| it.voter).map(|it| &it.address).collect();
+        let gone: HostSet = gone.iter().filter(|member| member.voter).map(|member| &member.address).collect();
         // Raft has a pod that was made anew under the ID and the address that it had before
         let remade = targets.in_pods.without(&are.members).len();
-        if let Some(command) = servers.iter().find_map(|it| it.pod.scale_up.clone()) {
+        if let Some(command) = servers.iter().find_map(|server| server.pod.scale_up.clone()) {
             refusals.when(!params.discard_data && gone.len() > remade, CannotForce::ScaledDown { command });
         }
         refusals.when(gone.without(&params.unlisted).len() > remade, CannotForce::UnknownVoter { gone });
@@ -319,7 +325,9 @@ impl<D> Force<'_, D> {
         let newer = advice.force.gives_up.intersection(&params.lost);
         refusals.when(!newer.is_empty(), CannotForce::LostIsNewer { product, newer });
         refusals.on(
-            those(servers, |it| it.is_in(&params.lost) && it.state == State::Silent && it.pod.is_stopped()),
+            those(servers, |server| {
+                server.is_in(&params.lost) && server.state == State::Silent && server.pod.is_stopped()
+            }),
             CannotForce::PodStopped,
         );
     }

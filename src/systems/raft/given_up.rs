@@ -94,43 +94,46 @@ async fn read_settled(host: &Host<'_>, data_dir: &str, raft_dir: &str, since: &s
         .await?
         .copies
         .into_iter()
-        .filter(|it| it.path.starts_with(&format!("{raft_dir}.")));
-    Ok(aside.map(|it| it.run).chain(joined).filter(|run| run.as_str() >= since).max())
+        .filter(|copy| copy.path.starts_with(&format!("{raft_dir}.")));
+    Ok(aside.map(|copy| copy.run).chain(joined).filter(|run| run.as_str() >= since).max())
 }
 
 /// Reads the notes, and what has become of the servers that the latest one names.
 pub async fn read<D: Send + Sync>(hosts: &[Host<'_>], servers: &mut [RaftServer<D>]) {
-    let notes = hosts.iter().zip(servers.iter_mut()).map(|(host, it)| async move {
-        it.given_up.note = read_note(host, &it.copies_at(), |note: &Note| RunId::parse(&note.run).is_some()).await;
-        if it.given_up.note.is_some() {
-            match host.read(&format!("{}/peers.draft", it.raft_dir)).await {
-                Ok(_) => it.given_up.is_drafted = true,
+    let notes = hosts.iter().zip(servers.iter_mut()).map(|(host, server)| async move {
+        server.given_up.note =
+            read_note(host, &server.copies_at(), |note: &Note| RunId::parse(&note.run).is_some()).await;
+        if server.given_up.note.is_some() {
+            match host.read(&format!("{}/peers.draft", server.raft_dir)).await {
+                Ok(_) => server.given_up.is_drafted = true,
                 Err(NoAnswer::Absent(_)) => {}
-                Err(why) => it.given_up.note = Some(Err(Unread(why.to_string()))),
+                Err(why) => server.given_up.note = Some(Err(Unread(why.to_string()))),
             }
         }
     });
     join_all(notes.collect::<Vec<_>>()).await;
     let Some(Note { run, lost, .. }) = &latest(servers).cloned() else { return };
-    let back =
-        hosts.iter().zip(servers).filter(|(_, it)| it.is_up && it.id.as_ref().is_some_and(|id| lost.contains(id)));
-    let each = back.map(|(host, it)| async move {
-        it.given_up.settled_by = Some(read_settled(host, &it.data_dir, &it.raft_dir, run).await);
+    let back = hosts
+        .iter()
+        .zip(servers)
+        .filter(|(_, server)| server.is_up && server.id.as_ref().is_some_and(|id| lost.contains(id)));
+    let each = back.map(|(host, server)| async move {
+        server.given_up.settled_by = Some(read_settled(host, &server.data_dir, &server.raft_dir, run).await);
     });
     join_all(each.collect::<Vec<_>>()).await;
 }
 
 fn latest<D>(servers: &[RaftServer<D>]) -> Option<&Note> {
-    servers.iter().filter_map(in_force).max_by_key(|it| &it.run)
+    servers.iter().filter_map(in_force).max_by_key(|note| &note.run)
 }
 
 /// A server's note, once it has read the peers.json of that run.
-fn in_force<D>(it: &RaftServer<D>) -> Option<&Note> {
-    it.given_up.note.as_ref()?.as_ref().ok().filter(|_| !is_pending(it))
+fn in_force<D>(server: &RaftServer<D>) -> Option<&Note> {
+    server.given_up.note.as_ref()?.as_ref().ok().filter(|_| !is_pending(server))
 }
 
-fn is_pending<D>(it: &RaftServer<D>) -> bool {
-    it.given_up.is_drafted || it.has_peers_json == Some(true)
+fn is_pending<D>(server: &RaftServer<D>) -> bool {
+    server.given_up.is_drafted || server.has_peers_json == Some(true)
 }
 
 /// The copy that the last forced quorum has gone on with.
@@ -142,49 +145,53 @@ pub fn kept<D>(servers: &[RaftServer<D>]) -> Option<history::Kept> {
 
 /// The sentence on how to keep the `lost` servers of a note away from these survivors.
 pub(super) fn keep_away<D>(note: &Note, lost: &HostSet, survivors: &[&RaftServer<D>]) -> Option<String> {
-    let places = survivors.iter().flat_map(|it| std::iter::once(&it.rpc_address).chain(&it.profile.gossip));
+    let places =
+        survivors.iter().flat_map(|survivor| std::iter::once(&survivor.rpc_address).chain(&survivor.profile.gossip));
     let theirs: Vec<String> = note.ports.iter().map(u16::to_string).collect();
     let ports = places.map(|at| split_place(at).1).chain(theirs.iter().map(String::as_str));
-    let names: Vec<String> = survivors.iter().map(|it| it.name.clone()).collect();
+    let names: Vec<String> = survivors.iter().map(|survivor| survivor.name.clone()).collect();
     words::keep_away(lost, &names, ports, Until::Fenced)
 }
 
 /// The servers whose note cannot be read, each with the reason.
 pub fn unread<D>(servers: &[RaftServer<D>]) -> impl Iterator<Item = (&String, &String)> {
-    servers.iter().filter_map(|it| Some((&it.name, &it.given_up.note.as_ref()?.as_ref().err()?.0)))
+    servers.iter().filter_map(|server| Some((&server.name, &server.given_up.note.as_ref()?.as_ref().err()?.0)))
 }
 
 impl Fences {
     /// A server that has not answered whether it was fenced counts as due.
     pub fn of<D>(servers: &[RaftServer<D>]) -> Self {
-        let is_noted = |it: &RaftServer<D>| it.given_up.note.is_some() && is_pending(it);
-        let waiting = those(servers, |it| is_noted(it) && it.state == State::Stopped);
+        let is_noted = |server: &RaftServer<D>| server.given_up.note.is_some() && is_pending(server);
+        let waiting = those(servers, |server| is_noted(server) && server.state == State::Stopped);
         let Some(note @ Note { run, .. }) = latest(servers) else { return Self { waiting, ..Self::default() } };
-        let is_open = |it: &RaftServer<D>| matches!(it.given_up.settled_by, Some(Ok(None) | Err(_)));
-        let survivors: Vec<_> = servers.iter().filter(|it| in_force(it).is_some_and(|own| own.run == *run)).collect();
+        let is_open = |server: &RaftServer<D>| matches!(server.given_up.settled_by, Some(Ok(None) | Err(_)));
+        let survivors: Vec<_> =
+            servers.iter().filter(|server| in_force(server).is_some_and(|own| own.run == *run)).collect();
         // a new leader adds the lost servers again, without a vote, if its gossip still has them
-        let listed = survivors.iter().flat_map(|it| &it.log.servers);
-        let members: Vec<_> = listed.filter(|it| it.voter || !note.lost.contains(&it.id)).collect();
-        let is_member = |it: &RaftServer<D>| members.iter().any(|member| member.address == it.rpc_address);
-        let away =
-            those(servers, |it| !it.is_up && !is_member(it)).only_if(!members.is_empty() && !note.lost.is_empty());
-        let is_in_use = |it: &&RaftServer<D>| it.is_up && is_member(it) && !is_open(it);
+        let listed = survivors.iter().flat_map(|survivor| &survivor.log.servers);
+        let members: Vec<_> = listed.filter(|member| member.voter || !note.lost.contains(&member.id)).collect();
+        let is_member = |server: &RaftServer<D>| members.iter().any(|member| member.address == server.rpc_address);
+        let away = those(servers, |server| !server.is_up && !is_member(server))
+            .only_if(!members.is_empty() && !note.lost.is_empty());
+        let is_in_use = |server: &&RaftServer<D>| server.is_up && is_member(server) && !is_open(server);
         Self {
             keep_away: keep_away(note, &away, &servers.iter().filter(is_in_use).collect::<Vec<_>>()),
             away,
-            fenced: those(servers, |it| {
-                it.given_up.settled_by.is_some() && it.state == State::Stopped && it.log.state == Some(Kind::Empty)
+            fenced: those(servers, |server| {
+                server.given_up.settled_by.is_some()
+                    && server.state == State::Stopped
+                    && server.log.state == Some(Kind::Empty)
             }),
             run: Some(run.clone()),
-            due: those(servers, |it| is_open(it) && it.log.state != Some(Kind::Empty)),
-            done: those(servers, |it| matches!(&it.given_up.settled_by, Some(Ok(Some(by))) if by > run)),
+            due: those(servers, |server| is_open(server) && server.log.state != Some(Kind::Empty)),
+            done: those(servers, |server| matches!(&server.given_up.settled_by, Some(Ok(Some(by))) if by > run)),
             waiting,
         }
     }
 
     /// Whether a fence can begin: the survivors have a leader that commits, or that leads beside one of the old servers.
     pub fn can_begin<D>(&self, servers: &[RaftServer<D>], advice: &Advice) -> bool {
-        let is_led = servers.iter().any(|it| it.leader.is_some() && in_force(it).is_some());
+        let is_led = servers.iter().any(|server| server.leader.is_some() && in_force(server).is_some());
         !self.due.is_empty() && is_led && (advice.leads || self.has_two_sides(advice))
     }
 
@@ -203,9 +210,15 @@ impl Fences {
 
     /// Names those that vote again.
     pub fn findings<D>(&self, product: &'static Product, servers: &[RaftServer<D>], found: &mut Findings) {
-        let leaders = servers.iter().filter(|it| it.leader.is_some() && it.leader == it.address);
-        let voters: Vec<_> = leaders.flat_map(|it| &it.log.servers).filter(|it| it.voter).map(|it| &it.id).collect();
-        let voting = those(servers, |it| it.is_in(&self.due) && it.id.as_ref().is_some_and(|id| voters.contains(&id)));
+        let leaders = servers.iter().filter(|server| server.leader.is_some() && server.leader == server.address);
+        let voters: Vec<_> = leaders
+            .flat_map(|leader| &leader.log.servers)
+            .filter(|member| member.voter)
+            .map(|member| &member.id)
+            .collect();
+        let voting = those(servers, |server| {
+            server.is_in(&self.due) && server.id.as_ref().is_some_and(|id| voters.contains(&id))
+        });
         found.add(voting, Raft::NeverFenced { product, run: self.run.clone().unwrap_or_default() });
     }
 }
@@ -213,14 +226,14 @@ impl Fences {
 impl Note {
     /// The note of a forced quorum that keeps `newest`, and gives up the other members.
     pub fn of<D>(run: &str, newest: &RaftServer<D>, advice: &Advice, survivors: &[&String], forced: &Forced) -> Self {
-        let lost = advice.members.iter().filter(|it| !survivors.contains(&&it.id));
+        let lost = advice.members.iter().filter(|member| !survivors.contains(&&member.id));
         Self {
             run: run.to_owned(),
             kept: newest.id.clone().unwrap_or_default(),
             entry: forced.entries.get(&newest.name).copied().unwrap_or_default(),
             checksums: forced.checksums.clone().unwrap_or_default(),
-            lost: lost.clone().map(|it| it.id.clone()).collect(),
-            ports: lost.filter_map(|it| split_place(&it.address).1.parse().ok()).collect(),
+            lost: lost.clone().map(|member| member.id.clone()).collect(),
+            ports: lost.filter_map(|member| split_place(&member.address).1.parse().ok()).collect(),
             restored: false,
         }
     }
@@ -229,7 +242,9 @@ impl Note {
 /// The note that a restore leaves. The `restored` servers are members of its history, and the others stay given up.
 pub fn after_restore<D>(servers: &[RaftServer<D>], restored: &HostSet) -> Note {
     let is_restored = |id: &String| {
-        servers.iter().any(|it| it.is_in(restored) && [&it.id, &it.node_id].iter().any(|own| own.as_ref() == Some(id)))
+        servers.iter().any(|server| {
+            server.is_in(restored) && [&server.id, &server.node_id].iter().any(|own| own.as_ref() == Some(id))
+        })
     };
     let mut note = latest(servers).cloned().unwrap_or_default();
     note.lost.retain(|id| !is_restored(id));
@@ -246,8 +261,10 @@ pub fn recall<D>(servers: &[RaftServer<D>], lost: &HostSet) -> (Forced, Targets)
         return (Forced { needless, ..Forced::default() }, Targets::default());
     };
     needless.on(lost.without(&Fences::of(servers).due), NotGivenUp::Another);
-    let led = servers.iter().filter(|it| it.leader.is_some() && it.given_up.note.is_some() && !it.is_in(lost));
-    let newest = led.max_by_key(|it| it.id.as_ref() == Some(&note.kept)).map(|it| it.name.clone());
+    let led = servers
+        .iter()
+        .filter(|server| server.leader.is_some() && server.given_up.note.is_some() && !server.is_in(lost));
+    let newest = led.max_by_key(|server| server.id.as_ref() == Some(&note.kept)).map(|server| server.name.clone());
     needless.when(newest.is_none(), NotGivenUp::NoSurvivor);
     let forced = Forced {
         needed: needless.is_empty(),

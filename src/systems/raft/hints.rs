@@ -55,7 +55,11 @@ pub fn joins(list: &[String]) -> Vec<Member> {
         let is_machine = (is_name || ip(bare(at)).is_some()) && (name.is_none() || at.starts_with("http"));
         is_machine.then(|| Member { id: None, name: name.map(Into::into), address: bare(at).into() })
     };
-    list.iter().filter(|it| !it.contains("provider=")).flat_map(|it| it.split(',')).filter_map(member).collect()
+    list.iter()
+        .filter(|entry| !entry.contains("provider="))
+        .flat_map(|entry| entry.split(','))
+        .filter_map(member)
+        .collect()
 }
 
 impl Hints {
@@ -66,7 +70,7 @@ impl Hints {
     }
 
     fn is_same(&self, one: &Member, other: &Member) -> bool {
-        let names = |it| [self.places(it), it.name.as_deref().into_iter().collect()].concat();
+        let names = |member| [self.places(member), member.name.as_deref().into_iter().collect()].concat();
         one.id.is_some() && one.id == other.id || names(one).iter().any(|name| names(other).contains(name))
     }
 
@@ -75,8 +79,11 @@ impl Hints {
         let is_local = |at: &str| at == "localhost" || ip(at).is_some_and(|ip| ip.is_loopback() || ip.is_unspecified());
         let mut new: Vec<Member> = Vec::new();
         for member in all {
-            let is_own = self.places(member).iter().any(|at| is_local(at) || self.own.iter().any(|it| bare(it) == *at));
-            if !is_own && !known.iter().chain(&new).any(|it| self.is_same(it, member)) {
+            let is_own = self
+                .places(member)
+                .iter()
+                .any(|at| is_local(at) || self.own.iter().any(|address| bare(address) == *at));
+            if !is_own && !known.iter().chain(&new).any(|other| self.is_same(other, member)) {
                 new.push(member.clone());
             }
         }
@@ -89,16 +96,17 @@ impl Hints {
 
     /// The other servers of its join list. A name with several addresses is no one machine.
     fn listed(&self) -> Vec<Member> {
-        let is_one =
-            |it: &&Member| self.places(it).into_iter().filter_map(ip).filter(std::net::IpAddr::is_ipv4).count() < 2;
+        let is_one = |member: &&Member| {
+            self.places(member).into_iter().filter_map(ip).filter(std::net::IpAddr::is_ipv4).count() < 2
+        };
         let is_foreign =
-            |it: &Member| self.gossip.iter().any(|(one, is)| *is == Standing::Foreign && self.is_same(one, it));
-        self.new_ones(self.joins.iter().filter(is_one).filter(|it| !is_foreign(it)), &[])
+            |member: &Member| self.gossip.iter().any(|(one, is)| *is == Standing::Foreign && self.is_same(one, member));
+        self.new_ones(self.joins.iter().filter(is_one).filter(|member| !is_foreign(member)), &[])
     }
 
     /// The number of servers that there should be, where `count` machines are `known`.
     pub fn expected(&self, known: &[Member], count: usize) -> (usize, Source) {
-        let [present, left] = [Standing::Present, Standing::Left].map(|it| self.in_gossip(it, known).len());
+        let [present, left] = [Standing::Present, Standing::Left].map(|standing| self.in_gossip(standing, known).len());
         let by_gossip = (odd_at_most(count + present.max(left.min(1))), Source::Gossip);
         let most =
             by_gossip.max((odd_at_most(self.listed().len() + 1), Source::JoinList)).max((self.size, Source::Size));
@@ -109,7 +117,8 @@ impl Hints {
     pub fn suspects(&self, known: &[Member], places: usize) -> Vec<Member> {
         let left = self.in_gossip(Standing::Left, known);
         let listed = self.listed();
-        let both = left.iter().filter(|it| listed.iter().any(|other| self.is_same(it, other))).cloned().collect();
+        let both =
+            left.iter().filter(|member| listed.iter().any(|other| self.is_same(member, other))).cloned().collect();
         // a lone entry is usually a load balancer or a name for all servers
         let listed = if self.joins.len() > 1 { listed } else { Vec::new() };
         let mut found = Vec::new();

@@ -11,21 +11,21 @@ use crate::system::Context;
 
 /// Reads them once the servers and the note of the last forced quorum are read.
 pub async fn read<D: Send + Sync>(hosts: &[Host<'_>], servers: &mut [RaftServer<D>], context: &Context) {
-    let sites = hosts.iter().zip(&*servers).map(|(host, it)| Site {
+    let sites = hosts.iter().zip(&*servers).map(|(host, server)| Site {
         host,
-        data_dir: &it.data_dir,
-        reading: &it.reading,
-        log: LogAt::Raft(it.log_at()),
+        data_dir: &server.data_dir,
+        reading: &server.reading,
+        log: LogAt::Raft(server.log_at()),
     });
     let sites: Vec<_> = sites.collect();
     let all = logs::read(&sites, given_up::kept(servers), context).await;
-    for (it, copies) in servers.iter_mut().zip(all) {
-        it.profile.copies = copies;
+    for (server, copies) in servers.iter_mut().zip(all) {
+        server.profile.copies = copies;
     }
 }
 
 fn empty_starts<D>(servers: &[RaftServer<D>]) -> impl Iterator<Item = &Answer<SetAside>> {
-    let listings = servers.iter().filter_map(|it| it.profile.copies.as_ref()?.as_ref().ok());
+    let listings = servers.iter().filter_map(|server| server.profile.copies.as_ref()?.as_ref().ok());
     listings.filter_map(|Listing { empty_start, .. }| empty_start.as_ref())
 }
 

@@ -14,10 +14,14 @@ struct Last {
 }
 
 pub(super) async fn reread(hosts: &[Host<'_>], readings: &mut [Reading], profiles: &[Profile]) {
-    let Some(n) = readings.iter().position(|it| it.leader.is_some() && it.leader == it.address) else { return };
+    let Some(n) = readings.iter().position(|reading| reading.leader.is_some() && reading.leader == reading.address)
+    else {
+        return;
+    };
     let term = readings[n].log.term;
     let index = readings[n].log.index;
-    let seems_newer = |it: &Reading| it.leader.is_none() && it.log.term == term && it.log.index > index;
+    let seems_newer =
+        |reading: &Reading| reading.leader.is_none() && reading.log.term == term && reading.log.index > index;
     if index.is_none() || !readings.iter().any(seems_newer) {
         return;
     }
@@ -39,8 +43,8 @@ pub(super) async fn reread(hosts: &[Host<'_>], readings: &mut [Reading], profile
     }
     let why =
         format!("the leader could not be read after it: {}", now.error.as_deref().unwrap_or("its log has changed"));
-    for it in readings.iter_mut().filter(|it| seems_newer(it)) {
-        it.log.state = Some(Kind::Unknown);
-        it.why.get_or_insert(uncompared("log", &why));
+    for reading in readings.iter_mut().filter(|reading| seems_newer(reading)) {
+        reading.log.state = Some(Kind::Unknown);
+        reading.why.get_or_insert(uncompared("log", &why));
     }
 }

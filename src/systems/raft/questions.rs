@@ -8,7 +8,7 @@ use refloat_quorum::{self as quorum, Advice, HostSet};
 /// A line for each server on what a forced quorum does to it.
 pub fn force<D>(asked: &Force<'_, D>, newest: &str) -> String {
     let Advice { are, force, .. } = asked.advice;
-    let index = asked.servers.iter().find(|it| it.name == newest).and_then(|it| it.log.index);
+    let index = asked.servers.iter().find(|server| server.name == newest).and_then(|server| server.log.index);
     let index = force.from_snapshot.as_ref().map(|start| start.index).or(index);
     let mut lines = vec![
         format!(
@@ -18,12 +18,12 @@ pub fn force<D>(asked: &Force<'_, D>, newest: &str) -> String {
         ),
         format!("Newest data: {newest}, up to index {}.", index.map_or("?".to_owned(), |index| index.to_string())),
     ];
-    for it in asked.survivors() {
-        let name = &it.name;
+    for server in asked.survivors() {
+        let name = &server.name;
         if !are.members.contains(name) {
             lines.push(format!("{name} had left the cluster: all writes since then are lost."));
         } else if are.moved.contains(name) {
-            lines.push(format!("{name} moves to {}.", it.address.as_deref().unwrap_or("?")));
+            lines.push(format!("{name} moves to {}.", server.address.as_deref().unwrap_or("?")));
         }
         let overruled = if force.from_snapshot.is_some() {
             "starts from its snapshot: all later writes are lost. Its corrupt log is moved aside."
@@ -46,12 +46,14 @@ pub fn force<D>(asked: &Force<'_, D>, newest: &str) -> String {
     for name in &asked.params.lost {
         lines.extend(fates.iter().find(|(hosts, _)| hosts.contains(name)).map(|(_, fate)| format!("{name} {fate}")));
     }
-    let fenced = asked.servers.iter().filter(|it| it.is_in(&asked.params.lost));
-    lines.extend(fenced.filter_map(|it| Some(format!("The fence of {} also stops {}.", it.name, it.work.as_ref()?))));
+    let fenced = asked.servers.iter().filter(|server| server.is_in(&asked.params.lost));
+    lines.extend(
+        fenced.filter_map(|server| Some(format!("The fence of {} also stops {}.", server.name, server.work.as_ref()?))),
+    );
     let unread = crate::raft::given_up::unread(asked.servers);
     lines.extend(unread.map(|(host, why)| format!("The note of an earlier recovery on {host} cannot be read: {why}.")));
     lines.extend(doubts(asked.servers));
-    let floors = asked.servers.iter().filter_map(|it| Some((&it.name, it.log.floor.as_ref()?.index)));
+    let floors = asked.servers.iter().filter_map(|server| Some((&server.name, server.log.floor.as_ref()?.index)));
     for (name, floor) in floors.filter(|(_, floor)| Some(*floor) > index) {
         lines.push(format!(
             "{name} has a sound snapshot up to index {floor}. As the only survivor, it would keep more."
@@ -75,7 +77,7 @@ fn doubts<D>(servers: &[RaftServer<D>]) -> Vec<String> {
         let sides: Vec<String> = sides.iter().map(HostSet::to_string).collect();
         format!("The logs differ in {entry}: {}. The new leader's counts.", sides.join(" against "))
     });
-    let unread = servers.iter().filter_map(|it| Some(format!("{}: {}.", it.name, it.uncompared.as_ref()?)));
+    let unread = servers.iter().filter_map(|server| Some(format!("{}: {}.", server.name, server.uncompared.as_ref()?)));
     differing.into_iter().chain(unread).collect()
 }
 

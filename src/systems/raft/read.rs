@@ -51,8 +51,8 @@ impl Stats {
         };
         let members = value("latest_configuration").unwrap_or_default().split("{Suffrage:").skip(1);
         // the gossip of the datacenter comes before that between datacenters
-        let [all, failed, left] =
-            ["members", "failed", "left"].map(|name| value(name).and_then(|it| it.parse::<usize>().ok()).unwrap_or(0));
+        let [all, failed, left] = ["members", "failed", "left"]
+            .map(|name| value(name).and_then(|text| text.parse::<usize>().ok()).unwrap_or(0));
         Some(Self {
             term: number(&format!("last_{last}_term"))?,
             index: number(&format!("last_{last}_index"))?,
@@ -83,11 +83,11 @@ impl Stats {
 
 /// The log of a reading. A running server's figures count more than its files, which alone tell the earlier terms.
 pub fn log(state: LogState, stats: Option<&Stats>, disk: &RaftLog) -> Log {
-    let floor = disk.floor.as_ref().map(|it| quorum::Floor {
-        term: it.term,
-        index: it.index,
-        servers: members(&it.servers),
-        since: it.since,
+    let floor = disk.floor.as_ref().map(|floor| quorum::Floor {
+        term: floor.term,
+        index: floor.index,
+        servers: members(&floor.servers),
+        since: floor.since,
     });
     let on_disk = Log {
         term: disk.term,
@@ -109,15 +109,21 @@ pub fn log(state: LogState, stats: Option<&Stats>, disk: &RaftLog) -> Log {
 }
 
 pub fn members<'a>(servers: impl IntoIterator<Item = &'a refloat_facts::raft::Server>) -> Vec<Member> {
-    servers.into_iter().map(|it| Member { id: it.id.clone(), address: it.address.clone(), voter: it.voter }).collect()
+    servers
+        .into_iter()
+        .map(|peer| Member { id: peer.id.clone(), address: peer.address.clone(), voter: peer.voter })
+        .collect()
 }
 
 pub fn terms(starts: &[refloat_facts::etcd::Point]) -> Vec<Position> {
-    starts.iter().map(|it| Position { term: it.term, index: it.index }).collect()
+    starts.iter().map(|start| Position { term: start.term, index: start.index }).collect()
 }
 
 pub fn checksums(log: &RaftLog) -> Vec<quorum::Checksums> {
-    log.checksums.iter().map(|it| quorum::Checksums { term: it.term, index: it.index, crc: it.crc.clone() }).collect()
+    log.checksums
+        .iter()
+        .map(|term| quorum::Checksums { term: term.term, index: term.index, crc: term.crc.clone() })
+        .collect()
 }
 
 /// Whether an error is a panic on a page of raft.db.

@@ -42,24 +42,27 @@ pub fn plan<D>(
     refusals: &mut Refusals,
 ) -> Targets {
     let are = &advice.are;
-    let chosen = those(servers, |it| if only.is_empty() { !it.is_in(&are.outsiders) } else { it.is_in(only) });
-    let such = |holds: &dyn Fn(&RaftServer<D>) -> bool| those(servers, |it| it.is_in(&chosen) && holds(it));
+    let chosen =
+        those(servers, |server| if only.is_empty() { !server.is_in(&are.outsiders) } else { server.is_in(only) });
+    let such = |holds: &dyn Fn(&RaftServer<D>) -> bool| those(servers, |server| server.is_in(&chosen) && holds(server));
     refusals.on(chosen.intersection(&are.outsiders), CannotRoll::Outsider);
-    refusals.on(such(&|it| it.pod.pod_state.is_some()), NeverRolls::InPods);
+    refusals.on(such(&|server| server.pod.pod_state.is_some()), NeverRolls::InPods);
     refusals.on(chosen.intersection(&are.silent), CannotRoll::Silent);
-    refusals.on(such(&|it| it.state == State::Stopped), CannotRoll::Stopped { product });
-    refusals.on(such(&|it| it.profile.trouble.loading.is_some()), CannotRoll::Starting);
-    let lacks_files = |it: &RaftServer<D>| {
-        let has_fault =
-            [Cause::NOT_MOUNTED, Cause::FILE_ACCESS, Cause::DAMAGED].into_iter().any(|cause| it.has_obstacle(cause));
-        has_fault || it.full || it.has_data == Some(false) || it.log.state == Some(Kind::Damaged)
+    refusals.on(such(&|server| server.state == State::Stopped), CannotRoll::Stopped { product });
+    refusals.on(such(&|server| server.profile.trouble.loading.is_some()), CannotRoll::Starting);
+    let lacks_files = |server: &RaftServer<D>| {
+        let has_fault = [Cause::NOT_MOUNTED, Cause::FILE_ACCESS, Cause::DAMAGED]
+            .into_iter()
+            .any(|cause| server.has_obstacle(cause));
+        has_fault || server.full || server.has_data == Some(false) || server.log.state == Some(Kind::Damaged)
     };
-    refusals.on(such(&|it| it.state != State::Stopped && lacks_files(it)), CannotRoll::NoFiles);
-    refusals.on(such(&|it| it.has_peers_json == Some(true)), CannotRoll::PeersFile);
+    refusals.on(such(&|server| server.state != State::Stopped && lacks_files(server)), CannotRoll::NoFiles);
+    refusals.on(such(&|server| server.has_peers_json == Some(true)), CannotRoll::PeersFile);
     refusals.when(are.leaders.len() > 1, CannotRoll::TwoLeaders);
 
-    let working =
-        those(servers, |it| it.serves != Some(Serves::Hung)).intersection(&are.working).intersection(&are.voters);
+    let working = those(servers, |server| server.serves != Some(Serves::Hung))
+        .intersection(&are.working)
+        .intersection(&are.voters);
     let last = chosen.intersection(&are.leaders);
     let targets = Targets {
         sick: chosen.without(&working).without(&last),
@@ -67,8 +70,8 @@ pub fn plan<D>(
         last,
     };
     if !are.with_leader.is_empty() {
-        let mut voters = advice.members.iter().filter(|it| it.voter).count();
-        let meant_to_vote = those(servers, |it| it.role == Role::Server);
+        let mut voters = advice.members.iter().filter(|member| member.voter).count();
+        let meant_to_vote = those(servers, |server| server.role == Role::Server);
         let mut voting = working;
         let mut needed = HostSet::new();
         for name in &targets.all() {
@@ -93,17 +96,20 @@ pub fn plan<D>(
 /// The sick servers that a restart may mend, if no other way is advised: one has run out of files, has not read its
 /// changed files, or has long run and hangs beside a leader.
 pub fn due<D>(product: &'static Product, servers: &[RaftServer<D>], advice: &Advice, found: &Findings) -> HostSet {
-    let is_vague = |it: &RaftServer<D>| {
+    let is_vague = |server: &RaftServer<D>| {
         let mut causes = VAGUE.into_iter().chain([Cause::NOT_SERVING]).filter(|cause| *cause != Cause::REQUESTS_HANG);
-        causes.any(|cause| it.is_in(&found.hosts(cause)) || cause == Cause::ELECTION && found.has(cause))
+        causes.any(|cause| server.is_in(&found.hosts(cause)) || cause == Cause::ELECTION && found.has(cause))
     };
-    let may_help = |it: &RaftServer<D>| {
-        let hangs = advice.leads && it.is_in(&found.hosts(Cause::NO_ANSWER)) && it.age_seconds > Some(START_SECONDS);
-        hangs || it.profile.traits.full_limit().is_some() || it.profile.traits.unread_files().next().is_some()
+    let may_help = |server: &RaftServer<D>| {
+        let hangs =
+            advice.leads && server.is_in(&found.hosts(Cause::NO_ANSWER)) && server.age_seconds > Some(START_SECONDS);
+        hangs || server.profile.traits.full_limit().is_some() || server.profile.traits.unread_files().next().is_some()
     };
-    let runs = |it: &RaftServer<D>| compare::is_sick(it) && it.state != State::Stopped && it.obstacle.is_none();
+    let runs = |server: &RaftServer<D>| {
+        compare::is_sick(server) && server.state != State::Stopped && server.obstacle.is_none()
+    };
     let is_alone = [&advice.start, &advice.force, &advice.restore].iter().all(|way| way.hosts.is_empty());
-    let due = those(servers, |it| is_alone && runs(it) && is_vague(it) && may_help(it));
+    let due = those(servers, |server| is_alone && runs(server) && is_vague(server) && may_help(server));
     // a restart that would be refused is no finding of its own
     let mut refusals = Refusals::default();
     plan(product, servers, advice, &due, &mut refusals);
@@ -118,6 +124,6 @@ pub fn chosen(only: &HostSet, context: &Context) -> HostSet {
 /// Whether a way may stop this server and start it again. That is each but the `lost`, or for a restart the chosen.
 pub fn may_restart(name: &str, only: Option<&HostSet>, lost: &HostSet, context: &Context) -> bool {
     let chosen = only.map(|only| chosen(only, context)).unwrap_or_default();
-    let has = |hosts: &HostSet| hosts.iter().any(|it| it == name);
+    let has = |hosts: &HostSet| hosts.iter().any(|host| host == name);
     !has(lost) && (chosen.is_empty() || has(&chosen))
 }

@@ -127,7 +127,7 @@ impl Params {
         self.prefix(server)
             .rsplit_once('/')
             .map(|(folder, _)| folder)
-            .filter(|it| !it.is_empty())
+            .filter(|folder| !folder.is_empty())
             .unwrap_or("/")
             .to_owned()
     }
@@ -184,7 +184,7 @@ pub struct Work<'a> {
 impl Read {
     /// The KiB of a server's data; 0 if that is unknown.
     pub fn kib(&self, name: Option<&String>) -> u64 {
-        name.and_then(|name| self.0.get(name)?.as_ref().ok()).map_or(0, |it| it.data)
+        name.and_then(|name| self.0.get(name)?.as_ref().ok()).map_or(0, |sizes| sizes.data)
     }
 
     /// Plans the copies of these servers, and refuses where a disk lacks room.
@@ -196,7 +196,7 @@ impl Read {
         refusals: &mut Refusals,
     ) -> SafetyCopies {
         let mut copies = SafetyCopies::new();
-        for (server, sizes) in servers.iter().filter_map(|it| Some((it, self.0.get(&it.name)?))) {
+        for (server, sizes) in servers.iter().filter_map(|server| Some((server, self.0.get(&server.name)?))) {
             let is_copied = work.params.safety_copy == Some(true) && to_back_up.contains(&server.name);
             if !is_copied && !work.restarted.contains(&server.name) {
                 continue;

@@ -101,14 +101,14 @@ pub async fn joins<S: Hinting>(servers: Vec<(&(Host<'_>, S::Vars), &String)>) ->
     for (((host, _), address), (error, hints)) in servers.iter().zip(join_all(hints.collect::<Vec<_>>()).await) {
         found.unread = found.unread.or(error.map(|why| (host.name.to_owned(), why)));
         own.extend([host.name, host.address, bare(address)].map(str::to_owned).into_iter().chain(hints.own));
-        for name in hints.joins.iter().map(|it| bare(&it.address)) {
+        for name in hints.joins.iter().map(|member| bare(&member.address)) {
             found.addresses.extend(hints.resolved.get(name).cloned().unwrap_or(vec![name.to_owned()]));
         }
     }
     let Some(((host, _), address)) = servers.first() else { return found };
     let others = HostSet::of(&found.addresses).without(&own);
-    let others = others.iter().filter(|it| !ip(it).is_some_and(|ip| ip.is_loopback()));
-    let places: Vec<String> = others.map(|it| place(it, split_place(address).1)).collect();
+    let others = others.iter().filter(|name| !ip(name).is_some_and(|ip| ip.is_loopback()));
+    let places: Vec<String> = others.map(|name| place(name, split_place(address).1)).collect();
     found.refusals.on(read::ports(host, "2", &places).await.not_down, Stranger::InJoinList);
     found
 }

@@ -24,26 +24,26 @@ pub trait RaftProduct: Hinting {
     type Depth: Copy + Send + Sync;
 
     /// Asks the API of a server.
-    fn status(host: &Host<'_>, it: &mut Server<Self>) -> impl Future<Output = Status> + Send;
+    fn status(host: &Host<'_>, server: &mut Server<Self>) -> impl Future<Output = Status> + Send;
 
     /// Describes it for the examination.
-    fn subject(it: &Server<Self>) -> Subject;
+    fn subject(server: &Server<Self>) -> Subject;
 
-    fn settings(it: &Server<Self>) -> &Settings;
+    fn settings(server: &Server<Self>) -> &Settings;
 
     /// Asks the product's own questions. The host is up, and its signs are read.
     fn ask_more(
         host: &Host<'_>,
-        it: &mut Server<Self>,
+        server: &mut Server<Self>,
         all: &[Server<Self>],
         depth: Self::Depth,
     ) -> impl Future<Output = ()> + Send;
 
     /// Adds what only the product can tell to the input of the examination.
-    fn observe(it: &Server<Self>, all: &[Server<Self>], usual: Observed) -> Observed;
+    fn observe(server: &Server<Self>, all: &[Server<Self>], usual: Observed) -> Observed;
 
     /// Completes the reading of a server.
-    fn complete(it: &mut Server<Self>, all: &[Server<Self>]);
+    fn complete(server: &mut Server<Self>, all: &[Server<Self>]);
 
     /// Asks the questions that depend on the readings of all servers.
     fn relate(_hosts: &[Host<'_>], _all: &mut [Server<Self>], _depth: Self::Depth) -> impl Future<Output = ()> + Send {
@@ -71,88 +71,98 @@ pub async fn read<P: RaftProduct>(
 ) {
     let is_survey = request.way.is_none();
     let known = servers.to_vec();
-    let each = hosts.iter().zip(servers.iter_mut()).map(|(host, it)| ask::<P>(host, it, &known, depth));
+    let each = hosts.iter().zip(servers.iter_mut()).map(|(host, server)| ask::<P>(host, server, &known, depth));
     join_all(each.collect::<Vec<_>>()).await;
 
     let known = servers.to_vec();
-    servers.iter_mut().for_each(|it| assess::<P>(it, &known));
-    let members: Vec<_> = servers.iter().flat_map(|it| it.log.servers.clone()).collect();
+    servers.iter_mut().for_each(|server| assess::<P>(server, &known));
+    let members: Vec<_> = servers.iter().flat_map(|server| server.log.servers.clone()).collect();
     servers.place_silent(hosts, &members);
-    for it in servers.iter_mut().filter(|it| !it.is_up) {
-        it.reading.address = Some(it.rpc_address.clone());
+    for server in servers.iter_mut().filter(|server| !server.is_up) {
+        server.reading.address = Some(server.rpc_address.clone());
     }
 
-    let oldest_term = servers.iter().filter(|it| it.log.index > Some(0)).filter_map(|it| it.log.term).min();
+    let oldest_term =
+        servers.iter().filter(|server| server.log.index > Some(0)).filter_map(|server| server.log.term).min();
     join_all(
-        hosts.iter().zip(servers.iter_mut()).map(|(host, it)| read_terms(host, it, oldest_term)).collect::<Vec<_>>(),
+        hosts
+            .iter()
+            .zip(servers.iter_mut())
+            .map(|(host, server)| read_terms(host, server, oldest_term))
+            .collect::<Vec<_>>(),
     )
     .await;
     P::relate(hosts, servers, depth).await;
     spread_hangs(servers);
     // one that is silent may serve others, and one that answers with an error does not
-    for it in servers.iter_mut().filter(|it| it.state == State::Hung && it.profile.trouble.reply == Some(Reply::Error))
+    for server in servers
+        .iter_mut()
+        .filter(|server| server.state == State::Hung && server.profile.trouble.reply == Some(Reply::Error))
     {
-        it.reading.serves = Some(Serves::Refused);
+        server.reading.serves = Some(Serves::Refused);
     }
 
-    if is_survey && servers.iter().any(|it| compare::is_sick(it)) {
-        let peers = hosts.iter().zip(servers.iter_mut()).filter(|(_, it)| compare::is_peer(it));
-        join_all(peers.map(|(host, it)| look_closer::<P>(host, it)).collect::<Vec<_>>()).await;
+    if is_survey && servers.iter().any(|server| compare::is_sick(server)) {
+        let peers = hosts.iter().zip(servers.iter_mut()).filter(|(_, server)| compare::is_peer(server));
+        join_all(peers.map(|(host, server)| look_closer::<P>(host, server)).collect::<Vec<_>>()).await;
     }
-    let profiles = servers.iter_mut().map(|it| (&mut it.reading, it.profile.clone())).collect();
+    let profiles = servers.iter_mut().map(|server| (&mut server.reading, server.profile.clone())).collect();
     compare::check(hosts, profiles, is_survey).await;
-    let readings: Vec<_> = servers.iter().map(|it| it.reading.clone()).collect();
+    let readings: Vec<_> = servers.iter().map(|server| server.reading.clone()).collect();
     let compared = ask_if(is_survey, P::compare_data(hosts, servers, &request.params));
     let (gaps, _) = tokio::join!(census::gaps(request, hosts, readings.iter().collect()), compared);
     servers.gaps = gaps;
 }
 
-async fn ask<P: RaftProduct>(host: &Host<'_>, it: &mut Server<P>, all: &[Server<P>], depth: P::Depth) {
-    let peers = format!("{}/peers.json", it.raft_dir);
-    let copies = it.copies_at();
-    let (status, peers, noted) = tokio::join!(P::status(host, it), host.path(&peers), read::note(host, &copies));
-    it.reading.noted = noted;
-    it.signs = examine::signs(host, &P::subject(it), status.api).await;
+async fn ask<P: RaftProduct>(host: &Host<'_>, server: &mut Server<P>, all: &[Server<P>], depth: P::Depth) {
+    let peers = format!("{}/peers.json", server.raft_dir);
+    let copies = server.copies_at();
+    let (status, peers, noted) = tokio::join!(P::status(host, server), host.path(&peers), read::note(host, &copies));
+    server.reading.noted = noted;
+    server.signs = examine::signs(host, &P::subject(server), status.api).await;
     // a server may answer between two crashes
-    it.status = if it.signs.api == Api::Answers { status } else { Status::default() };
-    if it.status.stats.is_none() {
-        it.read_disk(host).await;
+    server.status = if server.signs.api == Api::Answers { status } else { Status::default() };
+    if server.status.stats.is_none() {
+        server.read_disk(host).await;
     }
-    it.has_peers_json = it.disk.pending.filter(|waits| *waits).or(peers.ok().map(|file| file.exists));
-    it.profile.copies_at = copies;
-    it.profile.log = Some(LogAt::Raft(it.log_at()));
-    it.profile.trouble = it.signs.trouble(it.profile.trouble.request.take(), it.profile.trouble.reply);
+    server.has_peers_json = server.disk.pending.filter(|waits| *waits).or(peers.ok().map(|file| file.exists));
+    server.profile.copies_at = copies;
+    server.profile.log = Some(LogAt::Raft(server.log_at()));
+    server.profile.trouble = server.signs.trouble(server.profile.trouble.request.take(), server.profile.trouble.reply);
     if host.is_up() {
-        P::ask_more(host, it, all, depth).await;
+        P::ask_more(host, server, all, depth).await;
     }
 }
 
 /// Reads the traits of a server, and what it has logged during a request that failed beside a leader.
-async fn look_closer<P: RaftProduct>(host: &Host<'_>, it: &mut Server<P>) {
-    let (subject, profile) = (P::subject(it), &it.profile);
+async fn look_closer<P: RaftProduct>(host: &Host<'_>, server: &mut Server<P>) {
+    let (subject, profile) = (P::subject(server), &server.profile);
     let files = [profile.cert.as_deref(), profile.ca.as_deref()];
-    let has_failed = profile.trouble.request.is_some() && it.leader.is_some();
+    let has_failed = profile.trouble.request.is_some() && server.leader.is_some();
     let (traits, meanwhile) = tokio::join!(
-        Traits::read(host, &subject, Some(P::settings(it)), &files),
-        ask_if(has_failed, trouble::logged_since(host, &subject, it.signs.exit.as_ref()))
+        Traits::read(host, &subject, Some(P::settings(server)), &files),
+        ask_if(has_failed, trouble::logged_since(host, &subject, server.signs.exit.as_ref()))
     );
-    it.profile.traits = traits;
-    it.profile.trouble.meanwhile = meanwhile.flatten();
+    server.profile.traits = traits;
+    server.profile.trouble.meanwhile = meanwhile.flatten();
 }
 
 /// The state of a copy, and why it is damaged or unknown. The figures of a running server count more than its files.
-fn copy<D>(it: &RaftServer<D>) -> (LogState, Option<String>) {
-    let unknown = |why: String| (LogState::Unknown, Some(distinct([why].iter().chain(&it.settings_error)).join("; ")));
-    match it.disk.state {
-        _ if let Some(stats) = &it.status.stats => (stats.state(), None),
-        LogState::Unknown => unknown(it.disk.error.clone().unwrap_or_default()),
-        LogState::Damaged => (LogState::Damaged, it.disk.damage.clone()),
+fn copy<D>(server: &RaftServer<D>) -> (LogState, Option<String>) {
+    let unknown =
+        |why: String| (LogState::Unknown, Some(distinct([why].iter().chain(&server.settings_error)).join("; ")));
+    match server.disk.state {
+        _ if let Some(stats) = &server.status.stats => (stats.state(), None),
+        LogState::Unknown => unknown(server.disk.error.clone().unwrap_or_default()),
+        LogState::Damaged => (LogState::Damaged, server.disk.damage.clone()),
         // snapshots without a log are not all that the server had
-        LogState::Read if it.disk.store.is_none() => (LogState::Damaged, Some("its Raft log is missing".to_owned())),
-        LogState::Empty if it.has_data.is_none() => {
-            unknown(format!("{} has no data, and may not be its data folder", it.data_dir))
+        LogState::Read if server.disk.store.is_none() => {
+            (LogState::Damaged, Some("its Raft log is missing".to_owned()))
         }
-        _ if it.has_peers_json == Some(true) => {
+        LogState::Empty if server.has_data.is_none() => {
+            unknown(format!("{} has no data, and may not be its data folder", server.data_dir))
+        }
+        _ if server.has_peers_json == Some(true) => {
             unknown("a peers.json replaces its configuration at the next start".to_owned())
         }
         state => (state, None),
@@ -160,51 +170,54 @@ fn copy<D>(it: &RaftServer<D>) -> (LogState, Option<String>) {
 }
 
 /// Examines a server, and makes its reading. Pure.
-fn assess<P: RaftProduct>(it: &mut Server<P>, all: &[Server<P>]) {
-    let (copy, copy_why) = copy(it);
+fn assess<P: RaftProduct>(server: &mut Server<P>, all: &[Server<P>]) {
+    let (copy, copy_why) = copy(server);
     let usual = Observed {
         copy,
         copy_why,
-        expired: it.expired.clone(),
-        interrupted: it.has_peers_json == Some(true),
+        expired: server.expired.clone(),
+        interrupted: server.has_peers_json == Some(true),
         ..Observed::default()
     };
-    let observed = P::observe(it, all, usual);
-    it.profile.trouble.names_store = matches!(observed.ending, Ending::Damage | Ending::Storage);
-    let condition = examine::examine(&P::subject(it), &it.signs, &observed);
-    it.reading = Reading {
-        id: it.node_id.clone().filter(|id| !id.is_empty()),
-        address: Some(it.rpc_address.clone()),
-        address_guessed: it.own_rpc_address.is_none(),
-        leader: it.status.leader.clone().filter(|at| !at.is_empty()),
-        log: read::log(condition.copy, it.status.stats.as_ref(), &it.disk),
-        noted: it.noted,
-        ..condition.reading(&it.name)
+    let observed = P::observe(server, all, usual);
+    server.profile.trouble.names_store = matches!(observed.ending, Ending::Damage | Ending::Storage);
+    let condition = examine::examine(&P::subject(server), &server.signs, &observed);
+    server.reading = Reading {
+        id: server.node_id.clone().filter(|id| !id.is_empty()),
+        address: Some(server.rpc_address.clone()),
+        address_guessed: server.own_rpc_address.is_none(),
+        leader: server.status.leader.clone().filter(|at| !at.is_empty()),
+        log: read::log(condition.copy, server.status.stats.as_ref(), &server.disk),
+        noted: server.noted,
+        ..condition.reading(&server.name)
     };
-    it.cause = condition.cause;
-    it.unknowns.extend(condition.unknowns);
-    P::complete(it, all);
+    server.cause = condition.cause;
+    server.unknowns.extend(condition.unknowns);
+    P::complete(server, all);
 }
 
 /// Reads where the terms of a running server's log begin, if another copy ends in an earlier term.
-async fn read_terms<D>(host: &Host<'_>, it: &mut RaftServer<D>, oldest_term: Option<u64>) {
-    if !it.has_read_disk && it.role != Role::Outsider && oldest_term.is_some() && oldest_term < it.log.term {
-        it.reading.log.terms = read::terms(&host.fact(it.log_at()).await.terms);
+async fn read_terms<D>(host: &Host<'_>, server: &mut RaftServer<D>, oldest_term: Option<u64>) {
+    if !server.has_read_disk && server.role != Role::Outsider && oldest_term.is_some() && oldest_term < server.log.term
+    {
+        server.reading.log.terms = read::terms(&host.fact(server.log_at()).await.terms);
     }
 }
 
 /// Marks requests as hung where no write ends, since the disks of the leader or of too many voters hang. Reads come
 /// from memory, so they do not show that.
 fn spread_hangs<D>(servers: &mut [RaftServer<D>]) {
-    let led = servers.iter().filter(|it| it.leader.is_some());
-    let (stuck, sound): (Vec<_>, Vec<_>) = led.partition(|it| it.log_stalls || it.cause == Some(Cause::REQUESTS_HANG));
-    let hung = those(servers, |it| {
-        let voters = it.log.servers.iter().filter(|member| member.voter);
-        let storing = voters.clone().filter(|voter| sound.iter().any(|it| it.address.as_ref() == Some(&voter.address)));
-        let is_held = stuck.iter().any(|other| other.name == it.name || other.address == it.leader);
-        it.serves.is_some() && !stuck.is_empty() && (is_held || storing.count() <= voters.count() / 2)
+    let led = servers.iter().filter(|server| server.leader.is_some());
+    let (stuck, sound): (Vec<_>, Vec<_>) =
+        led.partition(|server| server.log_stalls || server.cause == Some(Cause::REQUESTS_HANG));
+    let hung = those(servers, |server| {
+        let voters = server.log.servers.iter().filter(|member| member.voter);
+        let storing =
+            voters.clone().filter(|voter| sound.iter().any(|server| server.address.as_ref() == Some(&voter.address)));
+        let is_held = stuck.iter().any(|other| other.name == server.name || other.address == server.leader);
+        server.serves.is_some() && !stuck.is_empty() && (is_held || storing.count() <= voters.count() / 2)
     });
-    for it in servers.iter_mut().filter(|it| it.is_in(&hung)) {
-        it.reading.serves = Some(Serves::Hung);
+    for server in servers.iter_mut().filter(|server| server.is_in(&hung)) {
+        server.reading.serves = Some(Serves::Hung);
     }
 }

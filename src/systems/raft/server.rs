@@ -158,7 +158,7 @@ impl<D> Deref for RaftServer<D> {
 
 /// The names of the servers of which something holds.
 pub fn those<D>(servers: &[RaftServer<D>], holds: impl Fn(&RaftServer<D>) -> bool) -> HostSet {
-    servers.iter().filter(|it| holds(it)).map(|it| &it.name).collect()
+    servers.iter().filter(|server| holds(server)).map(|server| &server.name).collect()
 }
 
 /// The servers of an inspection, in the order of its hosts.
@@ -178,30 +178,32 @@ impl<D> RaftServers<D> {
     }
 
     pub fn reachable(&self) -> HostSet {
-        those(self, |it| it.is_up)
+        those(self, |server| server.is_up)
     }
 
     pub fn named(&self, name: Option<&String>) -> Option<&RaftServer<D>> {
-        self.iter().find(|it| Some(&it.name) == name)
+        self.iter().find(|server| Some(&server.name) == name)
     }
 
     /// The findings of [`super::stability`] for the servers of this cluster.
     pub fn stability(&self) -> Findings {
-        super::stability::findings(self.iter().filter(|it| it.role != Role::Outsider).map(|it| (&it.name, &it.profile)))
+        super::stability::findings(
+            self.iter().filter(|server| server.role != Role::Outsider).map(|server| (&server.name, &server.profile)),
+        )
     }
 
     /// Whether the log of a server was read, which shows its elections.
     pub fn has_logs(&self) -> bool {
-        self.iter().any(|it| it.signs.shows_log())
+        self.iter().any(|server| server.signs.shows_log())
     }
 
     /// The `bootstrap_expect` of each server, if the values differ among those that run and wait to form a cluster.
     pub fn unequal_expectations(&self) -> Vec<(String, usize)> {
-        let is_new = |it: &&RaftServer<D>| it.state == State::Running && it.log.state == Some(Kind::Empty);
-        let own = || self.iter().filter(|it| it.role != Role::Outsider);
-        let expects = own().filter(is_new).filter_map(|it| Some((it.name.clone(), it.profile.expects?)));
+        let is_new = |server: &&RaftServer<D>| server.state == State::Running && server.log.state == Some(Kind::Empty);
+        let own = || self.iter().filter(|server| server.role != Role::Outsider);
+        let expects = own().filter(is_new).filter_map(|server| Some((server.name.clone(), server.profile.expects?)));
         let all: Vec<_> = expects.filter(|(_, count)| *count > 1).collect();
-        let differ = all.iter().any(|(_, count)| *count != all[0].1) && own().all(|it| it.leader.is_none());
+        let differ = all.iter().any(|(_, count)| *count != all[0].1) && own().all(|server| server.leader.is_none());
         if differ { all } else { Vec::new() }
     }
 
@@ -210,7 +212,7 @@ impl<D> RaftServers<D> {
     where
         D: Clone,
     {
-        let all = self.iter().filter(|it| hosts.is_none_or(|hosts| it.is_in(hosts))).cloned().collect();
+        let all = self.iter().filter(|server| hosts.is_none_or(|hosts| server.is_in(hosts))).cloned().collect();
         Self { all, gaps: self.gaps.clone() }
     }
 
@@ -221,10 +223,12 @@ impl<D> RaftServers<D> {
                 continue;
             }
             let is_free = |member: &&quorum::Member| {
-                self.iter().all(|it| it.node_id.as_ref() != Some(&member.id) && it.rpc_address != member.address)
+                self.iter()
+                    .all(|server| server.node_id.as_ref() != Some(&member.id) && server.rpc_address != member.address)
             };
-            let called =
-                |name: &String| members.iter().filter(is_free).find(|it| it.id == *name || bare(&it.address) == name);
+            let called = |name: &String| {
+                members.iter().filter(is_free).find(|member| member.id == *name || bare(&member.address) == name)
+            };
             if let Some(member) = host.destination.iter().chain(&host.known_as).find_map(called) {
                 self[n].rpc_address.clone_from(&member.address);
             }
@@ -234,20 +238,26 @@ impl<D> RaftServers<D> {
     /// The input of [`refloat_quorum::advise`], without the choices of a person.
     pub fn cluster(&self, product: &Product) -> quorum::Cluster {
         // a pod without a node does not run, also if nobody could try its port
-        let unplaced = self.iter().filter(|it| it.state == State::Silent && it.pod.no_node.is_some());
-        let reading = |it: &RaftServer<D>| {
-            let mut own = Reading { parked: it.state == State::Silent && it.pod.is_stopped(), ..it.reading.clone() };
+        let unplaced = self.iter().filter(|server| server.state == State::Silent && server.pod.no_node.is_some());
+        let reading = |server: &RaftServer<D>| {
+            let mut own =
+                Reading { parked: server.state == State::Silent && server.pod.is_stopped(), ..server.reading.clone() };
             let is_down = |at: &String| unplaced.clone().any(|pod| pod.address.as_ref() == Some(at));
-            own.ports.not_down.retain(|at| !is_down(at) || it.untried(at).is_none());
+            own.ports.not_down.retain(|at| !is_down(at) || server.untried(at).is_none());
             own
         };
         quorum::Cluster {
-            concerns: self.gaps.missing.iter().map(|it| (Cause::MISSING.into(), HostSet::of([&it.host]))).collect(),
+            concerns: self
+                .gaps
+                .missing
+                .iter()
+                .map(|missing| (Cause::MISSING.into(), HostSet::of([&missing.host])))
+                .collect(),
             halted: self.gaps.halts,
             servers: self.iter().map(reading).collect(),
             product: Some(product.name.to_owned()),
             starts_from_snapshot: true,
-            scaled_down: self.iter().any(|it| it.pod.scale_up.is_some()),
+            scaled_down: self.iter().any(|server| server.pod.scale_up.is_some()),
             ..quorum::Cluster::default()
         }
     }

@@ -29,9 +29,9 @@ struct Entry {
 
 impl SnapshotMeta {
     pub fn members(&self) -> impl Iterator<Item = quorum::Member> {
-        self.configuration.servers.iter().map(|it| quorum::Member {
-            id: it.id.clone(),
-            address: it.address.clone(),
+        self.configuration.servers.iter().map(|peer| quorum::Member {
+            id: peer.id.clone(),
+            address: peer.address.clone(),
             voter: true,
         })
     }

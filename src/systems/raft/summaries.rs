@@ -36,5 +36,5 @@ pub fn loss_with_doubts(way: &quorum::Way, doubted: &HostSet) -> String {
 
 /// The losses of several ways.
 pub fn losses(ways: &[&quorum::Way]) -> String {
-    distinct(ways.iter().map(|way| &way.warning).filter(|it| !it.is_empty())).join(", and ")
+    distinct(ways.iter().map(|way| &way.warning).filter(|warning| !warning.is_empty())).join(", and ")
 }

@@ -49,12 +49,12 @@ impl<'a> Places<'a> {
         let mut all: Vec<Place<'a>> = Vec::new();
         for ((own, _), Backups { path, on_controller, max_age, .. }) in request.hosts.iter().zip(vars) {
             let host = if *on_controller { &request.controller } else { own };
-            let is_new = |path: &&String| !all.iter().any(|it| it.host.name == host.name && it.path == **path);
+            let is_new = |path: &&String| !all.iter().any(|place| place.host.name == host.name && place.path == **path);
             if let Some(path) = path.as_ref().filter(is_new) {
                 all.push(Place { host: host.within(SECONDS), path: path.clone(), max_age: *max_age });
             }
         }
-        Self { all, restore, mistake: vars.iter().find_map(|it| it.mistake.clone()) }
+        Self { all, restore, mistake: vars.iter().find_map(|backups| backups.mistake.clone()) }
     }
 
     pub(super) async fn read(&self) -> Vec<Answer<Option<Newest>>> {
@@ -80,8 +80,8 @@ impl<'a> Places<'a> {
             let (file, host) = (file.clone(), place.host.name.to_owned());
             risks.add(servers, Found::OldBackup { file, host, at: *at, age: *age, max_age: place.max_age, restore });
         } else {
-            let paths = distinct(self.all.iter().map(|it| &it.path));
-            let hosts = self.all.iter().map(|it| it.host.name).collect();
+            let paths = distinct(self.all.iter().map(|place| &place.path));
+            let hosts = self.all.iter().map(|place| place.host.name).collect();
             risks.add(servers, Found::NoBackup { paths, hosts, restore });
         }
     }

@@ -30,25 +30,25 @@ impl TlsFiles {
 fn soon(not_after: &str, read: &Certificate) -> Option<Ending> {
     let now = read.not_after.as_ref()?.parse::<Timestamp>().ok()?.as_second() - read.seconds_left?;
     let at: Timestamp = not_after.parse().ok()?;
-    Some(Ending { at, seconds_left: at.as_second() - now }).filter(|it| it.seconds_left <= SOON_SECONDS)
+    Some(Ending { at, seconds_left: at.as_second() - now }).filter(|ending| ending.seconds_left <= SOON_SECONDS)
 }
 
 /// The authorities on which a certificate depends. A bundle may have many others, and the old one beside its successor.
 fn authorities(own: Option<&Certificate>, bundle: Option<&Certificate>) -> Vec<Link> {
-    let mut trusted = bundle.map(|it| it.chain.clone()).unwrap_or_default();
+    let mut trusted = bundle.map(|bundle| bundle.chain.clone()).unwrap_or_default();
     trusted.sort_by_key(|link| Reverse(link.not_after.clone()));
-    let path = tls::path(own.map_or(&[], |it| &it.chain), &trusted);
+    let path = tls::path(own.map_or(&[], |own| &own.chain), &trusted);
     // a bundle that has not issued it is for clients, and is good while one of its authorities is
     let last = trusted.first().filter(|_| !path.iter().any(|link| trusted.contains(link)));
     path.into_iter().skip(1).chain(last).cloned().collect()
 }
 
-pub(super) fn judge(it: &Server<'_>, read: &[(String, Certificate)], risks: &mut Risks) {
-    let name = [it.host.name];
-    if let Some(why) = it.doubt().filter(|_| read.is_empty()) {
+pub(super) fn judge(server: &Server<'_>, read: &[(String, Certificate)], risks: &mut Risks) {
+    let name = [server.host.name];
+    if let Some(why) = server.doubt().filter(|_| read.is_empty()) {
         return risks.doubt(&[Code::CertificateEnds, Code::CaEnds], name, &why);
     }
-    for TlsFiles { cert, ca, .. } in &it.tls {
+    for TlsFiles { cert, ca, .. } in &server.tls {
         let [own, bundle] = [(cert, Code::CertificateEnds), (ca, Code::CaEnds)].map(|(file, code)| {
             let (file, found) = read.iter().find(|(own, _)| Some(own) == file.as_ref())?;
             if found.seconds_left.is_none() {
@@ -62,8 +62,9 @@ pub(super) fn judge(it: &Server<'_>, read: &[(String, Certificate)], risks: &mut
         {
             risks.add(name, Found::Certificate { file: file.clone(), ends });
         }
-        for link in authorities(own.map(|it| it.1), bundle.map(|it| it.1)) {
-            if let Some((file, holder)) = bundle.into_iter().chain(own).find(|(_, it)| it.chain.contains(&link))
+        for link in authorities(own.map(|own| own.1), bundle.map(|bundle| bundle.1)) {
+            if let Some((file, holder)) =
+                bundle.into_iter().chain(own).find(|(_, certificate)| certificate.chain.contains(&link))
                 && let Some(ends) = soon(&link.not_after, holder)
             {
                 risks.add(name, Found::Authority { file: file.clone(), subject: link.subject, ends });
@@ -71,7 +72,7 @@ pub(super) fn judge(it: &Server<'_>, read: &[(String, Certificate)], risks: &mut
         }
     }
     let is_replaced = |served: &&Certificate| read.iter().all(|(_, file)| file.not_after != served.not_after);
-    if let Some(served) = it.served.as_ref().filter(is_replaced)
+    if let Some(served) = server.served.as_ref().filter(is_replaced)
         && let Some(ends) = served.not_after.as_ref().and_then(|end| soon(end, served))
     {
         risks.add(name, Found::Served { ends });

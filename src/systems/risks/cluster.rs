@@ -31,19 +31,19 @@ impl Compared {
 /// Names the servers whose value is not that of most. Each name is reported once.
 pub(super) fn differences(servers: &[Server<'_>], risks: &mut Risks) {
     let mut all: IndexMap<(&str, bool), IndexMap<&str, Vec<&str>>> = IndexMap::new();
-    for it in servers.iter().filter(|_| servers.len() > 1) {
-        let doubt = it.doubt();
+    for server in servers.iter().filter(|_| servers.len() > 1) {
+        let doubt = server.doubt();
         // a setting that was not read looks like its default
-        let known = it.compared.iter().filter(|one| one.name == VERSION || doubt.is_none());
+        let known = server.compared.iter().filter(|one| one.name == VERSION || doubt.is_none());
         for Compared { name, is_next, value } in known {
-            all.entry((name, *is_next)).or_default().entry(value).or_default().push(it.host.name);
+            all.entry((name, *is_next)).or_default().entry(value).or_default().push(server.host.name);
         }
-        if it.compared.iter().all(|one| one.name != VERSION) {
+        if server.compared.iter().all(|one| one.name != VERSION) {
             let why = doubt.clone().unwrap_or(Unchecked::Untold("its version"));
-            risks.doubt(&[Code::VersionsDiffer], [it.host.name], &why);
+            risks.doubt(&[Code::VersionsDiffer], [server.host.name], &why);
         }
         if let Some(why) = doubt {
-            risks.doubt(&[Code::SettingsDiffer], [it.host.name], &why);
+            risks.doubt(&[Code::SettingsDiffer], [server.host.name], &why);
         }
     }
     let mut reported = IndexSet::new();
@@ -62,9 +62,10 @@ pub(super) fn differences(servers: &[Server<'_>], risks: &mut Risks) {
 
 /// Counts the voters in the configuration of the newest log.
 pub fn voters(readings: &[&Reading], risks: &mut Risks) {
-    let hosts = readings.iter().map(|it| &it.name);
-    let listing = readings.iter().filter(|it| !it.log.servers.is_empty());
-    let Some(newest) = listing.max_by_key(|it| (it.leader.is_some(), it.log.term, it.log.index)) else {
+    let hosts = readings.iter().map(|reading| &reading.name);
+    let listing = readings.iter().filter(|reading| !reading.log.servers.is_empty());
+    let Some(newest) = listing.max_by_key(|reading| (reading.leader.is_some(), reading.log.term, reading.log.index))
+    else {
         return risks.doubt(&[Code::FewVoters, Code::EvenVoters], hosts, &Unchecked::Untold("the voters"));
     };
     match newest.log.servers.iter().filter(|member| member.voter).count() {
@@ -76,11 +77,11 @@ pub fn voters(readings: &[&Reading], risks: &mut Risks) {
 
 /// Names the servers that would found a cluster of their own. `bootstraps` has an entry for each server.
 pub fn bootstrap(servers: &[Server<'_>], bootstraps: &[bool], risks: &mut Risks) {
-    for (it, bootstraps) in servers.iter().zip(bootstraps).filter(|_| servers.len() > 1) {
+    for (server, bootstraps) in servers.iter().zip(bootstraps).filter(|_| servers.len() > 1) {
         if *bootstraps {
-            risks.add([it.host.name], Found::Bootstraps { servers: servers.len() });
-        } else if let Some(why) = it.doubt() {
-            risks.doubt(&[Code::BootstrapOn], [it.host.name], &why);
+            risks.add([server.host.name], Found::Bootstraps { servers: servers.len() });
+        } else if let Some(why) = server.doubt() {
+            risks.doubt(&[Code::BootstrapOn], [server.host.name], &why);
         }
     }
 }

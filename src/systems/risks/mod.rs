@@ -91,11 +91,11 @@ pub async fn read(servers: &[Server<'_>], backups: &backups::Places<'_>) -> Risk
     let answers = join_all(servers.iter().map(server::read).collect::<Vec<_>>());
     let (answers, newest) = tokio::join!(answers, backups.read());
     let mut risks = Risks::default();
-    for (it, answers) in servers.iter().zip(&answers) {
-        server::judge(it, answers, &mut risks);
-        copies::judge(it, &mut risks);
+    for (server, answers) in servers.iter().zip(&answers) {
+        server::judge(server, answers, &mut risks);
+        copies::judge(server, &mut risks);
     }
     cluster::differences(servers, &mut risks);
-    backups.judge(&newest, &servers.iter().map(|it| it.host.name).collect(), &mut risks);
+    backups.judge(&newest, &servers.iter().map(|server| server.host.name).collect(), &mut risks);
     risks
 }

@@ -25,45 +25,48 @@ pub enum NextStart {
     Unchecked(NoAnswer),
 }
 
-pub(super) async fn ask(host: &Host<'_>, it: &Server<'_>) -> NextStart {
-    let tls = it.tls.iter().flat_map(|tls| [&tls.cert, &tls.key, &tls.ca]).flatten();
-    let files = distinct(tls.chain(&it.other_files));
+pub(super) async fn ask(host: &Host<'_>, server: &Server<'_>) -> NextStart {
+    let tls = server.tls.iter().flat_map(|tls| [&tls.cert, &tls.key, &tls.ca]).flatten();
+    let files = distinct(tls.chain(&server.other_files));
     let files: Vec<&str> = files.iter().map(String::as_str).collect();
     let (validated, absent) = tokio::join!(
-        OptionFuture::from(it.validator.as_ref().map(|validator| validator.ask(host))),
+        OptionFuture::from(server.validator.as_ref().map(|validator| validator.ask(host))),
         ask_if(!files.is_empty(), host.script(ABSENT, &files)),
     );
-    judge(it, validated, absent)
+    judge(server, validated, absent)
 }
 
-fn judge(it: &Server<'_>, validated: Option<Answer<Printed>>, absent: Option<Answer<Printed>>) -> NextStart {
-    let verdict = it.validator.as_ref().zip(validated.iter().flatten().next());
+fn judge(server: &Server<'_>, validated: Option<Answer<Printed>>, absent: Option<Answer<Printed>>) -> NextStart {
+    let verdict = server.validator.as_ref().zip(validated.iter().flatten().next());
     let rejected = verdict.and_then(|(validator, printed)| {
         Some(Found::Rejected { by: validator.name.clone(), error: validator.rejection(printed)? })
     });
     // the product's own verdict counts more than that of our parser
     let is_accepted = verdict.is_some_and(|(_, printed)| printed.exit == 0);
-    let malformed = it.malformed.clone().filter(|_| !is_accepted).map(|error| Found::InvalidSettings { error });
-    let gone = absent.iter().flatten().filter(|it| it.exit == 0).flat_map(|it| it.stdout.lines()).next();
+    let malformed = server.malformed.clone().filter(|_| !is_accepted).map(|error| Found::InvalidSettings { error });
+    let gone =
+        absent.iter().flatten().filter(|output| output.exit == 0).flat_map(|output| output.stdout.lines()).next();
     let gone = gone.map(|file| Found::FileMissing { file: file.to_owned() });
-    if let Some(found) = rejected.or(malformed).or(gone).or(it.mistake.clone()) {
+    if let Some(found) = rejected.or(malformed).or(gone).or(server.mistake.clone()) {
         return NextStart::Fails(found);
     }
     match validated.into_iter().chain(absent).collect::<Answer<Vec<Printed>>>() {
-        Ok(all) => all.into_iter().find_map(|it| it.text().err()).map_or(NextStart::NoObstacle, NextStart::Unchecked),
+        Ok(all) => {
+            all.into_iter().find_map(|answer| answer.text().err()).map_or(NextStart::NoObstacle, NextStart::Unchecked)
+        }
         Err(why) => NextStart::Unanswered(why),
     }
 }
 
 /// Refuses a stop of those of these servers that run, and would not start again.
 pub async fn refusals(servers: Vec<Server<'_>>) -> Refusals {
-    let each = servers.iter().filter(|it| it.host.is_up() && it.runs).map(|it| async move {
-        let reason = match ask(&it.host.within(GUARD_SECONDS), it).await {
+    let each = servers.iter().filter(|server| server.host.is_up() && server.runs).map(|server| async move {
+        let reason = match ask(&server.host.within(GUARD_SECONDS), server).await {
             NextStart::Fails(found) => Some(WouldNotStart::Obstacle { found }),
             NextStart::Unanswered(why) => Some(WouldNotStart::Unanswered { why }),
             NextStart::NoObstacle | NextStart::Unchecked(_) => None,
         };
-        (it.host.name, reason)
+        (server.host.name, reason)
     });
     let mut all = Refusals::default();
     for (name, reason) in join_all(each.collect::<Vec<_>>()).await {

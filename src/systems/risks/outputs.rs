@@ -66,14 +66,14 @@ fn entries(risks: &Risks, code: Code) -> impl Iterator<Item = Entry> {
 pub fn output(risks: &Risks) -> Outlook {
     let of = |code: Code| {
         let mut unchecked: IndexMap<String, HostSet> = IndexMap::new();
-        for (_, hosts, why) in risks.unchecked.iter().filter(|it| it.0 == code) {
+        for (_, hosts, why) in risks.unchecked.iter().filter(|doubt| doubt.0 == code) {
             let all = unchecked.entry(why.to_string()).or_default();
             *all = all.union(hosts);
         }
         let unchecked = unchecked.into_iter().map(|(why, hosts)| json!({ "hosts": hosts, "unchecked": why }));
         (code, entries(risks, code).map(|entry| json!(entry)).chain(unchecked).collect::<Vec<_>>())
     };
-    let unread = risks.unchecked.iter().filter(|it| it.0 == Code::CopiesOld);
+    let unread = risks.unchecked.iter().filter(|doubt| doubt.0 == Code::CopiesOld);
     let unread: Vec<_> = unread.map(|(_, hosts, why)| format!("{hosts}: {why}")).collect();
     let copies = crate::copies::outputs::output(&risks.copies, &unread);
     Outlook { risks: json!(IndexMap::from(Code::ALL.map(of))), copies }

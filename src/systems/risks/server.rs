@@ -85,8 +85,8 @@ pub struct Answers {
 }
 
 /// Only a server that runs is asked about its next start. One that is stopped may be fenced, and has its causes.
-pub(super) async fn read(it: &Server<'_>) -> Answers {
-    let host = &it.host;
+pub(super) async fn read(server: &Server<'_>) -> Answers {
+    let host = &server.host;
     if !host.is_up() {
         return Answers::default();
     }
@@ -94,26 +94,26 @@ pub(super) async fn read(it: &Server<'_>) -> Answers {
         let found = examine::certificate(host, Some(&file)).await.unwrap_or_default();
         (file, found)
     };
-    let certificates = distinct(it.tls.iter().flat_map(|tls| [&tls.cert, &tls.ca]).flatten());
+    let certificates = distinct(server.tls.iter().flat_map(|tls| [&tls.cert, &tls.ca]).flatten());
     let (certificates, services, next_start) = tokio::join!(
         join_all(certificates.into_iter().map(certificate).collect::<Vec<_>>()),
-        join_all(it.services.iter().filter(|_| it.runs).map(|name| host.service(name)).collect::<Vec<_>>()),
-        ask_if(it.runs, next_start::ask(host, it)),
+        join_all(server.services.iter().filter(|_| server.runs).map(|name| host.service(name)).collect::<Vec<_>>()),
+        ask_if(server.runs, next_start::ask(host, server)),
     );
     Answers { certificates, services, next_start: next_start.unwrap_or_default() }
 }
 
-pub(super) fn judge(it: &Server<'_>, answers: &Answers, risks: &mut Risks) {
-    let name = [it.host.name];
-    certificates::judge(it, &answers.certificates, risks);
-    if let Some((folder, volume)) = &it.data {
-        disk(it, folder, volume, risks);
+pub(super) fn judge(server: &Server<'_>, answers: &Answers, risks: &mut Risks) {
+    let name = [server.host.name];
+    certificates::judge(server, &answers.certificates, risks);
+    if let Some((folder, volume)) = &server.data {
+        disk(server, folder, volume, risks);
     }
-    if !it.runs {
-        let why = it.doubt().unwrap_or(Unchecked::Stopped);
+    if !server.runs {
+        let why = server.doubt().unwrap_or(Unchecked::Stopped);
         return risks.doubt(&[Code::StartWouldFail, Code::NotEnabled], name, &why);
     }
-    match (&answers.next_start, it.doubt()) {
+    match (&answers.next_start, server.doubt()) {
         (NextStart::Fails(found), _) => risks.add(name, found.clone()),
         (NextStart::Unanswered(why) | NextStart::Unchecked(why), _) => {
             risks.doubt(&[Code::StartWouldFail], name, &why.into());
@@ -121,8 +121,8 @@ pub(super) fn judge(it: &Server<'_>, answers: &Answers, risks: &mut Risks) {
         (NextStart::NoObstacle, Some(why)) => risks.doubt(&[Code::StartWouldFail], name, &why),
         (NextStart::NoObstacle, None) => {}
     }
-    for (service, answer) in it.services.iter().zip(&answers.services) {
-        match answer.as_ref().map(|it| it.enabled) {
+    for (service, answer) in server.services.iter().zip(&answers.services) {
+        match answer.as_ref().map(|service| service.enabled) {
             Ok(Some(true)) => {}
             Ok(Some(false)) => risks.add(name, Found::NotEnabled { service: service.clone() }),
             Ok(None) => risks.doubt(&[Code::NotEnabled], name, &Unchecked::Untold("whether it starts at boot")),
@@ -131,11 +131,11 @@ pub(super) fn judge(it: &Server<'_>, answers: &Answers, risks: &mut Risks) {
     }
 }
 
-fn disk(it: &Server<'_>, folder: &str, volume: &Volume, risks: &mut Risks) {
-    let name = [it.host.name];
+fn disk(server: &Server<'_>, folder: &str, volume: &Volume, risks: &mut Risks) {
+    let name = [server.host.name];
     // the figures of a volume that is not mounted are those of another disk
     let Some(free) = volume.free_percent.filter(|_| volume.unmounted.is_none()) else {
-        let why = it.doubt().or(volume.error.clone().map(Unchecked::Failed));
+        let why = server.doubt().or(volume.error.clone().map(Unchecked::Failed));
         return risks.doubt(&[Code::DiskNearlyFull], name, &why.unwrap_or(Unchecked::Untold("the size of its disk")));
     };
     if free <= LOW_PERCENT {

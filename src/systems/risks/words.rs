@@ -279,7 +279,7 @@ fn span(time: Duration, days_from: u64) -> String {
 fn line(error: &str) -> String {
     let error = ["Config validation failed:", "1 error occurred:"]
         .iter()
-        .fold(error.to_owned(), |it, frame| it.replace(frame, ""));
+        .fold(error.to_owned(), |text, frame| text.replace(frame, ""));
     let words: Vec<&str> = error.split_whitespace().filter(|word| *word != "*").collect();
     shorten(words.join(" ").trim_end_matches('.'), 200)
 }
