@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::hosts::host_list;
 use super::plan::PlanView;
+use super::question::QuestionParts;
 use refloat_base::words::{clip, count, shorten};
 
 /// The most commands in a notification, and the most characters of its question.
@@ -57,10 +58,19 @@ pub struct ApprovalView {
 }
 
 impl ApprovalView {
-    /// `db/drop waits for approval on production`.
+    /// The question in parts, if its author has written it so.
+    pub fn parts(&self) -> Option<QuestionParts> {
+        QuestionParts::asked(&self.markdown)
+    }
+
+    /// `db/drop waits for approval on production`, after the act of a question in parts.
     pub fn subject(&self) -> String {
         let on = self.facts.get("inventory").map(|name| format!(" on {name}")).unwrap_or_default();
-        format!("{} waits for approval{on}", self.runbook)
+        let waits = format!("{} waits for approval{on}", self.runbook);
+        match self.parts() {
+            Some(parts) => format!("{} ({waits})", clip(&parts.headline())),
+            None => waits,
+        }
     }
 
     /// The message without the losses at its end.
@@ -98,11 +108,11 @@ impl PendingApproval {
         let params: Vec<String> = gate.params.iter().map(|(name, value)| line(name, value)).collect();
         let list =
             |title: &str, lines: Vec<String>| (!lines.is_empty()).then(|| format!("{title}\n{}", lines.join("\n")));
-        // the question of a procedure names its params and stages already
+        // the question of a procedure names its params and stages already, or the page does
         let has_stages = self.plan.steps.iter().filter(|step| step.changes).all(|step| step.stage.is_some())
             && self.plan.steps.iter().any(|step| step.stage.is_some());
         let blocks = [
-            Some(shorten(gate.asked(), MESSAGE)),
+            Some(shorten(&gate.parts().map_or_else(|| gate.asked().to_owned(), |parts| parts.lead()), MESSAGE)),
             Some(format!("Read the plan and decide: {link}")),
             list("What cannot be undone:", gate.losses.clone().unwrap_or_default()),
             Some(facts.join("\n")),

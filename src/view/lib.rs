@@ -16,6 +16,7 @@ mod output;
 mod plan;
 mod procedure;
 mod progress;
+mod question;
 mod readiness;
 mod recovery_times;
 mod run;
@@ -42,6 +43,7 @@ pub use output::{DownloadView, LiveOutput};
 pub use plan::{PlanHost, PlanStep, PlanView};
 pub use procedure::{Change, StageView};
 pub use progress::{HostGroup, HostLine, Progress, RunningStep};
+pub use question::{QUESTION_LABELS, QuestionParts};
 pub use readiness::{LastDrill, Readiness, ReadinessRow, ReadinessView, diagnoses};
 pub use recovery_times::{Durations, RecoveryMonth, RecoveryTimes};
 pub use run::{

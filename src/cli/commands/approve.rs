@@ -14,7 +14,7 @@ use refloat_base::exit::Exit;
 use refloat_controller::{self as controller, login};
 use refloat_exec::Ballot;
 use refloat_exec::approval_socket::{CallError, Socket, Waiting};
-use refloat_report::{escape, escape_lines};
+use refloat_report::{escape, escape_lines, question_details, question_lead};
 use refloat_view::ApprovalView;
 
 /// The prefix of suggested commands for this machine.
@@ -183,7 +183,13 @@ fn show(Waiting { view, plan }: &Waiting) {
     for (step, words) in &view.earlier {
         outln!("\nEarlier, at {}:\n  {}", escape(step), escape_lines(words).join("\n  "));
     }
-    outln!("\n{}\n", escape_lines(&view.message).join("\n"));
+    let lines = match view.parts() {
+        Some(parts) => {
+            [question_details(&parts, print::look()), question_lead(&parts, print::look())].join(&String::new())
+        }
+        None => escape_lines(&view.message),
+    };
+    outln!("\n{}\n", lines.join("\n"));
 }
 
 /// Asks at the terminal. `None`: the user left without a decision.

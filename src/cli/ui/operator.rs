@@ -23,6 +23,10 @@ use refloat_exec::approval_socket;
 use refloat_exec::{Calls, CancelLevel, Canceller, Expects, Operator, Question, Reply};
 use refloat_plan::Plan;
 use refloat_runbook::Approvers;
+use refloat_view::QuestionParts;
+
+/// Typed at a question in parts, it shows the details, and answers nothing.
+const DETAILS: &str = "?";
 
 /// The time limit for the reporter to show a question before the prompt appears.
 const SHOWN_WITHIN: Duration = Duration::from_secs(2);
@@ -64,11 +68,11 @@ impl TerminalOperator {
     }
 
     /// Prompts for a line, and again whenever the reporter has written below the prompt.
-    async fn line(&self, expects: &Expects) -> Option<String> {
+    async fn line(&self, expects: &Expects, has_details: bool) -> Option<String> {
         let mut shown = self.shown.clone();
         shown.mark_unchanged();
         loop {
-            prompt(expects);
+            prompt(expects, has_details);
             tokio::select! {
                 line = self.lines.line() => return line,
                 Ok(()) = shown.changed() => print::tell("\r"),
@@ -167,8 +171,13 @@ impl Operator for TerminalOperator {
             let sensitive = question.is_sensitive(&self.plan.runbook);
             let _echo = self.muted.as_ref().map(|muted| Echo::new(muted, !sensitive));
             self.until_shown().await;
+            let is_word = matches!(&question.expects, Expects::Consent(word) if word == DETAILS);
+            let parts = QuestionParts::asked(&question.markdown);
+            let details =
+                parts.map(|parts| refloat_report::question_details(&parts, print::look())).unwrap_or_default();
+            let has_details = !details.is_empty() && !is_word;
             loop {
-                let Some(text) = self.line(&question.expects).await else {
+                let Some(text) = self.line(&question.expects, has_details).await else {
                     if self.lines.is_closed() {
                         // not a refusal: the user is gone, as with SIGHUP
                         let _ = self.canceller.at_least(CancelLevel::Leave);
@@ -177,6 +186,9 @@ impl Operator for TerminalOperator {
                     return Reply::Nobody("the terminal was closed".to_owned());
                 };
                 match question.expects.typed(&text) {
+                    _ if has_details && text.trim() == DETAILS => {
+                        drop(writeln!(anstream::stderr(), "{}", details.join("\n")))
+                    }
                     Ok(text) => return Reply::Typed { text, by: controller::operator() },
                     // the reason would quote the input
                     Err(_) if sensitive && !text.is_empty() => errln!("This answer does not fit."),
@@ -217,18 +229,19 @@ pub fn has_terminal() -> bool {
     std::io::stdin().is_terminal()
 }
 
-fn prompt(expects: &Expects) {
+fn prompt(expects: &Expects, has_details: bool) {
     let words = refloat_report::escape(&expects.words());
-    let mut err = anstream::stderr();
-    let _ = match expects {
-        Expects::Consent(text) if text == "no" => write!(err, "Type no to continue, or press Ctrl-C to stop: "),
-        Expects::Consent(_) => write!(err, "Type {words} to continue, or no to stop: "),
-        Expects::Deed { skip: true } => write!(err, "Type done when it is done, skip to leave it out, or no to stop: "),
-        Expects::Deed { skip: false } => write!(err, "Type {words} when it is done, or no to stop: "),
-        Expects::Answer { .. } if words == Expects::ANY => write!(err, "Your answer: "),
-        Expects::Answer { .. } | Expects::Way { .. } => write!(err, "Type {words}: "),
+    let asked = match expects {
+        Expects::Consent(text) if text == "no" => "Type no to continue, or press Ctrl-C to stop".to_owned(),
+        Expects::Consent(_) => format!("Type {words} to continue, or no to stop"),
+        Expects::Deed { skip: true } => "Type done when it is done, skip to leave it out, or no to stop".to_owned(),
+        Expects::Deed { skip: false } => format!("Type {words} when it is done, or no to stop"),
+        Expects::Answer { .. } if words == Expects::ANY => "Your answer".to_owned(),
+        Expects::Answer { .. } | Expects::Way { .. } => format!("Type {words}"),
     };
-    let _ = err.flush();
+    let details = if has_details { format!(" ({DETAILS} for details)") } else { String::new() };
+    let mut err = anstream::stderr();
+    let _ = write!(err, "{asked}{details}: ").and_then(|()| err.flush());
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {

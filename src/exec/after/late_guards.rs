@@ -92,8 +92,14 @@ impl Run {
         lines.extend(doubts.iter().cloned());
         let expects = Expects::Consent(DUTY.to_owned());
         let values = duties.iter().map(|(duty, _)| duty.name()).collect();
-        let question =
-            Question { step: first.path.clone(), kind: QuestionKind::Duty, values, message: lines.join("\n"), expects };
+        let question = Question {
+            step: first.path.clone(),
+            kind: QuestionKind::Duty,
+            values,
+            message: lines.join("\n"),
+            markdown: Vec::new(),
+            expects,
+        };
         self.gates().confirm(at, &question, first).await.map_err(|mut halt| {
             if let Halt::Stop(stop) = &mut halt {
                 stop.reason.text = doubts.into_iter().chain([stop.reason.to_string()]).collect::<Vec<_>>().join("; ");

@@ -4,11 +4,16 @@
 const ROWS: usize = 18;
 const COLUMNS: usize = 72;
 
-/// Says a sentence once for all the hosts that it is said of in a row, if the question is too long otherwise.
+/// The message, [`merged`] if it is too long otherwise.
 pub(super) fn fitted(message: String, is_host: impl Fn(&str) -> bool) -> String {
     if message.lines().map(|line| line.chars().count().div_ceil(COLUMNS).max(1)).sum::<usize>() <= ROWS {
         return message;
     }
+    merged(&message, is_host)
+}
+
+/// Drops empty lines, and says a sentence once for all the hosts that it is said of in a row.
+pub(super) fn merged(message: &str, is_host: impl Fn(&str) -> bool) -> String {
     let lines = message.lines().filter(|line| !line.trim().is_empty());
     let lines: Vec<_> = lines.map(|line| (line, line.split_once(' ').filter(|(host, _)| is_host(host)))).collect();
     let alike = lines.chunk_by(|(_, one), (_, next)| one.zip(*next).is_some_and(|(one, next)| one.1 == next.1));

@@ -5,6 +5,7 @@ pub(super) mod approval;
 pub mod approval_socket;
 pub(super) mod briefing;
 mod fit;
+pub(super) mod parts;
 
 use std::time::Duration;
 
@@ -19,7 +20,7 @@ use refloat_journal::RunLog;
 use refloat_plan::View;
 use refloat_runbook::{ANSWER, Approvers, Gate, Step, Wants, as_typed};
 use refloat_template::{EvalError, Rendered, Value};
-use refloat_view::BlastRadius;
+use refloat_view::{BlastRadius, QuestionParts};
 
 use super::cancel::Cancel;
 use super::guards::{Guards, NOT_SHOWN};
@@ -37,6 +38,7 @@ use super::walk::progress::HostSet;
 use super::walk::skip::Skip;
 
 use approval::{Approvals, Request};
+use parts::AddedLines;
 
 /// Polling interval of `done_when` while a gate waits for the operator.
 const SEEN_EVERY: Duration = Duration::from_secs(1);
@@ -116,7 +118,8 @@ impl Gates<'_> {
             return Ok(Ended::Skipped(Skip::ByOperator(by)));
         }
         if let Some(approvers) = gate.approvers.as_deref().or(required.as_ref()) {
-            let (asked, answer) = (self.stored(at, &question, Some(gate)), value.is_some().then_some(text.as_str()));
+            let (asked, answer) =
+                (question.stored(&at.pass, self.log.redactor()), value.is_some().then_some(text.as_str()));
             let request = Request { step, approvers, hosts, asked, answer, value: value.as_ref(), deadline };
             self.approve(at, &request).await?;
         }
@@ -151,6 +154,7 @@ impl Gates<'_> {
                 "A rule of the server requires an approval before the first change.\n{}",
                 self.consequences(&blast).join("\n")
             ),
+            markdown: Vec::new(),
             expects: Expects::Deed { skip: false },
         };
         let asked = question.stored(&at.pass, self.log.redactor());
@@ -180,7 +184,7 @@ impl Gates<'_> {
     ) -> Result<(), Halt> {
         self.confirm(at, question, step).await?;
         if let Some(approvers) = gate.approvers.as_deref().or(self.required().as_ref()) {
-            let asked = self.stored(at, question, Some(gate));
+            let asked = question.stored(&at.pass, self.log.redactor());
             let deadline = gate.deadline.and_then(|deadline| tokio::time::Instant::now().checked_add(deadline));
             self.approve(at, &Request { step, approvers, hosts: &[], asked, answer: None, value: None, deadline })
                 .await?;
@@ -248,7 +252,7 @@ impl Gates<'_> {
         hosts: &[String],
     ) -> Result<Accepted, Halt> {
         let redact = |text: &str| self.log.redactor().redact(text);
-        let mut due = self.stored(at, question, gate);
+        let mut due = question.stored(&at.pass, self.log.redactor());
         due.sensitive = step.sensitive && matches!(question.expects, Expects::Answer { .. });
         // the journal does not store sensitive answers
         let before = self.memory.filter(|_| !step.sensitive).and_then(|memory| memory.answered(at, step, &due));
@@ -295,13 +299,6 @@ impl Gates<'_> {
         self.silent.lock().clear();
         let value = value.map_err(|why| Stop::new(StopKind::Refused, Code::GateRefused, why))?;
         Ok(Accepted { text: text.to_owned(), value, itself, skipped_by })
-    }
-
-    /// A question as the journal keeps it, with the Markdown of its gate.
-    fn stored(&self, at: &Place, question: &Question, gate: Option<&Gate>) -> refloat_event::Question {
-        let own = gate.and_then(|gate| gate.message.render(&View::new(&at.scope, None, None)).ok());
-        let markdown = own.map(|own| markdown::stored(&own.parts(), self.log.redactor())).unwrap_or_default();
-        refloat_event::Question { markdown, ..question.stored(&at.pass, self.log.redactor()) }
     }
 
     async fn record_answer(
@@ -381,27 +378,42 @@ impl Gates<'_> {
         let view = View::new(&at.scope, None, None);
         let render = |text: &refloat_template::Text| text.render(&view);
         let known = |text: Rendered| refloat_action::known(if holes == Holes::No { text } else { text.sketched() });
-        let mut message = known(render(&gate.message)?.told())?;
-        let mut unnamed = match given_up(at, gate, hosts) {
+        let own = render(&gate.message)?.told();
+        let pieces = if holes == Holes::No { own.parts() } else { Vec::new() };
+        let mut message = known(own)?;
+        let lost = match given_up(at, gate, hosts) {
             Err(error) if holes != Holes::No && error.waits_for().is_some() => Vec::new(),
             all => all?,
         };
-        unnamed.retain(|host| !names(&message, host));
-        if !unnamed.is_empty() {
-            message = format!("{}\nMay lose: writes that only {} may have.", message.trim_end(), unnamed.join(", "));
+        if let Some(line) = unnamed_loss(&message, &lost) {
+            message = format!("{}\n{line}", message.trim_end());
         }
         let silent: Vec<String> = self.silent.lock().iter().cloned().collect();
         let asks_consent = matches!(gate.wants, Wants::Consent(_)) || gate.approvers.is_some();
         let blast = asks_consent.then(|| at.blast_after(&at.scope, step));
         // the rest of the blast radius follows from the stored plan
         let mut values = serde_json::json!([message, silent, blast.as_ref().map(|blast| &blast.changes.hosts)]);
-        if !silent.is_empty() {
-            message = format!("{}\nNo answer, but may still run: {}.", message.trim_end(), silent.join(", "));
-        }
-        if let Some(blast) = blast {
-            message = format!("{}\n{}", message.trim_end(), self.consequences(&blast).join("\n"));
-        }
-        let message = fit::fitted(message, |word| at.scope.plan().inventory.host(word).is_some());
+        let silent = (!silent.is_empty()).then(|| silent.join(", "));
+        let consequences = blast.iter().flat_map(|blast| self.consequences(blast));
+        let is_host = |word: &str| at.scope.plan().inventory.host(word).is_some();
+        let (message, markdown) = if let Some(written) = QuestionParts::written(&pieces) {
+            let is_final = blast.as_ref().is_some_and(|blast| !blast.losses().is_empty());
+            let for_good = is_final.then(|| "Some changes cannot be undone.".to_owned());
+            let added = AddedLines {
+                act: Vec::new(),
+                loss: unnamed_loss(&written.loss.concat(), &lost).into_iter().chain(for_good).collect(),
+                to_do: Vec::from_iter(
+                    silent.map(|hosts| format!("No answer from {hosts}: make sure that nothing runs there.")),
+                ),
+                details: consequences.collect(),
+            };
+            parts::composed(&written, added, self.log.redactor(), &is_host)
+        } else {
+            let silent = silent.map(|hosts| format!("No answer, but may still run: {hosts}."));
+            let add = |message: String, line| format!("{}\n{line}", message.trim_end());
+            let message = silent.into_iter().chain(consequences).fold(message, add);
+            (fit::fitted(message, is_host), markdown::stored(&pieces, self.log.redactor()))
+        };
         let expects = match &gate.wants {
             Wants::Consent(Some(text)) => Expects::Consent(known(render(text)?)?),
             Wants::Consent(None) => Expects::Consent("yes".to_owned()),
@@ -418,8 +430,14 @@ impl Gates<'_> {
             }
             Wants::Deed => Expects::Deed { skip: gate.optional },
         };
-        Ok(Question { step: step.path.clone(), kind: QuestionKind::Gate, values, message, expects })
+        Ok(Question { step: step.path.clone(), kind: QuestionKind::Gate, values, message, markdown, expects })
     }
+}
+
+/// The sentence on the `lost` hosts that a text does not name.
+fn unnamed_loss(text: &str, lost: &[String]) -> Option<String> {
+    let unnamed: Vec<&str> = lost.iter().map(String::as_str).filter(|host| !names(text, host)).collect();
+    (!unnamed.is_empty()).then(|| format!("May lose: writes that only {} may have.", unnamed.join(", ")))
 }
 
 /// The hosts whose writes a confirmation about these hosts gives up.

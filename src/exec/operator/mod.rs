@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use refloat_base::BoxFuture;
 use refloat_base::digest::Digest;
-use refloat_base::secret::Redactor;
+use refloat_base::secret::{Redacted, Redactor};
 use refloat_event::{self as event, QuestionKey, QuestionKind};
 use refloat_runbook::{Approvers, Limits, Runbook, ValueError, as_typed};
 use refloat_template::Value;
@@ -35,6 +35,8 @@ pub struct Question {
     /// The values that the answer depends on, without refloat's wording. If they change, the question is asked again.
     pub values: serde_json::Value,
     pub message: String,
+    /// The start of the message in pieces: the author's words and a value, in turn. Empty for plain text.
+    pub markdown: Vec<Redacted>,
     pub expects: Expects,
 }
 
@@ -47,7 +49,7 @@ impl Question {
             step: self.step.clone(),
             key: Some(QuestionKey { kind: self.kind, pass: pass.to_vec(), values }),
             message: redactor.redact(&self.message),
-            markdown: Vec::new(),
+            markdown: self.markdown.clone(),
             expects: redactor.redact(self.expects.words()),
             choices: self.expects.choices().into_iter().map(|choice| redactor.redact(choice)).collect(),
             several: matches!(&self.expects, Expects::Answer { limits, .. } if limits.is_list() && limits.values.is_some()),

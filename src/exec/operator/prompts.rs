@@ -99,6 +99,7 @@ impl Prompts<'_> {
                 "Run {run} has ended, and still locks {}. {report} shows what it left unfinished.\nTake over from it?",
                 hosts.join(", ")
             ),
+            markdown: Vec::new(),
             expects: Expects::Way { skip: false },
         };
         // the other run may have been resumed meanwhile
@@ -116,6 +117,7 @@ impl Prompts<'_> {
             kind: QuestionKind::Wait,
             values: json!([reason.code, reason.subject]),
             message: format!("{reason}\nKeep waiting? `stop` ends the run, and leaves the hosts as they are."),
+            markdown: Vec::new(),
             expects: Expects::Way { skip: false },
         };
         Ok(self.ask_way(at, &question).await?.is_ok())
@@ -183,6 +185,7 @@ impl Prompts<'_> {
             kind: QuestionKind::Failure,
             values: json!([owner, stop.reason.code, stop.reason.subject, BTreeSet::from_iter(&stop.hosts)]),
             message: format!("{path}: {}\nWhat now?", stop.reason),
+            markdown: Vec::new(),
             expects: Expects::Answer { limits, default: Some(STOP.to_owned()) },
         };
         let due = question.stored(&at.pass, self.log.redactor());
@@ -242,6 +245,7 @@ fn shall_it(at: &Place, action: &dyn Action, step: &Step, fresh: &[Attempt], who
         kind: QuestionKind::Step,
         values: bodies.into(),
         message: lines.join("\n"),
+        markdown: Vec::new(),
         expects,
     })
 }

@@ -14,12 +14,14 @@ use refloat_inventory::HostName;
 use refloat_plan::View;
 use refloat_runbook::{Gate, Step, Wants};
 use refloat_template::{EvalError, Text};
+use refloat_view::QuestionParts;
 
 /// A confirmation as it reads at some time.
 #[derive(Default)]
 struct Terms {
     /// Empty if it is not asked.
     message: String,
+    parts: Option<QuestionParts>,
     word: String,
     loses: Vec<String>,
 }
@@ -32,9 +34,11 @@ impl Terms {
         if if step.hosts.is_some() { hosts.is_empty() } else { !applies(None) } {
             return Ok(Self::default());
         }
-        let render = |text: &Text| refloat_action::known(text.render(&View::new(&at.scope, None, None))?.told());
+        let view = View::new(&at.scope, None, None);
+        let render = |text: &Text| refloat_action::known(text.render(&view)?.told());
         let word = if let Wants::Consent(Some(word)) = &gate.wants { render(word)? } else { "yes".to_owned() };
-        Ok(Self { message: render(&gate.message)?, word, loses: given_up(picked, gate, &hosts)? })
+        let parts = QuestionParts::written(&gate.message.render(&view)?.parts());
+        Ok(Self { message: render(&gate.message)?, parts, word, loses: given_up(picked, gate, &hosts)? })
     }
 
     /// Its lines and its word without their figures.
@@ -71,8 +75,10 @@ impl<'a> Recheck<'a> {
         let now = match Terms::of(&renewed, &self.picked_again(ground, &renewed), gate, step, &ground.hosts) {
             Ok(now) => now,
             Err(_) if has_outrun || before.message.is_empty() => return None,
+            // it is shown whole, since the doubt is about all of it
             Err(why) => Terms {
                 message: format!("{}\nrefloat cannot tell whether this is still so: {why}", before.message.trim_end()),
+                parts: None,
                 word: before.word.clone(),
                 loses: Vec::new(),
             },
@@ -86,8 +92,9 @@ impl<'a> Recheck<'a> {
         let news = now.gist(&is_host).into_iter().filter(|line| !has_outrun && !agreed.contains(line));
         let keys = news.chain(hosts.iter().cloned()).map(|news| format!("{}: {news}", step.path));
         let keys: Vec<String> = keys.filter(|key| !run.progress.gaps.is_settled(key)).collect();
-        (!keys.is_empty())
-            .then(|| Finding::Loss(Loss { step, gate, keys, message: now.message, word: now.word, hosts }))
+        (!keys.is_empty()).then(|| {
+            Finding::Loss(Loss { step, gate, keys, message: now.message, parts: now.parts, word: now.word, hosts })
+        })
     }
 
     /// A renewed place in which the picks that a ground reads are made again.

@@ -5,6 +5,7 @@ use indexmap::{IndexMap, IndexSet};
 use super::Recheck;
 use super::blame::describe;
 use crate::after::next::has_to_retry;
+use crate::gates::parts::{AddedLines, composed};
 use crate::guards::{failures, no_longer_holds, unmet_code};
 use crate::operator::{Expects, Question};
 use crate::walk::halt::{Halt, Stop, StopKind};
@@ -13,6 +14,7 @@ use refloat_base::digest::Digest;
 use refloat_base::reason::Reason;
 use refloat_event::QuestionKind;
 use refloat_runbook::{Body, Gate, Judge, Step};
+use refloat_view::QuestionParts;
 
 /// Maximum number of doubts in a question.
 const SHOWN: usize = 5;
@@ -40,6 +42,7 @@ pub(super) struct Loss<'a> {
     pub(super) keys: Vec<String>,
     /// Its message and its word as they read now.
     pub(super) message: String,
+    pub(super) parts: Option<QuestionParts>,
     pub(super) word: String,
     /// The hosts whose writes nobody has given up.
     pub(super) hosts: Vec<String>,
@@ -136,14 +139,25 @@ impl Recheck<'_> {
         Ok(())
     }
 
-    async fn ask_about_loss(&self, Loss { step, gate, keys, message, word, hosts }: Loss<'_>) -> Result<(), Halt> {
-        let mut message =
-            format!("The facts have changed, so an earlier answer does not count.\n{}", message.trim_end());
-        if !hosts.is_empty() {
-            message = format!("{message}\nNot agreed before: writes that only {} may have are lost.", hosts.join(", "));
-        }
+    async fn ask_about_loss(
+        &self,
+        Loss { step, gate, keys, message, parts, word, hosts }: Loss<'_>,
+    ) -> Result<(), Halt> {
+        let changed = vec!["The facts have changed, so an earlier answer does not count.".to_owned()];
+        let more = Vec::from_iter(
+            (!hosts.is_empty())
+                .then(|| format!("Not agreed before: writes that only {} may have are lost.", hosts.join(", "))),
+        );
+        let (message, markdown) = match parts {
+            Some(written) => {
+                let added = AddedLines { act: changed, loss: more, ..AddedLines::default() };
+                composed(&written, added, self.run.redactor(), &|word| self.run.plan.inventory.host(word).is_some())
+            }
+            None => ([changed, vec![message.trim_end().to_owned()], more].concat().join("\n"), Vec::new()),
+        };
+        let question = Question { markdown, ..self.question(step, &keys, message, &word) };
         let at = self.at.with(self.at.scope.around(&step.path));
-        self.run.gates().confirm_again(&at, gate, &self.question(step, &keys, message, &word), step, hosts).await?;
+        self.run.gates().confirm_again(&at, gate, &question, step, hosts).await?;
         self.run.progress.gaps.settle(keys);
         Ok(())
     }
@@ -154,6 +168,13 @@ impl Recheck<'_> {
         // a secret could be guessed from its digest
         let digest = Digest::of(self.run.redactor().redact_json(values.clone()).as_value().to_string()).short();
         let expects = Expects::Consent(format!("{word}-{}", &digest[..4]));
-        Question { step: step.path.clone(), kind: QuestionKind::Recheck, values, message, expects }
+        Question {
+            step: step.path.clone(),
+            kind: QuestionKind::Recheck,
+            values,
+            message,
+            markdown: Vec::new(),
+            expects,
+        }
     }
 }

@@ -160,7 +160,14 @@ impl Run {
             let message = format!("{done} of {all} batches done. Continue with {}?", rest.join(", "));
             let expects = Expects::Consent("yes".to_owned());
             let values = serde_json::json!([done, rest]);
-            let question = Question { step: step.path.clone(), kind: QuestionKind::Batch, values, message, expects };
+            let question = Question {
+                step: step.path.clone(),
+                kind: QuestionKind::Batch,
+                values,
+                message,
+                markdown: Vec::new(),
+                expects,
+            };
             self.gates().confirm(at, &question, step).await?;
         }
         tokio::select! {

@@ -111,6 +111,7 @@ fn task(at: &Place, step: &Step, attempt: &Attempt, command: &Command, text: &st
         kind: QuestionKind::Gate,
         values: serde_json::json!([attempt.unit.key(), line]),
         message: format!("Run this in a terminal {}:\n\n{line}", place(&attempt.placement.executor, command)),
+        markdown: Vec::new(),
         expects: Expects::Deed { skip: false },
     }
 }

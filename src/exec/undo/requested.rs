@@ -325,6 +325,7 @@ impl UndoRequest<'_> {
             kind: QuestionKind::Undo,
             values,
             message: lines.join("\n"),
+            markdown: Vec::new(),
             expects: Expects::Consent(UNDO.to_owned()),
         }
     }

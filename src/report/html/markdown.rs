@@ -10,6 +10,7 @@ use maud::{Markup, PreEscaped, html};
 use pulldown_cmark::{Event, LinkType, Options, Parser, Tag, TagEnd};
 
 use super::parts::text;
+use refloat_view::{QUESTION_LABELS, QuestionParts};
 
 /// A token is the number of its value between these two private characters.
 const OPEN: char = '\u{e000}';
@@ -33,6 +34,23 @@ pub fn message(whole: &str, parts: &[String]) -> Markup {
         return html! { p.lines { (text(whole)) } };
     };
     html! { div.lines.markdown { @for block in blocks { (block) } @if !rest.is_empty() { p { (text(rest)) } } } }
+}
+
+/// A question in parts, with its details folded. `act`: whether to show that too.
+pub fn question(parts: &QuestionParts, act: bool) -> Markup {
+    let [loss, to_do, details] = QUESTION_LABELS.map(|label| label.trim_end_matches(':'));
+    let shown = |part: &[String]| {
+        let whole = part.concat();
+        (!whole.trim().is_empty()).then(|| message(whole.trim(), part))
+    };
+    html! {
+        div.question {
+            @if let Some(words) = shown(&parts.act).filter(|_| act) { div.act { (words) } }
+            @if let Some(words) = shown(&parts.loss) { div.lost { h3 { (loss) } (words) } }
+            @if let Some(words) = shown(&parts.to_do) { div { h3 { (to_do) } (words) } }
+            @if let Some(words) = shown(&parts.details) { details.more { summary { (details) } (words) } }
+        }
+    }
 }
 
 /// The first line of a [`message`], for a heading.

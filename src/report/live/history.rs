@@ -324,6 +324,9 @@ fn folded(mut entries: Vec<Entry>, look: Look) -> Vec<String> {
 /// The lines of entries that say the same.
 fn entry_lines(same: &[&Entry], look: Look) -> Vec<String> {
     let Entry { view, work } = same[0];
+    if let Some(parts) = refloat_view::QuestionParts::asked(&view.markdown).filter(|_| view.mark == Mark::Ask) {
+        return crate::question_lead(&parts, look);
+    }
     // a text is shown only if it holds for all of them
     let common = |text: &dyn Fn(&Entry) -> String| match same {
         [one] => text(one),

@@ -149,6 +149,7 @@ fn lead(gate: &ApprovalView, clusters: &[Cluster]) -> Markup {
 fn question(gate: &ApprovalView, alone: bool) -> Markup {
     let facts = |names: &'static [&str]| gate.facts.iter().filter(|(name, _)| names.contains(&name.as_str()));
     let is_given = |(name, _): &(&String, &String)| gate.given.contains(name);
+    let parts = gate.parts();
     html! {
         p.meta id=[alone.then_some("place")] {
             @for (n, (name, words)) in facts(&PLACE).enumerate() {
@@ -156,15 +157,20 @@ fn question(gate: &ApprovalView, alone: bool) -> Markup {
                 @if name == "inventory" { "on " b { (text(words)) } } @else if name == "reason" { (text(words)) } @else { (text(name)) " " (text(words)) }
             }
         }
-        div.losses id=[alone.then_some("losses")] {
-            h3 { @if gate.by_rule { "Why you are asked" } @else { "What may be lost" } }
-            (markdown::message(gate.own_words(), &gate.markdown))
-            @for words in gate.losses.iter().flatten() { p.point[!gate.by_rule] { (prose(words)) } }
-            @if gate.losses.as_ref().is_some_and(Vec::is_empty) { p.meta { "Every change after this gate can be undone." } }
+        @if let Some(parts) = &parts {
+            // the page's heading has the first line of the act
+            div id=[alone.then_some("losses")] { (markdown::question(parts, !alone || parts.act.concat().contains('\n'))) }
+        } @else {
+            div.losses id=[alone.then_some("losses")] {
+                h3 { @if gate.by_rule { "Why you are asked" } @else { "What may be lost" } }
+                (markdown::message(gate.own_words(), &gate.markdown))
+                @for words in gate.losses.iter().flatten() { p.point[!gate.by_rule] { (prose(words)) } }
+                @if gate.losses.as_ref().is_some_and(Vec::is_empty) { p.meta { "Every change after this gate can be undone." } }
+            }
         }
         dl.pairs.facts id=[alone.then_some("subject")] {
             // the params have a row of their own
-            @if let Some(words) = gate.changes.last() { dt { "changes" } dd { (prose(words)) } }
+            @if let Some(words) = gate.changes.last().filter(|_| parts.is_none()) { dt { "changes" } dd { (prose(words)) } }
             @if gate.params.iter().any(|param| is_given(&param)) { dt { "params" } dd { (params(gate.params.iter().filter(is_given))) } }
             // a rule asks about the whole run, and not about the first item of its first step
             @for (name, words) in facts(&SUBJECT).filter(|(name, _)| !gate.by_rule || !["item", "batch"].contains(&name.as_str())) { dt { (text(name)) } dd { code { (text(words)) } } }

@@ -17,7 +17,7 @@ use refloat_exec::Expects;
 use refloat_journal::Listed;
 use refloat_report::Report;
 use refloat_report::html::{badge, markdown, text};
-use refloat_view::Mark;
+use refloat_view::{Mark, QuestionParts};
 
 /// The state of a run that its controls depend on.
 pub(super) struct Status {
@@ -195,7 +195,11 @@ fn words(run: &Report<'_>, asked: &Question) -> Markup {
             @if remarks.is_empty() { @for note in notes_before_question(run.events) { (note) } }
             @if let Some(why) = why { p.meta { (markdown::inline(why.as_str())) } }
         }
-        (message(&asked.message, &asked.markdown))
+        @if let Some(parts) = QuestionParts::asked(&asked.markdown) {
+            (markdown::question(&parts, true))
+        } @else {
+            (message(&asked.message, &asked.markdown))
+        }
     }
 }
 
