@@ -18,6 +18,7 @@ pub mod nomad;
 pub mod outputs;
 pub mod postgres;
 pub mod proposal;
+mod question_text;
 pub mod raft;
 pub mod recovery;
 pub mod risks;

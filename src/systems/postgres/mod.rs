@@ -178,7 +178,7 @@ fn plan(
         Some(Way::Failover) => {
             let mut refusals = ways::failover(&view, params, &mut cluster, &mut targets);
             refusals.extend(ways::unfit_standbys(&view).filter(|_| is_rehearsed));
-            cluster.question.extend(words::of_left_out(context));
+            cluster.question = words::with_left_out(&cluster.question, context);
             refusals
         }
     };

@@ -139,7 +139,7 @@ pub fn failover(view: &View<'_>, params: &Params, found: &mut Cluster, targets: 
         slots: direct.each(|it| it.slot.clone()).join(" "),
         standbys: standbys.but(&[newest]).names(),
     }));
-    found.question = words::failover(view, &old, &reset, &followers);
+    found.question = words::failover(view, &old, &reset, &followers).to_string();
     let mut refuse = Refusals::default();
     refuse.when(!newest.some(), CannotFailOver::NoStandby);
     refuse.when(

@@ -8,6 +8,7 @@ use crate::postgres::advice::{Advice, roll};
 use crate::postgres::model::{Blocker, Hint, Manager, Params, Role, Server, Source, WayBack};
 use crate::postgres::outputs::Rejoin;
 use crate::postgres::survey::connected;
+use crate::question_text::QuestionText;
 use crate::system::Context;
 use crate::words::Checked;
 use refloat_quorum::Health;
@@ -110,28 +111,35 @@ fn of_synchronous(View { all, copies, newest, .. }: &View<'_>) -> Vec<String> {
     }
 }
 
-/// The warning about hosts that the inventory has, and `servers` leaves out. They may belong to another cluster.
-pub fn of_left_out(context: &Context) -> Vec<String> {
+/// The question of a failover with the warning about hosts that the inventory has, and `servers` leaves out. They may belong to
+/// another cluster.
+pub fn with_left_out(question: &str, context: &Context) -> String {
+    let mut text = QuestionText::of(question);
     let names: Vec<&str> = context.others.keys().map(String::as_str).collect();
-    sentences! {
-        !names.is_empty() => "\n`servers` leaves out {}. A server of this cluster that is left out is neither compared \
+    text.loss.extend(sentences! {
+        !names.is_empty() => "`servers` leaves out {}. A server of this cluster that is left out is neither compared \
             nor fenced: commits that only it has are lost.", names.join(", ");
-    }
+    });
+    text.to_string()
 }
 
 /// The question before a failover. It fences the `old` primaries, and cannot compare those that were `reset`.
-pub fn failover(view: &View<'_>, old: &Set<'_>, reset: &Set<'_>, followers: &Set<'_>) -> String {
+pub fn failover(view: &View<'_>, old: &Set<'_>, reset: &Set<'_>, followers: &Set<'_>) -> QuestionText {
     let View { newest, newer, split, overwritten, damaged, unknown, foreign, copies, head, .. } = view;
     let new = newest.one();
     let is_whole = |it: &Server| head.has(it) && !view.ahead.some() && !view.rivals.some();
-    let losses = |it @ Server { name, unread, timeline, .. }: &Server| {
+    let act = |it @ Server { name, .. }: &Server| {
         sentences! {
-            newest.has(it) => "Promote {name} ({}), at {}: no standby in reach has more WAL.", it.unit, it.lsn.as_deref().unwrap_or("?");
-        newest.has(it) && !it.committed.is_empty() => "Its last commit is of {}.", it.committed.split('.').next().unwrap_or_default().to_owned() + " UTC";
-        newest.has(it) && (it.apply_delay > 0 || it.paused) => "It holds changes back, and will apply them all.";
-        newest.has(it) && (it.blocked || it.crowded) => "Its clients are in the way, so it is restarted first.";
-        newest.has(it) && it.needed > 0 => "If too few synchronous standbys follow it, commits go on without them.";
-        !it.reachable =>
+            true => "Promote {name} ({}), at {}: no standby in reach has more WAL.", it.unit, it.lsn.as_deref().unwrap_or("?");
+            !it.committed.is_empty() => "Its last commit is of {} UTC.", it.committed.split('.').next().unwrap_or_default();
+            it.apply_delay > 0 || it.paused => "It holds changes back, and will apply them all.";
+            it.blocked || it.crowded => "Its clients are in the way, so it is restarted first.";
+            it.needed > 0 => "If too few synchronous standbys follow it, commits go on without them.";
+        }
+    };
+    let loss = |it @ Server { name, unread, timeline, .. }: &Server| {
+        sentences! {
+            !it.reachable =>
                 "{name} cannot be reached: commits that only it has are lost. If it can be brought back, do that instead.";
             newer.has(it) => "{name} has commits that no standby has: they are lost.";
             reset.has(it) => "{name} cannot be compared after pg_resetwal: commits that only it has are lost.";
@@ -139,15 +147,23 @@ pub fn failover(view: &View<'_>, old: &Set<'_>, reset: &Set<'_>, followers: &Set
                 "{name} has commits of its own, on timeline {timeline}: they stay only on its disk.";
             !newer.has(it) && !reset.has(it) && (split.has(it) || overwritten.has(it)) =>
                 "{name} has commits of another history: they are lost, and it needs postgres/rejoin afterwards.";
-            foreign.has(it) => "{name} has another cluster, and stays as it is. Keep clients away from it.";
             view.blank.has(it) || damaged.has(it) => "{name} has no usable data: commits that only it had are lost.";
             unknown.has(it) => "{name} cannot be read: {unread}. Commits that only it has are lost.";
+            old.has(it) && !it.unarchived.is_empty() =>
+                "{name} has not archived its WAL from {} on, so the archive will have a gap.", it.unarchived;
+        }
+    };
+    let to_do = |it @ Server { name, .. }: &Server| {
+        sentences! {
+            foreign.has(it) => "{name} has another cluster, and stays as it is. Keep clients away from it.";
             is_whole(it) && (it.disk_full || it.disk_read_only || it.crashed) =>
                 "{name} has its data. If you can repair it, do that instead: postgres/start then loses nothing.";
             is_whole(it) && !(it.disk_full || it.disk_read_only || it.crashed) =>
                 "{name} has its data: postgres/start can start it instead, and loses nothing.";
-            old.has(it) && !it.unarchived.is_empty() =>
-                "{name} has not archived its WAL from {} on, so the archive will have a gap.", it.unarchived;
+        }
+    };
+    let details = |it @ Server { name, .. }: &Server| {
+        sentences! {
             old.has(it) => "{name} is fenced: it does not start again until postgres/rejoin makes it a standby.";
             it.route.refusal.is_some() =>
                 "{name} will not follow until this is repaired: {}", it.route.refusal.as_deref().unwrap_or_default();
@@ -157,28 +173,38 @@ pub fn failover(view: &View<'_>, old: &Set<'_>, reset: &Set<'_>, followers: &Set
                 "{name} replays nothing until you have repaired it: see `refloat diagnose`.";
         }
     };
-    [newest.and(&[&view.all]).each(losses).concat(), of_synchronous(view)].concat().join("\n")
+    let all = newest.and(&[&view.all]);
+    QuestionText {
+        act: newest.each(act).concat(),
+        loss: [all.each(loss).concat(), of_synchronous(view)].concat(),
+        to_do: all.each(to_do).concat(),
+        details: all.each(details).concat(),
+    }
 }
 
 /// The question before a failover by Patroni, which fences nothing.
 pub fn patroni_failover(view: &View<'_>) -> String {
     let none = Set::default();
-    let lines = failover(view, &none, &none, &none).replace("postgres/", "postgres/patroni-");
-    lines + "\nWhen the old primary is back, Patroni may rewind it. To keep its commits, stop Patroni there first."
+    let mut text = failover(view, &none, &none, &none);
+    let rewinds = "When the old primary is back, Patroni may rewind it. To keep its commits, stop Patroni there first.";
+    text.to_do.push(rewinds.to_owned());
+    text.to_string().replace("postgres/", "postgres/patroni-")
 }
 
 pub fn patroni_rejoin(view: &View<'_>, it: &Server, params: &Params, run: &str) -> String {
     let (name, head) = (&it.name, &view.head);
     let kept = params.copy_to.clone().unwrap_or_else(|| format!("{}.before-{run}", it.data));
     let deletes = params.safety_copy == Some(false);
-    let lines = sentences! {
-        true => "Patroni on {name} is stopped, and then gives it a new copy of {head}.";
-        view.writers.has(it) => "{name} runs as a primary: its clients must move to {head}.";
+    let act = vec![format!("Patroni on {name} is stopped, and then gives it a new copy of {head}.")];
+    let loss = sentences! {
         it.role != Role::Blank && !deletes => "Commits that only it has leave the cluster. Its old data is kept in {kept}.";
         it.role != Role::Blank && deletes => "No copy of its old data is kept: commits that only it has are lost for good.";
+    };
+    let to_do = sentences! {
+        view.writers.has(it) => "{name} runs as a primary: its clients must move to {head}.";
         view.uncompared.has(it) => "It cannot be compared with {head}. If that was reset or restored, stop here.";
     };
-    lines.join("\n")
+    QuestionText { act, loss, to_do, details: Vec::new() }.to_string()
 }
 
 pub fn rejoin(view: &View<'_>, it: &Server, plan: &Rejoin, params: &Params, run: &str, has_donor: bool) -> String {
@@ -187,24 +213,31 @@ pub fn rejoin(view: &View<'_>, it: &Server, plan: &Rejoin, params: &Params, run:
     let head = &view.head;
     let kept = params.copy_to.clone().unwrap_or_else(|| format!("{}.before-{run}", it.data));
     let deletes = params.safety_copy == Some(false);
-    let lines = sentences! {
-        true => "{name} ({}) becomes a standby of {head}, by {by}.\n", it.unit;
+    let act = vec![format!("{name} ({}) becomes a standby of {head}, by {by}.", it.unit)];
+    let fate = sentences! {
         it.role == Role::Blank => "It has no data. If its disk is only not mounted, mount that instead.";
         by == WayBack::Following => "It keeps its data.";
         by == WayBack::Rewind && !sets_aside => "It has no commits of its own. If the rewind fails, it gets a new copy.";
         sets_aside && !deletes => "Commits that only it has leave the cluster. Its old data is kept in {kept}.";
-        by != WayBack::Following && deletes => "\nNo copy of its old data is kept: commits that only it has are lost for good.";
-        it.role != Role::Standby && !it.unarchived.is_empty() && !deletes =>
-            "\nThe WAL that it has not archived is kept in {}.unarchived-{run}.", it.data;
-        it.standby_name.is_empty() && !has_donor && params.conninfo.is_none() =>
-            "\nNo server has a primary_conninfo to copy, so it will not verify the primary's certificate. To set that \
-            or other options, add conninfo='sslmode=verify-full sslrootcert=FILE'.";
-        view.skipped.has(it) => "\nAfter pg_resetwal on {head}, it may have the better copy.";
-        view.uncompared.has(it) => "\nIt cannot be compared with {head}. If that was reset or restored, stop here.";
-        view.overwritten.has(it) =>
-            "\nIts WAL was overwritten, so that folder may lack them: save them with pg_dump while it runs.";
     };
-    lines.concat()
+    let loss = sentences! {
+        true => "{}", fate.concat();
+        by != WayBack::Following && deletes => "No copy of its old data is kept: commits that only it has are lost for good.";
+        view.skipped.has(it) => "After pg_resetwal on {head}, it may have the better copy.";
+        view.overwritten.has(it) =>
+            "Its WAL was overwritten, so that folder may lack them: save them with pg_dump while it runs.";
+    };
+    let to_do = sentences! {
+        view.uncompared.has(it) => "It cannot be compared with {head}. If that was reset or restored, stop here.";
+        it.standby_name.is_empty() && !has_donor && params.conninfo.is_none() =>
+            "No server has a primary_conninfo to copy, so it will not verify the primary's certificate. To set that \
+            or other options, add conninfo='sslmode=verify-full sslrootcert=FILE'.";
+    };
+    let details = sentences! {
+        it.role != Role::Standby && !it.unarchived.is_empty() && !deletes =>
+            "The WAL that it has not archived is kept in {}.unarchived-{run}.", it.data;
+    };
+    QuestionText { act, loss, to_do, details }.to_string()
 }
 
 /// Runbooks compare these words, as the output `plan.by`.

@@ -69,7 +69,7 @@ pub struct Forced {
     pub needed: bool,
     /// Why the survivors need no peers.json, or the returned servers no fence; otherwise empty.
     pub needless: Refusals,
-    /// A line for each server on what it may lose.
+    /// Four paragraphs: the act, what each server may lose, what to do, and the rest.
     pub question: String,
     /// The word that confirms it.
     pub word: String,

@@ -1,5 +1,6 @@
 //! The questions before a recovery of a product with Raft.
 
+use crate::question_text::QuestionText;
 use crate::raft::entries::Difference;
 use crate::raft::force::Force;
 use crate::raft::{RaftServer, entries};
@@ -10,20 +11,17 @@ pub fn force<D>(asked: &Force<'_, D>, newest: &str) -> String {
     let Advice { are, force, .. } = asked.advice;
     let index = asked.servers.iter().find(|server| server.name == newest).and_then(|server| server.log.index);
     let index = force.from_snapshot.as_ref().map(|start| start.index).or(index);
-    let mut lines = vec![
-        format!(
-            "{} will be all of {}.",
-            asked.survivors_that(|_| true).join(", "),
-            asked.cluster.unwrap_or("the cluster")
-        ),
-        format!("Newest data: {newest}, up to index {}.", index.map_or("?".to_owned(), |index| index.to_string())),
-    ];
+    let (survivors, cluster) = (asked.survivors_that(|_| true).join(", "), asked.cluster.unwrap_or("the cluster"));
+    let act = vec![format!("{survivors} will be all of {cluster}.")];
+    let last = index.map_or("?".to_owned(), |index| index.to_string());
+    let mut details = vec![format!("Newest data: {newest}, up to index {last}.")];
+    let mut loss = Vec::new();
     for server in asked.survivors() {
         let name = &server.name;
         if !are.members.contains(name) {
-            lines.push(format!("{name} had left the cluster: all writes since then are lost."));
+            loss.push(format!("{name} had left the cluster: all writes since then are lost."));
         } else if are.moved.contains(name) {
-            lines.push(format!("{name} moves to {}.", server.address.as_deref().unwrap_or("?")));
+            details.push(format!("{name} moves to {}.", server.address.as_deref().unwrap_or("?")));
         }
         let overruled = if force.from_snapshot.is_some() {
             "starts from its snapshot: all later writes are lost. Its corrupt log is moved aside."
@@ -32,7 +30,7 @@ pub fn force<D>(asked: &Force<'_, D>, newest: &str) -> String {
         } else {
             "may have writes that the newest data lacks: they are lost. Its data is backed up first."
         };
-        lines.extend(force.loses.contains(name).then(|| format!("{name} {overruled}")));
+        loss.extend(force.loses.contains(name).then(|| format!("{name} {overruled}")));
     }
     let fates = [
         (
@@ -44,31 +42,30 @@ pub fn force<D>(asked: &Force<'_, D>, newest: &str) -> String {
         (&asked.params.lost, "is fenced now. It has no newer data."),
     ];
     for name in &asked.params.lost {
-        lines.extend(fates.iter().find(|(hosts, _)| hosts.contains(name)).map(|(_, fate)| format!("{name} {fate}")));
+        loss.extend(fates.iter().find(|(hosts, _)| hosts.contains(name)).map(|(_, fate)| format!("{name} {fate}")));
     }
     let fenced = asked.servers.iter().filter(|server| server.is_in(&asked.params.lost));
-    lines.extend(
+    loss.extend(
         fenced.filter_map(|server| Some(format!("The fence of {} also stops {}.", server.name, server.work.as_ref()?))),
     );
     let unread = crate::raft::given_up::unread(asked.servers);
-    lines.extend(unread.map(|(host, why)| format!("The note of an earlier recovery on {host} cannot be read: {why}.")));
-    lines.extend(doubts(asked.servers));
+    loss.extend(unread.map(|(host, why)| format!("The note of an earlier recovery on {host} cannot be read: {why}.")));
+    loss.extend(doubts(asked.servers));
     let floors = asked.servers.iter().filter_map(|server| Some((&server.name, server.log.floor.as_ref()?.index)));
     for (name, floor) in floors.filter(|(_, floor)| Some(*floor) > index) {
-        lines.push(format!(
+        loss.push(format!(
             "{name} has a sound snapshot up to index {floor}. As the only survivor, it would keep more."
         ));
     }
     for address in &asked.params.unlisted {
-        lines
-            .push(format!("{address} is not in the inventory, so it is not fenced: writes that only it has are lost."));
+        loss.push(format!("{address} is not in the inventory, so it is not fenced: writes that only it has are lost."));
     }
     let warning = "If the lost servers still run, fence them before they reach the survivors: they can overrule \
             all new writes.";
-    lines.extend((!are.silent.is_empty()).then(|| warning.to_owned()));
+    let mut to_do = Vec::from_iter((!are.silent.is_empty()).then(|| warning.to_owned()));
     let rejoin = asked.product.rejoin;
-    lines.push(format!("The lost servers must never rejoin with their old data. {rejoin} adds them again, empty."));
-    lines.join("\n")
+    to_do.push(format!("The lost servers must never rejoin with their old data. {rejoin} adds them again, empty."));
+    QuestionText { act, loss, to_do, details }.to_string()
 }
 
 /// The lines on entries that differ, or that were not compared.
